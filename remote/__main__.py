@@ -12,6 +12,7 @@ import inputs
 from backup import backup
 from bootstrap import bootstrap
 from check import check
+from client_port import open_client_port
 from converge import converge
 from etcd import NoMemberList
 from files import take_lock
@@ -41,6 +42,8 @@ def main(phase: str, document: str) -> None:
     given = inputs.read(kind, document)
     if phase not in ("check", "backup"):
         take_lock()
+        # A join that was killed leaves it closed.
+        open_client_port()
     try:
         run(given)
     except (Refusal, Unknown):

@@ -6,6 +6,7 @@ step can be interrupted and run again.
 from contextlib import suppress
 from typing import Optional, Sequence
 
+from client_port import closed_client_port
 from declared import apply_declared, grant_permit, start_declared
 from etcd import LOCAL, Member, change, is_healthy, known_members, running_version, status
 from files import sync
@@ -95,7 +96,6 @@ def join_cluster(declared: Declared, members: Sequence[Member]) -> None:
     archive_data()
     apply_declared(declared)
     grant_permit("existing", initial_cluster_of(declared, members))
-    start_declared()
     finish_join(declared)
 
 
@@ -168,9 +168,16 @@ def to_go(entries: int) -> Progress:
 
 
 def finish_join(declared: Declared) -> None:
-    if is_down():
-        must("systemctl", "start", "--no-block", "etcd")
+    with closed_client_port():
+        if is_down():
+            start_declared()
+        catch_up(declared)
+        promote(declared)
+    drop_old_archives()
+    log("joined the cluster")
 
+
+def catch_up(declared: Declared) -> None:
     def progress() -> Progress:
         """First the leader's data comes as a whole, then what was written meanwhile."""
         mib = size_mib(DATA_DIR / "member")
@@ -184,11 +191,11 @@ def finish_join(declared: Declared) -> None:
     # etcd syncs the data that it receives and not their names: without those it cannot start after a power loss.
     must("sync", f"{DATA_DIR}/member", f"{DATA_DIR}/member/snap")
 
-    def promote() -> bool:
+
+def promote(declared: Declared) -> None:
+    def is_promoted() -> bool:
         own = f"{status(LOCAL)['MemberID']:x}"
         return change("member", "promote", own, at=healthy_other(declared)) or own_role_is(declared, learner=False)
 
-    if not wait_until(60, "the learner is promoted", promote):
+    if not wait_until(60, "the learner is promoted", is_promoted):
         raise Refusal("MEMBER_CHANGE_REFUSED: the cluster refused to promote the learner; run 'pulumi up' again")
-    drop_old_archives()
-    log("joined the cluster")

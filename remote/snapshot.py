@@ -122,7 +122,7 @@ def restore_snapshot(version: str, file: Path, directory: Path, *flags: str) -> 
     return succeeds(*call, str(file), f"--data-dir={directory}", *flags, limit_s=3000)
 
 
-def save_snapshot(endpoint: str) -> Path:
+def save_snapshot(endpoint: str) -> None:
     """Of one member's data, for which there has to be room; drops all but the newest snapshots."""
     SNAPSHOTS.mkdir(mode=0o700, exist_ok=True)
     # What a killed etcdctl has left.
@@ -142,7 +142,6 @@ def save_snapshot(endpoint: str) -> Path:
         send_copy(file, running_version(endpoint))
     for old in all_but_newest(KEEP_SNAPSHOTS, SNAPSHOTS, f"{STAMP}.db"):
         old.unlink()
-    return file
 
 
 def send_copy(file: Path, version: str) -> None:

@@ -144,6 +144,17 @@ describe("the learner", () => {
     expect(calls.map((call) => call.split(" ")[0])).toEqual(["sync", "etcdctl"]);
   });
 
+  test.each([
+    ["until it is promoted", "4001", ["rule add", "no-block etcd", "promote", "rule del"]],
+    ["until the phase gives up", "4000", ["rule add", "no-block etcd", "rule del"]],
+  ])("has its client port closed from before its start %s", (_until, applied, steps) => {
+    node.write(`/fake/cluster/applied@${node.ip}`, applied);
+    node.write("/fake/bin/ip", node.read("/fake/spy"), 0o755);
+    expect(converge(node).stderr).not.toContain("the client port stays open");
+    const seen = node.calls().flatMap((call) => /rule \w+|no-block etcd|promote/.exec(call)?.[0] ?? []);
+    expect(seen).toEqual(["rule del", ...steps]);
+  });
+
   test("is promoted by the next run when this one gave up", () => {
     node.write(
       "/fake/cluster/refuses-member-promote",

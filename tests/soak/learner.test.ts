@@ -1,0 +1,43 @@
+import { Cluster } from "../e2e/harness/cluster";
+import { Lab } from "../e2e/harness/lab";
+
+const lab = new Lab();
+const cluster = new Cluster(lab);
+
+/** Kills a join between the learner's catching up and its promotion. The phase is the parent of `timeout`. */
+const KILLING_SYNC = `#!/bin/sh
+case "$*" in *member/snap) rm "$0"; kill -9 $(cut -d' ' -f4 /proc/$PPID/stat) ;; esac
+exec /bin/sync "$@"`;
+
+/** What etcdctl says on a controller, with these endpoints, by the ends of their addresses. */
+function etcdctl(host: string, ends: readonly number[], words: string): Promise<string> {
+  const endpoints = ends.map((end) => `https://10.240.0.${end}:2379`).join();
+  const tls = "--cacert=ca.pem --cert=kubernetes.pem --key=kubernetes-key.pem";
+  const command = `cd /etc/etcd; etcdctl ${tls} --endpoints=${endpoints} ${words} 2>&1 || true`;
+  return lab.onHost(host, "sh", "-c", command);
+}
+
+beforeAll(async () => {
+  await lab.boot();
+  await lab.mustUp();
+  await lab.must("wipe", "controller-1");
+  const plant = 'echo "$0" >/usr/local/bin/sync; chmod +x /usr/local/bin/sync';
+  await lab.onHost("controller-1", "sh", "-c", plant, KILLING_SYNC);
+  await lab.up({}, "--replace", "**::member-1-converge");
+});
+afterAll(() => lab.down());
+
+test("a learner, which refuses writes, is not asked by a client of all members", async () => {
+  expect(await etcdctl("controller-1", [11], "put key value")).toContain("not supported for learner");
+  for (let write = 0; write < 20; write++)
+    expect(await etcdctl("controller-0", [11, 10, 12], "put key value")).toBe("OK");
+});
+
+test("the next run opens its port, also when it was promoted meanwhile", async () => {
+  const id = (await cluster.memberIds())["controller-1"];
+  expect(await etcdctl("controller-0", [10], `member promote ${id}`)).toContain("promoted");
+  expect(await etcdctl("controller-0", [11], "put key value")).toContain("deadline exceeded");
+  await lab.mustUp();
+  expect(await etcdctl("controller-0", [11], "put key value")).toBe("OK");
+  await cluster.expectAsDeclared();
+});
