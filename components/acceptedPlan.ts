@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { CHANGES_TITLE, REFUSED_TITLE, STOPPED_TITLE } from "../core/plan/messages";
+import { CHANGES_TITLE, listed, REFUSED_TITLE, STOPPED_TITLE } from "../core/plan/messages";
 import { type Plan, planOf } from "../core/plan/plan";
 import type { Settings } from "../core/settings";
 import { awaitedOf, type LaterSettings } from "./clusterArgs";
@@ -26,8 +26,6 @@ export async function acceptedPlan(
   const makesVm = Object.values(seen.controllers).some(({ vm }) => !vm);
   if (settings.sshReach === "iap" && makesVm && !pulumi.runtime.isDryRun()) await requireGcloud();
   for (const warning of plan.warnings) void pulumi.log.warn(warning);
-  if (plan.changes.length > 0) {
-    void pulumi.log.info([CHANGES_TITLE, ...plan.changes.map((change) => `  - ${change}`)].join("\n"));
-  }
+  if (plan.changes.length > 0) void pulumi.log.info(listed(CHANGES_TITLE, plan.changes));
   return plan;
 }

@@ -1,4 +1,5 @@
 import { contentHash } from "../node/contentHash";
+import { listed } from "./messages";
 
 /** What a controller's data disk is made of. */
 export interface DataDisk {
@@ -58,10 +59,10 @@ export function dataLossProblem(
     count > 1
       ? `the data on them is deleted, one member after the other joins again${lines.length === count ? "" : ", and the others keep theirs"}`
       : "all data of the cluster is deleted";
-  return [
+  return listed(
     `this change replaces data disks: ${what}. No VM or data disk was touched:`,
-    ...lines.map((line) => `  - ${line}`),
+    lines,
     "Set zones, dataDiskType, diskKmsKey and dataDiskSizeGb to what the disks are. To delete the data all the same, take a snapshot, and allow this one change:",
     `  pulumi config set etcd-on-gce:acceptDataLoss ${consent}`,
-  ].join("\n");
+  );
 }

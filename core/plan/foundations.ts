@@ -2,6 +2,7 @@ import { parseCidr } from "../cidr";
 import { controllerAddress, prefixed } from "../etcd/topology";
 import { SETTINGS, type Settings } from "../settings";
 import type { LastRun } from "./lastRun";
+import { listed } from "./messages";
 import type { Seen, SeenVm } from "./seen";
 
 const NAMED = ["namePrefix", "region", "networkName", "subnetName", "subnetwork"] as const;
@@ -18,13 +19,12 @@ export function foundationProblem(last: LastRun, settings: Settings): string {
     }),
     ...rangeProblem(last, settings.subnetCidr),
   ];
-  if (lines.length === 0) return "";
-  return [
+  return listed(
     "a cluster cannot change its region or network: this change would replace all its VMs at once. Nothing was touched:",
-    ...lines.map((text) => `  - ${text}`),
+    lines,
     "Then run `pulumi up`, also if an earlier run has begun such a change: it goes on from there.",
     "For another region or network make a new stack and restore a snapshot there: docs/operate/restore.md",
-  ].join("\n");
+  );
 }
 
 /** A subnet can grow in place, as long as the controllers keep their addresses. */
@@ -82,10 +82,9 @@ export function takenProblem(
     ...(isNetworkTaken && !hasOwn ? [`the network ${prefixed(namePrefix, networkName)}`] : []),
     ...vms.map((name) => `the VM ${name}`),
   ];
-  if (taken.length === 0) return "";
-  return [
+  return listed(
     "this project has what the cluster would make, and this stack has not made it:",
-    ...taken.map((what) => `  - ${what}`),
+    taken,
     "Delete it if nobody needs it, by `pulumi destroy` if a first run of this stack has made it; or set namePrefix to a word that goes before every name of this cluster.",
-  ].join("\n");
+  );
 }

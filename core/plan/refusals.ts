@@ -4,6 +4,7 @@ import type { Settings } from "../settings";
 import { type DataDisks, dataLossProblem, replacedDisks } from "./dataDisks";
 import { foundationProblem, leftoverProblem, regionProblem, takenProblem } from "./foundations";
 import type { LastRun } from "./lastRun";
+import { listed } from "./messages";
 import { backupToRestore, restoreOverDisksProblem, restoreProblem } from "./restore";
 import type { Seen } from "./seen";
 import { stepProblems } from "./steps";
@@ -69,9 +70,4 @@ function singleMemberProblem({ controllerCount, etcdVersion }: Settings): string
   return needed
     ? `etcdVersion: got ${JSON.stringify(etcdVersion)}; a single member can lose acknowledged writes with it: use ${needed} or later, or controllerCount 3`
     : "";
-}
-
-/** A title with a line for each, where there are any. */
-export function listed(title: string, lines: readonly string[]): string {
-  return lines.length === 0 ? "" : [title, ...lines.map((line) => `  - ${line}`)].join("\n");
 }

@@ -2,6 +2,7 @@ import { parseBackup } from "../etcd/backup";
 import { parseVersion } from "../etcd/version";
 import type { Settings } from "../settings";
 import type { LastRun } from "./lastRun";
+import { listed } from "./messages";
 
 /** The backup that this run puts in the place of all data; empty where an earlier run has done it. */
 export function backupToRestore(last: LastRun | undefined, { restoreFrom }: Settings): string {
@@ -20,12 +21,11 @@ export function restoreProblem(backup: string, { etcdVersion }: Settings): strin
 
 /** A restore changes all VMs at once, and reads the backup after that. */
 export function restoreOverDisksProblem(replaced: readonly string[]): string {
-  if (replaced.length === 0) return "";
-  return [
+  return listed(
     "restoreFrom: this run would delete data disks before it has read the backup. Nothing was touched:",
-    ...replaced.map((line) => `  - ${line}`),
+    replaced,
     "Set zones, dataDiskType, diskKmsKey and dataDiskSizeGb to what the disks are, and change them when the data is back. Or restore on a new stack.",
-  ].join("\n");
+  );
 }
 
 export function restoreLine(backup: string): string {

@@ -1,4 +1,4 @@
-import { overlaps, parseCidr } from "../cidr";
+import { holds, parseCidr } from "../cidr";
 import { IAP_SOURCE_RANGE } from "../etcd/topology";
 import type { Settings } from ".";
 import { BASTION } from "./bastion";
@@ -77,13 +77,6 @@ function checkSshSources(ranges: readonly string[], report: Report, { sshReach }
     const why = 'sshReach "external" connects to public addresses, and this is the range of IAP';
     report(ranges, `${why}; write the address of the machine that runs Pulumi`);
   }
-  if (sshReach === "iap" && !ranges.some(letsIapIn))
+  if (sshReach === "iap" && !ranges.some((range) => holds(range, IAP_SOURCE_RANGE)))
     report(ranges, `sshReach "iap" comes from ${IAP_SOURCE_RANGE}; add it`);
-}
-
-function letsIapIn(range: string): boolean {
-  const [cidr, iap] = [parseCidr(range), parseCidr(IAP_SOURCE_RANGE)];
-  return (
-    cidr !== undefined && iap !== undefined && cidr.prefixLength <= iap.prefixLength && overlaps(cidr, iap)
-  );
 }
