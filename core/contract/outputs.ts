@@ -1,4 +1,3 @@
-import { isObject } from "../json";
 import { parseMemberList } from "./memberList";
 
 /** Version of the outputs' contract: raised when an output is removed or changes its meaning. */
@@ -182,6 +181,10 @@ function isTime(value: unknown): boolean {
 
 function isUrlList(value: unknown): value is string[] {
   return Array.isArray(value) && value.every((url) => typeof url === "string" && /^https:\/\/\S+$/.test(url));
+}
+
+function isObject(value: unknown): value is Record<string, unknown> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function isMember(value: unknown): boolean {
