@@ -9,10 +9,12 @@ import { livingProcess, processesWith, recordOf, saveRecord } from "../../../com
 let directory: string;
 let child: ChildProcess;
 let pid: number;
-beforeEach(() => {
+beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), "processes-"));
-  child = spawn("sleep", ["60"], { env: { ...process.env, OF_LAB: "file:///a/state" } });
+  child = spawn("sh", ["-c", "echo; read line"], { env: { ...process.env, OF_LAB: "file:///a/state" } });
   pid = child.pid ?? 0;
+  // While it is being started, /proc shows none of its variables.
+  await new Promise((resolve) => child.stdout?.once("data", resolve));
 });
 afterEach(() => {
   child.kill("SIGKILL");
