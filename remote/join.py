@@ -193,9 +193,9 @@ def catch_up(declared: Declared) -> None:
 
 
 def promote(declared: Declared) -> None:
-    def is_promoted() -> bool:
+    def try_to_promote() -> bool:
         own = f"{status(LOCAL)['MemberID']:x}"
         return change("member", "promote", own, at=healthy_other(declared)) or own_role_is(declared, learner=False)
 
-    if not wait_until(60, "the learner is promoted", is_promoted):
+    if not wait_until(60, "the learner is promoted", try_to_promote):
         raise Refusal("MEMBER_CHANGE_REFUSED: the cluster refused to promote the learner; run 'pulumi up' again")

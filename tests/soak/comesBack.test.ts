@@ -1,4 +1,4 @@
-import { CLIENTS_MAY_REACH, Cluster } from "../e2e/harness/cluster";
+import { CLIENTS_MAY_REACH, Cluster, etcdctlFor } from "../e2e/harness/cluster";
 import { untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
 import { expectNothingLost, startClients } from "../e2e/harness/watched";
@@ -44,7 +44,7 @@ async function expectWhole(): Promise<void> {
 test("after a disk that was full for long", async () => {
   await lab.must("fill", VICTIM);
   // More than the log's file that is there already takes.
-  const put = `head -c 1000000 /dev/urandom | base64 -w0 | ETCDCTL_API=3 etcdctl --cacert=/etc/etcd/ca.pem --cert=/etc/etcd/kubernetes.pem --key=/etc/etcd/kubernetes-key.pem --endpoints=https://127.0.0.1:2379 put big >/dev/null`;
+  const put = `head -c 1000000 /dev/urandom | base64 -w0 | ${etcdctlFor()} put big >/dev/null`;
   await lab.onHost("controller-0", "bash", "-c", `for i in $(seq 100); do ${put}; done`);
   await untilStartedInVain(12);
   expect((await lab.run("verify")).output).toMatch(/^controller-1: /m);

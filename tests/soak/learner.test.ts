@@ -1,4 +1,4 @@
-import { Cluster } from "../e2e/harness/cluster";
+import { Cluster, etcdctlFor } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 
 const lab = new Lab();
@@ -11,9 +11,7 @@ exec /bin/sync "$@"`;
 
 /** What etcdctl says on a controller, with these endpoints, by the ends of their addresses. */
 function etcdctl(host: string, ends: readonly number[], words: string): Promise<string> {
-  const endpoints = ends.map((end) => `https://10.240.0.${end}:2379`).join();
-  const tls = "--cacert=ca.pem --cert=kubernetes.pem --key=kubernetes-key.pem";
-  const command = `cd /etc/etcd; etcdctl ${tls} --endpoints=${endpoints} ${words} 2>&1 || true`;
+  const command = `${etcdctlFor(ends.map((end) => `10.240.0.${end}`))} ${words} 2>&1 || true`;
   return lab.onHost(host, "sh", "-c", command);
 }
 
@@ -23,7 +21,7 @@ beforeAll(async () => {
   await lab.must("wipe", "controller-1");
   const plant = 'echo "$0" >/usr/local/bin/sync; chmod +x /usr/local/bin/sync';
   await lab.onHost("controller-1", "sh", "-c", plant, KILLING_SYNC);
-  await lab.up({}, "--replace", "**::member-1-converge");
+  await lab.upRefused({}, "--replace", "**::member-1-converge");
 });
 afterAll(() => lab.down());
 

@@ -1,4 +1,4 @@
-import { Cluster } from "../e2e/harness/cluster";
+import { Cluster, etcdctlFor } from "../e2e/harness/cluster";
 import { untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
 
@@ -40,8 +40,7 @@ async function expectMendedAsTold(): Promise<void> {
 test("an older copy of its disk, put back twice", async () => {
   await on(`systemctl stop etcd; cp -a ${DATA} /mnt/disks/etcd/copy; systemctl start etcd`);
   await untilWell(lab, VICTIM);
-  const put =
-    "ETCDCTL_API=3 etcdctl --cacert=/etc/etcd/ca.pem --cert=/etc/etcd/kubernetes.pem --key=/etc/etcd/kubernetes-key.pem --endpoints=https://127.0.0.1:2379 put key";
+  const put = `${etcdctlFor()} put key`;
   await lab.onHost("controller-0", "bash", "-c", `for i in $(seq 300); do ${put} $i >/dev/null; done`);
   await on(
     `systemctl stop etcd; rm -rf ${DATA}; cp -a /mnt/disks/etcd/copy ${DATA}; echo broken >${DATA}/snap/db`,

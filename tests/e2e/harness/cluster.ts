@@ -6,8 +6,11 @@ export const SEED_IDS = ["f98dc20bce6225a0", "ffed16798470cab5", "3a57933972cb51
 /** Lets the clients of a test reach the members; see {@link Workload}. */
 export const CLIENTS_MAY_REACH = { "apiServerSourceRanges[0]": "10.240.0.1/32" };
 
-const ETCDCTL =
-  "ETCDCTL_API=3 etcdctl --cacert=/etc/etcd/ca.pem --cert=/etc/etcd/kubernetes.pem --key=/etc/etcd/kubernetes-key.pem --endpoints=https://127.0.0.1:2379";
+/** etcdctl in a controller's shell, for the members at these addresses. */
+export function etcdctlFor(addresses = ["127.0.0.1"]): string {
+  const tls = "--cacert=/etc/etcd/ca.pem --cert=/etc/etcd/kubernetes.pem --key=/etc/etcd/kubernetes-key.pem";
+  return `etcdctl ${tls} --endpoints=${addresses.map((address) => `https://${address}:2379`).join()}`;
+}
 
 /** What the cluster itself says, asked on a controller. */
 export class Cluster {
@@ -88,7 +91,7 @@ export class Cluster {
 
   /** Writes on a controller until etcd refuses, with the smallest quota: under one key, or with `$i` in it under many. */
   async fillDatabase(key: string): Promise<void> {
-    const put = `head -c 1000000 /dev/urandom | base64 -w0 | ${ETCDCTL} put ${key}`;
+    const put = `head -c 1000000 /dev/urandom | base64 -w0 | ${etcdctlFor()} put ${key}`;
     const loop = `for i in $(seq 90); do ${put} 2>&1 || exit 0; done | tail -n1`;
     const said = await this.lab.onHost("controller-0", "bash", "-c", `set -o pipefail; ${loop}`);
     expect(said).toContain("mvcc: database space exceeded");
@@ -96,7 +99,7 @@ export class Cluster {
 
   /** Writes so many keys of 1 MB, from `key-0` on. */
   async writeMegabytes(count: number): Promise<void> {
-    const put = `head -c 1000000 /dev/urandom | ${ETCDCTL} put key-$i >/dev/null`;
+    const put = `head -c 1000000 /dev/urandom | ${etcdctlFor()} put key-$i >/dev/null`;
     for (let from = 0; from < count; from += 50) {
       const loop = `for i in $(seq ${from} ${Math.min(from + 50, count) - 1}); do ${put}; done`;
       await this.lab.onHost("controller-0", "bash", "-c", `set -e -o pipefail; ${loop}`);
