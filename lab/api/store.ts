@@ -67,6 +67,10 @@ export class Store {
       .map(([path, resource]) => ({ path, resource: structuredClone(resource) }));
   }
 
+  find(holds: (resource: Readonly<Resource>) => boolean): Resource | undefined {
+    return structuredClone(Object.values(this.state.resources).find(holds));
+  }
+
   put(path: string, resource: Resource): void {
     this.state.resources[path] = structuredClone(resource);
     this.save();

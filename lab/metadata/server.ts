@@ -89,10 +89,7 @@ function toJson(value: unknown): string {
 /** The running instance whose address the request comes from. */
 function callerOf(request: FastifyRequest, store: Store): Resource | undefined {
   const ip = request.ip.replace(/^::ffff:/, "");
-  return store
-    .list("projects/")
-    .map(({ resource }) => resource)
-    .find((resource) => resource.kind === "compute#instance" && instanceIp(resource) === ip);
+  return store.find((resource) => resource.kind === "compute#instance" && instanceIp(resource) === ip);
 }
 
 function etagOf(found: unknown): string {

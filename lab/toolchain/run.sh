@@ -20,7 +20,7 @@ if [[ ! -e $bundle ]]; then
   mkdir -p "$bundles"
   # Elsewhere first: two may do this at the same time.
   work=$(mktemp "$bundles/.new.XXXXXX")
-  "$root/node_modules/.bin/esbuild" "$root/$entry" --bundle --platform=node --format=cjs --packages=external \
+  "$root/node_modules/.bin/esbuild" "$root/$entry" --bundle --platform=node --format=cjs --external:ssh2 \
     --log-level=warning --allow-overwrite --outfile="$work" >&2
   mv "$work" "$bundle"
   find "$bundles" -name "${name%.ts}-*.cjs" ! -name "${bundle##*/}" -delete
