@@ -21,6 +21,8 @@ from reasons import Reasons
 
 # The engine's clock dates certificates, and this node's may be some seconds behind it.
 CLOCK_LIMIT_S = 60
+# Without the CAs that the image trusts: none of them has a say about a member.
+OPENSSL = ("env", "SSL_CERT_DIR=/dev/null", "SSL_CERT_FILE=/dev/null", "openssl")
 
 
 def certificates_in(text: str) -> list[str]:
@@ -28,14 +30,12 @@ def certificates_in(text: str) -> list[str]:
 
 
 def verify(bundle: Path, certificate: str, *flags: str) -> Ended:
-    """By the CAs of the bundle, and not those that the image trusts besides."""
-    openssl = ("env", "SSL_CERT_DIR=/dev/null", "openssl", "verify")
-    return run(*openssl, *flags, "-CAfile", str(bundle), stdin=certificate, errors=True)
+    return run(*OPENSSL, "verify", *flags, "-CAfile", str(bundle), stdin=certificate, errors=True)
 
 
 def has_its_key(pki: Path) -> bool:
-    of_certificate = run("openssl", "x509", "-in", f"{pki}/kubernetes.pem", "-noout", "-pubkey")
-    of_key = run("openssl", "pkey", "-in", f"{pki}/kubernetes-key.pem", "-pubout")
+    of_certificate = run(*OPENSSL, "x509", "-in", f"{pki}/kubernetes.pem", "-noout", "-pubkey")
+    of_key = run(*OPENSSL, "pkey", "-in", f"{pki}/kubernetes-key.pem", "-pubout")
     return of_certificate.status == 0 and of_certificate.output == of_key.output
 
 
@@ -53,7 +53,7 @@ def served_certificate(endpoint: str, pki: Path = ETC) -> str:
     waits for a quorum, accepts connections and says nothing.
     """
     client = ("-cert", f"{pki}/kubernetes.pem", "-key", f"{pki}/kubernetes-key.pem")
-    session = run("openssl", "s_client", "-connect", endpoint.rpartition("/")[2], *client, limit_s=10)
+    session = run(*OPENSSL, "s_client", "-connect", endpoint.rpartition("/")[2], *client, limit_s=10)
     return next(iter(certificates_in(session.output)), "")
 
 
@@ -116,7 +116,7 @@ def wait_for_validity(pki: Path) -> None:
 def times(which: str, *files: Path) -> list[int]:
     """`startdate` or `enddate` of each certificate."""
     found = certificates_in("".join(file.read_text() for file in files))
-    said = [run("openssl", "x509", "-noout", f"-{which}", stdin=certificate).output for certificate in found]
+    said = [run(*OPENSSL, "x509", "-noout", f"-{which}", stdin=certificate).output for certificate in found]
     return [ssl.cert_time_to_seconds(text.strip().partition("=")[2]) for text in said]
 
 
@@ -156,5 +156,5 @@ def replace_useless_leaf() -> None:
 
 def bundle_is_in_time() -> bool:
     """At least one CA in place has not expired."""
-    in_time = ("openssl", "x509", "-noout", "-checkend", "0")
+    in_time = (*OPENSSL, "x509", "-noout", "-checkend", "0")
     return any(run(*in_time, stdin=ca).status == 0 for ca in certificates_in((CURRENT_PKI / "ca.pem").read_text()))
