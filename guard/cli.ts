@@ -1,5 +1,6 @@
-import { parseArgs } from "node:util";
+import { Option } from "@commander-js/extra-typings";
 import { isObject, jsonOf } from "../core/json";
+import { commandLine } from "../scripts/commandLine";
 import { judgePreview } from "./judge";
 import { renderMarkdown, renderUnjudged } from "./markdown";
 import { overridesInBody } from "./overrides";
@@ -13,88 +14,45 @@ export interface GuardIo {
   readonly err: (text: string) => void;
 }
 
-const USAGE = `usage: npm run --silent guard -- [options] [FILE]
-
-Judges what \`pulumi preview --json\` printed, from FILE or stdin.
-
-  --format markdown|json   default markdown
-  --allow RULE:SUBJECT     allows one finding; repeatable
-  --pr-body-file FILE      allows what the pull request's body names: etcd-guard-allow: STACK RULE:SUBJECT
-  --pull-request FILE      the same, of the pull request as GitHub's API gives it
-  --stack STACK            named in the Markdown also when nothing can be judged
-
-exit code: 0 safe, 1 unsafe, 2 input not understood or preview incomplete
-`;
+const ABOUT = `Judges what \`pulumi preview --json\` printed, from a file or stdin.
+Exit code: 0 safe, 1 unsafe, 2 input not understood or preview incomplete.`;
 
 /** Runs the guard on command-line arguments and returns its exit code. */
 export function runGuard(args: readonly string[], io: GuardIo): 0 | 1 | 2 {
-  let stack: string | undefined;
+  const line = commandLine("guard", ABOUT, "named in the Markdown also when nothing can be judged")
+    .argument("[file]")
+    .addOption(new Option("--format <format>").choices(["markdown", "json"]).default("markdown"))
+    .option(
+      "--allow <rule:subject>",
+      "allows one finding; repeatable",
+      (one, all: string[]) => [...all, one],
+      [],
+    )
+    .option("--pr-body-file <file>", "allows what a pull request names: etcd-guard-allow: STACK RULE:SUBJECT")
+    .option("--pull-request <file>", "the same, of the pull request as GitHub's API gives it")
+    .parse(args, { from: "user" });
+  const { stack, format, allow: overrides, prBodyFile, pullRequest } = line.opts();
   try {
-    const { file, format, overrides, isHelp, ...given } = readArguments(args);
-    if (isHelp) {
-      io.out(USAGE);
-      return 0;
-    }
-    if (format === "markdown") stack = given.stack;
-    const body = given.body === undefined ? "" : io.read(given.body);
-    const described = given.pullRequest === undefined ? body : bodyOf(io.read(given.pullRequest));
-    const inBody = overridesInBody(described);
-    const report = judgePreview(parseJson(io.read(file)), { overrides, inBody, stack: given.stack });
+    const body = prBodyFile === undefined ? "" : io.read(prBodyFile);
+    const inBody = overridesInBody(pullRequest === undefined ? body : bodyOf(io.read(pullRequest)));
+    const report = judgePreview(parseJson(io.read(line.args[0] ?? "-")), { overrides, inBody, stack });
     io.out(format === "json" ? `${JSON.stringify(report, undefined, 2)}\n` : renderMarkdown(report));
     return report.exitCode;
   } catch (error) {
     // Never taken for safe or unsafe.
     const problem = problemOf(error);
     io.err(`etcd preview guard: ${problem}\n`);
-    if (stack !== undefined) io.out(renderUnjudged(stack, problem));
+    if (stack !== undefined && format === "markdown") io.out(renderUnjudged(stack, problem));
     return 2;
   }
 }
 
 /** An error's own text may quote the input, which may hold a secret. */
 export function problemOf(error: unknown): string {
-  if (error instanceof GuardInputError || error instanceof UsageError) return error.message;
+  if (error instanceof GuardInputError) return error.message;
   return error instanceof Error && "code" in error
     ? `${error.code}: a file cannot be read`
     : "unexpected error";
-}
-
-class UsageError extends Error {}
-
-function readArguments(args: readonly string[]) {
-  const { values, positionals } = parse(args);
-  const format = values.format ?? "markdown";
-  if (format !== "markdown" && format !== "json")
-    throw new UsageError(`--format is markdown or json\n\n${USAGE}`);
-  if (positionals.length > 1) throw new UsageError(`one FILE at most\n\n${USAGE}`);
-  return {
-    file: positionals[0] ?? "-",
-    format,
-    overrides: values.allow ?? [],
-    body: values["pr-body-file"],
-    pullRequest: values["pull-request"],
-    stack: values.stack,
-    isHelp: values.help === true,
-  };
-}
-
-function parse(args: readonly string[]) {
-  try {
-    return parseArgs({
-      args: [...args],
-      allowPositionals: true,
-      options: {
-        format: { type: "string" },
-        allow: { type: "string", multiple: true },
-        "pr-body-file": { type: "string" },
-        "pull-request": { type: "string" },
-        stack: { type: "string" },
-        help: { type: "boolean", short: "h" },
-      },
-    });
-  } catch (error) {
-    throw new UsageError(`${error instanceof Error ? error.message : "bad arguments"}\n\n${USAGE}`);
-  }
 }
 
 /** A pull request without a description has `null`. */

@@ -43,7 +43,7 @@ export interface Given {
  * @throws GuardInputError when the input is not understood.
  */
 export function judgePreview(json: unknown, given: Given = {}): Report {
-  const { steps, diagnostics } = readPreview(json);
+  const { steps = [], diagnostics } = readPreview(json);
   const { program, errors } = messagesIn(diagnostics);
   const changes = changesIn(steps);
   const stack = steps[0] ? parseUrn(steps[0].urn).stack : (given.stack ?? "");

@@ -1,8 +1,6 @@
 import { readFileSync } from "node:fs";
+import { err, out, runTool } from "../scripts/commandLine";
 import { runGuard } from "./cli";
 
-process.exitCode = runGuard(process.argv.slice(2), {
-  read: (file) => readFileSync(file === "-" ? 0 : file, "utf8"),
-  out: (text) => void process.stdout.write(text),
-  err: (text) => void process.stderr.write(text),
-});
+const read = (file: string) => readFileSync(file === "-" ? 0 : file, "utf8");
+void runTool("preview guard", 2, (args) => runGuard(args, { read, out, err }));

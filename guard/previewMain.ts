@@ -1,4 +1,5 @@
 import { spawnSync } from "node:child_process";
+import { err, out } from "../scripts/commandLine";
 import { nearlyFull } from "../verify/nearlyFull";
 import { runPreview } from "./previewCommand";
 import { plain } from "./terminal";
@@ -14,13 +15,13 @@ process.exitCode = runPreview(args, {
     if (error && !("code" in error && error.code === "ENOENT")) throw error;
     return error ? undefined : stdout;
   },
-  out: (text) => void process.stdout.write(text),
-  err: (text) => void process.stderr.write(text),
+  out,
+  err,
   isColoured: process.stdout.isTTY === true && !process.env.NO_COLOR,
 });
 
 // Pulumi asks Google alone, which does not know how full etcd is.
 const [, stack] = /(?:^| )(?:-s|--stack)[ =](\S+)/.exec(args.join(" ")) ?? [];
 nearlyFull(stack).then((lines) => {
-  for (const line of lines) process.stdout.write(`! ${plain(line)}\n`);
+  for (const line of lines) out(`! ${plain(line)}\n`);
 });

@@ -1,4 +1,3 @@
-import { parseArgs } from "node:util";
 import { programFiles } from "../components/nodeFiles";
 import { renderNodeBundle } from "../core/node/nodeBundle";
 import { renderSentRun } from "../core/node/phases";
@@ -6,37 +5,31 @@ import { readStackExport, type StateResource } from "../core/stackExport";
 import { accessOf } from "../ssh/access";
 import { exportStack } from "../ssh/exportStack";
 import { REBOOT } from "../verify/checks";
+import type { VerifyIo } from "../verify/cli";
 import { type DeclaredMember, declaredCluster } from "../verify/declared";
 import { observe } from "../verify/observe";
 import { type ObservedNode, readReport } from "../verify/observed";
 import type { Answer } from "../verify/report";
 import { runOnNode } from "../verify/ssh";
+import { commandLine, out, runTool } from "./commandLine";
 
-const USAGE = `usage: npm run --silent reboot -- [--stack STACK]
-
-Restarts the controllers that \`npm run verify\` calls due: one after the other, the leader last, and each only while every
-other member is healthy. After a stop, run it again: it goes on with those that are left.
-`;
+const ABOUT = `Restarts the controllers that \`npm run verify\` calls due: one after the other, the leader last, and each only while every other member is healthy.
+After a stop, run it again: it goes on with those that are left.`;
 
 const PAUSE_S = 5;
 const LIMIT_S = 900;
 
 /** What the command needs from outside; tests give their own. */
-export interface RebootIo {
-  readonly exportStack: (stack: string | undefined) => Promise<string>;
-  readonly observe: (member: DeclaredMember, state: readonly StateResource[]) => Promise<Answer>;
+export interface RebootIo extends VerifyIo {
   /** Restarts a controller, or says why not. */
   readonly restart: (member: DeclaredMember, state: readonly StateResource[]) => Promise<string | undefined>;
   readonly pause: (seconds: number) => Promise<void>;
-  readonly out: (text: string) => void;
 }
 
 /** @throws Error saying where it has stopped. */
 export async function reboot(args: readonly string[], io: RebootIo): Promise<void> {
-  const options = { stack: { type: "string", short: "s" }, help: { type: "boolean", short: "h" } } as const;
-  const { values } = parseArgs({ args: [...args], options });
-  if (values.help) return io.out(USAGE);
-  const state = readStackExport(await io.exportStack(values.stack));
+  const { stack } = commandLine("reboot", ABOUT).parse(args, { from: "user" }).opts();
+  const state = readStackExport(io.exportStack(stack));
   const { members } = declaredCluster(state);
   const seen = await Promise.all(
     members.map(async (member) => ({ member, node: await nodeOf(member, io.observe(member, state)) })),
@@ -111,9 +104,5 @@ export function restartScript({
 
 if (require.main === module) {
   const pause = (seconds: number) => new Promise<void>((resolve) => setTimeout(resolve, seconds * 1000));
-  const out = (text: string) => void process.stdout.write(text);
-  reboot(process.argv.slice(2), { exportStack, observe, restart, pause, out }).catch((error: Error) => {
-    process.stderr.write(`etcd reboot: ${error.message}\n`);
-    process.exitCode = 1;
-  });
+  void runTool("reboot", 1, (args) => reboot(args, { exportStack, observe, restart, pause, out }));
 }

@@ -1,12 +1,9 @@
-import { parseArgs } from "node:util";
-import execa from "execa";
 import { isObject } from "../core/json";
+import { pulumiStack } from "../ssh/exportStack";
+import { commandLine, out, runTool } from "./commandLine";
 
-const USAGE = `usage: npm run --silent recover -- [--stack STACK]
-
-After a run that was killed: what Google was just making may be there, and the state does not know it. Puts it into
-the state, for \`pulumi up --refresh\` to look at: what is there is kept, what is not is made.
-`;
+const ABOUT = `After a run that was killed: what Google was just making may be there, and the state does not know it.
+Puts it into the state, for \`pulumi up --refresh\` to look at: what is there is kept, what is not is made.`;
 
 interface Resource {
   readonly urn: string;
@@ -88,31 +85,13 @@ function text(inputs: Readonly<Record<string, unknown>>, name: string, urn: stri
 
 /** What was done, to tell. @throws Error when the state cannot be read or written. */
 export function recover(args: readonly string[]): string {
-  const { values } = parseArgs({
-    args: [...args],
-    options: { stack: { type: "string", short: "s" }, help: { type: "boolean", short: "h", default: false } },
-  });
-  if (values.help) return USAGE;
-  const choice = ["--non-interactive", ...(values.stack === undefined ? [] : ["--stack", values.stack])];
-  const found = recovered(pulumi(["stack", "export", ...choice]));
+  const { stack } = commandLine("recover", ABOUT).parse(args, { from: "user" }).opts();
+  const found = recovered(pulumiStack(stack, ["export"]));
   if (!found) return "Nothing was under way: run `pulumi up`.\n";
   // It refuses while somebody else works on the stack.
-  pulumi(["stack", "import", ...choice], found.state);
+  pulumiStack(stack, ["import"], found.state);
   const list = found.urns.map((urn) => `  ${urn.split("::").pop()}\n`).join("");
   return `In the state now:\n${list || "  nothing that was not there\n"}Run \`pulumi up --refresh\`.\n`;
 }
 
-function pulumi(args: readonly string[], input = ""): string {
-  const { stdout, stderr, exitCode } = execa.sync("pulumi", args, { reject: false, input });
-  if (exitCode === 0) return stdout;
-  throw new Error(`pulumi ${args[0]} ${args[1]}: ${stderr || "pulumi is not on the PATH"}`);
-}
-
-if (require.main === module) {
-  try {
-    process.stdout.write(recover(process.argv.slice(2)));
-  } catch (error) {
-    process.stderr.write(`etcd recover: ${(error as Error).message}\n`);
-    process.exitCode = 1;
-  }
-}
+if (require.main === module) void runTool("recover", 1, (args) => out(recover(args)));

@@ -1,21 +1,14 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import { parseArgs } from "node:util";
 import { shellQuote } from "../core/node/shell";
 import { readStackExport } from "../core/stackExport";
+import { commandLine, err, out, runTool } from "../scripts/commandLine";
 import { accessOf, controllersOf } from "./access";
 import { withSsh } from "./client";
 import { exportStack } from "./exportStack";
 import { Journals, withoutKeys } from "./journals";
 
-const USAGE = `usage: npm run --silent logs -- [--stack STACK] [--inside] [--since TIME] [--follow]
-
-What etcd and the phases of \`pulumi up\` say on all controllers, in the order in which it was said (UTC).
-
-  --since TIME  as journalctl has it, such as "2 hours ago" or "2026-01-31 12:00"; default "1 hour ago"
-  --follow      goes on until Ctrl-C, 3 seconds behind
-  --inside      dial the internal addresses: from the VPC, or over a VPN
-`;
+const ABOUT = "What etcd and the phases of `pulumi up` say on all controllers, in the order of time (UTC).";
 
 /** Whoever is later than that is told out of order. */
 const BEHIND_S = 3;
@@ -23,26 +16,18 @@ const WHOSE = "_SYSTEMD_UNIT=etcd.service + UNIT=etcd.service + SYSLOG_IDENTIFIE
 
 /** @returns 0, or 1 when a controller could not be asked. */
 async function main(args: readonly string[]): Promise<number> {
-  const { values } = parseArgs({
-    args: [...args],
-    options: {
-      stack: { type: "string", short: "s" },
-      since: { type: "string", default: "1 hour ago" },
-      follow: { type: "boolean", short: "f", default: false },
-      inside: { type: "boolean", default: false },
-      help: { type: "boolean", short: "h", default: false },
-    },
-  });
-  if (values.help) {
-    process.stdout.write(USAGE);
-    return 0;
-  }
-  const exported = await exportStack(values.stack);
+  const values = commandLine("logs", ABOUT)
+    .option("--since <time>", 'as journalctl has it, such as "2026-01-31 12:00"', "1 hour ago")
+    .option("-f, --follow", `goes on until Ctrl-C, ${BEHIND_S} seconds behind`)
+    .option("--inside", "dial the internal addresses: from the VPC, or over a VPN", false)
+    .parse(args, { from: "user" })
+    .opts();
+  const exported = exportStack(values.stack);
   const state = readStackExport(exported);
   const hideKeys = withoutKeys(exported);
   const journals = new Journals();
   const tell = (until?: string) => {
-    for (const text of journals.take(until)) process.stdout.write(`${hideKeys(text)}\n`);
+    for (const text of journals.take(until)) out(`${hideKeys(text)}\n`);
   };
   const read = async (...flags: string[]): Promise<number> => {
     const command = `sudo journalctl --quiet --no-pager --utc --output=short-iso-precise ${flags.map(shellQuote).join(" ")} ${WHOSE}`;
@@ -52,7 +37,7 @@ async function main(args: readonly string[]): Promise<number> {
         run(argv, add),
       );
       if (status === 0) return 0;
-      process.stderr.write(`etcd logs: ${controller} could not be asked\n`);
+      err(`etcd logs: ${controller} could not be asked\n`);
       return 1;
     });
     return Math.max(...(await Promise.all(asked)));
@@ -82,12 +67,4 @@ function run([program = "", ...words]: readonly string[], take: (line: string) =
 
 // ssh gets Ctrl-C as well; the keys go after it.
 process.on("SIGINT", () => undefined);
-main(process.argv.slice(2)).then(
-  (code) => {
-    process.exitCode = code;
-  },
-  (error: Error) => {
-    process.stderr.write(`etcd logs: ${error.message}\n`);
-    process.exitCode = 2;
-  },
-);
+void runTool("logs", 2, main);

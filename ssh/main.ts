@@ -1,32 +1,18 @@
-import { spawn } from "node:child_process";
+import execa from "execa";
 import { readStackExport } from "../core/stackExport";
+import { runTool } from "../scripts/commandLine";
 import { accessOf } from "./access";
-import { parseRequest, USAGE, UsageError } from "./cli";
+import { parseRequest } from "./cli";
 import { withSsh } from "./client";
 import { exportStack } from "./exportStack";
 
-/** @returns what the command on the controller has ended with; 255 when ssh itself has failed. */
-async function main(tool: string, argv: readonly string[]): Promise<number> {
-  const { stack, controller, isInside, command } = parseRequest(tool, argv);
-  const access = accessOf(readStackExport(await exportStack(stack)), controller, isInside);
-  return withSsh(access, command === undefined ? [] : [command], ([program = "", ...words]) => {
-    const child = spawn(program, words, { stdio: "inherit" });
+// Ends as the command on the controller has; with 255 when ssh itself has failed.
+void runTool("ssh", 2, ([tool = "", ...args]) => {
+  const { stack, controller, isInside, command } = parseRequest(tool, args);
+  const access = accessOf(readStackExport(exportStack(stack)), controller, isInside);
+  return withSsh(access, command === undefined ? [] : [command], async ([program = "", ...words]) => {
     // The terminal sends Ctrl-C to ssh as well, which passes it on or ends; the key goes after that.
     process.on("SIGINT", () => undefined);
-    return new Promise((resolve, reject) => {
-      child.on("error", reject);
-      child.on("close", (code) => resolve(code ?? 255));
-    });
+    return (await execa(program, words, { stdio: "inherit", reject: false })).exitCode ?? 255;
   });
-}
-
-const [tool = "", ...argv] = process.argv.slice(2);
-main(tool, argv).then(
-  (code) => {
-    process.exitCode = code;
-  },
-  (error: Error) => {
-    console.error(`error: ${error.message}${error instanceof UsageError ? `\n${USAGE}` : ""}`);
-    process.exitCode = 2;
-  },
-);
+});

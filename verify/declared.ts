@@ -29,7 +29,7 @@ export interface DeclaredMember {
   readonly backupBucket: string;
   /** The program, the unit and etcd.env, as they were sent. */
   readonly files: SentFiles;
-  readonly certificates: { readonly ca: string; readonly cert: string; readonly key: string };
+  readonly certificates: { readonly ca: string; readonly cert: string };
   /** The name of the resource that, replaced, has every phase run again on this member. */
   readonly install: string;
 }
@@ -88,7 +88,7 @@ function expiry(state: readonly StateResource[]): Readonly<Record<string, string
 function declaredMember(commands: ReadonlyMap<string, StateResource>, index: number): DeclaredMember {
   const command = (phase: MemberPhase) => commands.get(commandName(index, phase)) as StateResource;
   const install = command("install");
-  const converge = parsePhase("converge", lastCommand(command("converge")));
+  const converge = parsePhase("converge", text(command("converge"), "create"));
   const bundle = parseNodeBundle(text(install, "stdin"));
   const installed = parsePhase("install", bundle.command);
   const option = (name: keyof PhaseValues<"converge">) =>
@@ -107,15 +107,10 @@ function declaredMember(commands: ReadonlyMap<string, StateResource>, index: num
   };
 }
 
-/** `create` until the command has been updated once; both are the same text but for bootstrap's. */
-function lastCommand(command: StateResource): string {
-  return text(command, "update" in command.inputs ? "update" : "create");
-}
-
 function certificates(bootstrap: StateResource): DeclaredMember["certificates"] {
   const files = parseCertificateFiles(text(bootstrap, "stdin"));
   const file = (name: string) => needed(files[name], bootstrap.name, name);
-  return { ca: file("ca.pem"), cert: file("kubernetes.pem"), key: file("kubernetes-key.pem") };
+  return { ca: file("ca.pem"), cert: file("kubernetes.pem") };
 }
 
 function text(command: StateResource, property: string): string {

@@ -9,7 +9,7 @@ const LIMIT_S = 10;
 /** A line with the way out for each member whose database is nearly full; none where nobody can be asked. */
 export async function nearlyFull(stack: string | undefined): Promise<string[]> {
   try {
-    const state = readStackExport(await exportStack(stack));
+    const state = readStackExport(exportStack(stack));
     const cluster = declaredCluster(state);
     const answers = await Promise.all(cluster.members.map((member) => observe(member, state, LIMIT_S)));
     const full = compare(cluster, answers, new Date()).findings.filter(({ check }) => check === "database");

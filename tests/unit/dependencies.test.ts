@@ -7,6 +7,7 @@ const UNIMPORTED = {
   "@swc/jest": "jest.config.js",
   "@types/jest": "types of tests",
   "@types/node": "types of Node.js",
+  commander: "@commander-js/extra-typings is it, with types of the flags",
   jest: "npm test",
   "ts-node": "Pulumi's Node.js host",
   tsx: "guard, verify and scripts run by it",

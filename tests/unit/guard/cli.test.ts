@@ -53,11 +53,4 @@ test("what is not understood ends with 2 and quotes nothing", () => {
   const bad = run([], { "-": 'error: token "hunter2" is bad' });
   expect(bad).toMatchObject({ code: 2, out: "", err: expect.stringContaining("the input is not JSON") });
   expect(bad.err).not.toContain("hunter2");
-  expect(run(["--format", "xml"], { "-": safe }).code).toBe(2);
-  expect(run(["--nonsense"], { "-": safe }).code).toBe(2);
-  expect(run(["a", "b"], { a: safe }).code).toBe(2);
-});
-
-test("--help", () => {
-  expect(run(["--help"], {})).toMatchObject({ code: 0, out: expect.stringContaining("usage:") });
 });

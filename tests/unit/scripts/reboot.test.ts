@@ -9,7 +9,7 @@ async function run(reports: Readonly<Record<string, readonly string[]>>, refusal
   const said: string[] = [];
   const restarted: string[] = [];
   const ended = await reboot([], {
-    exportStack: async () => JSON.stringify(stackExport()),
+    exportStack: () => JSON.stringify(stackExport()),
     observe: async ({ controller }) => {
       const own = left.get(controller) ?? [];
       const next = (own.length > 1 ? own.shift() : own[0]) ?? report();

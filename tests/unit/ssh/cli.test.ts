@@ -1,4 +1,4 @@
-import { parseRequest, UsageError } from "../../../ssh/cli";
+import { parseRequest } from "../../../ssh/cli";
 
 const FLAGS =
   "--endpoints=https://127.0.0.1:2379 --cacert=/etc/etcd/ca.pem --cert=/etc/etcd/kubernetes.pem --key=/etc/etcd/kubernetes-key.pem";
@@ -20,11 +20,11 @@ test("etcdctl's arguments are quoted for the shell there", () => {
   });
 });
 
-test.each([
-  ["ssh", []],
-  ["ssh", ["--stack"]],
-  ["ssh", ["--stakc", "dev", "controller-0"]],
-  ["etcdctl", ["--on", "controller-1"]],
-])("%s %j cannot be understood", (tool, argv) => {
-  expect(() => parseRequest(tool, argv)).toThrow(UsageError);
+test("a stack is named as Pulumi takes it, and an empty name is not the selected stack's", () => {
+  expect(parseRequest("ssh", ["-s=dev", "controller-0"]).stack).toBe("dev");
+  expect(() => parseRequest("ssh", ["--stack", "", "controller-0"])).toThrow("--stack: got nothing");
+});
+
+test("what follows etcdctl's first word is etcdctl's", () => {
+  expect(parseRequest("etcdctl", ["put", "--help", "--", "-s"]).command).toMatch(/ put --help -- -s$/);
 });

@@ -2,10 +2,10 @@ import { runVerify } from "../../../verify/cli";
 import { differing, report, stackExport } from "./cluster";
 
 async function run(args: string[], answer = report(), state?: string) {
-  const said = { out: "", err: "" };
+  const said = { out: "" };
   const asked: (string | undefined)[] = [];
   const code = await runVerify(args, {
-    exportStack: async (stack) => {
+    exportStack: (stack) => {
       asked.push(stack);
       return state ?? JSON.stringify(stackExport());
     },
@@ -13,17 +13,14 @@ async function run(args: string[], answer = report(), state?: string) {
     out: (text) => {
       said.out += text;
     },
-    err: (text) => {
-      said.err += text;
-    },
   });
   return { code, asked, ...said };
 }
 
 test("ends with 0 as declared, 1 with drift", async () => {
-  expect(await run([])).toMatchObject({ code: 0, asked: [undefined], err: "" });
+  expect(await run([])).toMatchObject({ code: 0, asked: [undefined] });
   const drift = await run(["-s", "dev"], differing("health", "endpoint health", "healthy", "unhealthy"));
-  expect(drift).toMatchObject({ code: 1, asked: ["dev"], err: "" });
+  expect(drift).toMatchObject({ code: 1, asked: ["dev"] });
 });
 
 test("prints JSON for machines", async () => {
@@ -35,27 +32,12 @@ test("prints JSON for machines", async () => {
   });
 });
 
-test("what cannot be compared ends with 2", async () => {
-  expect(await run([], undefined, "{}")).toMatchObject({
-    code: 2,
-    out: "",
-    err: expect.stringContaining("no member list"),
-  });
-  expect(await run(["--format", "xml"])).toMatchObject({
-    code: 2,
-    asked: [],
-    err: expect.stringContaining("--format: got xml"),
-  });
-  expect((await run(["--nonsense"])).code).toBe(2);
-});
+test("a stack without a cluster cannot be compared", () =>
+  expect(run([], undefined, "{}")).rejects.toThrow("no member list"));
 
 test("takes the days within which no certificate may end", async () => {
   expect((await run(["--expiry-days", "20000"])).out).toContain("cluster: certificate kubernetes\n");
   for (const bad of ["-1", "x", "1.5"]) {
-    expect(await run([`--expiry-days=${bad}`])).toMatchObject({ code: 2, asked: [] });
+    await expect(run([`--expiry-days=${bad}`])).rejects.toThrow(`--expiry-days: got ${bad};`);
   }
-});
-
-test("--help", async () => {
-  expect(await run(["--help"])).toMatchObject({ code: 0, asked: [], out: expect.stringContaining("usage:") });
 });

@@ -25,7 +25,7 @@ test("a member is read from its commands, secrets in the clear", () => {
     version: "3.4.10",
     sha256: "a".repeat(64),
     initialCluster: CONTROLLERS.map((c) => `${c.name}=${c.peerUrl}`).join(","),
-    certificates: CERTIFICATES,
+    certificates: { ca: CERTIFICATES.ca, cert: CERTIFICATES.cert },
     install: "member-1-install",
   });
   expect(Object.keys(members[1]?.files ?? {})).toContain("etcd.service");
