@@ -1,0 +1,39 @@
+import { spawn } from "node:child_process";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { setTimeout } from "node:timers/promises";
+import { ROOT } from "../../../checkout";
+
+const checkout = mkdtempSync(join(tmpdir(), "interrupted-"));
+afterAll(() => rmSync(checkout, { recursive: true }));
+
+const SCRIPTS = {
+  "lab/bin/test": readFileSync(join(ROOT, "lab/bin/test"), "utf8"),
+  "lab/bin/setup": "",
+  "lab/toolchain/machine.sh": "",
+  "lab/bin/lab": 'rmdir "$ETCD_LAB_DIR"; touch "$1"',
+  npm: `[[ $2 != test:e2e ]] || { mkdir "$ETCD_LAB_TESTS/lab"; trap 'touch ended' TERM; }; sleep 30 & touch "$2"; wait`,
+};
+
+async function expectFiles(...names: string[]): Promise<void> {
+  const missing = () => names.filter((name) => !existsSync(join(checkout, name)));
+  for (let tries = 0; missing().length > 0 && tries < 200; tries++) await setTimeout(100);
+  expect(missing()).toEqual([]);
+}
+
+test("SIGTERM to `npm test` and its reader ends tests and labs", async () => {
+  for (const [name, text] of Object.entries(SCRIPTS)) {
+    mkdirSync(dirname(join(checkout, name)), { recursive: true });
+    writeFileSync(join(checkout, name), `#!/bin/bash\n${text}`, { mode: 0o755 });
+  }
+  const env = { PATH: `${checkout}:${process.env.PATH}`, TMPDIR: checkout };
+  const run = spawn("lab/bin/test", { cwd: checkout, env, detached: true });
+  const ended = new Promise((resolve) => run.once("exit", resolve));
+  await expectFiles("check", "test:e2e");
+  run.stdout.destroy();
+  run.stderr.destroy();
+  process.kill(-Number(run.pid), "SIGTERM");
+  await ended;
+  await expectFiles("ended", "down");
+});
