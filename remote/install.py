@@ -107,8 +107,9 @@ def unpack(node: Install, tarball: Path, directory: Path) -> None:
             path.chmod(0o755)
         else:
             clear(path)
-    said = run(f"{directory}/etcd", "--version").output.splitlines() or [""]
-    holds = said[0].replace("etcd Version: ", "")
+    # On Arm, 3.4 answers only with this variable, and after a warning.
+    said = run("env", "ETCD_UNSUPPORTED_ARCH=arm64", f"{directory}/etcd", "--version").output
+    holds = said.partition("etcd Version: ")[2].partition("\n")[0]
     if holds != node.version:
         words = f"the tarball holds etcd '{holds}', declared is {node.version}; check etcdVersion and etcdSha256"
         raise Refusal(f"WRONG_RELEASE: {words}")

@@ -405,3 +405,9 @@ describe("as the program sends it: one script on stdin", () => {
     expect(node.calls()).toEqual([]);
   });
 });
+
+test("installs 3.4 on Arm, where etcd ends at once unless it is told to run there", () => {
+  node.write("/fake/arm", "");
+  expect(install({})).toMatchObject({ code: 0 });
+  expect(node.exists(`/opt/etcd/v${VERSION}/etcd`)).toBe(true);
+});
