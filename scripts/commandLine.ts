@@ -2,9 +2,12 @@ import { Command, CommanderError } from "@commander-js/extra-typings";
 
 /** The command line of an npm script. Its `parse` throws once it has printed the help, or what is wrong. */
 export function commandLine(script: string, description: string, ofStack = "default: the selected stack") {
+  // The value of a flag that is not ours may be a password.
+  const outputError = (text: string) => err(text.replace(/(?<=unknown option ')(--[^=']*|-.).*'/s, "$1'"));
   return new Command(`npm run --silent ${script} --`)
     .description(description)
     .option("-s, --stack <stack>", ofStack)
+    .configureOutput({ outputError })
     .showHelpAfterError()
     .exitOverride();
 }

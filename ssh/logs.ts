@@ -1,4 +1,5 @@
 import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { shellQuote } from "../core/node/shell";
 import { readStackExport } from "../core/stackExport";
@@ -59,10 +60,7 @@ async function main(args: readonly string[]): Promise<number> {
 function run([program = "", ...words]: readonly string[], take: (line: string) => void): Promise<number> {
   const child = spawn(program, words, { stdio: ["ignore", "pipe", "inherit"] });
   createInterface({ input: child.stdout }).on("line", take);
-  return new Promise((resolve, reject) => {
-    child.on("error", reject);
-    child.on("close", (code) => resolve(code ?? 0));
-  });
+  return once(child, "close").then(([code]) => code ?? 0);
 }
 
 // ssh gets Ctrl-C as well; the keys go after it.

@@ -1,4 +1,5 @@
-import execa from "execa";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { readStackExport } from "../core/stackExport";
 import { runTool } from "../scripts/commandLine";
 import { accessOf } from "./access";
@@ -13,6 +14,7 @@ void runTool("ssh", 2, ([tool = "", ...args]) => {
   return withSsh(access, command === undefined ? [] : [command], async ([program = "", ...words]) => {
     // The terminal sends Ctrl-C to ssh as well, which passes it on or ends; the key goes after that.
     process.on("SIGINT", () => undefined);
-    return (await execa(program, words, { stdio: "inherit", reject: false })).exitCode ?? 255;
+    const [code] = await once(spawn(program, words, { stdio: "inherit" }), "close");
+    return code ?? 255;
   });
 });

@@ -18,6 +18,7 @@ test.each([
   ["ssh/main.ts ssh", 2, /missing .*'controller'/],
   ["ssh/main.ts ssh --stakc dev controller-0", 2, /Did you mean --stack/],
   ["ssh/main.ts etcdctl --on controller-1", 2, /missing .*'command'/],
+  ["ssh/main.ts etcdctl --user=root:pass'word get a", 2, /^error: unknown option '--user'\n/],
   ["ssh/logs.ts --since", 2, /--since.* missing/],
   ["scripts/reboot.ts controller-1", 1, /too many arguments/],
   ["scripts/recover.ts --nonsense", 1, /unknown option '--nonsense'/],
