@@ -9,8 +9,8 @@ entry=$1
 shift
 
 sources() {
-  cd "$root" && find lab core ssh package-lock.json \( -name node_modules -o -name tests -o -path lab/bundles \) -prune \
-    -o -type f -printf '%p %s %T@\n'
+  cd "$root" && find lab core ssh node_modules/.package-lock.json \
+    \( -name node_modules -o -name tests -o -path lab/bundles \) -prune -o -type f -printf '%p %s %T@\n'
 }
 
 key=$(sources | cksum | tr ' ' -)
