@@ -26,6 +26,7 @@ import { reachable } from "./reach";
 import { type EtcdClusterOutputs, requireExport } from "./requireExport";
 import { checkedSettings } from "./stackSettings";
 import { VmChain } from "./vmChain";
+import { vmTurns } from "./vmTurns";
 
 export type { EtcdClusterArgs, EtcdClusterOutputs };
 
@@ -90,7 +91,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
     this.deployKey = createSshKey(`${name}-deploy-key`, this);
     this.vms = this.createVms();
     this.members = this.createMembers();
-    this.chain.converge(this.members, this.vms);
+    this.chain.converge(this.members, this.vms, vmTurns(`${name}-vm-turns`, this.vms, this.plan, this));
     const membership = this.chain.addMembership(`${name}-membership`, this.vms, settings.etcdVersion, this);
     this.memberList = membership.stdout;
     this.createGate(membership);

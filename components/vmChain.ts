@@ -16,6 +16,7 @@ import { programFiles } from "./nodeFiles";
  */
 export class VmChain {
   private members: readonly MemberNode[] = [];
+  private turns: readonly pulumi.Output<string>[] = [];
   private gate: remote.Command | undefined;
 
   constructor(
@@ -38,7 +39,12 @@ export class VmChain {
    * Lets the members converge, one after the other. All bootstraps come before the first, since a founder is healthy once
    * a majority has started; but a VM that waits for its turn has nothing that another could wait for.
    */
-  converge(members: readonly MemberNode[], vms: readonly ControllerVm[]): void {
+  converge(
+    members: readonly MemberNode[],
+    vms: readonly ControllerVm[],
+    turns: readonly pulumi.Output<string>[],
+  ): void {
+    this.turns = turns;
     this.members = members;
     const bootstraps = members.map(({ bootstrap }) => bootstrap);
     members.forEach((member, index) => {
@@ -46,8 +52,7 @@ export class VmChain {
         ...this.convergeBefore(index, plan),
         ...(plan.changesVms ? [member.bootstrap] : bootstraps),
       ]);
-      const [vm = "", next = "none"] = vms.slice(index).map(({ fingerprint }) => fingerprint);
-      member.converge(after, { vm, next });
+      member.converge(after, { vm: vms[index]?.fingerprint ?? "", next: turns[index + 1] ?? "none" });
     });
   }
 
@@ -95,7 +100,7 @@ export class VmChain {
     const create = limited("vm-gate", "bash -s");
     const members = initialCluster(this.controllers);
     const stdin = pulumi
-      .all([this.plan, first.fingerprint])
+      .all([this.plan, this.turns[0] ?? ""])
       .apply(([{ asksSecond, restores }, vm]) =>
         vmGateScript(first.controller.name, vm, asksSecond && restores ? { restores, members } : undefined),
       );

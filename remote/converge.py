@@ -22,6 +22,7 @@ from reasons import self_is_healthy
 from release import against_version
 from snapshot import stamp
 from undo_upgrade import has_to_undo_upgrade, undo_upgrade
+from vm_gate import has_passed
 
 WAITING = "this member is waiting for a quorum"
 
@@ -105,7 +106,8 @@ def unreadable_data(declared: Declared) -> Refusal:
     """Data is given up only where other members have it."""
     stop, data = "sudo systemctl stop etcd && sudo", f"{DISK_MOUNT}/data/member"
     if told(lambda: healthy_other(declared), otherwise=""):
-        command = f"'pulumi up' with --replace '**::{declared.name.replace('controller', 'member')}-converge'"
+        prefix, _, index = declared.name.rpartition("controller-")
+        command = f"'pulumi up' with --replace '**::{prefix}member-{index}-converge'"
         way_out = f"When every other member is healthy, move the data aside there, '{stop} mv {data} {DISK_MOUNT}/archive-{stamp()}', and run {command}"
     else:
         way_out = f"No other member is healthy, so this may be the only copy: leave it there, and copy it first, '{stop} cp -a {data} {DISK_MOUNT}/only-copy'. Bring the other members back, or restore a snapshot: docs/operate/restore.md"
@@ -163,9 +165,9 @@ def clear_old_certificates() -> None:
 def refuse_before_unsafe_vm_change(declared: Converge) -> None:
     """The next controller's VM is replaced, or stopped and started, when this phase has succeeded."""
     known = DISK_MOUNT / "next-vm"
+    if has_passed(known, declared.next):
+        return
     if known.exists():
-        if known.read_text().strip() == declared.next:
-            return
         # Larger disks may have to come before a larger quota.
         ill = [] if self_is_healthy() else ["SELF_UNHEALTHY: this member is not healthy"]
         refuse_on(declared, [*against_restart(declared, but="NOSPACE"), *ill])

@@ -4,6 +4,8 @@ does. Runs on a different node from the one whose VM goes, and is sent there, si
 comes after the VM.
 """
 
+from pathlib import Path
+
 from files import write_file
 from inputs import Declared, VmGate
 from node import DISK_MOUNT, ETC, Refusal, variables
@@ -24,9 +26,14 @@ def vm_gate(change: VmGate) -> None:
         how = "Set the settings of that run again and run 'pulumi up'; change them when it has succeeded"
         raise Refusal(f"VM_CHANGE_UNFINISHED: {words}. {how}")
     known = DISK_MOUNT / "first-vm"
-    if known.exists() and known.read_text().strip() == change.vm:
+    if has_passed(known, change.vm):
         return
     declared = Declared(name=change.name, version="", members=members)
     # Larger disks may have to come before a larger quota.
     refuse_on(declared, against_restart(declared, but="NOSPACE"), "no VM was touched")
     write_file(known, f"{change.vm}\n")
+
+
+def has_passed(known: Path, turn: str) -> bool:
+    """A turn is a VM's fingerprint, with a run's ID where a run was to change the VM: components/vmTurns.ts."""
+    return known.exists() and set(turn.split()) <= set(known.read_text().split())

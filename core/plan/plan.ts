@@ -19,6 +19,8 @@ export interface Plan {
   readonly restores: string;
   /** VMs or data disks of the cluster are stopped or replaced: one controller after the other, but for a restore. */
   readonly changesVms: boolean;
+  /** Those of them whose VM runs: each needs a health check of this very run before it. */
+  readonly mayStop: readonly string[];
   /** The controllers' indices in the order of their turns. */
   readonly order: readonly number[];
   /** The second member is asked for the others' health before the first VM is changed. */
@@ -72,6 +74,7 @@ export function planOf(seen: Seen, settings: Settings): Plan {
       : [],
     restores,
     changesVms,
+    mayStop: changesVms ? changed.flatMap(({ name, vm }) => (vm && !vm.isOff ? [name] : [])) : [],
     order: order.map(({ index }) => index),
     asksSecond:
       changed.length > 0 && !!first && !!second && !comesBack(first) && canBeAsked(second, settings),

@@ -30,10 +30,17 @@ describe("VMs that are stopped or replaced", () => {
 
   test("make the members around them look at each other, each before the next VM goes", () => {
     const mark = (i: number, option: string) =>
-      new RegExp(`"${option}": "(\\S+)"`).exec(String(graph.one(`member-${i}-converge`).inputs.create))?.[1];
+      new RegExp(`"${option}": "(\\w+)`).exec(String(graph.one(`member-${i}-converge`).inputs.create))?.[1];
     const before = marksOf();
     for (const i of [0, 1, 2]) expect(mark(i, "vm")).not.toBe(before[`controller-${i}`]);
     expect([0, 1, 2].map((i) => mark(i, "next"))).toEqual([mark(1, "vm"), mark(2, "vm"), "none"]);
+  });
+
+  test("are checked anew by a run that goes on with the change", async () => {
+    const again = await build(OTHER_TYPE, {});
+    for (const check of ["etcd-vm-gate", "member-0-converge", "member-1-converge"])
+      expect(again.one(check).inputs).not.toEqual(graph.one(check).inputs);
+    expect(again.one("member-2-converge").inputs).toEqual(graph.one("member-2-converge").inputs);
   });
 });
 
@@ -128,7 +135,7 @@ describe("the gate before the first VM", () => {
     expect(JSON.stringify(connection)).toContain('"host":"10.240.0.11"');
     expect(graph.optionsOf("etcd-vm-gate").dependencies).not.toContain("controller-1");
     expect(stdin).toMatch(
-      /\n\}\npython3 -B \. vm-gate '\{\n {2}"name": "controller-0",\n {2}"vm": "\w+",\n {2}"members": "",\n {2}"restores": "",\n.*\n\}'\n\}\nmain <\/dev\/null\n$/,
+      /\n\}\npython3 -B \. vm-gate '\{\n {2}"name": "controller-0",\n {2}"vm": "\w+ [\w-]+",\n {2}"members": "",\n {2}"restores": "",\n.*\n\}'\n\}\nmain <\/dev\/null\n$/,
     );
   });
 

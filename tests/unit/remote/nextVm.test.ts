@@ -90,3 +90,10 @@ test("this controller's own VM restarts no member", () => {
   expect(actions(node)).toEqual([]);
   expect(node.read(KNOWN)).toBe("next\n");
 });
+
+test("a later run that goes on with the change looks again; one that leaves the VM alone does not", () => {
+  expectSuccess(converge(node, { next: "changed run-1" }));
+  takeDown(node, SEED[2].ip);
+  expect(reasonsOf(converge(node, { next: "changed run-2" }))).toEqual([UNHEALTHY]);
+  for (const next of ["changed run-1", "changed"]) expectSuccess(converge(node, { next }));
+});

@@ -70,10 +70,11 @@ test.each(["/etc/etcd/node.env", "/etc/etcd"])("refuses on a VM that is new itse
   expect(node.exists(KNOWN)).toBe(false);
 });
 
-test("looks once for each VM: run again for the same one, it passes whoever is unhealthy", () => {
+test("looks once for each turn of a VM: run again for the same one, it passes whoever is unhealthy", () => {
   expectSuccess(gate());
   takeDown(node, SEED[2].ip);
   expectSuccess(gate());
+  expectFailure(gate("new later-run"), "refused, no VM was touched");
   expectFailure(gate("newer"), "refused, no VM was touched");
 });
 

@@ -103,7 +103,13 @@ test.each([
   // As after a change that was begun at controller-0 and is taken back.
   const other = { vm: vm && { ...vm, fingerprint: "0" } };
   const seen = but(standing(), { "controller-0": other, "controller-1": { vm: away } });
-  const expected = { refusals: [], changesVms: true, order: [1, 0, 2], asksSecond: true };
+  const expected = {
+    refusals: [],
+    changesVms: true,
+    order: [1, 0, 2],
+    asksSecond: true,
+    mayStop: ["controller-0"],
+  };
   expect(planOf(seen, settingsOf())).toMatchObject(expected);
   // Its data is the last copy but one.
   const { acceptDataLoss = "" } =

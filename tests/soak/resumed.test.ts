@@ -1,0 +1,69 @@
+import { join } from "node:path";
+import { enginesOf } from "../../lab/commands/shared/engine";
+import { Cluster, controllers } from "../e2e/harness/cluster";
+import { untilWell } from "../e2e/harness/faults";
+import { Lab } from "../e2e/harness/lab";
+
+// A VM is stopped on a health check of this run, never on one of an earlier run.
+
+const lab = new Lab();
+const cluster = new Cluster(lab);
+const LARGER = { machineType: "e2-standard-4" };
+
+beforeAll(async () => {
+  await lab.boot();
+  await lab.mustUp();
+});
+afterAll(() => lab.down());
+
+async function expectRefusedWhileOneIsDown(): Promise<void> {
+  await lab.onHost("controller-2", "systemctl", "stop", "etcd");
+  const before = await cluster.pids(controllers(2));
+  const { output } = await lab.up();
+  const after = await cluster.pids(controllers(2));
+  await lab.onHost("controller-2", "systemctl", "start", "etcd");
+  await untilWell(lab, "controller-2");
+  expect(after).toEqual(before);
+  expect(output).toContain("https://10.240.0.12:2379 is not healthy");
+}
+
+test.each(["etcd-vm-gate", "member-0-converge"])("Ctrl-C during %s, then a member fails", async (check) => {
+  await lab.set(LARGER);
+  const running = lab.startUp();
+  await running.shows((output) => output.includes(`${check} updating`) || undefined);
+  for (const engine of enginesOf(lab.dir)) process.kill(engine, "SIGINT");
+  expect((await running.ended).output).toContain(`${check} updated`);
+  await expectRefusedWhileOneIsDown();
+});
+
+test("with all members healthy the change goes on, and then nothing is left to do", async () => {
+  await lab.mustUp();
+  await lab.mustUp({}, "--expect-no-changes");
+});
+
+test("a change that was refused and is taken back does not keep a member from its repair", async () => {
+  await lab.onHost("controller-2", "systemctl", "stop", "etcd");
+  expect(await lab.upRefused({ machineType: "e2-standard-8" })).toContain("no VM was touched");
+  await lab.mustUp(LARGER, "--replace", "**::member-2-converge");
+  await cluster.expectAsDeclared();
+});
+
+test("a machine type that was changed by hand is not set back while a member is down", async () => {
+  const vm = "zones/us-west1-b/instances/controller-1";
+  const act = (action: string, body?: object) => lab.api("POST", `${vm}/${action}`, body);
+  await act("stop");
+  await act("setMachineType", { machineType: "zones/us-west1-b/machineTypes/e2-standard-8" });
+  await act("start");
+  await untilWell(lab, "controller-1");
+  await lab.must("pulumi", "refresh", "--yes", "--skip-preview");
+  await expectRefusedWhileOneIsDown();
+  await lab.mustUp();
+});
+
+test("a saved plan of a VM change holds for its run", async () => {
+  const plan = join(lab.dir, "plan.json");
+  await lab.set({ machineType: "e2-standard-2" });
+  await lab.must("pulumi", "preview", "--non-interactive", "--save-plan", plan);
+  await lab.mustUp({}, "--plan", plan);
+  await cluster.expectAsDeclared();
+});
