@@ -4,12 +4,13 @@ import * as pulumi from "@pulumi/pulumi";
 import type { PrivateKey } from "@pulumi/tls";
 import { CONTRACT_VERSION, memberOutputs, type SshAccess } from "../core/contract/outputs";
 import { releaseOf } from "../core/etcd/releases";
-import { type Controller, controllersOf, INITIAL_CLUSTER_TOKEN, prefixed } from "../core/etcd/topology";
+import { type Controller, controllersOf, INITIAL_CLUSTER_TOKEN } from "../core/etcd/topology";
 import { renderAdvisedFlags } from "../core/node/advisedFlags";
 import { renderEtcdEnv } from "../core/node/etcdEnv";
 import { GATE_SLOT, type IapTarget } from "../core/node/iapTunnel";
 import { declaredSettings } from "../core/plan/changes";
 import type { Plan } from "../core/plan/plan";
+import { ownAccountId } from "../core/plan/vmShape";
 import type { Settings } from "../core/settings";
 import { acceptedPlan } from "./acceptedPlan";
 import { type EtcdClusterArgs, isAwaited, type LaterSettings, partArgs } from "./clusterArgs";
@@ -178,7 +179,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
       new Account(
         `${this.name}-service-account`,
         {
-          accountId: prefixed(this.settings.namePrefix, "etcd-controller"),
+          accountId: ownAccountId(this.settings.namePrefix),
           displayName: "etcd controllers (no roles)",
         },
         { parent: this },

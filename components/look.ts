@@ -99,6 +99,8 @@ async function lookUpVm(name: string, zone: string, parent: pulumi.Resource): Pr
     isOff: !UP.includes(vm.currentStatus ?? "RUNNING"),
     isSuspended: /^SUSPEND/.test(vm.currentStatus ?? ""),
     machineType: vm.machineType,
+    accounts: vm.serviceAccounts,
+    shielded: { ...vm.shieldedInstanceConfigs?.[0] },
     fingerprint: vm.labels?.[FINGERPRINT_LABEL],
     isOfAnotherStack: (vm.labels?.[STACK_LABEL] ?? ownStackLabel()) !== ownStackLabel(),
     network: nameIn(nic?.network),

@@ -10,7 +10,7 @@ from disk import require_data_disk
 from downgrade import end_unwanted_downgrade
 from ends import ended_as_removed, ended_on_its_data, is_between_starts
 from etcd import LOCAL, NoMemberList, agreed_members
-from files import clear, put_file, write_file
+from files import clear, put_file
 from inputs import Converge, Declared
 from join import NEAR, entries_to_apply, finish_join, healthy_other, join_cluster, own_member, to_go
 from minor import changes_minor, prepare_minor, watch
@@ -22,7 +22,7 @@ from reasons import self_is_healthy
 from release import against_version
 from snapshot import stamp
 from undo_upgrade import has_to_undo_upgrade, undo_upgrade
-from vm_gate import has_passed
+from vm_gate import note_empty_disk, refuse_before_next_vm
 
 WAITING = "this member is waiting for a quorum"
 
@@ -30,10 +30,11 @@ WAITING = "this member is waiting for a quorum"
 def converge(declared: Converge) -> None:
     require_data_disk()
     require_declared(declared.version, declared.config)
+    note_empty_disk(declared)
     bring_up_to_date(declared)
     clear_old_certificates()
     schedule_backups(declared)
-    refuse_before_unsafe_vm_change(declared)
+    refuse_before_next_vm(declared)
 
 
 def bring_up_to_date(declared: Declared) -> None:
@@ -160,15 +161,3 @@ def clear_old_certificates() -> None:
         for directory in (ETC / "pki").iterdir():
             if not directory.is_symlink() and not directory.samefile(CURRENT_PKI):
                 clear(directory)
-
-
-def refuse_before_unsafe_vm_change(declared: Converge) -> None:
-    """The next controller's VM is replaced, or stopped and started, when this phase has succeeded."""
-    known = DISK_MOUNT / "next-vm"
-    if has_passed(known, declared.next):
-        return
-    if known.exists():
-        # Larger disks may have to come before a larger quota.
-        ill = [] if self_is_healthy() else ["SELF_UNHEALTHY: this member is not healthy"]
-        refuse_on(declared, [*against_restart(declared, but="NOSPACE"), *ill])
-    write_file(known, f"{declared.next}\n")

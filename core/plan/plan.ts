@@ -6,7 +6,7 @@ import { DISK_GOES, listed } from "./messages";
 import { refusalsOf } from "./refusals";
 import { backupToRestore, restoreLine } from "./restore";
 import type { Seen, SeenController } from "./seen";
-import { declaredDisk, vmFingerprint } from "./vmShape";
+import { declaredDisk, isOtherVm } from "./vmShape";
 
 /** What a run does to the cluster, known before it touches anything. */
 export interface Plan {
@@ -96,11 +96,9 @@ interface Judged extends Controller, SeenController {
 function judged(controller: Controller, { vm, disk }: SeenController, settings: Settings): Judged {
   const declared = declaredDisk(settings, controller);
   const losesData = disk !== undefined && isReplaced(disk, declared);
-  const isOtherVm =
-    vm !== undefined &&
-    (vm.fingerprint !== vmFingerprint(settings, controller) || vm.machineType !== settings.machineType);
+  const isOther = vm !== undefined && isOtherVm(vm, settings, controller);
   const grows = disk !== undefined && disk.sizeGb < declared.sizeGb;
-  return { ...controller, vm, disk, declared, losesData, isChanged: isOtherVm || losesData || grows };
+  return { ...controller, vm, disk, declared, losesData, isChanged: isOther || losesData || grows };
 }
 
 /** Not a VM that gets its public address in this run. */

@@ -13,6 +13,9 @@ export interface SeenVm {
   /** Then it has to be resumed, which the provider does not do. */
   readonly isSuspended: boolean;
   readonly machineType: string | undefined;
+  readonly accounts?: readonly { readonly email: string; readonly scopes: readonly string[] }[];
+  /** Secure Boot, vTPM and integrity monitoring, by the provider's names. */
+  readonly shielded?: Readonly<Record<string, boolean>>;
   /** Its label with the fingerprint of what it was made of. */
   readonly fingerprint: string | undefined;
   /** Its label names another stack. */

@@ -1,8 +1,9 @@
-import type { Controller } from "../etcd/topology";
+import { type Controller, prefixed } from "../etcd/topology";
 import { contentHash } from "../node/contentHash";
 import type { Settings } from "../settings";
 import { seriesOf } from "../settings/machineSeries";
 import type { DataDisk } from "./dataDisks";
+import type { SeenVm } from "./seen";
 
 /** The settings whose change stops or replaces a controller's VM or its data disk. `Text` may be an output. */
 export type VmSettings<Text = string> = Pick<
@@ -26,6 +27,24 @@ export const STACK_LABEL = "etcd-stack";
 
 /** The name of a controller's data disk. */
 export const dataDiskName = (controller: string) => `${controller}-etcd-data`;
+
+/** The ID of the service account that is made where the settings name none. */
+export const ownAccountId = (namePrefix: string) => prefixed(namePrefix, "etcd-controller");
+
+/** Whether a VM is not as declared: by its label, or by what GCE lets people change on a stopped VM. */
+export function isOtherVm(vm: SeenVm, settings: Settings, controller: Controller): boolean {
+  const { machineType, scopes, shieldedInstanceConfig } = vmShape(settings, controller);
+  const email = settings.serviceAccountEmail || `${ownAccountId(settings.namePrefix)}@`;
+  const hasAccount = vm.accounts?.some(
+    (account) => account.email.startsWith(email) && `${account.scopes.toSorted()}` === `${scopes.toSorted()}`,
+  );
+  return (
+    vm.fingerprint !== vmFingerprint(settings, controller) ||
+    vm.machineType !== machineType ||
+    hasAccount === false ||
+    Object.entries(shieldedInstanceConfig).some(([name, isOn]) => vm.shielded?.[name] === !isOn)
+  );
+}
 
 /** The data disk that the settings make. */
 export function declaredDisk(settings: VmSettings, { zone }: Controller): DataDisk {

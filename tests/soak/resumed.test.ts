@@ -48,16 +48,33 @@ test("a change that was refused and is taken back does not keep a member from it
   await cluster.expectAsDeclared();
 });
 
-test("a machine type that was changed by hand is not set back while a member is down", async () => {
+async function changeByHand(action: string, body: object): Promise<void> {
   const vm = "zones/us-west1-b/instances/controller-1";
-  const act = (action: string, body?: object) => lab.api("POST", `${vm}/${action}`, body);
-  await act("stop");
-  await act("setMachineType", { machineType: "zones/us-west1-b/machineTypes/e2-standard-8" });
-  await act("start");
+  await lab.api("POST", `${vm}/stop`);
+  await lab.api("POST", `${vm}/${action}`, body);
+  await lab.api("POST", `${vm}/start`);
   await untilWell(lab, "controller-1");
   await lab.must("pulumi", "refresh", "--yes", "--skip-preview");
+}
+
+test("scopes that were changed by hand are not set back while a member is down", async () => {
+  const scopes = ["https://www.googleapis.com/auth/cloud-platform"];
+  await changeByHand("setServiceAccount", {
+    email: "etcd-controller@etcd-lab.iam.gserviceaccount.com",
+    scopes,
+  });
   await expectRefusedWhileOneIsDown();
   await lab.mustUp();
+  await lab.mustUp({}, "--expect-no-changes");
+});
+
+test("nor is a machine type; a member without data is repaired first once its VM is stopped", async () => {
+  await changeByHand("setMachineType", { machineType: "zones/us-west1-b/machineTypes/e2-standard-8" });
+  await expectRefusedWhileOneIsDown();
+  await lab.must("wipe", "controller-2");
+  await lab.api("POST", "zones/us-west1-c/instances/controller-2/stop");
+  expect(await lab.mustUp({}, "--replace", "**::member-2-install")).toContain("joined the cluster");
+  await cluster.expectAsDeclared();
 });
 
 test("a saved plan of a VM change holds for its run", async () => {

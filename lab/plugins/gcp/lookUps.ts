@@ -35,19 +35,24 @@ function inZone(collection: string, outputs: (live: JsonObject) => Props): LookU
 
 /** Every question that this program asks; another one gets a row here. */
 const LOOK_UPS: Readonly<Record<string, LookUp>> = {
-  "compute/getInstance": inZone("instances", ({ status, machineType, labels, id, networkInterfaces }) => ({
-    currentStatus: status as string,
-    machineType: baseName(machineType),
-    labels: (labels ?? {}) as Props,
-    instanceId: id as string,
-    networkInterfaces: (networkInterfaces as JsonObject[]).map(
-      ({ network, subnetwork, accessConfigs = [] }) => ({
-        network: network as string,
-        subnetwork: subnetwork as string,
-        accessConfigs: (accessConfigs as JsonObject[]).map(({ natIP }) => ({ natIp: natIP as string })),
-      }),
-    ),
-  })),
+  "compute/getInstance": inZone(
+    "instances",
+    ({ status, machineType, labels, id, networkInterfaces, ...vm }) => ({
+      currentStatus: status as string,
+      machineType: baseName(machineType),
+      labels: (labels ?? {}) as Props,
+      serviceAccounts: (vm.serviceAccounts ?? []) as Props[],
+      shieldedInstanceConfigs: vm.shieldedInstanceConfig ? [vm.shieldedInstanceConfig as Props] : [],
+      instanceId: id as string,
+      networkInterfaces: (networkInterfaces as JsonObject[]).map(
+        ({ network, subnetwork, accessConfigs = [] }) => ({
+          network: network as string,
+          subnetwork: subnetwork as string,
+          accessConfigs: (accessConfigs as JsonObject[]).map(({ natIP }) => ({ natIp: natIP as string })),
+        }),
+      ),
+    }),
+  ),
   "compute/getDisk": inZone("disks", ({ type, sizeGb, diskEncryptionKey: key }) => ({
     type: baseName(type),
     size: Number(sizeGb),

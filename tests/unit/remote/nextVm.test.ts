@@ -1,3 +1,4 @@
+import { renameSync } from "node:fs";
 import { actions } from "./harness/actions";
 import { SEED, setCluster, takeDown } from "./harness/cluster";
 import { asTemplate, ETCD_ENV, type TestNode } from "./harness/node";
@@ -96,4 +97,19 @@ test("a later run that goes on with the change looks again; one that leaves the 
   takeDown(node, SEED[2].ip);
   expect(reasonsOf(converge(node, { next: "changed run-2" }))).toEqual([UNHEALTHY]);
   for (const next of ["changed run-1", "changed"]) expectSuccess(converge(node, { next }));
+});
+
+test("a change that has begun goes on when the member that it stops next is the one that is down", () => {
+  expectSuccess(converge(node, { next: "changed run-1" }));
+  takeDown(node, SEED[1].ip);
+  expectSuccess(converge(node, { next: "changed run-2" }));
+});
+
+test("a member whose disk the change has replaced looks as well, once it has data", () => {
+  node.remove(KNOWN);
+  takeDown(node, SEED[2].ip);
+  renameSync(node.at("/var/lib/etcd/member"), node.at("/tmp/member"));
+  expect(converge(node, { next: "changed run-1" }).code).toBe(1);
+  renameSync(node.at("/tmp/member"), node.at("/var/lib/etcd/member"));
+  expect(reasonsOf(converge(node, { next: "changed run-2" }))).toEqual([UNHEALTHY]);
 });

@@ -240,3 +240,20 @@ test("a value that is unknown is fine for a new cluster, and refused on a standi
   expect(refusals(NOTHING)).toEqual([]);
   expect(refusals(standing())).toEqual([expect.stringMatching(/^diskKmsKey: its value is unknown/)]);
 });
+
+describe("a VM whose label is as declared", () => {
+  const scopes = ["monitoring", "logging"].map((api) => `https://www.googleapis.com/auth/${api}.write`);
+  const account = { email: "etcd-controller@p.iam.gserviceaccount.com", scopes };
+
+  test.each([
+    ["nothing", { accounts: [account], shielded: { enableSecureBoot: true } }, []],
+    ["its scopes", { accounts: [{ ...account, scopes: ["cloud-platform"] }] }, ["controller-1"]],
+    ["its account", { accounts: [{ ...account, email: "x@p.iam.gserviceaccount.com" }] }, ["controller-1"]],
+    ["its account to none", { accounts: [] }, ["controller-1"]],
+    ["Secure Boot", { shielded: { enableSecureBoot: false } }, ["controller-1"]],
+  ])("and of which somebody has changed %s", (_what, changed, mayStop) => {
+    const vm = standing().controllers["controller-1"]?.vm;
+    const seen = but(standing(), { "controller-1": { vm: vm && { ...vm, ...changed } } });
+    expect(planOf(seen, settingsOf())).toMatchObject({ changesVms: mayStop.length > 0, mayStop });
+  });
+});
