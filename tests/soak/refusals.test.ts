@@ -11,7 +11,8 @@ beforeAll(async () => {
 });
 afterAll(() => lab.down());
 
-const INSTANCE = "projects/etcd-lab/zones/us-west1-a/instances/controller-0";
+/** The VMs are made at the same time, and the first that is refused ends the run. */
+const ANY_INSTANCE = /projects\/etcd-lab\/zones\/us-west1-[abc]\/instances\/controller-\d/g;
 const EXTERNAL = { sshReach: "external", "sshSourceRanges[0]": "198.51.100.0/24" };
 
 test.each<[constraint: string, words: string, settings?: Record<string, string>]>([
@@ -34,11 +35,11 @@ test.each<[constraint: string, words: string, settings?: Record<string, string>]
   ["compute.requireOsLogin", "violated for project etcd-lab."],
   [
     "compute.vmCanIpForward",
-    `violated for projects/etcd-lab. Enabling IP forwarding is not allowed for ${INSTANCE}.`,
+    "violated for projects/etcd-lab. Enabling IP forwarding is not allowed for INSTANCE.",
   ],
   [
     "compute.vmExternalIpAccess",
-    `violated for project 424242424242. Add instance ${INSTANCE} to the constraint to use external IP with it.`,
+    "violated for project 424242424242. Add instance INSTANCE to the constraint to use external IP with it.",
     EXTERNAL,
   ],
 ])("%s", async (constraint, words, settings = {}) => {
@@ -46,7 +47,7 @@ test.each<[constraint: string, words: string, settings?: Record<string, string>]
   expect((await lab.must("policy", "deny", constraint)).output).toContain(`${constraint}: denied`);
   const output = await lab.upRefused(settings);
   const isGoogles = constraint.startsWith("iam.") ? "" : `Error 412: Constraint constraints/${constraint} `;
-  expect(output).toContain(`${isGoogles}${words}`);
+  expect(output.replace(ANY_INSTANCE, "INSTANCE")).toContain(`${isGoogles}${words}`);
   await lab.must("policy", "allow", constraint);
   lab.putSettings(before);
   // A run that fails has made other things meanwhile, which the next constraint is to refuse.

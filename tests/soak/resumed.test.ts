@@ -27,10 +27,15 @@ async function expectRefusedWhileOneIsDown(): Promise<void> {
   expect(output).toContain("https://10.240.0.12:2379 is not healthy");
 }
 
-test.each(["etcd-vm-gate", "member-0-converge"])("Ctrl-C during %s, then a member fails", async (check) => {
+test.each([
+  ["etcd-vm-gate", "controller-1"],
+  ["member-0-converge", "controller-0"],
+])("Ctrl-C during %s, then a member fails", async (check, host) => {
   await lab.set(LARGER);
   const running = lab.startUp();
   await running.shows((output) => output.includes(`${check} updating`) || undefined);
+  // Ctrl-C ends a command that still dials, and waits for one that runs.
+  await lab.onHost(host, "sh", "-c", "until pgrep -x timeout; do sleep 0.05; done");
   for (const engine of enginesOf(lab.dir)) process.kill(engine, "SIGINT");
   expect((await running.ended).output).toContain(`${check} updated`);
   await expectRefusedWhileOneIsDown();
