@@ -15,13 +15,18 @@ import { attempt, run } from "./run";
 
 const EXTERNAL_TABLE = "gce_external";
 
+/** As on Compute Engine. With random ones, a host's boot leaves others with a stale one, of that host or of the bridge. */
+function macOf(address: string): string {
+  return ["42:01", ...address.split(".").map((part) => Number(part).toString(16).padStart(2, "0"))].join(":");
+}
+
 /** Makes the lab's namespace and bridge. Nothing in it has a route out of the machine. */
 export async function createLabNetwork(): Promise<void> {
   if (!existsSync(`/run/netns/${LAB_NETNS}`)) await run("ip", ["netns", "add", LAB_NETNS]);
   const ip = (...args: string[]) => run("ip", ["-n", LAB_NETNS, ...args]);
   await ip("link", "set", "lo", "up");
   if (await attempt("ip", ["-n", LAB_NETNS, "link", "show", BRIDGE])) return;
-  await ip("link", "add", BRIDGE, "type", "bridge");
+  await ip("link", "add", BRIDGE, "address", macOf(GATEWAY), "type", "bridge");
   await ip("addr", "add", `${GATEWAY}/24`, "dev", BRIDGE);
   await ip("addr", "add", `${METADATA_IP}/32`, "dev", BRIDGE);
   await ip("addr", "add", `${ENGINE_PUBLIC_IP}/32`, "dev", BRIDGE);
@@ -67,20 +72,8 @@ export async function createHostNetwork(host: string, address: string): Promise<
   await run("ip", ["netns", "add", netns]);
   await attempt("ip", ["-n", LAB_NETNS, "link", "del", veth]);
   // Made where the bridge is; the other end is moved.
-  await run("ip", [
-    "-n",
-    LAB_NETNS,
-    "link",
-    "add",
-    veth,
-    "type",
-    "veth",
-    "peer",
-    "name",
-    "host0",
-    "netns",
-    netns,
-  ]);
+  const peer = ["peer", "name", "host0", "address", macOf(address), "netns", netns];
+  await run("ip", ["-n", LAB_NETNS, "link", "add", veth, "type", "veth", ...peer]);
   await run("ip", ["-n", LAB_NETNS, "link", "set", veth, "master", BRIDGE, "up"]);
   const ip = (...args: string[]) => run("ip", ["-n", netns, ...args]);
   await ip("link", "set", "lo", "up");

@@ -91,4 +91,10 @@ test("all VMs are lost at once, and the cluster comes back with its data", async
   expect(await cluster.memberIds()).toEqual(before);
 });
 
+test("after all those boots, gateway and hosts have the MAC addresses that their neighbours know", async () => {
+  const known = await lab.onHost("controller-0", "ip", "neighbour");
+  expect(known).toContain("10.240.0.1 dev host0 lladdr 42:01:0a:f0:00:01");
+  expect(known).toContain("10.240.0.11 dev host0 lladdr 42:01:0a:f0:00:0b");
+});
+
 test("nothing that was acknowledged is lost", () => expectNothingLost(clients, "VMs replaced and lost"));
