@@ -14,6 +14,7 @@ import { NspawnBackend } from "./hosts/nspawnBackend";
 import { createMetadataServer } from "./metadata/server";
 import { createMirror } from "./mirror/server";
 import { createStorage, makeCertificate } from "./storage/server";
+import { type ApiEvent, recordEvent } from "./watch/record";
 
 const API_PORT = 8700;
 const MIRROR_PORT = 8701;
@@ -34,7 +35,7 @@ async function main(): Promise<void> {
     bootMs: () => bootMs(conditionsOf(store)),
     poweredOff: (name) => notePowerOff(name, store),
   });
-  const context = { store, backend };
+  const context = { store, backend, recordStop: (event: ApiEvent) => recordEvent(labDir, event) };
   const servers = [
     createApi(context),
     createMetadataServer(store),

@@ -13,6 +13,7 @@ import { networks, routers, subnetworks } from "./networks";
 import { mustBeReady, Operations } from "./operations";
 import { baseName } from "./paths";
 import { checkPlace } from "./places";
+import { stopEventOf } from "./stopEvents";
 import { newResource, type Resource, withoutUnset } from "./store";
 
 const KINDS: Readonly<Record<string, Kind>> = {
@@ -37,6 +38,8 @@ export interface Request {
   readonly path: string;
   readonly query: Readonly<Record<string, string>>;
   readonly body: Resource;
+  /** False for a request from a Pulumi plugin. */
+  readonly isByHand: boolean;
 }
 
 /** Compute Engine's REST API, as far as the program and Google's provider use it. */
@@ -47,7 +50,7 @@ export class Compute {
     this.operations = new Operations(context, KINDS);
   }
 
-  async answer({ method, path, query, body: sent }: Request): Promise<Resource> {
+  async answer({ method, path, query, body: sent, isByHand }: Request): Promise<Resource> {
     const [, project = "", scope = "", collection = "", name, action] = PATH.exec(path) ?? [];
     checkPlace(scope);
     const body = withoutUnset(sent);
@@ -65,7 +68,7 @@ export class Compute {
 
     const kind = KINDS[collection];
     if (kind && scope.startsWith(kind.scope)) {
-      const change = { collection, kind, at, body, sent };
+      const change = { collection, kind, at, body, sent, isByHand };
       if (call === "GET all") {
         const made = store.list(`${all}/`).map(({ resource }) => resource);
         return listing(all, [...(kind.given?.(project) ?? []), ...made], query.filter);
@@ -133,25 +136,29 @@ export class Compute {
     mustBeReady(this.context.store, at.path, ["insert", "delete"]);
     mustBeFree(at.path, resource.users);
     kind.deleting?.(resource, at, this.context);
+    this.recordIfStop("delete", resource, change);
     return this.operations.begin({ collection, type: "delete", at });
   }
 
-  private async act(
-    { collection, kind, at, body }: Change,
-    verb: string,
-    query: Request["query"],
-  ): Promise<Resource> {
+  private async act(change: Change, verb: string, query: Request["query"]): Promise<Resource> {
+    const { collection, kind, at, body } = change;
     const { store } = this.context;
     const resource = found(store.get(at.path), at.path);
     mustBeReady(store, at.path, ["delete"]);
     refuseByPolicy({ collection, type: verb, at, body }, store);
     const type = verb === "startWithEncryptionKey" ? "start" : verb;
     const failure = ["start", "resume"].includes(type) ? stockoutOf(resource, at, store) : undefined;
+    this.recordIfStop(type, resource, change);
     const changed =
       !failure && (await kind.actions?.[verb]?.({ ...at, resource, body, query }, this.context));
     if (changed) store.put(at.path, changed);
     if (changed) await kind.changed?.(this.context);
     return this.operations.begin({ collection, type, at, failure });
+  }
+
+  private recordIfStop(operation: string, resource: Resource, { isByHand }: Change): void {
+    const event = stopEventOf(operation, resource, isByHand);
+    if (event) this.context.recordStop(event);
   }
 }
 
@@ -163,6 +170,7 @@ interface Change {
   /** Without what is unset: an empty list is none. */
   readonly body: Resource;
   readonly sent: Resource;
+  readonly isByHand: boolean;
 }
 
 function found(resource: Resource | undefined, path: string): Resource {

@@ -1,4 +1,5 @@
 import type { HostBackend } from "../hosts/backend";
+import type { ApiEvent } from "../watch/record";
 import type { OperationError } from "./operations";
 import type { Resource, Store } from "./store";
 
@@ -6,6 +7,8 @@ import type { Resource, Store } from "./store";
 export interface Context {
   readonly store: Store;
   readonly backend: HostBackend;
+  /** Told when a stop or deletion of a VM or disk begins. */
+  readonly recordStop: (event: ApiEvent) => void;
   /** The time, in milliseconds, where a test does not wait for it. */
   readonly now?: () => number;
 }

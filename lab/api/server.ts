@@ -38,13 +38,15 @@ export function createApi(context: Context): FastifyInstance {
   const endWatch = compute.operations.watch();
   app.addHook("onClose", async () => endWatch());
   app.addHook("onRequest", () => compute.operations.settle());
-  app.all(`${COMPUTE}*`, ({ method, url, query, body }) => {
+  app.all(`${COMPUTE}*`, ({ method, url, query, body, headers }) => {
     const path = new URL(url, "http://lab").pathname.slice(COMPUTE.length);
     return compute.answer({
       method,
       path,
       query: query as Record<string, string>,
       body: (body ?? {}) as Resource,
+      // The lab's commands and the tests call the API with curl, and no plugin does.
+      isByHand: headers["user-agent"]?.startsWith("curl/") ?? false,
     });
   });
   app.get("/", async () => ({ ok: true }));

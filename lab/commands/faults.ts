@@ -71,7 +71,7 @@ export const faults: readonly Command[] = [
     partition,
     " [both|in|out|peer]",
   ),
-  onRunningHost("heal", "undo a partition", "healed", (host) => fault.heal(host)),
+  onRunningHost("heal", "undo a partition", "healed", (host) => fault.heal(LAB_DIR, host)),
   onRunningHost("fill", "fill the data disk", "data disk full", (host) => fault.fill(LAB_DIR, host)),
   onRunningHost("unfill", "undo fill", "data disk as before", (host) => fault.unfill(LAB_DIR, host)),
   onRunningHost("wipe", "kill etcd and remove its data", "etcd's data is gone", (host) =>

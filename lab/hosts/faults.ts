@@ -1,3 +1,4 @@
+import { recordEvent } from "../watch/record";
 import { machineName } from "./names";
 import { nft } from "./namespaces";
 import { openMachine } from "./nspawnBackend";
@@ -10,28 +11,33 @@ const FILL = "/var/lib/etcd/lab-fill";
 
 /** Cuts a host's power; it stays off. */
 export async function powerOff(labDir: string, name: string): Promise<void> {
+  recordEvent(labDir, { type: "power cut", host: name });
   await openMachine(labDir, name).kill();
 }
 
 /** Stops a host's etcd from running, without ending it. */
 export async function freeze(labDir: string, name: string): Promise<void> {
   await openMachine(labDir, name).inside(["pkill", "-STOP", "-x", "etcd"]);
+  recordEvent(labDir, { type: "frozen", host: name });
 }
 
 /** Lets a frozen etcd go on. */
 export async function thaw(labDir: string, name: string): Promise<void> {
   await openMachine(labDir, name).inside(["pkill", "-CONT", "-x", "etcd"]);
+  recordEvent(labDir, { type: "thawed", host: name });
 }
 
 /** Drops a host's traffic; SSH from the gateway stays. */
 export async function partition(labDir: string, name: string, mode: PartitionMode): Promise<void> {
   openMachine(labDir, name);
   await nft(machineName(name), renderPartition(mode));
+  recordEvent(labDir, { type: "partitioned", host: name });
 }
 
 /** Undoes {@link partition}. */
-export async function heal(name: string): Promise<void> {
+export async function heal(labDir: string, name: string): Promise<void> {
   await nft(machineName(name), `table inet ${TABLE}\ndelete table inet ${TABLE}\n`);
+  recordEvent(labDir, { type: "healed", host: name });
 }
 
 /** Fills the file system of the etcd data; all but the end of it takes no room of this machine's own. */
@@ -48,6 +54,7 @@ export async function unfill(labDir: string, name: string): Promise<void> {
 
 /** Kills etcd and removes its data, as a broken disk would. */
 export async function wipe(labDir: string, name: string): Promise<void> {
+  recordEvent(labDir, { type: "wiped", host: name });
   const script = "systemctl kill -s KILL etcd; rm -rf /var/lib/etcd/member";
   await openMachine(labDir, name).inside(["sh", "-c", script]);
 }

@@ -2,6 +2,8 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { installWatch } from "../watch/install";
+import { recordEvent } from "../watch/record";
 import type { AttachedDisk, HostRelease, HostSpec } from "./backend";
 import { createCgroups, endProcesses, removeCgroups } from "./cgroups";
 import type { Disks } from "./disks";
@@ -23,7 +25,7 @@ export class Machine {
 
   constructor(
     private readonly name: string,
-    labDir: string,
+    private readonly labDir: string,
     baseImageDir: (release: HostRelease) => string,
     private readonly disks: Disks,
   ) {
@@ -48,7 +50,10 @@ export class Machine {
     await this.rootFs.mount(spec);
     const disks = await Promise.all(spec.attachedDisks.map((disk) => this.bindArguments(disk)));
     await createHostNetwork(this.name, spec.ip);
-    const child = this.spawn(disks.flat());
+    const watch = installWatch(this.rootFs.root, this.labDir);
+    const diskIds = spec.attachedDisks.map(({ id }) => id);
+    recordEvent(this.labDir, { type: "booted", host: this.name, ip: spec.ip, disks: diskIds });
+    const child = this.spawn([...disks.flat(), watch]);
     const end = Date.now() + 10_000;
     while (this.leader() === undefined) {
       // Not isRunning: a process has no command line in the instant in which it executes another program.

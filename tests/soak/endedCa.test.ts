@@ -62,6 +62,7 @@ test("expired leaves are renewed before the bundle changes, as the refusal says"
 });
 
 test("a CA that has expired on every member, and is recreated", async () => {
+  lab.allowsOverlappingStops("members whose CA has expired trust no one, so they all restart at once");
   await lab.mustUp({ caTrusted: "[1]" }).catch(() => undefined);
   await lab.unset("caTrusted").catch(() => undefined);
   await lab.mustUp();

@@ -65,6 +65,7 @@ test("3.6 is refused, with every member untouched, and the marked ones are named
 });
 
 test("where 3.6 was started all the same and the quorum is lost, an up with 3.5 brings it back", async () => {
+  lab.allowsOverlappingStops("a failed upgrade is rolled back while other members are down");
   await startOn("controller-0", "3.6.14");
   const isUp = async (host: string) =>
     (await lab.onHost(host, "sh", "-c", "systemctl is-active etcd || true")).trim() === "active";

@@ -8,7 +8,9 @@ import { processesWith } from "../../../lab/commands/shared/processes";
 import { machinesWithCgroups, processesOf } from "../../../lab/hosts/cgroups";
 import { netnsOf } from "../../../lab/hosts/names";
 import { inNetwork } from "../../../lab/hosts/namespaces";
+import type { Stop } from "../../../lab/watch/stops";
 import { recovered } from "../../../scripts/recover";
+import { type StopWatcher, watchStops } from "./stopWatcher";
 
 const ROOT = resolve(__dirname, "../../..");
 const LAB = join(ROOT, "lab/bin/lab");
@@ -41,6 +43,7 @@ export interface Running {
 export class Lab {
   private readonly netns: string;
   private readonly settingsFile: string;
+  private readonly watcher: StopWatcher;
   /** Everything that any command printed, for the search for secrets. */
   readonly printed: string[] = [];
 
@@ -50,6 +53,7 @@ export class Lab {
     readonly dir = mkdtempSync(join(process.env.ETCD_LAB_TESTS ?? tmpdir(), "etcd-lab-test-")),
   ) {
     this.netns = netnsOf(dir);
+    this.watcher = watchStops(dir);
     this.settingsFile = join(dir, "config/etcd-on-gce/Pulumi.lab.yaml");
   }
 
@@ -57,12 +61,42 @@ export class Lab {
     await this.must("boot", ...flags);
   }
 
-  /** Ends the lab. @throws Error naming what is left on the machine. */
+  /** Ends the lab. @throws Error naming what is left on the machine, or stops that overlapped. */
   async down(): Promise<void> {
+    // The record is removed with the lab.
+    const overlap = this.watcher.endTest();
     await this.must("down");
     rmSync(this.dir, { recursive: true, force: true });
     const left = [...(await this.leftovers()), ...this.processes().map((pid) => `process ${pid}`)];
     if (left.length > 0) throw new Error(`lab down left: ${left.join("; ")}`);
+    if (overlap) throw overlap;
+  }
+
+  /**
+   * Declares that the product may take a member down while another is down, until the current test ends.
+   *
+   * @param _reason tells the reader why this is by design.
+   * @param which limits the declaration to some stops.
+   */
+  allowsOverlappingStops(_reason: string, which: (stop: Stop) => boolean = () => true): void {
+    this.watcher.allow(which);
+  }
+
+  /** Every stop of etcd or a VM, and every deletion of a VM or data disk, since the current test began. */
+  stops(): Stop[] {
+    return this.watcher.stops();
+  }
+
+  /** The running members that the product has taken down since the current test began, in order. */
+  membersTakenDown(): string[] {
+    return this.stops()
+      .filter(({ by, wasRunning }) => by === "product" && wasRunning)
+      .map(({ host }) => host);
+  }
+
+  /** The stops for which the current test will fail when it ends. */
+  overlappingStops(): Stop[] {
+    return this.watcher.violations();
   }
 
   run(...args: string[]): Promise<Ran> {
@@ -71,6 +105,7 @@ export class Lab {
 
   /** Starts a command and returns while it runs. */
   start(...args: string[]): Running {
+    const noteEnd = this.watcher.labCommand(args);
     const child = execa(LAB, args, {
       cwd: ROOT,
       env: { ...process.env, ETCD_LAB_DIR: this.dir },
@@ -86,6 +121,7 @@ export class Lab {
     let over = false;
     const ended = child.then(({ exitCode, all, stdout }) => {
       over = true;
+      noteEnd();
       this.printed.push(all ?? "");
       return { status: exitCode ?? 1, output: all ?? "", stdout };
     });
@@ -222,9 +258,10 @@ export class Lab {
   /** Runs a program as root on a host, without SSH. */
   async onHost(host: string, ...argv: string[]): Promise<string> {
     const pid = await this.leaderOf(host);
+    const noteEnd = this.watcher.hostCommand(host, argv);
     const { stdout } = await execa("nsenter", ["-t", pid, "-m", "-u", "-i", "-n", "-p", "--", ...argv], {
       timeout: 180_000,
-    });
+    }).finally(noteEnd);
     return stdout;
   }
 

@@ -76,7 +76,7 @@ function blank(body: object): unknown {
 export function labApp(): FastifyInstance {
   const directory = mkdtempSync(join(tmpdir(), "recorded-api-"));
   const backend = new Proxy({} as HostBackend, { get: () => async () => undefined });
-  const app = createApi({ store: new Store(join(directory, "state.json")), backend });
+  const app = createApi({ store: new Store(join(directory, "state.json")), backend, recordStop: () => {} });
   app.addHook("onClose", async () => rmSync(directory, { recursive: true }));
   return app;
 }

@@ -103,3 +103,11 @@ test("a restarted API answers what the one before it had answered", async () => 
   await lab.restart();
   expect(await read()).toEqual(before);
 });
+
+test("stops and deletions are reported to the watcher, unless the API refuses them", async () => {
+  await lab.refusal("DELETE", `${ZONE}/disks/data-0`);
+  for (const action of ["stop", "start", "reset"]) await act(action);
+  await lab.must("DELETE", VM);
+  await lab.must("DELETE", `${ZONE}/disks/data-0`);
+  expect(lab.stops.map(({ type }) => type)).toEqual(["VM stopped", "VM reset", "VM deleted", "disk deleted"]);
+});

@@ -5,6 +5,7 @@ import type { FastifyInstance } from "fastify";
 import { createApi } from "../../../api/server";
 import { type Resource, Store } from "../../../api/store";
 import type { HostBackend } from "../../../hosts/backend";
+import type { ApiEvent } from "../../../watch/record";
 
 export const REGION = "regions/us-west1";
 export const ZONE = "zones/us-west1-c";
@@ -15,6 +16,8 @@ export const IMAGE = "projects/debian-cloud/global/images/family/debian-12";
 export class LabApi {
   /** Calls of the backend, firewalls left out: `start {"name":…}`. */
   hostCalls: string[] = [];
+  /** What the API has reported to the watcher. */
+  readonly stops: ApiEvent[] = [];
   /** The last rules and hosts that the firewall was put in force with. */
   firewall: unknown;
   /** Backend calls that fail. */
@@ -72,7 +75,12 @@ export class LabApi {
 
   private start(): FastifyInstance {
     const store = new Store(join(this.directory, "state.json"));
-    return createApi({ store, backend: this.backend(), now: () => this.clock });
+    return createApi({
+      store,
+      backend: this.backend(),
+      recordStop: (event) => this.stops.push(event),
+      now: () => this.clock,
+    });
   }
 
   private async stop(): Promise<void> {

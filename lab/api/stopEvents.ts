@@ -1,0 +1,18 @@
+import type { ApiEvent } from "../watch/record";
+import { diskId } from "./disks";
+import type { Resource } from "./store";
+
+const VM_EVENTS: Readonly<Record<string, "VM stopped" | "VM reset" | "VM deleted">> = {
+  stop: "VM stopped",
+  suspend: "VM stopped",
+  reset: "VM reset",
+  delete: "VM deleted",
+};
+
+/** Returns the event to record for an operation that takes a VM or a disk away. */
+export function stopEventOf(operation: string, resource: Resource, isByHand: boolean): ApiEvent | undefined {
+  if (resource.kind === "compute#disk" && operation === "delete")
+    return { type: "disk deleted", disk: diskId(resource), isByHand };
+  const type = resource.kind === "compute#instance" ? VM_EVENTS[operation] : undefined;
+  return type && { type, host: String(resource.name), isByHand };
+}
