@@ -40,6 +40,7 @@ export function stopsOf(events: readonly HostEvent[], isByTest: IsByTest): Stop[
   const hosts = new Map<string, HostState>();
   /** Host names by IP address and by data disk ID. */
   const owners = new Map<string, string>();
+  const everReady = new Set<string>();
   const stops: Stop[] = [];
 
   const isRunning = (host: string): boolean => {
@@ -53,10 +54,13 @@ export function stopsOf(events: readonly HostEvent[], isByTest: IsByTest): Stop[
     cause: NonNullable<Outage["cause"]>,
     wasUp = isRunning(host),
   ): void => {
-    const members = state.members.map(({ peerURLs: [url = ""], isLearner }) => {
+    const listed = state.members.map(({ peerURLs: [url = ""], isLearner }) => {
       const name = owners.get(new URL(url).hostname) ?? url;
       return { name, isUp: !isLearner && isRunning(name) };
     });
+    // If this etcd has never answered, every host that has run etcd counts, so that no overlap goes unnoticed.
+    const members =
+      listed.length > 0 ? listed : [...everReady].map((name) => ({ name, isUp: isRunning(name) }));
     const others = members.filter(({ name }) => name !== host).sort((a, b) => a.name.localeCompare(b.name));
     stops.push({
       ...cause,
@@ -83,6 +87,7 @@ export function stopsOf(events: readonly HostEvent[], isByTest: IsByTest): Stop[
         for (const key of [event.ip, ...event.disks]) owners.set(key, host);
         break;
       case "etcd ready":
+        everReady.add(host);
         state.isReady = !state.isShuttingDown;
         state.isFrozen = false;
         break;

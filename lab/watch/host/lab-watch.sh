@@ -3,11 +3,12 @@
 # lab/watch/record.ts describes the events.
 set -euo pipefail
 
-# The peer port lists the members without a quorum, and also when etcd's authentication is on.
+# The peer port lists the members without a quorum, and also when etcd's authentication is on. It offers
+# HTTP/2 but does not serve it.
 members() {
   local address
   address=$(hostname --ip-address)
-  curl --silent --fail --insecure --noproxy '*' --max-time 2 \
+  curl --silent --fail --http1.1 --insecure --noproxy '*' --max-time 2 \
     --cert /etc/etcd/kubernetes.pem --key /etc/etcd/kubernetes-key.pem "https://$address:2380/members"
 }
 

@@ -117,6 +117,12 @@ test("members that were removed may go together, and are not missed when another
   expect(violators()).toEqual([]);
 });
 
+test("hosts whose etcd never lists the members are watched all the same", () => {
+  for (const type of ["etcd ready", "etcd stopped"] as const)
+    for (const host of ["c3", "c4"]) record({ type, host, members: null });
+  expect(violators()).toEqual(["c4"]);
+});
+
 test("a learner may be stopped, but no voter while there is one", () => {
   learners = [2];
   etcd(0, "stopped");
