@@ -54,9 +54,10 @@ main() {
     sync "${PERMIT%/*}"
     chmod 0644 "$RUN_DIR/start.env"
   fi
-  # A defragmentation at the start writes a copy, and etcd ends where the disk cannot hold it.
+  # Defragmenting at startup writes a copy of the database, and etcd exits if that fills the disk. An empty value
+  # unsets the threshold under both of its names. 0 would not do: etcd 3.6 refuses to start if both names have a value.
   if (($(df --output=avail --block-size=1 "$DATA_DIR" | tail -n 1) < $(du --bytes --summarize "$DATA_DIR" | cut -f1))); then
-    printf 'ETCD_%sBOOTSTRAP_DEFRAG_THRESHOLD_MEGABYTES=0\n' '' EXPERIMENTAL_ >>"$RUN_DIR/start.env"
+    printf 'ETCD_%sBOOTSTRAP_DEFRAG_THRESHOLD_MEGABYTES=\n' '' EXPERIMENTAL_ >>"$RUN_DIR/start.env"
     chmod 0644 "$RUN_DIR/start.env"
   fi
   # 3.4.13 and older refuse any other mode.
