@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { Settings, SettingsArgs } from "../core/settings";
 import { endRun, runError } from "./endRun";
 import { checkedSettings } from "./stackSettings";
+import { settled } from "./turn";
 
 /**
  * The settings of the cluster. Each has a default, see {@link SettingValues}, and a row in docs/operate/settings.md.
@@ -55,11 +56,10 @@ export async function awaitedOf(later: Partial<LaterSettings>) {
   const names = AWAITED.filter((name) => name in later);
   const known: Partial<Record<(typeof AWAITED)[number], string>> = {};
   for (const name of names) {
-    const read = pulumi.output(later[name]).apply((value = "") => {
-      known[name] = value;
-    });
-    // This settles for an unknown value too, for which `apply` calls nothing.
-    if (await pulumi.isSecret(read))
+    const output = pulumi.output(later[name]);
+    const { isKnown, value = "" } = await settled(output);
+    if (isKnown) known[name] = value;
+    if (await pulumi.isSecret(output))
       await endRun(`${name}: got a secret, which the plan would show; give it as pulumi.unsecret(…)`);
     if (known[name] === "") await endRun(`${name}: got an output that is empty; leave the argument out`);
   }

@@ -5,13 +5,15 @@ import { CONTROLLER_TAG, type Controller, prefixed } from "../core/etcd/topology
 import type { IapTarget } from "../core/node/iapTunnel";
 import { DATA_DISK_DEVICE, DEPLOY_USER } from "../core/node/layout";
 import { renderStartupScript } from "../core/node/startupScript";
-import type { DataDisk } from "../core/plan/dataDisks";
-import { STOPPED_TITLE } from "../core/plan/messages";
-import type { Plan } from "../core/plan/plan";
+import type { ControllerPlan } from "../core/plan/controllerPlan";
+import { type DataDisk, lastCopyProblem } from "../core/plan/dataDisks";
+import type { AppliedVm } from "../core/plan/lastRun";
+import { REFUSED_TITLE, STOPPED_TITLE } from "../core/plan/messages";
+import { hardwareOf } from "../core/plan/vmHardware";
 import {
   declaredDisk,
   diskShape,
-  FINGERPRINT_LABEL,
+  FINGERPRINT_KEY,
   STACK_LABEL,
   type VmSettings,
   vmFingerprint,
@@ -27,6 +29,7 @@ import { lookUpController } from "./look";
 import type { Network } from "./network";
 import { ownStackLabel } from "./ownStack";
 import { createSshKey } from "./privateKey";
+import { settled, waitingFor } from "./turn";
 
 /** What a controller's VM is made of. */
 export interface ControllerVmArgs
@@ -39,9 +42,11 @@ export interface ControllerVmArgs
   readonly account: pulumi.Input<string>;
   /** The deploy user's. */
   readonly deployKey: PrivateKey;
-  readonly plan: pulumi.Output<Plan>;
-  /** What must have succeeded before this VM or its data disk may be touched. */
-  readonly after: pulumi.Output<pulumi.Resource[]>;
+  readonly plan: Promise<ControllerPlan>;
+  /** The record of the founders, which must exist for as long as any data disk does. */
+  readonly founders: Promise<pulumi.Resource>;
+  /** Resolves when Pulumi may have this controller's addresses, data disk and VM. */
+  readonly turn: Promise<void>;
 }
 
 /** One controller: reserved addresses and a data disk that outlive the VM, and the VM. */
@@ -83,9 +88,11 @@ export class ControllerVm extends pulumi.ComponentResource {
       hostKey: this.hostKey,
       privateKey: args.deployKey.privateKeyOpenssh,
     });
-    this.instanceId = pulumi.all([this.instance.instanceId, args.plan]).apply(async ([id, { gone, off }]) => {
+    this.instanceId = this.instance.instanceId.apply(async (id) => {
+      const { status } = await args.plan;
       // In a preview the start of a VM that is off is yet to come.
-      if (gone.includes(name) || (off.includes(name) && !pulumi.runtime.isDryRun())) await this.lookAgain();
+      if (id && (status === "missing" || (status === "stopped" && !pulumi.runtime.isDryRun())))
+        await this.lookAgain();
       return id;
     });
     this.registerOutputs({ instanceId: this.instanceId });
@@ -109,6 +116,25 @@ export class ControllerVm extends pulumi.ComponentResource {
   /** Of what the VM and its data disk are made of. It waits for neither. */
   get fingerprint(): pulumi.Output<string> {
     return this.ofSettings(vmFingerprint);
+  }
+
+  /** The VM as Pulumi's state has it, which includes what transforms have changed. */
+  get applied(): pulumi.Output<AppliedVm> {
+    const vm = this.instance;
+    const hardware = pulumi.output({
+      machineType: vm.machineType,
+      serviceAccount: vm.serviceAccount,
+      shieldedInstanceConfig: vm.shieldedInstanceConfig,
+      minCpuPlatform: vm.minCpuPlatform,
+      enableDisplay: vm.enableDisplay,
+      advancedMachineFeatures: vm.advancedMachineFeatures,
+      bootDiskSizeGb: vm.bootDisk.apply((disk) => disk?.initializeParams?.size),
+    });
+    return pulumi.output({
+      instanceId: vm.instanceId,
+      project: vm.project,
+      hardware: hardware.apply(hardwareOf),
+    });
   }
 
   /** Where it is for Google's tunnel. */
@@ -149,7 +175,8 @@ export class ControllerVm extends pulumi.ComponentResource {
         subnetwork: network.subnet.selfLink,
         ...labelled(this.args),
       },
-      { parent: this, deleteBeforeReplace: true },
+      // To replace the address, Pulumi first deletes the VM.
+      { parent: this, deleteBeforeReplace: true, dependsOn: waitingFor(this.args.turn) },
     );
   }
 
@@ -158,20 +185,37 @@ export class ControllerVm extends pulumi.ComponentResource {
     return new Address(
       `${this.name}-external-address`,
       { name: `${controller.name}-external`, region, addressType: "EXTERNAL", ...labelled(this.args) },
-      { parent: this, deleteBeforeReplace: true },
+      { parent: this, deleteBeforeReplace: true, dependsOn: waitingFor(this.args.turn) },
     );
   }
 
-  private createDataDisk(): Disk {
-    const { controller, labels, deletionProtection } = this.args;
-    return new Disk(
+  /** Created once the plan is known, because resource options cannot be outputs. */
+  private async createDataDisk(): Promise<Disk> {
+    const { controller, labels, deletionProtection, plan, founders, turn } = this.args;
+    const { mayReplaceDisk } = await plan;
+    const disk = new Disk(
       `${this.name}-data`,
       { ...diskShape(this.args, controller), labels },
-      { parent: this, deleteBeforeReplace: true, protect: deletionProtection, dependsOn: this.args.after },
+      {
+        parent: this,
+        // If this is false, Pulumi has to create the new disk first, and fails harmlessly because the name is taken.
+        // That protects the last copies of the data from any flag or state, and unlike `protect` it allows `destroy`.
+        deleteBeforeReplace: mayReplaceDisk,
+        protect: deletionProtection,
+        dependsOn: [turn.then(() => founders)],
+      },
     );
+    // A preview knows the ID of every disk that it does not create.
+    if (!mayReplaceDisk && pulumi.runtime.isDryRun() && !(await settled(disk.id)).isKnown)
+      await endRun(`${REFUSED_TITLE}\n${lastCopyProblem(controller.name)}`);
+    return disk;
   }
 
-  private createInstance(address: Address, disk: Disk, hostPrivateKey: pulumi.Output<string>): Instance {
+  private createInstance(
+    address: Address,
+    disk: Promise<Disk>,
+    hostPrivateKey: pulumi.Output<string>,
+  ): Instance {
     const { args } = this;
     const {
       accessConfigs,
@@ -181,22 +225,25 @@ export class ControllerVm extends pulumi.ComponentResource {
       ...shape
     } = vmShape(args, args.controller);
     const initializeParams = { ...bootDisk.initializeParams, ...labelled(args) };
-    const own = { [FINGERPRINT_LABEL]: this.fingerprint, [STACK_LABEL]: ownStackLabel() };
     return new Instance(
       this.name,
       {
         ...shape,
         bootDisk: { ...bootDisk, initializeParams },
         tags: ["kubernetes-the-hard-way", prefixed(args.namePrefix, CONTROLLER_TAG)],
-        labels: pulumi.output(args.labels).apply((labels) => pulumi.output({ ...labels, ...own })),
+        labels: pulumi.output(args.labels).apply((labels) => ({ ...labels, [STACK_LABEL]: ownStackLabel() })),
         deletionProtection: args.deletionProtection,
-        // A changed machine type stops the VM; `after` sees to it that it is one VM at a time.
+        // A changed machine type stops the VM; the rollout makes sure that it is one VM at a time.
         allowStoppingForUpdate: true,
         // Only a changed property makes the provider start a VM, so it is set while the VM is off.
-        desiredStatus: args.plan.apply(({ off }) =>
-          off.includes(args.controller.name) ? "RUNNING" : undefined,
-        ) as pulumi.Output<string>,
-        attachedDisks: [{ source: disk.selfLink, deviceName: DATA_DISK_DEVICE, mode: "READ_WRITE" }],
+        desiredStatus: args.plan.then(({ vm }) => (vm?.isOff ? "RUNNING" : undefined)) as Promise<string>,
+        attachedDisks: [
+          {
+            source: pulumi.output(disk).apply(({ selfLink }) => selfLink),
+            deviceName: DATA_DISK_DEVICE,
+            mode: "READ_WRITE",
+          },
+        ],
         networkInterfaces: [
           {
             subnetwork: args.network.subnet.selfLink,
@@ -213,6 +260,7 @@ export class ControllerVm extends pulumi.ComponentResource {
         ],
         serviceAccount: { email: args.account, scopes },
         metadata: {
+          [FINGERPRINT_KEY]: this.fingerprint,
           "enable-oslogin": "FALSE",
           "block-project-ssh-keys": "TRUE",
           // The project may have it on: a console where whoever may look at VMs logs in from anywhere.
@@ -227,13 +275,14 @@ export class ControllerVm extends pulumi.ComponentResource {
         parent: this,
         deleteBeforeReplace: true,
         protect: args.deletionProtection,
-        dependsOn: args.after,
+        dependsOn: waitingFor(args.turn),
         // The provider would grow the disk, and the file system only at the next boot.
         replaceOnChanges: ["bootDisk.initializeParams.size"],
         // GCE refuses the change in place, after the provider has stopped the VM.
         replacementTrigger: seriesOf(args.machineType)?.lineage,
         // A new data disk under an old name is no change to the VM, which would keep the mount of the one that is gone.
-        replaceWith: [disk],
+        // The SDK awaits these entries as it does those of dependsOn, though their type does not say so.
+        replaceWith: [disk as unknown as Disk],
       },
     );
   }

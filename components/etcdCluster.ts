@@ -1,4 +1,3 @@
-import type { remote } from "@pulumi/command";
 import { Account } from "@pulumi/gcp/serviceaccount";
 import * as pulumi from "@pulumi/pulumi";
 import type { PrivateKey } from "@pulumi/tls";
@@ -7,36 +6,36 @@ import { releaseOf } from "../core/etcd/releases";
 import { type Controller, controllersOf, INITIAL_CLUSTER_TOKEN } from "../core/etcd/topology";
 import { renderAdvisedFlags } from "../core/node/advisedFlags";
 import { renderEtcdEnv } from "../core/node/etcdEnv";
-import { GATE_SLOT, type IapTarget } from "../core/node/iapTunnel";
 import { declaredSettings } from "../core/plan/changes";
+import type { ControllerPlan } from "../core/plan/controllerPlan";
 import type { Plan } from "../core/plan/plan";
 import { ownAccountId } from "../core/plan/vmShape";
 import type { Settings } from "../core/settings";
 import { acceptedPlan } from "./acceptedPlan";
 import { type EtcdClusterArgs, isAwaited, type LaterSettings, partArgs } from "./clusterArgs";
-import { connectionTo, sshAccessOf } from "./connection";
+import { sshAccessOf } from "./connection";
 import { ControllerVm } from "./controllerVm";
-import { throughIap } from "./iapTunnel";
+import { recordFounders } from "./founders";
 import { MemberNode } from "./memberNode";
-import { Network } from "./network";
+import { createMembership } from "./membership";
+import { Network, networkKept } from "./network";
 import { nodeFiles } from "./nodeFiles";
 import { type ArgsWithLastRun, settingsIn } from "./ownStack";
 import { Pki } from "./pki";
 import { createSshKey } from "./privateKey";
 import { reachable } from "./reach";
 import { type EtcdClusterOutputs, requireExport } from "./requireExport";
+import { Schedule } from "./schedule";
 import { checkedSettings } from "./stackSettings";
-import { VmChain } from "./vmChain";
-import { vmTurns } from "./vmTurns";
+import { waitingFor } from "./turn";
 
 export type { EtcdClusterArgs, EtcdClusterOutputs };
 
 /**
  * A TLS-secured etcd cluster on Compute Engine controllers.
  *
- * Machines, certificates, installation and the first start go in parallel; everything that can restart a member
- * goes through one serial chain, and the membership comes last. When VMs are stopped or replaced, they are in
- * the chain as well: each waits until the member before it has converged.
+ * A new cluster is created in parallel. In an existing one, anything that can stop a member happens on one controller
+ * at a time, whether a setting, a flag or a transform causes it: see components/rollout.ts.
  *
  * The program must export {@link EtcdCluster.outputs}: the next `up` reads them.
  *
@@ -57,8 +56,9 @@ export class EtcdCluster extends pulumi.ComponentResource {
   private readonly settings: Settings;
   private readonly later: Partial<LaterSettings>;
   private readonly controllers: readonly Controller[];
-  private readonly plan: pulumi.Output<Plan>;
-  private readonly chain: VmChain;
+  private readonly plan: Promise<Plan>;
+  private readonly founders: Promise<pulumi.Stash>;
+  private readonly schedule: Schedule;
   private readonly deployKey: PrivateKey;
 
   /** @throws RunError with everything that is wrong with the settings, before any resource is registered. */
@@ -74,28 +74,42 @@ export class EtcdCluster extends pulumi.ComponentResource {
       decide = resolve;
     });
     // Children wait for their parent, and this one for the plan: before it is accepted, nothing is registered.
-    super("etcd-on-gce:index:EtcdCluster", name, { plan: plan.then(() => undefined) }, opts);
+    super(
+      "etcd-on-gce:index:EtcdCluster",
+      name,
+      {},
+      pulumi.mergeOptions(opts, { dependsOn: waitingFor(plan) }),
+    );
     for (const warning of warnings) void pulumi.log.warn(warning);
     this.name = name;
     this.settings = settings;
     this.later = later;
     this.controllers = controllersOf(settings);
     decide(acceptedPlan(settings, later, this, name));
-    this.plan = pulumi.output(plan);
-    this.chain = new VmChain(this.controllers, this.plan);
-    this.network = new Network(`${name}-network`, settings, { parent: this });
-    this.pki = new Pki(
-      `${name}-pki`,
-      { ...settings, ...later, controllers: this.controllers },
-      { parent: this },
+    this.plan = plan;
+    this.schedule = new Schedule(this.controllers.length, plan);
+    this.founders = plan.then((accepted) =>
+      recordFounders(`${name}-founders`, this.controllers, accepted, this),
     );
-    this.deployKey = createSshKey(`${name}-deploy-key`, this);
-    this.vms = this.createVms();
+    this.network = new Network(`${name}-network`, settings, {
+      parent: this,
+      dependsOn: waitingFor(this.founders),
+    });
+    // `--replace '**'` fails at the network. Until then it must not get to the keys, the CA least of all.
+    const afterNetwork = { parent: this, dependsOn: waitingFor(networkKept(this.network, plan)) };
+    this.pki = new Pki(`${name}-pki`, { ...settings, ...later, controllers: this.controllers }, afterNetwork);
+    this.deployKey = createSshKey(`${name}-deploy-key`, this, afterNetwork.dependsOn);
+    this.vms = this.createVms(afterNetwork);
     this.members = this.createMembers();
-    this.chain.converge(this.members, this.vms, vmTurns(`${name}-vm-turns`, this.vms, this.plan, this));
-    const membership = this.chain.addMembership(`${name}-membership`, this.vms, settings.etcdVersion, this);
+    this.schedule.start(settings, this, this.deployKey.privateKeyOpenssh);
+    const membership = createMembership(
+      `${name}-membership`,
+      this.vms,
+      this.members,
+      settings.etcdVersion,
+      this,
+    );
     this.memberList = membership.stdout;
-    this.createGate(membership);
     requireExport(name, settings.namePrefix);
     this.registerOutputs({ memberList: this.memberList, etcdVersion: settings.etcdVersion });
   }
@@ -119,6 +133,8 @@ export class EtcdCluster extends pulumi.ComponentResource {
       subnetSelfLink: this.network.subnet.selfLink,
       settings: this.afterMembership(this.declared()),
       vmFingerprints: this.afterMembership(this.ofEach((vm) => vm.fingerprint)),
+      appliedVms: this.afterMembership(this.ofEach((vm) => vm.applied)),
+      clusterUrn: this.afterMembership(this.urn),
       dataDisks: this.afterMembership(this.ofEach((vm) => vm.dataDisk)),
       externalAddresses: pulumi.all(this.vms.flatMap((vm) => vm.externalIp ?? [])),
       ...(this.settings.metricsSourceRanges.length > 0
@@ -151,28 +167,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
     return pulumi.all([value, this.memberList]).apply(([given]) => given) as pulumi.Output<T>;
   }
 
-  /** The second controller is asked where it is before any VM is changed. */
-  private createGate(membership: remote.Command): void {
-    const [first, vm] = this.vms;
-    if (!first || !vm) return;
-    const { name, zone } = vm.controller;
-    const target: pulumi.Output<IapTarget> = pulumi
-      .all([this.plan, vm.project])
-      .apply(([{ secondIsAt = zone }, project]) => ({ name, zone: secondIsAt, project }));
-    const host = pulumi
-      .all([this.plan, vm.sshHost])
-      .apply(([{ secondIsAt }, declared]) => secondIsAt ?? declared);
-    const connection = connectionTo(this.settings, {
-      ...(this.settings.sshReach === "iap"
-        ? throughIap(GATE_SLOT, target, this.settings.namePrefix)
-        : { host }),
-      hostKey: vm.hostKey,
-      privateKey: this.deployKey.privateKeyOpenssh,
-    });
-    this.chain.addGate(`${this.name}-vm-gate`, first, connection, membership, this);
-  }
-
-  private createVms(): ControllerVm[] {
+  private createVms(options: pulumi.ResourceOptions): ControllerVm[] {
     const account =
       this.later.serviceAccountEmail ||
       this.settings.serviceAccountEmail ||
@@ -182,7 +177,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
           accountId: ownAccountId(this.settings.namePrefix),
           displayName: "etcd controllers (no roles)",
         },
-        { parent: this },
+        options,
       ).email;
     return this.controllers.map(
       (controller) =>
@@ -195,24 +190,20 @@ export class EtcdCluster extends pulumi.ComponentResource {
             network: this.network,
             account,
             deployKey: this.deployKey,
-            plan: this.plan,
-            after: this.chain.beforeVm(controller.index),
+            plan: this.plan.then((plan) => plan.controllers[controller.index] as ControllerPlan),
+            founders: this.founders,
+            turn: this.schedule.vmTurn(controller.index),
           },
-          { parent: this },
+          options,
         ),
     );
   }
 
   private createMembers(): MemberNode[] {
-    // Who founded the cluster is decided once: later changes of the declared controllers do not reach it.
-    const founders = new pulumi.Stash(
-      `${this.name}-founders`,
-      { input: this.controllers.map((c) => c.name) },
-      { parent: this, ignoreChanges: ["input"] },
-    );
+    const founders = pulumi.output(this.founders).apply(({ output }) => output as pulumi.Output<string[]>);
     const release = releaseOf(this.settings);
     const files = nodeFiles(renderEtcdEnv(this.settings), renderAdvisedFlags(this.settings.etcdVersion));
-    const restores = this.plan.apply((plan) => plan.restores);
+    const restores = this.plan.then((plan) => plan.restores);
     return this.vms.map((vm) => {
       const { index } = vm.controller;
       const reach = { vm, network: this.network.ready };
@@ -221,13 +212,14 @@ export class EtcdCluster extends pulumi.ComponentResource {
         {
           controller: vm.controller,
           controllers: this.controllers,
-          founders: founders.output as pulumi.Output<string[]>,
+          founders,
+          isFounded: this.plan.then((plan) => plan.isFounded),
           release,
           dataDiskSizeGb: this.settings.dataDiskSizeGb,
           backupBucket: this.settings.backupBucket,
           restoreFrom: this.settings.restoreFrom,
           restores,
-          ofAllInRestore: (phase) => this.chain.ofAllInRestore(phase),
+          ofAllInRestore: (phase) => this.schedule.ofAllInRestore(phase),
           files,
           connection: vm.connection,
           reachable: reachable(this.settings, reach, this.deployKey.privateKeyOpenssh),

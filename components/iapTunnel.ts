@@ -25,7 +25,7 @@ process.once("exit", () => {
  * Where Pulumi connects to a VM through IAP: to a port of this program, which gives each connection a gcloud of its
  * own. In a preview nothing listens.
  *
- * @param slot of the cluster's ports, {@link GATE_SLOT} at most. One Command at a time may use it.
+ * @param slot the controller's index, which selects one of the cluster's ports. One Command at a time may use it.
  * @param namePrefix tells the clusters of a stack apart.
  */
 export function throughIap(

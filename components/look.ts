@@ -1,9 +1,11 @@
 import { getDisk, getInstance, getNetwork, getSubnetwork } from "@pulumi/gcp/compute";
+import { getClientConfig } from "@pulumi/gcp/organizations";
 import * as pulumi from "@pulumi/pulumi";
 import { controllersOf, prefixed } from "../core/etcd/topology";
 import { type LastRun, lastRunOf, READ_OUTPUTS } from "../core/plan/lastRun";
 import type { Seen, SeenController } from "../core/plan/seen";
-import { dataDiskName, FINGERPRINT_LABEL, STACK_LABEL } from "../core/plan/vmShape";
+import { hardwareOf } from "../core/plan/vmHardware";
+import { dataDiskName, FINGERPRINT_KEY, STACK_LABEL } from "../core/plan/vmShape";
 import type { Settings } from "../core/settings";
 import { unavailable } from "./availability";
 import { descriptionOfOwn } from "./network";
@@ -20,7 +22,7 @@ export async function look(settings: Settings, component: pulumi.Resource, name:
   const zones = [...new Set([...lastZones, ...settings.zones])];
   // Before the first `up` the program may have yet to make the project, or what it needs: the resources will tell.
   const unless = <T>(found: Promise<T>, otherwise: T) => (last ? found : found.catch(() => otherwise));
-  const [found, notThere, isNetworkTaken] = await Promise.all([
+  const [found, notThere, isNetworkTaken, client] = await Promise.all([
     Promise.all(
       controllers.map(({ name, zone }) =>
         unless(
@@ -33,6 +35,7 @@ export async function look(settings: Settings, component: pulumi.Resource, name:
     last || settings.subnetwork
       ? false
       : unless(isOfOthers(prefixed(settings.namePrefix, settings.networkName), component), false),
+    last && getClientConfig({ parent: component }),
   ]);
   const provider = new pulumi.Config("gcp");
   return {
@@ -42,6 +45,7 @@ export async function look(settings: Settings, component: pulumi.Resource, name:
     ),
     unavailable: notThere,
     isNetworkTaken,
+    project: client?.project,
     providerRegion: provider.get("region") ?? provider.get("zone")?.replace(/-[a-z]$/, ""),
   };
 }
@@ -91,17 +95,32 @@ export async function lookUpController(
   return { vm, disk };
 }
 
-async function lookUpVm(name: string, zone: string, parent: pulumi.Resource): Promise<SeenController["vm"]> {
+/** What Google Cloud has of a VM. */
+export async function lookUpVm(
+  name: string,
+  zone: string,
+  parent: pulumi.Resource,
+): Promise<SeenController["vm"]> {
   const vm = await orNothing(() => getInstance({ name, zone }, { parent }));
   if (!vm) return undefined;
   const [nic] = vm.networkInterfaces ?? [];
   return {
     isOff: !UP.includes(vm.currentStatus ?? "RUNNING"),
     isSuspended: /^SUSPEND/.test(vm.currentStatus ?? ""),
-    machineType: vm.machineType,
-    accounts: vm.serviceAccounts,
-    shielded: { ...vm.shieldedInstanceConfigs?.[0] },
-    fingerprint: vm.labels?.[FINGERPRINT_LABEL],
+    instanceId: vm.instanceId,
+    project: vm.project ?? "",
+    zone,
+    hardware: hardwareOf({
+      machineType: vm.machineType,
+      serviceAccount: vm.serviceAccounts && (vm.serviceAccounts[0] ?? {}),
+      shieldedInstanceConfig: vm.shieldedInstanceConfigs?.[0],
+      minCpuPlatform: vm.minCpuPlatform,
+      enableDisplay: vm.enableDisplay,
+      advancedMachineFeatures: vm.advancedMachineFeatures?.[0],
+      bootDiskSizeGb: vm.bootDisks?.[0]?.initializeParams?.[0]?.size,
+    }),
+    // The label goes first: an earlier release that runs after this one writes it again.
+    fingerprint: vm.labels?.[FINGERPRINT_KEY] ?? vm.metadata?.[FINGERPRINT_KEY],
     isOfAnotherStack: (vm.labels?.[STACK_LABEL] ?? ownStackLabel()) !== ownStackLabel(),
     network: nameIn(nic?.network),
     subnet: nameIn(nic?.subnetwork),

@@ -24,13 +24,15 @@ export interface MemberNodeArgs {
   readonly controllers: readonly Controller[];
   /** Names of the controllers that founded the cluster; only they may ever start it as new. */
   readonly founders: pulumi.Input<readonly string[]>;
+  /** The cluster exists, so not even a founder may start it as new. */
+  readonly isFounded: pulumi.Input<boolean>;
   readonly release: Release;
   readonly dataDiskSizeGb: number;
   readonly backupBucket: string;
   readonly restoreFrom: string;
   /** What this run restores of that: empty when an earlier one has done it. */
   readonly restores: pulumi.Input<string>;
-  /** This phase of every member, in a run that restores. */
+  /** A `dependsOn` that waits for this phase of every member, in a run that restores. */
   readonly ofAllInRestore: (phase: "install" | "restore") => Promise<pulumi.Resource[]>;
   /** What `nodeFiles` gives. */
   readonly files: SentFiles;
@@ -70,25 +72,26 @@ export class MemberNode extends pulumi.ComponentResource {
   }
 
   /**
-   * Creates the member's command in the serial chain; `after` is everything that must be done before.
+   * Creates the command that can restart the member; `after` holds it back until it is this member's turn.
    *
-   * @param vms what this controller's VM is made of, and the next one's: a change of the first may have
-   *   stopped this member, a change of the second stops the next one once this phase has ended.
+   * @param vms `vm` is the fingerprint of this controller's VM. If it changes, the member may have been stopped.
    */
-  converge(after: pulumi.Input<pulumi.Resource[]>, vms: Record<"vm" | "next", pulumi.Input<string>>): void {
+  converge(after: pulumi.Input<pulumi.Resource[]>, vms: { readonly vm: pulumi.Input<string> }): void {
     const { args } = this;
-    const create = pulumi.all([args.instanceId, this.certificateHash(), vms]).apply(([instance, pki, made]) =>
-      renderPhase("converge", {
-        name: args.controller.name,
-        version: args.release.version,
-        members: initialCluster(args.controllers),
-        bucket: args.backupBucket,
-        config: this.configHash(),
-        pki,
-        instance,
-        ...made,
-      }),
-    );
+    const create = pulumi
+      .all([args.instanceId, this.certificateHash(), vms.vm])
+      .apply(([instance, pki, vm]) =>
+        renderPhase("converge", {
+          name: args.controller.name,
+          version: args.release.version,
+          members: initialCluster(args.controllers),
+          bucket: args.backupBucket,
+          config: this.configHash(),
+          pki,
+          instance,
+          vm,
+        }),
+      );
     this.converging = this.command(
       "converge",
       { create, update: create, stdin: this.bootstrap.stdout, logging: "stderr" },
@@ -160,16 +163,16 @@ export class MemberNode extends pulumi.ComponentResource {
 
   private createBootstrap(): remote.Command {
     const { args } = this;
-    const script = (mode: string) =>
+    const script = (mode: string, mayFound: pulumi.Input<boolean>) =>
       pulumi
-        .all([args.instanceId, args.founders, this.certificateHash()])
-        .apply(([instance, founders, pki]) =>
+        .all([args.instanceId, args.founders, mayFound, this.certificateHash()])
+        .apply(([instance, founders, isAllowed, pki]) =>
           renderPhase("bootstrap", {
             mode,
             name: args.controller.name,
             version: args.release.version,
             members: initialCluster(args.controllers),
-            founders: founders.join(","),
+            founders: isAllowed ? founders.join(",") : "",
             backup: args.restoreFrom,
             config: this.configHash(),
             pki,
@@ -189,11 +192,14 @@ export class MemberNode extends pulumi.ComponentResource {
         ),
     );
     // Only the very first success is a create. Whatever makes it run again, a replaced VM included, is an
-    // update, and an update never creates a cluster.
+    // update, and an update never creates a cluster. A controller that leaves and comes back is created a second time,
+    // so `create` names no founders once the cluster exists. That alone is no reason to run the command again.
+    const mayFound = pulumi.output(args.isFounded).apply((isFounded) => !isFounded);
     return this.command(
       "bootstrap",
-      { create: script("create"), update: script("update"), stdin, logging: "none" },
+      { create: script("create", mayFound), update: script("update", false), stdin, logging: "none" },
       args.ofAllInRestore("restore").then((restored) => [this.install, ...restored]),
+      ["create"],
     );
   }
 
@@ -212,12 +218,14 @@ export class MemberNode extends pulumi.ComponentResource {
     phase: MemberPhase,
     args: Omit<CommandInputs, "connection">,
     dependsOn: pulumi.Input<pulumi.Resource[]> = [],
+    ignoreChanges: string[] = [],
   ): remote.Command {
     return createCommand(
       `${this.name}-${phase}`,
       { ...args, connection: this.args.connection },
       this,
       dependsOn,
+      ignoreChanges,
     );
   }
 }

@@ -1,8 +1,13 @@
 import { Firewall, Router, RouterNat, Subnetwork, Network as Vpc } from "@pulumi/gcp/compute";
 import * as pulumi from "@pulumi/pulumi";
 import { CONTROLLER_TAG, prefixed } from "../core/etcd/topology";
+import { replacedNetworkProblem } from "../core/plan/foundations";
+import { REFUSED_TITLE } from "../core/plan/messages";
+import type { Plan } from "../core/plan/plan";
 import type { Settings } from "../core/settings";
+import { endRun } from "./endRun";
 import { ownStack } from "./ownStack";
+import { settled } from "./turn";
 
 /** By it a first run that is repeated knows the network that it has made itself. */
 export const descriptionOfOwn = () => `Made by the Pulumi stack ${ownStack()}`;
@@ -65,7 +70,9 @@ export class Network extends pulumi.ComponentResource {
         description: descriptionOfOwn(),
       },
       // Another description would be another network, and those of earlier releases have none.
-      { parent: this, deleteBeforeReplace: true, ignoreChanges: ["description"] },
+      // There is no deleteBeforeReplace here or on the subnet: with it, `--replace` would first delete every VM. Without
+      // it, Pulumi tries to create the new one first, and fails harmlessly because the name is taken.
+      { parent: this, ignoreChanges: ["description"] },
     );
   }
 
@@ -79,7 +86,7 @@ export class Network extends pulumi.ComponentResource {
         ipCidrRange: this.args.subnetCidr,
         privateIpGoogleAccess: true,
       },
-      { parent: this, deleteBeforeReplace: true },
+      { parent: this },
     );
   }
 
@@ -161,5 +168,16 @@ export class Network extends pulumi.ComponentResource {
       { parent: this, deleteBeforeReplace: true },
     );
     return [nat];
+  }
+}
+
+/** Resolves once Pulumi has kept the network and subnet of a cluster that has VMs, and ends the run if it has not. */
+export async function networkKept({ vpc, subnet }: Network, plan: Promise<Plan>): Promise<void> {
+  const { isFounded, controllers } = await plan;
+  if (!isFounded || !controllers.some(({ vm }) => vm)) return;
+  for (const [what, resource] of Object.entries({ network: vpc, subnet })) {
+    // A preview knows the ID of every resource that it does not create.
+    if (!(await settled(resource.id)).isKnown)
+      await endRun(`${REFUSED_TITLE}\n${replacedNetworkProblem(what)}`);
   }
 }

@@ -14,6 +14,10 @@ export function createKey(
 }
 
 /** An SSH key: ED25519, for the deploy user and for the hosts. */
-export function createSshKey(name: string, parent: pulumi.Resource): PrivateKey {
-  return new PrivateKey(name, { algorithm: "ED25519" }, { parent });
+export function createSshKey(
+  name: string,
+  parent: pulumi.Resource,
+  dependsOn: pulumi.Input<pulumi.Resource[]> = [],
+): PrivateKey {
+  return new PrivateKey(name, { algorithm: "ED25519" }, { parent, dependsOn });
 }

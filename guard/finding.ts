@@ -4,7 +4,6 @@ import type { ProgramSays } from "./program";
 
 /** What the guard refuses, by the names that overrides give: what an edit of the program does behind its own plan. */
 export const RULES = [
-  "several-members-down",
   "data-disk-deleted",
   "data-disk-replaced",
   "ca-swapped",

@@ -22,7 +22,7 @@ from node import Refusal, Unknown, log, show
 from reasons import log_others
 from reboot import reboot
 from restore import restore
-from vm_gate import vm_gate
+from rollout import answer_may_restore, answer_may_stop, answer_member_state, unlock
 
 PHASES: dict[str, tuple[type[Any], Callable[[Any], None]]] = {
     "install": (inputs.Install, install),
@@ -30,17 +30,23 @@ PHASES: dict[str, tuple[type[Any], Callable[[Any], None]]] = {
     "bootstrap": (inputs.Bootstrap, bootstrap),
     "converge": (inputs.Converge, converge),
     "membership": (inputs.Declared, membership),
-    "vm-gate": (inputs.VmGate, vm_gate),
+    "reboot": (inputs.Reboot, reboot),
+}
+# These change nothing that a phase works on, so they do not wait for the node's lock.
+UNLOCKED: dict[str, tuple[type[Any], Callable[[Any], None]]] = {
     "check": (inputs.Check, check),
     "backup": (inputs.Backup, backup),
-    "reboot": (inputs.Declared, reboot),
+    "may-stop": (inputs.MayStop, answer_may_stop),
+    "may-restore": (inputs.Declared, answer_may_restore),
+    "member-state": (inputs.Declared, answer_member_state),
+    "unlock": (inputs.Unlock, unlock),
 }
 
 
 def main(phase: str, document: str) -> None:
-    kind, run = PHASES[phase]
+    kind, run = {**PHASES, **UNLOCKED}[phase]
     given = inputs.read(kind, document)
-    if phase not in ("check", "backup"):
+    if phase in PHASES:
         take_lock()
         # A join that was killed leaves it closed.
         open_client_port()

@@ -13,16 +13,17 @@ from etcd import LOCAL, NoMemberList, agreed_members
 from files import clear, put_file
 from inputs import Converge, Declared
 from join import NEAR, entries_to_apply, finish_join, healthy_other, join_cluster, own_member, to_go
+from live_cluster import LiveCluster
 from minor import changes_minor, prepare_minor, watch
 from node import CURRENT_PKI, DECLARED_PKI, DISK_MOUNT, ETC, MEMBER_WAS_HERE, Refusal
 from node import has_wal, is_down, log, run, show_journal, succeeds, told, wait_until
 from quota import against_quota, raises_quota
-from reasons import against_peer_urls, against_restart, majority_is_off, refuse_lasting_alarm, refuse_on
-from reasons import self_is_healthy
+from reasons import against_peer_urls, majority_is_off, refuse_lasting_alarm, refuse_on, self_is_healthy
 from release import against_version
 from snapshot import stamp
+from stop_rule import blockers
+from stopping import own_stop, permission_to_stop
 from undo_upgrade import has_to_undo_upgrade, undo_upgrade
-from vm_gate import note_empty_disk, refuse_before_next_vm
 
 WAITING = "this member is waiting for a quorum"
 
@@ -30,11 +31,9 @@ WAITING = "this member is waiting for a quorum"
 def converge(declared: Converge) -> None:
     require_data_disk()
     require_declared(declared.version, declared.config)
-    note_empty_disk(declared)
     bring_up_to_date(declared)
     clear_old_certificates()
     schedule_backups(declared)
-    refuse_before_next_vm(declared)
 
 
 def bring_up_to_date(declared: Declared) -> None:
@@ -53,9 +52,11 @@ def bring_up_to_date(declared: Declared) -> None:
     if not is_down() and not self_is_healthy() and majority_is_off(declared):
         wait_for_quorum(declared)
         return
-    has_to_restart = is_down() or not was_started_with(declared.version)
-    watched = restart_member(declared) if has_to_restart else []
-    wait_for_self(declared)
+    watched = []
+    if is_down() or not was_started_with(declared.version):
+        watched = restart_member(declared)
+    else:
+        wait_for_self(declared)
     hot_reload(declared)
     watch(declared, watched)
     log("runs what is declared")
@@ -141,17 +142,23 @@ def wait_for_quorum(declared: Declared) -> None:
 
 
 def restart_member(declared: Declared) -> list[str]:
-    """Returns the members to watch afterwards."""
+    """Restarts etcd, waits until it is healthy, and returns the members to watch afterwards."""
     refuse_on(declared, against_version(declared, has_data=True))
-    # A larger quota is what helps when the database is full.
-    is_mended = raises_quota() and not changes_minor(declared)
-    refuse_on(declared, against_restart(declared, but="NOSPACE" if is_mended else ""))
-    watched = prepare_minor(declared) if changes_minor(declared) else []
-    log("restarting etcd with what is declared; if it leads, it hands that over as it stops")
-    apply_declared(declared)
-    run("systemctl", "reset-failed", "etcd")
-    # READY=1 comes through raft, so a member that is cut off would block for TimeoutStartSec.
-    succeeds("systemctl", "restart", "etcd", limit_s=60)
+    is_new_minor = changes_minor(declared)
+    stop = own_stop(declared, relieves_nospace=raises_quota() and not is_new_minor)
+    watched = []
+    if is_new_minor:
+        # The preparation changes the cluster, so skip it if the restart would be refused anyway. It can take longer
+        # than the lock lasts, which is why the lock is taken afterwards.
+        refuse_on(declared, blockers(LiveCluster(declared), stop))
+        watched = prepare_minor(declared)
+    with permission_to_stop(declared, stop):
+        log("restarting etcd with what is declared; if it leads, it hands that over as it stops")
+        apply_declared(declared)
+        run("systemctl", "reset-failed", "etcd")
+        # READY=1 comes through raft, so a member that is cut off would block for TimeoutStartSec.
+        succeeds("systemctl", "restart", "etcd", limit_s=60)
+        wait_for_self(declared)
     return watched
 
 

@@ -73,9 +73,8 @@ class Bootstrap(Restore):
 
 @dataclass(frozen=True)
 class Converge(Declared):
-    """`next` says what the next controller's VM is made of; without a `bucket` there are no backups."""
+    """Without a `bucket` there are no backups."""
 
-    next: str
     config: str
     bucket: str
 
@@ -97,13 +96,22 @@ class Backup:
 
 
 @dataclass(frozen=True)
-class VmGate:
-    """`vm` says what the VM of the controller `name` is going to be made of. The others are empty but for a restore."""
+class MayStop(Declared):
+    """`name` is the controller that is asked, and `target` the one that is to stop. stop_rule.Stop explains the rest."""
 
-    name: str
-    vm: str
-    members: str
-    restores: str
+    target: str
+    holder: str
+    deletesData: bool
+
+
+@dataclass(frozen=True)
+class Reboot(Declared):
+    holder: str
+
+
+@dataclass(frozen=True)
+class Unlock:
+    holder: str
 
 
 def read(kind: Type[Input], document: str) -> Input:

@@ -13,8 +13,7 @@ from ends import holds, marked_in
 from etcd import LOCAL, Member, command, is_healthy, running_version
 from inputs import Declared
 from node import DATABASE, Refusal, log, succeeds, wait_until
-from reasons import Reasons, agreed_or_refuse, against_restart, others_in, refuse_on
-from reasons import self_is_healthy
+from reasons import Reasons, agreed_or_refuse, others_in, refuse_on, self_is_healthy
 from release import minor_of, reads_no_old_log, series_of
 from snapshot import against_copies, save_snapshot
 
@@ -44,8 +43,6 @@ def prepare_minor(declared: Declared) -> list[str]:
     if is_new:
         prepare_data(declared, members)
     save_snapshot(LOCAL)
-    # All this took time: the others are asked again.
-    refuse_on(declared, against_restart(declared))
     return [member.client_url for member in others_in(members, declared)] if is_new else []
 
 

@@ -30,31 +30,6 @@ def others_in(members: Iterable[Member], declared: Declared) -> list[Member]:
     return [member for member in members if member.peer_url != declared.own_peer_url]
 
 
-def against_restart(declared: Declared, but: str = "") -> Reasons:
-    """
-    What keeps this node from being restarted safely; an alarm of the kind `but` does not. Judged on the members that the
-    cluster has, not on those that are declared and have yet to join.
-    """
-    if not declared.others:
-        return
-    # Asked first: it can take seconds, and what is known of the members' health has to be as new as can be.
-    alarms = list(raised_alarms(declared, but))
-    try:
-        members = known_members(declared.everybody)
-    except NoMemberList as error:
-        yield str(error)
-        return
-    if any(member.is_learner for member in members):
-        yield "JOIN_UNFINISHED: a new member is still joining"
-    yield from against_peer_urls(declared, members)
-    others = others_in(members, declared)
-    for member in others:
-        if not member.has_started:
-            yield f"JOIN_UNFINISHED: {member.client_url} was added as a member, and its etcd has not started yet"
-    yield from against_health("is not healthy", [member for member in others if member.has_started])
-    yield from alarms
-
-
 def against_peer_urls(declared: Declared, members: Sequence[Member]) -> Reasons:
     """
     For each declared member that the cluster lists with a different peer URL. It is known by the ID that its process tells;

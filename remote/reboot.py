@@ -4,16 +4,19 @@ import os
 from pathlib import Path
 from typing import Iterator
 
-from inputs import Declared
+from inputs import Reboot
+from live_cluster import LiveCluster
 from node import RUN_DIR, log, must
-from reasons import against_restart, refuse_on
+from stop_rule import Stop
+from stopping import require_permission
 
 # Gone once the VM has restarted.
 BEGUN = RUN_DIR / "reboot-begun"
 
 
-def reboot(declared: Declared) -> None:
-    refuse_on(declared, against_restart(declared))
+def reboot(declared: Reboot) -> None:
+    """The caller waits if another tool holds the lock, and releases the lock when the member is healthy again."""
+    require_permission(declared, LiveCluster(declared), Stop(declared.own_peer_url, declared.holder), wait_s=0)
     log("restarting the VM; if its member leads, it hands that over as it stops")
     BEGUN.touch()
     # In a moment, so that who asked gets an answer.

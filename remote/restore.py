@@ -41,9 +41,6 @@ def restore(declared: Restore) -> None:
     finally:
         clear(NEW)
     sync(DATA)
-    # What the gates have passed says nothing of the new cluster.
-    for name in ("first-vm", "next-vm"):
-        clear(DISK_MOUNT / name)
     log(f"has the data of {declared.backup}")
 
 

@@ -3,26 +3,40 @@
 import re
 
 from declared import apply_declared, linked_version, start_declared
+from ends import marked_in
+from etcd import members
 from files import put_file, sync
 from inputs import Declared
-from node import BIN, DATA_DIR, DISK_MOUNT, MEMBER_WAS_HERE, journal, log, succeeds
-from reasons import not_healthy
+from node import BIN, DATA_DIR, DATABASE, DISK_MOUNT, MEMBER_WAS_HERE, journal, log, succeeds
+from reasons import not_healthy, self_is_healthy
 from release import minor_of
 from snapshot import new_archive
 
 
 def has_to_undo_upgrade(declared: Declared) -> bool:
     """
-    This member ran a newer minor than the declared one, somebody is not healthy, and the cluster as a whole has never
-    moved to the newer minor. One after the other will not do then: a member on the newer minor shuts down those that it
-    takes for removed, as often as they come back. All on the newer minor go back at once.
+    True if this member runs a newer minor version than the declared one, the cluster as a whole never moved to that
+    version, and the upgrade has broken a member. A rolling restart cannot repair that: a member on the newer version
+    shuts down those that it takes for removed, each time they come back. So all upgraded members roll back at once.
     """
     ran, wanted = linked_version(), minor_of(declared.version)
-    if not ran or minor_of(ran) <= wanted or was_told_to_downgrade() or not not_healthy(declared.everybody):
+    if not ran or minor_of(ran) <= wanted or was_told_to_downgrade() or not upgrade_broke_a_member(declared):
         return False
     # As this member has told it last: the oldest release that its data can be read by.
     cluster = re.search(r'cluster version.*"(?:cluster-version|to)":"([0-9.]+)"', journal("--reverse"))
     return cluster is not None and minor_of(cluster[1]) <= wanted
+
+
+def upgrade_broke_a_member(declared: Declared) -> bool:
+    """
+    Either this member does not serve, or its data marks an unhealthy member as removed. A controller that has not joined
+    yet, or a member that is down for another reason, does not justify stopping a healthy member.
+    """
+    if not self_is_healthy():
+        return True
+    listed = members()
+    unhealthy = not_healthy(member.client_url for member in listed)
+    return marked_in(DATABASE, [member for member in listed if member.client_url in unhealthy]) != ""
 
 
 def linked_since() -> int:

@@ -1,6 +1,6 @@
-import { programFiles } from "../components/nodeFiles";
-import { renderNodeBundle } from "../core/node/nodeBundle";
-import { renderSentRun } from "../core/node/phases";
+import { randomBytes } from "node:crypto";
+import { type Asked, ControllerQuestions, questionScript } from "../components/controllerQuestions";
+import { runOnNode } from "../components/ssh/runOnNode";
 import { readStackExport, type StateResource } from "../core/stackExport";
 import { accessOf } from "../ssh/access";
 import { exportStack } from "../ssh/exportStack";
@@ -10,7 +10,6 @@ import { type DeclaredMember, declaredCluster } from "../verify/declared";
 import { observe } from "../verify/observe";
 import { type ObservedNode, readReport } from "../verify/observed";
 import type { Answer } from "../verify/report";
-import { runOnNode } from "../verify/ssh";
 import { commandLine, out, runTool } from "./commandLine";
 
 const ABOUT = `Restarts the controllers that \`npm run verify\` calls due: one after the other, the leader last, and each only while every other member is healthy.
@@ -18,11 +17,15 @@ After a stop, run it again: it goes on with those that are left.`;
 
 const PAUSE_S = 5;
 const LIMIT_S = 900;
+/** Tells this run's lock from that of another reboot. */
+const RUN = `reboot-${randomBytes(4).toString("hex")}`;
 
 /** What the command needs from outside; tests give their own. */
 export interface RebootIo extends VerifyIo {
   /** Restarts a controller, or says why not. */
   readonly restart: (member: DeclaredMember, state: readonly StateResource[]) => Promise<string | undefined>;
+  /** Releases the lock that `restart` has taken. */
+  readonly unlock: (member: DeclaredMember, state: readonly StateResource[]) => Promise<void>;
   readonly pause: (seconds: number) => Promise<void>;
 }
 
@@ -40,14 +43,31 @@ export async function reboot(args: readonly string[], io: RebootIo): Promise<voi
   for (const { member, node } of due) {
     const { controller } = member;
     io.out(`${controller}: restarting (${waitsFor(node)})\n`);
-    const refusal = await io.restart(member, state);
-    if (refusal !== undefined) throw new Error(`${controller} was not restarted:\n${refusal}`);
+    await restartInTurn(member, state, io);
     const after = await untilBack(member, () => io.observe(member, state), io.pause);
+    await io.unlock(member, state);
     io.out(`${controller}: healthy again\n`);
     // It would wait for ever, and the others as well.
     if (waitsFor(after)) throw new Error(`${controller} has restarted, and still: ${waitsFor(after)}`);
   }
   io.out("No controller waits for a restart.\n");
+}
+
+/** Waits while another run holds the lock. If that run restarts this very controller, there is nothing left to do. */
+async function restartInTurn(
+  member: DeclaredMember,
+  state: readonly StateResource[],
+  io: RebootIo,
+): Promise<void> {
+  let refusal = await io.restart(member, state);
+  const isLocked = () => refusal?.includes("STOP_IN_PROGRESS") === true;
+  if (isLocked()) io.out(`${member.controller}: waiting for another run that is stopping a member\n`);
+  for (let waited = 0; isLocked() && waited < LIMIT_S; waited += PAUSE_S) {
+    const node = await untilBack(member, () => io.observe(member, state), io.pause);
+    if (waitsFor(node) === "") return;
+    refusal = await io.restart(member, state);
+  }
+  if (refusal !== undefined) throw new Error(`${member.controller} was not restarted:\n${refusal}`);
 }
 
 async function untilBack(
@@ -83,7 +103,7 @@ function leads({ ip }: DeclaredMember, { leader, memberList }: ObservedNode): bo
   return memberList.split("\n").some((line) => line.startsWith(`${leader},`) && line.includes(`//${ip}:`));
 }
 
-/** By the node's own gate, which is a member's before its restart. */
+/** The controller applies the stop rule itself, as it does before any restart of its member. */
 async function restart(member: DeclaredMember, state: readonly StateResource[]): Promise<string | undefined> {
   const { status, stderr } = await runOnNode(
     accessOf(state, member.controller),
@@ -93,16 +113,26 @@ async function restart(member: DeclaredMember, state: readonly StateResource[]):
   return status === 0 ? undefined : stderr.replace(/[^\n\x20-\x7e]/g, "?");
 }
 
+/** If this fails, the lock expires by itself. */
+async function unlock(member: DeclaredMember, state: readonly StateResource[]): Promise<void> {
+  const questions = new ControllerQuestions(askedOf(member), async () => accessOf(state, member.controller));
+  await questions.unlock(holderOf(member)).catch(() => undefined);
+}
+
 /** Exported for its test. */
-export function restartScript({
-  controller: name,
-  version,
-  initialCluster: members,
-}: DeclaredMember): string {
-  return renderNodeBundle(programFiles(), renderSentRun("reboot", { name, version, members }));
+export function restartScript(member: DeclaredMember): string {
+  return questionScript("reboot", { ...askedOf(member), holder: holderOf(member) });
+}
+
+function askedOf({ controller: name, version, initialCluster: members }: DeclaredMember): Asked {
+  return { name, version, members };
+}
+
+function holderOf({ controller }: DeclaredMember): string {
+  return `${RUN}/${controller}`;
 }
 
 if (require.main === module) {
   const pause = (seconds: number) => new Promise<void>((resolve) => setTimeout(resolve, seconds * 1000));
-  void runTool("reboot", 1, (args) => reboot(args, { exportStack, observe, restart, pause, out }));
+  void runTool("reboot", 1, (args) => reboot(args, { exportStack, observe, restart, unlock, pause, out }));
 }

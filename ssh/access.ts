@@ -1,26 +1,6 @@
+import { type Access, accessTo } from "../components/ssh/access";
 import { at, record } from "../core/json";
-import { tunnelCommand } from "../core/node/iapTunnel";
-import { DEPLOY_USER } from "../core/node/layout";
-import { shellQuote } from "../core/node/shell";
 import type { StateResource } from "../core/stackExport";
-
-/** How to connect to a controller. `iap` is Google's tunnel for people; `direct` connects to its address. */
-export type Way = "direct" | "bastion" | "iap";
-
-/** All that ssh(1) needs to log in to a controller. */
-export interface Access {
-  readonly way: Way;
-  /** The deploy user's, in OpenSSH's format. Secret. */
-  readonly privateKey: string;
-  /** Lines of a known_hosts file: pinned keys, by the names `controller-N` and `bastion`. */
-  readonly knownHosts: string;
-  /** Where to log in, as `USER@HOST`. */
-  readonly target: string;
-  /** `-o` options besides those of the files. */
-  readonly options: Readonly<Record<string, string>>;
-  /** The bastion's own target and port. */
-  readonly bastion?: { readonly target: string; readonly port: number };
-}
 
 /** Names of the controllers that a state has, in order. */
 export function controllersOf(state: readonly StateResource[]): string[] {
@@ -56,33 +36,26 @@ export function accessOf(state: readonly StateResource[], controller: string, is
   const proxy = proxyOf(state);
   const ip = at(nic, "networkIp");
   const isReached = isInside ?? (!proxy && state.some(({ inputs }) => at(inputs.connection, "host") === ip));
-  const way: Way = isReached || external ? "direct" : proxy ? "bastion" : "iap";
-  const host = (isReached ? undefined : external) ?? ip;
+  const isDirect = isReached || external;
   const [name = "", zone = "", project = ""] = ["name", "zone", "project"].map((property) =>
     String(instance.outputs[property]),
   );
-  return {
-    way,
-    privateKey: `${key("-deploy-key", "privateKeyOpenssh")}\n`,
-    knownHosts: [
-      `${controller} ${key(`${controller}-host-key`, "publicKeyOpenssh")}\n`,
-      ...(proxy ? [`bastion ${String(proxy.hostKey).trim()}\n`] : []),
-    ].join(""),
-    target: `${DEPLOY_USER}@${String(host)}`,
-    options: {
-      HostKeyAlias: controller,
-      ...(way === "iap"
+  return accessTo({
+    controller,
+    host: String((isReached ? undefined : external) ?? ip),
+    privateKey: key("-deploy-key", "privateKeyOpenssh"),
+    hostKey: key(`${controller}-host-key`, "publicKeyOpenssh"),
+    bastion:
+      proxy && !isDirect
         ? {
-            ProxyCommand: tunnelCommand({ name, zone, project }).map(shellQuote).join(" "),
-            // gcloud takes up to 30 s to say that there is no way.
-            ConnectTimeout: "60",
+            host: String(proxy.host),
+            port: Number(proxy.port ?? 22),
+            user: String(proxy.user),
+            hostKey: String(proxy.hostKey),
           }
-        : {}),
-    },
-    ...(way === "bastion" && proxy
-      ? { bastion: { target: `${String(proxy.user)}@${String(proxy.host)}`, port: Number(proxy.port ?? 22) } }
-      : {}),
-  };
+        : undefined,
+    iap: proxy || isDirect ? undefined : { name, zone, project },
+  });
 }
 
 /** The bastion of the engine's own connections, if there is one. */

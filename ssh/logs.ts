@@ -1,11 +1,11 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
+import { withSsh } from "../components/ssh/client";
 import { shellQuote } from "../core/node/shell";
 import { readStackExport } from "../core/stackExport";
 import { commandLine, err, out, runTool } from "../scripts/commandLine";
 import { accessOf, controllersOf } from "./access";
-import { withSsh } from "./client";
 import { exportStack } from "./exportStack";
 import { Journals, withoutKeys } from "./journals";
 

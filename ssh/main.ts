@@ -1,10 +1,10 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { withSsh } from "../components/ssh/client";
 import { readStackExport } from "../core/stackExport";
 import { runTool } from "../scripts/commandLine";
 import { accessOf } from "./access";
 import { parseRequest } from "./cli";
-import { withSsh } from "./client";
 import { exportStack } from "./exportStack";
 
 // Ends as the command on the controller has; with 255 when ssh itself has failed.

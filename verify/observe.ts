@@ -1,12 +1,12 @@
 import { createHash } from "node:crypto";
 import { programFiles } from "../components/nodeFiles";
+import { runOnNode } from "../components/ssh/runOnNode";
 import { renderNodeBundle } from "../core/node/nodeBundle";
 import { renderSentRun } from "../core/node/phases";
 import type { StateResource } from "../core/stackExport";
 import { accessOf } from "../ssh/access";
 import type { DeclaredMember } from "./declared";
 import type { Answer } from "./report";
-import { runOnNode } from "./ssh";
 
 const LIMIT_S = 90;
 

@@ -67,6 +67,12 @@ export interface OtherOutputs {
   readonly dataDisks: Readonly<
     Record<string, { zone: string; type: string; sizeGb: number; kmsKey: string }>
   >;
+  /** For the stack's own next `up`: each VM as Pulumi left it, to tell a change by hand from a transform. */
+  readonly appliedVms: Readonly<
+    Record<string, { instanceId: string; project: string; hardware: Readonly<Record<string, string>> }>
+  >;
+  /** For the stack's own next `up`, which refuses a component that was renamed without an alias. */
+  readonly clusterUrn: string;
   /** Reserved public addresses in order of the controllers; none unless `sshReach` is external. */
   readonly externalAddresses: readonly string[];
   /** `ADDRESS:2381` in order of the controllers, as Prometheus takes them; only with `metricsSourceRanges`. */

@@ -14,9 +14,8 @@ export const LOOPBACK = "127.0.0.1";
 // Below the ports that systems give to outgoing connections, which begin at 32768.
 const FIRST_PORT = 20_000;
 const STACKS = 1_000;
-/** One for each of seven controllers, and one for the gate. */
+/** One for each of seven controllers. The eighth is unused, but dropping it would move every stack's ports. */
 const SLOTS = 8;
-export const GATE_SLOT = SLOTS - 1;
 
 /** A port that a stack has in every run: another one would change the connection of every Command. */
 export function tunnelPort(stack: string, slot: number): number {

@@ -28,11 +28,10 @@ export const PHASES = {
   converge: {
     // A large database takes long over a slow link; what does not go on is given up by the phase itself.
     limitS: 3600,
-    options: ["name", "version", "members", "next", "config", "bucket"],
+    options: ["name", "version", "members", "config", "bucket"],
     triggers: ["pki", "instance", "vm"],
   },
   membership: { limitS: 600, options: ["name", "version", "members"], triggers: ["instances"] },
-  "vm-gate": { limitS: 120, options: ["name", "vm", "members", "restores"], triggers: [] },
 } as const;
 
 export type Phase = keyof typeof PHASES;
@@ -52,10 +51,7 @@ export function limited(phase: Phase, command: string): string {
 }
 
 /** The command that runs an installed phase. */
-export function renderPhase<P extends Exclude<Phase, "install" | "vm-gate">>(
-  phase: P,
-  values: PhaseValues<P>,
-): string {
+export function renderPhase<P extends Exclude<Phase, "install">>(phase: P, values: PhaseValues<P>): string {
   return limited(phase, renderRun(NODE_LIB_DIR, phase, phaseDocument(phase, values)));
 }
 
@@ -121,7 +117,7 @@ export function restoreName(member: string, backup: string): string {
 /** The phase of a command's logical name, or `reach`, the wait on the bastion, and the member's index if it is one's. */
 export function parseCommandName(name: string): { phase: Phase | "reach"; index?: number } | undefined {
   const [, index, own, clusters] =
-    /^(?:(?:.*-)?member-(\d+)-(restore(?=-[0-9a-f]{16}$)|[a-z]+$)|.*-(membership|vm-gate)$)/.exec(name) ?? [];
+    /^(?:(?:.*-)?member-(\d+)-(restore(?=-[0-9a-f]{16}$)|[a-z]+$)|.*-(membership)$)/.exec(name) ?? [];
   if (clusters !== undefined) return { phase: clusters as Phase };
   const phase = [...MEMBER_PHASES, "restore" as const, "reach" as const].find((p) => p === own);
   return phase && { phase, index: Number(index) };

@@ -62,7 +62,16 @@ export function dataLossProblem(
   return listed(
     `this change replaces data disks: ${what}. No VM or data disk was touched:`,
     lines,
-    "Set zones, dataDiskType, diskKmsKey and dataDiskSizeGb to what the disks are. To delete the data all the same, take a snapshot, and allow this one change:",
+    "Set zones, dataDiskType, diskKmsKey and dataDiskSizeGb to what the disks are, and run `pulumi up --refresh`. To delete the data all the same, take a snapshot, and allow this one change:",
     `  pulumi config set etcd-on-gce:acceptDataLoss ${consent}`,
+  );
+}
+
+/** The refusal for a data disk that Pulumi wants to create again, while too few other members run to refill it. */
+export function lastCopyProblem(controller: string): string {
+  return (
+    `${controller}: Pulumi would replace its data disk, but the other members do not form a majority that could give the data back. ` +
+    "Leave out --replace, or bring the other members back first. If the state is out of date, run `pulumi up --refresh`; " +
+    "after a killed run, see docs/operate/killed-run.md"
   );
 }

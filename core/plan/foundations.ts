@@ -27,6 +27,16 @@ export function foundationProblem(last: LastRun, settings: Settings): string {
   );
 }
 
+/** The provider would leave the resources in the old project, while every look-up went to the new one and found nothing. */
+export function projectProblem({ last, project }: Seen): string {
+  // A project number cannot be compared with the ID in a link.
+  if (!project || !last?.project || project === last.project || /^\d+$/.test(project)) return "";
+  return (
+    `gcp:project: got ${JSON.stringify(project)}, but the cluster is in ${last.project}, and cannot be moved; set it back to ${last.project}. ` +
+    "For another project, create a new stack and restore a backup there: docs/operate/restore.md"
+  );
+}
+
 /** A subnet can grow in place, as long as the controllers keep their addresses. */
 function rangeProblem({ settings: { subnetCidr: was }, addresses }: LastRun, now: string): string[] {
   const [firstAddress] = addresses;
@@ -86,5 +96,13 @@ export function takenProblem(
     "this project has what the cluster would make, and this stack has not made it:",
     taken,
     "Delete it if nobody needs it, by `pulumi destroy` if a first run of this stack has made it; or set namePrefix to a word that goes before every name of this cluster.",
+  );
+}
+
+/** The refusal for a network or subnet that Pulumi wants to create again, although the settings have not changed it. */
+export function replacedNetworkProblem(what: string): string {
+  return (
+    `Pulumi would replace the cluster's ${what}, which takes down every VM at once. Leave it out of --replace, and undo ` +
+    "any transform that changes it. For another network, create a new stack and restore a backup there: docs/operate/restore.md"
   );
 }

@@ -3,6 +3,14 @@ import { record } from "../json";
 import { resolveSettings, type Settings } from "../settings";
 import { declaredSettings } from "./changes";
 import type { DataDisks } from "./dataDisks";
+import type { VmHardware } from "./vmHardware";
+
+/** A VM as Pulumi left it, after any transforms. */
+export interface AppliedVm {
+  readonly instanceId: string;
+  readonly project: string;
+  readonly hardware: VmHardware;
+}
 
 /** What the last successful `pulumi up` has exported; a run that fails changes no output. */
 export interface LastRun {
@@ -12,6 +20,12 @@ export interface LastRun {
   readonly addresses: readonly string[];
   /** The data disks, by controller's name. */
   readonly disks: DataDisks;
+  /** The VMs, by controller's name. Empty for programs that do not export them. */
+  readonly vms: Readonly<Record<string, AppliedVm | undefined>>;
+  /** The Google Cloud project of the VMs, if the outputs tell. */
+  readonly project?: string | undefined;
+  /** The component's URN, if the outputs tell. */
+  readonly urn?: string | undefined;
 }
 
 /** The outputs that a {@link LastRun} is read from. */
@@ -24,6 +38,8 @@ export const READ_OUTPUTS = [
   "endpoints",
   "etcdVersion",
   "dataDisks",
+  "appliedVms",
+  "clusterUrn",
 ] as const;
 
 type Outputs = Partial<Readonly<Record<(typeof READ_OUTPUTS)[number], unknown>>>;
@@ -38,16 +54,21 @@ export function lastRunOf(outputs: Outputs, subnetRange?: string): LastRun | und
   if (Object.keys(record(outputs.vmFingerprints ?? outputs.vmMarks)).length === 0) return undefined;
   const addresses = ((outputs.endpoints ?? []) as string[]).map((url) => new URL(url).hostname);
   const disks = record(outputs.dataDisks) as DataDisks;
+  const vms = record(outputs.appliedVms) as LastRun["vms"];
+  // A subnet that the program did not create may belong to another project.
+  const ownSubnet = record(outputs.settings).subnetwork ? "" : String(outputs.subnetSelfLink);
+  const project = Object.values(vms)[0]?.project ?? /projects\/([^/]+)\//.exec(ownSubnet)?.[1];
+  const found = { addresses, disks, vms, project, urn: outputs.clusterUrn as string | undefined };
   // A program that did not know a setting ran with its default.
   const told = outputs.settings && {
     ...declaredSettings(resolveSettings({}).settings),
     ...(outputs.settings as Partial<Settings>),
   };
-  if (told) return { settings: told, addresses, disks };
+  if (told) return { settings: told, ...found };
   // A run that failed may have given the subnet a range that the members' addresses are not of.
   const isTheirs = subnetRange !== undefined && controllerAddress(subnetRange, 0) === addresses[0];
   const settings = { ...settingsIn(outputs), ...(isTheirs ? { subnetCidr: subnetRange } : {}) };
-  return { settings, addresses, disks };
+  return { settings, ...found };
 }
 
 function settingsIn({ networkSelfLink, subnetSelfLink, etcdVersion }: Outputs): Partial<Settings> {

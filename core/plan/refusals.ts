@@ -2,7 +2,13 @@ import { singleMemberNeeds } from "../etcd/defects";
 import { parseVersion } from "../etcd/version";
 import type { Settings } from "../settings";
 import { type DataDisks, dataLossProblem, replacedDisks } from "./dataDisks";
-import { foundationProblem, leftoverProblem, regionProblem, takenProblem } from "./foundations";
+import {
+  foundationProblem,
+  leftoverProblem,
+  projectProblem,
+  regionProblem,
+  takenProblem,
+} from "./foundations";
 import type { LastRun } from "./lastRun";
 import { listed } from "./messages";
 import { backupToRestore, restoreOverDisksProblem, restoreProblem } from "./restore";
@@ -17,6 +23,8 @@ export function refusalsOf(
 ) {
   const { last, unknown = [] } = seen;
   if (last && unknown.length > 0) return unknown.map(unknownProblem);
+  const moved = projectProblem(seen);
+  if (moved) return [moved];
   const ofCluster = last
     ? ofStanding(last, settings, disks)
     : [
@@ -24,6 +32,10 @@ export function refusalsOf(
         takenProblem(seen, settings),
         leftoverProblem(seen, settings),
         singleMemberProblem(settings),
+        // The outputs can be missing although the member has served, and its disk holds the only copy of the data.
+        settings.controllerCount === 1 && Object.values(seen.controllers).some(({ vm }) => vm)
+          ? dataLossProblem(disks.present, disks.declared, settings.acceptDataLoss)
+          : "",
       ];
   const restore = restoreProblem(backupToRestore(last, settings), settings);
   return [restore, ...suspended(seen), ...ofCluster].filter(Boolean);

@@ -1,5 +1,6 @@
 import type { DataDisk } from "./dataDisks";
 import type { LastRun } from "./lastRun";
+import type { VmHardware } from "./vmHardware";
 
 /** What Google Cloud has of a controller. */
 export interface SeenController {
@@ -12,11 +13,12 @@ export interface SeenVm {
   readonly isOff: boolean;
   /** Then it has to be resumed, which the provider does not do. */
   readonly isSuspended: boolean;
-  readonly machineType: string | undefined;
-  readonly accounts?: readonly { readonly email: string; readonly scopes: readonly string[] }[];
-  /** Secure Boot, vTPM and integrity monitoring, by the provider's names. */
-  readonly shielded?: Readonly<Record<string, boolean>>;
-  /** Its label with the fingerprint of what it was made of. */
+  /** Compute Engine's numeric ID, which changes when the VM is replaced. */
+  readonly instanceId: string;
+  readonly project: string;
+  readonly zone: string;
+  readonly hardware: VmHardware;
+  /** The fingerprint of what it was made of. */
   readonly fingerprint: string | undefined;
   /** Its label names another stack. */
   readonly isOfAnotherStack?: boolean;
@@ -37,6 +39,8 @@ export interface Seen {
   readonly isNetworkTaken: boolean;
   /** Settings whose value another resource has yet to make: a preview cannot know it. */
   readonly unknown?: readonly string[];
+  /** The project in which the provider looks things up. Only read once an `up` has succeeded. */
+  readonly project?: string | undefined;
   /** The region that the provider's own configuration names. */
   readonly providerRegion: string | undefined;
 }

@@ -3,7 +3,6 @@ import { contentHash } from "../node/contentHash";
 import type { Settings } from "../settings";
 import { seriesOf } from "../settings/machineSeries";
 import type { DataDisk } from "./dataDisks";
-import type { SeenVm } from "./seen";
 
 /** The settings whose change stops or replaces a controller's VM or its data disk. `Text` may be an output. */
 export type VmSettings<Text = string> = Pick<
@@ -19,8 +18,11 @@ export type VmSettings<Text = string> = Pick<
   | "restoreFrom"
 > & { readonly diskKmsKey: Text; readonly serviceAccountEmail: Text };
 
-/** A VM's label with the fingerprint of what it was made of. */
-export const FINGERPRINT_LABEL = "etcd-vm-fingerprint";
+/**
+ * The metadata key for the fingerprint of what a VM was made of. Earlier releases kept it in a label of this name. But
+ * the provider sets labels before it stops a VM, and if the start then fails, its next attempt is rejected with error 412.
+ */
+export const FINGERPRINT_KEY = "etcd-vm-fingerprint";
 
 /** A VM's label with a hash of its stack's name. */
 export const STACK_LABEL = "etcd-stack";
@@ -30,21 +32,6 @@ export const dataDiskName = (controller: string) => `${controller}-etcd-data`;
 
 /** The ID of the service account that is made where the settings name none. */
 export const ownAccountId = (namePrefix: string) => prefixed(namePrefix, "etcd-controller");
-
-/** Whether a VM is not as declared: by its label, or by what GCE lets people change on a stopped VM. */
-export function isOtherVm(vm: SeenVm, settings: Settings, controller: Controller): boolean {
-  const { machineType, scopes, shieldedInstanceConfig } = vmShape(settings, controller);
-  const email = settings.serviceAccountEmail || `${ownAccountId(settings.namePrefix)}@`;
-  const hasAccount = vm.accounts?.some(
-    (account) => account.email.startsWith(email) && `${account.scopes.toSorted()}` === `${scopes.toSorted()}`,
-  );
-  return (
-    vm.fingerprint !== vmFingerprint(settings, controller) ||
-    vm.machineType !== machineType ||
-    hasAccount === false ||
-    Object.entries(shieldedInstanceConfig).some(([name, isOn]) => vm.shielded?.[name] === !isOn)
-  );
-}
 
 /** The data disk that the settings make. */
 export function declaredDisk(settings: VmSettings, { zone }: Controller): DataDisk {

@@ -3,12 +3,6 @@ import { DISK_GOES } from "../../core/plan/messages";
 import { type Change, TYPES } from "../changes";
 import { type Finding, type RuleInput, subjectOf } from "../finding";
 
-/** What GCE changes on a stopped VM only: https://cloud.google.com/compute/docs/instances/update-instance-properties */
-const STOPPING = [
-  ...["machineType", "minCpuPlatform", "serviceAccount", "enableDisplay", "shieldedInstanceConfig"],
-  ...["advancedMachineFeatures", "confidentialInstanceConfig"],
-];
-
 /** What members stand on: their data, VMs, addresses, network, CA, and the record of who founded the cluster. */
 export function clusterRules(input: RuleInput): Finding[] {
   const { stack, changes, members } = input;
@@ -30,7 +24,6 @@ export function clusterRules(input: RuleInput): Finding[] {
   return [
     ...gone.flatMap((change) => foundation(change, stays)),
     ...dataDisks(input, gone, (member) => stays(member) || !members.some(stays)),
-    ...unorderedVms(changes),
     ...founders(changes),
     ...swappedCas(changes),
   ];
@@ -81,31 +74,6 @@ function dataDisks(
       },
     ];
   });
-}
-
-/** VMs that stop or are replaced, and wait for no member: an edit of the program, or a flag, has left its order out. */
-function unorderedVms(changes: readonly Change[]): Finding[] {
-  const isSame = ({ old, new: now }: Change, name: string) =>
-    JSON.stringify(old?.inputs?.[name]) === JSON.stringify(now?.inputs?.[name]);
-  const waits = ({ new: now }: Change) =>
-    now?.dependencies?.some((urn) => /::((.+-)?member-\d+-converge|.+-vm-gate)$/.test(urn));
-  const down = changes.flatMap((change) => {
-    const stops = change.op === "update" && !STOPPING.every((name) => isSame(change, name));
-    const isDown = change.type === TYPES.vm && (stops || change.op === "replace");
-    return isDown && change.member && !waits(change) ? [change.member] : [];
-  });
-  // Until a first run has succeeded there are no outputs, and no cluster to keep up.
-  const outputs = record(changes.find(({ type }) => type === TYPES.stack)?.old?.outputs);
-  if (down.length < 2 || Object.keys(outputs).length === 0) return [];
-  return [
-    {
-      rule: "several-members-down",
-      subject: subjectOf(...down.sort()),
-      reason: `the VMs of ${down.join(", ")} are stopped or replaced, and none waits until the one before is healthy`,
-      safeWay:
-        "replace one a run; where an edit of the program is behind it, keep the order of components/vmChain.ts, and let core/plan/vmShape.ts hold what it changes",
-    },
-  ];
 }
 
 function founders(changes: readonly Change[]): Finding[] {

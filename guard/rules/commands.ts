@@ -34,7 +34,11 @@ function runsUnknown({ op, type, name, old, new: now }: Change): boolean {
   const { create, update, delete: atEnd, environment } = now?.inputs ?? {};
   const isPhase = type === COMMAND_TYPE && parseCommandName(name) !== undefined;
   if (!isPhase || atEnd !== undefined || environment !== undefined) return true;
+  // An update runs `update`. `bootstrap` keeps its first `create`, which an earlier release may have written.
+  const isCreateUnused = op === "update" && update !== undefined && create === old?.inputs?.create;
   // What only `up` knows is a phase's options; a phase's text is never a secret.
-  const texts = [create, update].filter((text) => text !== undefined && text !== UNKNOWN_VALUE);
+  const texts = [isCreateUnused ? undefined : create, update].filter(
+    (text) => text !== undefined && text !== UNKNOWN_VALUE,
+  );
   return !texts.every((text) => OWN.test(String(text)));
 }

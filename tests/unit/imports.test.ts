@@ -10,7 +10,7 @@ const RULES: readonly (readonly [files: RegExp, allowed: RegExp])[] = [
   [/^(index\.ts$|components\/|examples\/)/, /^(?!(guard|verify|ssh|policy|scripts|lab|tests)\/)/],
   [/^(guard|verify|ssh|policy|scripts)\//, /^(?!(lab|tests)\/)/],
   // A package of its own.
-  [/^lab\//, /^(?!(components|guard|verify|policy|scripts|tests|examples)\/)/],
+  [/^lab\//, /^(?!(components(?!\/ssh\/)|guard|verify|policy|scripts|tests|examples)\/)/],
 ];
 
 /** What a file imports: packages by name, files by their path from the root. */

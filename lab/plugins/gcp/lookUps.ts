@@ -1,8 +1,9 @@
 import { type FunctionHandler, type PropertyMap, plain } from "../framework";
 import { type Api, ApiError, prefix } from "./api";
 import type { Config } from "./config";
-import { type JsonObject, type Props, unknownIn } from "./fields";
+import { fromRest, type JsonObject, type Props, unknownIn } from "./fields";
 import { explain, type Provider } from "./handler";
+import { FIELDS } from "./instanceFields";
 import { baseName, relativeLink } from "./links";
 
 type Asked = Readonly<Record<string, string>>;
@@ -22,27 +23,44 @@ async function found(api: Api, id: string): Promise<JsonObject> {
 }
 
 /** One resource of a zone by its name. @param outputs those that this program reads of what the official plugin returns */
-function inZone(collection: string, outputs: (live: JsonObject) => Props): LookUp {
+function inZone(
+  collection: string,
+  outputs: (live: JsonObject, compute: Api) => Props | Promise<Props>,
+): LookUp {
   return {
     args: ["name", "project", "zone"],
     async answer({ compute }, { project, zone, name }) {
       const id = `projects/${project}/zones/${zone}/${collection}/${name}`;
       const live = await found(compute, id);
-      return { id, selfLink: live.selfLink as string, ...outputs(live) };
+      return { id, selfLink: live.selfLink as string, ...(await outputs(live, compute)) };
     },
   };
+}
+
+/** The properties that the look-up of a VM reads in the same way as its resource does. */
+const INSTANCE_EXTRAS = Object.fromEntries(
+  Object.entries(FIELDS).filter(([name]) => ["metadata", "minCpuPlatform", "enableDisplay"].includes(name)),
+);
+
+/** The official plugin reads the boot disk too. */
+async function bootDiskSize({ disks }: JsonObject, compute: Api): Promise<number | undefined> {
+  const boot = (disks as JsonObject[]).find((disk) => disk.boot === true);
+  const disk = await compute.find(relativeLink(boot?.source));
+  return disk && Number(disk.sizeGb);
 }
 
 /** Every question that this program asks; another one gets a row here. */
 const LOOK_UPS: Readonly<Record<string, LookUp>> = {
   "compute/getInstance": inZone(
     "instances",
-    ({ status, machineType, labels, id, networkInterfaces, ...vm }) => ({
+    async ({ status, machineType, labels, id, networkInterfaces, ...vm }, compute) => ({
       currentStatus: status as string,
       machineType: baseName(machineType),
       labels: (labels ?? {}) as Props,
       serviceAccounts: (vm.serviceAccounts ?? []) as Props[],
       shieldedInstanceConfigs: vm.shieldedInstanceConfig ? [vm.shieldedInstanceConfig as Props] : [],
+      ...fromRest(INSTANCE_EXTRAS, vm),
+      bootDisks: [{ initializeParams: [{ size: await bootDiskSize(vm, compute) }] }],
       instanceId: id as string,
       networkInterfaces: (networkInterfaces as JsonObject[]).map(
         ({ network, subnetwork, accessConfigs = [] }) => ({
@@ -118,7 +136,7 @@ const LOOK_UPS: Readonly<Record<string, LookUp>> = {
   },
   "organizations/getClientConfig": {
     args: [],
-    answer: async ({ config }) => ({ accessToken: config.accessToken }),
+    answer: async ({ config }) => ({ accessToken: config.accessToken, project: config.project }),
   },
   "serviceaccount/getAccount": {
     args: ["accountId", "project"],

@@ -2,9 +2,9 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import execa from "execa";
-import { shellQuote } from "../core/node/shell";
+import { shellQuote } from "../../core/node/shell";
 import type { Access } from "./access";
+import { runProgram } from "./runProgram";
 
 /**
  * Gives `use` an ssh command line that logs in by `access` and runs `command`, or a shell where there is none.
@@ -20,17 +20,29 @@ export async function withSsh<T>(
   const directory = mkdtempSync(join(tmpdir(), "etcd-ssh-"));
   const socket = join(directory, "agent");
   let agent: ChildProcess | undefined;
+  const cleanUp = () => {
+    agent?.kill();
+    rmSync(directory, { recursive: true, force: true });
+  };
+  // `process.exit` skips `finally`, and the agent would live on with the key.
+  process.once("exit", cleanUp);
   try {
     writeFileSync(join(directory, "known_hosts"), access.knownHosts);
     agent = spawn("ssh-agent", ["-D", "-a", socket], { stdio: "ignore" });
-    const gone = new Promise<never>((_, reject) => agent?.once("error", reject));
+    const gone = new Promise<never>((_, reject) =>
+      agent?.once("error", (error) =>
+        reject(new Error(`${error.message}; install OpenSSH's client programs`)),
+      ),
+    );
     await Promise.race([untilThere(socket), gone]);
-    await execa("ssh-add", ["-q", "-"], { input: access.privateKey, env: { SSH_AUTH_SOCK: socket } });
+    const env = { ...process.env, SSH_AUTH_SOCK: socket };
+    const { error } = await runProgram(["ssh-add", "-q", "-"], access.privateKey, { env });
+    if (error) throw error;
     const terminal = command.length === 0 && process.stdin.isTTY ? ["-t"] : [];
     return await use([...sshWords(access, directory), ...terminal, access.target, ...command]);
   } finally {
-    agent?.kill();
-    rmSync(directory, { recursive: true, force: true });
+    process.off("exit", cleanUp);
+    cleanUp();
   }
 }
 

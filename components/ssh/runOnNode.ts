@@ -1,6 +1,6 @@
-import execa from "execa";
-import type { Access } from "../ssh/access";
-import { withSsh } from "../ssh/client";
+import type { Access } from "./access";
+import { withSsh } from "./client";
+import { runProgram } from "./runProgram";
 
 /** The longest report that is read, in bytes; an honest one has some thousands. */
 const MAX_REPORT = 1_048_576;
@@ -17,15 +17,13 @@ export async function runOnNode(
   script: string,
   limitMs: number,
 ): Promise<{ stdout: string; stderr: string; status: number }> {
-  const { stdout, stderr, exitCode, timedOut } = await withSsh(
-    access,
-    ["sudo bash -s"],
-    ([program = "", ...words]) =>
-      execa(program, words, { input: script, timeout: limitMs, maxBuffer: MAX_REPORT, reject: false }),
+  const { stdout, stderr, exitCode, error } = await withSsh(access, ["sudo bash -s"], (argv) =>
+    runProgram(argv, script, { timeout: limitMs, maxBuffer: MAX_REPORT }),
   );
-  if (timedOut) throw new Error(`no answer after ${limitMs / 1000} s`);
-  if (stdout.length >= MAX_REPORT) throw new Error(`it answers with more than ${MAX_REPORT} bytes`);
-  if (exitCode === undefined || exitCode === SSH_FAILED) throw new Error(reasonIn(stderr));
+  if (error?.code === "ERR_CHILD_PROCESS_STDIO_MAXBUFFER")
+    throw new Error(`it answers with more than ${MAX_REPORT} bytes`);
+  if (error?.killed) throw new Error(`no answer after ${limitMs / 1000} s`);
+  if (exitCode === undefined || exitCode === SSH_FAILED) throw new Error(reasonIn(stderr) || error?.message);
   return { stdout, stderr, status: exitCode };
 }
 

@@ -1,0 +1,235 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import * as pulumi from "@pulumi/pulumi";
+import { initialCluster } from "../core/etcd/topology";
+import type { ControllerPlan } from "../core/plan/controllerPlan";
+import { listed, STOPPED_TITLE } from "../core/plan/messages";
+import type { Plan } from "../core/plan/plan";
+import type { Settings } from "../core/settings";
+import { ControllerQuestions, type Verdict } from "./controllerQuestions";
+import type { ControllerVm } from "./controllerVm";
+import { endRun } from "./endRun";
+import { lookUpVm } from "./look";
+import type { MemberNode } from "./memberNode";
+import type { ClusterSteps, ControllerSteps, MemberState } from "./rollout";
+import { accessTo } from "./ssh/access";
+import { settled, type Turn } from "./turn";
+import { watchVm } from "./vmBoots";
+
+const PAUSE_MS = 2_000;
+/** Long enough to wait out the lock of a run that was killed: see remote/stop_lock.py. */
+const LOCK_WAIT_MS = 300_000;
+/** How long a member may take to serve again once its VM answers. */
+const RECOVERY_MS = 300_000;
+/** What one failed dial of `sshDialErrorLimit` may take, by the description of that setting. */
+const PER_DIAL_MS = 10_000;
+const UNKNOWN: MemberState = { state: "unknown", hasData: false, hasServed: false };
+
+/** One controller's resources, and the turns that hold them back. */
+export interface ControllerParts {
+  readonly vm: ControllerVm;
+  readonly member: MemberNode;
+  readonly vmTurn: Turn;
+  readonly convergeTurn: Turn;
+}
+
+/** What the steps need of the cluster. */
+export interface ClusterParts {
+  readonly settings: Settings;
+  readonly plan: Plan;
+  readonly controllers: readonly ControllerParts[];
+  readonly deployKey: pulumi.Output<string>;
+  /** The firewall rules, without which SSH may not get through. */
+  readonly network: readonly pulumi.Resource[];
+}
+
+/** Carries out the steps of components/rollout.ts through Pulumi, Google Cloud and SSH. */
+export class LiveCluster implements ClusterSteps {
+  readonly controllers: readonly LiveController[];
+
+  constructor(readonly parts: ClusterParts) {
+    this.controllers = parts.controllers.map(
+      (own, index) => new LiveController(own, parts.plan.controllers[index] as ControllerPlan, this),
+    );
+  }
+
+  async restoreBlockers(): Promise<readonly string[]> {
+    const running = this.controllers.filter(({ isRunning }) => isRunning);
+    if (running.length === 0) return [];
+    return (await firstVerdict(running, (questions) => questions.mayRestore())).reasons;
+  }
+
+  refuse(reasons: readonly string[]): Promise<never> {
+    return stop(
+      listed("a restore needs etcd stopped on every controller, so no further VM was touched:", reasons),
+    );
+  }
+}
+
+class LiveController implements ControllerSteps {
+  readonly name: string;
+  readonly questions: ControllerQuestions;
+  /** Whether its VM runs, as far as this run knows. */
+  isRunning: boolean;
+  private isApplied = false;
+  /** Read before any VM is handed to Pulumi, so that all controllers ask Google at the same time. */
+  private readonly fate: ReturnType<typeof watchVm> | undefined;
+
+  constructor(
+    private readonly parts: ControllerParts,
+    private readonly plan: ControllerPlan,
+    private readonly cluster: LiveCluster,
+  ) {
+    const { settings, controllers } = cluster.parts;
+    const members = initialCluster(controllers.map(({ vm }) => vm.controller));
+    this.name = plan.name;
+    this.isRunning = plan.vm !== undefined && !plan.vm.isOff;
+    this.questions = new ControllerQuestions(
+      { name: plan.name, version: settings.etcdVersion, members },
+      () => this.access(),
+    );
+    this.fate = plan.vm && watchVm(plan.name, plan.vm, parts.vm.controller.zone, parts.vm);
+  }
+
+  /** remote/stopping.py uses the same holder, so a VM change and the restart after it share one lock. */
+  private get holder(): string {
+    return `pulumi-up/${this.name}`;
+  }
+
+  async applyVm(): Promise<boolean> {
+    const fateNow = await this.fate;
+    this.parts.vmTurn.begin();
+    await this.succeeded(this.parts.vm.instanceId, "its VM");
+    const fate = await fateNow?.();
+    if (fate === "not-running" && this.isRunning)
+      await stop(
+        `${this.name}: its VM is not running any more, so no further VM was touched. Run \`pulumi up\` again`,
+      );
+    this.isApplied = true;
+    this.isRunning = fate !== "not-running";
+    return fate === "restarted";
+  }
+
+  bootstrapped(): Promise<void> {
+    return this.succeeded(this.parts.member.bootstrap.stdout, "its bootstrap");
+  }
+
+  converge(): Promise<void> {
+    this.parts.convergeTurn.begin();
+    return this.succeeded(this.parts.member.convergeCommand.stdout, "its converge");
+  }
+
+  memberState(): Promise<MemberState> {
+    return this.questions.memberState().catch(() => UNKNOWN);
+  }
+
+  async requirePermissionToStop(): Promise<void> {
+    const peers = this.cluster.controllers.filter((other) => other !== this && other.isRunning);
+    const self = this.isRunning ? [this] : [];
+    // The plan has consent to delete this disk, and no member is left that could object.
+    if (this.cluster.controllers.length === 1 && !this.isRunning) return;
+    // Only the controller itself can tell that its etcd is stopped. Only the others can vouch for the data.
+    const asked = this.plan.losesData ? [...peers, ...self] : [...self, ...peers];
+    const ask = () => firstVerdict(asked, (to) => to.mayStop(this.name, this.holder, this.plan.losesData));
+    const deadline = Date.now() + LOCK_WAIT_MS;
+    let verdict = await ask();
+    if (verdict.answer === "wait") void pulumi.log.info(`waiting: ${verdict.reasons[0]}`, this.parts.vm);
+    while (verdict.answer === "wait" && Date.now() < deadline) {
+      await this.pause();
+      verdict = await ask();
+    }
+    if (verdict.answer !== "yes") {
+      const title = `${this.name} must not stop now, so no further VM was touched:`;
+      await stop(
+        listed(
+          title,
+          verdict.reasons,
+          "Fix this, and run `pulumi up` again: docs/operate/troubleshooting.md#codes",
+        ),
+      );
+    }
+    if (verdict.warning) void pulumi.log.warn(verdict.warning, this.parts.vm);
+  }
+
+  async releaseLock(): Promise<void> {
+    // If this fails, the lock expires by itself.
+    await this.questions.unlock(this.holder).catch(() => undefined);
+  }
+
+  async waitUntilServing(required: boolean): Promise<void> {
+    const problem = await this.recoveryProblem();
+    if (problem === undefined) return;
+    const message = `${this.name}: SELF_UNHEALTHY: its member is not serving after its VM started: ${problem}`;
+    if (required) await stop(`${message}. No further VM was touched: docs/operate/night.md`);
+    void pulumi.log.warn(message, this.parts.vm);
+  }
+
+  private async recoveryProblem(): Promise<string | undefined> {
+    if (!this.isRunning) return "its VM is not running";
+    let deadline = Date.now() + this.cluster.parts.settings.sshDialErrorLimit * PER_DIAL_MS;
+    let hasAnswered = false;
+    for (;;) {
+      const member = await this.questions.memberState().catch((error: Error) => error);
+      if (!(member instanceof Error)) {
+        // Without a majority it cannot serve yet. The stop rule protects the members that still run.
+        if (member.state === "serving" || member.state === "no-quorum") return undefined;
+        if (!member.hasData)
+          return "it has no data, or --target or --exclude left out the commands that set it up";
+        if (!hasAnswered) deadline = Date.now() + RECOVERY_MS;
+        hasAnswered = true;
+      }
+      if (Date.now() >= deadline)
+        return member instanceof Error ? `SSH failed: ${member.message}` : `etcd is ${member.state}`;
+      await this.pause();
+    }
+  }
+
+  /** Ctrl-C does not reach the program. But after it every call to the engine fails, and this one ends the wait. */
+  private async pause(): Promise<void> {
+    await sleep(PAUSE_MS);
+    await lookUpVm(this.name, this.parts.vm.controller.zone, this.parts.vm);
+  }
+
+  /** Under `--continue-on-error`, Pulumi carries on after a failure, and only an unknown output shows it. */
+  private async succeeded(output: pulumi.Output<string>, what: string): Promise<void> {
+    if (!(await settled(output)).isKnown)
+      await stop(`${this.name}: ${what} failed, so no further member was touched`);
+  }
+
+  /** Before Pulumi has had the VM, it is reached where Google Cloud says it is. */
+  private async access() {
+    const { settings, deployKey, network } = this.cluster.parts;
+    const { vm } = this.parts;
+    const seen = this.isApplied ? await lookUpVm(this.name, vm.controller.zone, vm) : this.plan.vm;
+    const { value: keys } = await settled({ hostKey: vm.hostKey, privateKey: deployKey });
+    await settled(network.map(({ urn }) => urn));
+    if (!seen || !keys?.hostKey || !keys.privateKey) throw new Error("its VM or its SSH keys do not exist");
+    return accessTo({
+      ...keys,
+      controller: this.name,
+      host: (settings.sshReach === "external" && seen.externalIp) || vm.ip,
+      bastion: settings.bastion,
+      iap:
+        settings.sshReach === "iap" ? { name: this.name, zone: seen.zone, project: seen.project } : undefined,
+    });
+  }
+}
+
+/** The verdict of the first controller that answers. If none does, the answer is no. */
+async function firstVerdict(
+  controllers: readonly LiveController[],
+  ask: (questions: ControllerQuestions) => Promise<Verdict>,
+): Promise<Verdict> {
+  const reasons = controllers.length === 0 ? ["NO_QUORUM: no other controller is running"] : [];
+  for (const { name, questions } of controllers) {
+    try {
+      return await ask(questions);
+    } catch (error) {
+      reasons.push(`VM_NOT_REACHED: ${name} did not answer over SSH: ${(error as Error).message}`);
+    }
+  }
+  return { answer: "no", reasons, warning: "" };
+}
+
+function stop(message: string): Promise<never> {
+  return endRun(`${STOPPED_TITLE}\n${message}`);
+}

@@ -1,0 +1,72 @@
+import * as pulumi from "@pulumi/pulumi";
+import { STOPPED_TITLE } from "../core/plan/messages";
+import type { Plan } from "../core/plan/plan";
+import type { Settings } from "../core/settings";
+import type { ControllerVm } from "./controllerVm";
+import { endRun } from "./endRun";
+import { LiveCluster } from "./liveSteps";
+import type { MemberNode } from "./memberNode";
+import type { Network } from "./network";
+import { rollOut } from "./rollout";
+import { settled, Turn, waitingFor } from "./turn";
+
+/** The resources whose order matters. */
+interface Scheduled {
+  readonly network: Network;
+  readonly vms: readonly ControllerVm[];
+  readonly members: readonly MemberNode[];
+}
+
+/** Connects the cluster's resources to the rollout: each VM and each `converge` waits here for its turn. */
+export class Schedule {
+  private readonly turns: readonly { readonly vmTurn: Turn; readonly convergeTurn: Turn }[];
+  private members: readonly MemberNode[] = [];
+
+  constructor(
+    controllerCount: number,
+    private readonly plan: Promise<Plan>,
+  ) {
+    this.turns = Array.from({ length: controllerCount }, () => ({
+      vmTurn: new Turn(),
+      convergeTurn: new Turn(),
+    }));
+  }
+
+  /** Resolves when Pulumi may have this controller's addresses, data disk and VM. */
+  vmTurn(index: number): Promise<void> {
+    return (this.turns[index] as Schedule["turns"][number]).vmTurn.begun;
+  }
+
+  /** In a run that restores, no member goes on before all have finished this phase. */
+  ofAllInRestore(phase: "install" | "restore"): Promise<pulumi.Resource[]> {
+    const finished = this.plan.then(async ({ restores }) => {
+      const outputs = restores ? this.members.map((member) => member[phase]?.stdout) : [];
+      const { isKnown } = await settled(outputs);
+      // Under `--continue-on-error`, an unknown output means that the phase has failed on a controller.
+      if (!isKnown && !pulumi.runtime.isDryRun())
+        await endRun(`${STOPPED_TITLE}\nthe ${phase} phase failed on a controller, so no member was started`);
+    });
+    return waitingFor(finished);
+  }
+
+  /** Creates the `converge` commands, and starts the rollout. */
+  start(settings: Settings, { network, vms, members }: Scheduled, deployKey: pulumi.Output<string>): void {
+    this.members = members;
+    const controllers = this.turns.map((turns, index) => ({
+      ...turns,
+      vm: vms[index] as ControllerVm,
+      member: members[index] as MemberNode,
+    }));
+    for (const { vm, member, convergeTurn } of controllers)
+      member.converge(waitingFor(convergeTurn.begun), { vm: vm.fingerprint });
+    if (pulumi.runtime.isDryRun()) {
+      // A preview changes nothing, so it needs no order and no SSH connection.
+      for (const turn of this.turns.flatMap(Object.values)) turn.begin();
+      return;
+    }
+    // A rejection is left unhandled on purpose: the SDK then fails the run, as it does for a resource.
+    void this.plan.then((plan) =>
+      rollOut(plan, new LiveCluster({ settings, plan, controllers, deployKey, network: network.ready })),
+    );
+  }
+}

@@ -1,0 +1,52 @@
+import { getClientConfig } from "@pulumi/gcp/organizations";
+import * as pulumi from "@pulumi/pulumi";
+import type { SeenVm } from "../core/plan/seen";
+import { lookUpVm } from "./look";
+
+/** What became of a VM since it was observed. */
+export type VmFate = "untouched" | "restarted" | "not-running";
+
+/**
+ * Starts watching a VM that exists. The returned function tells whether it has been stopped or replaced since.
+ *
+ * Google's `lastStartTimestamp` catches every restart, including one that leaves all properties as they were, which
+ * happens when Pulumi's state is out of date. The provider does not expose it, so this calls the API directly. If that
+ * fails, as it does behind a proxy, it compares the VM's ID and properties instead.
+ */
+export async function watchVm(
+  name: string,
+  before: SeenVm,
+  zone: string,
+  parent: pulumi.Resource,
+): Promise<() => Promise<VmFate>> {
+  const lastStart = () => lastStartOf(name, before, parent).catch(() => undefined);
+  // Starting a stopped VM is no restart, so for that one only a new ID counts.
+  const startBefore = before.isOff ? undefined : await lastStart();
+  return async () => {
+    const [after, startAfter] = await Promise.all([lookUpVm(name, zone, parent), startBefore && lastStart()]);
+    if (!after || after.isOff) return "not-running";
+    if (after.instanceId !== before.instanceId) return "restarted";
+    if (before.isOff) return "untouched";
+    const isSame = startAfter
+      ? startAfter === startBefore
+      : JSON.stringify(after.hardware) === JSON.stringify(before.hardware);
+    return isSame ? "untouched" : "restarted";
+  };
+}
+
+async function lastStartOf(
+  name: string,
+  { project, zone }: SeenVm,
+  parent: pulumi.Resource,
+): Promise<string | undefined> {
+  const { accessToken } = await getClientConfig({ parent });
+  if (!accessToken) return undefined;
+  const api =
+    new pulumi.Config("gcp").get("computeCustomEndpoint") ?? "https://compute.googleapis.com/compute/v1/";
+  const response = await fetch(`${api}projects/${project}/zones/${zone}/instances/${name}`, {
+    headers: { Authorization: `Bearer ${accessToken}` },
+    signal: AbortSignal.timeout(5_000),
+  });
+  const { lastStartTimestamp } = (await response.json()) as { lastStartTimestamp?: string };
+  return response.ok ? lastStartTimestamp : undefined;
+}

@@ -1,0 +1,81 @@
+import { type Controller, controllersOf } from "../etcd/topology";
+import type { Settings } from "../settings";
+import { isReplaced } from "./dataDisks";
+import type { Seen, SeenController } from "./seen";
+import { driftedProperties } from "./vmHardware";
+import { declaredDisk, vmFingerprint } from "./vmShape";
+
+/** What a run expects to do to one controller. Pulumi may do more: components/rollout.ts does not rely on this list. */
+export interface ControllerPlan extends SeenController {
+  readonly name: string;
+  /**
+   * - `new`: not a member yet, and Google Cloud has nothing of it.
+   * - `stopped`: its VM is stopped.
+   * - `missing`: its VM or data disk should exist, and does not.
+   */
+  readonly status: "new" | "running" | "stopped" | "missing";
+  /** Its VM or data disk differs from the settings. */
+  readonly isChanged: boolean;
+  /** Applying that change stops or replaces the VM. */
+  readonly expectsStop: boolean;
+  /** The properties of its VM that were changed outside Pulumi. */
+  readonly drift: readonly string[];
+  /** The settings replace its data disk. */
+  readonly losesData: boolean;
+  /** Pulumi may delete its data disk to replace it, even if the settings do not call for that. */
+  readonly mayReplaceDisk: boolean;
+  /** Its VM is not the one that the last successful run left, so its member may never have come back. */
+  readonly isUnfinished: boolean;
+}
+
+/** Plans each declared controller, in order. */
+export function controllerPlans(seen: Seen, settings: Settings, isRestore: boolean): ControllerPlan[] {
+  return controllersOf(settings).map((controller) => {
+    const { name } = controller;
+    const { vm, disk } = seen.controllers[name] ?? {};
+    const applied = seen.last?.vms[name];
+    const declared = declaredDisk(settings, controller);
+    const losesData = disk !== undefined && isReplaced(disk, declared);
+    const isAsDeclared = !vm || vm.fingerprint === vmFingerprint(settings, controller);
+    // A VM with other settings is expected to differ, so only the fingerprint speaks for it.
+    const drift =
+      vm && isAsDeclared ? driftedProperties(vm.hardware, applied?.hardware, settings, controller) : [];
+    const expectsStop =
+      losesData || drift.length > 0 || (!isAsDeclared && !changesInPlace(seen, settings, controller));
+    return {
+      name,
+      vm,
+      disk,
+      status: statusOf(seen, controller),
+      isChanged: expectsStop || !isAsDeclared || (disk !== undefined && disk.sizeGb < declared.sizeGb),
+      expectsStop,
+      drift,
+      losesData,
+      mayReplaceDisk: !disk || losesData || (!isRestore && othersHoldTheData(seen, name)),
+      isUnfinished: vm !== undefined && applied !== undefined && vm.instanceId !== applied.instanceId,
+    };
+  });
+}
+
+function statusOf({ last, controllers }: Seen, { name, index }: Controller): ControllerPlan["status"] {
+  const { vm, disk } = controllers[name] ?? {};
+  if (vm && disk) return vm.isOff ? "stopped" : "running";
+  // Until a first run has succeeded, the other founders may be waiting for this one.
+  return vm || disk || !last || index < last.addresses.length ? "missing" : "new";
+}
+
+/** A larger data disk and a public address are the only changes to the fingerprint that leave the VM running. */
+function changesInPlace({ last, controllers }: Seen, settings: Settings, controller: Controller): boolean {
+  const { vm, disk } = controllers[controller.name] ?? {};
+  const dataDiskSizeGb = last?.disks[controller.name]?.sizeGb ?? disk?.sizeGb ?? settings.dataDiskSizeGb;
+  const sshReach = vm?.externalIp ? "external" : "internal";
+  return vm?.fingerprint === vmFingerprint({ ...settings, dataDiskSizeGb, sshReach }, controller);
+}
+
+/** Whether a majority of the members runs without this one, so that it can join again with an empty disk. */
+function othersHoldTheData({ last, controllers }: Seen, name: string): boolean {
+  const count = last?.addresses.length ?? Object.keys(controllers).length;
+  const members = Object.entries(controllers).slice(0, count);
+  const others = members.filter(([other, { vm, disk }]) => other !== name && vm && !vm.isOff && disk);
+  return others.length > members.length / 2;
+}

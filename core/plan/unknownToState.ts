@@ -1,0 +1,30 @@
+import { shellQuote } from "../node/shell";
+import type { Plan } from "./plan";
+import { dataDiskName } from "./vmShape";
+
+/**
+ * The refusal for a cluster that exists in Google Cloud, but not in Pulumi's state under the component's URN.
+ *
+ * @param leftInState what this run registered before it could know. The entries would hide an alias from Pulumi.
+ */
+export function unknownToStateProblem(
+  { controllers, hasLastRun, lastUrn }: Plan,
+  leftInState: readonly string[],
+): string {
+  const disks = controllers.flatMap(({ name, disk }) => (disk ? [dataDiskName(name)] : [])).join(", ");
+  const alias = lastUrn ? JSON.stringify(lastUrn) : '{ name: "OLD_NAME", parent: OLD_PARENT }';
+  const problem = hasLastRun
+    ? [
+        `the EtcdCluster was renamed or moved to another parent, so Pulumi would delete its data disks: ${disks}.`,
+        "Undo that change, or add this to its resource options:",
+        `  aliases: [${alias}]`,
+      ]
+    : [
+        `Google Cloud has this cluster's data disks, but this stack's state does not: ${disks}.`,
+        "Log in to the backend that has the stack's state, or recover that state: docs/operate/restore.md#the-state-or-its-key-is-lost",
+        "If you renamed the EtcdCluster, give it its old name as an alias. For a second cluster, set namePrefix.",
+      ];
+  const cleanUp = leftInState.map((urn) => `  pulumi state delete --yes ${shellQuote(urn)}`);
+  const intro = "First remove the empty entries that this run has added to the state:";
+  return [...problem, ...(cleanUp.length > 0 ? [intro, ...cleanUp] : [])].join("\n");
+}
