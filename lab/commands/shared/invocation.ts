@@ -1,8 +1,8 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { parse } from "yaml";
 import { LabError } from "./labError";
 import { ROOT } from "./paths";
+import { readYaml } from "./yamlFile";
 
 /** What a `lab pulumi` command line asks for. */
 export interface Invocation {
@@ -54,7 +54,7 @@ function split(arg: string): [string, string | undefined] {
 
 function projectName(directory: string): string {
   const file = join(directory, "Pulumi.yaml");
-  const name = existsSync(file) && parse(readFileSync(file, "utf8"))?.name;
+  const name = existsSync(file) && (readYaml(file) as { name?: unknown } | null)?.name;
   if (typeof name !== "string")
     throw new LabError(`${directory} is no Pulumi project: no Pulumi.yaml with a name`);
   return name;

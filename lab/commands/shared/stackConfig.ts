@@ -1,11 +1,11 @@
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { parse } from "yaml";
 import { SETTINGS } from "../../../core/settings";
 import { LabError } from "./labError";
 import { mirrorSums } from "./mirrorSums";
 import { labDirectory } from "./paths";
+import { readYaml } from "./yamlFile";
 
 /** The settings of one stack in the lab: a copy of the tracked file that runs may change. */
 export interface StackConfig {
@@ -42,8 +42,8 @@ export function refreshFromTracked(config: StackConfig, projectDir: string, stac
 }
 
 /** A stack file's settings, but for lists and maps; all of them text, since a checksum can look like a number. */
-export function scalarSettings(text: string): Map<string, string> {
-  const file = parse(text, { schema: "failsafe", uniqueKeys: false }) as { config?: object } | null;
+export function scalarSettings(path: string): Map<string, string> {
+  const file = readYaml(path, { schema: "failsafe", uniqueKeys: false }) as { config?: object } | null;
   const settings = Object.entries(file?.config ?? {});
   return new Map(settings.filter((entry): entry is [string, string] => typeof entry[1] === "string"));
 }
@@ -59,7 +59,7 @@ const SUM_KEY = "etcd-on-gce:etcdSha256";
  */
 export function setMirrorChecksum(config: StackConfig, defaultVersion: string): void {
   const text = readFileSync(config.file, "utf8");
-  const settings = scalarSettings(text);
+  const settings = scalarSettings(config.file);
   const version = String(SETTINGS.etcdVersion.read(settings.get(VERSION_KEY) ?? defaultVersion));
   const sums = mirrorSums();
   const current = settings.get(SUM_KEY);

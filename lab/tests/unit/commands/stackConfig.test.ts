@@ -19,7 +19,7 @@ beforeEach(() => {
 afterEach(() => rmSync(directory, { recursive: true }));
 
 const copy = () => ({ directory: join(directory, "copy"), file: join(directory, "copy/Pulumi.lab.yaml") });
-const settings = () => scalarSettings(readFileSync(copy().file, "utf8"));
+const settings = () => scalarSettings(copy().file);
 
 describe("the copy of the tracked settings", () => {
   it("follows the tracked file and keeps the salt", () => {
@@ -52,6 +52,12 @@ describe("the checksum of the lab's etcd", () => {
     expect(checked("config:\n  gcp:zone: z\n").get(SUM)).toBe(SUMS.get("3.4.10"));
     expect(checked('config:\n  etcd-on-gce:etcdVersion: "3.5.33"\n').get(SUM)).toBe(SUMS.get("3.5.33"));
     expect(checked("config:\n  etcd-on-gce:etcdVersion: v3.5.33\n").get(SUM)).toBe(SUMS.get("3.5.33"));
+  });
+
+  it("is not set in a file that is not valid YAML, and the error names the file and the line", () => {
+    expect(() => checked("config:\n  gcp:zone: a: b\n")).toThrow(
+      new RegExp(`^${copy().file} is not valid YAML: .* at line 2`),
+    );
   });
 
   it("that somebody else set is left alone", () => {
