@@ -5,7 +5,7 @@ import { ApiError, notImplemented } from "./errors";
 import { checkFingerprint, fingerprint, setLabels } from "./fingerprint";
 import { toHostSpec } from "./hostSpec";
 import type { Action, ActionRequest, Context } from "./kind";
-import { checkChangesInPlace, checkDiskFits, machineTypeLink } from "./machineTypes";
+import { checkChangesInPlace, checkDiskFits, checkMinCpuPlatform, machineTypeLink } from "./machineTypes";
 import { addAccessConfig, deleteAccessConfig, withPoolAddress } from "./networkInterfaces";
 import { linkedPath } from "./paths";
 import type { Resource } from "./store";
@@ -72,10 +72,19 @@ export const INSTANCE_ACTIONS: Readonly<Record<string, Action>> = {
   setMachineType: whileStopped(({ resource, body, ...at }, { store }) => {
     const machineType = machineTypeLink(body.machineType, at);
     checkChangesInPlace(resource.machineType, machineType);
+    checkMinCpuPlatform(machineType, resource.minCpuPlatform);
     for (const { source } of resource.disks as AttachedDisk[])
       checkDiskFits(machineType, store.get(linkedPath(source))?.type);
     return { ...resource, machineType };
   }),
+  setMinCpuPlatform: whileStopped(({ resource, body: { minCpuPlatform } }) => {
+    checkMinCpuPlatform(resource.machineType, minCpuPlatform);
+    return { ...resource, minCpuPlatform };
+  }),
+  updateDisplayDevice: whileStopped(({ resource, body }) => ({
+    ...resource,
+    displayDevice: { enableDisplay: body.enableDisplay === true },
+  })),
   setServiceAccount: whileStopped(({ resource, body: { email, scopes = [] } }, { store }) => {
     refuseUnusable(email, store);
     return { ...resource, serviceAccounts: email ? [{ email, scopes }] : [] };

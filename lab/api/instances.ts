@@ -8,7 +8,7 @@ import { enforceFirewall } from "./firewalls";
 import { toHostSpec } from "./hostSpec";
 import { INSTANCE_ACTIONS } from "./instanceActions";
 import type { Kind } from "./kind";
-import { machineTypeLink } from "./machineTypes";
+import { checkMinCpuPlatform, machineTypeLink } from "./machineTypes";
 import { networkInterface } from "./networkInterfaces";
 import { linkedPath } from "./paths";
 import type { Resource } from "./store";
@@ -18,10 +18,11 @@ export const instances: Kind = {
   scope: "zones",
   fields:
     "name description machineType zone canIpForward tags labels metadata disks networkInterfaces scheduling " +
-    "serviceAccounts shieldedInstanceConfig deletionProtection params",
+    "serviceAccounts shieldedInstanceConfig deletionProtection params minCpuPlatform displayDevice",
   required: "name machineType disks networkInterfaces",
   complete(body, at, context) {
     const machineType = machineTypeLink(body.machineType, at);
+    checkMinCpuPlatform(machineType, body.minCpuPlatform);
     const nic = networkInterface(body, at, context);
     for (const { email } of (body.serviceAccounts ?? []) as Resource[]) refuseUnusable(email, context.store);
     const attached = (body.disks as Resource[]).map((disk, index) =>

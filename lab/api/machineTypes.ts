@@ -90,3 +90,11 @@ export function checkChangesInPlace(from: unknown, to: unknown): void {
   const why = `The machine type of an instance cannot be changed from ${before} to ${after}: move the workload to a new instance.`;
   throw invalid("resource.machineType", to, why);
 }
+
+/** @throws 400 for a minimum CPU platform on E2, where Google chooses the platform. */
+export function checkMinCpuPlatform(machineType: unknown, platform: unknown): void {
+  const type = baseName(String(machineType));
+  if (platform === undefined || platform === "Automatic" || seriesName(type) !== "e2") return;
+  const message = `Setting minimum CPU platform is not supported for the selected machine type ${type}.`;
+  throw new ApiError(400, "badRequest", message);
+}

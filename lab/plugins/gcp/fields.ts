@@ -24,6 +24,8 @@ export interface Field {
   readonly default?: string | number | boolean;
   /** The cloud decides where the program says nothing. */
   readonly computed?: true;
+  /** A value that was set by hand is removed, even if the program has never set this property. */
+  readonly enforced?: true;
 }
 export type Fields = { readonly [property: string]: Field };
 

@@ -40,7 +40,9 @@ export function handlerOf(type: string, kind: Kind, provider: () => Provider): R
   /** The inputs with their places, and with the labels that there will be. */
   const planned = (inputs: Props, state: Props = {}): Props => {
     const { config } = provider();
-    const wanted = { ...inputs, ...pick(places, (place) => inputs[place] ?? config[place]) };
+    // Like the official plugin, leave an existing resource in its project when `gcp:project` changes.
+    const defaults = { ...config, project: state.project ?? config.project };
+    const wanted = { ...inputs, ...pick(places, (place) => inputs[place] ?? defaults[place]) };
     if (!kind.labels) return wanted;
     const labels = labelsOf(inputs.labels);
     const before = labelsOf(state.pulumiLabels);
@@ -49,10 +51,12 @@ export function handlerOf(type: string, kind: Kind, provider: () => Provider): R
     return { ...wanted, pulumiLabels: labels, effectiveLabels: { ...foreign, ...labels } };
   };
 
+  const enforced = Object.keys(kind.fields).filter((key) => kind.fields[key]?.enforced);
+
   const differences = (inputs: Props, state: Props, wanted: Props): Changes => ({
     ...changesOf(
       kind.fields,
-      { ...asLive(kind.fields, inputs, state), ...pick(places, (place) => state[place]) },
+      { ...asLive(kind.fields, inputs, state), ...pick([...places, ...enforced], (key) => state[key]) },
       wanted,
     ),
     ...changesOf({ effectiveLabels: {}, pulumiLabels: {} }, state, wanted),

@@ -65,6 +65,13 @@ export const FIELDS: Fields = {
   project: { rest: false, computed: true },
   zone: { rest: false, computed: true },
   machineType: named("zones/{zone}/machineTypes"),
+  minCpuPlatform: { computed: true },
+  enableDisplay: {
+    rest: "displayDevice",
+    to: (value) => ({ enableDisplay: value === true }),
+    from: (value) => (value as JsonObject).enableDisplay === true,
+    enforced: true,
+  },
   canIpForward: { default: false },
   deletionProtection: { default: false },
   tags: {

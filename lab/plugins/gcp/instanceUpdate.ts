@@ -92,11 +92,11 @@ async function changeWhileStopped(
   compute: Api,
   { id, state, wanted, touches }: Change,
   live: JsonObject,
-  { machineType, serviceAccounts }: JsonObject,
+  { machineType, minCpuPlatform, serviceAccounts }: JsonObject,
 ): Promise<void> {
   const isRunning = live.status === "RUNNING";
   const staysOff = wanted.desiredStatus === "TERMINATED";
-  if (["machineType", "serviceAccount"].some(touches)) {
+  if (["machineType", "minCpuPlatform", "serviceAccount", "enableDisplay"].some(touches)) {
     if (isRunning && !staysOff && wanted.allowStoppingForUpdate !== true) {
       throw new Error(
         "Changing the machine_type, service_account or shielded_instance_config on a started instance requires stopping " +
@@ -104,10 +104,21 @@ async function changeWhileStopped(
       );
     }
     if (live.status !== "TERMINATED") await post(compute, `${id}/stop`, "status");
+    if (touches("minCpuPlatform"))
+      await post(compute, `${id}/setMinCpuPlatform`, "min cpu platform", { minCpuPlatform });
     if (touches("machineType")) await post(compute, `${id}/setMachineType`, "machinetype", { machineType });
     if (touches("serviceAccount")) {
       const [account = { email: "" }] = (serviceAccounts ?? []) as JsonObject[];
       await post(compute, `${id}/setServiceAccount`, "service account", account);
+    }
+    if (touches("enableDisplay")) {
+      await compute.change({
+        method: "PATCH",
+        path: `${id}/updateDisplayDevice`,
+        body: { enableDisplay: wanted.enableDisplay === true },
+        refused: "Error updating display device",
+        activity: "updating display device",
+      });
     }
     if (!staysOff && (isRunning || wanted.desiredStatus === "RUNNING")) await start(compute, id, live);
   } else if (touches("desiredStatus")) {

@@ -1,0 +1,98 @@
+import { Provider, type Resource } from "./harness/provider";
+import { labApp, RecordedApi } from "./harness/recordedApi";
+import type { WireMap } from "./harness/wire";
+
+// What the plugin does after a change outside the program. This follows the provider's source; it was not recorded.
+
+const DISK = "gcp:compute/disk:Disk";
+const INSTANCE = "gcp:compute/instance:Instance";
+
+const api = new RecordedApi(labApp());
+const providerFor = (project: string): Provider =>
+  Provider.start("gcp", {
+    project,
+    region: "us-west1",
+    zone: "us-west1-c",
+    accessToken: "/dev/null/lab",
+    computeCustomEndpoint: `${api.url}/compute/v1/`,
+  });
+let gcp: Provider;
+
+beforeAll(async () => {
+  await api.start();
+  gcp = providerFor("p1");
+  await gcp.make("gcp:compute/network:Network", { name: "n", autoCreateSubnetworks: false });
+  await gcp.make("gcp:compute/subnetwork:Subnetwork", {
+    name: "s",
+    network: "n",
+    ipCidrRange: "10.240.0.0/24",
+  });
+});
+afterAll(() => api.stop());
+
+test("after gcp:project changes, a disk stays in the old project and look-ups go to the new one", async () => {
+  const disk = { name: "stays", size: 20 };
+  const made = await gcp.make(DISK, disk);
+  const moved = providerFor("p2");
+  expect(moved.diff(DISK, made, disk).changes).toBe("NONE");
+  expect((await moved.update(DISK, made, { ...disk, size: 30 })).outputs).toMatchObject({
+    project: "p1",
+    size: 30,
+  });
+  await expect(moved.invoke("gcp:compute/getDisk:getDisk", { name: "stays" })).rejects.toThrow(
+    "projects/p2/zones/us-west1-c/disks/stays not found",
+  );
+  expect(moved.diff(DISK, made, { ...disk, project: "p2" }).replaces).toEqual(["project"]);
+});
+
+/** Makes a VM, changes it through the API while it is stopped, and returns its state after a refresh. */
+async function changedByHand(
+  name: string,
+  method: string,
+  action: string,
+  body: object,
+): Promise<[Resource, WireMap]> {
+  const inputs = {
+    name,
+    machineType: "n2-standard-2",
+    allowStoppingForUpdate: true,
+    bootDisk: { initializeParams: { image: "projects/debian-cloud/global/images/family/debian-12" } },
+    networkInterfaces: [{ subnetwork: "s" }],
+  };
+  const made = await gcp.make(INSTANCE, inputs);
+  const call = async (verb: string, how = "POST", sent = {}): Promise<number> => {
+    const url = `${api.url}/compute/v1/${made.id}/${verb}`;
+    const headers = { authorization: "Bearer lab", "content-type": "application/json" };
+    return (await fetch(url, { method: how, headers, body: JSON.stringify(sent) })).status;
+  };
+  expect(await call(action, method, body)).toBe(400);
+  expect([await call("stop"), await call(action, method, body), await call("start")]).toEqual([
+    200, 200, 200,
+  ]);
+  return [(await gcp.read(INSTANCE, made)) as Resource, inputs];
+}
+
+/** The changes that the plugin has requested since the last call. */
+const actions = (): string[] =>
+  api.take().flatMap(({ method, path }) => (method === "GET" ? [] : path.slice(path.lastIndexOf("/") + 1)));
+
+test("a display that was enabled by hand is disabled again, which stops the VM", async () => {
+  const [refreshed, inputs] = await changedByHand("display", "PATCH", "updateDisplayDevice", {
+    enableDisplay: true,
+  });
+  expect(gcp.diff(INSTANCE, refreshed, inputs).detailed).toEqual({ enableDisplay: "DELETE" });
+  api.take();
+  const updated = await gcp.update(INSTANCE, refreshed, inputs);
+  expect(actions()).toEqual(["stop", "updateDisplayDevice", "start"]);
+  expect(gcp.diff(INSTANCE, updated, inputs).changes).toBe("NONE");
+});
+
+test("a minimum CPU platform that was set by hand stays, unless the program sets another", async () => {
+  const byHand = { minCpuPlatform: "Intel Ice Lake" };
+  const [refreshed, inputs] = await changedByHand("platform", "POST", "setMinCpuPlatform", byHand);
+  expect(refreshed.outputs).toMatchObject(byHand);
+  expect(gcp.diff(INSTANCE, refreshed, inputs).changes).toBe("NONE");
+  api.take();
+  await gcp.update(INSTANCE, refreshed, { ...inputs, minCpuPlatform: "Intel Cascade Lake" });
+  expect(actions()).toEqual(["stop", "setMinCpuPlatform", "start"]);
+});
