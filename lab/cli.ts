@@ -1,3 +1,4 @@
+import { api } from "./commands/api";
 import { boot } from "./commands/boot";
 import { build } from "./commands/build";
 import type { Command } from "./commands/command";
@@ -28,6 +29,7 @@ const COMMANDS: readonly Command[] = [
   down,
   ...faults,
   killEngine,
+  api,
   ...stockouts,
   policy,
   plugins,

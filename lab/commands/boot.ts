@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { mayGrowFileSystems } from "../hosts/capabilities";
 import type { Command } from "./command";
 import { changeConditions } from "./shared/conditions";
 import { startDaemon } from "./shared/daemon";
@@ -30,9 +30,3 @@ export const boot: Command = {
     return 0;
   },
 };
-
-/** Linux wants it of whoever grows a mounted file system. All else of the lab does without. */
-function mayGrowFileSystems(): boolean {
-  const [, effective = "0"] = /^CapEff:\s*(\w+)$/m.exec(readFileSync("/proc/self/status", "utf8")) ?? [];
-  return ((BigInt(`0x${effective}`) >> 24n) & 1n) === 1n;
-}

@@ -1,6 +1,6 @@
 import * as fault from "../hosts/faults";
 import type { Command } from "./command";
-import { findInstance, postToApi } from "./shared/api";
+import { callApi, findInstance } from "./shared/api";
 import { requireRunning } from "./shared/hosts";
 import { UsageError } from "./shared/labError";
 import { LAB_DIR } from "./shared/paths";
@@ -51,7 +51,7 @@ function partition(host: string, [mode = "both"]: readonly string[]): Promise<vo
 
 async function reset(host: string): Promise<void> {
   const { zone, status } = await findInstance(host);
-  await postToApi(`zones/${zone}/instances/${host}/${status === "TERMINATED" ? "start" : "reset"}`);
+  await callApi("POST", `zones/${zone}/instances/${host}/${status === "TERMINATED" ? "start" : "reset"}`);
 }
 
 /** Ways to break a host, each with the way back. */

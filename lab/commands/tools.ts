@@ -43,6 +43,7 @@ export const tools: readonly Command[] = [
   tool("preview", "guard/previewMain.ts", "", "`npm run preview`, with the settings of stack lab", () => [
     `--config-file=${stackConfig("etcd-on-gce", "lab").file}`,
   ]),
+  tool("recover", "scripts/recover.ts", "", "`npm run recover`: repair the state after a killed run"),
   tool("reboot", "scripts/reboot.ts", "", "restart the controllers that wait for it, one after the other"),
   tool(
     "journals",

@@ -72,11 +72,13 @@ export async function findInstance(name: string): Promise<Instance> {
   return found;
 }
 
-/** Posts to a path below the lab's project. @throws LabError with the API's own words. */
-export async function postToApi(path: string): Promise<void> {
+/** Calls a path below the lab's project, and returns the answer. @throws LabError with the API's own words. */
+export async function callApi(method: string, path: string, json?: string): Promise<string> {
   const url = `${API_URL}/compute/v1/projects/${PROJECT}/${path}`;
-  const answer = await request(["-X", "POST"], url);
+  const body = json === undefined ? [] : ["-H", "Content-Type: application/json", "--data-raw", json];
+  const answer = await request(["-X", method, ...body], url);
   if (answer === undefined) throw new LabError("the lab's API does not answer; see `lab logs`");
   const { error } = JSON.parse(answer) as { error?: { message?: string } };
   if (error) throw new LabError(`${path}: ${error.message ?? answer}`);
+  return answer;
 }

@@ -1,0 +1,16 @@
+import type { Command } from "./command";
+import { callApi } from "./shared/api";
+import { UsageError } from "./shared/labError";
+
+/** Changes something behind Pulumi's back, as `gcloud` or the console would. */
+export const api: Command = {
+  name: "api",
+  usage: "METHOD PATH [JSON]",
+  summary: "call the compute API, such as POST zones/us-west1-a/instances/controller-0/stop",
+  async run([method, path, body, ...more]) {
+    if (!method || !path || more.length > 0)
+      throw new UsageError("give a method, and a path below the project");
+    console.log(await callApi(method, path, body));
+    return 0;
+  },
+};
