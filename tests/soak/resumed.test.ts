@@ -6,15 +6,19 @@ import { Lab } from "../e2e/harness/lab";
 
 // A VM is stopped on a health check of this run, never on one of an earlier run.
 
+const HOSTS = controllers(3);
 const lab = new Lab();
 const cluster = new Cluster(lab);
-const LARGER = { machineType: "e2-standard-4" };
 
 beforeAll(async () => {
   await lab.boot();
   await lab.mustUp();
 });
 afterAll(() => lab.down());
+
+function pressCtrlC(): void {
+  for (const engine of enginesOf(lab.dir)) process.kill(engine, "SIGINT");
+}
 
 async function expectRefusedWhileOneIsDown(): Promise<void> {
   await lab.onHost("controller-2", "systemctl", "stop", "etcd");
@@ -27,29 +31,47 @@ async function expectRefusedWhileOneIsDown(): Promise<void> {
   expect(output).toContain("https://10.240.0.12:2379 is not healthy");
 }
 
-test.each([
-  ["etcd-vm-gate", "controller-1"],
-  ["member-0-converge", "controller-0"],
-])("Ctrl-C during %s, then a member fails", async (check, host) => {
-  await lab.set(LARGER);
+test("after Ctrl-C in a VM change, a member that has failed since then goes first", async () => {
+  await lab.set({ machineType: "e2-standard-4" });
   const running = lab.startUp();
-  await running.shows((output) => output.includes(`${check} updating`) || undefined);
-  // Ctrl-C ends a command that still dials, and waits for one that runs.
-  await lab.onHost(host, "sh", "-c", "until pgrep -x timeout; do sleep 0.05; done");
-  for (const engine of enginesOf(lab.dir)) process.kill(engine, "SIGINT");
-  expect((await running.ended).output).toContain(`${check} updated`);
-  await expectRefusedWhileOneIsDown();
-});
-
-test("with all members healthy the change goes on, and then nothing is left to do", async () => {
-  await lab.mustUp();
+  await running.shows((output) => output.includes("member-0-converge updating") || undefined);
+  pressCtrlC();
+  await running.ended;
+  await untilWell(lab, "controller-0");
+  await lab.onHost("controller-2", "systemctl", "stop", "etcd");
+  const output = await lab.mustUp();
+  expect(output.search(/controller-2 updated/)).toBeLessThan(output.search(/controller-1 updating/));
+  expect(lab.membersTakenDown()).toEqual(["controller-0", "controller-1"]);
   await lab.mustUp({}, "--expect-no-changes");
 });
 
-test("a change that was refused and is taken back does not keep a member from its repair", async () => {
+test("Ctrl-C ends a run that waits for the lock", async () => {
+  const lease = (await lab.must("etcdctl", "lease", "grant", "900")).stdout.split(" ")[1] ?? "";
+  const id = BigInt(await cluster.clusterId()).toString(16);
+  await lab.must(
+    "etcdctl",
+    "put",
+    "etcd-on-gce/stop-lock",
+    `${id}:reboot-0/controller-2`,
+    `--lease=${lease}`,
+  );
+  await lab.set({ machineType: "e2-standard-8" });
+  const running = lab.startUp();
+  await running.shows((output) => output.includes("STOP_IN_PROGRESS") || undefined);
+  pressCtrlC();
+  // Without Ctrl-C the run would wait five minutes, and end with a refusal.
+  expect((await running.ended).output).not.toContain("must not stop now");
+  await lab.must("etcdctl", "lease", "revoke", lease);
+  await lab.set({ machineType: "e2-standard-4" });
+  expect(lab.membersTakenDown()).toEqual([]);
+});
+
+test("a member that is down goes first also when the change replaces its data disk", async () => {
+  const refusal = await lab.upRefused({ dataDiskType: "pd-balanced" });
   await lab.onHost("controller-2", "systemctl", "stop", "etcd");
-  expect(await lab.upRefused({ machineType: "e2-standard-8" })).toContain("no VM was touched");
-  await lab.mustUp(LARGER, "--replace", "**::member-2-converge");
+  await lab.mustUp({ acceptDataLoss: /acceptDataLoss (\w{16})/.exec(refusal)?.[1] ?? "" });
+  await lab.unset("acceptDataLoss");
+  expect(lab.membersTakenDown()).toEqual(HOSTS.slice(0, 2));
   await cluster.expectAsDeclared();
 });
 
@@ -73,11 +95,10 @@ test("scopes that were changed by hand are not set back while a member is down",
   await lab.mustUp({}, "--expect-no-changes");
 });
 
-test("nor is a machine type; a member without data is repaired first once its VM is stopped", async () => {
+test("nor is a machine type; a member without data is repaired first", async () => {
   await changeByHand("setMachineType", { machineType: "zones/us-west1-b/machineTypes/e2-standard-8" });
   await expectRefusedWhileOneIsDown();
   await lab.must("wipe", "controller-2");
-  await lab.api("POST", "zones/us-west1-c/instances/controller-2/stop");
   expect(await lab.mustUp({}, "--replace", "**::member-2-install")).toContain("joined the cluster");
   await cluster.expectAsDeclared();
 });
@@ -88,4 +109,15 @@ test("a saved plan of a VM change holds for its run", async () => {
   await lab.must("pulumi", "preview", "--non-interactive", "--save-plan", plan);
   await lab.mustUp({}, "--plan", plan);
   await cluster.expectAsDeclared();
+});
+
+test("a restore asks in every run whether etcd is stopped", async () => {
+  for (const host of HOSTS) await lab.onHost(host, "systemctl", "stop", "etcd");
+  await lab.set({ restoreFrom: "gs://backups/20260131T120000Z-controller-0-3.4.10.db" });
+  // This run gets the answer yes, and changes no VM.
+  await lab.up({}, "--target", "**::etcd-network-ssh");
+  for (const host of HOSTS) await lab.onHost(host, "systemctl", "start", "--no-block", "etcd");
+  for (const host of HOSTS) await untilWell(lab, host);
+  expect(await lab.upRefused()).toContain("ETCD_RUNS");
+  expect(lab.membersTakenDown()).toEqual([]);
 });

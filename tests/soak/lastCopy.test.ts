@@ -1,0 +1,54 @@
+import { breakStart, repairStart } from "../e2e/harness/brokenStart";
+import { Cluster } from "../e2e/harness/cluster";
+import { untilWell } from "../e2e/harness/faults";
+import { Lab } from "../e2e/harness/lab";
+
+// A cluster is founded once, and the last copy of its data is never deleted without consent.
+
+const lab = new Lab();
+const cluster = new Cluster(lab);
+
+beforeAll(async () => {
+  await lab.boot();
+  await lab.mustUp({ etcdVersion: "3.5.33" });
+  await lab.must("etcdctl", "put", "kept", "value");
+});
+afterAll(() => lab.down());
+afterEach(async () => {
+  expect((await lab.must("etcdctl", "get", "kept", "--print-value-only")).stdout.trim()).toBe("value");
+});
+
+test("shrinking to one member restarts no member while another that etcd lists is down", async () => {
+  await lab.must("freeze", "controller-2");
+  const { output } = await lab.up({ controllerCount: "1", quotaBackendBytes: "4294967296" });
+  await lab.must("thaw", "controller-2");
+  expect(output).toContain("https://10.240.0.12:2379 is not healthy");
+  await untilWell(lab, "controller-2");
+  await lab.mustUp();
+});
+
+test("controllers that come back while the only member is down do not found a second cluster", async () => {
+  const id = await cluster.clusterId();
+  await breakStart(lab, "controller-0");
+  await lab.onHost("controller-0", "systemctl", "stop", "etcd");
+  await lab.upRefused({ controllerCount: "3" });
+  for (const host of ["controller-1", "controller-2"])
+    expect(await lab.onHost(host, "ls", "/var/lib/etcd")).toBe("");
+  await repairStart(lab, "controller-0");
+  await lab.onHost("controller-0", "systemctl", "restart", "etcd");
+  await untilWell(lab, "controller-0");
+  await lab.mustUp({ controllerCount: "1" });
+  expect(await cluster.clusterId()).toBe(id);
+});
+
+test.each(["1", "3"])(
+  "--replace does not delete the only member's disk, with controllerCount %s",
+  async (count) => {
+    const replace = ["--replace", "**:Disk::controller-0-data"];
+    await lab.set({ controllerCount: count });
+    const preview = await lab.run("pulumi", "preview", "--non-interactive", ...replace);
+    expect(await lab.upRefused({}, ...replace)).toContain("already exists");
+    expect(preview.output).toContain("controller-0: Pulumi would replace its data disk");
+    expect(lab.membersTakenDown()).toEqual([]);
+  },
+);

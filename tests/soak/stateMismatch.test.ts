@@ -1,0 +1,92 @@
+import { Cluster } from "../e2e/harness/cluster";
+import { Lab } from "../e2e/harness/lab";
+import { sumOf } from "../e2e/harness/releasedProgram";
+import { ownProgram } from "./harness/ownProgram";
+
+// Pulumi's state, the program and Google Cloud disagree about the cluster. Each refusal names a way out that works.
+
+const PREVIEW = ["pulumi", "preview", "--non-interactive"] as const;
+const lab = new Lab();
+const cluster = new Cluster(lab);
+
+beforeAll(async () => {
+  await lab.boot();
+  await lab.mustUp(sumOf("3.4.10"));
+});
+afterAll(() => lab.down());
+
+test("after a stockout has left a VM stopped, the next up finishes the change", async () => {
+  await lab.must("stockout", "us-west1-a");
+  expect(await lab.upRefused({ machineType: "e2-standard-4" })).toContain("does not have enough resources");
+  await lab.must("restock");
+  await lab.mustUp();
+  await cluster.expectAsDeclared();
+});
+
+test("--continue-on-error stops no second VM after a failed one, and keeps the outputs", async () => {
+  const { settings } = await lab.outputs();
+  await lab.must("stockout", "us-west1-a");
+  await lab.upRefused({ machineType: "e2-standard-2" }, "--continue-on-error");
+  await lab.must("restock");
+  expect(lab.membersTakenDown()).toEqual(["controller-0"]);
+  expect((await lab.outputs()).settings).toEqual(settings);
+  await lab.mustUp({}, "--refresh");
+  await cluster.expectMembers(3);
+});
+
+test("another gcp:project is refused", async () => {
+  const settings = lab.settings();
+  await lab.must("pulumi", "config", "set", "gcp:project", "another-project");
+  const { output } = await lab.up();
+  lab.putSettings(settings);
+  expect(output).toContain('gcp:project: got "another-project", but the cluster is in etcd-lab');
+});
+
+test("a refused change does not begin when the SDK leaves out the component's inputs", async () => {
+  process.env.PULUMI_NODEJS_SKIP_COMPONENT_INPUTS = "true";
+  const { output } = await lab.up({ networkName: "other-net" });
+  delete process.env.PULUMI_NODEJS_SKIP_COMPONENT_INPUTS;
+  await lab.unset("networkName");
+  expect(output).toContain("a cluster cannot change its region or network");
+  expect(output).not.toMatch(/gcp:compute:\w+ .* (creating|updating|deleting)/);
+});
+
+test("an empty state beside a running cluster is refused, run after run", async () => {
+  const state = (await lab.quietly("pulumi", "stack", "export")).stdout;
+  const exported = JSON.parse(state);
+  await lab.importState(
+    JSON.stringify({ ...exported, deployment: { ...exported.deployment, resources: [] } }),
+  );
+  const runs = [await lab.run(...PREVIEW), await lab.up(), await lab.up()];
+  await lab.importState(state);
+  for (const { status, output } of runs) {
+    expect(output).toContain("Google Cloud has this cluster's data disks, but this stack's state does not");
+    expect(status).not.toBe(0);
+  }
+});
+
+test("a renamed component is refused with the alias to add, and with that alias nothing restarts", async () => {
+  const renamed = ownProgram(lab, "{}", "main");
+  const preview = await lab.run(...PREVIEW, ...renamed);
+  expect(preview.output).toContain("the EtcdCluster was renamed or moved to another parent");
+  const refusal = await lab.upRefused({}, ...renamed);
+  for (const [, urn = ""] of refusal.matchAll(/pulumi state delete --yes '?([^'\s]+)/g))
+    await lab.must("pulumi", "state", "delete", "--yes", urn);
+  const alias = /aliases: \[.*\]/.exec(refusal)?.[0];
+  const aliased = ownProgram(lab, `{ ${alias} }`, "main");
+  await lab.mustUp({}, ...aliased);
+  await lab.mustUp({}, ...aliased, "--expect-no-changes");
+  await lab.mustUp({}, ...ownProgram(lab, '{ aliases: [{ name: "main" }] }'));
+  expect(lab.membersTakenDown()).toEqual([]);
+});
+
+test("for a data disk that was grown by hand, the refusal's advice works as typed", async () => {
+  await lab.api("POST", "zones/us-west1-a/disks/controller-0-etcd-data/resize", { sizeGb: 51 });
+  expect(await lab.upRefused()).toContain(
+    "dataDiskSizeGb to what the disks are, and run `pulumi up --refresh`",
+  );
+  const { output } = await lab.up({ dataDiskSizeGb: "51" }, "--refresh");
+  // Growing the file system comes afterwards, and needs a capability that some machines lack.
+  expect(output).toContain("Disk controller-1-data updated");
+  expect(output).not.toContain("Error 400");
+});

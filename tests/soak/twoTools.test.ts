@@ -1,0 +1,54 @@
+import { Cluster, controllers } from "../e2e/harness/cluster";
+import { Lab } from "../e2e/harness/lab";
+
+// The lock in etcd keeps two tools from each stopping a member. The lab's watcher fails a test if they do.
+
+const HOSTS = controllers(3);
+const KEY = "etcd-on-gce/stop-lock";
+const lab = new Lab();
+const cluster = new Cluster(lab);
+
+beforeAll(async () => {
+  await lab.boot();
+  await lab.mustUp({ etcdVersion: "3.5.33" });
+});
+afterAll(() => lab.down());
+
+const markForReboot = (hosts = HOSTS) =>
+  Promise.all(hosts.map((host) => lab.onHost(host, "touch", "/run/reboot-required")));
+const holder = async () => (await lab.must("etcdctl", "get", KEY, "--print-value-only")).stdout.trim();
+
+/** Takes the lock as another run would, and returns the lease's ID. */
+async function takeLock(seconds: number, clusterId?: string): Promise<string> {
+  const lease = (await lab.must("etcdctl", "lease", "grant", String(seconds))).stdout.split(" ")[1] ?? "";
+  const id = clusterId ?? BigInt(await cluster.clusterId()).toString(16);
+  await lab.must("etcdctl", "put", KEY, `${id}:reboot-0000/controller-2`, `--lease=${lease}`);
+  return lease;
+}
+
+test.each([
+  ["a VM change", () => lab.set({ machineType: "e2-standard-4" }).then(() => lab.startUp())],
+  ["a restart", () => lab.set({ quotaBackendBytes: "4294967296" }).then(() => lab.startUp())],
+  ["reboot", () => markForReboot(["controller-0"]).then(() => lab.start("reboot"))],
+])("%s waits while another run holds the lock, and leaves no lock behind", async (_, start) => {
+  const lease = await takeLock(600);
+  const running = await start();
+  expect(await running.shows((output) => /waiting.*another run/.test(output) || undefined)).toBe(true);
+  expect(lab.membersTakenDown()).toEqual([]);
+  await lab.must("etcdctl", "lease", "revoke", lease);
+  expect(await running.ended).toMatchObject({ status: 0 });
+  expect(lab.membersTakenDown()).toContain("controller-0");
+  expect(await holder()).toBe("");
+});
+
+test("a lock from before a restore, which has another cluster's ID, holds nothing up", async () => {
+  await takeLock(600, "abc");
+  expect(await lab.mustUp({ quotaBackendBytes: "3221225472" })).not.toContain("another run");
+});
+
+test("two reboots at once restart each controller once", async () => {
+  await markForReboot();
+  const runs = await Promise.all([lab.run("reboot"), lab.run("reboot")]);
+  expect(runs).toMatchObject([{ status: 0 }, { status: 0 }]);
+  expect(lab.membersTakenDown().sort()).toEqual(HOSTS);
+});

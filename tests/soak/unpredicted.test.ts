@@ -1,0 +1,140 @@
+import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
+import { untilWell } from "../e2e/harness/faults";
+import { Lab } from "../e2e/harness/lab";
+import { sumOf } from "../e2e/harness/releasedProgram";
+import { expectNothingLost, startClients } from "../e2e/harness/watched";
+import type { Workload } from "../e2e/harness/workload";
+import { machineTypeTransform, ownProgram } from "./harness/ownProgram";
+
+// Changes that Pulumi makes although the settings do not call for them. The lab's watcher fails any of these tests if
+// two members are down at once.
+
+const HOSTS = controllers(3);
+const ALL_VMS = ["--replace", "**gcp:compute/instance:Instance::controller-*"];
+const lab = new Lab();
+const cluster = new Cluster(lab);
+let clients: Workload;
+
+beforeAll(async () => {
+  await lab.boot();
+  await lab.mustUp({ ...CLIENTS_MAY_REACH, ...sumOf("3.4.10") });
+  clients = await startClients(lab);
+});
+afterAll(() => lab.down());
+
+const zoneOf = (host: string) => `zones/us-west1-${"abc"[HOSTS.indexOf(host)]}`;
+
+async function sshLogins(): Promise<string[]> {
+  const count = "journalctl -u ssh --no-pager | grep -c 'Accepted publickey'";
+  return Promise.all(HOSTS.map((host) => lab.onHost(host, "sh", "-c", count)));
+}
+
+test("--replace of all VMs is a rolling replacement", async () => {
+  await lab.mustUp({}, ...ALL_VMS);
+  expect(lab.membersTakenDown()).toEqual(HOSTS);
+});
+
+test("--replace of all data disks lets each member join again before the next disk goes", async () => {
+  const output = await lab.mustUp({}, "--replace", "**gcp:compute/disk:Disk::controller-*");
+  expect(output).toContain("joined the cluster");
+  expect(lab.membersTakenDown()).toEqual(HOSTS);
+});
+
+test("--replace of the addresses replaces their VMs one at a time", async () => {
+  await lab.mustUp(
+    {},
+    "--replace",
+    "**:Address::controller-0-address",
+    "--replace",
+    "**:Address::controller-1-address",
+  );
+  expect(lab.membersTakenDown()).toEqual(HOSTS.slice(0, 2));
+});
+
+test("an older state, from before the disks were replaced, loses no data", async () => {
+  const older = (await lab.quietly("pulumi", "stack", "export")).stdout;
+  const refusal = await lab.upRefused({ dataDiskType: "pd-balanced" });
+  await lab.mustUp({ acceptDataLoss: /acceptDataLoss (\w{16})/.exec(refusal)?.[1] ?? "" });
+  await lab.unset("acceptDataLoss");
+  await lab.importState(older);
+  await lab.mustUp();
+  expect(lab.membersTakenDown()).toEqual([...HOSTS, ...HOSTS]);
+  await cluster.expectAsDeclared();
+});
+
+test("boot disks that were grown by hand are named in the preview, and a refresh replaces one VM at a time", async () => {
+  for (const host of HOSTS) await lab.api("POST", `${zoneOf(host)}/disks/${host}/resize`, { sizeGb: 30 });
+  const output = await lab.mustUp({}, "--refresh");
+  expect(lab.membersTakenDown()).toEqual(HOSTS);
+  expect(output).toContain("controller-2: bootDiskSizeGb changed outside Pulumi");
+});
+
+test("with bootDiskSizeGb set as that line says, a grown boot disk replaces nothing", async () => {
+  for (const host of HOSTS) await lab.api("POST", `${zoneOf(host)}/disks/${host}/resize`, { sizeGb: 30 });
+  await lab.mustUp({ bootDiskSizeGb: "30" }, "--refresh");
+  expect(lab.membersTakenDown()).toEqual([]);
+});
+
+test.each([
+  ["transforms", "e2-standard-4"],
+  ["transformations", "e2-standard-8"],
+] as const)(
+  "the option %s makes a rolling change, and then no change and no SSH",
+  async (option, machineType) => {
+    const program = ownProgram(lab, machineTypeTransform(machineType, option));
+    await lab.mustUp({}, ...program);
+    expect(lab.membersTakenDown()).toEqual(HOSTS);
+    const logins = await sshLogins();
+    const output = await lab.mustUp({}, ...program, "--expect-no-changes");
+    expect(output).not.toContain("What this run does");
+    expect(await sshLogins()).toEqual(logins);
+  },
+);
+
+test("--target of the VMs is a rolling change, and the next up finishes it", async () => {
+  await lab.mustUp({ machineType: "e2-standard-4" }, "--target", "**:Instance::controller-*");
+  expect(lab.membersTakenDown()).toEqual(HOSTS);
+  await lab.mustUp({ machineType: "e2-standard-2" }, "--exclude", "**command:remote:Command**");
+  await lab.mustUp();
+  expect(lab.membersTakenDown()).toEqual([...HOSTS, ...HOSTS]);
+  await cluster.expectAsDeclared();
+});
+
+test("a run that replaces VMs but leaves out their commands stops after the first", async () => {
+  const output = await lab.upRefused({}, ...ALL_VMS, "--exclude", "**command:remote:Command**");
+  expect(output).toContain("--target or --exclude left out the commands");
+  await lab.mustUp();
+  expect(lab.membersTakenDown()).toEqual(["controller-0"]);
+});
+
+test.each([
+  ["the network", "**:Network::etcd-network", "network"],
+  ["the subnet", "**:Subnetwork::etcd-network-subnet", "subnet"],
+  ["everything", "**", "network"],
+])("--replace of %s is refused in the preview, and fails harmlessly without one", async (_, urn, what) => {
+  const { caCertPem } = await lab.outputs();
+  const preview = await lab.run("pulumi", "preview", "--non-interactive", "--replace", urn);
+  expect(await lab.upRefused({}, "--replace", urn)).toContain("already exists");
+  expect(preview.output).toContain(`Pulumi would replace the cluster's ${what}`);
+  expect(preview.status).not.toBe(0);
+  await lab.mustUp();
+  expect(lab.membersTakenDown()).toEqual([]);
+  expect((await lab.outputs()).caCertPem).toBe(caCertPem);
+});
+
+test("a member whose VM is stopped is back before --replace stops another", async () => {
+  await lab.api("POST", `${zoneOf("controller-0")}/instances/controller-0/stop`);
+  await lab.mustUp({}, "--refresh", "--replace", "**:Instance::controller-1");
+  expect(lab.membersTakenDown()).toEqual(["controller-1"]);
+});
+
+test("nothing that was acknowledged is lost", () => expectNothingLost(clients, "unpredicted changes"));
+
+test("the documented limit: with etcd stopped on a running VM, --replace stops its first VM, and only that", async () => {
+  lab.allowsOverlappingStops("the program cannot see a flag", ({ host }) => host === "controller-0");
+  await lab.onHost("controller-2", "systemctl", "stop", "etcd");
+  expect(await lab.upRefused({}, ...ALL_VMS)).toContain("controller-1 must not stop now");
+  expect(lab.membersTakenDown()).toEqual(["controller-0"]);
+  await lab.onHost("controller-2", "systemctl", "start", "etcd");
+  await untilWell(lab, "controller-2");
+});
