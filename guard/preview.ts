@@ -13,8 +13,6 @@ const ResourceState = z.object({
   custom: z.boolean().optional(),
   /** True for a leftover of an earlier, interrupted replacement. */
   delete: z.boolean().optional(),
-  /** URNs of what it waits for. */
-  dependencies: z.array(z.string()).optional(),
   inputs: Values.optional(),
   outputs: Values.optional(),
 });

@@ -29,7 +29,6 @@ const OF_PROGRAM: readonly PreviewCase[] = [
 
 /** What only an edit of the program, or a flag, does. */
 const OF_RULES: readonly PreviewCase[] = [
-  { name: "several-members-down", replace: ["controller-0", "controller-1"] },
   {
     name: "data-disk-deleted",
     program: [["components/controllerVm.ts", "this.name}-data`", "this.name}-etcd`"]],

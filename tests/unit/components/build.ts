@@ -1,7 +1,7 @@
 import { EtcdCluster } from "../../../components/etcdCluster";
 import { controllersOf } from "../../../core/etcd/topology";
 import { declaredSettings } from "../../../core/plan/changes";
-import { declaredDisk, FINGERPRINT_LABEL, vmFingerprint } from "../../../core/plan/vmShape";
+import { declaredDisk, FINGERPRINT_KEY, vmFingerprint } from "../../../core/plan/vmShape";
 import { settingsArgs } from "../../../core/settings";
 import { parseSettings } from "../core/settings/parsed";
 import { CLOUD, type Cloud, type Graph, graphOf } from "./mocks";
@@ -44,7 +44,7 @@ export function cloudOf(raw: Raw = {}, changed: Record<string, unknown> = {}): C
         ...asked,
         currentStatus: "RUNNING",
         machineType: settings.machineType,
-        labels: { [FINGERPRINT_LABEL]: marks[name] },
+        metadata: { [FINGERPRINT_KEY]: marks[name] },
         networkInterfaces: [
           { accessConfigs: settings.sshReach === "external" ? [{ natIp: `live-${name}` }] : [] },
         ],
@@ -71,6 +71,6 @@ export function build(
 export function commandsBefore(graph: Graph, name: string): string[] {
   return graph
     .optionsOf(name)
-    .dependencies.filter((d) => /^(member-|etcd-membership|etcd-vm-gate)/.test(d))
+    .dependencies.filter((d) => /^(member-|etcd-membership)/.test(d))
     .sort();
 }

@@ -24,7 +24,7 @@ describe("the default cluster", () => {
     ]);
   });
 
-  test("has nine commands for members and two for the cluster", () => {
+  test("has nine commands for members and one for the cluster", () => {
     expect(
       graph
         .byType(":Command")
@@ -32,21 +32,16 @@ describe("the default cluster", () => {
         .sort(),
     ).toEqual([
       "etcd-membership",
-      "etcd-vm-gate",
       ...[0, 1, 2].flatMap((i) => [`member-${i}-bootstrap`, `member-${i}-converge`, `member-${i}-install`]),
     ]);
   });
 
-  test("bootstraps in parallel and converges one by one, membership last", () => {
+  test("has phases that depend only on their own member, and membership on all", () => {
     const waitsFor = (name: string) => commandsBefore(graph, name);
-    const bootstraps = ["member-0-bootstrap", "member-1-bootstrap", "member-2-bootstrap"];
     expect(waitsFor("member-1-install")).toEqual([]);
     expect(waitsFor("member-1-bootstrap")).toEqual(["member-1-install"]);
-    expect(waitsFor("member-0-converge")).toEqual(bootstraps);
-    expect(waitsFor("member-1-converge")).toEqual([...bootstraps, "member-0-converge"].sort());
-    expect(waitsFor("member-2-converge")).toEqual([...bootstraps, "member-1-converge"].sort());
+    expect(waitsFor("member-1-converge")).toEqual(["member-1-bootstrap"]);
     expect(waitsFor("etcd-membership")).toEqual([0, 1, 2].map((i) => `member-${i}-converge`));
-    expect(waitsFor("etcd-vm-gate")).toEqual(["etcd-membership"]);
     for (const i of [0, 1, 2]) {
       expect(waitsFor(`controller-${i}`)).toEqual([]);
       expect(waitsFor(`controller-${i}-data`)).toEqual([]);
@@ -79,8 +74,13 @@ describe("the default cluster", () => {
     const { create, update } = graph.one("member-1-bootstrap").inputs;
     expect(create).toContain('"mode": "create"');
     expect(create).toContain('"founders": "controller-0,controller-1,controller-2"');
-    expect(update).toBe((create as string).replace('"mode": "create"', '"mode": "update"'));
-    expect(graph.optionsOf("etcd-founders").ignoreChanges).toEqual(["input"]);
+    expect(update).toContain('"mode": "update"');
+    expect(update).toContain('"founders": ""');
+  });
+
+  test("keeps its founders once it exists, and longer than its data disks", async () => {
+    expect((await build({}, {})).optionsOf("etcd-founders").ignoreChanges).toEqual(["input"]);
+    expect(graph.optionsOf("controller-0-data").dependencies).toContain("etcd-founders");
   });
 
   test("names no other member's outputs in a member's commands, so that one change does not concern all", () => {

@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { ControllerQuestions } from "../../../components/controllerQuestions";
 
 /** One resource as the program registered it. */
 export interface Registered {
@@ -26,6 +27,8 @@ export interface Graph {
   /** By a plugin's name, which versions of it were asked for: an extra one would be another provider and process. */
   readonly versions: ReadonlyMap<string, ReadonlySet<string>>;
   readonly warnings: readonly string[];
+  /** What the program asked controllers over SSH, in order. */
+  readonly questions: readonly string[];
   /** What every membership phase prints. */
   readonly memberList: string;
   /** What a component registered as its outputs. */
@@ -39,6 +42,8 @@ export interface Graph {
 
 const MEMBER_LIST =
   "3a57933972cb5131, started, controller-2, https://10.240.0.12:2380, https://10.240.0.12:2379, false\n";
+
+const FOUNDERS = ["controller-0", "controller-1", "controller-2"];
 
 /** Outputs that a provider would compute; made up from the name, so that a mix-up shows. */
 function computed(type: string, name: string, inputs: Record<string, unknown>): Record<string, unknown> {
@@ -58,7 +63,9 @@ function computed(type: string, name: string, inputs: Record<string, unknown>): 
   if (type.endsWith(":Instance")) return { ...base, instanceId: `id-of-${name}` };
   if (type.endsWith(":Subnetwork")) return { network: "projects/host/global/networks/shared", ...base };
   if (type.endsWith(":Network")) return { project: "host", ...base };
-  if (type.endsWith(":Stash")) return { ...base, output: inputs.input };
+  // An empty list of founders asks whether the state has the record already. Here it always has.
+  const isProbe = name.endsWith("-founders") && (inputs.input as string[]).length === 0;
+  if (type.endsWith(":Stash")) return { ...base, output: isProbe ? FOUNDERS : inputs.input };
   if (type.endsWith(":Command")) return { ...base, stdout: MEMBER_LIST, stderr: "" };
   return base;
 }
@@ -112,6 +119,7 @@ export async function graphOf(
   const outputs = new Map<string, Record<string, unknown>>();
   const versions = new Map<string, Set<string>>();
   spyOnRegistrations(options, outputs, versions);
+  const questions = answerQuestions();
   const warn = jest.spyOn(pulumi.log, "warn").mockResolvedValue();
   jest.spyOn(pulumi.log, "info").mockResolvedValue();
   const exported = await withoutStacks(async () => {
@@ -134,6 +142,7 @@ export async function graphOf(
     options,
     versions,
     warnings,
+    questions,
     exported,
     memberList: MEMBER_LIST,
     outputsOf: (name) => outputs.get(name) ?? {},
@@ -145,6 +154,23 @@ export async function graphOf(
       return found;
     },
   };
+}
+
+/** Answers for the controllers as a healthy cluster would, so that no test opens an SSH connection. */
+function answerQuestions(): string[] {
+  const asked: string[] = [];
+  const note = async <T>(question: string, answer: T) => {
+    asked.push(question);
+    return answer;
+  };
+  const yes = { answer: "yes", reasons: [], warning: "" } as const;
+  const serving = { state: "serving", hasData: true, hasServed: true } as const;
+  const { prototype } = ControllerQuestions;
+  jest.spyOn(prototype, "memberState").mockImplementation(() => note("member-state", serving));
+  jest.spyOn(prototype, "mayStop").mockImplementation((target) => note(`may-stop ${target}`, yes));
+  jest.spyOn(prototype, "mayRestore").mockImplementation(() => note("may-restore", yes));
+  jest.spyOn(prototype, "unlock").mockImplementation(() => note("unlock", undefined));
+  return asked;
 }
 
 /** The mocks are not told about options: read them from the registration itself. */

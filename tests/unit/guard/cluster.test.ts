@@ -5,14 +5,10 @@ import { changes, type Inputs, machines, preview, refusedIn, stack, step } from 
 
 const all = [0, 1, 2];
 
-/** Changes of VMs that wait for what the program names, or for nothing. */
-const vms = (op: string, now: Inputs, indices: readonly number[], waitsFor?: (index: number) => string) =>
-  indices.map((index) => {
-    const one = step(op, "vm", `controller-${index}`, { old: { machineType: "e2-standard-2" }, new: now });
-    const dependencies = waitsFor ? [`urn:pulumi:dev::p::command:remote:Command::${waitsFor(index)}`] : [];
-    return { ...one, newState: { ...one.newState, dependencies } };
-  });
-const inOrder = (index: number) => (index === 0 ? "etcd-vm-gate" : `member-${index - 1}-converge`);
+const vms = (op: string, now: Inputs, indices: readonly number[]) =>
+  indices.map((index) =>
+    step(op, "vm", `controller-${index}`, { old: { machineType: "e2-standard-2" }, new: now }),
+  );
 const movedTo = (parent: string, { urn, ...rest }: PreviewStep): PreviewStep => ({
   ...rest,
   urn: urn.replace("EtcdCluster$", `EtcdCluster$${parent}$`),
@@ -21,9 +17,8 @@ const KEY = "etcd-pki-ca-1-key";
 
 test.each<[string, PreviewStep[]]>([
   ["nothing", []],
-  ["another machine type", vms("update", { machineType: "e2-standard-4" }, all, inOrder)],
-  ["another image", vms("replace", {}, all, inOrder)],
-  ["another image with a prefix", vms("replace", {}, all, (index) => `dev-${inOrder(index)}`)],
+  ["another machine type", vms("update", { machineType: "e2-standard-4" }, all)],
+  ["another image", vms("replace", {}, all)],
   ["one VM replaced by hand", vms("replace", {}, [1])],
   ["metadata of every VM", vms("update", { machineType: "e2-standard-2", metadata: {} }, all)],
   ["lost VMs come back", all.map((i) => step("create", "vm", `controller-${i}`))],
@@ -42,16 +37,6 @@ test.each<[string, PreviewStep[]]>([
 });
 
 test.each<[string, PreviewStep[], string[]]>([
-  [
-    "VMs that are replaced wait for no member",
-    vms("replace", {}, [2, 0]),
-    ["several-members-down:controller-0+controller-2"],
-  ],
-  [
-    "nor do those that stop, since the program has lost its order",
-    vms("update", { machineType: "e2-standard-4" }, all),
-    ["several-members-down:controller-0+controller-1+controller-2"],
-  ],
   [
     "a data disk is replaced",
     [step("replace", "disk", "controller-1-data")],

@@ -7,7 +7,6 @@ const CONVERGE = renderPhase("converge", {
   name: "controller-1",
   version: "3.5.33",
   members: "controller-0=https://10.240.0.10:2380,controller-1=https://10.240.0.11:2380",
-  next: "none",
   config: "it's $(quoted)",
   pki: "2",
   instance: "3",
@@ -32,7 +31,13 @@ test.each<[string, PreviewStep]>([
     "install",
     step("create", "command", "member-1-install", { new: { create: limited("install", "bash -s") } }),
   ],
-  ["the gate", step("create", "command", "etcd-vm-gate", { new: { create: limited("vm-gate", "bash -s") } })],
+  [
+    "a bootstrap that keeps the unused create of an earlier release",
+    step("update", "command", "member-0-bootstrap", {
+      old: { create: "old.sh" },
+      new: { create: "old.sh", update: CONVERGE },
+    }),
+  ],
   ["the wait on the bastion", step("create", "command", "member-0-reach", { new: { create: REACH } })],
   ["one that goes", step("delete", "command", "debug", { old: { create: "id" } })],
 ])("a phase is none of them: %s", (_, change) => {

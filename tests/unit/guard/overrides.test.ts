@@ -45,9 +45,9 @@ test.each(["etcd-downgraded:3.5.33-to-3.4.27", "quorum-shrunk:5-to-1", "several-
 );
 
 describe("what a pull request's body names", () => {
-  const all = "several-members-down:controller-0+controller-1+controller-2";
+  const all = "data-disk-replaced:controller-0+controller-1+controller-2";
   const rolling = (...members: number[]) =>
-    preview([stack(), ...members.map((index) => step("replace", "vm", `controller-${index}`))]);
+    preview([stack(), ...members.map((index) => step("replace", "disk", `controller-${index}-data`))]);
   const code = (json: unknown, ...inBody: string[]) => judgePreview(json, { inBody }).exitCode;
   const { stack: own } = judgePreview(rolling(0));
 
@@ -64,8 +64,8 @@ describe("what a pull request's body names", () => {
 
   test("allows what a run that stopped has left, and nothing beside it", () => {
     expect(code(rolling(1, 2), all)).toBe(0);
-    expect(code(rolling(0, 1, 2), "several-members-down:controller-0+controller-1")).toBe(1);
-    expect(code(rolling(0, 1), "data-disk-replaced:controller-0+controller-1")).toBe(1);
+    expect(code(rolling(0, 1, 2), "data-disk-replaced:controller-0+controller-1")).toBe(1);
+    expect(code(rolling(0, 1), "data-disk-deleted:controller-0+controller-1")).toBe(1);
   });
 
   test("is still an error when it is none", () => {

@@ -35,20 +35,13 @@ describe("a restart is refused, with every reason and nothing changed,", () => {
     expectRefusal(["https://10.240.0.12:2379 is not healthy"]);
   });
 
-  test("when another member does not listen and this one is down as well", () => {
-    node.write("/fake/etcd-state", "failed\n");
-    takeDown(node, SEED[1].ip);
-    expectRefusal(["https://10.240.0.11:2379 is not healthy"], [SEED[2].ip]);
-  });
-
   test("when no one else answers", () => {
     // In the order of the member list, which etcd tells by ID, and the test's cluster does not.
-    expectRefusal(["https://10.240.0.11:2379 is not healthy", "https://10.240.0.12:2379 is not healthy"], []);
-  });
-
-  test("when no one answers at all", () => {
-    node.write("/fake/etcd-state", "failed\n");
-    expect(expectRefusal(["the members do not agree on one member list"], [])).toContain(
+    const said = expectRefusal(
+      ["https://10.240.0.11:2379 is not healthy", "https://10.240.0.12:2379 is not healthy"],
+      [],
+    );
+    expect(said).toContain(
       "seen: https://10.240.0.11:2379 not healthy; https://10.240.0.12:2379 not healthy",
     );
   });
@@ -112,6 +105,13 @@ describe("a restart is not refused", () => {
 
   test("because a declared controller has yet to join", () => {
     expectSuccess(converge(node, { members: declaredMembers(5) }));
+    expect(actions(node)).toEqual(["restart etcd", "etcd existing"]);
+  });
+
+  test("on a member that is down already, whatever state the others are in", () => {
+    node.write("/fake/etcd-state", "failed\n");
+    takeDown(node, SEED[1].ip);
+    expectSuccess(converge(node, {}, [SEED[2].ip]));
     expect(actions(node)).toEqual(["restart etcd", "etcd existing"]);
   });
 

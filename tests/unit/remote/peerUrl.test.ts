@@ -1,6 +1,6 @@
-import { vmGateScript } from "../../../components/vmChain";
+import { questionScript } from "../../../components/controllerQuestions";
 import { actions } from "./harness/actions";
-import { type Member, SEED, setCluster, takeDown } from "./harness/cluster";
+import { declaredMembers, type Member, SEED, setCluster, takeDown } from "./harness/cluster";
 import { asTemplate, type RunResult, type TestNode } from "./harness/node";
 import {
   converge,
@@ -116,10 +116,18 @@ test("the last phase removes no declared member that has another peer URL", () =
 test("no VM goes while a member has another peer URL", () => {
   const peerUrls = "https://controller-2:2380";
   setCluster(node, [OWN, OTHER, { ...THIRD, peerUrls }]);
-  const stdin = vmGateScript(OTHER.name, "new");
+  const asked = { name: OWN.name, version: "", members: declaredMembers() };
+  const stdin = questionScript("may-stop", {
+    ...asked,
+    target: OTHER.name,
+    holder: "test",
+    deletesData: false,
+  });
   // Asked by that name, which only the VPC knows, it does not answer.
-  const reasons = [reason(THIRD, peerUrls), "https://controller-2:2379 is not healthy"];
-  expectRefusal(node.run(["bash", "-s"], { stdin, listening: LISTENING }), reasons);
+  expect(JSON.parse(node.run(["bash", "-s"], { stdin, listening: LISTENING }).stdout).reasons).toEqual([
+    `PEER_URL_CHANGED: ${reason(THIRD, peerUrls)}`,
+    "MEMBER_UNHEALTHY: https://controller-2:2379 is not healthy",
+  ]);
 });
 
 test("a member that is off and was removed is no one's other peer URL", () => {

@@ -41,6 +41,15 @@ describe("with a WAL", () => {
     expect(node.exists(START_ENV)).toBe(false);
   });
 
+  test("unsets the defragmentation threshold under both names if a copy of the data would not fit", () => {
+    node.write("/tmp/bin/df", "#!/bin/sh\necho 1\n");
+    expectSuccess(node.run(["sh", "-c", `chmod +x /tmp/bin/df && PATH=/tmp/bin:$PATH ${GUARD}`]));
+    // etcd 3.6 refuses to start if both names have a value, even 0.
+    expect(node.read(START_ENV)).toBe(
+      "ETCD_BOOTSTRAP_DEFRAG_THRESHOLD_MEGABYTES=\nETCD_EXPERIMENTAL_BOOTSTRAP_DEFRAG_THRESHOLD_MEGABYTES=\n",
+    );
+  });
+
   test("gives the data directory the one mode that every etcd accepts", () => {
     node.run(["chmod", "0755", "/var/lib/etcd"]);
     expectSuccess(guard());

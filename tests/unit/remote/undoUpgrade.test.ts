@@ -1,5 +1,6 @@
 import { utimesSync } from "node:fs";
 import { actions } from "./harness/actions";
+import { declaredMembers, SEED } from "./harness/cluster";
 import { asTemplate, type TestNode } from "./harness/node";
 import { bootstrap, converge, expectFailure, expectSuccess, OTHERS } from "./harness/phases";
 import { type Certificates, makeAuthority } from "./harness/pki";
@@ -68,8 +69,9 @@ describe("a member on a minor that cost the majority", () => {
     expectBack(boot());
   });
 
-  test("goes back while a majority is there, when another member is not healthy", () => {
+  test("goes back while a majority is there, when its data marks an unhealthy member as removed", () => {
     node.remove("/fake/cluster/refuses-endpoint-health");
+    node.write("/var/lib/etcd/member/snap/db", `${SEED[2].id}removed`);
     expectBack(boot(OLD, OTHERS.slice(0, 1)));
   });
 
@@ -143,6 +145,17 @@ describe("a member on a minor that cost the majority", () => {
     test("when every member is healthy: converge takes them one after the other", () => {
       node.remove("/fake/cluster/refuses-endpoint-health");
       expectSuccess(boot(OLD, OTHERS));
+    });
+
+    test("when declared controllers have yet to join", () => {
+      node.remove("/fake/cluster/refuses-endpoint-health");
+      const grown = { mode: "update", version: OLD, members: declaredMembers(5) };
+      expectSuccess(bootstrap(node, certificates, grown, [node.ip, ...OTHERS]));
+    });
+
+    test("when it is healthy, and another member is down for a reason of its own", () => {
+      node.remove("/fake/cluster/refuses-endpoint-health");
+      expectSuccess(boot(OLD, OTHERS.slice(0, 1)));
     });
 
     test("when the newer minor is declared", () => {

@@ -8,6 +8,7 @@ async function run(reports: Readonly<Record<string, readonly string[]>>, refusal
   const left = new Map(Object.entries(reports).map(([name, said]) => [name, [...said]]));
   const said: string[] = [];
   const restarted: string[] = [];
+  const unlocked: string[] = [];
   const ended = await reboot([], {
     exportStack: () => JSON.stringify(stackExport()),
     observe: async ({ controller }) => {
@@ -19,13 +20,14 @@ async function run(reports: Readonly<Record<string, readonly string[]>>, refusal
       restarted.push(controller);
       return refusal;
     },
+    unlock: async ({ controller }) => void unlocked.push(controller),
     pause: async () => undefined,
     out: (text) => said.push(text),
   }).then(
     () => "done",
     (error: Error) => error.message,
   );
-  return { ended, restarted, said: said.join("") };
+  return { ended, restarted, unlocked, said: said.join("") };
 }
 
 test("who waits for a restart gets it, one after the other, the leader last", async () => {
@@ -34,6 +36,7 @@ test("who waits for a restart gets it, one after the other, the leader last", as
   expect(await run({ "controller-1": later, "controller-2": later })).toEqual({
     ended: "done",
     restarted: ["controller-2", "controller-1"],
+    unlocked: ["controller-2", "controller-1"],
     said: [
       "controller-2: restarting (kernel: 6.1.0-28, to be 6.1.0-32)\n",
       "controller-2: healthy again\n",
@@ -42,6 +45,15 @@ test("who waits for a restart gets it, one after the other, the leader last", as
       "No controller waits for a restart.\n",
     ].join(""),
   });
+});
+
+test("it waits while another run holds the lock, and skips a controller that this run has restarted", async () => {
+  const { ended, restarted, said } = await run(
+    { "controller-0": [DUE, DUE, "off", report()] },
+    "STOP_IN_PROGRESS",
+  );
+  expect([ended, restarted]).toEqual(["done", ["controller-0", "controller-0"]]);
+  expect(said).toContain("waiting for another run");
 });
 
 test("nobody restarts when nobody has to", async () => {

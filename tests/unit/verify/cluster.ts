@@ -53,7 +53,6 @@ function commandsOf(index: number, bucket: string) {
     pki: "1",
     instance: `${index}00`,
     vm: "1",
-    next: "none",
   });
   const { ca, cert, key } = CERTIFICATES;
   const stdin = `run 1\n=== ca.pem\n${ca}=== kubernetes.pem\n${cert}=== kubernetes-key.pem\n${key}`;

@@ -1,11 +1,9 @@
-import { GATE_SLOT, tunnelPort, tunnelProblem } from "../../../../core/node/iapTunnel";
+import { tunnelPort, tunnelProblem } from "../../../../core/node/iapTunnel";
 
 const VM = { name: "controller-1", zone: "us-west1-b", project: "p-1" };
 
 test("a stack's ports are the same in every release: another one would run every phase again", () => {
-  expect([0, GATE_SLOT].map((slot) => tunnelPort("organization/etcd-on-gce/dev", slot))).toEqual([
-    23_336, 23_343,
-  ]);
+  expect([0, 6].map((slot) => tunnelPort("organization/etcd-on-gce/dev", slot))).toEqual([23_336, 23_342]);
 });
 
 test("ports of other stacks differ, and none is one that the system gives to others", () => {

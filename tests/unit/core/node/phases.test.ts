@@ -36,7 +36,6 @@ test("a command's name tells its phase and member", () => {
     expect(parseCommandName(commandName(12, phase))).toEqual({ phase, index: 12 });
   }
   expect(parseCommandName("etcd-membership")).toEqual({ phase: "membership" });
-  expect(parseCommandName("any-vm-gate")).toEqual({ phase: "vm-gate" });
   for (const name of ["member-0-restart", "member-x-install", "membership", "etcd-install", "toString"]) {
     expect(parseCommandName(name)).toBeUndefined();
   }

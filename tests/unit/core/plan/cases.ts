@@ -2,12 +2,22 @@ import { declareControllers } from "../../../../core/etcd/topology";
 import { declaredSettings } from "../../../../core/plan/changes";
 import type { LastRun } from "../../../../core/plan/lastRun";
 import type { Seen, SeenController, SeenVm } from "../../../../core/plan/seen";
+import { hardwareOf } from "../../../../core/plan/vmHardware";
 import { declaredDisk, vmFingerprint } from "../../../../core/plan/vmShape";
 import { parseSettings } from "../settings/parsed";
 
 export type Raw = Readonly<Record<string, string>>;
 
 export const settingsOf = (raw: Raw = {}) => parseSettings(raw).settings;
+
+/** The properties of a VM with the default settings. */
+export const HARDWARE = {
+  machineType: "e2-standard-2",
+  serviceAccount: {
+    email: "etcd-controller@p.iam.gserviceaccount.com",
+    scopes: ["logging", "monitoring"].map((api) => `https://www.googleapis.com/auth/${api}.write`),
+  },
+};
 
 /** What there is of a cluster that these settings have made. */
 export function standing(raw: Raw = {}): Seen & { last: LastRun } {
@@ -20,12 +30,16 @@ export function standing(raw: Raw = {}): Seen & { last: LastRun } {
       settings: declaredSettings(settings),
       addresses: controllers.map(({ ip }) => ip),
       disks: each((controller) => declaredDisk(settings, controller)),
+      vms: each(({ name }) => ({ instanceId: name, project: "p", hardware: {} })),
     },
     controllers: each((controller) => ({
       vm: {
         isOff: false,
         isSuspended: false,
-        machineType: settings.machineType,
+        instanceId: controller.name,
+        project: "p",
+        zone: controller.zone,
+        hardware: hardwareOf({ machineType: settings.machineType }),
         fingerprint: vmFingerprint(settings, controller),
         network: settings.networkName,
         subnet: settings.subnetName,
@@ -45,6 +59,12 @@ export function but<T extends Seen>(seen: T, changed: Readonly<Record<string, Pa
   for (const [name, parts] of Object.entries(changed))
     controllers[name] = { ...(controllers[name] as SeenController), ...parts };
   return { ...seen, controllers };
+}
+
+/** The same where one VM is different. */
+export function withVm<T extends Seen>(seen: T, index: number, changed: Partial<SeenVm>): T {
+  const name = `controller-${index}`;
+  return but(seen, { [name]: { vm: { ...(seen.controllers[name]?.vm as SeenVm), ...changed } } });
 }
 
 /** Where nothing is yet. */
@@ -68,7 +88,7 @@ export const halfDone = (raw?: Raw) =>
       vm: {
         ...(standing(raw).controllers["controller-1"]?.vm as SeenVm),
         isOff: true,
-        machineType: "n2-standard-2",
+        hardware: hardwareOf({ machineType: "n2-standard-2" }),
         fingerprint: "0",
       },
     },

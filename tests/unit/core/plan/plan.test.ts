@@ -2,7 +2,7 @@ import { declaredSettings } from "../../../../core/plan/changes";
 import { planOf } from "../../../../core/plan/plan";
 import type { Seen } from "../../../../core/plan/seen";
 import { parseSettings } from "../settings/parsed";
-import { but, halfDone, NOTHING, type Raw, settingsOf, standing } from "./cases";
+import { but, halfDone, NOTHING, type Raw, settingsOf, standing, withVm } from "./cases";
 
 test("all that is wrong is told at once", () => {
   const settings = settingsOf({ networkName: "a", subnetName: "b", subnetCidr: "10.0.0.0/24" });
@@ -46,22 +46,6 @@ test.each([
   expect(plan.refusals).toHaveLength(refusals);
 });
 
-test("VMs are changed one at a time where the settings or what there is differ from the last run", () => {
-  const changes = (seen: Seen, raw = {}) => planOf(seen, settingsOf(raw)).changesVms;
-  expect(changes(standing())).toBe(false);
-  expect(changes(standing(), { machineType: "n2-standard-2" })).toBe(true);
-  expect(changes(halfDone())).toBe(true);
-  expect(changes(NOTHING, { machineType: "n2-standard-2" })).toBe(false);
-});
-
-test("what is off or gone is known", () => {
-  expect(planOf(halfDone(), settingsOf())).toMatchObject({
-    off: ["controller-1"],
-    gone: ["controller-0"],
-  });
-  expect(planOf(NOTHING, settingsOf())).toMatchObject({ off: [], gone: [] });
-});
-
 test("the run says what each changed setting does, with both values", () => {
   const lines = planOf(
     standing(),
@@ -94,32 +78,11 @@ test("the run says whose VM is not as declared, though no setting has changed", 
   ]);
 });
 
-test.each([
-  ["is off", { isOff: true }],
-  ["is gone", undefined],
-])("a member whose VM %s comes back before another VM is changed", (_what, changed) => {
-  const vm = standing().controllers["controller-1"]?.vm;
-  const away = changed && vm && { ...vm, ...changed };
-  // As after a change that was begun at controller-0 and is taken back.
-  const other = { vm: vm && { ...vm, fingerprint: "0" } };
-  const seen = but(standing(), { "controller-0": other, "controller-1": { vm: away } });
-  const expected = {
-    refusals: [],
-    changesVms: true,
-    order: [1, 0, 2],
-    asksSecond: true,
-    mayStop: ["controller-0"],
-  };
-  expect(planOf(seen, settingsOf())).toMatchObject(expected);
-  // Its data is the last copy but one.
-  const { acceptDataLoss = "" } =
-    /acceptDataLoss (?<acceptDataLoss>\w+)/.exec(
-      planOf(seen, settingsOf({ dataDiskSizeGb: "20" })).refusals.join(),
-    )?.groups ?? {};
-  expect(planOf(seen, settingsOf({ dataDiskSizeGb: "20", acceptDataLoss }))).toMatchObject({
-    refusals: [],
-    order: [0, 1, 2],
-  });
+test("a stopped VM comes first in the order, unless its data disk would be replaced", () => {
+  const seen = withVm(standing(), 1, { isOff: true });
+  const order = (raw: Raw) => planOf(seen, settingsOf(raw)).changes[1]?.match(/\d/g);
+  expect(order({ machineType: "n2-standard-2" })).toEqual(["1", "0", "2"]);
+  expect(order({ dataDiskSizeGb: "20" })).toEqual(["0", "1", "2"]);
 });
 
 test("what is kept of the settings for the next run holds no password", () => {
@@ -231,7 +194,6 @@ test("a VM that is off is started, and the run says so", () => {
   const seen = but(standing(), { "controller-1": { vm: vm && { ...vm, isOff: true } } });
   expect(planOf(seen, settingsOf())).toMatchObject({
     changes: ["controller-1: its VM is off; this run starts it"],
-    changesVms: false,
   });
 });
 
@@ -239,21 +201,4 @@ test("a value that is unknown is fine for a new cluster, and refused on a standi
   const refusals = (seen: Seen) => planOf({ ...seen, unknown: ["diskKmsKey"] }, settingsOf()).refusals;
   expect(refusals(NOTHING)).toEqual([]);
   expect(refusals(standing())).toEqual([expect.stringMatching(/^diskKmsKey: its value is unknown/)]);
-});
-
-describe("a VM whose label is as declared", () => {
-  const scopes = ["monitoring", "logging"].map((api) => `https://www.googleapis.com/auth/${api}.write`);
-  const account = { email: "etcd-controller@p.iam.gserviceaccount.com", scopes };
-
-  test.each([
-    ["nothing", { accounts: [account], shielded: { enableSecureBoot: true } }, []],
-    ["its scopes", { accounts: [{ ...account, scopes: ["cloud-platform"] }] }, ["controller-1"]],
-    ["its account", { accounts: [{ ...account, email: "x@p.iam.gserviceaccount.com" }] }, ["controller-1"]],
-    ["its account to none", { accounts: [] }, ["controller-1"]],
-    ["Secure Boot", { shielded: { enableSecureBoot: false } }, ["controller-1"]],
-  ])("and of which somebody has changed %s", (_what, changed, mayStop) => {
-    const vm = standing().controllers["controller-1"]?.vm;
-    const seen = but(standing(), { "controller-1": { vm: vm && { ...vm, ...changed } } });
-    expect(planOf(seen, settingsOf())).toMatchObject({ changesVms: mayStop.length > 0, mayStop });
-  });
 });

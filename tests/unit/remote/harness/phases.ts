@@ -60,7 +60,6 @@ export function converge(
     pki: "1",
     instance: "1",
     vm: "this",
-    next: "next",
     ...changed,
   };
   return node.phase("converge", options, { listening: [...ownListener(node), ...listening], ...run });

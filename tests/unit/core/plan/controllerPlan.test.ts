@@ -1,0 +1,89 @@
+import { planOf } from "../../../../core/plan/plan";
+import type { Seen } from "../../../../core/plan/seen";
+import { type HardwareProperties, hardwareOf } from "../../../../core/plan/vmHardware";
+import { but, HARDWARE, halfDone, NOTHING, type Raw, settingsOf, standing, withVm } from "./cases";
+
+const each = <K extends "status" | "expectsStop" | "drift" | "mayReplaceDisk">(
+  key: K,
+  seen: Seen,
+  raw: Raw = {},
+) => planOf(seen, settingsOf(raw)).controllers.map((controller) => controller[key]);
+
+test("each controller is running, stopped, missing or new", () => {
+  expect(each("status", halfDone(), { controllerCount: "5" })).toEqual([
+    "missing",
+    "stopped",
+    "running",
+    "new",
+    "new",
+  ]);
+});
+
+test("a stop is expected where the settings, or a failed run, have left another fingerprint", () => {
+  expect(each("expectsStop", standing())).toEqual([false, false, false]);
+  expect(each("expectsStop", standing(), { machineType: "n2-standard-2" })).toEqual([true, true, true]);
+  expect(each("expectsStop", halfDone())).toEqual([false, true, false]);
+  expect(each("expectsStop", NOTHING, { machineType: "n2-standard-2" })).toEqual([false, false, false]);
+});
+
+describe("a VM whose fingerprint is as declared", () => {
+  const account = HARDWARE.serviceAccount;
+  const changed = (properties: HardwareProperties) =>
+    withVm(standing(), 1, { hardware: hardwareOf({ ...HARDWARE, ...properties }) });
+
+  test.each<[string[], HardwareProperties]>([
+    [
+      [],
+      {
+        serviceAccount: { ...account, scopes: account.scopes.toReversed() },
+        advancedMachineFeatures: { threadsPerCore: 0 },
+      },
+    ],
+    [["machineType"], { machineType: "e2-highmem-8" }],
+    [["scopes"], { serviceAccount: { ...account, scopes: ["cloud-platform"] } }],
+    [["serviceAccount"], { serviceAccount: { ...account, email: "x@p.iam.gserviceaccount.com" } }],
+    [["scopes"], { serviceAccount: {} }],
+    [["shieldedInstanceConfig"], { shieldedInstanceConfig: { enableSecureBoot: false } }],
+    [["minCpuPlatform"], { minCpuPlatform: "Intel Skylake" }],
+    [["enableDisplay"], { enableDisplay: true }],
+    [["advancedMachineFeatures"], { advancedMachineFeatures: { threadsPerCore: 1 } }],
+    [["bootDiskSizeGb"], { bootDiskSizeGb: 30 }],
+  ])("has drifted in %j after a change by hand to %j", (drift, properties) => {
+    expect(each("drift", changed(properties))).toEqual([[], drift, []]);
+    expect(each("expectsStop", changed(properties))).toEqual([false, drift.length > 0, false]);
+  });
+
+  test("has not drifted if the last run left it that way, as a transform does", () => {
+    const seen = changed({ machineType: "e2-highmem-8" });
+    const vms = { "controller-1": seen.controllers["controller-1"]?.vm };
+    expect(each("drift", { ...seen, last: { ...seen.last, vms } })).toEqual([[], [], []]);
+  });
+});
+
+test.each<[string, Seen, Raw, boolean[]]>([
+  ["every member runs", standing(), {}, [true, true, true]],
+  ["one VM is stopped", withVm(standing(), 0, { isOff: true }), {}, [true, false, false]],
+  ["one disk is gone", but(standing(), { "controller-2": { disk: undefined } }), {}, [false, false, true]],
+  ["there is one member", standing({ controllerCount: "1" }), { controllerCount: "1" }, [false]],
+  ["one member is about to become three", standing({ controllerCount: "1" }), {}, [false, true, true]],
+  [
+    "the run restores",
+    standing(),
+    { restoreFrom: "gs://b/20260131T120000Z-controller-0-3.4.10.db" },
+    [false, false, false],
+  ],
+])("which data disks a flag may replace when %s", (_, seen, raw, expected) => {
+  expect(each("mayReplaceDisk", seen, raw)).toEqual(expected);
+});
+
+test.each([
+  ["p", 0],
+  ["123456789", 0],
+  ["other", 1],
+])("the provider's project %s is refused only if it is known to be another", (project, count) => {
+  const seen = standing();
+  const { refusals } = planOf({ ...seen, last: { ...seen.last, project: "p" }, project }, settingsOf());
+  expect(refusals).toEqual(
+    Array(count).fill(expect.stringMatching(/^gcp:project: got "other".*set it back to p\./)),
+  );
+});
