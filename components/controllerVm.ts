@@ -9,7 +9,7 @@ import type { ControllerPlan } from "../core/plan/controllerPlan";
 import { type DataDisk, lastCopyProblem } from "../core/plan/dataDisks";
 import type { AppliedVm } from "../core/plan/lastRun";
 import { REFUSED_TITLE, STOPPED_TITLE } from "../core/plan/messages";
-import { hardwareOf } from "../core/plan/vmHardware";
+import { hardwareHash, hardwareOf } from "../core/plan/vmHardware";
 import {
   declaredDisk,
   diskShape,
@@ -133,7 +133,7 @@ export class ControllerVm extends pulumi.ComponentResource {
     return pulumi.output({
       instanceId: vm.instanceId,
       project: vm.project,
-      hardware: hardware.apply(hardwareOf),
+      hardware: hardware.apply((properties) => hardwareHash(hardwareOf(properties))),
     });
   }
 

@@ -95,12 +95,12 @@ export class EtcdCluster extends pulumi.ComponentResource {
       parent: this,
       dependsOn: waitingFor(this.founders),
     });
-    // `--replace '**'` fails at the network. Until then it must not get to the keys, the CA least of all.
+    // Everything else waits for the network. `--replace '**'` fails there, before it can replace the CA.
     const afterNetwork = { parent: this, dependsOn: waitingFor(networkKept(this.network, plan)) };
     this.pki = new Pki(`${name}-pki`, { ...settings, ...later, controllers: this.controllers }, afterNetwork);
     this.deployKey = createSshKey(`${name}-deploy-key`, this, afterNetwork.dependsOn);
     this.vms = this.createVms(afterNetwork);
-    this.members = this.createMembers();
+    this.members = this.createMembers(afterNetwork);
     this.schedule.start(settings, this, this.deployKey.privateKeyOpenssh);
     const membership = createMembership(
       `${name}-membership`,
@@ -199,7 +199,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
     );
   }
 
-  private createMembers(): MemberNode[] {
+  private createMembers(options: pulumi.ResourceOptions): MemberNode[] {
     const founders = pulumi.output(this.founders).apply(({ output }) => output as pulumi.Output<string[]>);
     const release = releaseOf(this.settings);
     const files = nodeFiles(renderEtcdEnv(this.settings), renderAdvisedFlags(this.settings.etcdVersion));
@@ -227,7 +227,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
           certificate: this.pki.member(index),
           caBundlePem: this.pki.caBundlePem,
         },
-        { parent: this },
+        options,
       );
     });
   }

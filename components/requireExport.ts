@@ -14,8 +14,8 @@ export type EtcdClusterOutputs = AsInputs<ClusterOutputs> & AsInputs<OtherOutput
 const NEEDED: keyof OtherOutputs = "vmFingerprints";
 
 /**
- * Fails a run of a program that does not export what its next run reads: then several VMs could be stopped or
- * replaced at the same time.
+ * Fails a run of a program that does not export what its next run reads: without those outputs, the plan could not
+ * refuse an unsafe change.
  */
 export function requireExport(cluster: string, namePrefix: string): void {
   pulumi.runtime.getStackResource()?.outputs.apply((exported) => {

@@ -68,9 +68,7 @@ export interface OtherOutputs {
     Record<string, { zone: string; type: string; sizeGb: number; kmsKey: string }>
   >;
   /** For the stack's own next `up`: each VM as Pulumi left it, to tell a change by hand from a transform. */
-  readonly appliedVms: Readonly<
-    Record<string, { instanceId: string; project: string; hardware: Readonly<Record<string, string>> }>
-  >;
+  readonly appliedVms: Readonly<Record<string, { instanceId: string; project: string; hardware: string }>>;
   /** For the stack's own next `up`, which refuses a component that was renamed without an alias. */
   readonly clusterUrn: string;
   /** Reserved public addresses in order of the controllers; none unless `sshReach` is external. */

@@ -60,8 +60,11 @@ export function controllerPlans(seen: Seen, settings: Settings, isRestore: boole
 function statusOf({ last, controllers }: Seen, { name, index }: Controller): ControllerPlan["status"] {
   const { vm, disk } = controllers[name] ?? {};
   if (vm && disk) return vm.isOff ? "stopped" : "running";
-  // Until a first run has succeeded, the other founders may be waiting for this one.
-  return vm || disk || !last || index < last.addresses.length ? "missing" : "new";
+  // After a first run that failed, the other founders may be waiting for this one.
+  const isMember = last
+    ? index < last.addresses.length
+    : Object.values(controllers).some((other) => other.disk);
+  return vm || disk || isMember ? "missing" : "new";
 }
 
 /** A larger data disk and a public address are the only changes to the fingerprint that leave the VM running. */

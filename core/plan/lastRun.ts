@@ -3,13 +3,13 @@ import { record } from "../json";
 import { resolveSettings, type Settings } from "../settings";
 import { declaredSettings } from "./changes";
 import type { DataDisks } from "./dataDisks";
-import type { VmHardware } from "./vmHardware";
 
 /** A VM as Pulumi left it, after any transforms. */
 export interface AppliedVm {
   readonly instanceId: string;
   readonly project: string;
-  readonly hardware: VmHardware;
+  /** See `hardwareHash`. */
+  readonly hardware: string;
 }
 
 /** What the last successful `pulumi up` has exported; a run that fails changes no output. */

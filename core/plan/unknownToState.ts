@@ -15,7 +15,7 @@ export function unknownToStateProblem(
   const alias = lastUrn ? JSON.stringify(lastUrn) : '{ name: "OLD_NAME", parent: OLD_PARENT }';
   const problem = hasLastRun
     ? [
-        `the EtcdCluster was renamed or moved to another parent, so Pulumi would delete its data disks: ${disks}.`,
+        `the EtcdCluster was renamed or moved to another parent, so Pulumi would create a second cluster and delete this one.`,
         "Undo that change, or add this to its resource options:",
         `  aliases: [${alias}]`,
       ]

@@ -1,4 +1,5 @@
 import type { Controller } from "../etcd/topology";
+import { contentHash } from "../node/contentHash";
 import type { Settings } from "../settings";
 import { ownAccountId, vmShape } from "./vmShape";
 
@@ -36,6 +37,11 @@ export function hardwareOf(vm: HardwareProperties): VmHardware {
   };
 }
 
+/** A hash of the properties, for the stack's outputs. */
+export function hardwareHash(hardware: VmHardware): string {
+  return contentHash([JSON.stringify(hardware)]);
+}
+
 function optionsSetIn(options: object | undefined): string {
   const set = Object.entries(options ?? {}).filter(([, value]) => value);
   return set
@@ -47,15 +53,16 @@ function optionsSetIn(options: object | undefined): string {
 /**
  * The properties of a VM that were changed outside Pulumi.
  *
- * @param applied what the last successful run left. It differs from the settings if the program has a transform, and
+ * @param applied the hash of what the last successful run left. It differs from the settings if the program has a transform, and
  *   that is not drift.
  */
 export function driftedProperties(
   observed: VmHardware,
-  applied: VmHardware | undefined,
+  applied: string | undefined,
   settings: Settings,
   controller: Controller,
 ): string[] {
+  if (hardwareHash(observed) === applied) return [];
   const shape = vmShape(settings, controller);
   // The settings do not know the project, which is part of the address of the cluster's own account.
   const isOwnAccount = observed.serviceAccount?.startsWith(`${ownAccountId(settings.namePrefix)}@`);
@@ -66,7 +73,5 @@ export function driftedProperties(
     shieldedInstanceConfig: shape.shieldedInstanceConfig,
     bootDiskSizeGb: settings.bootDiskSizeGb,
   });
-  return Object.keys(observed).filter(
-    (name) => observed[name] !== declared[name] && observed[name] !== applied?.[name],
-  );
+  return Object.keys(observed).filter((name) => observed[name] !== declared[name]);
 }

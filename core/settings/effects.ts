@@ -13,7 +13,7 @@ export const EFFECTS = {
   metrics:
     "when the first range comes or the last one goes, members restart, one after the other; another range restarts nobody: [monitoring.md](monitoring.md)",
   inPlace: "the VMs and disks are updated in place; nothing restarts",
-  grow: "larger only: the file systems grow one after the other, nothing restarts",
+  grow: "larger only: the file systems grow in place, and nothing restarts",
   vms: "VMs stop or are replaced, one after the other: [replace-member.md](replace-member.md#another-image-or-machine-type)",
   backups:
     "when backups begin or end, VMs stop and start, one after the other; another bucket stops nothing: [backup.md](backup.md)",

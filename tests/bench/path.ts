@@ -31,14 +31,25 @@ export async function benchPath(): Promise<string> {
   const { stdout } = await lab("pulumi", "stack", "export");
   // A component takes as long as what is in it: it is no step.
   const made = Export.parse(JSON.parse(stdout)).deployment.resources.filter(({ custom }) => custom);
+  const urns = made.map(({ urn }) => urn);
   const chain = longestChain(
-    made.map(({ urn, dependencies }) => ({ name: urn, after: dependencies, ms: took.get(urn) ?? 0 })),
+    made.map(({ urn, dependencies }) => ({
+      name: urn,
+      after: [...dependencies, ...turnsBefore(urn, urns)],
+      ms: took.get(urn) ?? 0,
+    })),
   );
   const total = lengthOf(chain);
   return [
     ...chain.filter(({ ms }) => ms > 0).map(({ name, ms }) => `${name.split("::").at(-1)}: ${seconds(ms)}`),
     `the longest chain: ${seconds(total)}; the up: ${seconds(upMs)}, ratio ${(upMs / total).toFixed(2)}`,
   ].join("\n");
+}
+
+/** What a `converge` waits for without a recorded dependency: every bootstrap, and the converge of each earlier member. */
+function turnsBefore(urn: string, urns: readonly string[]): string[] {
+  if (!urn.endsWith("-converge")) return [];
+  return urns.filter((other) => other.endsWith("-bootstrap") || (other.endsWith("-converge") && other < urn));
 }
 
 /** One thing that an `up` does. */

@@ -1,6 +1,5 @@
 import { ENGINE_RANGE, makeBastion } from "./harness/bastion";
 import { CLIENTS_MAY_REACH, Cluster, controllers, SEED_IDS } from "./harness/cluster";
-import { untilWell } from "./harness/faults";
 import { Lab } from "./harness/lab";
 import { expectNothingLost, startClients } from "./harness/watched";
 import type { Workload } from "./harness/workload";
@@ -37,34 +36,41 @@ test("from public addresses to internal ones and on behind a bastion: no VM is r
 });
 
 // From here on everything goes through the bastion.
-test("no VM is touched while a member is down", async () => {
-  await lab.must("freeze", "controller-2");
-  const pids = await cluster.pids(HOSTS.slice(0, 2));
+test("no VM is touched while a member is still joining", async () => {
+  const learner = ["member", "add", "joining", "--learner", "--peer-urls=https://10.240.0.15:2380"];
+  const id = /Member +(\w+) added/.exec((await lab.must("etcdctl", ...learner)).stdout)?.[1] ?? "";
   const output = await lab.upRefused({ machineType: "e2-standard-4" });
-  expect(output).toContain("https://10.240.0.12:2379 is not healthy");
-  expect(output).toContain("vm-gate: ERROR MEMBER_UNHEALTHY: refused, no VM was touched");
-  expect(await cluster.pids(HOSTS.slice(0, 2))).toEqual(pids);
-  await lab.must("thaw", "controller-2");
-  await untilWell(lab, "controller-2");
+  await lab.must("etcdctl", "member", "remove", id);
+  expect(output).toContain("controller-0 must not stop now, so no further VM was touched");
+  expect(output).toContain("JOIN_UNFINISHED");
+  expect(lab.membersTakenDown()).toEqual([]);
 });
 
-test("another machine type stops and starts the VMs one at a time, each back before the next goes", async () => {
+test("another machine type restarts the VMs one at a time, and a member that is down goes first", async () => {
   const [before, pids] = [await vms(), await cluster.pids(HOSTS)];
+  await lab.must("freeze", "controller-2");
   const output = await lab.mustUp({ machineType: "e2-standard-4" });
   expect(await vms()).toEqual(before);
   for (const [index, pid] of (await cluster.pids(HOSTS)).entries()) expect(pid).not.toBe(pids[index]);
   const order = [...output.matchAll(/(Instance controller-\d|Command member-\d-converge) updated/g)];
   expect(order.map(([, what]) => what)).toEqual(
-    [0, 1, 2].flatMap((i) => [`Instance controller-${i}`, `Command member-${i}-converge`]),
+    [2, 0, 1].flatMap((i) => [`Instance controller-${i}`, `Command member-${i}-converge`]),
   );
 });
 
-test("a new image replaces the VMs one at a time, and each member comes back with its data", async () => {
-  const before = await vms();
-  await lab.mustUp({ image: "projects/ubuntu-os-cloud/global/images/family/ubuntu-2204-lts" });
-  for (const [index, id] of (await vms()).entries()) expect(id).not.toBe(before[index]);
-  expect(Object.values(await cluster.memberIds())).toEqual(SEED_IDS);
-});
+test.each<[string, Record<string, string>, string[]]>([
+  ["a new image", { image: "projects/ubuntu-os-cloud/global/images/family/ubuntu-2204-lts" }, []],
+  ["the documented --replace", {}, ["--replace", "**:Instance::*controller-*"]],
+])(
+  "%s replaces the VMs one at a time, and each member comes back with its data",
+  async (_, settings, flags) => {
+    const before = await vms();
+    await lab.mustUp(settings, ...flags);
+    for (const [index, id] of (await vms()).entries()) expect(id).not.toBe(before[index]);
+    expect(lab.membersTakenDown()).toEqual(HOSTS);
+    expect(Object.values(await cluster.memberIds())).toEqual(SEED_IDS);
+  },
+);
 
 test("the leader's VM is lost while the quota changes, and both succeed", async () => {
   await cluster.loseVm(await cluster.leader(HOSTS));

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { installInto } from "../installed";
 import { Cluster, controllers } from "./harness/cluster";
 import { Lab, UP } from "./harness/lab";
+import { lastingParts } from "./harness/lasting";
 import { programOf, sumOf } from "./harness/releasedProgram";
 
 /** The program whose clusters users have. */
@@ -13,28 +14,10 @@ const EARLIER = "f6a11969d1a8eced4d79225ffde7e2f664639ad2";
 const HOSTS = controllers(3);
 /** One of the flags that count from a member's next restart on. */
 const ADVISED = "ETCD_EXPERIMENTAL_INITIAL_CORRUPT_CHECK=true";
-/** What a user sees or pays for when it is replaced. */
-const LASTING = /^(gcp:compute\/(instance|disk|address|network|subnetwork):|gcp:serviceaccount\/|tls:)/;
 
 const lab = new Lab();
 const cluster = new Cluster(lab);
-let before: Awaited<ReturnType<typeof look>>;
-
-/** Everything that an `up` must leave as it is. */
-async function look() {
-  const { deployment } = JSON.parse(await lab.plainState()) as {
-    deployment: { resources: { type: string; id: string; created: string }[] };
-  };
-  return {
-    pids: await cluster.pids(HOSTS),
-    clusterId: await cluster.clusterId(),
-    members: await cluster.memberIds(),
-    resources: deployment.resources
-      .filter(({ type }) => LASTING.test(type))
-      .map(({ type, id, created }) => `${type} ${id} ${created}`)
-      .sort(),
-  };
-}
+let before: Awaited<ReturnType<typeof lastingParts>>;
 
 beforeAll(async () => {
   await lab.boot();
@@ -42,14 +25,14 @@ beforeAll(async () => {
   await lab.set({ ...sumOf("3.4.10"), "labels.team": "platform", quotaBackendBytes: "3221225472" });
   await lab.must(...UP, "-C", program);
   await lab.must("etcdctl", "put", "written", "before");
-  before = await look();
+  before = await lastingParts(lab);
 });
 afterAll(() => lab.down());
 
 test("one up takes over a cluster that the released program made, and replaces and restarts nothing", async () => {
   expect(before.resources.length).toBeGreaterThan(30);
   await lab.mustUp();
-  expect(await look()).toEqual({ ...before, resources: expect.arrayContaining(before.resources) });
+  expect(await lastingParts(lab)).toEqual({ ...before, resources: expect.arrayContaining(before.resources) });
   expect((await lab.must("etcdctl", "get", "written", "--print-value-only")).stdout.trim()).toBe("before");
   await cluster.expectAsDeclared();
   expect(await cluster.flags("controller-0")).not.toContain(ADVISED);
@@ -86,7 +69,7 @@ export default new EtcdCluster("etcd", stackSettings()).outputs();
 
 test("a later change of a setting restarts the members one after the other", async () => {
   await lab.mustUp({ quotaBackendBytes: "4294967296" });
-  const { pids, ...others } = await look();
+  const { pids, ...others } = await lastingParts(lab);
   for (const [index, pid] of pids.entries()) expect(pid).not.toBe(before.pids[index]);
   for (const host of HOSTS) expect(await cluster.flags(host)).toContain(ADVISED);
   expect(others).toMatchObject({ clusterId: before.clusterId, members: before.members });

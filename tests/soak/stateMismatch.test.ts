@@ -18,7 +18,7 @@ afterAll(() => lab.down());
 test("after a stockout has left a VM stopped, the next up finishes the change", async () => {
   await lab.must("stockout", "us-west1-a");
   expect(await lab.upRefused({ machineType: "e2-standard-4" })).toContain("does not have enough resources");
-  await lab.must("restock");
+  await lab.must("restock", "us-west1-a");
   await lab.mustUp();
   await cluster.expectAsDeclared();
 });
@@ -27,7 +27,7 @@ test("--continue-on-error stops no second VM after a failed one, and keeps the o
   const { settings } = await lab.outputs();
   await lab.must("stockout", "us-west1-a");
   await lab.upRefused({ machineType: "e2-standard-2" }, "--continue-on-error");
-  await lab.must("restock");
+  await lab.must("restock", "us-west1-a");
   expect(lab.membersTakenDown()).toEqual(["controller-0"]);
   expect((await lab.outputs()).settings).toEqual(settings);
   await lab.mustUp({}, "--refresh");

@@ -49,6 +49,8 @@ describe("index.ts", () => {
       ...CONTRACT_OUTPUTS,
       "settings",
       "vmFingerprints",
+      "appliedVms",
+      "clusterUrn",
       "dataDisks",
       "externalAddresses",
     ]);

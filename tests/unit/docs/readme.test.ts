@@ -53,6 +53,8 @@ test("the outputs table names each output of the contract, and no other", () => 
     "settings",
     "vmFingerprints",
     "dataDisks",
+    "appliedVms",
+    "clusterUrn",
     "externalAddresses",
     "metricsTargets",
     "caKeyPem",

@@ -30,7 +30,7 @@ export function standing(raw: Raw = {}): Seen & { last: LastRun } {
       settings: declaredSettings(settings),
       addresses: controllers.map(({ ip }) => ip),
       disks: each((controller) => declaredDisk(settings, controller)),
-      vms: each(({ name }) => ({ instanceId: name, project: "p", hardware: {} })),
+      vms: each(({ name }) => ({ instanceId: name, project: "p", hardware: "" })),
     },
     controllers: each((controller) => ({
       vm: {

@@ -1,6 +1,6 @@
 import { planOf } from "../../../../core/plan/plan";
 import type { Seen } from "../../../../core/plan/seen";
-import { type HardwareProperties, hardwareOf } from "../../../../core/plan/vmHardware";
+import { type HardwareProperties, hardwareHash, hardwareOf } from "../../../../core/plan/vmHardware";
 import { but, HARDWARE, halfDone, NOTHING, type Raw, settingsOf, standing, withVm } from "./cases";
 
 const each = <K extends "status" | "expectsStop" | "drift" | "mayReplaceDisk">(
@@ -55,7 +55,8 @@ describe("a VM whose fingerprint is as declared", () => {
 
   test("has not drifted if the last run left it that way, as a transform does", () => {
     const seen = changed({ machineType: "e2-highmem-8" });
-    const vms = { "controller-1": seen.controllers["controller-1"]?.vm };
+    const hardware = hardwareHash(hardwareOf({ ...HARDWARE, machineType: "e2-highmem-8" }));
+    const vms = { "controller-1": { instanceId: "controller-1", project: "p", hardware } };
     expect(each("drift", { ...seen, last: { ...seen.last, vms } })).toEqual([[], [], []]);
   });
 });
