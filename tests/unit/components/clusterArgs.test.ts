@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { EtcdCluster } from "../../../components/etcdCluster";
-import { build, cloudOf, commandsBefore, outputsOf } from "./build";
+import { build, cloudOf, outputsOf } from "./build";
 import { type Graph, graphOf } from "./mocks";
 
 test("labels and names for certificates may come from the program's other resources", async () => {
@@ -40,10 +40,10 @@ test("an account and a key of other resources declare the same cluster as their 
   expect(inputsOf(await graphOf(withOutputs, outputsOf(MADE), cloudOf(MADE)))).toEqual(plain);
 });
 
-test("another account of another resource changes one VM after the other", async () => {
+test("another account of another resource is a VM change, with a health check before the first VM", async () => {
   const last = { diskKmsKey: MADE.diskKmsKey };
   const graph = await graphOf(withOutputs, outputsOf(last), cloudOf(last));
-  expect(commandsBefore(graph, "controller-1")).toContain("member-0-converge");
+  expect(graph.questions).toContain("may-stop controller-0");
 });
 
 test("what else a run decides by is a plain value", async () => {

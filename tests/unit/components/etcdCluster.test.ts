@@ -177,13 +177,16 @@ describe("the default cluster", () => {
     }
   });
 
-  test("has a parent for everything, and replaces named GCE resources and phases delete-first", () => {
+  test("has a parent for everything, and replaces named GCE resources and phases delete-first, except the network", () => {
     for (const { name, type } of graph.resources) {
       // The stack's own outputs are read, not made.
       if (/:(EtcdCluster|StackReference)$/.test(type)) continue;
       expect([name, graph.optionsOf(name).parent]).not.toEqual([name, ""]);
       if (/^(gcp:compute\/|command:)/.test(type))
-        expect([name, graph.optionsOf(name).deleteBeforeReplace]).toEqual([name, true]);
+        expect([name, graph.optionsOf(name).deleteBeforeReplace]).toEqual([
+          name,
+          !/:(Network|Subnetwork)$/.test(type),
+        ]);
     }
   });
 
@@ -201,7 +204,7 @@ test("a CA generation keeps its key and its end, whatever the settings become", 
 test.each([3, 5, 7])("%i controllers", async (count) => {
   const graph = await build({ controllerCount: String(count) });
   expect(graph.byType(":Instance")).toHaveLength(count);
-  expect(graph.byType(":Command")).toHaveLength(3 * count + (count > 1 ? 2 : 1));
+  expect(graph.byType(":Command")).toHaveLength(3 * count + 1);
 });
 
 test("one controller, at a version that is safe alone", async () => {

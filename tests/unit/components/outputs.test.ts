@@ -61,6 +61,8 @@ describe("index.ts", () => {
       certificateExpiry,
       settings,
       vmFingerprints,
+      appliedVms,
+      clusterUrn,
       dataDisks,
       externalAddresses: _,
       ...others
@@ -99,6 +101,8 @@ describe("index.ts", () => {
       "controller-4": "END(etcd-pki-controller-4)",
     });
     expect(await known(vmFingerprints)).toMatchObject(marksOf());
+    expect(await known(appliedVms)).toMatchObject({ "controller-1": { instanceId: "id-of-controller-1" } });
+    expect(await known(clusterUrn)).toMatch(/:EtcdCluster::etcd$/);
     expect(await known(dataDisks)).toMatchObject({
       "controller-1": { zone: "us-west1-b", type: "pd-ssd", sizeGb: 50, kmsKey: "" },
     });

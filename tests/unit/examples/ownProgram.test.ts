@@ -14,6 +14,8 @@ test("the example makes a cluster of its own settings and exports what its next 
     ...CONTRACT_OUTPUTS,
     "settings",
     "vmFingerprints",
+    "appliedVms",
+    "clusterUrn",
     "dataDisks",
     "externalAddresses",
   ]);

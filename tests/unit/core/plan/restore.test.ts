@@ -1,5 +1,5 @@
 import { planOf } from "../../../../core/plan/plan";
-import { but, NOTHING, settingsOf, standing } from "./cases";
+import { NOTHING, settingsOf, standing } from "./cases";
 
 const backup = (version: string) => `gs://my-backups/20260131T120059Z-controller-0-${version}.db`;
 
@@ -15,25 +15,6 @@ test("one that stays in the settings is not, nor is anything when it is taken ou
   const restored = standing({ restoreFrom: backup("3.4.10") });
   expect(planOf(restored, settingsOf({ restoreFrom: backup("3.4.10") })).restores).toBe("");
   expect(planOf(restored, settingsOf())).toMatchObject({ refusals: [], restores: "" });
-});
-
-test("VMs that need the right to storage for it change all at once, after the gate", () => {
-  const raw = { restoreFrom: backup("3.4.10") };
-  expect(planOf(standing(), settingsOf(raw))).toMatchObject({
-    changesVms: false,
-    asksSecond: true,
-  });
-  expect(
-    planOf(standing({ backupBucket: "my-backups" }), settingsOf({ ...raw, backupBucket: "my-backups" })),
-  ).toMatchObject({
-    changesVms: false,
-    asksSecond: false,
-  });
-});
-
-test("the gate is there where the second VM is gone, too", () => {
-  const seen = but(standing(), { "controller-1": { vm: undefined } });
-  expect(planOf(seen, settingsOf({ restoreFrom: backup("3.4.10") }))).toMatchObject({ asksSecond: true });
 });
 
 test("no data disk is deleted before the backup is read, whatever the consent", () => {

@@ -110,7 +110,7 @@ function bastionAt(host: string): string {
 
 describe.each(Object.entries(CHANGES))("another %s", (name, { from = {}, to, says, refuses }) => {
   test("is what a new stack may have", () => {
-    expect(planOf(NOTHING, settingsOf(to))).toMatchObject({ refusals: [], changes: [], changesVms: false });
+    expect(planOf(NOTHING, settingsOf(to))).toMatchObject({ refusals: [], changes: [], hasDisks: false });
   });
 
   test.each([
