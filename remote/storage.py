@@ -1,91 +1,179 @@
 """
-Google Cloud Storage, in one HTTPS request with the VM's own token, which is in no argument and no log:
+A Cloud Storage client that uses the VM's own token, which appears in no argument and no log:
 https://cloud.google.com/storage/docs/json_api/v1
 """
 
 import base64
 import hashlib
 import json
-import os
-import shutil
-from contextlib import suppress
+import random
+import re
+import time
+import uuid
+from contextlib import closing, contextmanager, suppress
 from http.client import HTTPException, HTTPResponse, HTTPSConnection
+from itertools import chain
 from pathlib import Path
 from ssl import SSLError
-from typing import BinaryIO, Optional
+from typing import Callable, Iterable, Iterator, Mapping, Optional
 from urllib.parse import quote
 
-from node import Refusal, own_metadata
+from node import Refusal, log, own_metadata
 
 HOST = "storage.googleapis.com"
 ACCOUNT = "instance/service-accounts/default"
 BLOCK = 1 << 20
+# The pauses double from one second, so this many attempts outlast about a minute of errors.
+ATTEMPTS = 7
 
 
-def upload(file: Path, address: str) -> None:
-    """An object that is there already stays as it is."""
+class TransientError(Refusal):
+    """A failure that Google says to retry: https://cloud.google.com/storage/docs/retry-strategy"""
+
+
+class AlreadyExists(Refusal):
+    """The bucket already has an object with this name."""
+
+
+def upload(file: Path, address: str, attempts: int = ATTEMPTS) -> None:
+    """
+    Creates the object, and never overwrites one. The MD5 is sent with the data, so that Cloud Storage rejects a damaged
+    upload instead of keeping it under a good name and a retention policy. The JSON API takes it in the metadata part of a
+    multipart upload.
+    """
     bucket, name = parts_of(address)
-    path = f"/upload/storage/v1/b/{bucket}/o?uploadType=media&ifGenerationMatch=0&name={name}"
-    with file.open("rb") as data:
-        sent = hashlib.md5(usedforsecurity=False)
-        while block := data.read(BLOCK):
-            sent.update(block)
-        data.seek(0)
-        response = request("POST", path, address, "objectCreator", data)
-    try:
-        arrived = json.loads(response.read(BLOCK))["md5Hash"]
-    except (OSError, HTTPException, ValueError, LookupError, TypeError):
-        arrived = "nothing"
-    if arrived != base64.b64encode(sent.digest()).decode():
-        raise Refusal(f"BACKUP_DAMAGED: {address} is not what was sent; delete it")
+    path = f"/upload/storage/v1/b/{bucket}/o?uploadType=multipart&ifGenerationMatch=0&name={name}"
+    boundary = uuid.uuid4().hex
+    head = (
+        f"--{boundary}\r\nContent-Type: application/json; charset=UTF-8\r\n\r\n{json.dumps({'md5Hash': md5_of(file)})}\r\n"
+        f"--{boundary}\r\nContent-Type: application/octet-stream\r\n\r\n"
+    ).encode()
+    tail = f"\r\n--{boundary}--\r\n".encode()
+    headers = {
+        "Content-Type": f"multipart/related; boundary={boundary}",
+        "Content-Length": str(len(head) + file.stat().st_size + len(tail)),
+    }
+
+    def send(attempt: int) -> None:
+        try:
+            with request("POST", path, address, headers, chain([head], blocks_of(file), [tail])):
+                pass
+        except AlreadyExists:
+            # An earlier attempt arrived and only its response was lost: the name has this host and this second in it.
+            if attempt == 1:
+                raise
+
+    with_retries(send, attempts)
 
 
 def download(address: str, file: Path) -> None:
     bucket, name = parts_of(address)
-    path = f"/storage/v1/b/{bucket}/o/{name}?alt=media"
-    with request("GET", path, address, "objectViewer") as response, file.open("wb") as target:
-        shutil.copyfileobj(response, target, BLOCK)
-        if response.length:
-            raise Refusal(f"STORAGE_UNREACHABLE: {address} ended in the middle; run 'pulumi up' again")
+
+    def fetch(_attempt: int) -> None:
+        received = hashlib.md5(usedforsecurity=False)
+        with request("GET", f"/storage/v1/b/{bucket}/o/{name}?alt=media", address, {}) as response:
+            with file.open("wb") as target:
+                while block := read_block(response, address):
+                    received.update(block)
+                    target.write(block)
+            if response.length:
+                raise TransientError(f"STORAGE_UNREACHABLE: {address} ended in the middle; run 'pulumi up' again")
+            # An object that gcloud uploaded in parallel parts has no MD5.
+            stored = re.search(r"md5=([^,\s]+)", response.getheader("X-Goog-Hash", ""))
+        if stored and stored[1] != base64.b64encode(received.digest()).decode():
+            raise TransientError(f"STORAGE_UNREACHABLE: {address} was damaged in transit; run 'pulumi up' again")
+
+    with_retries(fetch, ATTEMPTS)
+
+
+def with_retries(transfer: Callable[[int], None], attempts: int) -> None:
+    """The random part of each pause keeps the members of a restore from retrying at the same moment."""
+    for attempt in range(1, attempts):
+        try:
+            return transfer(attempt)
+        except TransientError as error:
+            pause_s = 2 ** (attempt - 1) + random.random()
+            log(f"attempt {attempt} of {attempts} failed, retrying in {pause_s:.0f} s: {error}")
+            time.sleep(pause_s)
+    transfer(attempts)
+
+
+def blocks_of(file: Path) -> Iterator[bytes]:
+    with file.open("rb") as data:
+        while block := data.read(BLOCK):
+            yield block
+
+
+def md5_of(file: Path) -> str:
+    digest = hashlib.md5(usedforsecurity=False)
+    for block in blocks_of(file):
+        digest.update(block)
+    return base64.b64encode(digest.digest()).decode()
 
 
 def parts_of(address: str) -> tuple[str, str]:
-    """The bucket of a gs:// address, and its object as a URL has it."""
+    """Returns the bucket of a gs:// address and its URL-encoded object name."""
     _, _, bucket, name = address.split("/", 3)
     return bucket, quote(name, safe="")
 
 
-def request(method: str, path: str, what: str, role: str, body: Optional[BinaryIO] = None) -> HTTPResponse:
-    """The answer, where it is a success; `role` is the one of roles/storage that the account needs."""
-    headers = {"Authorization": f"Bearer {token()}"}
-    if body:
-        headers["Content-Length"] = str(os.fstat(body.fileno()).st_size)
-    connection = HTTPSConnection(HOST, timeout=120, blocksize=BLOCK)
+@contextmanager
+def request(
+    method: str, path: str, address: str, headers: Mapping[str, str], body: Optional[Iterable[bytes]] = None
+) -> Iterator[HTTPResponse]:
+    """Yields a successful response, and raises a Refusal for any other."""
+    headers = {**headers, "Authorization": f"Bearer {token()}"}
+    with closing(HTTPSConnection(HOST, timeout=60)) as connection:
+        try:
+            connection.connect()
+            # A server that rejects a request may close before the body is sent. Its response says why.
+            with suppress(ConnectionError, SSLError):
+                connection.request(method, path, body, headers)
+            response = connection.getresponse()
+            if response.status != 200:
+                raise refusal_for(response, address, "objectViewer" if method == "GET" else "objectCreator")
+        except (OSError, HTTPException) as error:
+            raise unreachable(address, error) from error
+        yield response
+
+
+def read_block(response: HTTPResponse, address: str) -> bytes:
+    """Only the read is guarded, so that a full disk is not reported as a network error."""
     try:
-        connection.connect()
-        # A server that refuses may close before all was sent. Its answer says why.
-        with suppress(ConnectionError, SSLError):
-            connection.request(method, path, body, headers)
-        response = connection.getresponse()
-        words = "" if response.status == 200 else words_of(response)
+        return response.read(BLOCK)
     except (OSError, HTTPException) as error:
-        raise Refusal(f"STORAGE_UNREACHABLE: {HOST} gave no answer for {what}: {error!r}") from error
-    if response.status == 200:
-        return response
-    how = ""
-    if response.status == 403:
+        raise unreachable(address, error) from error
+
+
+def unreachable(address: str, error: Exception) -> TransientError:
+    fix = "check the VM's firewall rules and Cloud NAT"
+    return TransientError(f"STORAGE_UNREACHABLE: {HOST} gave no answer for {address}: {error!r}; {fix}")
+
+
+def refusal_for(response: HTTPResponse, address: str, role: str) -> Refusal:
+    """`role` is the role under roles/storage that the request needs."""
+    status, message = response.status, error_message(response)
+    if status == 400 and "MD5" in message:
+        return TransientError(f"BACKUP_DAMAGED: {address} was damaged in transit and was not stored: {message}")
+    text = f"STORAGE_REFUSED: Cloud Storage refuses {address}: {status} {message}"
+    if status in (408, 429) or status >= 500:
+        return TransientError(text)
+    if status == 412:
+        return AlreadyExists(text)
+    if status == 403:
         member = f"serviceAccount:{own_metadata(f'{ACCOUNT}/email', 'service account')[:200]}"
-        bucket = what.split("/")[2]
-        how = f". To grant it: gcloud storage buckets add-iam-policy-binding gs://{bucket} --role=roles/storage.{role} --member={member}"
-    raise Refusal(f"STORAGE_REFUSED: Cloud Storage refuses {what}: {response.status} {words}{how}")
+        text += f". To grant it: gcloud storage buckets add-iam-policy-binding gs://{parts_of(address)[0]} --role=roles/storage.{role} --member={member}"
+    if status == 404:
+        setting = "restoreFrom" if role == "objectViewer" else "backupBucket, or create the bucket"
+        text += f" (correct {setting})"
+    return Refusal(text)
 
 
 def token() -> str:
     return str(json.loads(own_metadata(f"{ACCOUNT}/token", "access token"))["access_token"])
 
 
-def words_of(response: HTTPResponse) -> str:
-    """Of a refusal."""
+def error_message(response: HTTPResponse) -> str:
     text = response.read(4096).decode("utf-8", "replace")
     try:
         return str(json.loads(text)["error"]["message"])

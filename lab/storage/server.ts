@@ -51,6 +51,12 @@ function answer(labDir: string, request: IncomingMessage, response: ServerRespon
     refuse(response, 403, "Request had insufficient authentication scopes.");
   else if (!existsSync(join(labDir, "buckets", bucket)))
     refuse(response, 404, "The specified bucket does not exist.");
+  else if (overwrites(labDir, bucket, request))
+    refuse(
+      response,
+      403,
+      `${account.email} does not have storage.objects.delete access to the Google Cloud Storage object.`,
+    );
   else if (roles.includes(`${account.email} ${role}`)) forward(request, response);
   else
     refuse(
@@ -58,6 +64,14 @@ function answer(labDir: string, request: IncomingMessage, response: ServerRespon
       403,
       `${account.email} does not have storage.objects.${permission} access to the Google Cloud Storage object.`,
     );
+}
+
+/** Replacing an object needs permission to delete it, which neither of the lab's roles has. */
+function overwrites(labDir: string, bucket: string, { method, url }: IncomingMessage): boolean {
+  const query = new URL(url ?? "", `https://${HOST}`).searchParams;
+  const name = query.get("name");
+  if (method !== "POST" || !name || query.get("ifGenerationMatch") === "0") return false;
+  return existsSync(join(labDir, "buckets", bucket, name));
 }
 
 function forward(request: IncomingMessage, response: ServerResponse): void {
