@@ -1,14 +1,16 @@
 """
-Backups in a bucket: snapshots that etcd's own tool has restored on this node before they are sent. A timer of their own runs
+Hourly backups to a bucket. Each snapshot is restored on this node as a test before it is uploaded. A systemd timer runs
 them, and etcd depends on none of it.
 """
 
 import json
 import sys
 import tempfile
-import time
+from contextlib import suppress
 from pathlib import Path
 
+from backup_status import LAST_FAILURE, LAST_GOOD, SERVICE_NAME, TIMER_NAME
+from backup_status import record_failure, record_new_bucket, record_start, record_success
 from etcd import LOCAL, running_version
 from files import clear, put_file
 from inputs import Backup, Converge
@@ -17,41 +19,62 @@ from quota import MIB, database_size
 from reasons import self_is_healthy
 from snapshot import NEWEST, SPARE_MIB, fetch_snapshot, restore_snapshot, stamp
 from storage import upload
+from throttle import continue_throttled
 
-SERVICE = Path("/etc/systemd/system/etcd-backup.service")
-TIMER = SERVICE.with_suffix(".timer")
-# On the boot disk: etcd ends when the data disk is full.
+SERVICE = Path("/etc/systemd/system") / SERVICE_NAME
+TIMER = SERVICE.with_name(TIMER_NAME)
+RETRY_SERVICE = SERVICE.with_name("etcd-backup-retry.service")
+RETRY_TIMER = RETRY_SERVICE.with_suffix(".timer")
+# This is on the boot disk, because etcd exits when the data disk is full.
 SCRATCH = Path("/var/tmp")
+# A smaller database is backed up too quickly to disturb clients.
+THROTTLE_FROM_MIB = 16
+
+# Restart=on-failure would be shorter, but `systemctl start` hangs silently while a unit waits for its restart.
+RETRY_SERVICE_TEXT = f"""[Unit]
+Description=Retry a failed etcd backup
+ConditionPathExists={LAST_FAILURE}
+[Service]
+Type=oneshot
+ExecStart=systemctl start --no-block {SERVICE_NAME}
+"""
+RETRY_TIMER_TEXT = f"""[Unit]
+Description=Retry a failed etcd backup twice an hour
+PartOf={TIMER_NAME}
+[Timer]
+OnCalendar=*-*-* *:27,47 UTC
+"""
 
 
 def schedule_backups(declared: Converge) -> None:
-    """Where a bucket is declared. Each hour is one member's, whose timer alone knows it."""
+    """Installs or removes the timer. The members take turns, one per hour."""
     if declared.bucket:
         names = list(declared.peer_urls)
         put_file(SERVICE, service(declared))
         put_file(TIMER, timer(f"{names.index(declared.name)}/{len(names)}"))
-        put_file(NEWEST, declared.bucket)
-        # Which also lets systemd read both again.
+        put_file(RETRY_SERVICE, RETRY_SERVICE_TEXT)
+        put_file(RETRY_TIMER, RETRY_TIMER_TEXT)
+        if not NEWEST.exists() or NEWEST.read_text() != declared.bucket:
+            record_new_bucket()
+            put_file(NEWEST, declared.bucket)
+        # This also reloads the units, and starts the retry timer if the main one was already running.
         must("systemctl", "enable", "--quiet", "--now", TIMER.name)
     elif TIMER.exists():
         must("systemctl", "disable", "--quiet", "--now", TIMER.name)
-        for file in (NEWEST, SERVICE, TIMER):
+        for file in (NEWEST, LAST_GOOD, LAST_FAILURE, RETRY_TIMER, RETRY_SERVICE, SERVICE, TIMER):
             clear(file)
 
 
 def service(declared: Converge) -> str:
-    """A failure is tried again twice, with a new snapshot. Its own /var/tmp is emptied by systemd, however it ends."""
+    """With PrivateTmp, systemd deletes the snapshot even if the backup is killed."""
     document = json.dumps({"name": declared.name, "bucket": declared.bucket})
     return f"""[Unit]
 Description=etcd backup to Cloud Storage
 After=etcd.service
-StartLimitIntervalSec=50min
-StartLimitBurst=3
+StartLimitIntervalSec=0
 [Service]
 Type=oneshot
 ExecStart={sys.executable} {LIB} backup '{document}'
-Restart=on-failure
-RestartSec=10min
 TimeoutStartSec=50min
 PrivateTmp=yes
 ProtectSystem=strict
@@ -59,13 +82,13 @@ ReadWritePaths={NEWEST.parent}
 ProtectHome=yes
 NoNewPrivileges=yes
 Nice=10
-IOSchedulingClass=idle
 """
 
 
 def timer(hours: str) -> str:
     return f"""[Unit]
 Description=etcd backup in the hours that are this member's
+Wants={RETRY_TIMER.name}
 [Timer]
 OnCalendar=*-*-* {hours}:17 UTC
 Persistent=yes
@@ -74,26 +97,38 @@ WantedBy=timers.target
 """
 
 
-def hours_without() -> int:
-    """Since the newest good one, or since the first was to come. A clock that was ahead then does not keep it new."""
-    return int(abs(time.time() - NEWEST.stat().st_mtime)) // 3600
-
-
 def backup(node: Backup) -> None:
+    record_start()
+    try:
+        address = save_and_upload(node)
+    except Exception as error:
+        # A full disk must not replace the real error.
+        with suppress(OSError):
+            record_failure(str(error))
+        raise
+    record_success(address)
+    log(f"saved {address}")
+
+
+def save_and_upload(node: Backup) -> str:
+    """Returns the backup's address."""
     version = running_version(LOCAL)
     if not version or not self_is_healthy():
         raise Refusal("SELF_UNHEALTHY: this member has no quorum, so its data may be old, and no backup was made")
-    need, free = 2 * (database_size(LOCAL) // MIB + 1) + SPARE_MIB, free_mib(SCRATCH)
+    size_mib = database_size(LOCAL) // MIB + 1
+    need, free = 2 * size_mib + SPARE_MIB, free_mib(SCRATCH)
     if free < need:
         words = f"a backup needs {need} MiB on the boot disk for a moment, and {free} MiB are free"
         raise Refusal(f"BOOT_DISK_FULL: {words}; free some space or raise bootDiskSizeGb")
     with tempfile.TemporaryDirectory(prefix="etcd-backup-", dir=SCRATCH) as scratch:
+        if size_mib >= THROTTLE_FROM_MIB:
+            continue_throttled(Path(scratch))
         file = Path(scratch) / f"{stamp()}-{node.name}-{version}.db"
         if not fetch_snapshot(LOCAL, file):
-            raise Refusal("SNAPSHOT_FAILED: etcd gave no snapshot, so no backup was made")
+            fix = "for 'permission denied' in the journal, see docs/operate/troubleshooting.md#authentication"
+            raise Refusal(f"SNAPSHOT_FAILED: etcd gave no snapshot, so no backup was made; {fix}")
         if not restore_snapshot(version, file, Path(scratch) / "trial"):
-            raise Refusal("BACKUP_DAMAGED: the snapshot cannot be restored, for the reason above, and was not sent")
+            raise Refusal("BACKUP_DAMAGED: the snapshot cannot be restored, and was not sent; the journal says why")
         address = f"gs://{node.bucket}/{file.name}"
         upload(file, address)
-    NEWEST.touch()
-    log(f"saved {address}")
+    return address

@@ -13,7 +13,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Callable, Iterator
 
-from backup import hours_without
+from backup_status import backup_differences
 from certificates import has_its_key, is_trusted_now, serves_declared_leaf
 from declared import node_env, was_started_with
 from disk import is_mounted
@@ -157,11 +157,8 @@ def health(_: Check) -> Differences:
 
 
 def backups(declared: Check) -> Differences:
-    """A member's turns are as many hours apart as there are members, around midnight up to twice as many."""
     if declared.bucket:
-        limit, hours = 2 * len(declared.peer_urls) + 2, hours_without()
-        enough = f"at most {limit} hours old"
-        yield "newest good backup", enough, enough if hours <= limit else f"none for {hours} hours"
+        yield from backup_differences(declared.bucket, len(declared.peer_urls))
 
 
 CHECKS: dict[str, Callable[[Check], Differences]] = {

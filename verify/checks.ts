@@ -30,6 +30,19 @@ export const NODE_CHECKS = [
 /** The check whose findings wait for a good moment: they are no drift. */
 export const REBOOT = "reboot";
 
+const FIRST_BACKUP = "first backup";
+const NEWEST_BACKUP = "newest good backup";
+
+/**
+ * Members take turns, so one that has made no backup yet is fine as long as another has a recent one. If it misses two of
+ * its own turns, it reports a different difference, which is never excused.
+ */
+export function isExcused({ what }: Difference, nodes: Iterable<ObservedNode>): boolean {
+  const hasRecentBackup = ({ differences: { backups } }: ObservedNode) =>
+    backups?.every((found) => ![FIRST_BACKUP, NEWEST_BACKUP, "backups"].includes(found.what));
+  return what === FIRST_BACKUP && [...nodes].some(hasRecentBackup);
+}
+
 /** Never a node's own words: whoever is root there could have others run a command. */
 export function fixOf(
   { controller, install }: DeclaredMember,
@@ -39,6 +52,9 @@ export function fixOf(
   const converge = install.replace(/install$/, "converge");
   const data = "/mnt/disks/etcd";
   const reboot = "`npm run reboot`, see docs/operate/reboot.md";
+  const onController = (command: string) => `\`npm run ssh -- ${controller} sudo ${command}\``;
+  const whyNoBackup =
+    "`sudo journalctl -u etcd-backup` there says why: docs/operate/backup.md#when-it-is-red";
   const fixes: Readonly<Record<string, string>> = {
     "unit DropInPaths": "remove the drop-in and run `systemctl daemon-reload`: `pulumi up` leaves it alone",
     "space on the data disk": `remove old snapshots and \`archive-TIME\` folders below ${data}, or raise dataDiskSizeGb`,
@@ -48,8 +64,10 @@ export function fixOf(
     "restart for updated packages": reboot,
     "members marked as removed in its data":
       "before 3.6, see docs/operate/upgrade.md#members-marked-as-removed",
-    "newest good backup":
-      "`sudo journalctl -u etcd-backup` there says why: docs/operate/backup.md#when-it-is-red",
+    "backup timer": onController("systemctl enable --now etcd-backup.timer"),
+    [FIRST_BACKUP]: onController("systemctl start etcd-backup"),
+    "last backup": whyNoBackup,
+    [NEWEST_BACKUP]: whyNoBackup,
     "end of etcd": /data/.test(found)
       ? `without a healthy quorum of other members, this may be the only copy: copy it first, see docs/operate/restore.md. When every other member is healthy, on ${controller}: sudo systemctl stop etcd && sudo mv ${data}/data/member ${data}/archive-$(date -u +%Y%m%dT%H%M%SZ); then: pulumi up --replace '**::${converge}'`
       : "see docs/operate/upgrade.md#way-back",

@@ -3,6 +3,7 @@ import {
   type Difference,
   endingCertificates,
   fixOf,
+  isExcused,
   NODE_CHECKS,
   REBOOT,
   unfinishedMembers,
@@ -66,7 +67,12 @@ export function compare(
   for (const check of [...NODE_CHECKS, MEMBER_LIST]) {
     for (const member of cluster.members) {
       const node = nodes.get(member.controller);
-      const found = node ? differencesOf(check, member, node, cluster) : [];
+      const all = node ? differencesOf(check, member, node, cluster) : [];
+      // A member without a bucket reports no difference, which must not pass for a good backup.
+      const peers = cluster.members.flatMap((m) =>
+        m.backupBucket === member.backupBucket ? (nodes.get(m.controller) ?? []) : [],
+      );
+      const found = all.filter((difference) => !isExcused(difference, peers));
       findings.push(...found.map((difference) => ({ where: member.controller, check, ...difference })));
     }
   }

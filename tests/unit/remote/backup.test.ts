@@ -34,7 +34,11 @@ describe("the timer", () => {
     expect(node.calls(OF_BACKUPS)).toEqual([]);
     const before = node.list(UNITS);
     expectSuccess(converge(node, { bucket }));
-    expect(node.list(UNITS)).toEqual([...before, "etcd-backup.service", "etcd-backup.timer"].sort());
+    const units = ["etcd-backup", "etcd-backup-retry"].flatMap((name) => [
+      `${name}.service`,
+      `${name}.timer`,
+    ]);
+    expect(node.list(UNITS)).toEqual([...before, ...units].sort());
     expect(node.exists(NEWEST)).toBe(true);
     expectSuccess(converge(node));
     expect(node.calls(OF_BACKUPS)).toEqual([
@@ -105,7 +109,7 @@ describe("a backup", () => {
       ["save", "restore"],
     );
     expect(node.read("/fake/requests")).toBe(
-      `POST /upload/storage/v1/b/my-backups/o?uploadType=media&ifGenerationMatch=0&name=${object} Bearer ${TOKEN}\n`,
+      `POST /upload/storage/v1/b/my-backups/o?uploadType=multipart&ifGenerationMatch=0&name=${object} Bearer ${TOKEN}\n`,
     );
     expect(`${run.stdout}${run.stderr}${node.calls().join("\n")}`).not.toContain(TOKEN);
     expect([node.exists(NEWEST), node.list("/var/tmp"), actions(node)]).toEqual([true, [], []]);
@@ -138,26 +142,31 @@ describe("a backup", () => {
     node.write(file, content);
     expectFailure(backup(), message);
     expect([node.exists(NEWEST), node.list("/var/tmp"), actions(node)]).toEqual([false, [], []]);
+    expect(node.list("/fake/bucket")).toEqual([]);
   });
 
   test("that is refused while it is still being sent says why", () => {
     node.write("/fake/cluster/snapshot-size", String(16 * 2 ** 20 + 32));
     node.write("/fake/storage/answer", "404 no such bucket");
-    expectFailure(backup(), /STORAGE_REFUSED: .*: 404 no such bucket$/);
+    expectFailure(backup(), /STORAGE_REFUSED: .*: 404 no such bucket \(correct backupBucket/);
   });
 
-  test("that Cloud Storage refuses is tried again by systemd, and then counts", () => {
-    for (const status of [401, 404, 412, 429, 503]) {
-      node.write("/fake/storage/answer", `${status} its words`);
-      expectFailure(
-        backup(),
-        new RegExp(`STORAGE_REFUSED: Cloud Storage refuses gs://\\S+: ${status} its words$`),
-      );
-    }
-    expect(node.exists(NEWEST)).toBe(false);
-    expect(node.read(`${UNITS}/etcd-backup.service`)).toContain("\nRestart=on-failure\n");
-    node.remove("/fake/storage/answer");
+  test.each([401, 404, 412])("is not sent again after status %i", (status) => {
+    node.write("/fake/storage/answer", `${status} its words`);
+    expectFailure(backup(), `: ${status} its words`);
+    expect(node.read("/fake/requests").match(/^POST/gm)).toHaveLength(1);
+  });
+
+  test.each([
+    ["answer", "503 Service Unavailable"],
+    ["damages", ""],
+    ["goes-quiet", ""],
+  ])("is stored once and intact after a transient fault: %s %s", (fault, content) => {
+    node.write(`/fake/storage/${fault}`, content);
+    node.write("/fake/storage/times", "2");
     expectSuccess(backup());
-    expect(node.exists(NEWEST)).toBe(true);
+    expect(node.list("/fake/bucket").map((name) => node.read(`/fake/bucket/${name}`).length)).toEqual([
+      20512,
+    ]);
   });
 });

@@ -101,16 +101,8 @@ test("a check without an answer is a difference, and hides no other", () => {
   );
 });
 
-test("a backup that is older than two turns is a difference, where there is a bucket", () => {
-  const newest = "/var/lib/etcd-node/newest-backup";
-  const isMade = (hours: number) => node.run(["touch", "-d", `${hours} hours ago`, newest]);
-  expect(differences("my-backups")).toEqual(["backups: backups"]);
-  isMade(8);
-  expect(differences("my-backups")).toEqual([]);
-  isMade(9);
-  expect(differences("my-backups")).toEqual(["backups: newest good backup"]);
-  // By a clock that was two days ahead of the others'.
-  isMade(-48);
-  expect(differences("my-backups")).toEqual(["backups: newest good backup"]);
+test("a missing backup is a difference only if there is a bucket", () => {
+  node.write("/var/lib/etcd-node/newest-backup", "my-backups");
+  expect(differences("my-backups")).toEqual(["backups: first backup"]);
   expect(differences()).toEqual([]);
 });

@@ -130,3 +130,29 @@ controller-1: newest good backup
   fix:      \`sudo journalctl -u etcd-backup\` there says why: docs/operate/backup.md#when-it-is-red
 `);
 });
+
+describe("a member that has made no backup yet", () => {
+  const backedUp = declaredCluster(readStackExport(JSON.stringify(stackExport(3, "my-backups"))));
+  const noneYet = { report: differing("backups", "first backup", "in gs://my-backups", "none yet") };
+  const beside = (other: { report: string } | { error: string }) =>
+    compare(backedUp, [noneYet, noneYet, other], new Date());
+
+  test("is fine while another member has a recent one", () => {
+    expect(beside({ report: differing("reboot", "kernel", "old", "new") }).hasDrift).toBe(false);
+  });
+
+  test.each([
+    ["has none either", noneYet],
+    ["has only an old one", { report: differing("backups", "newest good backup", "new", "too old") }],
+    ["cannot tell", { report: differing("backups", "backups", "an answer", "none") }],
+    ["is not reached", { error: "timed out" }],
+  ])("is a difference if the other member %s", (_what, other) => {
+    expect(beside(other).findings).toContainEqual(
+      expect.objectContaining({
+        where: "controller-0",
+        found: "none yet",
+        fix: "`npm run ssh -- controller-0 sudo systemctl start etcd-backup`",
+      }),
+    );
+  });
+});

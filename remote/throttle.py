@@ -1,0 +1,65 @@
+"""
+Limits the CPU and disk time of a backup, so that etcd's clients barely notice it.
+
+systemd's IOSchedulingClass has no effect on Google's images, whose guest agent sets the I/O scheduler to `none`. A bandwidth
+limit would have to know the disk's speed, and would not stop the backup from collecting a gigabyte in the page cache and
+flushing it at once, with etcd's fsyncs waiting behind it. So the backup runs in short slices, its files are flushed after
+each slice, and it then pauses in proportion to the time that both took.
+"""
+
+import os
+import signal
+import time
+from contextlib import suppress
+from pathlib import Path
+
+# A slice must be shorter than a normal write to etcd, or the writes that overlap it become the slow ones.
+SLICE_S = 0.002
+# The backup gets one part in PAUSE_RATIO + 1 of the time.
+PAUSE_RATIO = 3
+# A huge database on a slow disk finishes at full speed rather than run into the unit's timeout.
+LONGEST_THROTTLE_S = 25 * 60
+
+
+def continue_throttled(directory: Path) -> None:
+    """
+    Forks, and returns only in the child, which is throttled together with every program it starts. The parent flushes the
+    files below `directory`, and exits with the child's status.
+    """
+    child = os.fork()
+    # Both processes set the group, because either may run first.
+    os.setpgid(child, child)
+    if child == 0:
+        return
+    try:
+        throttle(child, directory)
+    finally:
+        os.killpg(child, signal.SIGCONT)
+    code = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
+    os._exit(code if code >= 0 else 128 - code)
+
+
+def throttle(child: int, directory: Path) -> None:
+    """Leaves the child unreaped, so that its process group exists for as long as it is signalled."""
+    end = time.monotonic() + LONGEST_THROTTLE_S
+    flushed: dict[str, int] = {}
+    while time.monotonic() < end and not os.waitid(os.P_PID, child, os.WEXITED | os.WNOHANG | os.WNOWAIT):
+        time.sleep(SLICE_S)
+        os.killpg(child, signal.SIGSTOP)
+        began = time.monotonic()
+        flush_grown_files(directory, flushed)
+        time.sleep(PAUSE_RATIO * (SLICE_S + time.monotonic() - began))
+        os.killpg(child, signal.SIGCONT)
+
+
+def flush_grown_files(directory: Path, flushed: dict[str, int]) -> None:
+    """`flushed` holds each file's size at its last flush."""
+    for folder, _, names in os.walk(directory):
+        for path in (os.path.join(folder, name) for name in names):
+            # The file may be renamed meanwhile, and a full disk is for the process that writes it to report.
+            with suppress(OSError):
+                size = os.stat(path).st_size
+                if size != flushed.get(path):
+                    flushed[path] = size
+                    with open(path, "rb", buffering=0) as file:
+                        os.fdatasync(file.fileno())
