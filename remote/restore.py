@@ -4,17 +4,20 @@ starts before all have it.
 """
 
 import shutil
+from pathlib import Path
+from typing import Optional
 
 from declared import apply_declared
 from disk import require_data_disk
 from files import clear, put_file, sync
-from inputs import Restore
+from inputs import Restore, RestoreRun
 from join import archive_data
-from node import DISK_MOUNT, MEMBER_WAS_HERE, Refusal, free_mib, log, must
+from node import DISK_MOUNT, MEMBER_WAS_HERE, RUN_DIR, Refusal, free_mib, log, must
 from quota import MIB
 from reasons import against_running, refuse_on
 from release import series_of
-from snapshot import SPARE_MIB, restore_snapshot
+from revision import require_above, served_revision, start_revision
+from snapshot import SPARE_MIB, can_bump_revision, is_whole, restore_snapshot, status_of
 from storage import download
 
 # Everything is tried here, beside the old data.
@@ -22,9 +25,13 @@ NEW = DISK_MOUNT / "restored"
 DATA = DISK_MOUNT / "data"
 # Says what a backup's data was made for, until bootstrap takes it. Before that, start-guard.sh lets no etcd start on it.
 RESTORED_FOR = DATA / "member/restored-for"
+# Tells the last phase of this run that clients are waiting for it.
+JUST_RESTORED = RUN_DIR / "just-restored"
+# A bbolt file is a whole number of pages, and a snapshot has 32 more bytes.
+PAGE_BYTES = 4096
 
 
-def restore(declared: Restore) -> None:
+def restore(declared: RestoreRun) -> None:
     if not declared.backup:
         log("the restore was before this controller came: it joins the others")
         return
@@ -34,7 +41,7 @@ def restore(declared: Restore) -> None:
     clear(NEW)
     NEW.mkdir(mode=0o700)
     try:
-        make_data(declared)
+        revision = make_data(declared)
         refuse_on(declared, against_running(declared))
         archive_data()
         (NEW / "data/member").rename(DATA / "member")
@@ -45,10 +52,16 @@ def restore(declared: Restore) -> None:
     for name in ("first-vm", "next-vm"):
         clear(DISK_MOUNT / name)
     log(f"has the data of {declared.backup}")
+    if revision:
+        # The program compares this line across the members before it starts any of them.
+        print(f"revision {revision}")
 
 
-def make_data(declared: Restore) -> None:
-    """The backup's own address makes the cluster another one: no member of the old one is mistaken for one of it."""
+def make_data(declared: RestoreRun) -> Optional[int]:
+    """
+    Builds the new data directory, and returns the revision that it was bumped to, if any. The backup's address is the
+    cluster token, so that no member of the old cluster is mistaken for a member of the new one.
+    """
     backup = NEW / "backup.db"
     download(declared.backup, backup)
     need, free = backup.stat().st_size // MIB + SPARE_MIB, free_mib(DISK_MOUNT)
@@ -57,23 +70,49 @@ def make_data(declared: Restore) -> None:
         raise Refusal(
             f"DATA_DISK_FULL: {words}; remove {DISK_MOUNT}/archive-* that are not needed, or raise dataDiskSizeGb"
         )
-    if not restore_snapshot(
-        declared.version,
-        backup,
-        NEW / "data",
+    backup_revision = checked_revision(declared, backup)
+    flags = [
         f"--name={declared.name}",
         f"--initial-cluster={declared.members}",
         f"--initial-cluster-token={declared.backup}",
         f"--initial-advertise-peer-urls={declared.own_peer_url}",
-    ):
-        words = (
-            f"{declared.backup} cannot be restored, for the reason above, and nothing was changed on {declared.name}"
-        )
-        raise Refusal(f"BACKUP_DAMAGED: {words}; set restoreFrom to an older one")
+    ]
+    if not is_whole(backup):
+        log(f"{declared.backup} has no checksum, so it is restored as a copy of a member's database file")
+        flags.append("--skip-hash-check")
+    revision = None
+    if can_bump_revision(declared.version):
+        revision = start_revision(backup_revision, int(declared.revision))
+        # Data that an interrupted run of a restore put in place has never been served.
+        if not RESTORED_FOR.exists():
+            require_above(revision, served_revision(declared.version))
+        # Marking the revision as compacted makes every older watch fail, so that its client lists again.
+        flags += [f"--bump-revision={revision - backup_revision}", "--mark-compacted"]
+    if not restore_snapshot(declared.version, backup, NEW / "data", *flags):
+        raise damaged(declared, "for the reason above")
     (NEW / "data/member" / RESTORED_FOR.name).write_text(settings_of(declared))
     for path in [NEW / "data/member", *(NEW / "data/member").rglob("*")]:
         shutil.chown(path, "etcd", "etcd")
     must("sync", "--file-system", str(NEW))
+    return revision
+
+
+def checked_revision(declared: Restore, backup: Path) -> int:
+    """A copy of a member's database has no checksum, so only its structure and its length show that it is complete."""
+    size = backup.stat().st_size
+    if size == 0 or not is_whole(backup) and size % PAGE_BYTES != 0:
+        raise damaged(declared, f"because its {size} bytes are neither a whole snapshot nor a whole database file")
+    status = status_of(declared.version, backup)
+    if not status:
+        raise damaged(declared, "for the reason above")
+    if status.size > size:
+        raise damaged(declared, f"because it has only {size} of the database's {status.size} bytes")
+    return status.revision
+
+
+def damaged(declared: Restore, why: str) -> Refusal:
+    what = f"{declared.backup} cannot be restored, {why}, and nothing was changed on {declared.name}"
+    return Refusal(f"BACKUP_DAMAGED: {what}; set restoreFrom to an older backup, or to a new copy")
 
 
 def settings_of(declared: Restore) -> str:
@@ -85,11 +124,10 @@ def take_restored_data(declared: Restore) -> None:
     made_for = RESTORED_FOR.read_text()
     if made_for != settings_of(declared):
         words = f"a backup was restored here with {made_for}, and the settings say {settings_of(declared)}"
-        how = (
-            "set them back, or restore a copy of the backup from another folder, or give it up: docs/operate/restore.md"
-        )
+        how = "set them back, restore a copy of the backup from another folder, or abort: docs/operate/restore.md"
         raise Refusal(f"RESTORE_UNFINISHED: {words}; {how}")
     apply_declared(declared)
     put_file(MEMBER_WAS_HERE, f"{declared.version}\n")
+    JUST_RESTORED.touch()
     clear(RESTORED_FOR)
     sync(RESTORED_FOR.parent)

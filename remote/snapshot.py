@@ -3,13 +3,14 @@ Copies of the data on this node's data disk, taken before what cannot be undone,
 disk is full, so a copy that does not fit is refused before its first byte.
 """
 
+import json
 import socket
 import subprocess
 import tempfile
 import time
 from contextlib import suppress
 from pathlib import Path
-from typing import Iterable
+from typing import Iterable, NamedTuple, Optional
 
 from etcd import command, running_version
 from files import clear
@@ -21,7 +22,7 @@ from storage import upload
 
 SNAPSHOTS = DISK_MOUNT / "snapshots"
 KEEP_SNAPSHOTS = 2
-# Names the bucket for backups, where there is one. Touched by each good backup, and when the first one is waited for.
+# Holds the name of the backup bucket, if there is one. Its mtime is that of the last good backup, or of the bucket's change.
 NEWEST = DECLARED.with_name("newest-backup")
 # A copy that has not grown for so long is given up.
 STALL_S = 120
@@ -108,18 +109,41 @@ def is_whole(file: Path) -> bool:
     return file.stat().st_size % 512 == 32
 
 
-def restore_snapshot(version: str, file: Path, directory: Path, *flags: str) -> bool:
-    """
-    By that release's own tool, which compares the sha256 that ends the file. Where it can, revisions go on far above the old
-    ones: Kubernetes' watchers start anew.
-    """
+def snapshot_tool(version: str) -> tuple[str, str]:
+    """etcd 3.4 has no etcdutl, and the etcdctl of 3.6 no longer reads snapshot files."""
     tool = RELEASES / f"v{version}/etcdutl"
-    if not tool.exists():
-        tool = tool.with_name("etcdctl")
-    call = (str(tool), "snapshot", "restore")
-    if "--bump-revision" in run(*call, "--help", errors=True).output:
-        flags += ("--bump-revision=1000000000", "--mark-compacted")
-    return succeeds(*call, str(file), f"--data-dir={directory}", *flags, limit_s=3000)
+    return str(tool if tool.exists() else tool.with_name("etcdctl")), "snapshot"
+
+
+class SnapshotStatus(NamedTuple):
+    revision: int
+    # The size that the database's own header records, in bytes.
+    size: int
+
+
+def status_of(version: str, file: Path) -> Optional[SnapshotStatus]:
+    """Checks the structure of a snapshot or database file, and returns None if it is damaged."""
+    status, output = run(*snapshot_tool(version), "status", str(file), "--write-out=json", limit_s=600, errors=True)
+    # Some releases log to stderr before they print the result.
+    for line in output.splitlines() if status == 0 else []:
+        with suppress(ValueError, LookupError, TypeError):
+            found = json.loads(line)
+            return SnapshotStatus(int(found["revision"]), int(found["totalSize"]))
+    log(f"etcd cannot read {file}: {output[:300]}")
+    return None
+
+
+def can_bump_revision(version: str) -> bool:
+    """A call that fails is an error: a member that skipped the bump would start at a different revision than the rest."""
+    status, usage = run(*snapshot_tool(version), "restore", "--help", errors=True)
+    if status != 0:
+        raise Unanswered(f"the restore tool of etcd {version} does not run: {usage[:300]}")
+    return "--bump-revision" in usage
+
+
+def restore_snapshot(version: str, file: Path, directory: Path, *flags: str) -> bool:
+    """Runs the release's own tool, which verifies the SHA-256 at the end of a snapshot."""
+    return succeeds(*snapshot_tool(version), "restore", str(file), f"--data-dir={directory}", *flags, limit_s=3000)
 
 
 def save_snapshot(endpoint: str) -> None:
@@ -145,10 +169,10 @@ def save_snapshot(endpoint: str) -> None:
 
 
 def send_copy(file: Path, version: str) -> None:
-    """To the bucket. The one on the data disk is enough to go on."""
+    """Uploads the snapshot without retries: the copy on the data disk is enough, and a repair may be waiting."""
     address = f"gs://{NEWEST.read_text()}/{file.stem}-{socket.gethostname().split('.')[0]}-{version}.db"
     try:
-        upload(file, address)
+        upload(file, address, attempts=1)
         log(f"sent it to {address}")
     except (Refusal, Unknown) as error:
         log(f"it is on this controller alone: {error}")

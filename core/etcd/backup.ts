@@ -1,4 +1,4 @@
-import { parseVersion, type Version } from "./version";
+import { isOlderThan, parseVersion, type Version } from "./version";
 
 const ADDRESS = /^gs:\/\/[^/]+\/(?:.+\/)?(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)\d\dZ-[-\w]+-([\d.]+)\.db$/;
 
@@ -7,4 +7,44 @@ export function parseBackup(address: string): { time: string; version: Version }
   const [, year, month, day, hour, minute, release = ""] = ADDRESS.exec(address) ?? [];
   const version = parseVersion(release);
   return version && { time: `${year}-${month}-${day} ${hour}:${minute} UTC`, version };
+}
+
+/** The first release of each minor version whose restore tool has `--bump-revision`. Later minors always have it. */
+const BUMPS_FROM: Readonly<Record<number, string>> = { 4: "3.4.27", 5: "3.5.10" };
+
+/** Returns the warning for a restore with a release that cannot bump revisions, or an empty string. */
+export function revisionWarning(etcdVersion: string): string {
+  const version = parseVersion(etcdVersion);
+  const floor = version && BUMPS_FROM[version.minor];
+  if (!version || !floor || !isOlderThan(version, floor)) return "";
+  return (
+    `etcdVersion: ${etcdVersion} cannot bump revisions, so this restore moves them backwards and open watches miss changes. ` +
+    "Afterwards, restart every API server, controller manager, scheduler, kubelet and other client that watches. " +
+    `To avoid this, restore with etcdVersion ${floor} or later`
+  );
+}
+
+/**
+ * Returns the revision at which a restore starts: its time in microseconds (remote/revision.py explains why).
+ *
+ * @param beganMs when this backup's restore was first attempted. It stays fixed, so that a later run can finish the restore.
+ * @param disksCreatedAt if every data disk is newer than that, the restored cluster was lost and this is another restore.
+ */
+export function restoreRevision(beganMs: number, disksCreatedAt: readonly string[]): string {
+  const oldestDiskMs = disksCreatedAt.length > 0 ? Math.min(...disksCreatedAt.map(Date.parse)) : 0;
+  return String(Math.max(beganMs, oldestDiskMs) * 1000);
+}
+
+/** Returns an error message unless all members' restore phases printed the same revision, or an empty string. */
+export function revisionMismatch(backup: string, stdouts: Readonly<Record<string, string>>): string {
+  const revisions = Object.entries(stdouts).map(([name, stdout]) => ({
+    name,
+    revision: /^revision (\d+)$/m.exec(stdout)?.[1] ?? "unknown",
+  }));
+  if (new Set(revisions.map(({ revision }) => revision)).size <= 1) return "";
+  return (
+    `restoreFrom: the members restored ${JSON.stringify(backup)} to different revisions ` +
+    `(${revisions.map(({ name, revision }) => `${name}: ${revision}`).join(", ")}), so this run started none of them. ` +
+    "Copy the backup to another folder of the bucket, set restoreFrom to the copy, and run `pulumi up`"
+  );
 }

@@ -21,6 +21,13 @@ const NAME = "20260131T120000Z-controller-1-3.4.10.db";
 const BACKUP = `gs://my-backups/${NAME}`;
 const DISK = "/mnt/disks/etcd";
 const DATABASE = "/var/lib/etcd/member/snap/db";
+const NOW_US = Date.now() * 1000;
+
+/** Pads text to one database page, as in a copy of a member's `db` file. */
+const databaseOf = (text: string) => text.padEnd(4096, "\0");
+/** A snapshot is a database followed by a checksum. */
+const snapshotOf = (text: string) => databaseOf(text) + "#".repeat(32);
+const SNAPSHOT = snapshotOf("the backup's data, revision=82");
 
 let certificates: Certificates;
 let stopped: TestNode;
@@ -31,7 +38,7 @@ beforeAll(() => {
   stopped = asTemplate(runningNode(certificates));
   addStorage(stopped);
   stopped.write("/fake/etcd-state", "inactive\n");
-  stopped.write(`/fake/bucket/${NAME}`, "the backup's data");
+  stopped.write(`/fake/bucket/${NAME}`, SNAPSHOT);
   stopped.write(DATABASE, "today's data");
 });
 
@@ -39,12 +46,13 @@ beforeEach(() => {
   node = stopped.copy();
 });
 
-function restore(changed: { backup?: string } = {}, listening: readonly string[] = []) {
+function restore(changed: { backup?: string; revision?: string } = {}, listening: readonly string[] = []) {
   const values = {
     name: node.name,
     version: VERSION,
     members: declaredMembers(),
     backup: BACKUP,
+    revision: String(NOW_US),
     ...changed,
   };
   const document = JSON.stringify(phaseDocument("restore", values));
@@ -56,7 +64,7 @@ function restore(changed: { backup?: string } = {}, listening: readonly string[]
 const archives = () => node.list(DISK).filter((name) => name.startsWith("archive-"));
 
 function expectRestored(): void {
-  expect(node.read(DATABASE)).toBe("the backup's data");
+  expect(node.read(DATABASE)).toBe(SNAPSHOT);
   expect(node.permissions(DATABASE)).toMatch(/etcd:etcd$/);
   expect(node.read(`${DISK}/${archives()[0]}/member/snap/db`)).toBe("today's data");
   expect(node.list(DISK)).not.toContain("restored");
@@ -78,15 +86,76 @@ test("the backup's data takes the place of the old, which is archived, and boots
     expect(call).toContain(flag);
   expectSuccess(bootstrap(node, certificates, { mode: "update", backup: BACKUP }));
   expect(actions(node)).toEqual(["stop etcd", "start --no-block etcd", "etcd existing"]);
-  expect(node.read(DATABASE)).toBe("the backup's data");
+  expect(node.read(DATABASE)).toBe(SNAPSHOT);
 });
 
-test("revisions go on above the old ones, where etcd's tool can do that", () => {
-  node.write("/fake/cluster/restore-help", "--bump-revision uint\n");
+test("a copy of a member's database file restores, though it has no checksum", () => {
+  node.write(`/fake/bucket/${NAME}`, databaseOf("the survivor's data"));
   expectSuccess(restore());
-  expect(
-    node.calls(/^etcdctl snapshot restore \/.* --bump-revision=1000000000 --mark-compacted$/),
-  ).toHaveLength(1);
+  expect(node.read(DATABASE)).toBe(databaseOf("the survivor's data"));
+});
+
+test.each([
+  ["answer", "408 Request Timeout"],
+  ["answer", "429 Too Many Requests"],
+  ["answer", "500 Internal Error"],
+  ["cuts", ""],
+  ["damages", ""],
+])("the download is retried after a transient fault: %s %s", (fault, content) => {
+  node.write(`/fake/storage/${fault}`, content);
+  node.write("/fake/storage/times", "3");
+  expectSuccess(restore());
+  expectRestored();
+});
+
+describe("with a release that can bump revisions", () => {
+  beforeEach(() => node.write("/fake/cluster/restore-help", "--bump-revision uint\n"));
+
+  /** Restores a backup of this revision, and returns the revision that etcd's tool was told to end at. */
+  function restoredRevision(backupRevision: number): number {
+    node.write(`/fake/bucket/${NAME}`, snapshotOf(`revision=${backupRevision}`));
+    const run = restore();
+    expectSuccess(run);
+    const [, bump] =
+      /--bump-revision=(\d+) --mark-compacted$/.exec(node.calls(/snapshot restore \//).join()) ?? [];
+    const revision = backupRevision + Number(bump);
+    expect(run.stdout).toMatch(new RegExp(`^revision ${revision}\n`));
+    return revision;
+  }
+
+  test.each([82, 1_000_000_082, NOW_US - 1])(
+    "a backup of revision %i starts at the restore's time",
+    (revision) => {
+      expect(restoredRevision(revision)).toBe(NOW_US);
+    },
+  );
+
+  test("a backup that is ahead of the clock is still bumped", () => {
+    expect(restoredRevision(2 * NOW_US)).toBe(2 * NOW_US + 1e9);
+  });
+
+  test("unreadable old data does not block the restore", () => {
+    node.write(DATABASE, "garbled");
+    expect(restoredRevision(82)).toBe(NOW_US);
+  });
+
+  test("a member whose success was not recorded restores to the same revision again", () => {
+    expectSuccess(restore());
+    node.write(DATABASE, `revision=${NOW_US}`);
+    node.run(["sh", "-c", `rm -r ${DISK}/archive-*`]);
+    expect(restoredRevision(82)).toBe(NOW_US);
+  });
+
+  test("a restore that would not end above this member's revision is refused", () => {
+    node.write(DATABASE, `revision=${NOW_US}`);
+    expectFailure(restore(), `REVISION_UNSAFE: this restore would start at revision ${NOW_US}, but`);
+    expect(archives()).toEqual([]);
+  });
+
+  test("a time in the future is refused, since the next restore would fall behind it", () => {
+    expectFailure(restore({ revision: String(NOW_US + 86_400e6) }), "REVISION_UNSAFE: the clock of");
+    expect(archives()).toEqual([]);
+  });
 });
 
 test("an older minor starts on its own data, with what is declared for it", () => {
@@ -100,18 +169,18 @@ test("an older minor starts on its own data, with what is declared for it", () =
   expectSuccess(restore());
   expectSuccess(bootstrap(node, certificates, { mode: "update", backup: BACKUP }));
   expect(node.link("/usr/local/bin/etcd")).toBe(`/opt/etcd/v${VERSION}/etcd`);
-  expect([node.read(DATABASE), node.read("/etc/etcd/etcd.env")]).toEqual(["the backup's data", declared]);
+  expect([node.read(DATABASE), node.read("/etc/etcd/etcd.env")]).toEqual([SNAPSHOT, declared]);
 });
 
 test("a new VM with an empty disk has the data before it could create a cluster", () => {
   node = installedNode();
   addStorage(node);
   node.write("/fake/cluster/.keep", "");
-  node.write(`/fake/bucket/${NAME}`, "the backup's data");
+  node.write(`/fake/bucket/${NAME}`, SNAPSHOT);
   expectSuccess(restore());
   expectSuccess(bootstrap(node, certificates, { backup: BACKUP }));
   expect(actions(node)).toEqual(["stop etcd", "start --no-block etcd", "etcd existing"]);
-  expect(node.read(DATABASE)).toBe("the backup's data");
+  expect(node.read(DATABASE)).toBe(SNAPSHOT);
 });
 
 test("before bootstrap etcd does not start on the backup's data, and does on the old data that is moved back", () => {
@@ -170,6 +239,16 @@ describe("nothing is touched", () => {
     ["is not there", "/fake/storage/answer", "404 No such object", `refuses ${BACKUP}: 404 No such object`],
     ["is cut off on the way", "/fake/storage/cuts", "", `STORAGE_UNREACHABLE: ${BACKUP} ended in the middle`],
     ["is damaged", "/fake/cluster/damages-snapshots", "", `BACKUP_DAMAGED: ${BACKUP} cannot be restored`],
+    ["is never served", "/fake/storage/answer", "503 Service Unavailable", `refuses ${BACKUP}: 503`],
+    ["is empty", `/fake/bucket/${NAME}`, "", "because its 0 bytes are neither"],
+    ["ends inside a page", `/fake/bucket/${NAME}`, SNAPSHOT.slice(0, -1), "its 4127 bytes are neither"],
+    [
+      "ends between pages",
+      `/fake/bucket/${NAME}`,
+      databaseOf("size=8192"),
+      "only 4096 of the database's 8192",
+    ],
+    ["is a damaged database file", `/fake/bucket/${NAME}`, databaseOf("garbled"), "BACKUP_DAMAGED"],
   ])("for a backup that %s", (_what, file, content, message) => {
     node.write(file, content);
     expectFailure(restore(), message);
