@@ -52,6 +52,8 @@ export class ControllerVm extends pulumi.ComponentResource {
   readonly ip: string;
   /** GCE's id, which a replaced VM changes. */
   readonly instanceId: pulumi.Output<string>;
+  /** When its data disk was created, in RFC 3339. */
+  readonly dataDiskCreatedAt: pulumi.Output<string>;
   /** Google Cloud's, which a shared VPC is not in. */
   readonly project: pulumi.Output<string>;
   /** In authorized_keys format. */
@@ -73,6 +75,7 @@ export class ControllerVm extends pulumi.ComponentResource {
     this.project = address.project;
     this.externalIp = args.sshReach === "external" ? this.createExternalAddress().address : undefined;
     const disk = this.createDataDisk();
+    this.dataDiskCreatedAt = disk.creationTimestamp;
     this.instance = this.createInstance(address, disk, hostKey.privateKeyOpenssh);
     this.controller = args.controller;
     this.ip = args.controller.ip;

@@ -20,11 +20,13 @@ import { throughIap } from "./iapTunnel";
 import { MemberNode } from "./memberNode";
 import { Network } from "./network";
 import { nodeFiles } from "./nodeFiles";
+import { showNodeWarnings } from "./nodeWarnings";
 import { type ArgsWithLastRun, settingsIn } from "./ownStack";
 import { Pki } from "./pki";
 import { createSshKey } from "./privateKey";
 import { reachable } from "./reach";
 import { type EtcdClusterOutputs, requireExport } from "./requireExport";
+import { ClusterRestore } from "./restoreCommand";
 import { checkedSettings } from "./stackSettings";
 import { VmChain } from "./vmChain";
 import { vmTurns } from "./vmTurns";
@@ -95,6 +97,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
     this.chain.converge(this.members, this.vms, vmTurns(`${name}-vm-turns`, this.vms, this.plan, this));
     const membership = this.chain.addMembership(`${name}-membership`, this.vms, settings.etcdVersion, this);
     this.memberList = membership.stdout;
+    showNodeWarnings(membership, this);
     this.createGate(membership);
     requireExport(name, settings.namePrefix);
     this.registerOutputs({ memberList: this.memberList, etcdVersion: settings.etcdVersion });
@@ -213,6 +216,9 @@ export class EtcdCluster extends pulumi.ComponentResource {
     const release = releaseOf(this.settings);
     const files = nodeFiles(renderEtcdEnv(this.settings), renderAdvisedFlags(this.settings.etcdVersion));
     const restores = this.plan.apply((plan) => plan.restores);
+    const restore = this.settings.restoreFrom
+      ? new ClusterRestore(this.name, { ...this.settings, restores, vms: this.vms }, this)
+      : undefined;
     return this.vms.map((vm) => {
       const { index } = vm.controller;
       const reach = { vm, network: this.network.ready };
@@ -226,7 +232,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
           dataDiskSizeGb: this.settings.dataDiskSizeGb,
           backupBucket: this.settings.backupBucket,
           restoreFrom: this.settings.restoreFrom,
-          restores,
+          restore,
           ofAllInRestore: (phase) => this.chain.ofAllInRestore(phase),
           files,
           connection: vm.connection,

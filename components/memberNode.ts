@@ -13,10 +13,10 @@ import {
   phaseDocument,
   renderPhase,
   renderSentRun,
-  restoreName,
 } from "../core/node/phases";
 import type { Connection } from "./connection";
 import type { LeafCertificate } from "./leafCertificate";
+import type { ClusterRestore } from "./restoreCommand";
 
 /** What one etcd member is made of. */
 export interface MemberNodeArgs {
@@ -28,8 +28,8 @@ export interface MemberNodeArgs {
   readonly dataDiskSizeGb: number;
   readonly backupBucket: string;
   readonly restoreFrom: string;
-  /** What this run restores of that: empty when an earlier one has done it. */
-  readonly restores: pulumi.Input<string>;
+  /** Present when `restoreFrom` is set. */
+  readonly restore: ClusterRestore | undefined;
   /** This phase of every member, in a run that restores. */
   readonly ofAllInRestore: (phase: "install" | "restore") => Promise<pulumi.Resource[]>;
   /** What `nodeFiles` gives. */
@@ -64,7 +64,7 @@ export class MemberNode extends pulumi.ComponentResource {
   ) {
     super("etcd-on-gce:index:MemberNode", name, {}, opts);
     this.install = this.createInstall();
-    this.restore = args.restoreFrom ? this.createRestore() : undefined;
+    this.restore = args.restore?.createCommand(this, args);
     this.bootstrap = this.createBootstrap();
     this.registerOutputs({});
   }
@@ -137,27 +137,6 @@ export class MemberNode extends pulumi.ComponentResource {
     ]);
   }
 
-  /**
-   * Runs once for each backup, at its create: a member that loses its data later joins the others, and must never come back
-   * with old data. So does a controller that comes later, for which there is nothing to restore.
-   */
-  private createRestore(): remote.Command {
-    const { controller, controllers, release, restoreFrom, restores, connection } = this.args;
-    const create = pulumi.output(restores).apply((backup) =>
-      renderPhase("restore", {
-        name: controller.name,
-        version: release.version,
-        members: initialCluster(controllers),
-        backup,
-      }),
-    );
-    const ignoreChanges = ["create", "connection"];
-    const args = { connection, create, logging: "stderr" } as const;
-    // A VM that is still booting may start its etcd.
-    const after = this.args.ofAllInRestore("install").then((installs) => [this.install, ...installs]);
-    return createCommand(restoreName(controller.member, restoreFrom), args, this, after, ignoreChanges);
-  }
-
   private createBootstrap(): remote.Command {
     const { args } = this;
     const script = (mode: string) =>
@@ -179,7 +158,7 @@ export class MemberNode extends pulumi.ComponentResource {
     const stdin = pulumi.secret(
       pulumi
         .all([
-          pulumi.concat(this.install.stdout, this.restore?.stdout ?? ""),
+          pulumi.concat(this.install.stdout, args.restore?.checkedStdout(this) ?? ""),
           args.caBundlePem,
           args.certificate.certPem,
           args.certificate.keyPem,

@@ -26,7 +26,7 @@ from vm_gate import vm_gate
 
 PHASES: dict[str, tuple[type[Any], Callable[[Any], None]]] = {
     "install": (inputs.Install, install),
-    "restore": (inputs.Restore, restore),
+    "restore": (inputs.RestoreRun, restore),
     "bootstrap": (inputs.Bootstrap, bootstrap),
     "converge": (inputs.Converge, converge),
     "membership": (inputs.Declared, membership),

@@ -63,6 +63,13 @@ class Restore(Declared):
 
 
 @dataclass(frozen=True)
+class RestoreRun(Restore):
+    """`revision` is where the restored cluster starts: the time of the restore in microseconds, the same on all members."""
+
+    revision: str
+
+
+@dataclass(frozen=True)
 class Bootstrap(Restore):
     """`mode` is `create` until the command has succeeded once; the founders are names; `config` is of DECLARED_FILES."""
 

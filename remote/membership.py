@@ -3,6 +3,7 @@
 import time
 
 from etcd import LOCAL, Member, ask_all, client_url, members, move_leader, running_version, status
+from first_backup import make_first_backup
 from inputs import Declared
 from join import remove_member
 from node import Refusal, log, wait_until
@@ -21,6 +22,7 @@ def membership(declared: Declared) -> None:
     while leaving := undeclared_members(declared):
         remove(leaving[0], declared)
     print_members()
+    make_first_backup(declared.name)
 
 
 def everybody_gets_healthy(declared: Declared) -> bool:

@@ -17,7 +17,7 @@ export const PHASES = {
   },
   restore: {
     limitS: 3600,
-    options: ["name", "version", "members", "backup"],
+    options: ["name", "version", "members", "backup", "revision"],
     triggers: [],
   },
   bootstrap: {

@@ -56,6 +56,7 @@ function computed(type: string, name: string, inputs: Record<string, unknown>): 
   if (type.endsWith(":Account")) return { ...base, email: `${name}@p.iam.gserviceaccount.com` };
   if (type.endsWith(":Address")) return { ...base, address: inputs.address ?? `address-of-${name}` };
   if (type.endsWith(":Instance")) return { ...base, instanceId: `id-of-${name}` };
+  if (type.endsWith(":Disk")) return { ...base, creationTimestamp: "2020-01-01T00:00:00.000-08:00" };
   if (type.endsWith(":Subnetwork")) return { network: "projects/host/global/networks/shared", ...base };
   if (type.endsWith(":Network")) return { project: "host", ...base };
   if (type.endsWith(":Stash")) return { ...base, output: inputs.input };
