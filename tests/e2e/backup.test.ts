@@ -9,10 +9,7 @@ const cluster = new Cluster(lab);
 const backups = new Backups(lab);
 let restoreFrom: string;
 
-beforeAll(async () => {
-  await backups.boot();
-  await lab.mustUp({ backupBucket: backups.bucket });
-});
+beforeAll(() => backups.boot());
 afterAll(() => lab.down());
 
 async function expectRestored(): Promise<void> {
@@ -21,10 +18,21 @@ async function expectRestored(): Promise<void> {
   await cluster.expectAsDeclared();
 }
 
+test("the up that sets a bucket which does not exist succeeds with a warning, and verify is red", async () => {
+  await backups.without(async () => {
+    expect(await lab.mustUp({ backupBucket: backups.bucket })).toMatch(
+      /warning: backupBucket: the first backup to "etcd-backups" failed: STORAGE_REFUSED: .* 404/,
+    );
+  });
+  const { stdout } = await lab.run("verify");
+  expect(stdout).toMatch(/^backups +DRIFT +DRIFT +DRIFT$/m);
+  expect(stdout).toMatch(/found: +failed: STORAGE_REFUSED/);
+});
+
 test("a member sends a backup to Cloud Storage, and verify sees when", async () => {
   await backups.put("before", "the backup");
-  restoreFrom = await backups.save("controller-1");
-  expect(restoreFrom).toMatch(/\/\d{8}T\d{6}Z-controller-1-3\.4\.10\.db$/);
+  restoreFrom = await backups.save("controller-0");
+  expect(restoreFrom).toMatch(/\/\d{8}T\d{6}Z-controller-0-3\.4\.10\.db$/);
   await backups.put("after", "the backup");
   expect((await lab.must("verify")).stdout).toMatch(/^backups +ok +ok +ok$/m);
 });
@@ -47,6 +55,7 @@ test("with etcd off and a disk lost, one up leads to the backup's data on all me
   await cluster.loseVm("controller-2", true);
   const up = await lab.mustUp({}, "--refresh");
   expect(up).toMatch(/all data goes back to .* UTC: every write since then is lost/);
+  expect(up).toContain("warning: etcdVersion: 3.4.10 cannot bump revisions");
   await expectRestored();
   expect(await lab.mustUp()).toMatch(/Resources:\n +\d+ unchanged(\n|$)/);
 });

@@ -2,6 +2,7 @@ import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { ApiClient, ControlPlane } from "../e2e/harness/controlPlane";
 import { Lab } from "../e2e/harness/lab";
+import { restoreBackup } from "../e2e/harness/restorePage";
 
 const HOSTS = controllers(3);
 /** kube-apiserver is built from its Go modules, once for each machine. */
@@ -112,7 +113,7 @@ describe("the API is served", () => {
   });
 });
 
-test("after a restore the API has the backup's objects, and a watcher is told to list again", async () => {
+test("after each of two restores the API has the backup's objects, and a watcher is told to list again", async () => {
   const path = "/api/v1/namespaces/kube-public/configmaps";
   const create = (name: string) => client.create(path, { metadata: { name } });
   const list = async () =>
@@ -126,24 +127,26 @@ test("after a restore the API has the backup's objects, and a watcher is told to
     Promise.all(HOSTS.map((host) => lab.onHost(host, "systemctl", verb, "kube-apiserver")));
   await create("kept");
   const restoreFrom = await backups.save("controller-1");
-  await create("lost");
-  const before = await list();
+  // The second restore is of the same data, so nothing in the backup can lift its revision above the first one's.
+  for (const address of [restoreFrom, await backups.copy(restoreFrom, "again")]) {
+    await create("lost");
+    const before = await list();
 
-  await apiServers("stop");
-  await backups.turnOff(HOSTS);
-  backups.grant("objectViewer");
-  await lab.mustUp({ restoreFrom });
-  await apiServers("start");
+    await apiServers("stop");
+    await restoreBackup(lab, address);
+    await apiServers("start");
 
-  const after = await list();
-  expect(after.items.map(({ metadata }) => metadata.name)).toEqual(["kept"]);
-  expect(JSON.parse(await watch(before.metadata.resourceVersion))).toMatchObject({
-    type: "ERROR",
-    object: { code: 410 },
-  });
-  await create("new");
-  expect(JSON.parse(await watch(after.metadata.resourceVersion))).toMatchObject({
-    type: "ADDED",
-    object: { metadata: { name: "new" } },
-  });
+    const after = await list();
+    expect(after.items.map(({ metadata }) => metadata.name)).toEqual(["kept"]);
+    expect(Number(after.metadata.resourceVersion)).toBeGreaterThan(Number(before.metadata.resourceVersion));
+    expect(JSON.parse(await watch(before.metadata.resourceVersion))).toMatchObject({
+      type: "ERROR",
+      object: { code: 410 },
+    });
+    await create("new");
+    expect(JSON.parse(await watch(after.metadata.resourceVersion))).toMatchObject({
+      type: "ADDED",
+      object: { metadata: { name: "new" } },
+    });
+  }
 });

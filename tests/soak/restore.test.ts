@@ -1,16 +1,18 @@
+import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
-import { restore, takeSnapshot, upAfterRestore } from "../e2e/harness/restorePage";
+import { restore, restoreFromSurvivor, takeSnapshot, upAfterRestore } from "../e2e/harness/restorePage";
 
 const HOSTS = controllers(3);
 
 const lab = new Lab();
 const cluster = new Cluster(lab);
+const backups = new Backups(lab);
 let clusterId: string;
 let snapshot: string;
 
 beforeAll(async () => {
-  await lab.boot();
+  await backups.boot();
   await lab.mustUp({ etcdVersion: "3.5.33", sshDialErrorLimit: "5" });
   clusterId = await cluster.clusterId();
 });
@@ -47,4 +49,29 @@ test("the cluster is a new one, with the data of the snapshot and nothing later"
   expect([await value("before"), await value("after")]).toEqual(["the snapshot", ""]);
   await cluster.expectAsDeclared();
   expect(await lab.mustUp()).toMatch(/Resources:\n +\d+ unchanged(\n|$)/);
+});
+
+test.each(["runs", "is down"] as const)(
+  "with two members lost, the page keeps every write of a survivor whose etcd %s",
+  async (etcd) => {
+    await backups.put("newest", etcd);
+    const served = await backups.revision(HOSTS);
+    for (const host of ["controller-0", "controller-1"]) await cluster.loseVm(host, true);
+    if (etcd === "is down") {
+      await cluster.loseVm("controller-2");
+      await lab.upRefused({}, "--refresh");
+    }
+    await restoreFromSurvivor(lab, backups.bucket, etcd);
+    expect(await backups.valueOf("newest")).toBe(etcd);
+    expect(await backups.revision(HOSTS)).toBeGreaterThan(served);
+    await cluster.expectAsDeclared();
+  },
+);
+
+test("restoring the first snapshot by hand again still moves the revision forward", async () => {
+  const served = await backups.revision(HOSTS);
+  await restore(lab, HOSTS, snapshot, "3.5");
+  await lab.must("etcdctl", "endpoint", "health", "--dial-timeout=1m", "--command-timeout=1m");
+  expect(await backups.valueOf("newest")).toBe("");
+  expect(await backups.revision(HOSTS)).toBeGreaterThan(served);
 });

@@ -33,13 +33,26 @@ async function expectData(keys: Record<string, string>, members: number, version
   await cluster.expectAsDeclared();
 }
 
-test("a backup fails while the right is missing, and comes when it is there", async () => {
+test("a failed backup is retried by its timer, and a good one is not", async () => {
   backups.grant();
-  await lab.onHost("controller-0", "systemctl", "start", "--no-block", "etcd-backup");
+  await expect(backups.start("controller-0")).rejects.toThrow();
   await untilBackupSays("controller-0", "role=roles/storage.objectCreator");
   backups.grant("objectCreator", "objectViewer");
-  await lab.onHost("controller-0", "systemctl", "restart", "etcd-backup");
-  await untilBackupSays("controller-0", "saved gs://");
+  const onHost = (command: string) => lab.onHost("controller-0", "sh", "-c", command);
+  expect(await onHost("systemctl is-active etcd-backup-retry.timer")).toBe("active");
+  const retry =
+    "systemctl start etcd-backup-retry; systemctl show etcd-backup-retry -p ConditionResult --value";
+  expect(await onHost(retry)).toBe("yes");
+  await onHost("while [ -e /var/lib/etcd-node/last-backup-failure ]; do sleep 1; done");
+  expect(await onHost(retry)).toBe("no");
+});
+
+test("verify notices a timer that is off, and its fix works", async () => {
+  await lab.onHost("controller-1", "systemctl", "disable", "--now", "etcd-backup.timer");
+  const { stdout } = await lab.run("verify");
+  const [, fix = "false"] = /found: +off\n +fix: +`npm run ssh -- controller-1 sudo (.*)`/.exec(stdout) ?? [];
+  await lab.onHost("controller-1", "sh", "-c", `${fix} && systemctl is-active etcd-backup-retry.timer`);
+  await cluster.expectAsDeclared();
 });
 
 test("a VM that was off for a day makes up for its backup", async () => {
@@ -59,7 +72,7 @@ test("from 3.5 back to 3.4, by the older release and a backup of its time in one
   expect(backups.objects().length).toBeGreaterThanOrEqual(4);
   await backups.put("3.5", "lost");
   await backups.turnOff(controllers(3));
-  await lab.mustUp({ etcdVersion: "3.4.10", restoreFrom: of34 });
+  expect(await lab.mustUp({ etcdVersion: "3.4.10", restoreFrom: of34 })).toContain("cannot bump revisions");
   await expectData({ 3.4: "kept", 3.5: "" }, 3, "3.4.10");
 });
 

@@ -1,7 +1,10 @@
 import { mkdirSync, readdirSync, renameSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { etcdctlFor } from "./cluster";
 import type { Lab } from "./lab";
+import { blocksBelow } from "./page";
+import { mustType } from "./typePage";
 
 type Role = "objectCreator" | "objectViewer";
 
@@ -48,11 +51,36 @@ export class Backups {
   }
 
   async saveAtOnce(host: string): Promise<string> {
-    // systemd counts the starts.
-    const start = "systemctl reset-failed etcd-backup; systemctl start etcd-backup";
-    await this.lab.onHost(host, "sh", "-c", start);
+    await this.start(host);
     const own = this.objects().filter((name) => name.includes(`-${host}-`));
     return `gs://${this.bucket}/${own.at(-1)}`;
+  }
+
+  /** Runs the command that backup.md gives for a controller, and rejects if the backup fails. */
+  async start(host: string): Promise<void> {
+    const [block = ""] = blocksBelow("backup.md", "Make a backup now");
+    await this.lab.onHost(host, "sh", "-c", /controller-0 sudo (.*)/.exec(block)?.[1] ?? "false");
+  }
+
+  /** Copies a backup to another folder of the bucket, and returns the copy's address. */
+  async copy(address: string, folder: string): Promise<string> {
+    const copy = `gs://${this.bucket}/${folder}/${basename(address)}`;
+    await mustType(this.lab.dir, [`gcloud storage cp ${this.fileOf(address)} ${copy}`]);
+    return copy;
+  }
+
+  /** Returns the revision of these members. @throws Error unless all have the same revision and the same data. */
+  async revision(hosts: readonly string[]): Promise<number> {
+    // The linearizable read makes the member apply everything that was committed.
+    const ask = `${etcdctlFor()} get x >/dev/null && ${etcdctlFor()} endpoint hashkv -w json`;
+    const states = await Promise.all(
+      hosts.map(async (host) => {
+        const [{ HashKV }] = JSON.parse(await this.lab.onHost(host, "sh", "-c", ask));
+        return `${HashKV.header.revision} ${HashKV.hash}`;
+      }),
+    );
+    if (new Set(states).size !== 1) throw new Error(`the members differ: ${states.join(", ")}`);
+    return Number.parseInt(states[0] ?? "", 10);
   }
 
   /** Takes the bucket away while something runs. */

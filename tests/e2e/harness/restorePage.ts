@@ -1,5 +1,6 @@
 import type { Lab } from "./lab";
 import { blocksBelow } from "./page";
+import { mustType } from "./typePage";
 
 export const RESTORE_DB = "/mnt/disks/etcd/restore.db";
 
@@ -42,16 +43,32 @@ export async function restore(
 
 /** The same where each controller has the snapshot already. */
 export async function restoreCopies(lab: Lab, hosts: readonly string[], minor: string): Promise<string> {
-  const [onEach = "", start = "", up = ""] = below("Without Pulumi");
-  await onAll(lab, hosts, minor === "3.4" ? as34(onEach) : onEach);
+  const [choose = "", onEach = "", start = "", up = ""] = below("Without Pulumi");
+  const [revision] = await onAll(lab, hosts.slice(0, 1), choose);
+  await onAll(lab, hosts, `${revision}\n${minor === "3.4" ? as34(onEach) : onEach}`);
   await onAll(lab, hosts, start);
   return up;
 }
 
 const as34 = (block: string) =>
-  block
-    .replace("sudo etcdutl snapshot", "sudo ETCDCTL_API=3 etcdctl snapshot")
-    .replace(" --bump-revision 1000000000 --mark-compacted", "");
+  block.replaceAll("etcdutl", "etcdctl").replace(/ --bump-revision .* --mark-compacted/, "");
+
+/**
+ * Saves the data of controller-2 and restores the cluster from it, with the page's commands.
+ *
+ * @returns what they printed.
+ */
+export function restoreFromSurvivor(lab: Lab, bucket: string, etcd: "runs" | "is down"): Promise<string> {
+  const [snapshot = "", file = "", upload = ""] = below("Save a survivor's data");
+  const blocks = [...below("Prepare"), etcd === "runs" ? snapshot : file, upload, ...below("Restore")];
+  return mustType(lab.dir, blocks, { BUCKET: bucket });
+}
+
+/** Restores a backup with the page's commands, and returns what they printed. */
+export function restoreBackup(lab: Lab, address: string): Promise<string> {
+  const blocks = ["Prepare", "Choose a backup", "Restore"].flatMap(below);
+  return mustType(lab.dir, blocks, { BUCKET: address.split("/")[2] ?? "", BACKUP: address });
+}
 
 /** The `pulumi up` of the page, after a preview with the same flags. @returns the preview. */
 export async function upAfterRestore(lab: Lab, block: string): Promise<string> {

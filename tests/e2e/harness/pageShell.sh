@@ -1,0 +1,69 @@
+# shellcheck shell=bash
+# Lets a page's commands run unchanged in bash: `pulumi` and `npm run` go to the lab, and `gcloud storage` works on the
+# lab's buckets. typePage.ts sets its variables. Any other command of these tools is an error.
+
+# shellcheck disable=SC2034 # The pages use these variables.
+source() { PROJECT=etcd-lab REGION=us-west1; }
+
+# Runs the lab's command without `--stack NAME`, since the lab has its own stack.
+in_lab() {
+  local words=()
+  while (($#)); do
+    if [[ $1 == --stack ]]; then shift; else words+=("$1"); fi
+    shift
+  done
+  "$LAB" "${words[@]}"
+}
+
+pulumi() {
+  [[ $1 != up ]] || set -- "$@" --yes --skip-preview --non-interactive
+  in_lab pulumi "$@"
+}
+
+npm() {
+  [[ $2 != --silent ]] || shift
+  case "$2 $3 $4 $6" in
+    "etcdctl -- --stack --on") "$LAB" etcdctl "@$7" "${@:8}" ;;
+    "etcdctl -- "* | "ssh -- "*) in_lab "$2" "${@:4}" ;;
+    *) echo "the lab has no npm $*" >&2 && return 1 ;;
+  esac
+}
+
+gcloud() {
+  local word words=() role='' member='' bucket='' buckets=$ETCD_LAB_DIR/buckets
+  for word in "$@"; do
+    case $word in
+      --role=*) role=${word#--role=roles/storage.} ;;
+      --member=*) member=${word#--member=serviceAccount:} ;;
+      --*) ;;
+      gs://*) bucket=${word#gs://} && words+=("$buckets/$bucket") ;;
+      *) words+=("$word") ;;
+    esac
+  done
+  local roles=$ETCD_LAB_DIR/$bucket.roles
+  case "${words[*]}" in
+    "storage buckets create "*)
+      # Google gives every new bucket these bindings.
+      mkdir "${words[3]}" &&
+        printf '%s\n' 'projectViewer:p legacyObjectReader' 'projectEditor:p legacyObjectOwner' >"$roles"
+      ;;
+    "storage buckets update "*) [[ -d ${words[3]} ]] ;;
+    "storage buckets set-iam-policy "*)
+      python3 -c 'import json, sys
+for binding in json.load(sys.stdin)["bindings"]:
+    for member in binding["members"]:
+        print(member.removeprefix("serviceAccount:"), binding["role"].removeprefix("roles/storage."))' \
+        <"${words[4]}" >"$roles"
+      ;;
+    "storage buckets add-iam-policy-binding "*) printf '\n%s %s\n' "$member" "$role" >>"$roles" ;;
+    "storage buckets remove-iam-policy-binding "*) grep -qxF "$member $role" "$roles" && sed -i "/^$member $role$/d" "$roles" ;;
+    "storage ls") find "$buckets" -mindepth 1 -maxdepth 1 -type d -printf 'gs://%f/\n' ;;
+    "storage ls "*) ls "${words[2]}" ;;
+    # The lab's Storage keeps an object's metadata beside its file, so only its API can create one.
+    "storage cp "*)
+      nsenter "--net=/run/netns/$LAB_NETNS" curl --noproxy 127.0.0.1 -fsS -o /dev/null -X POST -T "${words[2]}" \
+        "http://127.0.0.1:8702/upload/storage/v1/b/${bucket%%/*}/o?uploadType=media&name=${bucket#*/}"
+      ;;
+    *) echo "the lab has no gcloud $*" >&2 && return 1 ;;
+  esac
+}
