@@ -20,11 +20,13 @@ import { MemberNode } from "./memberNode";
 import { createMembership } from "./membership";
 import { Network, networkKept } from "./network";
 import { nodeFiles } from "./nodeFiles";
+import { showNodeWarnings } from "./nodeWarnings";
 import { type ArgsWithLastRun, settingsIn } from "./ownStack";
 import { Pki } from "./pki";
 import { createSshKey } from "./privateKey";
 import { reachable } from "./reach";
 import { type EtcdClusterOutputs, requireExport } from "./requireExport";
+import { ClusterRestore } from "./restoreCommand";
 import { Schedule } from "./schedule";
 import { checkedSettings } from "./stackSettings";
 import { waitingFor } from "./turn";
@@ -110,6 +112,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
       this,
     );
     this.memberList = membership.stdout;
+    showNodeWarnings(membership, this);
     requireExport(name, settings.namePrefix);
     this.registerOutputs({ memberList: this.memberList, etcdVersion: settings.etcdVersion });
   }
@@ -203,7 +206,10 @@ export class EtcdCluster extends pulumi.ComponentResource {
     const founders = pulumi.output(this.founders).apply(({ output }) => output as pulumi.Output<string[]>);
     const release = releaseOf(this.settings);
     const files = nodeFiles(renderEtcdEnv(this.settings), renderAdvisedFlags(this.settings.etcdVersion));
-    const restores = this.plan.then((plan) => plan.restores);
+    const { restores } = this.schedule;
+    const restore = this.settings.restoreFrom
+      ? new ClusterRestore(this.name, { ...this.settings, plan: this.plan, restores, vms: this.vms }, options)
+      : undefined;
     return this.vms.map((vm) => {
       const { index } = vm.controller;
       const reach = { vm, network: this.network.ready };
@@ -218,7 +224,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
           dataDiskSizeGb: this.settings.dataDiskSizeGb,
           backupBucket: this.settings.backupBucket,
           restoreFrom: this.settings.restoreFrom,
-          restores,
+          restore,
           ofAllInRestore: (phase) => this.schedule.ofAllInRestore(phase),
           files,
           connection: vm.connection,
