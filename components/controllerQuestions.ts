@@ -33,8 +33,13 @@ export class ControllerQuestions {
   ) {}
 
   async memberState(): Promise<MemberState> {
-    const { state, hasData, hasServed } = await this.ask("member-state", this.asked);
-    return { state: oneOf(STATES, state), hasData: hasData === true, hasServed: hasServed === true };
+    const { state, hasData, hasServed, restoredFrom } = await this.ask("member-state", this.asked);
+    return {
+      state: oneOf(STATES, state),
+      hasData: hasData === true,
+      hasServed: hasServed === true,
+      restoredFrom: String(restoredFrom),
+    };
   }
 
   /** Asks the stop rule about the member `target`. After a yes, `holder` has the lock. */

@@ -7,6 +7,7 @@ import { DATA_DISK_DEVICE, DEPLOY_USER } from "../core/node/layout";
 import { renderStartupScript } from "../core/node/startupScript";
 import type { ControllerPlan } from "../core/plan/controllerPlan";
 import { type DataDisk, lastCopyProblem } from "../core/plan/dataDisks";
+import { GENERATION_LABEL } from "../core/plan/generation";
 import type { AppliedVm } from "../core/plan/lastRun";
 import { REFUSED_TITLE, STOPPED_TITLE } from "../core/plan/messages";
 import { hardwareHash, hardwareOf } from "../core/plan/vmHardware";
@@ -195,10 +196,14 @@ export class ControllerVm extends pulumi.ComponentResource {
   /** Created once the plan is known, because resource options cannot be outputs. */
   private async createDataDisk(): Promise<Disk> {
     const { controller, labels, deletionProtection, plan, founders, turn } = this.args;
-    const { mayReplaceDisk } = await plan;
+    const { mayReplaceDisk, generation } = await plan;
+    const own = generation > 0 ? { [GENERATION_LABEL]: String(generation) } : {};
     const disk = new Disk(
       `${this.name}-data`,
-      { ...diskShape(this.args, controller), labels },
+      {
+        ...diskShape(this.args, controller),
+        labels: pulumi.output(labels).apply((given) => ({ ...given, ...own })),
+      },
       {
         parent: this,
         // If this is false, Pulumi has to create the new disk first, and fails harmlessly because the name is taken.

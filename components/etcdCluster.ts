@@ -27,6 +27,7 @@ import { createSshKey } from "./privateKey";
 import { reachable } from "./reach";
 import { type EtcdClusterOutputs, requireExport } from "./requireExport";
 import { ClusterRestore } from "./restoreCommand";
+import { type RecordedOutput, RunRecord } from "./runRecord";
 import { Schedule } from "./schedule";
 import { checkedSettings } from "./stackSettings";
 import { waitingFor } from "./turn";
@@ -61,6 +62,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
   private readonly plan: Promise<Plan>;
   private readonly founders: Promise<pulumi.Stash>;
   private readonly schedule: Schedule;
+  private readonly record: RunRecord;
   private readonly deployKey: PrivateKey;
 
   /** @throws RunError with everything that is wrong with the settings, before any resource is registered. */
@@ -112,6 +114,8 @@ export class EtcdCluster extends pulumi.ComponentResource {
       this,
     );
     this.memberList = membership.stdout;
+    const phases = this.members.flatMap((member) => [member.bootstrap, member.convergeCommand]);
+    this.record = new RunRecord(plan, [...phases, membership]);
     showNodeWarnings(membership, this);
     requireExport(name, settings.namePrefix);
     this.registerOutputs({ memberList: this.memberList, etcdVersion: settings.etcdVersion });
@@ -134,11 +138,21 @@ export class EtcdCluster extends pulumi.ComponentResource {
       certificateExpiry: this.pki.expiry,
       networkSelfLink: this.network.vpc.selfLink,
       subnetSelfLink: this.network.subnet.selfLink,
-      settings: this.afterMembership(this.declared()),
-      vmFingerprints: this.afterMembership(this.ofEach((vm) => vm.fingerprint)),
+      settings: this.recorded("settings", this.declared()),
+      vmFingerprints: this.recorded(
+        "vmFingerprints",
+        this.ofEach((vm) => vm.fingerprint),
+      ),
       appliedVms: this.afterMembership(this.ofEach((vm) => vm.applied)),
       clusterUrn: this.afterMembership(this.urn),
-      dataDisks: this.afterMembership(this.ofEach((vm) => vm.dataDisk)),
+      generation: this.recorded(
+        "generation",
+        this.plan.then(({ generation }) => generation),
+      ),
+      dataDisks: this.recorded(
+        "dataDisks",
+        this.ofEach((vm) => vm.dataDisk),
+      ),
       externalAddresses: pulumi.all(this.vms.flatMap((vm) => vm.externalIp ?? [])),
       ...(this.settings.metricsSourceRanges.length > 0
         ? { metricsTargets: this.afterMembership(pulumi.output(this.controllers.map((c) => `${c.ip}:2381`))) }
@@ -152,6 +166,10 @@ export class EtcdCluster extends pulumi.ComponentResource {
   private declared(): Record<string, unknown> {
     const all = Object.entries({ ...declaredSettings(this.settings), ...this.later });
     return Object.fromEntries(all.filter(([name]) => !(name in this.later) || isAwaited(name)));
+  }
+
+  private recorded<T>(name: RecordedOutput, declared: pulumi.Input<T>): pulumi.Output<T> {
+    return this.record.output(name, this.afterMembership(declared));
   }
 
   /** Something of each controller, by its name. */

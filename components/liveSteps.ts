@@ -52,6 +52,13 @@ export class LiveCluster implements ClusterSteps {
     );
   }
 
+  /** Whether any member has started on this backup's data. None does before all of them have it. */
+  async hasRestored(backup: string): Promise<boolean> {
+    const running = this.controllers.filter(({ isRunning }) => isRunning);
+    const states = await Promise.all(running.map((controller) => controller.memberState()));
+    return states.some(({ restoredFrom }) => restoredFrom === backup);
+  }
+
   async restoreBlockers(): Promise<readonly string[]> {
     const running = this.controllers.filter(({ isRunning }) => isRunning);
     if (running.length === 0) return [];

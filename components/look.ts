@@ -2,6 +2,7 @@ import { getDisk, getInstance, getNetwork, getSubnetwork } from "@pulumi/gcp/com
 import { getClientConfig } from "@pulumi/gcp/organizations";
 import * as pulumi from "@pulumi/pulumi";
 import { controllersOf, prefixed } from "../core/etcd/topology";
+import { GENERATION_LABEL } from "../core/plan/generation";
 import { type LastRun, lastRunOf, READ_OUTPUTS } from "../core/plan/lastRun";
 import type { Seen, SeenController } from "../core/plan/seen";
 import { hardwareOf } from "../core/plan/vmHardware";
@@ -22,7 +23,7 @@ export async function look(settings: Settings, component: pulumi.Resource, name:
   const zones = [...new Set([...lastZones, ...settings.zones])];
   // Before the first `up` the program may have yet to make the project, or what it needs: the resources will tell.
   const unless = <T>(found: Promise<T>, otherwise: T) => (last ? found : found.catch(() => otherwise));
-  const [found, notThere, isNetworkTaken, client] = await Promise.all([
+  const [found, notThere, isNetworkTaken, client, leaving] = await Promise.all([
     Promise.all(
       controllers.map(({ name, zone }) =>
         unless(
@@ -36,13 +37,20 @@ export async function look(settings: Settings, component: pulumi.Resource, name:
       ? false
       : unless(isOfOthers(prefixed(settings.namePrefix, settings.networkName), component), false),
     last && getClientConfig({ parent: component }),
+    Promise.all(
+      Object.entries(last?.disks ?? {})
+        .filter(([name]) => !controllers.some((controller) => controller.name === name))
+        .map(([name, { zone }]) => lookUpDisk(name, zone, component)),
+    ),
   ]);
+  const disks = [...found.map((controller: SeenController) => controller.disk), ...leaving];
   const provider = new pulumi.Config("gcp");
   return {
     last,
     controllers: Object.fromEntries(
       controllers.map(({ name }, index) => [name, found[index] as SeenController]),
     ),
+    diskGenerations: disks.flatMap((disk) => (disk ? [disk.generation ?? 0] : [])),
     unavailable: notThere,
     isNetworkTaken,
     project: client?.project,
@@ -141,7 +149,7 @@ async function lookUpDisk(
   const { type, size: sizeGb, diskEncryptionKeys } = disk;
   // Google tells which version of the key it took.
   const kmsKey = (diskEncryptionKeys[0]?.kmsKeySelfLink ?? "").replace(/\/cryptoKeyVersions\/.*/, "");
-  return { zone, type, sizeGb, kmsKey };
+  return { zone, type, sizeGb, kmsKey, generation: Number(disk.labels?.[GENERATION_LABEL]) || 0 };
 }
 
 /** What is not there; any other error ends the run: nothing is concluded from it. */

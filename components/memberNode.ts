@@ -1,4 +1,3 @@
-import { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import type { Release } from "../core/etcd/releases";
 import { type Controller, initialCluster } from "../core/etcd/topology";
@@ -16,6 +15,7 @@ import {
 } from "../core/node/phases";
 import type { Connection } from "./connection";
 import type { LeafCertificate } from "./leafCertificate";
+import { type CommandInputs, PhaseCommand } from "./phaseCommand";
 import type { ClusterRestore } from "./restoreCommand";
 
 /** What one etcd member is made of. */
@@ -54,10 +54,10 @@ export interface MemberNodeArgs {
  * that failed, though it has left its node half changed.
  */
 export class MemberNode extends pulumi.ComponentResource {
-  readonly install: remote.Command;
-  readonly restore: remote.Command | undefined;
-  readonly bootstrap: remote.Command;
-  private converging: remote.Command | undefined;
+  readonly install: PhaseCommand;
+  readonly restore: PhaseCommand | undefined;
+  readonly bootstrap: PhaseCommand;
+  private converging: PhaseCommand | undefined;
 
   constructor(
     private readonly name: string,
@@ -100,7 +100,7 @@ export class MemberNode extends pulumi.ComponentResource {
   }
 
   /** What {@link MemberNode.converge} has made. */
-  get convergeCommand(): remote.Command {
+  get convergeCommand(): PhaseCommand {
     if (!this.converging) throw new pulumi.ResourceError(`${this.name} has no converge command yet`, this);
     return this.converging;
   }
@@ -110,7 +110,7 @@ export class MemberNode extends pulumi.ComponentResource {
     return this.convergeCommand.create.apply((command) => parsePhase("converge", command ?? "")?.vm ?? "");
   }
 
-  private createInstall(): remote.Command {
+  private createInstall(): PhaseCommand {
     const { args } = this;
     const { curlConfig } = args.release;
     const bundle = pulumi.output(args.instanceId).apply((instance) =>
@@ -140,7 +140,7 @@ export class MemberNode extends pulumi.ComponentResource {
     ]);
   }
 
-  private createBootstrap(): remote.Command {
+  private createBootstrap(): PhaseCommand {
     const { args } = this;
     const script = (mode: string, mayFound: pulumi.Input<boolean>) =>
       pulumi
@@ -198,36 +198,8 @@ export class MemberNode extends pulumi.ComponentResource {
     args: Omit<CommandInputs, "connection">,
     dependsOn: pulumi.Input<pulumi.Resource[]> = [],
     ignoreChanges: string[] = [],
-  ): remote.Command {
-    return createCommand(
-      `${this.name}-${phase}`,
-      { ...args, connection: this.args.connection },
-      this,
-      dependsOn,
-      ignoreChanges,
-    );
+  ): PhaseCommand {
+    const inputs = { ...args, connection: this.args.connection };
+    return new PhaseCommand(`${this.name}-${phase}`, inputs, { parent: this, dependsOn, ignoreChanges });
   }
-}
-
-/** What a phase's Command is given. */
-export interface CommandInputs {
-  readonly connection: pulumi.Input<Connection>;
-  readonly create: pulumi.Input<string>;
-  readonly update?: pulumi.Input<string>;
-  readonly stdin?: pulumi.Input<string>;
-  readonly logging: "stderr" | "none";
-}
-
-/** A remote Command without a `delete`: destroying the stack takes no member out of the membership. */
-export function createCommand(
-  name: string,
-  args: CommandInputs,
-  parent: pulumi.Resource,
-  dependsOn: pulumi.Input<pulumi.Resource[]>,
-  ignoreChanges: string[] = [],
-): remote.Command {
-  // The old outputs would travel as environment variables, which sshd refuses.
-  const inputs = { ...args, addPreviousOutputInEnv: false };
-  // Otherwise a `--replace` that fails would keep the old success, and the next plain `up` would find nothing to do.
-  return new remote.Command(name, inputs, { parent, dependsOn, ignoreChanges, deleteBeforeReplace: true });
 }

@@ -1,9 +1,9 @@
-import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import { initialCluster } from "../core/etcd/topology";
 import { renderPhase } from "../core/node/phases";
 import type { ControllerVm } from "./controllerVm";
-import { createCommand, type MemberNode } from "./memberNode";
+import type { MemberNode } from "./memberNode";
+import { PhaseCommand } from "./phaseCommand";
 
 /** Creates the last phase, which runs on the first controller after every member has converged. */
 export function createMembership(
@@ -12,7 +12,7 @@ export function createMembership(
   members: readonly MemberNode[],
   version: string,
   parent: pulumi.Resource,
-): remote.Command {
+): PhaseCommand {
   const [first] = vms as [ControllerVm];
   const create = pulumi.all(vms.map((vm) => vm.instanceId)).apply((instances) =>
     renderPhase("membership", {
@@ -25,5 +25,5 @@ export function createMembership(
   const converges = members.map((member) => member.convergeCommand);
   const stdin = pulumi.all(converges.map(({ stdout }) => stdout)).apply((runs) => runs.join("\n"));
   const inputs = { connection: first.connection, create, update: create, stdin, logging: "stderr" } as const;
-  return createCommand(name, inputs, parent, converges);
+  return new PhaseCommand(name, inputs, { parent, dependsOn: converges });
 }

@@ -4,8 +4,8 @@ import { renderReach } from "../core/node/reach";
 import type { Settings } from "../core/settings";
 import { bastionEndpoint } from "./connection";
 import type { ControllerVm } from "./controllerVm";
-import { createCommand } from "./memberNode";
 import { readRemote } from "./nodeFiles";
+import { PhaseCommand } from "./phaseCommand";
 
 /** What one failed dial of `sshDialErrorLimit` may take with the pause after it, by the description of that setting. */
 const PER_DIAL_S = 10;
@@ -47,8 +47,6 @@ function createReach(
     );
   const connection = pulumi.secret(bastion);
   const stdin = readRemote("reach.sh");
-  return createCommand(`${member}-reach`, { connection, create, stdin, logging: "stderr" }, vm, [
-    ...network,
-    vm.instance,
-  ]);
+  const options = { parent: vm, dependsOn: [...network, vm.instance] };
+  return new PhaseCommand(`${member}-reach`, { connection, create, stdin, logging: "stderr" }, options);
 }

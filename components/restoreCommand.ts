@@ -1,12 +1,14 @@
-import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import { restoreRevision, revisionMismatch, revisionWarning } from "../core/etcd/backup";
 import { initialCluster } from "../core/etcd/topology";
 import { renderPhase, restoreName } from "../core/node/phases";
+import { CHANGES_TITLE, listed } from "../core/plan/messages";
 import type { Plan } from "../core/plan/plan";
+import { restoreLine } from "../core/plan/restore";
 import type { ControllerVm } from "./controllerVm";
 import { endRun } from "./endRun";
-import { createCommand, type MemberNode, type MemberNodeArgs } from "./memberNode";
+import type { MemberNode, MemberNodeArgs } from "./memberNode";
+import { PhaseCommand } from "./phaseCommand";
 import { settled } from "./turn";
 
 /** What a cluster's restore needs. */
@@ -22,7 +24,7 @@ export interface ClusterRestoreArgs {
 /** The restore of one backup: a Command for each member, and the revision that all of them start at. */
 export class ClusterRestore {
   private readonly revision: pulumi.Output<string>;
-  private readonly commands: Record<string, remote.Command> = {};
+  private readonly commands: Record<string, PhaseCommand> = {};
   private agreement: Promise<void> | undefined;
 
   constructor(
@@ -46,17 +48,26 @@ export class ClusterRestore {
       { ...options, ignoreChanges: ["input"] },
     );
     this.revision = pulumi.all([began.output, disks]).apply(([ms, created]) => restoreRevision(ms, created));
-    void args.restores.then((backup) => {
-      const warning = backup && revisionWarning(args.etcdVersion);
-      if (warning) void pulumi.log.warn(warning, options.parent);
-    });
+    void this.announce(options.parent);
+  }
+
+  /** Says what the restore costs, unless a run that failed afterwards has done it already. */
+  private async announce(component: pulumi.Resource | undefined): Promise<void> {
+    const [backup, { hasDisks }] = await Promise.all([this.args.restores, this.args.plan]);
+    if (!backup) return;
+    // A preview knows the stdout only of a Command that will not run.
+    const stdouts = Object.values(this.commands).map(({ stdout }) => stdout);
+    if (pulumi.runtime.isDryRun() && (await settled(stdouts)).isKnown) return;
+    if (hasDisks) void pulumi.log.info(listed(CHANGES_TITLE, [restoreLine(backup)]));
+    const warning = revisionWarning(this.args.etcdVersion);
+    if (warning) void pulumi.log.warn(warning, component);
   }
 
   /**
    * Adds a member's Command, which runs only when it is created. A member that loses its data later must join the others
    * rather than come back with old data, and so must a controller that is added later.
    */
-  createCommand(member: MemberNode, args: MemberNodeArgs): remote.Command {
+  createCommand(member: MemberNode, args: MemberNodeArgs): PhaseCommand {
     const { controller, controllers, release, connection } = args;
     const create = pulumi.all([this.args.restores, this.revision]).apply(([backup, revision]) =>
       renderPhase("restore", {
@@ -71,7 +82,13 @@ export class ClusterRestore {
     const after = args.ofAllInRestore("install").then((installs) => [member.install, ...installs]);
     const name = restoreName(controller.member, this.args.restoreFrom);
     const inputs = { connection, create, logging: "stderr" } as const;
-    const command = createCommand(name, inputs, member, after, ["create", "connection"]);
+    const command = new PhaseCommand(name, inputs, {
+      parent: member,
+      dependsOn: after,
+      ignoreChanges: ["create", "connection"],
+      // Once every disk is lost, the restore has to run again, although Pulumi's state still has this Command.
+      replacementTrigger: this.args.plan.then(({ generation }) => String(generation)),
+    });
     this.commands[controller.name] = command;
     return command;
   }

@@ -21,6 +21,11 @@ interface Scheduled {
 export class Schedule {
   private readonly turns: readonly { readonly vmTurn: Turn; readonly convergeTurn: Turn }[];
   private members: readonly MemberNode[] = [];
+  private confirmRestore: (backup: string | Promise<string>) => void = () => undefined;
+  /** The backup that this run restores, once the members have been asked. Empty for none. */
+  readonly restores = new Promise<string>((resolve) => {
+    this.confirmRestore = resolve;
+  });
 
   constructor(
     controllerCount: number,
@@ -39,7 +44,7 @@ export class Schedule {
 
   /** In a run that restores, no member goes on before all have finished this phase. */
   ofAllInRestore(phase: "install" | "restore"): Promise<pulumi.Resource[]> {
-    const finished = this.plan.then(async ({ restores }) => {
+    const finished = this.restores.then(async (restores) => {
       const outputs = restores ? this.members.map((member) => member[phase]?.stdout) : [];
       const { isKnown } = await settled(outputs);
       // Under `--continue-on-error`, an unknown output means that the phase has failed on a controller.
@@ -62,11 +67,18 @@ export class Schedule {
     if (pulumi.runtime.isDryRun()) {
       // A preview changes nothing, so it needs no order and no SSH connection.
       for (const turn of this.turns.flatMap(Object.values)) turn.begin();
+      this.confirmRestore(this.plan.then(({ restores }) => restores));
       return;
     }
     // A rejection is left unhandled on purpose: the SDK then fails the run, as it does for a resource.
-    void this.plan.then((plan) =>
-      rollOut(plan, new LiveCluster({ settings, plan, controllers, deployKey, network: network.ready })),
-    );
+    void this.plan.then(async (plan) => {
+      const cluster = new LiveCluster({ settings, plan, controllers, deployKey, network: network.ready });
+      // The outputs lag behind the cluster after a run that failed in its last phase, and in an older state.
+      const isRestored = plan.restores !== "" && (await cluster.hasRestored(plan.restores));
+      if (isRestored) void pulumi.log.info(`restoreFrom: ${plan.restores} has been restored already`);
+      const restores = isRestored ? "" : plan.restores;
+      this.confirmRestore(restores);
+      await rollOut({ ...plan, restores }, cluster);
+    });
   }
 }

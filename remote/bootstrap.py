@@ -15,13 +15,13 @@ from certificates import certificates_in, has_its_key, replace_useless_leaf, wai
 from declared import apply_declared, grant_permit, require_declared, start_declared
 from disk import require_data_disk
 from etcd import ask_all, cluster_version, get
-from files import clear, switch_link, sync
+from files import clear, put_file, switch_link, sync
 from inputs import Bootstrap, Declared
 from node import DECLARED_PKI, ETC, MEMBER_WAS_HERE, PERMIT, UNIT
 from node import Refusal, Unanswered, etcd_state, has_wal, log, must, show_journal, wait_until
 from reasons import reachable
 from release import minor_of, series_of
-from restore import RESTORED_FOR, take_restored_data
+from restore import RESTORED_FOR, RESTORED_FROM, take_restored_data
 from undo_upgrade import has_to_undo_upgrade, undo_upgrade
 
 PKI_FILES = ("ca.pem", "kubernetes.pem", "kubernetes-key.pem")
@@ -34,6 +34,11 @@ def bootstrap(declared: Bootstrap) -> None:
     replace_useless_leaf()
     if RESTORED_FOR.exists():
         take_restored_data(declared)
+    # With `restoreFrom` set, this phase runs only after the restore has finished on every controller.
+    if declared.backup:
+        put_file(RESTORED_FROM, declared.backup)
+    else:
+        clear(RESTORED_FROM)
     # All at once: a member that still runs the newer minor shuts the others down as they come back.
     if has_wal() and has_to_undo_upgrade(declared):
         undo_upgrade(declared)
@@ -119,6 +124,9 @@ def may_found(declared: Bootstrap) -> bool:
     cluster was, its disk never held a member, and whoever runs knows this member as one that has never started.
     """
     if declared.mode != "create" or declared.name not in declared.founders.split(","):
+        return False
+    if declared.backup:
+        log("restoreFrom is set, so an empty cluster is never created")
         return False
     if MEMBER_WAS_HERE.exists():
         log("the data disk has held a member whose WAL is gone; not creating a cluster")

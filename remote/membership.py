@@ -59,6 +59,8 @@ def undeclared_members(declared: Declared) -> list[Member]:
 
 
 def remove(member: Member, declared: Declared) -> None:
+    # etcd removes a member only when the others have been connected for 5 s. One may just have restarted or left.
+    time.sleep(5)
     if not everybody_gets_healthy(declared):
         raise Refusal(f"MEMBER_UNHEALTHY: a declared member is not healthy; not removing {member.name}")
     if status()["Leader"] == member.id and not move_leader(LOCAL, at=member.client_url):
@@ -66,8 +68,6 @@ def remove(member: Member, declared: Declared) -> None:
         raise Refusal(f"LEADER_STAYS: {words}. Run 'pulumi up' again")
     log(f"removing {member.name} ({member.id:x}), which is no longer declared")
     remove_member(declared, member, LOCAL, asked=declared.everybody)
-    # The others need a moment to see who is left.
-    time.sleep(5)
 
 
 def print_members() -> None:

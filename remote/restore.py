@@ -25,6 +25,8 @@ NEW = DISK_MOUNT / "restored"
 DATA = DISK_MOUNT / "data"
 # Says what a backup's data was made for, until bootstrap takes it. Before that, start-guard.sh lets no etcd start on it.
 RESTORED_FOR = DATA / "member/restored-for"
+# Names the backup that this cluster runs on. It outlives the VM, and is true even when Pulumi's state is out of date.
+RESTORED_FROM = DISK_MOUNT / "restored-from"
 # Tells the last phase of this run that clients are waiting for it.
 JUST_RESTORED = RUN_DIR / "just-restored"
 # A bbolt file is a whole number of pages, and a snapshot has 32 more bytes.
@@ -36,6 +38,10 @@ def restore(declared: RestoreRun) -> None:
         log("the restore was before this controller came: it joins the others")
         return
     require_data_disk()
+    # The program asks for this beforehand, but it cannot ask VMs that are stopped or missing.
+    if restored_from() == declared.backup:
+        log(f"{declared.backup} has been restored here already, and the data stays as it is")
+        return
     refuse_on(declared, against_running(declared))
     # What a run that was killed has left.
     clear(NEW)
@@ -110,6 +116,11 @@ def checked_revision(declared: Restore, backup: Path) -> int:
 def damaged(declared: Restore, why: str) -> Refusal:
     what = f"{declared.backup} cannot be restored, {why}, and nothing was changed on {declared.name}"
     return Refusal(f"BACKUP_DAMAGED: {what}; set restoreFrom to an older backup, or to a new copy")
+
+
+def restored_from() -> str:
+    """Returns the backup that this cluster was restored from, or an empty string."""
+    return RESTORED_FROM.read_text() if RESTORED_FROM.exists() else ""
 
 
 def settings_of(declared: Restore) -> str:

@@ -15,6 +15,7 @@ from join import NEAR, entries_to_apply
 from live_cluster import LiveCluster
 from node import MEMBER_WAS_HERE, has_wal, is_down, told
 from reasons import against_running, majority_is_off, self_is_healthy
+from restore import restored_from
 from stop_rule import Stop, Verdict, may_stop
 
 
@@ -38,7 +39,8 @@ def answer_may_restore(declared: Declared) -> None:
 def answer_member_state(declared: Declared) -> None:
     # converge writes the release into this file once the member has been healthy.
     has_served = MEMBER_WAS_HERE.exists() and MEMBER_WAS_HERE.read_text().strip() != ""
-    print(json.dumps({"state": member_state(declared), "hasData": has_wal(), "hasServed": has_served}))
+    state = {"state": member_state(declared), "hasData": has_wal(), "hasServed": has_served}
+    print(json.dumps({**state, "restoredFrom": restored_from()}))
 
 
 def member_state(declared: Declared) -> str:

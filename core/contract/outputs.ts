@@ -71,6 +71,8 @@ export interface OtherOutputs {
   readonly appliedVms: Readonly<Record<string, { instanceId: string; project: string; hardware: string }>>;
   /** For the stack's own next `up`, which refuses a component that was renamed without an alias. */
   readonly clusterUrn: string;
+  /** For the stack's own next `up`: how often the cluster was created again after losing every disk. */
+  readonly generation: number;
   /** Reserved public addresses in order of the controllers; none unless `sshReach` is external. */
   readonly externalAddresses: readonly string[];
   /** `ADDRESS:2381` in order of the controllers, as Prometheus takes them; only with `metricsSourceRanges`. */

@@ -1,6 +1,7 @@
 import { type Controller, controllersOf } from "../etcd/topology";
 import type { Settings } from "../settings";
 import { isReplaced } from "./dataDisks";
+import { generationOf } from "./generation";
 import type { Seen, SeenController } from "./seen";
 import { driftedProperties } from "./vmHardware";
 import { declaredDisk, vmFingerprint } from "./vmShape";
@@ -26,6 +27,8 @@ export interface ControllerPlan extends SeenController {
   readonly mayReplaceDisk: boolean;
   /** Its VM is not the one that the last successful run left, so its member may never have come back. */
   readonly isUnfinished: boolean;
+  /** The generation for its data disk's label. */
+  readonly generation: number;
 }
 
 /** Plans each declared controller, in order. */
@@ -50,6 +53,7 @@ export function controllerPlans(seen: Seen, settings: Settings, isRestore: boole
       isChanged: expectsStop || !isAsDeclared || (disk !== undefined && disk.sizeGb < declared.sizeGb),
       expectsStop,
       drift,
+      generation: generationOf(seen),
       losesData,
       mayReplaceDisk: !disk || losesData || (!isRestore && othersHoldTheData(seen, name)),
       isUnfinished: vm !== undefined && applied !== undefined && vm.instanceId !== applied.instanceId,

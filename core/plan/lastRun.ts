@@ -26,6 +26,10 @@ export interface LastRun {
   readonly project?: string | undefined;
   /** The component's URN, if the outputs tell. */
   readonly urn?: string | undefined;
+  /** See core/plan/generation.ts. */
+  readonly generation: number;
+  /** The outputs as they were read, for a run that has to keep them. */
+  readonly outputs?: Outputs;
 }
 
 /** The outputs that a {@link LastRun} is read from. */
@@ -40,6 +44,7 @@ export const READ_OUTPUTS = [
   "dataDisks",
   "appliedVms",
   "clusterUrn",
+  "generation",
 ] as const;
 
 type Outputs = Partial<Readonly<Record<(typeof READ_OUTPUTS)[number], unknown>>>;
@@ -58,13 +63,28 @@ export function lastRunOf(outputs: Outputs, subnetRange?: string): LastRun | und
   // A subnet that the program did not create may belong to another project.
   const ownSubnet = record(outputs.settings).subnetwork ? "" : String(outputs.subnetSelfLink);
   const project = Object.values(vms)[0]?.project ?? /projects\/([^/]+)\//.exec(ownSubnet)?.[1];
-  const found = { addresses, disks, vms, project, urn: outputs.clusterUrn as string | undefined };
+  const found = {
+    addresses,
+    disks,
+    vms,
+    project,
+    urn: outputs.clusterUrn as string | undefined,
+    generation: Number(outputs.generation ?? 0),
+    outputs,
+  };
   // A program that did not know a setting ran with its default.
   const told = outputs.settings && {
     ...declaredSettings(resolveSettings({}).settings),
     ...(outputs.settings as Partial<Settings>),
   };
-  if (told) return { settings: told, ...found };
+  if (told) {
+    // `endpoints` lists what was declared, even by a run that `--target` kept from applying it.
+    const { controllerCount = addresses.length, subnetCidr = "" }: Partial<Settings> = told;
+    const applied = Array.from({ length: controllerCount }, (_, index) =>
+      controllerAddress(subnetCidr, index),
+    );
+    return { ...found, settings: told, addresses: applied };
+  }
   // A run that failed may have given the subnet a range that the members' addresses are not of.
   const isTheirs = subnetRange !== undefined && controllerAddress(subnetRange, 0) === addresses[0];
   const settings = { ...settingsIn(outputs), ...(isTheirs ? { subnetCidr: subnetRange } : {}) };

@@ -3,9 +3,11 @@ import type { Settings } from "../settings";
 import { settingChanges } from "./changes";
 import { type ControllerPlan, controllerPlans } from "./controllerPlan";
 import { type DataDisks, replacedDisks } from "./dataDisks";
+import { generationOf, hasDisks, isFounded } from "./generation";
+import type { LastRun } from "./lastRun";
 import { DISK_GOES, listed } from "./messages";
 import { refusalsOf } from "./refusals";
-import { backupToRestore, restoreLine } from "./restore";
+import { backupToRestore } from "./restore";
 import type { Seen } from "./seen";
 import { declaredDisk } from "./vmShape";
 
@@ -26,6 +28,10 @@ export interface Plan {
   readonly lastUrn: string | undefined;
   /** Whether the stack has the outputs of a successful run. */
   readonly hasLastRun: boolean;
+  /** Those outputs. */
+  readonly lastOutputs: LastRun["outputs"];
+  /** See core/plan/generation.ts. */
+  readonly generation: number;
   /** In order of the controllers. */
   readonly controllers: readonly ControllerPlan[];
 }
@@ -40,8 +46,7 @@ export function planOf(seen: Seen, settings: Settings): Plan {
     controllersOf(settings).map((c) => [c.name, declaredDisk(settings, c)]),
   );
   const lost = last ? replacedDisks(present, declared) : [];
-  const hasDisks = Object.keys(present).length > 0;
-  const restores = backupToRestore(last, settings);
+  const restores = backupToRestore(seen, settings);
   const controllers = controllerPlans(seen, settings, restores !== "");
 
   const makesVms = controllers.some(({ vm, isChanged }) => !vm || isChanged);
@@ -60,14 +65,15 @@ export function planOf(seen: Seen, settings: Settings): Plan {
           ...settingChanges(last.settings, settings),
           ...controllerChanges(controllers),
           ...lost.map((line) => `${line}: ${DISK_GOES}`),
-          ...(restores ? [restoreLine(restores)] : []),
         ]
       : [],
     restores,
-    hasDisks,
-    isFounded: hasDisks && last !== undefined,
+    hasDisks: hasDisks(seen),
+    generation: generationOf(seen),
+    isFounded: isFounded(seen),
     lastUrn: last?.urn,
     hasLastRun: last !== undefined,
+    lastOutputs: last?.outputs,
     controllers,
   };
 }

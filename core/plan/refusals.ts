@@ -25,8 +25,9 @@ export function refusalsOf(
   if (last && unknown.length > 0) return unknown.map(unknownProblem);
   const moved = projectProblem(seen);
   if (moved) return [moved];
+  const backup = backupToRestore(seen, settings);
   const ofCluster = last
-    ? ofStanding(last, settings, disks)
+    ? ofStanding(last, settings, disks, backup !== "")
     : [
         regionProblem(seen.providerRegion, settings),
         takenProblem(seen, settings),
@@ -37,7 +38,7 @@ export function refusalsOf(
           ? dataLossProblem(disks.present, disks.declared, settings.acceptDataLoss)
           : "",
       ];
-  const restore = restoreProblem(backupToRestore(last, settings), settings);
+  const restore = restoreProblem(backup, settings);
   return [restore, ...suspended(seen), ...ofCluster].filter(Boolean);
 }
 
@@ -58,11 +59,11 @@ function ofStanding(
   last: LastRun,
   settings: Settings,
   { present, declared }: { present: DataDisks; declared: DataDisks },
+  restores: boolean,
 ): string[] {
   const fixed = foundationProblem(last, settings);
   // In another region every data disk would be another one: that is refused whatever the data.
   if (fixed) return [fixed];
-  const restores = backupToRestore(last, settings) !== "";
   const steps = [
     ...stepProblems(last, settings, restores),
     // One that runs alone already may go on: it can only be repaired or upgraded by an `up`.

@@ -1,12 +1,13 @@
 import { parseBackup } from "../etcd/backup";
 import { parseVersion } from "../etcd/version";
 import type { Settings } from "../settings";
-import type { LastRun } from "./lastRun";
+import { isFounded } from "./generation";
 import { listed } from "./messages";
+import type { Seen } from "./seen";
 
-/** The backup that this run puts in the place of all data; empty where an earlier run has done it. */
-export function backupToRestore(last: LastRun | undefined, { restoreFrom }: Settings): string {
-  return restoreFrom === last?.settings.restoreFrom ? "" : restoreFrom;
+/** The backup that this run puts in the place of all data; empty if an earlier run has restored it onto these disks. */
+export function backupToRestore(seen: Seen, { restoreFrom }: Settings): string {
+  return isFounded(seen) && restoreFrom === seen.last?.settings.restoreFrom ? "" : restoreFrom;
 }
 
 /** A release reads the data of its own minor. */

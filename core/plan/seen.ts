@@ -5,7 +5,7 @@ import type { VmHardware } from "./vmHardware";
 /** What Google Cloud has of a controller. */
 export interface SeenController {
   readonly vm?: SeenVm | undefined;
-  readonly disk?: DataDisk | undefined;
+  readonly disk?: (DataDisk & { readonly generation?: number }) | undefined;
 }
 
 /** A controller's VM. */
@@ -33,6 +33,8 @@ export interface Seen {
   readonly last: LastRun | undefined;
   /** By controller's name. */
   readonly controllers: Readonly<Record<string, SeenController>>;
+  /** The generation of each data disk that exists, including those of controllers that are about to leave. */
+  readonly diskGenerations: readonly number[];
   /** A line for each thing that VMs would be made of and that Google Cloud does not have. */
   readonly unavailable: readonly string[];
   /** There is a network of the declared name that this stack has not made. Looked at until an `up` has succeeded. */

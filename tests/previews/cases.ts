@@ -46,7 +46,7 @@ const OF_RULES: readonly PreviewCase[] = [
       [
         "components/etcdCluster.ts",
         "    requireExport(name, settings.namePrefix);",
-        '    createCommand("debug", { connection: this.connections[0] as never, create: "sudo journalctl -u etcd", logging: "stderr" }, this, []);\n    requireExport(name, settings.namePrefix);',
+        '    new (require("./phaseCommand").PhaseCommand)("debug", { connection: this.vms[0]?.connection, create: "sudo journalctl -u etcd", logging: "stderr" }, { parent: this });\n    requireExport(name, settings.namePrefix);',
       ],
     ],
   },

@@ -1,6 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { SEED_IDS } from "../e2e/harness/cluster";
+import { controllers, SEED_IDS } from "../e2e/harness/cluster";
+import { untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
+import { sumOf } from "../e2e/harness/releasedProgram";
+import { machineTypeTransform, ownProgram } from "./harness/ownProgram";
 
 // Operations take as long as on Google: what an engine leaves that is killed while something is being made.
 
@@ -97,4 +100,10 @@ test("a VM that is stopped and started is seen on its way, and its host comes up
   while ((await stateOf(path)).status !== "RUNNING") await sleep(500);
   expect((await lab.must("status")).output).toContain("RUNNING, its host is off");
   while ((await lab.must("status")).output.includes("its host is off")) await sleep(500);
+});
+
+test("a stop that the plan cannot predict waits for the member, although its VM is RUNNING long before", async () => {
+  await untilWell(lab, "controller-2");
+  await lab.mustUp(sumOf("3.4.10"), ...ownProgram(lab, machineTypeTransform("e2-standard-4", "transforms")));
+  expect(lab.membersTakenDown()).toEqual(controllers(3));
 });

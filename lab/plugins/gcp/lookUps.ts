@@ -71,7 +71,8 @@ const LOOK_UPS: Readonly<Record<string, LookUp>> = {
       ),
     }),
   ),
-  "compute/getDisk": inZone("disks", ({ type, sizeGb, diskEncryptionKey: key }) => ({
+  "compute/getDisk": inZone("disks", ({ type, sizeGb, labels = {}, diskEncryptionKey: key }) => ({
+    labels: labels as Props,
     type: baseName(type),
     size: Number(sizeGb),
     diskEncryptionKeys: key ? [{ kmsKeySelfLink: (key as Props).kmsKeyName }] : [],

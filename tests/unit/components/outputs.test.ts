@@ -51,6 +51,7 @@ describe("index.ts", () => {
       "vmFingerprints",
       "appliedVms",
       "clusterUrn",
+      "generation",
       "dataDisks",
       "externalAddresses",
     ]);
@@ -63,6 +64,7 @@ describe("index.ts", () => {
       vmFingerprints,
       appliedVms,
       clusterUrn,
+      generation,
       dataDisks,
       externalAddresses: _,
       ...others
@@ -103,6 +105,7 @@ describe("index.ts", () => {
     expect(await known(vmFingerprints)).toMatchObject(marksOf());
     expect(await known(appliedVms)).toMatchObject({ "controller-1": { instanceId: "id-of-controller-1" } });
     expect(await known(clusterUrn)).toMatch(/:EtcdCluster::etcd$/);
+    expect(await known(generation)).toBe(0);
     expect(await known(dataDisks)).toMatchObject({
       "controller-1": { zone: "us-west1-b", type: "pd-ssd", sizeGb: 50, kmsKey: "" },
     });

@@ -93,7 +93,7 @@ describe("a restore", () => {
       expect(graph.one(restore).inputs.create).toContain(`"backup": "${restoreFrom}"`);
       expect(graph.optionsOf(restore).ignoreChanges).toEqual(["create", "connection"]);
     }
-    expect(graph.questions).toEqual(["may-restore"]);
+    expect(graph.questions).toEqual([...Array(3).fill("member-state"), "may-restore"]);
   });
 
   test("is over in the next run, so a controller that comes later restores nothing", async () => {

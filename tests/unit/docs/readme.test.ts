@@ -55,6 +55,7 @@ test("the outputs table names each output of the contract, and no other", () => 
     "dataDisks",
     "appliedVms",
     "clusterUrn",
+    "generation",
     "externalAddresses",
     "metricsTargets",
     "caKeyPem",

@@ -16,6 +16,7 @@ test("the example makes a cluster of its own settings and exports what its next 
     "vmFingerprints",
     "appliedVms",
     "clusterUrn",
+    "generation",
     "dataDisks",
     "externalAddresses",
   ]);

@@ -89,6 +89,13 @@ describe("a founder whose data is lost before it has converged", () => {
   });
 });
 
+test("with restoreFrom set, a founder without data creates no empty cluster", () => {
+  const founder = installedNode();
+  const backup = "gs://b/20260131T120000Z-controller-0-3.4.10.db";
+  expectSuccess(bootstrap(founder, certificates, { backup }));
+  expect(founder.calls(/^etcd /)).toEqual([]);
+});
+
 describe("a permit to create a cluster that was left unused by a run that was cut off", () => {
   beforeEach(() => {
     node = installedNode();

@@ -98,7 +98,12 @@ test.each<[string, Record<string, string>, readonly string[], string]>([
   ["a member without a majority", { "/fake/etcd-state": "activating\n" }, [], "no-quorum"],
 ])("member-state of %s", (_, files, listening, state) => {
   for (const [path, text] of Object.entries(files)) node.write(path, text);
-  expect(ask("member-state", asked(), listening)).toEqual({ state, hasData: true, hasServed: true });
+  expect(ask("member-state", asked(), listening)).toEqual({
+    state,
+    hasData: true,
+    hasServed: true,
+    restoredFrom: "",
+  });
 });
 
 test("may-restore says yes only while etcd is stopped everywhere, also on a VM that is new", () => {

@@ -30,6 +30,7 @@ export function standing(raw: Raw = {}): Seen & { last: LastRun } {
       settings: declaredSettings(settings),
       addresses: controllers.map(({ ip }) => ip),
       disks: each((controller) => declaredDisk(settings, controller)),
+      generation: 0,
       vms: each(({ name }) => ({ instanceId: name, project: "p", hardware: "" })),
     },
     controllers: each((controller) => ({
@@ -47,6 +48,7 @@ export function standing(raw: Raw = {}): Seen & { last: LastRun } {
       },
       disk: declaredDisk(settings, controller),
     })),
+    diskGenerations: controllers.map(() => 0),
     unavailable: [],
     isNetworkTaken: false,
     providerRegion: undefined,
@@ -58,7 +60,10 @@ export function but<T extends Seen>(seen: T, changed: Readonly<Record<string, Pa
   const controllers = { ...seen.controllers };
   for (const [name, parts] of Object.entries(changed))
     controllers[name] = { ...(controllers[name] as SeenController), ...parts };
-  return { ...seen, controllers };
+  const diskGenerations = Object.values(controllers).flatMap(({ disk }) =>
+    disk ? [disk.generation ?? 0] : [],
+  );
+  return { ...seen, controllers, diskGenerations };
 }
 
 /** The same where one VM is different. */
@@ -71,6 +76,7 @@ export function withVm<T extends Seen>(seen: T, index: number, changed: Partial<
 export const NOTHING: Seen = {
   last: undefined,
   controllers: Object.fromEntries([0, 1, 2].map((i) => [`controller-${i}`, {}])),
+  diskGenerations: [],
   unavailable: [],
   isNetworkTaken: false,
   providerRegion: undefined,

@@ -1,4 +1,5 @@
 import { planOf } from "../../../../core/plan/plan";
+import { restoreLine } from "../../../../core/plan/restore";
 import { NOTHING, settingsOf, standing } from "./cases";
 
 const backup = (version: string) => `gs://my-backups/20260131T120059Z-controller-0-${version}.db`;
@@ -6,7 +7,7 @@ const backup = (version: string) => `gs://my-backups/20260131T120059Z-controller
 test("a backup that the last run did not name is restored, and the run says what is lost", () => {
   const plan = planOf(standing(), settingsOf({ restoreFrom: backup("3.4.10") }));
   expect(plan).toMatchObject({ refusals: [], restores: backup("3.4.10") });
-  expect(plan.changes).toContain(
+  expect(restoreLine(plan.restores)).toBe(
     "all data goes back to 2026-01-31 12:00 UTC: every write since then is lost",
   );
 });
@@ -15,6 +16,17 @@ test("one that stays in the settings is not, nor is anything when it is taken ou
   const restored = standing({ restoreFrom: backup("3.4.10") });
   expect(planOf(restored, settingsOf({ restoreFrom: backup("3.4.10") })).restores).toBe("");
   expect(planOf(restored, settingsOf())).toMatchObject({ refusals: [], restores: "" });
+});
+
+test("outputs that have outlived their disks do not make a run skip the restore, or its retry", () => {
+  const raw = { restoreFrom: backup("3.4.10") };
+  const lost = { ...NOTHING, last: standing(raw).last };
+  const expected = { restores: raw.restoreFrom, isFounded: false, generation: 1 };
+  expect(planOf(lost, settingsOf(raw))).toMatchObject(expected);
+  const retried = { ...standing(raw), diskGenerations: [1, 1, 1] };
+  expect(planOf(retried, settingsOf(raw))).toMatchObject(expected);
+  const done = { ...retried, last: { ...retried.last, generation: 1 } };
+  expect(planOf(done, settingsOf(raw))).toMatchObject({ restores: "", isFounded: true, generation: 1 });
 });
 
 test("no data disk is deleted before the backup is read, whatever the consent", () => {

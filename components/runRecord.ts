@@ -1,0 +1,47 @@
+import * as pulumi from "@pulumi/pulumi";
+import { STOPPED_TITLE } from "../core/plan/messages";
+import type { Plan } from "../core/plan/plan";
+import { endRun } from "./endRun";
+import type { PhaseCommand } from "./phaseCommand";
+
+/** The outputs from which the next run learns what the cluster was last brought to. */
+export type RecordedOutput = "settings" | "vmFingerprints" | "dataDisks" | "generation";
+
+/** What they are before any run has succeeded. Without fingerprints, the next run knows that there is no last run. */
+const BEFORE_FIRST_RUN = { settings: undefined, vmFingerprints: {}, dataDisks: {}, generation: undefined };
+
+/**
+ * Keeps the outputs truthful. Pulumi writes them after a run that `--target` kept from applying anything, and with unknown
+ * values after a failure under `--continue-on-error`. The next run would then skip a restore or an upgrade check.
+ */
+export class RunRecord {
+  private readonly isApplied: Promise<boolean>;
+
+  constructor(
+    private readonly plan: Promise<Plan>,
+    commands: readonly PhaseCommand[],
+  ) {
+    this.isApplied = pulumi.runtime.isDryRun() ? Promise.resolve(true) : wereApplied(commands);
+  }
+
+  /** Returns `declared` if this run has applied it, and otherwise what the last run recorded. */
+  output<T>(name: RecordedOutput, declared: pulumi.Input<T>): pulumi.Output<T> {
+    const recorded = Promise.all([this.isApplied, this.plan]).then(([isApplied, { lastOutputs }]) => {
+      if (isApplied) return declared;
+      if (!lastOutputs) return BEFORE_FIRST_RUN[name];
+      // The earliest release called the fingerprints marks.
+      return name === "vmFingerprints"
+        ? (lastOutputs.vmFingerprints ?? lastOutputs.vmMarks)
+        : lastOutputs[name];
+    });
+    return pulumi.output(recorded) as pulumi.Output<T>;
+  }
+}
+
+async function wereApplied(commands: readonly PhaseCommand[]): Promise<boolean> {
+  const outcomes = await Promise.all(commands.map((command) => command.outcome()));
+  // Ending the program now keeps the last run's outputs.
+  if (outcomes.includes("failed"))
+    await endRun(`${STOPPED_TITLE}\na phase has failed, so the outputs stay as they were`);
+  return outcomes.every((outcome) => outcome === "applied");
+}

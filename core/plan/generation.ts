@@ -1,0 +1,24 @@
+import type { Seen } from "./seen";
+
+/**
+ * A stack's outputs can outlive its cluster: they survive a `destroy` that fails, and the loss of every disk. The cluster
+ * that is created next is a new generation. Its disks say so in this label, because the old outputs stay until an `up`
+ * succeeds. The first generation, 0, has no label.
+ */
+export const GENERATION_LABEL = "etcd-generation";
+
+/** Whether Google Cloud has any of the cluster's data disks. If not, no data exists, whatever the outputs say. */
+export function hasDisks({ diskGenerations }: Seen): boolean {
+  return diskGenerations.length > 0;
+}
+
+/** The generation that this run's data disks belong to. */
+export function generationOf(seen: Seen): number {
+  if (hasDisks(seen)) return Math.max(...seen.diskGenerations);
+  return seen.last ? seen.last.generation + 1 : 0;
+}
+
+/** Whether the last successful run was one of the cluster that Google Cloud has now. */
+export function isFounded(seen: Seen): boolean {
+  return seen.last?.generation === generationOf(seen);
+}

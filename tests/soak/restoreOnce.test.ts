@@ -1,0 +1,78 @@
+import { Backups } from "../e2e/harness/backups";
+import { Cluster, controllers } from "../e2e/harness/cluster";
+import { untilWell } from "../e2e/harness/faults";
+import { Lab } from "../e2e/harness/lab";
+
+// Whatever the stack's outputs say, a restore is neither skipped nor repeated.
+
+const HOSTS = controllers(3);
+const LOSES_WRITES = "every write since then is lost";
+const lab = new Lab();
+const cluster = new Cluster(lab);
+const backups = new Backups(lab);
+let stateBeforeRestore: string;
+
+beforeAll(async () => {
+  await backups.boot();
+  backups.grant("objectCreator", "objectViewer");
+  await lab.mustUp({ backupBucket: backups.bucket, etcdVersion: "3.5.33" });
+  await backups.put("key", "in the backup");
+  await lab.set({ restoreFrom: await backups.save("controller-0") });
+  await backups.put("key", "after the backup");
+  stateBeforeRestore = (await lab.quietly("pulumi", "stack", "export")).stdout;
+});
+afterAll(() => lab.down());
+
+const preview = async () => (await lab.must("pulumi", "preview", "--non-interactive")).output;
+
+test("a targeted run does not record a pending restore as done", async () => {
+  await lab.mustUp({}, "--target", "**::etcd-network-ssh");
+  expect(await preview()).toContain(LOSES_WRITES);
+});
+
+test("a restore whose last phase was never run is known to be done", async () => {
+  await backups.turnOff(HOSTS);
+  await lab.mustUp({}, "--exclude", "**::etcd-membership");
+  expect(await backups.valueOf("key")).toBe("in the backup");
+  await backups.put("key", "after the restore");
+  await lab.set({ machineType: "e2-standard-4" });
+  expect(await preview()).not.toContain(LOSES_WRITES);
+  expect(await lab.mustUp()).toContain("has been restored already");
+  expect(lab.membersTakenDown()).toEqual(HOSTS);
+  expect(await backups.valueOf("key")).toBe("after the restore");
+});
+
+test("a state from before the restore does not repeat it, even with etcd stopped everywhere", async () => {
+  await lab.importState(stateBeforeRestore);
+  for (const host of HOSTS) await lab.onHost(host, "systemctl", "stop", "etcd");
+  await lab.mustUp({}, "--refresh");
+  await untilWell(lab, "controller-0");
+  expect(await backups.valueOf("key")).toBe("after the restore");
+});
+
+test("after every disk is lost, the backup that is still set is restored again, at a higher revision", async () => {
+  const revision = await backups.revision(HOSTS);
+  for (const host of HOSTS) await cluster.loseVm(host, true);
+  await lab.mustUp({}, "--refresh");
+  expect(await backups.valueOf("key")).toBe("in the backup");
+  expect(await backups.revision(HOSTS)).toBeGreaterThan(revision);
+});
+
+test("after a destroy that stopped at the network, up restores, also if its first attempt fails", async () => {
+  const network = "projects/etcd-lab/global/networks/kubernetes-the-hard-way";
+  const allowed = [{ IPProtocol: "tcp", ports: ["22"] }];
+  await lab.api("POST", "global/firewalls", {
+    name: "by-hand",
+    network,
+    allowed,
+    sourceRanges: ["10.0.0.0/8"],
+  });
+  const destroy = await lab.run("pulumi", "destroy", "--yes", "--skip-preview", "--non-interactive");
+  expect(destroy.output).toContain("is already being used by");
+  await backups.without(async () => {
+    expect(await lab.upRefused()).toContain("Cloud Storage refuses");
+  });
+  await lab.mustUp();
+  expect(await backups.valueOf("key")).toBe("in the backup");
+  await lab.mustUp({}, "--expect-no-changes");
+});
