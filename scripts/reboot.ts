@@ -17,12 +17,13 @@ After a stop, run it again: it goes on with those that are left.`;
 
 const PAUSE_S = 5;
 const LIMIT_S = 900;
+const TERMINATED = 143;
 /** Tells this run's lock from that of another reboot. */
 const RUN = `reboot-${randomBytes(4).toString("hex")}`;
 
 /** What the command needs from outside; tests give their own. */
 export interface RebootIo extends VerifyIo {
-  /** Restarts a controller, or says why not. */
+  /** Restarts a controller, or says why not. Rejects if the controller does not answer. */
   readonly restart: (member: DeclaredMember, state: readonly StateResource[]) => Promise<string | undefined>;
   /** Releases the lock that `restart` has taken. */
   readonly unlock: (member: DeclaredMember, state: readonly StateResource[]) => Promise<void>;
@@ -53,21 +54,25 @@ export async function reboot(args: readonly string[], io: RebootIo): Promise<voi
   io.out("No controller waits for a restart.\n");
 }
 
-/** Waits while another run holds the lock. If that run restarts this very controller, there is nothing left to do. */
+/**
+ * Waits while another run holds the lock. That run may restart this very controller, which cuts the connection to it and
+ * leaves nothing to do.
+ */
 async function restartInTurn(
   member: DeclaredMember,
   state: readonly StateResource[],
   io: RebootIo,
 ): Promise<void> {
-  let refusal = await io.restart(member, state);
-  const isLocked = () => refusal?.includes("STOP_IN_PROGRESS") === true;
-  if (isLocked()) io.out(`${member.controller}: waiting for another run that is stopping a member\n`);
-  for (let waited = 0; isLocked() && waited < LIMIT_S; waited += PAUSE_S) {
-    const node = await untilBack(member, () => io.observe(member, state), io.pause);
-    if (waitsFor(node) === "") return;
-    refusal = await io.restart(member, state);
+  for (let waited = 0; ; waited += PAUSE_S) {
+    const refusal = await io.restart(member, state).catch((error: Error) => error);
+    if (refusal === undefined) return;
+    const mayPass = refusal instanceof Error || refusal.includes("STOP_IN_PROGRESS");
+    if (!mayPass || waited >= LIMIT_S) throw new Error(`${member.controller} was not restarted:\n${refusal}`);
+    const reason =
+      refusal instanceof Error ? `an answer (${refusal.message})` : "another run that is stopping a member";
+    if (waited === 0) io.out(`${member.controller}: waiting for ${reason}\n`);
+    if (waitsFor(await untilBack(member, () => io.observe(member, state), io.pause)) === "") return;
   }
-  if (refusal !== undefined) throw new Error(`${member.controller} was not restarted:\n${refusal}`);
 }
 
 async function untilBack(
@@ -110,6 +115,8 @@ async function restart(member: DeclaredMember, state: readonly StateResource[]):
     restartScript(member),
     120_000,
   );
+  // SIGTERM ends the phase without a word when the VM shuts down.
+  if (status === TERMINATED) throw new Error("it is shutting down");
   return status === 0 ? undefined : stderr.replace(/[^\n\x20-\x7e]/g, "?");
 }
 

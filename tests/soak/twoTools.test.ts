@@ -49,6 +49,6 @@ test("a lock from before a restore, which has another cluster's ID, holds nothin
 test("two reboots at once restart each controller once", async () => {
   await markForReboot();
   const runs = await Promise.all([lab.run("reboot"), lab.run("reboot")]);
-  expect(runs).toMatchObject([{ status: 0 }, { status: 0 }]);
+  expect(runs.filter(({ status }) => status !== 0)).toEqual([]);
   expect(lab.membersTakenDown().sort()).toEqual(HOSTS);
 });

@@ -17,6 +17,7 @@ beforeAll(() => {
 
 beforeEach(() => {
   node = running.copy();
+  node.write("/run/reboot-required", "");
 });
 
 function reboot(): RunResult {
@@ -41,6 +42,12 @@ test("the VM restarts while every other member is healthy, and until then says t
   expectSuccess(reboot());
   expect(restarts()).toBe(1);
   expect(node.exists("/run/etcd-node/reboot-begun")).toBe(true);
+});
+
+test("a VM that another run has restarted in the meantime does not restart again", () => {
+  node.remove("/run/reboot-required");
+  expectSuccess(reboot());
+  expect(restarts()).toBe(0);
 });
 
 test("nothing restarts while another member is not healthy", () => {
