@@ -74,7 +74,8 @@ export function questionScript(question: string, document: object): string {
   return renderNodeBundle(programFiles(), renderSentRun(question, document));
 }
 
-function verdictIn({ answer, reasons, warning }: Readonly<Record<string, unknown>>): Verdict {
+/** Checks a controller's answer. Exported for its test. */
+export function verdictIn({ answer, reasons, warning }: Readonly<Record<string, unknown>>): Verdict {
   return {
     answer: oneOf(ANSWERS, answer),
     reasons: Array.isArray(reasons) ? reasons.slice(0, 20).map(printable) : [],
@@ -88,10 +89,11 @@ function oneOf<T extends string>(allowed: readonly T[], value: unknown): T {
   return found;
 }
 
-/** A controller's words end up in terminals and CI logs, which obey control characters and `##[` commands. */
+/** A controller's words end up in terminals and CI logs, which obey control characters and workflow commands. */
 function printable(text: unknown): string {
   return String(text ?? "")
     .slice(0, 1_000)
     .replace(/[^\x20-\x7e]/g, "?")
-    .replaceAll("##[", "## [");
+    .replaceAll("##[", "## [")
+    .replace(/^ *::/, ": :");
 }

@@ -179,7 +179,7 @@ export class ControllerVm extends pulumi.ComponentResource {
         subnetwork: network.subnet.selfLink,
         ...labelled(this.args),
       },
-      // To replace the address, Pulumi first deletes the VM.
+      // To replace the address, Pulumi may first delete the VM.
       { parent: this, deleteBeforeReplace: true, dependsOn: waitingFor(this.args.turn) },
     );
   }

@@ -105,24 +105,24 @@ class LiveController implements ControllerSteps {
   async applyVm(): Promise<boolean> {
     const fateNow = await this.fate;
     this.parts.vmTurn.begin();
-    await this.succeeded(this.parts.vm.instanceId, "its VM");
+    const instanceId = await this.succeeded(this.parts.vm.instanceId, "its VM");
     const fate = await fateNow?.();
     if (fate === "not-running" && this.isRunning)
       await stop(
         `${this.name}: its VM is not running any more, so no further VM was touched. Run \`pulumi up\` again`,
       );
     this.isApplied = true;
-    this.isRunning = fate !== "not-running";
+    this.isRunning = instanceId !== undefined && fate !== "not-running";
     return fate === "restarted";
   }
 
-  bootstrapped(): Promise<void> {
-    return this.succeeded(this.parts.member.bootstrap.stdout, "its bootstrap");
+  async bootstrapped(): Promise<void> {
+    await this.succeeded(this.parts.member.bootstrap.stdout, "its bootstrap");
   }
 
-  converge(): Promise<void> {
+  async converge(): Promise<void> {
     this.parts.convergeTurn.begin();
-    return this.succeeded(this.parts.member.convergeCommand.stdout, "its converge");
+    await this.succeeded(this.parts.member.convergeCommand.stdout, "its converge");
   }
 
   memberState(): Promise<MemberState> {
@@ -163,7 +163,8 @@ class LiveController implements ControllerSteps {
   }
 
   async waitUntilServing(required: boolean): Promise<void> {
-    const problem = await this.recoveryProblem();
+    // `--target` can leave out a VM that is stopped or missing.
+    const problem = this.isRunning ? await this.recoveryProblem() : undefined;
     if (problem === undefined) return;
     const message = `${this.name}: SELF_UNHEALTHY: its member is not serving after its VM started: ${problem}`;
     if (required) await stop(`${message}. No further VM was touched: docs/operate/night.md`);
@@ -171,7 +172,6 @@ class LiveController implements ControllerSteps {
   }
 
   private async recoveryProblem(): Promise<string | undefined> {
-    if (!this.isRunning) return "its VM is not running";
     let deadline = Date.now() + this.cluster.parts.settings.sshDialErrorLimit * PER_DIAL_MS;
     let hasAnswered = false;
     for (;;) {
@@ -196,10 +196,14 @@ class LiveController implements ControllerSteps {
     await lookUpVm(this.name, this.parts.vm.controller.zone, this.parts.vm);
   }
 
-  /** Under `--continue-on-error`, Pulumi carries on after a failure, and only an unknown output shows it. */
-  private async succeeded(output: pulumi.Output<string>, what: string): Promise<void> {
-    if (!(await settled(output)).isKnown)
-      await stop(`${this.name}: ${what} failed, so no further member was touched`);
+  /**
+   * Under `--continue-on-error`, Pulumi carries on after a failure, and only an unknown output shows it.
+   *
+   * @returns undefined for a resource that `--target` kept Pulumi from creating.
+   */
+  private async succeeded(output: pulumi.Output<string>, what: string): Promise<string | undefined> {
+    const { isKnown, value } = await settled(output);
+    return isKnown ? value : stop(`${this.name}: ${what} failed, so no further member was touched`);
   }
 
   /** Before Pulumi has had the VM, it is reached where Google Cloud says it is. */

@@ -40,15 +40,10 @@ test("--replace of all data disks lets each member join again before the next di
   expect(lab.membersTakenDown()).toEqual(HOSTS);
 });
 
-test("--replace of the addresses replaces their VMs one at a time", async () => {
-  await lab.mustUp(
-    {},
-    "--replace",
-    "**:Address::controller-0-address",
-    "--replace",
-    "**:Address::controller-1-address",
-  );
-  expect(lab.membersTakenDown()).toEqual(HOSTS.slice(0, 2));
+test("--replace of the addresses fails at the first, which is in use, and takes no member down", async () => {
+  const output = await lab.upRefused({}, "--replace", "**:Address::controller-*");
+  expect(output.match(/Address controller-\d-address \*\*deleting failed/g)).toHaveLength(1);
+  expect(lab.membersTakenDown()).toEqual([]);
 });
 
 test("an older state, from before the disks were replaced, loses no data", async () => {

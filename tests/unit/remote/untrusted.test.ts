@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { verdictIn } from "../../../components/controllerQuestions";
 import { parseMemberList } from "../../../core/contract/memberList";
 import { renderCertificateFiles } from "../../../core/node/certificateFiles";
 import { shellCommand } from "../../../core/node/shell";
@@ -138,6 +139,11 @@ const CROSSINGS: Readonly<Record<string, Crossing>> = {
       /^refused: (WRONG_VM: the metadata server says the internal address is [^\n]*, declared is 10\.240\.0\.10|NO_METADATA)/,
   },
   "a node's report": { take: verifyReport, expected: /^controller-0: /m },
+  "a node's answer before a VM stops": {
+    take: (value) =>
+      `${verdictIn({ answer: "no", reasons: [value] }).reasons}\n${orError(() => verdictIn({ answer: value }).answer)}`,
+    expected: /^.*\nerror: its answer is not valid: .*$/,
+  },
   "the member list in the output": {
     take: (value) => orError(() => JSON.stringify(parseMemberList(LINE.replace("%s", () => value)))),
     expected: /^error: member list: got /,
