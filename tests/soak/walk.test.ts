@@ -19,7 +19,9 @@ test(
   async () => {
     const transcript = new Transcript(lab);
     const walker = new Walker(lab, transcript);
-    transcript.comment(`WALK_SEED=${SEED} WALK_STEPS=${STEPS} npm run test:soak -- tests/soak/walk`);
+    transcript.comment(
+      `WALK_SEED=${SEED} WALK_STEPS=${STEPS} npx jest --selectProjects soak -- tests/soak/walk`,
+    );
     try {
       await walker.begin();
       const clients = await startClients(lab, { rate: RATE_OF_A_MATRIX, seconds: LIMIT_SECONDS });
