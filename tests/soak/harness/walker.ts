@@ -56,6 +56,8 @@ export class Walker {
     const flags = await this.prepare(change);
     if (refreshes) flags.push("--refresh");
     await withFailure(this.transcript, injected, () => this.up(flags, killAfterSeconds));
+    const restartsMembers = change.kind === "setting" && change.name === "quotaBackendBytes";
+    if (wiped !== undefined && restartsMembers) await this.rejoinWithout(change.name, wiped);
     if (isRepaired || risksData) await this.repair(wiped);
   }
 
@@ -85,6 +87,14 @@ export class Walker {
     this.isRepaired = true;
     this.hasDrifted = false;
     await this.exportState();
+  }
+
+  /** A pending restart keeps a member from joining, so docs/operate/replace-member.md reverts the setting first. */
+  private async rejoinWithout(pending: Setting, member: number): Promise<void> {
+    await this.switchSetting(pending);
+    const flags = ["--replace", `**::member-${member}-install`];
+    await this.retry("The member does not join again after the change was reverted.", () => this.up(flags));
+    await this.switchSetting(pending);
   }
 
   private get memberCount(): number {
