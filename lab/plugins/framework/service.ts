@@ -41,7 +41,8 @@ export function providerService(
     },
     async diffConfig() {
       const response = new pb.DiffResponse();
-      response.setChanges(pb.DiffResponse.DiffChanges.DIFF_NONE);
+      // The engine then compares the settings itself. Told that nothing changed, it would keep using the old ones.
+      response.setChanges(pb.DiffResponse.DiffChanges.DIFF_UNKNOWN);
       return response;
     },
     async configure(request: pb.ConfigureRequest) {

@@ -73,7 +73,8 @@ export class Walker {
     await this.retry("up --refresh keeps failing.", async () => {
       const ran = await this.up(["--refresh", ...rejoin]);
       if (ran.status !== 0) await this.consentIfAsked(ran);
-      return ran;
+      // Starting a VM sets its desiredStatus, which the next up removes again.
+      return ran.status === 0 && ran.output.includes("this run starts it") ? this.up([]) : ran;
     });
     if (this.hasConsent) {
       this.hasConsent = false;
