@@ -16,7 +16,8 @@ test.each(["3.4.23", "3.5.33", "3.6.14", "3.7.3"])(
   "etcd %s starts on a nearly full data disk",
   async (etcdVersion) => {
     await lab.mustUp({ etcdVersion, controllerCount: "1" });
-    // etcd's preallocated log files take more than the 100 MiB that stay free.
+    // The guard compares the size of the data directory with the free space, which will be 100 MiB.
+    await lab.onHost("controller-0", "fallocate", "-l", "300M", "/var/lib/etcd/large");
     const most = `$(($(df --output=avail -B1 ${DISK} | tail -n1) - 104857600))`;
     await lab.onHost("controller-0", "bash", "-c", `fallocate -l ${most} ${DISK}/taken`);
     await lab.onHost("controller-0", "systemctl", "restart", "--no-block", "etcd");

@@ -30,9 +30,13 @@ test("a targeted run does not record a pending restore as done", async () => {
   expect(await preview()).toContain(LOSES_WRITES);
 });
 
-test("a restore whose last phase was never run is known to be done", async () => {
+test("a restore whose run never reached its last phase is known to be done", async () => {
   await backups.turnOff(HOSTS);
-  await lab.mustUp({}, "--exclude", "**::etcd-membership");
+  const running = lab.startUp();
+  await running.shows((output) => output.includes("member-2-converge updating") || undefined);
+  expect(lab.cutNow()).toBe(true);
+  await running.ended;
+  await untilWell(lab, "controller-0");
   expect(await backups.valueOf("key")).toBe("in the backup");
   await backups.put("key", "after the restore");
   await lab.set({ machineType: "e2-standard-4" });
