@@ -127,8 +127,10 @@ def save_and_upload(node: Backup) -> str:
         if not fetch_snapshot(LOCAL, file):
             fix = "for 'permission denied' in the journal, see docs/operate/troubleshooting.md#authentication"
             raise Refusal(f"SNAPSHOT_FAILED: etcd gave no snapshot, so no backup was made; {fix}")
+        log("restoring the snapshot as a test")
         if not restore_snapshot(version, file, Path(scratch) / "trial"):
             raise Refusal("BACKUP_DAMAGED: the snapshot cannot be restored, and was not sent; the journal says why")
         address = f"gs://{node.bucket}/{file.name}"
+        log("uploading the snapshot")
         upload(file, address)
     return address

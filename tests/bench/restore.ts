@@ -46,7 +46,22 @@ async function costOfBackups(): Promise<string> {
   const during = p99(spans.flatMap((span) => clients.writeTimesMs(...span)));
   const longest = Math.max(...spans.map(([start, end]) => end - start));
   const times = `${during.toFixed(1)} ms, before it: ${before.toFixed(1)} ms, ratio ${(during / before).toFixed(2)}`;
-  return `a backup on the leader: ${seconds(longest)}; p99 of writes during it: ${times}`;
+  const steps = await costOfSteps(leader, clients, spans.at(-1) ?? [0, 0]);
+  return `a backup on the leader: ${seconds(longest)}; p99 of writes during it: ${times}\n  ${steps}`;
+}
+
+/** Splits one backup into its steps, by the lines that it logs between them. */
+async function costOfSteps(host: string, clients: Workload, [from, to]: [number, number]): Promise<string> {
+  const journal = await lab.onHost(host, "journalctl", "-u", "etcd-backup", "-r", "-o", "short-unix");
+  const timeOf = (line: string) => 1000 * Number(new RegExp(`^(\\S+) .*${line}`, "m").exec(journal)?.[1]);
+  const [tested, uploaded] = [timeOf("restoring the snapshot"), timeOf("uploading the snapshot")];
+  const step = (name: string, start: number, end: number) =>
+    `${name}: ${seconds(end - start)}, p99 ${p99(clients.writeTimesMs(start, end)).toFixed(1)} ms`;
+  return [
+    step("snapshot", from, tested),
+    step("test restore", tested, uploaded),
+    step("upload", uploaded, to),
+  ].join("; ");
 }
 
 function p99(values: number[]): number {

@@ -59,7 +59,10 @@ export class Backups {
   /** Runs the command that backup.md gives for a controller, and rejects if the backup fails. */
   async start(host: string): Promise<void> {
     const [block = ""] = blocksBelow("backup.md", "Make a backup now");
-    await this.lab.onHost(host, "sh", "-c", /controller-0 sudo (.*)/.exec(block)?.[1] ?? "false");
+    await this.lab
+      .onHost(host, "sh", "-c", `exec ${/controller-0 sudo (.*)/.exec(block)?.[1]}`)
+      // A large backup outlasts the limit of one command. Starting the unit again waits for the same backup.
+      .catch((error) => (error.timedOut ? this.start(host) : Promise.reject(error)));
   }
 
   /** Copies a backup to another folder of the bucket, and returns the copy's address. */

@@ -3,6 +3,8 @@ import { blocksBelow } from "./page";
 import { mustType } from "./typePage";
 
 export const RESTORE_DB = "/mnt/disks/etcd/restore.db";
+const OPERATOR_STOPS_ALL =
+  "the page turns etcd off everywhere, in a shell that the watcher takes for the product";
 
 const below = (heading: string) => blocksBelow("restore.md", heading);
 
@@ -61,12 +63,14 @@ const as34 = (block: string) =>
 export function restoreFromSurvivor(lab: Lab, bucket: string, etcd: "runs" | "is down"): Promise<string> {
   const [snapshot = "", file = "", upload = ""] = below("Save a survivor's data");
   const blocks = [...below("Prepare"), etcd === "runs" ? snapshot : file, upload, ...below("Restore")];
+  lab.allowsOverlappingStops(OPERATOR_STOPS_ALL);
   return mustType(lab.dir, blocks, { BUCKET: bucket });
 }
 
 /** Restores a backup with the page's commands, and returns what they printed. */
 export function restoreBackup(lab: Lab, address: string): Promise<string> {
   const blocks = ["Prepare", "Choose a backup", "Restore"].flatMap(below);
+  lab.allowsOverlappingStops(OPERATOR_STOPS_ALL);
   return mustType(lab.dir, blocks, { BUCKET: address.split("/")[2] ?? "", BACKUP: address });
 }
 
