@@ -72,6 +72,12 @@ test("a restore that a later run finishes gives every member the same revision",
   await expectRestoredAbove();
 });
 
+test("the revision moves forward when every disk is lost and restoreFrom was left set", async () => {
+  for (const host of HOSTS) await cluster.loseVm(host, true);
+  await lab.mustUp({}, "--refresh");
+  await expectRestoredAbove();
+});
+
 test("the revision moves forward even when every disk and the state are lost", async () => {
   await lab.must("pulumi", "destroy", "--yes", "--non-interactive");
   await lab.mustUp({ restoreFrom: oldBackup });
