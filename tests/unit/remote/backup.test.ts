@@ -52,7 +52,7 @@ describe("the timer", () => {
     const hours = [1, 3, 5, 7].map((count) => {
       const script = `import backup, inputs
 for name in ${JSON.stringify(Array.from({ length: count }, (_, i) => `controller-${i}`))}:
-    backup.schedule_backups(inputs.Converge(name, "3.4.10", "${declaredMembers(count)}", "none", "c", "b"))
+    backup.schedule_backups(inputs.Converge(name, "3.4.10", "${declaredMembers(count)}", "c", "b"))
     print(backup.TIMER.read_text())`;
       const timers = [...node.python(script).stdout.matchAll(/^OnCalendar=\*-\*-\* (\d)\/(\d):17 UTC$/gm)];
       const all = timers.flatMap(([, first, step]) =>
