@@ -115,7 +115,8 @@ describe("one at a time:", () => {
   beforeEach(() => setCluster(node, [...SEED, ...EXTRA]));
 
   test("after a removal every declared member must be healthy again", () => {
-    node.write("/fake/meanwhile", `touch /fake/cluster/down@${SEED[2].ip}`);
+    // There is a wait before each removal, and the member fails during the second.
+    node.write("/fake/meanwhile", `echo "touch /fake/cluster/down@${SEED[2].ip}" >/fake/meanwhile`);
     const run = membership(node);
     expectFailure(run, "a declared member is not healthy; not removing controller-4");
     expect(actions(node)).toEqual(["member remove c3"]);
