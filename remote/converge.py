@@ -18,7 +18,7 @@ from minor import changes_minor, prepare_minor, watch
 from node import CURRENT_PKI, DECLARED_PKI, DISK_MOUNT, ETC, MEMBER_WAS_HERE, Refusal
 from node import has_wal, is_down, log, run, show_journal, succeeds, told, wait_until
 from quota import against_quota, raises_quota
-from reasons import against_peer_urls, majority_is_off, refuse_lasting_alarm, refuse_on, self_is_healthy
+from reasons import against_peer_urls, majority_is_off, reachable, refuse_lasting_alarm, refuse_on, self_is_healthy
 from release import against_version
 from snapshot import stamp
 from stop_rule import blockers
@@ -144,6 +144,9 @@ def wait_for_quorum(declared: Declared) -> None:
 def restart_member(declared: Declared) -> list[str]:
     """Restarts etcd, waits until it is healthy, and returns the members to watch afterwards."""
     refuse_on(declared, against_version(declared, has_data=True))
+    if is_down() and len(reachable(declared.others)) + 1 < declared.majority:
+        # The stop rule would allow it, but nothing could show whether the member works with the new settings.
+        refuse_on(declared, ["NO_QUORUM: too few members run for this one to become healthy with other settings"])
     is_new_minor = changes_minor(declared)
     stop = own_stop(declared, relieves_nospace=raises_quota() and not is_new_minor)
     watched = []

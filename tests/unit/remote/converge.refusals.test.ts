@@ -108,7 +108,7 @@ describe("a restart is not refused", () => {
     expect(actions(node)).toEqual(["restart etcd", "etcd existing"]);
   });
 
-  test("on a member that is down already, whatever state the others are in", () => {
+  test("on a member that is down already, although a second one is down too", () => {
     node.write("/fake/etcd-state", "failed\n");
     takeDown(node, SEED[1].ip);
     expectSuccess(converge(node, {}, [SEED[2].ip]));
