@@ -60,15 +60,15 @@ test("with etcd off and a disk lost, one up leads to the backup's data on all me
   expect(await lab.mustUp()).toMatch(/Resources:\n +\d+ unchanged(\n|$)/);
 });
 
-test("VMs without a right to storage get it in the same run, after a gate on a VM that was lost", async () => {
+test("VMs without the storage scope get it in the same run, but only once etcd is stopped everywhere", async () => {
   await lab.unset("backupBucket", "restoreFrom");
   await lab.mustUp();
   await backups.put("after", "the restore");
   await cluster.loseVm("controller-1", false);
   const serving = ["controller-0", "controller-2"];
   const before = await cluster.pids(serving);
-  expect(await lab.upRefused({ restoreFrom }, "--refresh")).toContain(
-    "ETCD_RUNS: refused, no VM was touched",
+  expect(await lab.upRefused({ restoreFrom }, "--refresh")).toMatch(
+    /no further VM was touched:\n +- ETCD_RUNS/,
   );
   expect(await cluster.pids(serving)).toEqual(before);
   await backups.turnOff(serving);
