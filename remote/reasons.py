@@ -72,7 +72,7 @@ def against_running(declared: Declared) -> Reasons:
     has none open.
     """
     for endpoint in reachable(declared.everybody) or ([] if is_down() else [LOCAL]):
-        yield f"ETCD_RUNS: etcd runs at {endpoint}, and a restore would cost it every write since the backup; run 'sudo systemctl disable --now etcd' on every controller, or give the restore up: docs/operate/restore.md"
+        yield f"ETCD_RUNS: etcd runs at {endpoint}, and a restore would cost it every write since the backup; run 'sudo systemctl disable --now etcd' on every controller, or abort the restore: docs/operate/restore.md"
 
 
 def raised_alarms(declared: Declared, but: str = "") -> Reasons:

@@ -38,7 +38,7 @@ main() {
     exit 255
   fi
   if [[ -e $DATA_DIR/member/restored-for ]]; then
-    log "ERROR RESTORE_UNFINISHED: this is a backup's data, and the others may not have it yet. Finish the restore by 'pulumi up', or give it up: docs/operate/restore.md"
+    log "ERROR RESTORE_UNFINISHED: this is a backup's data, and the others may not have it yet. Finish the restore by 'pulumi up', or abort it: docs/operate/restore.md"
     exit 1
   elif compgen -G "$DATA_DIR/member/wal/*.wal" >/dev/null; then
     rm -f "$PERMIT"
