@@ -17,7 +17,7 @@ export const restore = defineCommand({
 
 The source is one of these, best first:
   controller-N  a surviving member, after the quorum is lost
-  latest        the newest backup in the bucket
+  latest        this cluster's newest backup in the bucket
   gs://...      a backup that \`backup list\` shows
   FILE          a snapshot or database file on this machine
 

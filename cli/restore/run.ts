@@ -12,11 +12,12 @@ import {
   unfinishedRestore,
 } from "./context";
 import { describeNextSteps, describeRestore } from "./describe";
+import { requireRecordedBackup } from "./latest";
 import { restoreCommandsIn } from "./restoreStack";
 import { resolveSource, type Source } from "./source";
 import { requireNewestSurvivor, requireNoSurvivor } from "./survivors";
 
-// The restore itself is the program's: `restoreFrom` chooses the revision, and restores a backup only once. This runs
+// The Pulumi program does the restore itself: `restoreFrom` chooses the revision, and restores a backup only once. This runs
 // the steps around it, in an order in which each can be repeated.
 
 const IAM_PAUSE_S = 30;
@@ -24,7 +25,7 @@ const IAM_PAUSE_S = 30;
 const IAM_RETRIES = 14;
 
 export const HOW_TO_CONTINUE =
-  "The restore has not finished, and etcd may be off. Run the same command again to continue, " +
+  "The restore has not finished, and etcd may be stopped. Run the same command again to continue, " +
   "or abort the restore: docs/operate/restore.md#abort-a-restore";
 
 /**
@@ -58,6 +59,8 @@ export async function runRestore(
     );
   else {
     requireNoSurvivor(source, context);
+    if (argument === "latest" && address !== context.configured)
+      requireRecordedBackup(source.copyFrom ?? address, context);
     out(describeRestore(source, context));
   }
   await confirm(hasStarted ? "Finish the restore?" : "Restore?", options);
@@ -84,7 +87,7 @@ async function reportRestored(address: string, context: RestoreContext): Promise
   out(`${text}\n`);
 }
 
-/** Everything that can fail while etcd still runs. After a failure, the configuration is as it was. */
+/** Everything that can fail while etcd still runs. After a failure, the configuration is reverted. */
 async function prepare(
   { address, copyFrom }: Source,
   readers: Set<string>,
@@ -103,7 +106,7 @@ async function prepare(
   } catch (error) {
     stack.setConfig(options.configKey, configured);
     throw new Error(
-      `${(error as Error).message}\nThis run did not stop etcd, and ${options.configKey} is as it was.`,
+      `${(error as Error).message}\nThis run did not stop etcd, and ${options.configKey} is unchanged.`,
     );
   }
 }

@@ -8,6 +8,7 @@ import { bucketOf } from "../backups/storage";
 import { type Reached, type Surveyed, serving } from "../members/survey";
 import { withProgress } from "../terminal";
 import { hasStartedOn, type RestoreContext, unfinishedRestore } from "./context";
+import { latestBackup } from "./latest";
 
 /** Folders of the bucket for what this command puts there. `latest` looks only at the top level. */
 const FILES = "imported";
@@ -19,7 +20,7 @@ export interface Source {
   readonly address: string;
   /** A local file or another backup that has to be copied to `address` first. */
   readonly copyFrom?: string;
-  /** The member whose data is copied to `address` once etcd is off. */
+  /** The member whose data is copied to `address` once etcd is stopped. */
   readonly survivor?: Reached;
 }
 
@@ -49,10 +50,7 @@ async function latestSource(context: RestoreContext): Promise<Source> {
   if (hasStartedOn(unfinished, context)) return { address: unfinished };
   const bucket = context.options.bucket ?? ownBucket(context);
   if (!bucket) throw new Error("the stack has no backupBucket; name a bucket with --bucket");
-  const backups = await context.storage.list(bucket);
-  const latest = backups.findLast(({ address }) => address === `gs://${bucket}/${basename(address)}`);
-  if (!latest) throw new Error(`gs://${bucket} has no backups`);
-  return { address: latest.address };
+  return { address: await latestBackup(bucket, context) };
 }
 
 async function addressSource(address: string, context: RestoreContext): Promise<Source> {

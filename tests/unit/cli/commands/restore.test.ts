@@ -19,6 +19,9 @@ function world(...members: Parameters<typeof fakeControllers>[1][]) {
   const state = {
     configured: "",
     releaseUrl: "",
+    /** The prefix of the controllers' names, and `namePrefix` in the stack's configuration. */
+    prefix: "",
+    configuredPrefix: "",
     last: "",
     readsKey: true,
     objects: [OLD, NEW],
@@ -36,7 +39,10 @@ function world(...members: Parameters<typeof fakeControllers>[1][]) {
     },
     stack: {
       facts: () => ({
-        controllers: fakeControllers(calls, ...members),
+        controllers: fakeControllers(calls, ...members).map((each) => ({
+          ...each,
+          name: state.prefix + each.name,
+        })),
         backupBucket: "bucket",
         releaseUrl: state.releaseUrl,
         accounts: ["account"],
@@ -44,11 +50,11 @@ function world(...members: Parameters<typeof fakeControllers>[1][]) {
         startedOn: [],
         resourceNames: [],
       }),
-      config: (key) => (key === "restoreFrom" ? state.configured : ""),
+      config: (key) => ({ restoreFrom: state.configured, namePrefix: state.configuredPrefix })[key] ?? "",
       setConfig(_key, value) {
         state.configured = value;
       },
-      preview: async () => (state.readsKey ? [restoreName("member-0", state.configured)] : []),
+      preview: async () => (state.readsKey ? [restoreName(`${state.prefix}member-0`, state.configured)] : []),
       async up() {
         calls.push("up");
         const failure = state.failures.shift();
@@ -71,6 +77,58 @@ test("the latest backup is restored once, and again only with --again and a new 
   expect(calls.splice(0)).toEqual(["revoke"]);
   await restore(NEW, { again: true });
   expect([state.last, calls[0]]).toEqual([expect.stringContaining("/restored-again/"), "copy"]);
+});
+
+describe("`latest` in a bucket that several clusters share", () => {
+  const BLUE = "gs://bucket/20260131T113000Z-blue-controller-4-3.4.10.db";
+  const DARK_BLUE = "gs://bucket/20260131T130000Z-dark-blue-controller-0-3.5.33.db";
+
+  test.each([
+    ["", NEW],
+    ["blue-", BLUE],
+  ])("is the newest backup of the cluster whose prefix is %j", async (prefix, expected) => {
+    const { state, restore } = world({}, {}, {});
+    Object.assign(state, { prefix, objects: [OLD, BLUE, NEW, DARK_BLUE] });
+    await restore("latest");
+    expect(state.last).toBe(expected);
+  });
+
+  test("is refused if all backups belong to other clusters, which an address can still name", async () => {
+    const { calls, state, restore } = world({}, {}, {});
+    state.objects = [BLUE];
+    await expect(restore("latest")).rejects.toThrow(/no backups of this cluster.*blue-controller-4/s);
+    expect([state.configured, calls]).toEqual(["", []]);
+    await restore(BLUE);
+    expect(state.last).toBe(BLUE);
+  });
+
+  test("without controllers, needs namePrefix to choose between clusters", async () => {
+    const { calls, state, restore } = world();
+    state.objects = [OLD, BLUE, NEW];
+    await expect(restore("latest")).rejects.toThrow(`several clusters`);
+    expect([state.configured, calls]).toEqual(["", []]);
+    state.configuredPrefix = "Blue-";
+    await restore("latest");
+    expect(state.last).toBe(BLUE);
+  });
+
+  test("without controllers, is the newest backup if only one cluster has any", async () => {
+    const { state, restore } = world();
+    await restore("latest");
+    expect(state.last).toBe(NEW);
+  });
+
+  test("is refused if the member in its name did not record it, as when two clusters have the same names", async () => {
+    const lastBackup = (last: string) => ({ backups: { last, failure: "", isTimerOn: true } });
+    const { calls, state, restore } = world(lastBackup(OLD), lastBackup(NEW), {});
+    const foreign = "gs://bucket/20260131T130000Z-controller-0-3.5.33.db";
+    state.objects.push(foreign);
+    await expect(restore("latest")).rejects.toThrow(`etcd-on-gce restore ${NEW}`);
+    expect([state.configured, calls]).toEqual(["", []]);
+    state.objects.pop();
+    await restore("latest");
+    expect(state.last).toBe(NEW);
+  });
 });
 
 test("a rerun after members have started stops no member, even if a newer backup exists", async () => {

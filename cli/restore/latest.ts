@@ -1,0 +1,69 @@
+import { basename } from "node:path";
+import { backupTime } from "../../core/etcd/backup";
+import { toolCommand } from "../../core/toolCommand";
+import { bucketOf } from "../backups/storage";
+import { reached } from "../members/survey";
+import type { RestoreContext } from "./context";
+
+// Several clusters may share a bucket. A backup's name, TIME-CONTROLLER-VERSION.db, is the only record of where it came
+// from, and the controller's name starts with the cluster's `namePrefix`.
+
+/** Returns the address of this cluster's newest backup. @throws Error if there is none, or the cluster is ambiguous. */
+export async function latestBackup(bucket: string, context: RestoreContext): Promise<string> {
+  const addresses = (await context.storage.list(bucket))
+    .map(({ address }) => address)
+    .filter((address) => address === `gs://${bucket}/${basename(address)}`);
+  if (addresses.length === 0) throw new Error(`gs://${bucket} has no backups`);
+  // The list is sorted oldest first, so the map keeps the newest backup of each cluster.
+  const newest = new Map(addresses.map((address) => [prefixOf(controllerOf(address)), address]));
+  const own = ownPrefix(context);
+  const candidates = [...newest].filter(([prefix]) => own === undefined || prefix === own);
+  if (candidates.length === 1 && candidates[0]) return candidates[0][1];
+  const problem =
+    candidates.length === 0
+      ? "has no backups of this cluster, only of clusters with a different namePrefix"
+      : "has backups of several clusters, and the stack has no controllers to tell which one is yours";
+  throw new Error(
+    `nothing was changed: gs://${bucket} ${problem}. Give an address instead of \`latest\`. ` +
+      `These are the newest backups of each cluster:\n  ${[...newest.values()].join("\n  ")}`,
+  );
+}
+
+/**
+ * Clusters in different projects can have the same controller names. Each member records its last good backup, so a
+ * newer one with its name is either another cluster's or a snapshot, which members do not record.
+ */
+export function requireRecordedBackup(address: string, { members, options }: RestoreContext): void {
+  const name = controllerOf(address);
+  const recorded = reached(members)
+    .flatMap(({ status }) => status.backups?.last || [])
+    .filter((last) => bucketOf(last) === bucketOf(address))
+    .sort((a, b) => timeOf(a) - timeOf(b));
+  const own = recorded.findLast((last) => controllerOf(last) === name);
+  if (own === undefined || timeOf(address) <= timeOf(own)) return;
+  throw new Error(
+    `nothing was changed: the newest backup is ${address}, but this cluster's ${name} has no record of it. ` +
+      "It is either a snapshot from before an upgrade or a member's replacement, or a backup of another cluster with the same names.\n" +
+      `If no other cluster uses this bucket, run: ${toolCommand(`restore ${address}`, options)}\n` +
+      `To restore the newest backup that this cluster has recorded, run: ${toolCommand(`restore ${recorded.at(-1)}`, options)}`,
+  );
+}
+
+/** Undefined if it is not known: a program that has no controllers yet may set `namePrefix` in its code. */
+function ownPrefix({ facts, stack }: RestoreContext): string | undefined {
+  const [controller] = facts.controllers;
+  if (controller) return prefixOf(controller.name);
+  return stack.config("namePrefix").toLowerCase().replace(/-$/, "") || undefined;
+}
+
+function controllerOf(address: string): string {
+  return basename(address).replace(/^\d+T\d+Z-|-[\d.]+\.db$/g, "");
+}
+
+function prefixOf(controller: string): string {
+  return controller.replace(/-?controller-\d+$/, "");
+}
+
+function timeOf(address: string): number {
+  return backupTime(address)?.getTime() ?? 0;
+}
