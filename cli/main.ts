@@ -74,7 +74,7 @@ function overview(): Command {
 
 /** Runs the tool on this process's arguments. */
 export async function start(): Promise<void> {
-  // A reader that has seen enough, as in `verify | head`, is not an error. The command still runs to its end, because
+  // A reader that has seen enough, as in `verify | head`, is not an error. The command still runs to completion, because
   // exiting here would abandon a restore halfway and replace a failing exit code.
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
     if (error.code === "EPIPE") return;

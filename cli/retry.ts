@@ -3,14 +3,14 @@ import { setTimeout as sleep } from "node:timers/promises";
 interface Policy {
   readonly attempts: number;
   readonly pauseMs: number;
-  /** Which errors may go away. @default all */
+  /** Which errors to retry. @default all */
   readonly when?: (error: Error) => boolean;
   /** Called once, before the first pause. */
   readonly onWait?: () => void;
   readonly signal?: AbortSignal;
 }
 
-/** Runs something until it succeeds, for the time that a change takes to propagate at Google. @throws the last error. */
+/** Retries an operation while a change propagates in Google Cloud. @throws the last error. */
 export async function retry<T>(policy: Policy, run: () => Promise<T>): Promise<T> {
   const { attempts, pauseMs, when = () => true, onWait, signal } = policy;
   for (let attempt = 1; ; attempt++) {

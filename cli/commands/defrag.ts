@@ -81,7 +81,7 @@ export async function runDefrag(
   out("The NOSPACE alarm is cleared, and the cluster accepts writes again.\n");
 }
 
-/** Only spares the operator a pointless question. Each controller applies the stop rule itself, right before it stops. */
+/** Fails early, before the operator is asked to confirm. Each controller applies the stop rule itself, right before it stops. */
 async function healthyMembers(controllers: readonly Controller[], target: Target): Promise<Reached[]> {
   const members = await survey(controllers);
   const down = members.filter(({ status }) => status?.state !== "serving");
@@ -126,7 +126,9 @@ async function defragment(
     if (warning) progress(`warning: ${name}: ${warning}`);
     if (answer === "yes") return;
     if (answer === "no" || waited >= LOCK_WAIT_S)
-      throw new Error([`${name} may not stop now, so it was not defragmented:`, ...reasons].join("\n  "));
+      throw new Error(
+        [`${name} cannot be stopped safely now, so it was not defragmented:`, ...reasons].join("\n  "),
+      );
     if (waited === 0) progress(`Waiting: ${reasons[0]}`);
     await pause(PAUSE_S);
   }

@@ -21,7 +21,7 @@ export const guard = defineCommand({
   summary: "check a saved preview for unsafe changes, in CI",
   description: `Checks the output of \`pulumi preview --json\` for changes that would endanger the cluster. It does not run Pulumi: --stack only names the stack in the report.
 
-Exit code: 0 safe, 1 unsafe, 2 if the input was not understood or the preview is incomplete.`,
+Exit code: 0 safe, 1 unsafe, 2 if the input is invalid or the preview is incomplete.`,
   flags: (line) =>
     line
       .argument("[file]", "the preview; - is stdin", "-")
@@ -36,7 +36,10 @@ Exit code: 0 safe, 1 unsafe, 2 if the input was not understood or the preview is
         "--pr-body-file <file>",
         "allow what a pull request's description lists as `etcd-guard-allow: STACK RULE:SUBJECT`",
       )
-      .option("--pull-request <file>", "the same, from the pull request's JSON in GitHub's API"),
+      .option(
+        "--pull-request <file>",
+        "like --pr-body-file, but reads the pull request's JSON from GitHub's API",
+      ),
   run: (options, [file]) =>
     runGuard(options, file, { read: (name) => readFileSync(name === "-" ? 0 : name, "utf8"), out, err }),
 });
@@ -67,7 +70,7 @@ export function runGuard(options: GuardOptions, file: string, io: GuardIo): 0 | 
   }
 }
 
-/** An error's own text may quote the input, which may hold a secret. */
+/** An error's own text may quote the input, which may contain a secret. */
 export function problemOf(error: unknown): string {
   if (error instanceof GuardInputError) return error.message;
   return error instanceof Error && "code" in error
@@ -82,7 +85,7 @@ function bodyOf(pullRequest: string): string {
   return typeof json.body === "string" ? json.body : "";
 }
 
-/** JSON.parse's own message quotes its input, which may hold a secret. */
+/** JSON.parse's own message quotes its input, which may contain a secret. */
 function parseJson(text: string): unknown {
   const json = jsonOf(text);
   if (json === undefined)

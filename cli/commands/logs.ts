@@ -18,7 +18,7 @@ export const logs = defineCommand({
   summary: "show the logs of all controllers, merged by time",
   description: `Shows what etcd and the phases of \`pulumi up\` logged on all controllers, merged by time (UTC).
 
-Exit code: 0, 1 if a controller could not be reached, 2 if the stack could not be read.`,
+Exit code: 0 done, 1 if a controller could not be reached, 2 if the stack could not be read.`,
   flags: (line) =>
     line
       .option("--since <time>", `where to start, such as ${SINCE_EXAMPLES}`, "1h")

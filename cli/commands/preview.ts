@@ -13,7 +13,7 @@ import { problemOf } from "./guard";
 
 /** The command's I/O, which tests replace. */
 export interface PreviewIo {
-  /** Runs Pulumi with its stderr shown, and returns its stdout; `undefined` when there is no Pulumi to run. */
+  /** Runs Pulumi with its stderr shown, and returns its stdout; `undefined` if Pulumi is not installed. */
   readonly pulumi: (args: readonly string[]) => string | undefined;
   readonly out: (text: string) => void;
   readonly err: (text: string) => void;
@@ -67,7 +67,7 @@ export function runPreview(
   ]);
   if (text === undefined) return refuse("there is no `pulumi` on the PATH; install it");
   const json = jsonOf(text);
-  if (json === undefined) return refuse("Pulumi printed no preview; it has said why");
+  if (json === undefined) return refuse("Pulumi printed no preview; see its error above");
   try {
     const report = judgePreview(json, { overrides });
     // Errors can be shown in full here, because Pulumi itself would print them in a terminal.

@@ -15,14 +15,14 @@ import type { Answer } from "../verify/report";
 import type { VerifyIo } from "./verify";
 
 const PAUSE_S = 5;
-const LIMIT_S = 900;
+const TIMEOUT_S = 900;
 const TERMINATED = 143;
 /** Distinguishes this run's lock from that of another reboot. */
 const RUN = `reboot-${randomBytes(4).toString("hex")}`;
 
 /** The command's I/O, which tests replace. */
 export interface RebootIo extends Omit<VerifyIo, "checkCloud"> {
-  /** Restarts a controller, or says why not. Rejects if the controller does not answer. */
+  /** Reboots a controller, or returns the reason why it refused. Rejects if the controller does not answer. */
   readonly restart: (member: DeclaredMember, state: readonly StateResource[]) => Promise<string | undefined>;
   /** Releases the lock that `restart` has taken. */
   readonly unlock: (member: DeclaredMember, state: readonly StateResource[]) => Promise<void>;
@@ -44,31 +44,32 @@ Exit code: 0 done, 1 failed.`,
   },
 });
 
-/** @throws Error saying where it has stopped. */
+/** @throws Error saying where it stopped. */
 export async function runReboot(target: Target, io: RebootIo): Promise<void> {
   const state = io.openStack(target);
   const { members } = declaredCluster(state);
-  const seen = await Promise.all(
+  const observed = await Promise.all(
     members.map(async (member) => ({ member, node: await nodeOf(member, io.observe(member, state)) })),
   );
-  const due = seen
-    .filter(({ node }) => waitsFor(node) !== "")
-    .sort((a, b) => Number(leads(a.member, a.node)) - Number(leads(b.member, b.node)));
+  const due = observed
+    .filter(({ node }) => rebootReasons(node) !== "")
+    .sort((a, b) => Number(isLeader(a.member, a.node)) - Number(isLeader(b.member, b.node)));
   for (const { member, node } of due) {
     const { controller } = member;
-    io.out(`${controller}: restarting (${waitsFor(node)})\n`);
+    io.out(`${controller}: restarting (${rebootReasons(node)})\n`);
     await restartInTurn(member, state, io);
-    const after = await untilBack(member, () => io.observe(member, state), io.pause);
+    const after = await waitUntilHealthy(member, () => io.observe(member, state), io.pause);
     await io.unlock(member, state);
     io.out(`${controller}: healthy again\n`);
     // Stop if the reboot did not help, because it would not help the other controllers either.
-    if (waitsFor(after)) throw new Error(`${controller} has restarted, and still: ${waitsFor(after)}`);
+    if (rebootReasons(after))
+      throw new Error(`${controller} was rebooted, but still needs a reboot: ${rebootReasons(after)}`);
   }
-  io.out("No controller waits for a restart.\n");
+  io.out("No controller needs a reboot.\n");
 }
 
 /**
- * Waits while another run holds the lock. That run may restart this very controller, which cuts the connection to it and
+ * Waits while another run holds the lock. That run may reboot the same controller, which cuts the connection to it and
  * leaves nothing to do.
  */
 async function restartInTurn(
@@ -79,45 +80,47 @@ async function restartInTurn(
   for (let waited = 0; ; waited += PAUSE_S) {
     const refusal = await io.restart(member, state).catch((error: Error) => error);
     if (refusal === undefined) return;
-    const mayPass = refusal instanceof Error || refusal.includes("STOP_IN_PROGRESS");
-    if (!mayPass || waited >= LIMIT_S) throw new Error(`${member.controller} was not restarted:\n${refusal}`);
+    const isTransient = refusal instanceof Error || refusal.includes("STOP_IN_PROGRESS");
+    if (!isTransient || waited >= TIMEOUT_S)
+      throw new Error(`${member.controller} was not restarted:\n${refusal}`);
     const reason =
       refusal instanceof Error ? `an answer (${refusal.message})` : "another run that is stopping a member";
     if (waited === 0) io.out(`${member.controller}: waiting for ${reason}\n`);
-    if (waitsFor(await untilBack(member, () => io.observe(member, state), io.pause)) === "") return;
+    if (rebootReasons(await waitUntilHealthy(member, () => io.observe(member, state), io.pause)) === "")
+      return;
   }
 }
 
-async function untilBack(
+async function waitUntilHealthy(
   member: DeclaredMember,
-  look: () => Promise<Answer>,
+  check: () => Promise<Answer>,
   pause: RebootIo["pause"],
 ): Promise<ObservedNode> {
-  const missing = ["restart of the VM", "endpoint health", "health"];
-  for (let waited = 0; waited < LIMIT_S; waited += PAUSE_S) {
+  const stillDown = ["restart of the VM", "endpoint health", "health"];
+  for (let waited = 0; waited < TIMEOUT_S; waited += PAUSE_S) {
     await pause(PAUSE_S);
     // The controller does not answer while it reboots.
-    const node = await nodeOf(member, look()).catch(() => undefined);
+    const node = await nodeOf(member, check()).catch(() => undefined);
     const differences = Object.values(node?.differences ?? {}).flat();
-    if (node && !differences.some(({ what }) => missing.includes(what))) return node;
+    if (node && !differences.some(({ what }) => stillDown.includes(what))) return node;
   }
   throw new Error(
-    `${member.controller} is not healthy ${LIMIT_S / 60} minutes after its restart; see docs/operate/incidents.md`,
+    `${member.controller} is not healthy ${TIMEOUT_S / 60} minutes after its restart; see docs/operate/incidents.md`,
   );
 }
 
 async function nodeOf({ controller }: DeclaredMember, answer: Promise<Answer>): Promise<ObservedNode> {
-  const said = await answer;
-  if ("error" in said) throw new Error(`${controller} was not reached: ${said.error}`);
-  return readReport(said.report);
+  const result = await answer;
+  if ("error" in result) throw new Error(`${controller} could not be reached: ${result.error}`);
+  return readReport(result.report);
 }
 
-function waitsFor({ differences }: ObservedNode): string {
+function rebootReasons({ differences }: ObservedNode): string {
   const due = differences[REBOOT] ?? [];
-  return due.map(({ what, declared, found }) => `${what}: ${found}, to be ${declared}`).join("; ");
+  return due.map(({ what, declared, found }) => `${what}: ${found}, expected ${declared}`).join("; ");
 }
 
-function leads({ ip }: DeclaredMember, { leader, memberList }: ObservedNode): boolean {
+function isLeader({ ip }: DeclaredMember, { leader, memberList }: ObservedNode): boolean {
   return memberList.split("\n").some((line) => line.startsWith(`${leader},`) && line.includes(`//${ip}:`));
 }
 

@@ -7,7 +7,7 @@ import { out } from "../terminal";
 export const recover = defineCommand({
   name: "recover",
   summary: "repair the stack's state after a killed `pulumi up`",
-  description: `Repairs the stack's state after \`pulumi up\` was killed. Resources that were being created may exist at Google without being in the state. This adds them, so that \`pulumi up --refresh\` keeps those that exist and creates the rest.
+  description: `Repairs the stack's state after \`pulumi up\` was killed. Resources that were being created may exist in Google Cloud without being in the state. This adds them, so that \`pulumi up --refresh\` keeps those that exist and creates the rest.
 
 Exit code: 0 done, 1 failed.`,
   failureCode: 1,
@@ -65,32 +65,32 @@ export function recovered(exported: string): { state: string; urns: string[] } |
   const { resources = [], pending_operations: pending = [] } = stack.deployment;
   if (pending.length === 0) return undefined;
   const provider = resources.findLast(({ type }) => type === "pulumi:providers:gcp");
-  const made = pending.flatMap(({ type, resource }) => {
+  const created = pending.flatMap(({ type, resource }) => {
     const idOf = IDS[resource.type];
     if (type !== "creating" || !idOf) return [];
     const inputs = { project: provider?.inputs?.project, ...resource.inputs };
     return [{ ...resource, id: idOf((input) => text(inputs, input, resource.urn)), outputs: {} }];
   });
-  const state = made.reduce<readonly Resource[]>(withResource, resources);
+  const state = created.reduce<readonly Resource[]>(withResource, resources);
   // Other pending operations can be dropped: their resources keep their old state, and phases and keys leave nothing behind.
   const deployment = { ...stack.deployment, resources: state, pending_operations: [] };
-  return { state: JSON.stringify({ ...stack, deployment }), urns: made.map(({ urn }) => urn) };
+  return { state: JSON.stringify({ ...stack, deployment }), urns: created.map(({ urn }) => urn) };
 }
 
 /**
  * Inserts the resource where the one it replaces was, or at the end. Dependencies on later resources are dropped
  * until the next run.
  */
-function withResource(resources: readonly Resource[], made: Resource): Resource[] {
+function withResource(resources: readonly Resource[], created: Resource): Resource[] {
   const replaced = resources.findIndex(
-    ({ urn, pendingReplacement }) => urn === made.urn && pendingReplacement,
+    ({ urn, pendingReplacement }) => urn === created.urn && pendingReplacement,
   );
   const at = replaced < 0 ? resources.length : replaced;
   const before = resources.slice(0, at);
   const known = new Set(before.map(({ urn }) => urn));
-  const { dependencies = [] } = made;
+  const { dependencies = [] } = created;
   const placed = {
-    ...made,
+    ...created,
     dependencies: dependencies.filter((urn) => known.has(urn)),
     propertyDependencies: {},
   };
@@ -101,16 +101,16 @@ function text(inputs: Readonly<Record<string, unknown>>, name: string, urn: stri
   const value = inputs[name];
   if (typeof value === "string") return value;
   throw new Error(
-    `${urn}: its ${name} is ${isObject(value) ? "a secret or a map" : typeof value}, and no text`,
+    `${urn}: its ${name} is ${isObject(value) ? "a secret or a map" : typeof value}, not a string`,
   );
 }
 
 /** Repairs the state and returns a message for the user. @throws Error if the state cannot be read or written. */
 export function runRecover(target: Target): string {
   const found = recovered(pulumi(target, ["stack", "export"]));
-  if (!found) return "Nothing was under way: run `pulumi up`.\n";
+  if (!found) return "The state has no pending operations; run `pulumi up`.\n";
   // `stack import` fails while another run holds the stack's lock.
   pulumi(target, ["stack", "import"], found.state);
   const list = found.urns.map((urn) => `  ${urn.split("::").pop()}\n`).join("");
-  return `In the state now:\n${list || "  nothing that was not there\n"}Run \`pulumi up --refresh\`.\n`;
+  return `Added to the state:\n${list || "  nothing\n"}Run \`pulumi up --refresh\`.\n`;
 }

@@ -3,7 +3,7 @@ import type { PreviewStep, ResourceState } from "./preview";
 /** The overall operation on a resource, however many steps the engine needs for it. */
 type ChangeOp = "same" | "create" | "update" | "replace" | "delete";
 
-/** All that a preview says about one resource. */
+/** Everything that a preview says about one resource. */
 export interface Change {
   readonly op: ChangeOp;
   readonly type: string;
@@ -44,7 +44,7 @@ export function changesIn(steps: readonly PreviewStep[]): Change[] {
     const { type, name } = parseUrn(urn);
     const belongsToMember = [TYPES.vm, TYPES.disk, TYPES.address].some((one) => one === type);
     return {
-      op: joined(own.map(({ op }) => op)),
+      op: overallOp(own.map(({ op }) => op)),
       type,
       name,
       member: belongsToMember ? /^((?:.*-)?controller-\d+)(-data|-address)?$/.exec(name)?.[1] : undefined,
@@ -54,7 +54,7 @@ export function changesIn(steps: readonly PreviewStep[]): Change[] {
   });
 }
 
-function joined(ops: readonly string[]): ChangeOp {
+function overallOp(ops: readonly string[]): ChangeOp {
   const has = (pattern: RegExp) => ops.some((op) => pattern.test(op));
   if (has(/^replace$|-replace(ment|d)$/)) return "replace";
   // A delete plus a create means that a refresh found the resource missing, or that a replacement was interrupted.

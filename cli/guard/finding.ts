@@ -15,8 +15,8 @@ export const RULES = [
   "cluster-destroyed",
 ] as const;
 
-/** Checks that the program or Pulumi makes, or that no longer exist. Overrides for them are accepted and ignored. */
-export const WITHOUT_EFFECT = [
+/** Checks that are now done by the program or by Pulumi, or that no longer exist. Overrides for them are accepted and ignored. */
+export const IGNORED_RULES = [
   "several-members-down",
   "data-disk-replaced",
   "network-replaced",
@@ -46,7 +46,7 @@ export interface Finding {
 export interface RuleInput {
   readonly stack: string;
   readonly changes: readonly Change[];
-  /** Names of the members that the stack has. */
+  /** Names of the stack's existing members. */
   readonly members: readonly string[];
   readonly program: ProgramMessages;
 }

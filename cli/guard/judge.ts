@@ -2,7 +2,7 @@ import { exportedClusters } from "../../core/contract/findOutputs";
 import { isObject } from "../../core/json";
 import { type Change, changesIn, parseUrn, TYPES } from "./changes";
 import type { Finding } from "./finding";
-import { applyOverrides, type Judged, overridesFor } from "./overrides";
+import { applyOverrides, type OverrideResult, overridesFor } from "./overrides";
 import { readPreview } from "./preview";
 import { messagesIn, type ProgramMessages } from "./program";
 import { clusterRules } from "./rules/cluster";
@@ -15,7 +15,7 @@ const RULES = [clusterRules, exposureRules, commandRules];
 const EXIT_CODES = { safe: 0, unsafe: 1, incomplete: 2 } as const;
 
 /** The program's and the guard's verdict on a run. It contains no secrets. */
-export interface Report extends Judged {
+export interface Report extends OverrideResult {
   readonly reportVersion: 2;
   readonly stack: string;
   /** - `incomplete`: the preview itself failed, so it may not show every change. */
@@ -28,8 +28,8 @@ export interface Report extends Judged {
 }
 
 /** The overrides, and the stack's name in case the preview failed before naming it. */
-export interface Given {
-  /** `RULE:SUBJECT` each, naming one intended finding. */
+export interface GuardInputs {
+  /** Each has the form `RULE:SUBJECT`, and allows one finding. */
   readonly overrides?: readonly string[];
   /** The overrides in a pull request's description, for any stack. */
   readonly inBody?: readonly string[];
@@ -37,22 +37,22 @@ export interface Given {
 }
 
 /**
- * Judges what a preview would do to the etcd cluster: from the program's messages about its plan, and from the
- * rules for changes that the plan cannot see.
+ * Decides whether a preview is safe for the etcd cluster. It uses the program's messages about its plan, and the
+ * guard's rules for changes that the plan cannot see.
  *
- * @param json what `pulumi preview --json` printed, parsed.
- * @throws GuardInputError when the input is not understood.
+ * @param json the parsed output of `pulumi preview --json`.
+ * @throws GuardInputError if the input is not a valid preview.
  */
-export function judgePreview(json: unknown, given: Given = {}): Report {
+export function judgePreview(json: unknown, inputs: GuardInputs = {}): Report {
   const { steps = [], diagnostics } = readPreview(json);
   const { program, errors } = messagesIn(diagnostics);
   const changes = changesIn(steps);
-  const stack = steps[0] ? parseUrn(steps[0].urn).stack : (given.stack ?? "");
+  const stack = steps[0] ? parseUrn(steps[0].urn).stack : (inputs.stack ?? "");
   const input = { stack, changes, members: membersBefore(changes), program };
   const findings: Finding[] = RULES.flatMap((rule) => rule(input));
   const isRefused = program.refusals.length > 0;
-  const inBody = overridesFor(stack, given.inBody ?? []);
-  const judged = applyOverrides(findings, given.overrides ?? [], inBody, isRefused);
+  const inBody = overridesFor(stack, inputs.inBody ?? []);
+  const judged = applyOverrides(findings, inputs.overrides ?? [], inBody, isRefused);
   const isUnsafe = isRefused || judged.refused.length > 0 || judged.overrideProblems.length > 0;
   const isIncomplete = errors.length > 0 || program.settingsProblems.length > 0;
   const verdict = isUnsafe ? "unsafe" : isIncomplete ? "incomplete" : "safe";

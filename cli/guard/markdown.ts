@@ -3,7 +3,7 @@ import type { Report } from "./judge";
 import { KEYWORD } from "./overrides";
 import { blocksOf, type Line, resourcesOf, summaryOf } from "./summary";
 
-/** The first line, so that a later comment can replace an earlier one. */
+/** The comment's first line. The workflow uses it to find and replace its earlier comment. */
 const COMMENT_MARKER = "<!-- etcd-preview-guard -->";
 
 /** GitHub limits a comment to 65,536 characters. */
@@ -17,16 +17,16 @@ const SIGNS = { safe: "✅", unsafe: "⛔", incomplete: "⚠️" } as const;
 export function renderMarkdown(report: Report): string {
   const { stack, verdict } = report;
   const lines = summaryOf(report, {
-    toAllow: "If one of these is meant, say so in the pull request's description, each by its own line:",
+    toAllow: "To allow an intended change, add its line to the pull request's description:",
     allow: (override) => `${KEYWORD}: ${stack} ${override}`,
-    whereErrorsAre: `Its errors may hold secrets: \`${toolCommand("preview", { stack })}\` shows them.`,
+    whereErrorsAre: `The preview's errors are hidden because they may contain secrets. Run \`${toolCommand("preview", { stack })}\` to see them.`,
   });
   return comment(stack, SIGNS[verdict], lines, resourcesBlock(report));
 }
 
 /** The comment for a preview that could not be checked. It replaces an earlier verdict that may be out of date. */
 export function renderUnjudged(stack: string, problem: string): string {
-  const text = `Nothing was judged: ${problem}. The job says why.`;
+  const text = `Nothing was judged: ${problem}. See the job's log for details.`;
   return comment(stack, SIGNS.incomplete, [{ kind: "verdict", text }]);
 }
 

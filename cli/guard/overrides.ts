@@ -1,4 +1,4 @@
-import { type Finding, RULES, WITHOUT_EFFECT } from "./finding";
+import { type Finding, IGNORED_RULES, RULES } from "./finding";
 
 /**
  * The keyword of an override in a pull request's description: `etcd-guard-allow: STACK RULE:SUBJECT` on a line of its own. One
@@ -26,12 +26,12 @@ export function overridesFor(stack: string, inBody: readonly string[]): string[]
 }
 
 /** The findings split into refused and allowed, and the overrides that matched none. */
-export interface Judged {
+export interface OverrideResult {
   readonly refused: readonly Finding[];
   readonly allowed: readonly Finding[];
   /** Overrides for checks that the guard cannot waive. */
   readonly withoutEffect: readonly string[];
-  /** One sentence each: an override that is malformed or, given on the command line, names nothing in this run. */
+  /** An error message for each override that is malformed, or that was given on the command line and matches nothing. */
   readonly overrideProblems: readonly string[];
 }
 
@@ -44,12 +44,12 @@ export function overrideOf({ rule, subject }: Finding): string {
 function allows(override: string, finding: Finding): boolean {
   if (override === overrideOf(finding)) return true;
   const prefix = `${finding.rule}:`;
-  const meant = new Set(override.startsWith(prefix) ? override.slice(prefix.length).split("+") : []);
-  return meant.size > 1 && finding.subject.split("+").every((part) => meant.has(part));
+  const subjects = new Set(override.startsWith(prefix) ? override.slice(prefix.length).split("+") : []);
+  return subjects.size > 1 && finding.subject.split("+").every((part) => subjects.has(part));
 }
 
 /**
- * Applies overrides. Each of `overrides` must name a finding of this run, or what the program decides. Those from a
+ * Applies overrides. Each of `overrides` must name a finding of this run, or a check that the program makes. Those from a
  * pull request, `inBody`, may match nothing, because the change may already have been applied to this stack.
  *
  * @param isRefused whether the program itself refuses the run, which no override can change.
@@ -59,20 +59,20 @@ export function applyOverrides(
   overrides: readonly string[],
   inBody: readonly string[],
   isRefused: boolean,
-): Judged {
+): OverrideResult {
   const given = [...new Set([...overrides, ...inBody])];
   const isAllowed = (finding: Finding) => given.some((text) => allows(text, finding));
   const [overrideProblems, withoutEffect]: [string[], string[]] = [[], []];
   for (const text of given.filter((one) => !findings.some((finding) => allows(one, finding)))) {
     const [, rule = ""] = /^([a-z-]+):\S+$/.exec(text) ?? [];
-    const isTaken = isOneOf(WITHOUT_EFFECT, rule);
-    if (!isTaken && !isOneOf(RULES, rule))
+    const isIgnored = isOneOf(IGNORED_RULES, rule);
+    if (!isIgnored && !isOneOf(RULES, rule))
       overrideProblems.push(
-        `the override ${quote(text)} is not RULE:SUBJECT with one of the rules ${RULES.join(", ")}`,
+        `the override ${quote(text)} is not RULE:SUBJECT, where RULE is one of ${RULES.join(", ")}`,
       );
-    else if (isTaken || isRefused) withoutEffect.push(text);
+    else if (isIgnored || isRefused) withoutEffect.push(text);
     else if (overrides.includes(text))
-      overrideProblems.push(`the override ${quote(text)} matches nothing in this run; take it out`);
+      overrideProblems.push(`the override ${quote(text)} matches nothing in this run; remove it`);
   }
   return {
     refused: findings.filter((finding) => !isAllowed(finding)),

@@ -1,6 +1,6 @@
 import { z } from "zod";
 
-/** In the engine's JSON, a value that only `up` will know. */
+/** Pulumi's placeholder for a value that is unknown until `up` runs. */
 export const UNKNOWN_VALUE = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
 
 const KNOWN_OPS =
@@ -39,7 +39,7 @@ export type Preview = z.infer<typeof Preview>;
 /** The guard does not understand its input. The message never quotes the input's values. */
 export class GuardInputError extends Error {}
 
-/** Checks that parsed JSON is a preview. @throws GuardInputError naming the place that is not understood. */
+/** Checks that parsed JSON is a preview. @throws GuardInputError naming the invalid field. */
 export function readPreview(json: unknown): Preview {
   const { data, error } = Preview.safeParse(json);
   const [issue] = error?.issues ?? [];
@@ -47,11 +47,11 @@ export function readPreview(json: unknown): Preview {
   const { steps, changeSummary } = data;
   if (!steps && !changeSummary) throw notPreview("the input has neither steps nor a changeSummary");
   if (!steps?.length && Object.entries(changeSummary ?? {}).some(([op, count]) => op !== "same" && count))
-    throw notPreview("the changeSummary counts changes and there are no steps");
+    throw notPreview("the changeSummary counts changes, but there are no steps");
   return data;
 }
 
 function notPreview(problem: string): GuardInputError {
-  const fix = "give the guard what `pulumi preview --json` printed on stdout, as it is";
+  const fix = "give the guard the unmodified stdout of `pulumi preview --json`";
   return new GuardInputError(`${problem}; ${fix}`);
 }

@@ -9,7 +9,7 @@ export interface Line {
 }
 
 /** The wording that differs between a comment and a terminal. */
-export interface Place {
+export interface Wording {
   readonly toAllow: string;
   readonly allow: (override: string) => string;
   readonly whereErrorsAre: string;
@@ -19,44 +19,48 @@ const text = (...texts: string[]): Line[] => texts.map((one) => ({ kind: "text",
 const items = (texts: readonly string[]): Line[] => texts.map((one) => ({ kind: "item", text: one }));
 
 /** Orders the report for a reader: the verdict, the program's messages, the guard's findings, then warnings. */
-export function summaryOf(report: Report, place: Place): Line[] {
+export function summaryOf(report: Report, wording: Wording): Line[] {
   const { program, refused, allowed, withoutEffect, overrideProblems, previewErrors } = report;
   const overrides = refused.map((finding) => ({
     kind: "code" as const,
-    text: place.allow(overrideOf(finding)),
+    text: wording.allow(overrideOf(finding)),
   }));
   const unused = withoutEffect.map((one) => `\`${one}\``).join(", ");
   return [
     { kind: "verdict", text: verdictOf(report) },
     ...asPrinted([...program.refusals, ...program.settingsProblems]),
     ...(program.changes.length > 0 ? [...text(CHANGES_TITLE), ...asPrinted(program.changes)] : []),
-    ...items(refused.map(({ rule, reason, safeWay }) => `\`${rule}\`: ${reason}. Safe way: ${safeWay}.`)),
-    ...(overrides.length > 0 ? [...text(place.toAllow), ...overrides] : []),
+    ...items(refused.map(({ rule, reason, safeWay }) => `\`${rule}\`: ${reason}. Fix: ${safeWay}.`)),
+    ...(overrides.length > 0 ? [...text(wording.toAllow), ...overrides] : []),
     ...items(allowed.map((finding) => `Allowed by \`${overrideOf(finding)}\`: ${finding.reason}.`)),
     ...items(overrideProblems),
-    ...(unused ? text(`Without effect, since no rule of the guard decides it: ${unused}.`) : []),
+    ...(unused
+      ? text(`These overrides have no effect, because no guard rule applies to them: ${unused}.`)
+      : []),
     ...warningsOf(report),
-    ...(previewErrors > 0 ? text(place.whereErrorsAre) : []),
+    ...(previewErrors > 0 ? text(wording.whereErrorsAre) : []),
   ];
 }
 
 function warningsOf({ program: { warnings, providerWarnings } }: Report): Line[] {
-  const hidden = `${providerWarnings} more from providers, which may quote secrets; \`pulumi preview\` shows them`;
+  const hidden = `${providerWarnings} more from providers, hidden because they may contain secrets; \`pulumi preview\` shows them`;
   const all = [...warnings, ...(providerWarnings > 0 ? [hidden] : [])];
   return all.length > 0 ? [...text("Warnings:"), ...items(all)] : [];
 }
 
 function verdictOf({ verdict, program, refused, allowed, resources }: Report): string {
   if (program.refusals.length > 0)
-    return "Unsafe: the program refuses this run. Nothing was changed, and no override helps.";
+    return "Unsafe: the program refuses this run. Nothing was changed, and this cannot be overridden.";
   if (refused.length > 0) {
     const reasons = refused.length === 1 ? "1 reason" : `${refused.length} reasons`;
     return `Unsafe: the guard refuses this run for ${reasons}. Nothing was changed.`;
   }
-  if (verdict === "unsafe") return "Unsafe: an override is wrong.";
-  if (program.settingsProblems.length > 0) return "Incomplete: the settings are wrong. Nothing was changed.";
-  if (verdict === "incomplete") return "Incomplete: the preview itself failed, so this is not all of it.";
-  if (allowed.length > 0) return "Allowed by name.";
+  if (verdict === "unsafe") return "Unsafe: an override is invalid.";
+  if (program.settingsProblems.length > 0)
+    return "Incomplete: the settings are invalid. Nothing was changed.";
+  if (verdict === "incomplete")
+    return "Incomplete: the preview itself failed, so some changes may be missing.";
+  if (allowed.length > 0) return "Allowed by an override.";
   return resources.length > 0 ? "Safe." : "Safe: nothing changes.";
 }
 

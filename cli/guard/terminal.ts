@@ -8,9 +8,9 @@ const INDENTS = { verdict: "", text: "", item: "  - ", code: "    " } as const;
 export function renderTerminal(report: Report, { isColoured }: { readonly isColoured: boolean }): string {
   const [sign, colour] = SIGNS[report.verdict];
   const lines = summaryOf(report, {
-    toAllow: "If one of these is meant, say so by a flag for each:",
+    toAllow: "To allow an intended change, add its flag:",
     allow: (override) => `--allow ${override}`,
-    whereErrorsAre: "Its errors are above.",
+    whereErrorsAre: "The preview's errors are shown above.",
   });
   const blocks = blocksOf(lines).map(({ kind, texts }) => {
     const block = texts.map((text) => `${INDENTS[kind]}${plain(text)}`).join("\n");
@@ -22,7 +22,7 @@ export function renderTerminal(report: Report, { isColoured }: { readonly isColo
   return `${[plain(`etcd preview guard: ${report.stack}`), ...blocks, ...resources].join("\n")}\n`;
 }
 
-/** Removes control characters, so that the text cannot drive the terminal. */
+/** Removes control characters, so that the text cannot send escape sequences to the terminal. */
 export function plain(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}]/gu, "?");
 }

@@ -11,7 +11,7 @@ export const KMS_API = "cloudkms.googleapis.com";
 export const STATE_ROLE = "roles/storage.objectAdmin";
 export const KEY_ROLE = "roles/cloudkms.cryptoKeyEncrypterDecrypter";
 
-/** What is there already. What could not be looked up counts as missing, and comes with a problem. */
+/** What already exists. Anything that could not be looked up counts as missing, and is reported as a problem. */
 export interface Existing {
   hasBucket?: boolean;
   isVersioned?: boolean;
@@ -121,7 +121,7 @@ function grants(policy: unknown, role: string, member: string | undefined): bool
   return bindings.some((binding) => binding.role === role && binding.members.some(isMember));
 }
 
-/** A person's Application Default Credentials need a project to count API calls against. One that is set stays. */
+/** A person's Application Default Credentials need a project to count API calls against. An existing one is kept. */
 function needsQuotaProject(): boolean {
   if (process.env.GOOGLE_APPLICATION_CREDENTIALS) return false;
   const dir = process.env.CLOUDSDK_CONFIG ?? join(homedir(), ".config/gcloud");

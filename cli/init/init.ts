@@ -10,7 +10,7 @@ import { type Flags, type Goal, goalOf } from "./goal";
 import { readLocalProject } from "./localProject";
 import { type Survey, survey } from "./survey";
 
-const API_IS_OFF = /has not been used in project|SERVICE_DISABLED/;
+const API_DISABLED = /has not been used in project|SERVICE_DISABLED/;
 const NO_ROLE_YET = /useTo(En|De)crypt|storage\.objects\./;
 const PROPAGATION = {
   attempts: 20,
@@ -73,7 +73,9 @@ export async function runInit(options: Options): Promise<0 | 1> {
     const before = new Set(found.findings.map(({ detail }) => detail));
     found = await retry(PROPAGATION, async () => {
       const again = await survey(goal);
-      const off = again.findings.find(({ detail }) => API_IS_OFF.test(detail) && /compute|kms/i.test(detail));
+      const off = again.findings.find(
+        ({ detail }) => API_DISABLED.test(detail) && /compute|kms/i.test(detail),
+      );
       if (off) throw new Error(`${off.detail}\nWait a few minutes, and run init again.`);
       return again;
     });
@@ -88,7 +90,7 @@ export async function runInit(options: Options): Promise<0 | 1> {
 async function run(action: Action, { local }: Goal, done: Action[]): Promise<void> {
   progress(action.title);
   const env = { ...process.env, ...NO_PROMPTS, PULUMI_SKIP_UPDATE_CHECK: "true" };
-  const when = ({ message }: Error) => API_IS_OFF.test(message) || NO_ROLE_YET.test(message);
+  const when = ({ message }: Error) => API_DISABLED.test(message) || NO_ROLE_YET.test(message);
   await retry({ ...PROPAGATION, when }, async () => {
     const { exitCode, stderr } = await runProgram(["/bin/sh", "-c", action.command], "", {
       cwd: local.dir,

@@ -9,7 +9,7 @@ export interface RestoreOptions extends Target {
   readonly etcdVersion?: string | undefined;
   readonly again?: boolean | undefined;
   readonly ignoreSurvivors?: boolean | undefined;
-  /** Whether to grant the controllers read access to the bucket for the time of the restore. */
+  /** Whether to grant the controllers read access to the bucket during the restore. */
   readonly grant: boolean;
   /** The configuration key from which the program reads `restoreFrom`. */
   readonly configKey: string;

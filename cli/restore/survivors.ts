@@ -32,7 +32,7 @@ export function requireNoSurvivor({ address, survivor }: Source, context: Restor
   );
 }
 
-/** Compares the members' database files. This waits until etcd is off, because a member without a quorum may not answer. */
+/** Compares the members' database files. This waits until etcd is stopped, because a member without a quorum may not answer. */
 export async function requireNewestSurvivor(
   source: Reached,
   members: readonly Surveyed[],
@@ -50,7 +50,7 @@ export async function requireNewestSurvivor(
   const newer = others[revisions.indexOf(highest)]?.controller.name;
   if (highest === own) return;
   throw new Error(
-    `${newer} has newer data than ${name} (revision ${highest} against ${own}). ` +
+    `${newer} has newer data than ${name} (revision ${highest}, compared with ${own}). ` +
       `Run \`${toolCommand(`restore ${newer}`, options)}\` instead, or add --ignore-survivors.`,
   );
 }

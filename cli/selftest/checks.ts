@@ -68,7 +68,7 @@ async function checkNames(plan: Plan): Promise<Finding> {
   try {
     const [taken] = await findLeftovers(plan);
     return taken
-      ? problem("Names", `${taken.name} exists already`, "run the selftest again, which picks another prefix")
+      ? problem("Names", `${taken.name} already exists`, "run the selftest again, which picks another prefix")
       : ok("Names", `nothing in the project has the prefix ${plan.prefix}`);
   } catch (error) {
     const fix = "get roles/compute.viewer, roles/iam.serviceAccountViewer and roles/storage.admin";

@@ -41,7 +41,7 @@ function expectNothingLeft({ footprint }: Workspace, signal: AbortSignal): Promi
     if (left.length === 0) return undefined;
     const commands = left.map(({ command }) => command).join("\n");
     throw new Error(
-      `Google still lists ${left.length} of the selftest's resources. These delete them:\n${commands}`,
+      `Google still lists ${left.length} of the selftest's resources. To delete them, run:\n${commands}`,
     );
   });
 }

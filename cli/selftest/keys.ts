@@ -40,7 +40,7 @@ export function expectData(found: Data, expected: Data): void {
   const wrong = [...expected].filter(([key, value]) => found.get(key) !== value).map(([key]) => key);
   if (wrong.length > 0)
     throw new Error(
-      `${wrong.length} of ${expected.size} keys are missing or have another value, such as ${wrong[0]}`,
+      `${wrong.length} of ${expected.size} keys are missing or have a different value, such as ${wrong[0]}`,
     );
   const extra = [...found.keys()].find((key) => !expected.has(key));
   if (extra) throw new Error(`${extra} was written after the backup, but is still there`);

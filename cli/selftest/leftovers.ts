@@ -1,7 +1,7 @@
 import { baseName, gcloudJson } from "../preflight/gcloud";
 import type { Footprint } from "./plan";
 
-/** Something at Google that has the run's prefix in its name. */
+/** A Google Cloud resource that has the run's prefix in its name. */
 export interface Leftover {
   readonly name: string;
   /** The gcloud command that deletes it. */

@@ -9,7 +9,7 @@ export interface StepResult {
   readonly writes?: { readonly count: number; readonly longestPauseMs: number };
   readonly remark?: string;
   readonly error?: string;
-  /** The last of what the failed command printed. */
+  /** The end of the failed command's output. */
   readonly output?: string;
 }
 

@@ -19,7 +19,7 @@ interface Options extends Limits {
   readonly log: (text: string) => void;
 }
 
-/** A command failed. The message says which, and `output` has the last of what it printed. */
+/** A command failed. The message says which, and `output` has the end of its output. */
 export class CommandError extends Error {
   constructor(
     message: string,

@@ -11,7 +11,7 @@ const LONGEST_PAUSE_MS = 60_000;
 /** What the steps need from the writer. */
 export type Writes = Pick<Writer, "writes" | "nextWrite">;
 
-/** Runs steps, says on stderr how far they are, and records their results. */
+/** Runs steps, prints their progress to stderr, and records their results. */
 export class StepRunner {
   readonly results: StepResult[] = [];
 
@@ -54,7 +54,7 @@ export class StepRunner {
       const pauseMs = measure()?.longestPauseMs ?? 0;
       if (!hasDowntime && pauseMs > LONGEST_PAUSE_MS)
         throw new Error(
-          `no write was acknowledged for ${Math.round(pauseMs / 1000)} s: the cluster lost its quorum, or this machine its connection`,
+          `no write was acknowledged for ${Math.round(pauseMs / 1000)} s: the cluster lost its quorum, or this machine lost its connection`,
         );
       outcome = { status: "passed", ...(remark ? { remark } : {}) };
     } catch (error) {

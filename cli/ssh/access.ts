@@ -4,7 +4,7 @@ import { loginUserOf } from "../../core/node/login";
 import { parseCommandName } from "../../core/node/phases";
 import type { StateResource } from "../../core/stackExport";
 
-/** Names of the controllers that a state has, in order. */
+/** The names of the controllers in a stack's state, sorted. */
 export function controllersOf(state: readonly StateResource[]): string[] {
   const instances = state.filter(({ type }) => type === "gcp:compute:Instance");
   return instances
@@ -16,9 +16,9 @@ export function controllersOf(state: readonly StateResource[]): string[] {
 /**
  * Reads from a stack's state how to log in to a controller.
  *
- * @param isInside whether internal addresses can be reached from here: no tunnel and no bastion is used. By default it
- *   is as Pulumi's own connections have it.
- * @throws Error naming what the state does not have.
+ * @param isInside whether internal addresses can be reached from here, without a tunnel or a bastion. The default
+ *   is to connect the way Pulumi does.
+ * @throws Error naming what is missing from the state.
  */
 export function accessOf(state: readonly StateResource[], controller: string, isInside?: boolean): Access {
   const instance = state.find(({ type, name }) => type === "gcp:compute:Instance" && name === controller);
@@ -38,14 +38,15 @@ export function accessOf(state: readonly StateResource[], controller: string, is
   const connections = currentConnections(state);
   const proxy = proxyOf(connections);
   const ip = at(nic, "networkIp");
-  const isReached = isInside ?? (!proxy && connections.some((connection) => at(connection, "host") === ip));
-  const isDirect = isReached || external;
+  const usesInternalIp =
+    isInside ?? (!proxy && connections.some((connection) => at(connection, "host") === ip));
+  const isDirect = usesInternalIp || external;
   const [name = "", zone = "", project = ""] = ["name", "zone", "project"].map((property) =>
     String(instance.outputs[property]),
   );
   return accessTo({
     controller,
-    host: String((isReached ? undefined : external) ?? ip),
+    host: String((usesInternalIp ? undefined : external) ?? ip),
     user: loginUserOf(instance.outputs.metadata),
     privateKey: key("-deploy-key", "privateKeyOpenssh"),
     hostKey: key(`${controller}-host-key`, "publicKeyOpenssh"),

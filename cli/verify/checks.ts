@@ -2,7 +2,7 @@ import { toolCommand } from "../../core/toolCommand";
 import type { DeclaredCluster, DeclaredMember } from "./declared";
 import type { ObservedNode } from "./observed";
 
-/** One difference between what is declared and what is live. */
+/** One difference between the declared and the running cluster. */
 export interface Difference {
   /** What was checked, such as `unit ActiveState`. */
   readonly what: string;
@@ -31,7 +31,7 @@ export const NODE_CHECKS = [
 /** Findings of this check can wait for a convenient time, so they are not drift. */
 export const REBOOT = "reboot";
 
-/** A finding of the database check that is only due, and is not drift either. */
+/** This finding of the database check is also a reminder, not drift. */
 export const DEFRAGMENTATION = "defragmentation";
 
 const FIRST_BACKUP = "first backup";
@@ -58,23 +58,24 @@ export function fixOf(
   const reboot = `\`${toolCommand("reboot")}\`, see docs/operate/reboot.md`;
   const onController = (command: string) => `\`${toolCommand(`ssh ${controller} sudo ${command}`)}\``;
   const whyNoBackup =
-    "`sudo journalctl -u etcd-backup` there says why: docs/operate/backup.md#when-a-backup-fails";
+    "`sudo journalctl -u etcd-backup` on that controller shows the cause: docs/operate/backup.md#when-a-backup-fails";
   const fixes: Readonly<Record<string, string>> = {
-    "unit DropInPaths": "remove the drop-in and run `systemctl daemon-reload`: `pulumi up` leaves it alone",
-    "space on the data disk": `remove old snapshots and \`archive-TIME\` folders below ${data}, or raise dataDiskSizeGb`,
+    "unit DropInPaths":
+      "remove the drop-in and run `systemctl daemon-reload`; `pulumi up` does not remove drop-ins",
+    "space on the data disk": `remove old snapshots and \`archive-TIME\` folders in ${data}, or raise dataDiskSizeGb`,
     "quota in use": `\`${toolCommand("defrag")}\` frees unused space; see docs/operate/full-database.md`,
     [DEFRAGMENTATION]: `\`${toolCommand("defrag")}\``,
     kernel: reboot,
     "restart of the VM": reboot,
     "restart for updated packages": reboot,
     "members marked as removed in its data":
-      "before 3.6, see docs/operate/upgrade.md#members-marked-as-removed",
+      "before you upgrade to 3.6, see docs/operate/upgrade.md#members-marked-as-removed",
     "backup timer": onController("systemctl enable --now etcd-backup.timer"),
     [FIRST_BACKUP]: onController("systemctl start etcd-backup"),
     "last backup": whyNoBackup,
     [NEWEST_BACKUP]: whyNoBackup,
     "end of etcd": /data/.test(found)
-      ? `without a healthy quorum of other members, this may be the only copy: copy it first, see docs/operate/restore.md. When every other member is healthy, on ${controller}: sudo systemctl stop etcd && sudo mv ${data}/data/member ${data}/archive-$(date -u +%Y%m%dT%H%M%SZ); then: pulumi up --replace '**::${converge}'`
+      ? `unless the other members have a healthy quorum, this may be the only copy: copy it first, see docs/operate/restore.md. When every other member is healthy, on ${controller}: sudo systemctl stop etcd && sudo mv ${data}/data/member ${data}/archive-$(date -u +%Y%m%dT%H%M%SZ); then: pulumi up --replace '**::${converge}'`
       : "see docs/operate/upgrade.md#roll-back-a-failed-upgrade",
   };
   // No phase can fix these while the cause remains: a partition, a frozen or starved machine, a full database.
@@ -86,21 +87,23 @@ export function fixOf(
 export function clusterDifferences(nodes: ReadonlyMap<string, ObservedNode>): Difference[] {
   return (["cluster", "leader"] as const).flatMap((name) => {
     const values = [...nodes].map(([controller, node]) => [controller, node[name] || "none"] as const);
-    const isOne = new Set(values.map(([, value]) => value)).size <= 1;
+    const allAgree = new Set(values.map(([, value]) => value)).size <= 1;
     const isKnown = values.every(([, value]) => !["none", "0"].includes(value));
-    if (isOne && isKnown) return [];
+    if (allAgree && isKnown) return [];
     const found = values.map(([controller, value]) => `${controller}: ${value}`).join(", ");
     const what = name === "leader" ? "leader" : "cluster ID";
     const fix = "see docs/operate/troubleshooting.md";
-    return [{ what, declared: "one, the same on every member", found, fix }];
+    return [{ what, declared: "the same on every member", found, fix }];
   });
 }
 
 /** Reports members whose phases the last `up` started but did not finish. */
-export function unfinishedMembers({ toCome }: DeclaredCluster): Difference[] {
-  if (toCome.length === 0) return [];
-  const found = `still to come: ${toCome.join(", ")}`;
-  return [{ what: "the last `pulumi up`", declared: "succeeded", found, fix: "run `pulumi up` to its end" }];
+export function unfinishedMembers({ pendingPhases }: DeclaredCluster): Difference[] {
+  if (pendingPhases.length === 0) return [];
+  const found = `phases not run yet: ${pendingPhases.join(", ")}`;
+  return [
+    { what: "the last `pulumi up`", declared: "succeeded", found, fix: "run `pulumi up` until it succeeds" },
+  ];
 }
 
 /** Reports certificates that expire within `days`, including the client certificates and the CAs. */
@@ -122,7 +125,7 @@ export function expiringCertificates(cluster: DeclaredCluster, now: Date, days: 
   });
 }
 
-/** Reminds of replaced certificates until the old ones expire. Nothing here can see which ones the API servers use. */
+/** Reports each replaced certificate until the old one expires, because `verify` cannot see which one the API servers use. */
 export function pendingRenewals(cluster: DeclaredCluster, now: Date): Difference[] {
   return Object.entries(cluster.replacedCertificateExpiry)
     .filter(([, deadline]) => Date.parse(deadline) > now.getTime())
@@ -130,6 +133,6 @@ export function pendingRenewals(cluster: DeclaredCluster, now: Date): Difference
       what: `certificate ${name} was replaced`,
       declared: "the API servers use the new one",
       found: `cannot be checked from here; the old one expires at ${deadline}`,
-      fix: "give them the new one before then, if you have not yet: docs/operate/renew-certificates.md",
+      fix: "install the new one on the API servers before then, if you have not already: docs/operate/renew-certificates.md",
     }));
 }

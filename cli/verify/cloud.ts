@@ -7,7 +7,7 @@ import type { Finding } from "./report";
 /** The changes that were made in Google Cloud outside Pulumi. */
 export interface CloudResult {
   readonly findings: readonly Finding[];
-  /** The checks that could not be made, each with the reason. */
+  /** The checks that could not run, each with the reason. */
   readonly unchecked: Readonly<Record<string, string>>;
 }
 
@@ -25,7 +25,7 @@ const ACCESS_KEYS = ["ssh-keys", "sshKeys", "startup-script-url", "shutdown-scri
 // A plain `pulumi up` compares the settings with its state, and would not notice any of these changes.
 const FIX = "pulumi up --refresh";
 
-/** Compares the cluster's firewall rules and VM metadata at Google with the state. */
+/** Compares the cluster's firewall rules and VM metadata in Google Cloud with the state. */
 export async function checkCloud(state: readonly StateResource[], read: ReadResource): Promise<CloudResult> {
   const unchecked: Record<string, string> = {};
   const results = CHECKS.flatMap(({ check, type, differences }) => {
@@ -77,12 +77,12 @@ function metadataDifferences(vm: string, { inputs }: StateResource, live: unknow
     const [want, have] = [declared[key], actual.get(key)].map((value) => String(value ?? "").trim());
     if (want === have) return [];
     const users = /^ssh-?keys$/i.test(key) ? extraUsers(want ?? "", have ?? "") : "";
-    const found = users ? `extra keys for ${users}` : have ? "another value" : "not set";
+    const found = users ? `extra keys for ${users}` : have ? "a different value" : "not set";
     return [{ what: `metadata ${key} of ${vm}`, declared: want ? "as Pulumi set it" : "not set", found }];
   });
 }
 
-/** Each line is `USER:KEY`. `gcloud compute ssh` appends one, and it gives root. */
+/** Each line is `USER:KEY`. `gcloud compute ssh` appends one, which grants root access. */
 function extraUsers(declared: string, live: string): string {
   const extra = live.split("\n").filter((line) => line.trim() && !declared.split("\n").includes(line));
   return extra.map((line) => line.split(":")[0]).join(", ");

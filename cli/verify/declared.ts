@@ -25,7 +25,7 @@ export interface DeclaredMember {
   readonly sha256: string;
   /** etcd's `--initial-cluster`. */
   readonly initialCluster: string;
-  /** Empty where there are no backups. */
+  /** Empty if backups are not set up. */
   readonly backupBucket: string;
   /** The program, the unit and etcd.env, as they were sent. */
   readonly files: SentFiles;
@@ -39,7 +39,7 @@ export interface DeclaredCluster {
   /** The members that have completed every phase at least once. */
   readonly members: readonly DeclaredMember[];
   /** Phases that have never run on members that an `up` started to add, as after an interrupted scale-up. */
-  readonly toCome: readonly string[];
+  readonly pendingPhases: readonly string[];
   /** The member list that the last phase printed. */
   readonly memberList: readonly Member[];
   /** The name of the resource that runs the last phase. */
@@ -64,19 +64,19 @@ export function declaredCluster(state: readonly StateResource[]): DeclaredCluste
   );
   const list = membership?.outputs.stdout;
   if (!membership || typeof list !== "string")
-    throw new Error("the stack has no member list yet; run `pulumi up` to its end first");
+    throw new Error("the stack has no member list yet; run `pulumi up` until it succeeds");
   const indexes = [...commands.keys()]
     .map(parseCommandName)
     .flatMap((command) => (command?.phase === "install" ? (command.index ?? []) : []))
     .sort((a, b) => a - b);
-  const toCome = (index: number) =>
+  const pendingPhases = (index: number) =>
     MEMBER_PHASES.map((phase) => commandName(index, phase)).filter((name) => !commands.has(name));
   const dates = (output: string) => record(clusterOutputs(state)[output]) as Record<string, string>;
   return {
     members: indexes
-      .filter((index) => toCome(index).length === 0)
+      .filter((index) => pendingPhases(index).length === 0)
       .map((index) => declaredMember(commands, index)),
-    toCome: indexes.flatMap(toCome),
+    pendingPhases: indexes.flatMap(pendingPhases),
     memberList: parseMemberList(list),
     membership: membership.name,
     certificateExpiry: dates("certificateExpiry"),
@@ -91,13 +91,13 @@ function declaredMember(commands: ReadonlyMap<string, StateResource>, index: num
   const bundle = parseNodeBundle(text(install, "stdin"));
   const installed = parsePhase("install", bundle.command);
   const option = (name: keyof PhaseValues<"converge">) =>
-    needed(converge?.[name], commandName(index, "converge"), name);
+    required(converge?.[name], commandName(index, "converge"), name);
   return {
     controller: option("name"),
-    ip: needed(installed?.ip, install.name, "ip"),
+    ip: required(installed?.ip, install.name, "ip"),
     instanceId: option("instance"),
     version: option("version"),
-    sha256: needed(installed?.sha256, install.name, "sha256"),
+    sha256: required(installed?.sha256, install.name, "sha256"),
     initialCluster: option("members"),
     backupBucket: converge?.bucket ?? "",
     files: bundle.files,
@@ -108,15 +108,15 @@ function declaredMember(commands: ReadonlyMap<string, StateResource>, index: num
 
 function certificates(bootstrap: StateResource): DeclaredMember["certificates"] {
   const files = parseCertificateFiles(text(bootstrap, "stdin"));
-  const file = (name: string) => needed(files[name], bootstrap.name, name);
+  const file = (name: string) => required(files[name], bootstrap.name, name);
   return { ca: file("ca.pem"), cert: file("kubernetes.pem") };
 }
 
 function text(command: StateResource, property: string): string {
-  return needed(command.inputs[property], command.name, property);
+  return required(command.inputs[property], command.name, property);
 }
 
-function needed(value: unknown, resource: string, what: string): string {
+function required(value: unknown, resource: string, what: string): string {
   if (typeof value === "string" && value !== "") return value;
-  throw new Error(`the stack's state has no ${what} of ${resource}; run \`pulumi up\` to its end first`);
+  throw new Error(`the stack's state has no ${what} for ${resource}; run \`pulumi up\` until it succeeds`);
 }

@@ -6,7 +6,7 @@ import type { DeclaredCluster } from "./declared";
 export function memberDifferences(cluster: DeclaredCluster, list: string): Difference[] {
   const declared = declaredMembers(cluster);
   const live = list === "" ? [] : parseMemberList(list);
-  const fix = list === "" ? "see docs/operate/troubleshooting.md" : updates(declared, live);
+  const fix = list === "" ? "see docs/operate/troubleshooting.md" : peerUrlFixes(declared, live);
   const difference = { what: "member list", declared: lines(declared), found: lines(live) || "no answer" };
   return difference.declared === difference.found ? [] : [{ ...difference, ...(fix ? { fix } : {}) }];
 }
@@ -20,7 +20,7 @@ function declaredMembers({ memberList, members }: DeclaredCluster): readonly Mem
 }
 
 /** Returns the commands that restore the declared peer URLs. No phase does this itself. */
-function updates(declared: readonly Member[], live: readonly Member[]): string {
+function peerUrlFixes(declared: readonly Member[], live: readonly Member[]): string {
   return declared
     .filter(({ id, peerUrls }) => live.some((m) => m.id === id && `${m.peerUrls}` !== `${peerUrls}`))
     .map(({ id, peerUrls }) => `run \`etcdctl member update ${id} --peer-urls=${peerUrls}\` on a controller`)

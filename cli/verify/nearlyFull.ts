@@ -5,14 +5,14 @@ import { declaredCluster } from "./declared";
 import { observe } from "./observe";
 import { compare } from "./report";
 
-const LIMIT_S = 10;
+const TIMEOUT_S = 10;
 
 /** Returns a line with the fix for each member whose database is nearly full. Unreachable members are skipped. */
 export async function nearlyFull(target: Target): Promise<string[]> {
   try {
     const state = openStack(target);
     const cluster = declaredCluster(state);
-    const answers = await Promise.all(cluster.members.map((member) => observe(member, state, LIMIT_S)));
+    const answers = await Promise.all(cluster.members.map((member) => observe(member, state, TIMEOUT_S)));
     const full = compare(cluster, answers, new Date()).findings.filter(
       ({ check, what }) => check === "database" && what !== DEFRAGMENTATION,
     );

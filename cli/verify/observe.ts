@@ -8,18 +8,18 @@ import { accessOf } from "../ssh/access";
 import type { DeclaredMember } from "./declared";
 import type { Answer } from "./report";
 
-const LIMIT_S = 90;
+const TIMEOUT_S = 90;
 
 /** Runs the checks on one controller, connecting the way Pulumi does. A failure is returned, not thrown. */
 export async function observe(
   member: DeclaredMember,
   state: readonly StateResource[],
-  limitS = LIMIT_S,
+  timeoutS = TIMEOUT_S,
 ): Promise<Answer> {
   try {
     const access = accessOf(state, member.controller);
-    const { stdout, status } = await runOnNode(access, checkScript(member), limitS * 1000);
-    return status === 0 ? { report: stdout } : { error: `the check ended with status ${status}` };
+    const { stdout, status } = await runOnNode(access, checkScript(member), timeoutS * 1000);
+    return status === 0 ? { report: stdout } : { error: `the check exited with code ${status}` };
   } catch (error) {
     return { error: (error as Error).message };
   }

@@ -4,7 +4,7 @@ import { type Difference, NODE_CHECKS } from "./checks";
 /** A node's parsed report, see remote/phases/check.py. */
 export interface ObservedNode {
   readonly differences: Readonly<Record<string, readonly Difference[]>>;
-  /** The IDs of the cluster and of its leader; empty when its member does not answer. */
+  /** The IDs of the cluster and of its leader; empty if the member does not respond. */
   readonly cluster: string;
   readonly leader: string;
   /** The member list as this member reports it; empty if it does not answer. */
@@ -17,14 +17,14 @@ export interface ObservedNode {
  * @throws Error if it is truncated or is not a report.
  */
 export function readReport(report: string): ObservedNode {
-  const said = jsonOf(report);
-  if (!isObject(said)) throw new Error("the node's report was cut off");
-  const judged = record(said.differences);
+  const parsed = jsonOf(report);
+  if (!isObject(parsed)) throw new Error("the node's report was cut off");
+  const byCheck = record(parsed.differences);
   return {
-    differences: Object.fromEntries(NODE_CHECKS.map((check) => [check, differences(check, judged[check])])),
-    cluster: text(said.cluster),
-    leader: text(said.leader),
-    memberList: list(said.members).map(text).join("\n"),
+    differences: Object.fromEntries(NODE_CHECKS.map((check) => [check, differences(check, byCheck[check])])),
+    cluster: text(parsed.cluster),
+    leader: text(parsed.leader),
+    memberList: list(parsed.members).map(text).join("\n"),
   };
 }
 

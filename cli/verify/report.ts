@@ -32,12 +32,12 @@ export interface VerifyReport {
   /** Rows of the table: a check and its result on each controller. */
   readonly rows: readonly { readonly check: string; readonly cells: readonly Cell[] }[];
   readonly findings: readonly Finding[];
-  /** The checks that could not be made, each with the reason. */
+  /** The checks that could not run, each with the reason. */
   readonly unchecked: CloudResult["unchecked"];
   readonly hasDrift: boolean;
 }
 
-/** `due` is a reminder, not drift. `-` means that the check could not be made. */
+/** `due` is a reminder, not drift. `-` means that the check could not run. */
 export type Cell = "ok" | "DRIFT" | "due" | "-";
 
 const REACHED = "reached by SSH";
@@ -55,7 +55,7 @@ const REMINDERS = [REBOOT, API_SERVERS];
  * Compares every node's answer, in the order of the declared members, with what is declared.
  *
  * @param expiryDays certificates that expire within this many days are also a finding.
- * @param cloud what Google has. Without it, the table has no rows for these checks.
+ * @param cloud the result of the Google Cloud checks. Without it, the table has no rows for these checks.
  */
 export function compare(
   cluster: DeclaredCluster,
@@ -68,19 +68,19 @@ export function compare(
   // These come first: a deleted firewall rule is the cause of what the members report.
   const findings: Finding[] = [...(cloud?.findings ?? [])];
   cluster.members.forEach(({ controller }, index) => {
-    const read = readAnswer(answers[index] ?? { error: "it was not asked" });
+    const read = readAnswer(answers[index] ?? { error: "the check was not run" });
     if (typeof read !== "string") {
       nodes.set(controller, read);
       return;
     }
-    const fix = "see docs/operate/troubleshooting.md; when the VM is lost, docs/operate/replace-member.md";
+    const fix = "see docs/operate/troubleshooting.md, or docs/operate/replace-member.md if the VM is lost";
     findings.push({ where: controller, check: REACHED, what: "SSH", declared: "reached", found: read, fix });
   });
   for (const check of [...NODE_CHECKS, MEMBER_LIST]) {
     for (const member of cluster.members) {
       const node = nodes.get(member.controller);
       const all = node ? differencesOf(check, member, node, cluster) : [];
-      // A member without a bucket reports no difference, which must not pass for a good backup.
+      // A member without a bucket reports no difference, which must not count as a good backup.
       const peers = cluster.members.flatMap((m) =>
         m.backupBucket === member.backupBucket ? (nodes.get(m.controller) ?? []) : [],
       );
@@ -127,7 +127,7 @@ function differencesOf(
     return memberDifferences(cluster, node.memberList);
   } catch (error) {
     const fix = "see docs/operate/troubleshooting.md";
-    return [{ what: check, declared: "an answer that can be read", found: (error as Error).message, fix }];
+    return [{ what: check, declared: "a valid response", found: (error as Error).message, fix }];
   }
 }
 
@@ -175,7 +175,7 @@ export function renderText(report: VerifyReport, cluster: DeclaredCluster): stri
     ([check, why]) => `Not checked: ${check}: ${printable(why)}`,
   );
   const verdict = report.hasDrift
-    ? `${count} ${count === 1 ? "difference" : "differences"} between what is declared and what is live.`
+    ? `${count} ${count === 1 ? "difference" : "differences"} between the declared and the running cluster.`
     : `Everything ${unchecked.length > 0 ? "that was checked " : ""}is as declared.`;
   return `${[...table, "", ...details, ...unchecked, verdict].join("\n")}\n`;
 }
@@ -185,13 +185,13 @@ function detail(finding: Finding, cluster: DeclaredCluster): string[] {
     `${finding.where}: ${printable(finding.what)}`,
     `  declared: ${printable(finding.declared)}`,
     `  found:    ${printable(finding.found)}`,
-    `  fix:      ${finding.fix ?? replacing(finding, cluster)}`,
+    `  fix:      ${finding.fix ?? replaceCommand(finding, cluster)}`,
     "",
   ];
 }
 
 /** Replacing a phase's Command runs that phase again, and every phase after it. */
-function replacing({ where }: Finding, cluster: DeclaredCluster): string {
+function replaceCommand({ where }: Finding, cluster: DeclaredCluster): string {
   const member = cluster.members.find(({ controller }) => controller === where);
   return `pulumi up --replace '**::${member?.install ?? cluster.membership}'`;
 }

@@ -4,14 +4,14 @@ import { DISK_REPLACED } from "../../../core/plan/messages";
 import { type Change, TYPES } from "../changes";
 import { type Finding, type RuleInput, subjectOf } from "../finding";
 
-/** Protects what the members depend on: their data, VMs, addresses, network, CA, and the record of the founders. */
+/** Protects what the members depend on: their data, VMs, addresses, network, CA, and the list of founding members. */
 export function clusterRules(input: RuleInput): Finding[] {
   const { stack, changes, members } = input;
   if (members.length === 0) return [];
-  const left = changes.flatMap(({ type, op, member }) =>
+  const removed = changes.flatMap(({ type, op, member }) =>
     type === TYPES.vm && op === "delete" ? [member] : [],
   );
-  const stays = (member: string) => !left.includes(member);
+  const stays = (member: string) => !removed.includes(member);
   // In a stack with several clusters, each has its own name prefix.
   const clusterOf = (member: string) => members.filter((other) => prefixOf(other) === prefixOf(member));
   const destroyed = members.filter((member) => !clusterOf(member).some(stays));
@@ -20,14 +20,15 @@ export function clusterRules(input: RuleInput): Finding[] {
       {
         rule: "cluster-destroyed",
         subject: subjectOf(stack),
-        reason: `all ${destroyed.length} members and their data disks are deleted`,
-        safeWay: "take a snapshot off the VMs first, make sure that no control plane uses the cluster",
+        reason: `all ${destroyed.length} members and their data disks would be deleted`,
+        safeWay:
+          "first save a snapshot outside the VMs, and make sure that no control plane uses the cluster",
       },
     ];
-  const gone = changes.filter(({ op }) => op === "replace" || op === "delete");
+  const destructive = changes.filter(({ op }) => op === "replace" || op === "delete");
   return [
-    ...gone.flatMap((change) => foundation(change, stays)),
-    ...dataDisks(input, gone, (member) => stays(member) || destroyed.includes(member)),
+    ...destructive.flatMap((change) => networkAndAddresses(change, stays)),
+    ...dataDisks(input, destructive, (member) => stays(member) || destroyed.includes(member)),
     ...founders(changes),
     ...swappedCas(changes),
   ];
@@ -35,7 +36,10 @@ export function clusterRules(input: RuleInput): Finding[] {
 
 const prefixOf = (member: string) => member.replace(/controller-\d+$/, "");
 
-function foundation({ type, op, name, member }: Change, stays: (member: string) => boolean): Finding[] {
+function networkAndAddresses(
+  { type, op, name, member }: Change,
+  stays: (member: string) => boolean,
+): Finding[] {
   const verb = `${op}d`;
   if (type === TYPES.network || type === TYPES.subnet) {
     const what = type === TYPES.network ? "network" : "subnet";
@@ -43,8 +47,8 @@ function foundation({ type, op, name, member }: Change, stays: (member: string) 
       {
         rule: "network-replaced",
         subject: subjectOf(name),
-        reason: `the ${what} is ${verb}, and every VM in it with it`,
-        safeWay: "keep it; another network is another stack, filled by a restore",
+        reason: `the ${what} would be ${verb}, along with every VM in it`,
+        safeWay: "keep it; to move to another network, create a new stack and restore a backup into it",
       },
     ];
   }
@@ -53,30 +57,30 @@ function foundation({ type, op, name, member }: Change, stays: (member: string) 
     {
       rule: "address-replaced",
       subject: subjectOf(member),
-      reason: `${member}'s reserved address is ${verb}: its certificate and its peers name it`,
+      reason: `${member}'s reserved address would be ${verb}, but its certificate and the other members depend on that address`,
       safeWay: "keep the address",
     },
   ];
 }
 
-/** @param counts whether losing a member's data matters. It does not if the member leaves and others stay. */
+/** @param needsData whether a member's data must be kept. It need not be if the member is removed and others remain. */
 function dataDisks(
   { program }: RuleInput,
-  gone: readonly Change[],
-  counts: (member: string) => boolean,
+  destructive: readonly Change[],
+  needsData: (member: string) => boolean,
 ): Finding[] {
-  const disks = gone.filter(({ type }) => type === TYPES.disk);
+  const disks = destructive.filter(({ type }) => type === TYPES.disk);
   return disks.flatMap(({ op, member }) => {
-    const isMeant = program.changes.some(
+    const isAccepted = program.changes.some(
       (line) => line.includes(`- ${member}: `) && line.endsWith(DISK_REPLACED) && op === "replace",
     );
-    if (!member || isMeant || !counts(member)) return [];
+    if (!member || isAccepted || !needsData(member)) return [];
     return [
       {
         rule: op === "replace" ? "data-disk-replaced" : "data-disk-deleted",
         subject: subjectOf(member),
-        reason: `${member}'s etcd data is deleted with its disk`,
-        safeWay: "keep the disk declared, under its name",
+        reason: `${member}'s etcd data would be deleted with its disk`,
+        safeWay: "keep the disk in the program, under the same name",
       },
     ];
   });
@@ -90,8 +94,9 @@ function founders(changes: readonly Change[]): Finding[] {
     rule: "founders-changed",
     subject: subjectOf(name),
     reason:
-      "the record of the members that created the cluster changes: a member with an empty disk could create a second cluster",
-    safeWay: "leave the resource and its name as they are; a rename needs `aliases`, a lost one an import",
+      "the record of the members that created the cluster would change, so a member with an empty disk could create a second cluster",
+    safeWay:
+      "leave the resource and its name as they are; to rename it, use `aliases`, and if it is missing from the state, import it",
   }));
 }
 
@@ -111,7 +116,7 @@ function swappedCas(changes: readonly Change[]): Finding[] {
   return [...new Set(swapped.map(({ generation }) => generation))].map((generation) => ({
     rule: "ca-swapped",
     subject: generation,
-    reason: `${generation} is made again under its number: members that have restarted and members that have not no longer trust each other`,
-    safeWay: "leave it as it is, and rotate to a new number: docs/operate/rotate-ca.md",
+    reason: `${generation} would be recreated with the same number, so restarted members and the remaining members would no longer trust each other`,
+    safeWay: "keep this CA, and rotate to one with a new number: docs/operate/rotate-ca.md",
   }));
 }

@@ -6,8 +6,8 @@ import { UNKNOWN_VALUE } from "../preview";
 
 /** Arguments that a shell passes on literally: plain words and single-quoted ones. */
 const WORDS = String.raw`(?:(?: | \\\n {2})(?:[\w@%+=:,./-]+|'(?:[^']|'\\'')*'))*`;
-/** The program's own commands: its scripts on stdin, and what it has installed. */
-const OWN = new RegExp(
+/** The program's own commands: a script sent on stdin, or the installed node program. */
+const OWN_COMMAND = new RegExp(
   `^(?:sudo timeout -k 10 \\d+ )?(?:bash -s(?: --${WORDS})?|python3 -B ${NODE_LIB_DIR}${WORDS})$`,
 );
 
@@ -16,14 +16,14 @@ export function commandRules({ changes }: RuleInput): Finding[] {
   const unknown = changes.filter((c) => c.type.startsWith("command:") && c.op !== "same" && runsUnknown(c));
   return unknown.map((change) => ({
     rule: "unknown-command",
-    subject: subjectOf(`${change.name}@${bindingOf(runBy(change))}`),
-    reason: `${change.name} runs what is none of the phases, as root on a controller or on the machine that runs Pulumi`,
-    safeWay: "read what it runs, line by line, before it is allowed",
+    subject: subjectOf(`${change.name}@${bindingOf(commandInputs(change))}`),
+    reason: `${change.name} runs a command that is not one of the program's phases, as root on a controller or on the machine that runs Pulumi`,
+    safeWay: "review every line of the command before you allow it",
   }));
 }
 
 /** Returns what a Command runs. The connection is left out, because it may be unknown until `up`. */
-function runBy({ old, new: now }: Change): unknown {
+function commandInputs({ old, new: now }: Change): unknown {
   const { connection: _, triggers: __, ...run } = (now ?? old)?.inputs ?? {};
   return run;
 }
@@ -31,14 +31,14 @@ function runBy({ old, new: now }: Change): unknown {
 function runsUnknown({ op, type, name, old, new: now }: Change): boolean {
   if (old?.inputs?.delete !== undefined) return true;
   if (op === "delete") return false;
-  const { create, update, delete: atEnd, environment } = now?.inputs ?? {};
+  const { create, update, delete: onDelete, environment } = now?.inputs ?? {};
   const isPhase = type === COMMAND_TYPE && parseCommandName(name) !== undefined;
-  if (!isPhase || atEnd !== undefined || environment !== undefined) return true;
+  if (!isPhase || onDelete !== undefined || environment !== undefined) return true;
   // An update runs `update`. `bootstrap` keeps its first `create`, which an earlier release may have written.
   const isCreateUnused = op === "update" && update !== undefined && create === old?.inputs?.create;
   // A command is unknown in a preview only when a phase's options are. It is never a secret.
   const texts = [isCreateUnused ? undefined : create, update].filter(
     (text) => text !== undefined && text !== UNKNOWN_VALUE,
   );
-  return !texts.every((text) => OWN.test(String(text)));
+  return !texts.every((text) => OWN_COMMAND.test(String(text)));
 }

@@ -31,12 +31,12 @@ export function exposuresOf(inputs: Inputs) {
     ports,
     range,
     reason: `port ${ports.join(", ")} is open to ${range}`,
-    safeWay: `name the ranges that need it, /8 or smaller, in ${setting}`,
+    safeWay: `list only the ranges that need access, each /8 or smaller, in ${setting}`,
   }));
 }
 
 /**
- * The guarded ports that a GCE firewall rule lets traffic in to.
+ * The guarded ports to which a GCE firewall rule allows incoming traffic.
  * https://cloud.google.com/compute/docs/reference/rest/v1/firewalls
  */
 function openPorts({ direction, disabled, allows }: Inputs): number[] {

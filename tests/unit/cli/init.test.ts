@@ -67,7 +67,7 @@ test.each([
   expect(text.includes("mine:sshReach=iap")).toBe(getsSettings);
 });
 
-test("zones that lack the machine type are passed over, or named if the user chose them", () => {
+test("zones that lack the machine type are skipped, or named if the user chose them", () => {
   const zones = ["a", "b", "c", "f"].map((letter) => `us-central1-${letter}`);
   const machineTypes = zones.slice(1).map((zone) => ({ name: "c3-standard-4", zone, guestCpus: 4 }));
   const region = { name: "us-central1", zones, quotas: [], machineTypes };

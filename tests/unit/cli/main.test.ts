@@ -57,7 +57,7 @@ describe.each(COMMANDS)("$name", ({ name, failureCode }) => {
     expect(await run("help", name)).toEqual(help);
   });
 
-  test("does not take an empty --stack for the selected stack", async () => {
+  test("rejects an empty --stack instead of using the selected stack", async () => {
     const stderr = expect.stringMatching(/--stack.*Give a value/);
     expect(await run(name, "--stack", "")).toEqual({
       exitCode: failureCode,
@@ -129,7 +129,7 @@ describe("cli/bin.js", () => {
     expect(await start("logs")).toMatchObject({ exitCode: 2, stderr });
   });
 
-  test("exits quietly when its reader has gone, as in `logs | head`", async () => {
+  test("exits quietly when the pipe is closed, as in `logs | head`", async () => {
     const script = `set -o pipefail; "$0" cli/bin.js help | true`;
     const ran = await execa("/bin/bash", ["-c", script, process.execPath], {
       cwd: ROOT,
@@ -140,7 +140,7 @@ describe("cli/bin.js", () => {
     expect(ran).toMatchObject({ exitCode: 0, stderr: "" });
   });
 
-  test("keeps a failing exit code when its reader has gone", async () => {
+  test("keeps a failing exit code when the pipe is closed", async () => {
     const args = [join(ROOT, "cli/bin.js"), "guard", join(ROOT, "tests/previews/data-disk-replaced.json")];
     const child = execa(process.execPath, args, { buffer: false, reject: false });
     child.stdout?.destroy();

@@ -58,11 +58,11 @@ test("a refusal is printed once", () => {
 test("colours appear only on a terminal, and do not change the text", () => {
   const coloured = run([], unsafe, true).out;
   expect(coloured).toContain("\x1b[1;31m✗ Unsafe: ");
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: the test looks for escape sequences
   expect(coloured.replace(/\x1b\[[\d;]+m/g, "")).toBe(run([], unsafe).out);
 });
 
-test("an unexpected error is incomplete, and quotes nothing", () => {
+test("an unexpected error makes the verdict incomplete, and is not quoted", () => {
   let err = "";
   const code = runPreview({}, [], {
     pulumi: () => safe,
@@ -77,7 +77,7 @@ test("an unexpected error is incomplete, and quotes nothing", () => {
   expect({ code, err }).toEqual({ code: 2, err: "etcd preview guard: unexpected error\n" });
 });
 
-test("an error of the preview is shown, and it is incomplete", () => {
+test("an error in the preview is shown, and the verdict is incomplete", () => {
   const json = JSON.parse(safe) as object;
   const { code, out, err } = run(
     [],

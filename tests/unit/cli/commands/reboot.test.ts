@@ -42,11 +42,11 @@ test("controllers that need a reboot get one, one at a time and the leader last"
     restarted: ["controller-2", "controller-1"],
     unlocked: ["controller-2", "controller-1"],
     said: [
-      "controller-2: restarting (kernel: 6.1.0-28, to be 6.1.0-32)\n",
+      "controller-2: restarting (kernel: 6.1.0-28, expected 6.1.0-32)\n",
       "controller-2: healthy again\n",
-      "controller-1: restarting (kernel: 6.1.0-28, to be 6.1.0-32)\n",
+      "controller-1: restarting (kernel: 6.1.0-28, expected 6.1.0-32)\n",
       "controller-1: healthy again\n",
-      "No controller waits for a restart.\n",
+      "No controller needs a reboot.\n",
     ].join(""),
   });
 });
@@ -72,7 +72,12 @@ test.each<[string, readonly string[], string | undefined, string]>([
     undefined,
     "controller-0 is not healthy 15 minutes after its restart",
   ],
-  ["it still has the old kernel", [DUE], undefined, "controller-0 has restarted, and still: kernel"],
+  [
+    "it still has the old kernel",
+    [DUE],
+    undefined,
+    "controller-0 was rebooted, but still needs a reboot: kernel",
+  ],
 ])("the others are left alone when %s", async (_what, reports, refusal, message) => {
   const { ended, restarted } = await run({ "controller-0": reports, "controller-2": [DUE] }, refusal);
   expect(ended).toContain(message);
@@ -81,7 +86,7 @@ test.each<[string, readonly string[], string | undefined, string]>([
 
 test("an unreachable controller stops the command before any reboot", async () => {
   expect(await run({ "controller-0": [DUE], "controller-1": ["off"] })).toMatchObject({
-    ended: "controller-1 was not reached: no answer",
+    ended: "controller-1 could not be reached: no answer",
     restarted: [],
   });
 });

@@ -16,7 +16,7 @@ describe("ports open to the world", () => {
     ["UDP", { ...from("0.0.0.0/0"), allows: [{ protocol: "udp" }, { protocol: "17" }] }],
     ["the way out", { ...from("0.0.0.0/0"), direction: "EGRESS" }],
     ["a rule that is off", { ...from("0.0.0.0/0"), disabled: true }],
-  ])("not by %s", (_, inputs) => {
+  ])("allowed: %s", (_, inputs) => {
     expect(ssh(inputs)).toEqual([]);
   });
 
@@ -33,7 +33,7 @@ describe("ports open to the world", () => {
     ["no source at all", {}, ["22@0.0.0.0/0"]],
     ["a hidden one", { sourceRanges: "[secret]" }, ["22@hidden-in-the-preview"]],
     ["what is no range", from("hunter2 0/0"), ["22@not-a-range"]],
-  ])("by %s", (_, inputs, subjects) => {
+  ])("refused: %s", (_, inputs, subjects) => {
     expect(ssh(inputs)).toEqual(subjects.map((subject) => `open-to-world:ssh:${subject}`));
   });
 });

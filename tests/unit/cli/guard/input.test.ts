@@ -4,7 +4,7 @@ import { step } from "./steps";
 
 const SECRET = "hunter2-planted";
 
-/** What is not a preview, and what the error says. */
+/** Inputs that are not a preview, each with the expected error. */
 test.each([
   [null, /^the input: .*expected object/],
   [[], /^the input: .*expected object/],
@@ -19,9 +19,9 @@ test.each([
     { steps: [{ ...step("create", "vm", "controller-0"), newState: SECRET }] },
     /^steps.0.newState: .*expected object/,
   ],
-  [{ changeSummary: { create: 3 } }, "the changeSummary counts changes and there are no steps"],
+  [{ changeSummary: { create: 3 } }, "the changeSummary counts changes, but there are no steps"],
   [{ steps: [], diagnostics: SECRET }, /^diagnostics: .*expected array/],
-])("%j", (json, problem) => {
+])("%j is rejected", (json, problem) => {
   expect(() => judgePreview(json)).toThrow(GuardInputError);
   expect(() => judgePreview(json)).toThrow(problem);
   expect(() => judgePreview(json)).not.toThrow(SECRET);

@@ -11,16 +11,16 @@ test("an override allows the change that it names", () => {
   expect(report.allowed.map(({ subject }) => subject)).toEqual(["controller-1"]);
 });
 
-test("it allows no other change", () => {
+test("an override allows no other change", () => {
   const report = judgePreview(renamed, { overrides: ["data-disk-deleted:controller-2"] });
   expect(report).toMatchObject({ verdict: "unsafe", exitCode: 1 });
   expect(report.refused.map(({ subject }) => subject)).toEqual(["controller-1"]);
   expect(report.overrideProblems).toEqual([
-    'the override "data-disk-deleted:controller-2" matches nothing in this run; take it out',
+    'the override "data-disk-deleted:controller-2" matches nothing in this run; remove it',
   ]);
 });
 
-test("one that matches nothing is an error even when all is healthy", () => {
+test("an override that matches nothing is an error, even if the run is safe", () => {
   expect(judgePreview(preview([stack()]), { overrides: ["founders-changed:etcd-founders"] }).exitCode).toBe(
     1,
   );
@@ -94,6 +94,6 @@ test.each([
   ["````\n```\netcd-guard-allow: a:b\n```\n````\netcd-guard-allow: c:d", ["c:d"]],
   ["~~~\n```\n~~~\netcd-guard-allow: a:b", ["a:b"]],
   ["", []],
-])("body %j", (body, expected) => {
+])("overrides are extracted from the description %j", (body, expected) => {
   expect(overridesInBody(body)).toEqual(expected);
 });

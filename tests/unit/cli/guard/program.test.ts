@@ -44,14 +44,14 @@ What this run does to the cluster:
 `);
 });
 
-test("what the program refuses is unsafe, in its own words, and no override helps", () => {
+test("a run that the program refuses is unsafe, shows the program's message, and cannot be overridden", () => {
   const overrides = ["network-replaced:etcd-network", "address-replaced:controller-1"];
   const report = judgePreview(preview([stack()], refusal(...NETWORK)), { overrides });
   expect([report.verdict, report.exitCode, report.previewErrors]).toEqual(["unsafe", 1, 0]);
   const text = renderMarkdown(report);
   expect(
     text,
-  ).toContain(`⛔ **Unsafe: the program refuses this run. Nothing was changed, and no override helps.**
+  ).toContain(`⛔ **Unsafe: the program refuses this run. Nothing was changed, and this cannot be overridden.**
 
 this change would replace all VMs at once:
 
@@ -63,7 +63,7 @@ Then run \`pulumi up\`:
 pulumi config rm etcd-on-gce:networkName
 \`\`\`
 
-Without effect, since no rule of the guard decides it: \`${overrides.join("`, `")}\`.`);
+These overrides have no effect, because no guard rule applies to them: \`${overrides.join("`, `")}\`.`);
 });
 
 test("a refusal in the middle of a run is reported too", () => {
@@ -81,7 +81,7 @@ test("invalid settings are reported, and the verdict is incomplete", () => {
   expect([report.verdict, report.exitCode]).toEqual(["incomplete", 2]);
   expect(renderMarkdown(report)).toContain(`\`dev\`
 
-⚠️ **Incomplete: the settings are wrong. Nothing was changed.**
+⚠️ **Incomplete: the settings are invalid. Nothing was changed.**
 
 - controllerCount: got 4; use 1, 3, 5 or 7`);
 });
@@ -98,12 +98,12 @@ test("a rule's refusal includes the override line", () => {
   const text = renderMarkdown(judgePreview(preview(steps)));
   expect(text).toContain("⛔ **Unsafe: the guard refuses this run for 1 reason. Nothing was changed.**");
   expect(text).toContain(
-    "- `data-disk-replaced`: controller-1's etcd data is deleted with its disk. Safe way: ",
+    "- `data-disk-replaced`: controller-1's etcd data would be deleted with its disk. Fix: ",
   );
   expect(text).toContain("\n```\netcd-guard-allow: dev data-disk-replaced:controller-1\n```\n");
   const allowed = judgePreview(preview(steps), { inBody: ["data-disk-replaced:controller-1"] });
   expect(renderMarkdown(allowed)).toContain(
-    "✅ **Allowed by name.**\n\n- Allowed by `data-disk-replaced:controller-1`: ",
+    "✅ **Allowed by an override.**\n\n- Allowed by `data-disk-replaced:controller-1`: ",
   );
 });
 

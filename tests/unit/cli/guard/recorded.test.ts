@@ -28,16 +28,16 @@ test.each<[string, string, object]>([
     "incomplete",
     { settingsProblems: [expect.stringMatching(/^ {2}- controllerCount: got 4/)] },
   ],
-])("%s: the program's words are found, and it is %s", (name, verdict, program) => {
+])("%s: the program's messages are found, and the verdict is %s", (name, verdict, program) => {
   expect(judge(name)).toMatchObject({ verdict, previewErrors: 0, program });
 });
 
-test("a cluster that may be destroyed needs no other override", () => {
+test("allowing cluster-destroyed is enough to destroy a cluster", () => {
   const destroyed = JSON.parse(read("tests/previews/cluster-destroyed.json"));
   expect(judgePreview(destroyed, { inBody: ["lab cluster-destroyed:lab"] }).exitCode).toBe(0);
 });
 
-test("there is no other", () => {
+test("every recorded preview is covered by a test", () => {
   const recorded = readdirSync(join(ROOT, "tests/previews")).filter((file) => file.endsWith(".json"));
   expect(recorded).toHaveLength(RULES.length + 4);
 });

@@ -13,7 +13,7 @@ function found(said: string) {
 }
 const withMembers = (list: string) => found(report({ members: list.split("\n").filter(Boolean) }));
 
-test("a cluster that is as declared has no difference", () => {
+test("a cluster without drift has no findings", () => {
   expect(found(report())).toEqual([]);
 });
 

@@ -53,7 +53,7 @@ test.each([
   ]);
 });
 
-test("if Google cannot be asked, its rows are not ok and the verdict says so", async () => {
+test("if the Compute Engine API call fails, its rows are not ok and the verdict says so", async () => {
   const cloud = await checkCloud(STATE, () => Promise.reject(new Error("HTTP 403")));
   const text = renderText(compare(cluster, healthy, new Date(), 0, cloud), cluster);
   expect(text).toMatch(/^firewall +- +- +-$/m);

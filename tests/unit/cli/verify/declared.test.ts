@@ -32,16 +32,16 @@ test("a member is read from its commands, with secrets decrypted", () => {
 });
 
 test("a cluster whose first up never finished cannot be compared", () => {
-  expect(() => read(without("etcd-membership"))).toThrow("run `pulumi up` to its end first");
+  expect(() => read(without("etcd-membership"))).toThrow("run `pulumi up` until it succeeds");
 });
 
 test.each([
   ["member-1-converge", ["member-1-converge"]],
   ["member-1-bootstrap", ["member-1-bootstrap"]],
-])("a member whose %s has not run yet is skipped and reported", (name, toCome) => {
+])("a member whose %s has not run yet is skipped and reported", (name, pendingPhases) => {
   const declared = read(without(name));
   expect(declared.members.map(({ controller }) => controller)).toEqual(["controller-0", "controller-2"]);
-  expect(declared.toCome).toEqual(toCome);
+  expect(declared.pendingPhases).toEqual(pendingPhases);
 });
 
 test("a resource that is pending deletion is not declared", () => {

@@ -6,7 +6,7 @@ import { CONTROLLERS, differing, report, stackExport } from "./cluster";
 const cluster = declaredCluster(readStackExport(JSON.stringify(stackExport())));
 const healthy = CONTROLLERS.map(() => ({ report: report() }));
 
-test("the table and the verdict of a cluster that is as declared", () => {
+test("a cluster without drift gets a table of ok cells and a clean verdict", () => {
   const verified = compare(cluster, healthy, new Date());
   expect(verified.hasDrift).toBe(false);
   expect(renderText(verified, cluster)).toBe(`                controller-0  controller-1  controller-2
@@ -44,7 +44,7 @@ controller-1: unit UnitFileState
   found:    disabled
   fix:      pulumi up --replace '**::member-1-install'
 
-1 difference between what is declared and what is live.
+1 difference between the declared and the running cluster.
 `);
 });
 
@@ -87,7 +87,7 @@ test("a cluster-wide difference marks every column and points to the docs", () =
 });
 
 test("an unfinished member is reported, and the others are still compared", () => {
-  const growing = { ...cluster, toCome: ["member-3-bootstrap", "member-3-converge"] };
+  const growing = { ...cluster, pendingPhases: ["member-3-bootstrap", "member-3-converge"] };
   const verified = compare(growing, healthy, new Date());
   const text = renderText(verified, growing);
   expect(text).toContain("\nmember list     ok            ok            ok\n");
@@ -95,12 +95,12 @@ test("an unfinished member is reported, and the others are still compared", () =
   expect(text).toContain(`
 cluster: the last \`pulumi up\`
   declared: succeeded
-  found:    still to come: member-3-bootstrap, member-3-converge
-  fix:      run \`pulumi up\` to its end
+  found:    phases not run yet: member-3-bootstrap, member-3-converge
+  fix:      run \`pulumi up\` until it succeeds
 `);
 });
 
-test("a node that is not reached is a difference, and the rest of its column unknown", () => {
+test("an unreachable node is drift, and the rest of its column is unknown", () => {
   const answers = [healthy[0], { error: "10.240.0.11: connect ECONNREFUSED" }, healthy[2]] as typeof healthy;
   const verified = compare(cluster, answers, new Date());
   expect(verified.findings).toMatchObject([
@@ -128,7 +128,7 @@ test("text from a node is printed as one line of plain text", () => {
   expect(text).toContain("  found:    3.4.10?[2J\n");
 });
 
-test("with a bucket there is a row for backups, and one that is too old has the command that shows why", () => {
+test("with a bucket there is a row for backups, and a stale backup comes with the command that shows the cause", () => {
   const backedUp = declaredCluster(readStackExport(JSON.stringify(stackExport(3, "my-backups"))));
   const enough = "at most 8 hours old";
   const old = { report: differing("backups", "newest good backup", enough, "none for 9 hours") };
@@ -139,7 +139,7 @@ test("with a bucket there is a row for backups, and one that is too old has the 
 controller-1: newest good backup
   declared: at most 8 hours old
   found:    none for 9 hours
-  fix:      \`sudo journalctl -u etcd-backup\` there says why: docs/operate/backup.md#when-a-backup-fails
+  fix:      \`sudo journalctl -u etcd-backup\` on that controller shows the cause: docs/operate/backup.md#when-a-backup-fails
 `);
 });
 
