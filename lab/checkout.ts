@@ -4,7 +4,7 @@ import { dirname, join, resolve } from "node:path";
 /** The root of the checkout. This also works from a bundle, which is in a different directory than its sources. */
 export const ROOT = checkoutOf(__dirname);
 
-/** The lab's state, `.lab` in the checkout unless ETCD_LAB_DIR says otherwise; `lab down` removes it. */
+/** The lab's state directory: ETCD_LAB_DIR, or `.lab` in the checkout. `lab down` removes it. */
 export const LAB_DIR = resolve(process.env.ETCD_LAB_DIR || join(ROOT, ".lab"));
 
 function checkoutOf(directory: string): string {

@@ -41,7 +41,12 @@ const isHelpFlag = (arg: string) => arg === "-h" || arg === "--help";
 async function showHelp(): Promise<void> {
   const lines = COMMANDS.map(({ name, usage, summary }) => `  ${`${name} ${usage}`.padEnd(44)} ${summary}`);
   console.log(
-    ["usage: lab/bin/lab COMMAND", "", "GCE in a box, and the etcd stack on it:", ...lines].join("\n"),
+    [
+      "usage: lab/bin/lab COMMAND",
+      "",
+      "Simulates Compute Engine on this machine, and runs the etcd stack on it.",
+      ...lines,
+    ].join("\n"),
   );
   console.log("\nThe lab also runs every command of the command-line tool, by default on stack lab.\n");
   await showToolHelp();
@@ -58,7 +63,7 @@ function checkMachine(): void {
     throw new LabError(`the lab runs Linux hosts and needs Linux; this is ${process.platform}`);
   }
   if (process.getuid?.() !== 0) {
-    throw new LabError("the lab makes network namespaces and mounts, and needs root; run it with sudo");
+    throw new LabError("the lab needs root to create network namespaces and mounts; run it with sudo");
   }
 }
 
@@ -69,7 +74,7 @@ async function main([name, ...args]: string[]): Promise<number> {
   }
   const command = [...COMMANDS, ...toolCommands()].find((c) => c.name === name);
   try {
-    if (!command) throw new UsageError(`no command ${name}; see \`lab help\``);
+    if (!command) throw new UsageError(`unknown command ${name}; see \`lab help\``);
     const ownArgs = command.passesArgumentsOn ? args.slice(0, 1) : args;
     if (ownArgs.some(isHelpFlag)) return await showCommandHelp(command);
     checkMachine();
@@ -82,7 +87,7 @@ async function main([name, ...args]: string[]): Promise<number> {
   }
 }
 
-// A reader that has seen enough, as `lab status | head`, is no error.
+// A closed pipe, as in `lab status | head`, is not an error.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   if (error.code !== "EPIPE") throw error;
   process.exit(0);

@@ -6,7 +6,7 @@ import { fingerprint } from "./fingerprint";
 import { ACCOUNT_USER, grants, type Policy } from "./iamPolicies";
 import type { Resource, Store } from "./store";
 
-/** Who the lab takes every caller to be, unless the token belongs to a service account. */
+/** The identity of every caller whose token does not belong to a service account. */
 const LAB_USER = "user:lab";
 const TOKEN_CREATOR = "roles/iam.serviceAccountTokenCreator";
 
@@ -19,7 +19,7 @@ interface Call {
   };
 }
 
-/** The part of IAM that makes service accounts: https://cloud.google.com/iam/docs/reference/rest/v1/projects.serviceAccounts */
+/** IAM's service account API: https://cloud.google.com/iam/docs/reference/rest/v1/projects.serviceAccounts */
 export function registerAccounts(app: FastifyInstance, store: Store): void {
   const base = "/iam/v1/projects/:project/serviceAccounts";
 
@@ -89,7 +89,7 @@ export function registerAccounts(app: FastifyInstance, store: Store): void {
   }
 }
 
-/** An account's IAM policy. Until someone sets one, it lets the lab's user run VMs as the account and impersonate it. */
+/** Returns an account's IAM policy. The default lets the lab's user run VMs as the account and impersonate it. */
 export function policyOf({ policy }: Resource): Policy {
   const bindings = [ACCOUNT_USER, TOKEN_CREATOR].map((role) => ({ role, members: [LAB_USER] }));
   return (policy as Policy | undefined) ?? { bindings };
@@ -99,7 +99,7 @@ function mayBeUsed(account: Resource): boolean {
   return grants(policyOf(account), LAB_USER, ACCOUNT_USER);
 }
 
-/** @throws 400 when a VM is to run as an account that is not there or may not be used. `default` is the project's own. */
+/** @throws 400 if a VM's service account is missing, disabled or not usable by the caller. `default` always works. */
 export function refuseUnusable(email: unknown, store: Store): void {
   if (email === "default" || email === undefined || email === "") return;
   const account = accountsIn(store).find((one) => one.email === email);
@@ -110,7 +110,7 @@ export function refuseUnusable(email: unknown, store: Store): void {
   throw new ApiError(400, "serviceAccountAccessDenied", message);
 }
 
-/** Every service account, of all projects. */
+/** Returns the service accounts of all projects. */
 export function accountsIn(store: Store): Resource[] {
   const all = store.list("projects/").filter(({ path }) => path.includes("/serviceAccounts/"));
   return all.map(({ resource }) => resource);

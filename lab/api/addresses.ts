@@ -16,7 +16,7 @@ export const addresses: Kind = {
     const labelFingerprint = fingerprint(body.labels);
     const common = { ...body, addressType, networkTier: "PREMIUM", status: "RESERVED", labelFingerprint };
     if (addressType === "EXTERNAL") {
-      if (address) throw notImplemented("an external address of one's choice");
+      if (address) throw notImplemented("reserving a specific external address");
       return { ...common, address: externalAddress("203.0.113.", context.store) };
     }
     const path = toPath(body.subnetwork, at.project, "resource.subnetwork");

@@ -39,7 +39,7 @@ const PATH =
   /^projects\/([^/]+)\/(aggregated|global|(?:regions|zones)\/[^/]+)\/(\w+)(?:\/([^/]+))?(?:\/([^/]+))?\/?$/;
 const NAME = "(?:[a-z](?:[-a-z0-9]{0,61}[a-z0-9])?)";
 
-/** A request of the compute API. */
+/** A request to the compute API. */
 export interface Request {
   readonly method: string;
   /** Relative to `/compute/v1/`. */
@@ -50,7 +50,7 @@ export interface Request {
   readonly isByHand: boolean;
 }
 
-/** Compute Engine's REST API, as far as the program and Google's provider use it. */
+/** Compute Engine's REST API: the parts that the program and Google's provider use. */
 export class Compute {
   readonly operations: Operations;
 

@@ -1,4 +1,4 @@
-/** An error as Google's APIs answer it. */
+/** An error in the format of Google's APIs. */
 export class ApiError extends Error {
   constructor(
     /** HTTP status. */

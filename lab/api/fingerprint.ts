@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { ApiError } from "./errors";
 import type { Action } from "./kind";
 
-/** A value's fingerprint: opaque, base64, changed whenever the value is. */
+/** Returns an opaque base64 string that changes whenever the value does. */
 export function fingerprint(value: unknown): string {
   const hash = createHash("sha256").update(JSON.stringify(value ?? null));
   return hash.digest().subarray(0, 8).toString("base64");

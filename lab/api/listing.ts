@@ -1,7 +1,7 @@
 import { notImplemented } from "./errors";
 import type { Resource } from "./store";
 
-/** The answer of a list call. */
+/** The response to a list call. */
 export function listing(path: string, all: readonly Resource[], filter?: string): Resource {
   const items = filter ? all.filter(matches(filter)) : all;
   return { id: path, ...(items.length > 0 ? { items } : {}) };

@@ -55,7 +55,7 @@ export function machineTypes({ project, scope }: Target): Resource[] {
     .map((name) => ({ name, selfLink: selfLink(`projects/${project}/${scope}/machineTypes/${name}`) }));
 }
 
-/** The link of a machine type, by its name or link. @throws 400 unless the zone has it. */
+/** Resolves a machine type's name or link to its full link. @throws 400 if the zone does not offer it. */
 export function machineTypeLink(type: unknown, at: Target): string {
   const name = baseName(String(type));
   const link = selfLink(`projects/${at.project}/${at.scope}/machineTypes/${name}`);

@@ -103,7 +103,7 @@ function checkedRange({ ipCidrRange, network }: Resource, at: Target, { store }:
   return cidr;
 }
 
-/** @throws 400 when a resource other than an operation links to it. */
+/** @throws 400 if another resource still refers to this one. Operations do not count. */
 function mustBeUnused(_resource: Resource, { path }: Target, { store }: Context): void {
   const link = JSON.stringify(selfLink(path));
   const users = store

@@ -85,7 +85,7 @@ export class Operations {
   /** Advances the operations periodically, even if no requests arrive. Returns a function that stops this. */
   watch(): () => void {
     const timer = setInterval(() => {
-      this.settle().catch((error: unknown) => console.error("lab: an operation did not end:", error));
+      this.settle().catch((error: unknown) => console.error("lab: could not finish an operation:", error));
     }, SETTLE_INTERVAL_MS);
     timer.unref();
     return () => clearInterval(timer);

@@ -9,7 +9,7 @@ const VM_EVENTS: Readonly<Record<string, "VM stopped" | "VM reset" | "VM deleted
   delete: "VM deleted",
 };
 
-/** Returns the event to record for an operation that takes a VM or a disk away. */
+/** Returns the event to record for an operation that stops a VM, or deletes a VM or disk. */
 export function stopEventOf(operation: string, resource: Resource, isByHand: boolean): ApiEvent | undefined {
   if (resource.kind === "compute#disk" && operation === "delete")
     return { type: "disk deleted", disk: diskId(resource), isByHand };

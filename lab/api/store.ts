@@ -81,7 +81,7 @@ export class Store {
     this.save();
   }
 
-  /** A new id: a decimal string of 19 digits, as GCE's are. */
+  /** Returns a new ID: a string of 19 digits, as on GCE. */
   nextId(): string {
     this.state.lastId += 1;
     return `${this.state.lastId}${String(Date.now()).slice(-6)}`;

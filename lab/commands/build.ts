@@ -18,7 +18,7 @@ export const build: Command = {
     if (what === "kube-apiserver" && !version) return buildKubeApiserver();
     if (what === "storage" && !version) return makeUnlessReady("storage.sh");
     if (what === "image" && version && more.length === 0) return buildImage(version);
-    throw new UsageError("say what to build");
+    throw new UsageError("name the part to build");
   },
 };
 

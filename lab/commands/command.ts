@@ -7,8 +7,8 @@ export interface Command {
   readonly summary: string;
   /** Prints more help than the usage and the summary. */
   readonly help?: () => Promise<number>;
-  /** The arguments are another program's, so only a `--help` that comes first is the lab's. */
+  /** True if the arguments go to another program. The lab then handles `--help` only as the first argument. */
   readonly passesArgumentsOn?: boolean;
-  /** Runs it and returns the exit status. */
+  /** Runs the command and returns its exit code. */
   run(args: readonly string[]): Promise<number>;
 }

@@ -20,7 +20,7 @@ function onHost(
     usage: `CONTROLLER${more}`,
     summary,
     async run([host, ...words]) {
-      if (!host || (words.length > 0 && !more)) throw new UsageError("name one controller");
+      if (!host || (words.length > 0 && !more)) throw new UsageError("give exactly one controller");
       await act(host, words);
       console.log(`${host}: ${done}`);
       return 0;

@@ -4,11 +4,14 @@ import { insideHost } from "./shared/hosts";
 import { labPath } from "./shared/paths";
 import { runTool } from "./shared/tool";
 
-/** The journal of a unit on a controller; without a controller, the lab's own log. With options first, the tool's `logs`. */
+/**
+ * Shows a unit's journal on a controller, or the lab's own log if no controller is given. If the first argument is an
+ * option, this runs the command-line tool's `logs` instead.
+ */
 export const logs: Command = {
   name: "logs",
   usage: "[CONTROLLER [UNIT] [JOURNALCTL FLAG…]]",
-  summary: "the journal of etcd or UNIT; alone, the lab's own log; with options, the tool's logs",
+  summary: "show a controller's journal, or the lab's log; with only options: run `tool logs`",
   async run([controller, ...rest]) {
     if (!controller) return foreground(["tail", "-n", "200", labPath("daemon.log")]);
     if (controller.startsWith("-")) return runTool(["logs", "--inside", controller, ...rest]);

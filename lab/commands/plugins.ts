@@ -11,7 +11,7 @@ export function describePlugins(): string[] {
   return pluginKinds().map(({ name, version, kind }) => `${name} ${version}: ${words[kind]}`);
 }
 
-/** Says which plugins are in use. */
+/** Shows which plugins are in use. */
 export const plugins: Command = {
   name: "plugins",
   usage: "",

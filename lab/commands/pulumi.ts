@@ -2,7 +2,7 @@ import type { Command } from "./command";
 import { UsageError } from "./shared/labError";
 import { runPulumi } from "./shared/pulumi";
 
-/** The engine, with the lab's network, state, plugins and settings. */
+/** Runs Pulumi with the lab's network, state, plugins and settings. */
 export const pulumi: Command = {
   name: "pulumi",
   usage: "[-C DIR] [-s STACK] ARGS…",

@@ -14,7 +14,7 @@ import { runTool } from "./shared/tool";
 
 async function instances(): Promise<string[]> {
   const lines = (await listInstances()).map(({ name, status, ip, zone }) => {
-    // With Google's latencies a VM is RUNNING before its host is up.
+    // With `--latency gce`, a VM is RUNNING before its host has started.
     const host = openMachine(LAB_DIR, name).isRunning() ? "" : ", its host is off";
     return `${name} ${ip} ${zone} ${status}${host}`;
   });
@@ -24,25 +24,27 @@ async function instances(): Promise<string[]> {
 async function members(): Promise<string> {
   if (!stackExists("etcd-on-gce", "lab")) return "no stack yet";
   const outputs = JSON.parse(await capturePulumi(["stack", "output", "--json"])) as { memberList?: string };
-  return outputs.memberList?.trim() ?? "the stack has no member list yet";
+  return outputs.memberList?.trim() ?? "no member list yet";
 }
 
-/** What runs, and what the stack says. */
+/** Shows what is running in the lab, and the stack's member list. */
 export const status: Command = {
   name: "status",
   usage: "[OPTION…]",
-  summary: "what is running (exit code 1 if the lab is not); with options, the tool's status",
+  summary: "show what is running (exit code 1 if the lab is not); with options: run `tool status`",
   async run(args) {
     if (args.length > 0) return runTool(["status", ...args]);
     const daemon = runningDaemon();
     const up = daemon !== undefined && netnsExists();
-    console.log(`lab:        ${up ? `up (daemon ${daemon.pid}, network namespace ${LAB_NETNS})` : "not up"}`);
+    console.log(
+      `lab:        ${up ? `running (daemon ${daemon.pid}, network namespace ${LAB_NETNS})` : "not running"}`,
+    );
     console.log(`plugins:    ${describePlugins().join("\n            ")}`);
     console.log(`mirror:     etcd ${[...mirrorSums().keys()].join(", ")}`);
     console.log(`engine:     ${enginesOf(LAB_DIR).join(", ") || "none running"}`);
-    const unusual = up ? describeConditions(await readConditions()) : [];
-    if (unusual.length > 0) console.log(`cloud:      ${unusual.join("\n            ")}`);
-    if (up) console.log(`external:   hosts see who dials their external address as ${ENGINE_PUBLIC_IP}`);
+    const conditions = up ? describeConditions(await readConditions()) : [];
+    if (conditions.length > 0) console.log(`cloud:      ${conditions.join("\n            ")}`);
+    if (up) console.log(`external:   connections to external addresses come from ${ENGINE_PUBLIC_IP}`);
     if (up) console.log(`instances:  ${(await instances()).join("\n            ")}`);
     console.log(`at last up: ${(await members()).replaceAll("\n", "\n            ")}`);
     return up ? 0 : 1;

@@ -30,7 +30,7 @@ export function toolCommands(): Command[] {
 export const tool: Command = {
   name: "tool",
   usage: "COMMAND [OPTION…]",
-  summary: "run etcd-on-gce COMMAND, even where the lab has one of that name",
+  summary: "run `etcd-on-gce COMMAND`, even if the lab has a command of that name",
   help: () => showToolHelp(),
   passesArgumentsOn: true,
   run: runTool,
@@ -40,6 +40,6 @@ export const tool: Command = {
 export const journals: Command = {
   name: "journals",
   usage: "[--since TIME] [--follow]",
-  summary: "the logs of all controllers, merged by time",
+  summary: "show the logs of all controllers, merged by time",
   run: (args) => runTool(["logs", "--inside", ...args]),
 };

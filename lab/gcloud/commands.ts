@@ -3,8 +3,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { at } from "../../core/json";
 import { labPath } from "../commands/shared/paths";
 
-// The gcloud commands that the product runs, other than the tunnel. Each is known only with the flags that the product
-// gives it. Anything else fails, including billing, quotas and organisation policies.
+// The gcloud commands that the product runs, other than the tunnel. Each supports only the flags that the product
+// passes. Anything else fails, including billing, quotas and organisation policies.
 
 const API = "http://127.0.0.1:8700";
 const COMPUTE = `${API}/compute/v1/projects`;
@@ -116,7 +116,7 @@ function deleteBucket(bucket: string): void {
 
 async function main(line: string): Promise<void> {
   const [pattern, run] = COMMANDS.find(([each]) => each.test(line)) ?? [];
-  if (!pattern || !run) throw new Error(`the lab's gcloud has no \`${line}\``);
+  if (!pattern || !run) throw new Error(`the lab's gcloud does not support \`${line}\``);
   const result = await run(...(pattern.exec(line) ?? []).slice(1));
   if (result !== undefined) console.log(typeof result === "string" ? result : JSON.stringify(result));
 }

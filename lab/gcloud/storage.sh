@@ -39,5 +39,5 @@ for item in json.load(sys.stdin).get("items") or []:
     grep -qsxF "$binding" "$roles" || fail "Policy binding with the specified principal, role, and condition not found!"
     sed -i "/^$binding$/d" "$roles"
     ;;
-  *) fail "the lab's gcloud has no \`storage $*\`" ;;
+  *) fail "the lab's gcloud does not support \`storage $*\`" ;;
 esac

@@ -35,7 +35,7 @@ function letsIapIn({ allowed, sourceRanges, disabled }: Resource): boolean {
 async function main(words: readonly string[]): Promise<void> {
   const command = /^compute start-iap-tunnel (\S+) 22 --listen-on-stdin --zone=(\S+) --project=(\S+)/;
   const [, name, zone, project] = command.exec(words.join(" ")) ?? [];
-  if (!project) throw new Error(`the lab's gcloud has no \`${words.join(" ")}\``);
+  if (!project) throw new Error(`the lab's gcloud does not support \`${words.join(" ")}\``);
   const { iap } = (await ask<Conditions>("/lab/v1/conditions")) as Conditions;
   await sleep(iap.startMs);
   if (iap.isRefused) return refuse(4033, "not authorized");

@@ -10,13 +10,13 @@ const KILL_MS = 10_000;
  */
 const HIERARCHIES = ["/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified"];
 
-/** A machine whose cgroups are unified has one hierarchy, mounted at the top. */
+/** With cgroup v2 there is a single hierarchy, mounted at the root. */
 function hierarchies(): string[] {
   const found = HIERARCHIES.filter((dir) => existsSync(join(dir, "cgroup.procs")));
   return found.length > 0 ? found : ["/sys/fs/cgroup"];
 }
 
-/** Makes a host's cgroups and returns their `cgroup.procs` files. */
+/** Creates a host's cgroups and returns their `cgroup.procs` files. */
 export function createCgroups(machine: string): string[] {
   return hierarchies().map((dir) => {
     mkdirSync(join(dir, machine), { recursive: true });
@@ -24,7 +24,7 @@ export function createCgroups(machine: string): string[] {
   });
 }
 
-/** Removes a host's cgroups, deepest first. Busy ones are left. */
+/** Removes a host's cgroups, deepest first. Any that are still in use are skipped. */
 export function removeCgroups(machine: string): void {
   for (const dir of hierarchies()) removeTree(join(dir, machine));
 }
@@ -66,7 +66,7 @@ function readPids(file: string): number[] {
   try {
     return readFileSync(file, "utf8").split("\n").filter(Boolean).map(Number);
   } catch {
-    // The cgroup went away meanwhile.
+    // The cgroup was removed in the meantime.
     return [];
   }
 }

@@ -27,7 +27,7 @@ export async function thaw(labDir: string, name: string): Promise<void> {
   recordEvent(labDir, { type: "thawed", host: name });
 }
 
-/** Drops a host's traffic; SSH from the gateway stays. */
+/** Drops a host's traffic; SSH from the gateway still works. */
 export async function partition(labDir: string, name: string, mode: PartitionMode): Promise<void> {
   openMachine(labDir, name);
   await nft(machineName(name), renderPartition(mode));

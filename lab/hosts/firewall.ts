@@ -1,7 +1,7 @@
 import type { FirewallRule, HostSpec } from "./backend";
 import { METADATA_IP } from "./names";
 
-/** The nftables table in each host's namespace that stands for the VPC's firewall. */
+/** The nftables table in each host's namespace that simulates the VPC's firewall. */
 export const TABLE = "gce_firewall";
 
 /**

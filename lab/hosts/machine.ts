@@ -67,7 +67,7 @@ export class Machine {
   async stop(): Promise<void> {
     const pid = this.pid();
     if (pid !== undefined) {
-      // systemd-nspawn passes it on as a request to halt.
+      // systemd-nspawn turns this signal into a clean shutdown of the host.
       signal(pid, "SIGTERM");
       if (!(await this.waitForExit(STOP_MS))) await this.kill();
     }

@@ -23,7 +23,7 @@ function macOf(address: string): string {
   return ["42:01", ...address.split(".").map((part) => Number(part).toString(16).padStart(2, "0"))].join(":");
 }
 
-/** Makes the lab's namespace and bridge. Nothing in it has a route out of the machine. */
+/** Creates the lab's namespace and bridge. Nothing in it has a route out of the machine. */
 export async function createLabNetwork(): Promise<void> {
   if (!existsSync(`/run/netns/${LAB_NETNS}`)) await run("ip", ["netns", "add", LAB_NETNS]);
   const ip = (...args: string[]) => run("ip", ["-n", LAB_NETNS, ...args]);

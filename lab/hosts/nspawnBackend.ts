@@ -10,7 +10,7 @@ import { machineName } from "./names";
 import { nft } from "./namespaces";
 import { createLabNetwork, translateExternalAddresses } from "./network";
 
-/** Where the hosts live. */
+/** The backend's options. */
 export interface NspawnOptions {
   readonly labDir: string;
   /** The directory of a release's base image, which is the read-only lower layer of each host's root. */
@@ -35,7 +35,7 @@ export function knownHosts(labDir: string): string[] {
 /** systemd-nspawn exits with this code when the host reboots itself. */
 const REBOOT_EXIT_CODE = 133;
 
-/** Hosts as systemd-nspawn machines on this machine; needs root. */
+/** Runs each host as a local systemd-nspawn container. This needs root. */
 export class NspawnBackend implements HostBackend {
   private readonly disks: Disks;
   /** Operations on a host are queued, because the API's clients do not wait for each other. */
@@ -71,7 +71,7 @@ export class NspawnBackend implements HostBackend {
     });
     // Only log a boot failure. On GCE, too, it shows only on the serial console.
     void booted
-      .catch((error: Error) => console.error(`lab: ${name} did not come up: ${error.message}`))
+      .catch((error: Error) => console.error(`lab: ${name} failed to boot: ${error.message}`))
       .finally(() => this.booting.delete(name));
   }
 

@@ -78,7 +78,7 @@ async function answer(request: FastifyRequest, reply: FastifyReply, store: Store
   if (query.alt === "json" || query.recursive === "true")
     return reply.type("application/json").send(toJson(found));
   if (typeof found === "object")
-    return reply.code(501).send("the lab lists no folders: ask by ?recursive=true\n");
+    return reply.code(501).send("the lab does not list directories; add ?recursive=true\n");
   return reply.type("application/text").send(String(found));
 }
 

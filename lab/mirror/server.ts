@@ -2,7 +2,7 @@ import { createReadStream, existsSync, statSync } from "node:fs";
 import { join, normalize } from "node:path";
 import fastify, { type FastifyInstance } from "fastify";
 
-/** Where the files are that the mirror serves. */
+/** The directories that the mirror serves. */
 export interface MirrorDirectories {
   /** Served as /etcd/vX.Y.Z/etcd-vX.Y.Z-linux-ARCH.tar.gz and SHA256SUMS, as at GitHub. */
   readonly etcd: string;

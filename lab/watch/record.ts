@@ -54,7 +54,7 @@ export function recordEvent(labDir: string, event: UntimedEvent): void {
 /** Returns all events, oldest first. */
 export function readEvents(labDir: string): HostEvent[] {
   const file = recordFile(labDir);
-  // What follows the last newline is empty, or a line that is still being written.
+  // Skip the text after the last newline: it is empty, or a line that is still being written.
   const lines = existsSync(file) ? readFileSync(file, "utf8").split("\n").slice(0, -1) : [];
   return lines.map((line) => JSON.parse(line) as HostEvent).sort((a, b) => a.at - b.at);
 }

@@ -37,7 +37,7 @@ test("a plain up renews a leaf certificate inside its renewal window, without a 
   expect(await cluster.pids(HOSTS)).toEqual(pids);
 });
 
-test("the preview warns of a certificate that is nearly due, and the outputs list the expiry dates", async () => {
+test("the preview warns of a certificate that is nearly due for renewal, and the outputs list the expiry dates", async () => {
   await lab.leavesEndIn(50, /1/);
   const { output } = await lab.must("pulumi", "preview", "--non-interactive");
   expect(output).toMatch(

@@ -316,7 +316,7 @@ test("destroy leaves none of the stack's resources in the cloud", async () => {
 test.each([
   ["dev", ["RouterNat", "e2-medium"]],
   ["prod", ["deletionProtection", "n2-standard-4"]],
-])("the preview of stack %s succeeds", async (stack, signs) => {
+])("the preview of stack %s succeeds", async (stack, expected) => {
   const lines = readFileSync(join(__dirname, "../../Pulumi.lab.yaml"), "utf8").matchAll(
     /^ {2}(gcp:\w+): (.*)$/gm,
   );
@@ -325,5 +325,5 @@ test.each([
   }
   const { status, output } = await lab.run("pulumi", "-s", stack, "preview", "--non-interactive", "--diff");
   expect([status, output]).toEqual([0, expect.stringMatching(/\+ \d+ to create/)]);
-  for (const sign of signs) expect(output).toContain(sign);
+  for (const text of expected) expect(output).toContain(text);
 });

@@ -63,9 +63,9 @@ test("quorum loss fires alerts, which resolve when quorum is back", async () => 
   await prometheus.resolves("etcdInsufficientMembers", "etcdNoLeader");
 });
 
-test("each alert has its row in incidents.md", async () => {
-  const night = readFileSync(join(__dirname, "../../docs/operate/incidents.md"), "utf8");
+test("each alert has a row in incidents.md", async () => {
+  const guide = readFileSync(join(__dirname, "../../docs/operate/incidents.md"), "utf8");
   const alerts = prometheus.alerts();
   expect(alerts.length).toBeGreaterThan(10);
-  expect(alerts.filter((name) => !night.includes(`\`${name}\``))).toEqual([]);
+  expect(alerts.filter((name) => !guide.includes(`\`${name}\``))).toEqual([]);
 });

@@ -73,7 +73,7 @@ test("the first preview shows the VMs, though their account is unknown", async (
   });
 });
 
-test("one up ends with both member lists, and the next has nothing to do", async () => {
+test("one up outputs both member lists, and the next has nothing to do", async () => {
   const { output } = await lab.must(...UP, "-C", program);
   expect(output).toContain("started, controller-0, https://10.240.0.10:2380");
   expect(output).toContain("started, green-controller-0, https://10.240.0.42:2380");
@@ -136,7 +136,7 @@ test("an unknown account is refused for an existing cluster", async () => {
   expect(status).not.toBe(0);
 });
 
-test("another stack with the same names is refused before it makes anything", async () => {
+test("another stack with the same names is refused before it creates anything", async () => {
   const output = await lab.upRefused();
   expect(output).toMatch(/- the VM controller-0\n.*set namePrefix/);
   expect(output).not.toMatch(/gcp:\S+ \S+ creat/);

@@ -47,10 +47,11 @@ test("once the refused settings are reverted, up changes nothing", async () => {
 
 test("if a VM is missing, the run fails and names the command that recreates it", async () => {
   await cluster.loseVm("controller-1");
-  const way = "controller-1: its VM is gone, and Pulumi's state does not know it; run `pulumi up --refresh`";
+  const advice =
+    "controller-1: its VM is gone, and Pulumi's state does not know it; run `pulumi up --refresh`";
   const preview = await lab.run(...PREVIEW);
-  expect([preview.status === 0, preview.output]).toEqual([false, expect.stringContaining(way)]);
-  expect(await lab.upRefused()).toContain(way);
+  expect([preview.status === 0, preview.output]).toEqual([false, expect.stringContaining(advice)]);
+  expect(await lab.upRefused()).toContain(advice);
   await lab.mustUp({}, "--refresh");
   await cluster.expectMembers(3);
   await cluster.expectAsDeclared();

@@ -45,15 +45,15 @@ function run(line: string) {
 test("a quota set with the runbook's command is not ignored: the run prints the command that moves the setting", async () => {
   expect(readFileSync(join(ROOT, "docs/operate/full-database.md"), "utf8")).toContain(`${COMMAND}\n`);
   expect(await run(COMMAND)).toMatchObject({ exitCode: 0 });
-  let said = "";
+  let output = "";
   for (const command of ["preview", "up --yes --skip-preview"]) {
     const { exitCode, all = "" } = await run(`pulumi ${command} --stack dev --non-interactive`);
-    said = all;
+    output = all;
     expect(exitCode).not.toBe(0);
-    expect(said).toContain("1 problem in the settings; nothing was changed:");
-    expect(said).not.toMatch(/\bplugin\b/);
+    expect(output).toContain("1 problem in the settings; nothing was changed:");
+    expect(output).not.toMatch(/\bplugin\b/);
   }
-  const move = /platform:quotaBackendBytes: (pulumi config get .*)$/m.exec(said)?.[1] ?? "false";
+  const move = /platform:quotaBackendBytes: (pulumi config get .*)$/m.exec(output)?.[1] ?? "false";
   expect(await run(move)).toMatchObject({ exitCode: 0 });
   expect((await run("pulumi config get platform:quotaBackendBytes")).stdout).toBe("4294967296");
 });

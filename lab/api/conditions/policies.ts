@@ -71,7 +71,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
 /** The constraints that `lab policy` knows. */
 export const CONSTRAINTS: readonly string[] = Object.keys(CHECKS);
 
-/** @throws 412 when organisation policies in force forbid the request. */
+/** @throws 412 if an enforced organisation policy forbids the request. */
 export function refuseByPolicy(request: Request, store: Store): void {
   const violations = conditionsOf(store).constraints.flatMap((constraint) =>
     (CHECKS[constraint]?.(request, store) ?? []).map(

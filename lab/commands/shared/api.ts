@@ -11,7 +11,7 @@ export const PROJECT = "etcd-lab";
 // Any token works. Like GCE, the lab rejects requests that have none.
 const AUTH = ["-H", "Authorization: Bearer lab"];
 
-/** An instance, as far as the command line needs it. */
+/** The fields of an instance that the lab's commands use. */
 export interface Instance {
   readonly name: string;
   readonly status: string;
@@ -49,7 +49,7 @@ export async function apiAnswers(): Promise<boolean> {
   return (await request(["-o", "/dev/null"], `${API_URL}/`)) !== undefined;
 }
 
-/** The lab's instances, by name. @throws LabError when the API does not answer. */
+/** The lab's instances, by name. @throws LabError if the API does not respond. */
 export async function listInstances(): Promise<Instance[]> {
   const path = "aggregated/instances";
   const answer = await request(["-f"], `${API_URL}/compute/v1/projects/${PROJECT}/${path}`);

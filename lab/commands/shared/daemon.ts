@@ -13,7 +13,7 @@ const RECORD = labPath("daemon.json");
 const LOG = labPath("daemon.log");
 const START_TIMEOUT_MS = 60_000;
 
-/** The lab's daemon, while it runs. */
+/** Returns the lab's daemon, or undefined if it is not running. */
 export function runningDaemon(): ProcessRecord | undefined {
   return runningProcess(RECORD);
 }
@@ -21,8 +21,8 @@ export function runningDaemon(): ProcessRecord | undefined {
 /**
  * Starts the network namespace and, inside it, the daemon: API, metadata server, mirror and hosts.
  *
- * @returns false when it was up already.
- * @throws LabError when the machine lacks something, or the daemon does not come up.
+ * @returns false if it was already running.
+ * @throws LabError if the machine is missing a requirement, or the daemon does not start.
  */
 export async function startDaemon(): Promise<boolean> {
   const { cacheDir } = readToolchain();

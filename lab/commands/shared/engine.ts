@@ -7,7 +7,7 @@ import { readToolchain } from "./toolchain";
 
 const STATE = "state";
 
-/** Where the stacks' state is: a file backend. */
+/** The directory of the file backend that holds the stacks' state. */
 export const STATE_DIR = labPath(STATE);
 
 const BACKEND = "PULUMI_BACKEND_URL";
@@ -37,7 +37,7 @@ export function enginesOf(labDir: string): number[] {
 }
 
 /**
- * SIGKILLs a lab's engines with all that they started, as if the operator's machine had died.
+ * SIGKILLs a lab's engines and their child processes, as if the operator's machine had died.
  *
  * @returns the engines.
  */
@@ -57,7 +57,7 @@ function passphraseFile(): string {
   return file;
 }
 
-/** The engine's environment: the lab's state and plugins, nothing looked up on the internet. */
+/** The engine's environment: it uses the lab's state and plugins, and makes no requests to the internet. */
 export function engineEnvironment(): NodeJS.ProcessEnv {
   const { engineDir, pulumiHome } = readToolchain();
   labDirectory(STATE);

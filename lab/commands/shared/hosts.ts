@@ -6,7 +6,7 @@ import { LAB_DIR } from "./paths";
 /**
  * The pid of a running host's init.
  *
- * @throws LabError when the host does not exist or does not run.
+ * @throws LabError if the host does not exist or is not running.
  */
 export function requireRunning(host: string): number {
   const known = knownHosts(LAB_DIR);

@@ -6,10 +6,10 @@ import { readYaml } from "./yamlFile";
 
 /** What a `lab pulumi` command line asks for. */
 export interface Invocation {
-  /** The Pulumi project's directory: the checkout, or what -C names. */
+  /** The Pulumi project's directory: the value of -C, or the checkout. */
   readonly projectDir: string;
   readonly projectName: string;
-  /** `lab`, or what -s names. */
+  /** The value of -s, or `lab`. */
   readonly stack: string;
   /** The first argument that is not a flag. */
   readonly subcommand: string | undefined;

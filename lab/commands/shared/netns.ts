@@ -43,14 +43,14 @@ export function labsOnMachine(): string[] {
 /**
  * The command line that runs a program inside the namespace, as the same process.
  *
- * @throws LabError when the lab is not up.
+ * @throws LabError if the lab is not running.
  */
 export function inNetns(argv: readonly string[]): string[] {
-  if (!netnsExists()) throw new LabError("the lab is not up; run `lab/bin/lab boot` (or `npm start`)");
+  if (!netnsExists()) throw new LabError("the lab is not running; run `lab/bin/lab boot` (or `npm start`)");
   return ["ip", "netns", "exec", LAB_NETNS, ...argv];
 }
 
-/** Like {@link inNetns}, but in this mount namespace: what is mounted stays visible outside. */
+/** Like {@link inNetns}, but in this mount namespace: the program's mounts stay visible outside it. */
 export function inNetnsSameMounts(argv: readonly string[]): string[] {
   return inNetwork(LAB_NETNS, argv);
 }

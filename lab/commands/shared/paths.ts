@@ -39,7 +39,7 @@ export function labDirectory(...parts: string[]): string {
 /**
  * Removes the lab's state directory.
  *
- * @throws LabError when it is not a lab's, or something is still mounted below it.
+ * @throws LabError if the lab did not create it, or something is still mounted under it.
  */
 export function removeLabDirectory(): void {
   if (!existsSync(LAB_DIR)) return;

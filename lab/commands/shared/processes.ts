@@ -45,7 +45,7 @@ export function runningProcess(file: string): ProcessRecord | undefined {
   return recordOf(saved.pid)?.startTicks === saved.startTicks ? saved : undefined;
 }
 
-/** Forgets a record. */
+/** Deletes a record file. */
 export function dropRecord(file: string): void {
   rmSync(file, { force: true });
 }
@@ -66,7 +66,7 @@ function environment(pid: number): string[] {
   }
 }
 
-/** Waits until a process has ended; `false` when it still runs after the time. */
+/** Waits for a process to exit. Returns false on timeout. */
 export async function waitForExit(record: ProcessRecord, timeoutMs: number): Promise<boolean> {
   const deadline = Date.now() + timeoutMs;
   while (recordOf(record.pid)?.startTicks === record.startTicks) {

@@ -11,7 +11,7 @@ import { ROOT } from "./paths";
 import { withRunnablePacks } from "./policyPack";
 import { refreshFromTracked, type StackConfig, setMirrorChecksum, stackConfig } from "./stackConfig";
 
-/** Runs the engine on this terminal, inside the lab's network, and returns its exit status. */
+/** Runs the engine on this terminal, inside the lab's network, and returns its exit code. */
 export async function runPulumi(argv: readonly string[]): Promise<number> {
   const invocation = parseInvocation(argv);
   const config = await prepareStack(invocation);
@@ -40,7 +40,7 @@ export async function capturePulumi(argv: readonly string[]): Promise<string> {
   return stdout;
 }
 
-/** True when the lab has state of this stack. */
+/** True if this stack exists in the lab. */
 export function stackExists(projectName: string, stack: string): boolean {
   return existsSync(join(STATE_DIR, ".pulumi/stacks", projectName, `${stack}.json`));
 }

@@ -13,7 +13,7 @@ export interface StackConfig {
   readonly file: string;
 }
 
-/** Where the copy is, whether or not it exists. */
+/** Returns the path of the copy, which may not exist yet. */
 export function stackConfig(projectName: string, stack: string): StackConfig {
   const directory = labDirectory("config", projectName);
   return { directory, file: join(directory, `Pulumi.${stack}.yaml`) };

@@ -3,7 +3,7 @@ import { type AnyAuthMethod, Client, type ServerHostKeyAlgorithm, utils } from "
 import type { Endpoint } from "./connection";
 import { type HostKey, parseHostKey } from "./hostKey";
 
-/** Makes an SSH connection over a stream; can be called again, with another stream. */
+/** Opens an SSH connection over a stream. To retry, call it again with a new stream. */
 export type Handshake = (stream: Duplex) => Promise<Client>;
 
 /** Parses the endpoint's keys, so that a bad key is reported before any connection is opened. */

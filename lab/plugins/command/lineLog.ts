@@ -3,7 +3,7 @@ import { StringDecoder } from "node:string_decoder";
 /** Go's bufio.Scanner, which the official plugin reads output with, gives up on a longer line. */
 const MAX_LINE_BYTES = 64 * 1024;
 
-/** Cuts output into lines as it arrives. */
+/** Splits output into lines as it arrives. */
 export class LineLog {
   private readonly decoder = new StringDecoder();
   private rest = "";
@@ -26,7 +26,7 @@ export class LineLog {
     for (const line of lines) this.emit(line);
   }
 
-  /** A last line without a newline counts as well. */
+  /** Logs the last line, if it has no trailing newline. */
   end(): void {
     this.rest += this.decoder.end();
     if (this.rest !== "") this.emit(this.rest);

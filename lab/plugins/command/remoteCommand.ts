@@ -26,14 +26,14 @@ interface Inputs {
 /** addPreviousOutputInEnv is accepted and ignored: it uses environment variables, which the hosts' sshd rejects. */
 const KNOWN = ["connection", "create", "update", "delete", "stdin", "logging", "addPreviousOutputInEnv"];
 
-/** A command on a host, as far as this program uses it. */
+/** The remote Command resource, with the properties that this program uses. */
 export const remoteCommand: ResourceHandler = {
   type: "command:remote:Command",
   check(news) {
     const inputs = Object.fromEntries(Object.entries(news).filter(([, value]) => value !== null));
     const unknown = Object.keys(inputs).filter((name) => !KNOWN.includes(name));
     const failures = [...unknown, ...unknownIn(inputs.connection)].map(
-      (name) => `the lab has no ${name} of command:remote:Command: add it to lab/plugins/command`,
+      (name) => `the lab does not support ${name} of command:remote:Command; add it to lab/plugins/command`,
     );
     return { inputs: { ...inputs, connection: asSecret(completed(inputs.connection)) }, failures };
   },

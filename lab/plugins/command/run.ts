@@ -16,7 +16,7 @@ export interface RunRequest {
   log(line: string): void;
 }
 
-/** What a command printed, each without its one trailing newline. */
+/** A command's stdout and stderr, each with one trailing newline removed. */
 export interface RunResult {
   readonly stdout: string;
   readonly stderr: string;

@@ -1,6 +1,6 @@
 import type { PropertyMap } from "./values";
 
-/** A resource as the engine's state has it. */
+/** A resource as it is stored in the state. */
 export interface Saved {
   readonly id: string;
   /** The inputs as `check` returned them. */
@@ -11,12 +11,12 @@ export interface Saved {
 export type DiffKind = "ADD" | "ADD_REPLACE" | "DELETE" | "DELETE_REPLACE" | "UPDATE" | "UPDATE_REPLACE";
 
 export interface Difference {
-  /** The properties that differ; none when nothing is to be done. */
+  /** The properties that differ. Empty if there is nothing to do. */
   readonly diffs: readonly string[];
   /** The properties that force a replacement. */
   readonly replaces: readonly string[];
   readonly deleteBeforeReplace: boolean;
-  /** Property path to what happens to it. */
+  /** The kind of change for each property path. */
   readonly detailed: Readonly<Record<string, DiffKind>>;
 }
 
@@ -33,7 +33,7 @@ export interface Context {
   readonly preview: boolean;
   /** Aborted when the engine cancels. */
   readonly signal: AbortSignal;
-  /** Shows a line beside the resource. */
+  /** Logs a line next to the resource in Pulumi's output. */
   log(message: string): void;
 }
 

@@ -7,7 +7,7 @@ import { providerService } from "./service";
 
 const NO_LIMIT = { "grpc.max_receive_message_length": -1, "grpc.max_send_message_length": -1 };
 
-/** Serves a plugin on a loopback port and tells the engine the port, as plugins do: as the first line of stdout. */
+/** Serves a plugin on a loopback port. The engine reads the port from the first line of stdout. */
 export async function servePlugin(plugin: PluginDefinition): Promise<void> {
   const server = new grpc.Server(NO_LIMIT);
   server.addService(ResourceProviderService, providerService(plugin, engineLog(process.argv.at(-1) ?? "")));
@@ -21,7 +21,7 @@ export async function servePlugin(plugin: PluginDefinition): Promise<void> {
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => process.exit(0));
 }
 
-/** The engine shows a line beside the resource it belongs to. */
+/** Sends log lines to the engine, which shows each next to its resource. */
 function engineLog(address: string): (urn: string, message: string) => void {
   const client = new EngineClient(address, grpc.credentials.createInsecure());
   return (urn, message) => {

@@ -148,7 +148,7 @@ function known<T>(
 }
 
 function refuseTimeout(request: pb.CreateRequest | pb.UpdateRequest): void {
-  if (request.getTimeout() > 0) throw new Error("the lab has no customTimeouts");
+  if (request.getTimeout() > 0) throw new Error("the lab does not support customTimeouts");
 }
 
 /** A `catch` handler that attaches a partly created resource to the error, which is how the engine learns about it. */

@@ -25,7 +25,7 @@ const SIG = "4dabf18193072939515e22adb298388d";
 const SECRET_SIG = "1b47061264138c4ac30d75fd1eb44270";
 const UNKNOWN_TEXT = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
 
-/** From plain JSON off the wire to handlers' values. */
+/** Converts the engine's wire format into the values that handlers use. */
 export function decode(wire: unknown): Value {
   if (wire === UNKNOWN_TEXT) return UNKNOWN;
   if (Array.isArray(wire)) return wire.map(decode);
@@ -40,7 +40,7 @@ export function decodeMap(wire: unknown): PropertyMap {
   return (decode(wire ?? {}) ?? {}) as PropertyMap;
 }
 
-/** From handlers' values to plain JSON for the wire; undefined properties are left out. */
+/** Converts a handler's value into the wire format. Undefined properties are left out. */
 export function encode(value: Value): unknown {
   if (value === UNKNOWN) return UNKNOWN_TEXT;
   if (value instanceof Secret) return { [SIG]: SECRET_SIG, value: encode(value.value) };

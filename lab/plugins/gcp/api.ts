@@ -62,7 +62,7 @@ export class Api {
     return (text === "" ? {} : JSON.parse(text)) as JsonObject;
   }
 
-  /** Sends a change and waits until its operation is over. @throws Error when either fails. */
+  /** Sends a change and waits for its operation to finish. @throws Error if either fails. */
   async change({ method = "POST", path, body, query, refused, activity }: Mutation): Promise<void> {
     let operation = await this.send(method, path, body, query).catch(refused ? prefix(refused) : rethrow);
     const at = operationPath(path, operation);

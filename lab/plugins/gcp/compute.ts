@@ -63,12 +63,18 @@ export function seen(
   live: JsonObject,
   known: Props,
 ): Props {
-  const untold = Object.keys(fields).filter((key) => fields[key]?.rest === false && known[key] !== undefined);
-  const told = Object.entries({ selfLink: "selfLink", creationTimestamp: "creationTimestamp", ...outputs });
+  const carriedOver = Object.keys(fields).filter(
+    (key) => fields[key]?.rest === false && known[key] !== undefined,
+  );
+  const outputPaths = Object.entries({
+    selfLink: "selfLink",
+    creationTimestamp: "creationTimestamp",
+    ...outputs,
+  });
   return {
-    ...Object.fromEntries(untold.map((key) => [key, known[key]])),
+    ...Object.fromEntries(carriedOver.map((key) => [key, known[key]])),
     ...fromRest(fields, live),
-    ...Object.fromEntries(told.map(([key, path]) => [key, at(live, path)])),
+    ...Object.fromEntries(outputPaths.map(([key, path]) => [key, at(live, path)])),
     ...(labels ? seenLabels(live, known) : {}),
     project: id.split("/")[1],
   };

@@ -1,6 +1,6 @@
 import { type PropertyMap, plain } from "../framework";
 
-/** What the stack's `gcp:` settings say. */
+/** The stack's `gcp:` settings. */
 export interface Config {
   readonly project: string;
   readonly region?: string;
@@ -27,11 +27,11 @@ export function parseConfig(args: PropertyMap): Config {
     const value = settings[name];
     if (value) return value;
     throw new Error(
-      `gcp:${name} is not set: the lab's stand-in for the gcp plugin works on the lab only; on Google Cloud use Pulumi's own plugin`,
+      `gcp:${name} is not set: the lab's stand-in for the gcp plugin only works in the lab; on Google Cloud use Pulumi's own plugin`,
     );
   };
   const unknown = UNSUPPORTED.find((name) => settings[name]);
-  if (unknown) throw new Error(`the lab has no gcp:${unknown}: leave it out of the lab's stack`);
+  if (unknown) throw new Error(`the lab does not support gcp:${unknown}; remove it from the lab's stack`);
   const required = (name: string) => endpoint(name, needed(name));
   const optional = (name: string) => endpoint(name, settings[name] ?? nowhere(name));
   const impersonates = settings.impersonateServiceAccount;

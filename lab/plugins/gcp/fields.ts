@@ -1,7 +1,7 @@
 import { crc32 } from "node:zlib";
 import { baseName, fullLink, linkTo, type Place, sameLink } from "./links";
 
-/** A value without secret marks; one that a preview does not know yet is a symbol. */
+/** A value with its secret wrappers removed. A value that is unknown in a preview is a symbol. */
 export type Plain = null | boolean | number | string | symbol | undefined | Plain[] | Props;
 /** The properties of a resource or of an object in it. */
 export type Props = { [property: string]: Plain };
@@ -15,7 +15,7 @@ export interface Field {
   readonly rest?: string | false;
   readonly to?: (value: Plain, place: Place) => Json;
   readonly from?: (value: Json) => Plain;
-  /** Whether the live value is what is wanted, in whatever form. */
+  /** Whether the live value is equivalent to the wanted one, even if it is written differently. */
   readonly same?: (live: Plain, wanted: Plain) => boolean;
   /** The fields of an object, or of each object in a list. */
   readonly fields?: Fields;

@@ -67,10 +67,10 @@ export function handlerOf(type: string, kind: Kind, provider: () => Provider): R
 
     check(news) {
       const failures = unknownIn(kind.fields, plain<Props>(news)).map(
-        (property) => `the lab has no ${property} of ${type}: add it to lab/plugins/gcp/kinds.ts`,
+        (property) => `the lab does not support ${property} of ${type}; add it to lab/plugins/gcp/kinds.ts`,
       );
       if (!("name" in news) && "name" in kind.fields)
-        failures.push(`the lab gives no names of its own: set the name of ${type}`);
+        failures.push(`the lab does not generate names; set the name of ${type}`);
       return { inputs: news, failures };
     },
 
@@ -106,7 +106,8 @@ export function handlerOf(type: string, kind: Kind, provider: () => Provider): R
           isThere = true;
         });
         const state = await operations.read(provider(), id, wanted);
-        if (!state) throw new Error(`Error reading ${kind.label} ${id}: it is gone right after its creation`);
+        if (!state)
+          throw new Error(`Error reading ${kind.label} ${id}: it was not found right after it was created`);
         return { id, outputs: secretAs({ ...state, id }, news) };
       } catch (error) {
         const message = explain(error);

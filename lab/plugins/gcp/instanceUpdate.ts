@@ -17,7 +17,7 @@ export const updateInstance: Operations["update"] = async ({ compute }, change) 
   if (Object.keys(changes).some((path) => /^networkInterfaces\[\d+\]\.subnetwork/.test(path)))
     throw new Error("the lab cannot move a VM to another subnetwork");
   if (["attachedDisks", "shieldedInstanceConfig"].some(touches))
-    throw new Error("the lab changes neither the data disks nor the shielded config of a VM that is there");
+    throw new Error("the lab cannot change the data disks or the shielded config of an existing VM");
   const live = await compute.get(id, FULL);
   const body = toRest(FIELDS, wanted, placeOf(wanted));
   const call = (verb: string, what: string, sent?: JsonObject) => post(compute, `${id}/${verb}`, what, sent);

@@ -9,14 +9,14 @@ export interface Apis {
   readonly osLogin: Api;
 }
 
-/** A change in place. */
+/** An in-place update. */
 export interface Change {
   readonly id: string;
   /** All outputs, as they were last seen. */
   readonly state: Props;
   readonly wanted: Props;
   readonly changes: Changes;
-  /** True when the property changes, or something in it. */
+  /** True if the property, or anything nested in it, changes. */
   touches(property: string): boolean;
 }
 
@@ -24,10 +24,10 @@ export interface Change {
 export interface Operations {
   /** Calls `made` once the resource exists. A failure before that leaves nothing in the state. */
   create(apis: Apis, id: string, wanted: Props, made: () => void): Promise<void>;
-  /** The live properties, or nothing when it is gone. */
+  /** Returns the live properties, or undefined if the resource no longer exists. */
   read(apis: Apis, id: string, known: Props): Promise<Props | undefined>;
   update(apis: Apis, change: Change): Promise<void>;
-  /** Does nothing for what is gone already. */
+  /** Does nothing if the resource no longer exists. */
   delete(apis: Apis, id: string, state: Props): Promise<void>;
 }
 
@@ -41,11 +41,11 @@ export interface Step {
   readonly absent?: JsonObject;
 }
 
-/** A kind of resource, as far as this program uses it. */
+/** A kind of resource, with the properties that this program uses. */
 export interface Kind {
-  /** In messages, such as `Disk`. */
+  /** Its name in messages, such as `Disk`. */
   readonly label: string;
-  /** An id, such as `projects/{project}/zones/{zone}/disks/{name}`. */
+  /** The template for its ID, such as `projects/{project}/zones/{zone}/disks/{name}`. */
   readonly id: string;
   /** Builds the ID instead, where it does not consist of plain names. */
   readonly idOf?: (wanted: Props) => string;

@@ -8,18 +8,18 @@ export interface Place {
   readonly zone?: string | undefined;
 }
 
-/** `projects/…` of a link in any form; a name stays as it is. */
+/** Returns the `projects/…` part of a link. A plain name is returned unchanged. */
 export function relativeLink(link: unknown): string {
   return String(link).replace(/^https?:\/\/[^/]+\/compute\/[^/]+\//, "");
 }
 
-/** A link as the state has it. */
+/** Returns a link in the form that the state stores. */
 export function fullLink(link: string): string {
   const relative = relativeLink(link);
   return relative.startsWith("projects/") ? COMPUTE + relative : link;
 }
 
-/** The last part of a link; a name stays as it is. */
+/** Returns the last part of a link. A plain name is returned unchanged. */
 export function baseName(link: unknown): string {
   return String(link).split("/").pop() ?? "";
 }
@@ -30,7 +30,7 @@ export function sameLink(a: unknown, b: unknown): boolean {
   return one === other || one.endsWith(`/${other}`) || other.endsWith(`/${one}`);
 }
 
-/** A name or a link as the link that the API takes. @param collection such as `zones/{zone}/disks` */
+/** Converts a name or a link into the link that the API expects. @param collection such as `zones/{zone}/disks` */
 export function linkTo(reference: unknown, collection: string, place: Place): string {
   const relative = relativeLink(reference);
   if (relative.startsWith("projects/")) return relative;

@@ -165,7 +165,9 @@ export function lookUps(provider: () => Provider): FunctionHandler[] {
         const asked = plain<Props>(given);
         const [unknown] = unknownIn(Object.fromEntries(args.map((arg) => [arg, {}])), asked);
         if (unknown)
-          throw new Error(`the lab has no ${unknown} of ${token}: add it to lab/plugins/gcp/lookUps.ts`);
+          throw new Error(
+            `the lab does not support ${unknown} of ${token}; add it to lab/plugins/gcp/lookUps.ts`,
+          );
         const places = { ...placesOf(provider().config), ...(asked as Asked) };
         const result = await answer(provider(), places).catch((error: unknown) => {
           throw new Error(`invoking ${token}: ${explain(error)}`);

@@ -35,13 +35,13 @@ const ALWAYS: JsonObject = {
   udpIdleTimeoutSec: 30,
 };
 
-/** `PROJECT/REGION/ROUTER/NAME` taken apart. */
+/** Parses an ID of the form `PROJECT/REGION/ROUTER/NAME`. */
 function parse(id: string): { router: string; name: string } {
   const [project, region, router, name = ""] = id.split("/");
   return { router: `projects/${project}/regions/${region}/routers/${router}`, name };
 }
 
-/** Rewrites the router's list of NATs, of which this is one. */
+/** Updates this NAT by rewriting its router's whole list of NATs. */
 async function edit(compute: Api, id: string, nat?: JsonObject): Promise<void> {
   const { router, name } = parse(id);
   const live = nat ? await compute.get(router) : await compute.find(router);

@@ -117,7 +117,7 @@ export const locallySignedCert: Kind = {
   },
 };
 
-/** Issues a certificate; its id is the serial number in decimal, as the provider has it. */
+/** Issues a certificate; as in the official plugin, its ID is the serial number in decimal. */
 async function issue(
   { signs, keys }: SigningKey,
   {

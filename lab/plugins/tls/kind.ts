@@ -5,7 +5,7 @@ const HOUR_MS = 3_600_000;
 /** Only certificates have this property, and it is the only one that can change in place. */
 const EARLY = "earlyRenewalHours";
 
-/** A kind of resource, as far as this program uses it. */
+/** A kind of resource, with the properties that this program uses. */
 export interface Kind {
   readonly type: string;
   /** What a program may set. */
@@ -29,7 +29,9 @@ export function handlerOf({ type, properties, defaults, namesOutputs, make }: Ki
       const unknown = Object.keys(news).filter((name) => !properties.includes(name));
       return {
         inputs,
-        failures: unknown.map((name) => `the lab has no ${name} of ${type}: add it to lab/plugins/tls`),
+        failures: unknown.map(
+          (name) => `the lab does not support ${name} of ${type}; add it to lab/plugins/tls`,
+        ),
       };
     },
 

@@ -21,7 +21,7 @@ const ALGORITHMS: Readonly<
     form: "sec1",
     make({ ecdsaCurve }) {
       if (ecdsaCurve === "P256") return generateKeyPairSync("ec", { namedCurve: "prime256v1" });
-      throw new Error(`the lab has no ecdsaCurve ${ecdsaCurve}: use P256`);
+      throw new Error(`the lab does not support ecdsaCurve ${ecdsaCurve}; use P256`);
     },
   },
   ED25519: { form: "pkcs8", make: () => generateKeyPairSync("ed25519") },
@@ -34,7 +34,7 @@ export const privateKey: Kind = {
   namesOutputs: true,
   async make(inputs: Inputs) {
     const algorithm = ALGORITHMS[inputs.algorithm];
-    if (!algorithm) throw new Error(`the lab has no key algorithm ${inputs.algorithm}`);
+    if (!algorithm) throw new Error(`the lab does not support the key algorithm ${inputs.algorithm}`);
     const { privateKey: key, publicKey } = algorithm.make(inputs);
     const pem = (type: "pkcs1" | "pkcs8" | "sec1") =>
       String(key.export({ type: type as "pkcs8", format: "pem" }));

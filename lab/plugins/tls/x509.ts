@@ -13,7 +13,7 @@ const ALGORITHMS: Readonly<
   secp521r1: { name: "ECDSA", signs: { name: "ECDSA", namedCurve: "P-521", hash: "SHA-512" } },
 };
 
-/** A private key as the X.509 library signs with it. */
+/** A private key in the form that the X.509 library needs for signing. */
 export interface SigningKey {
   readonly algorithm: string;
   readonly signs: EcdsaParams;
@@ -23,7 +23,7 @@ export interface SigningKey {
 export async function signingKey(pem: string): Promise<SigningKey> {
   const key = createPrivateKey(pem);
   const algorithm = ALGORITHMS[key.asymmetricKeyDetails?.namedCurve ?? key.asymmetricKeyType ?? ""];
-  if (!algorithm) throw new Error(`the lab signs nothing with a key of type ${key.asymmetricKeyType}`);
+  if (!algorithm) throw new Error(`the lab cannot sign with a key of type ${key.asymmetricKeyType}`);
   const { name, signs } = algorithm;
   const importKey = (form: "pkcs8" | "spki", der: Buffer, use: "sign" | "verify") =>
     webcrypto.subtle.importKey(form, der, signs as EcKeyImportParams, true, [use]);
@@ -82,5 +82,5 @@ export function usesOf(allowed: readonly string[]): x509.Extension[] {
 function known(given: readonly string[], table: Readonly<Record<string, unknown>>): void {
   const unknown = given.find((name) => !(name in table));
   if (unknown)
-    throw new Error(`the lab has no ${unknown} in certificates: add it to lab/plugins/tls/x509.ts`);
+    throw new Error(`the lab does not support ${unknown} in certificates; add it to lab/plugins/tls/x509.ts`);
 }

@@ -44,7 +44,7 @@ describe("diff", () => {
 });
 
 describe("create", () => {
-  // The engine never creates from refused inputs.
+  // The engine never calls Create with inputs that Check rejected.
   const created = makes.filter((make) => !make.failures);
   test.each(created.map((make) => [make.case, make] as const))("%s", async (_, recording) => {
     const news = {
@@ -82,7 +82,7 @@ test("an update runs update, falling back to create; a preview runs nothing and 
   expect((await update({ create: "exit 1" }, true)).stdout).toBe(UNKNOWN);
 });
 
-test("output is logged as asked, line by line", async () => {
+test("output is logged line by line, as the logging property says", async () => {
   const from = command.log.length;
   const create = "echo out; printf 'one\\r\\ntwo' >&2";
   await command.make("command:remote:Command", {

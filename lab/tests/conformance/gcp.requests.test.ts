@@ -12,8 +12,8 @@ import { SmallEngine } from "./harness/smallEngine";
  */
 const recorded = readSteps(join(__dirname, "cases/gcp-requests.jsonl"));
 
-/** What each recorded step changed, on top of those before it. `ends` says that the step failed. */
-const STEPS: [title: string, changes: Settings, how?: { refresh?: boolean; ends?: boolean }][] = [
+/** What each recorded step changed, on top of those before it. `fails` marks a step that failed. */
+const STEPS: [title: string, changes: Settings, how?: { refresh?: boolean; fails?: boolean }][] = [
   ["up: create everything", {}],
   ["labels added", { labels: { team: "infra" } }],
   ["data disk grows", { dataDiskSizeGb: 60 }],
@@ -22,18 +22,18 @@ const STEPS: [title: string, changes: Settings, how?: { refresh?: boolean; ends?
   [
     "sshReach external: access configs added, NAT removed",
     { external: true, sshSourceRange: "203.0.113.0/24" },
-    { ends: true },
+    { fails: true },
   ],
   ["sshReach internal again", { external: false }],
   ["deletionProtection on", { deletionProtection: true }],
   ["deletionProtection off", { deletionProtection: false }],
-  ["machine type that does not exist: stopped, refused", { machineType: "e2-standrad-4" }, { ends: true }],
+  ["machine type that does not exist: stopped, refused", { machineType: "e2-standrad-4" }, { fails: true }],
   [
     "machine type taken back, up --refresh: nothing starts the VM",
     { machineType: "e2-standard-4" },
     { refresh: true },
   ],
-  ["an image: VMs replaced one by one", { image: "debian-13" }, { ends: true }],
+  ["an image: VMs replaced one by one", { image: "debian-13" }, { fails: true }],
   ["image taken back: controller-0 made again", { image: "debian-12" }],
 ];
 
@@ -53,16 +53,16 @@ beforeAll(async () => {
 afterAll(() => api.stop());
 
 let settings: Settings = {};
-test.each(STEPS)("%s", async (title, changes, { refresh = false, ends = false } = {}) => {
+test.each(STEPS)("%s", async (title, changes, { refresh = false, fails = false } = {}) => {
   settings = { ...settings, ...changes };
   const expected = recorded.get(title) ?? [];
   refuseAsRecorded(expected);
   if (refresh) await engine.refresh();
-  expect(await engine.up(gcpProgram(settings))).toBe(!ends);
+  expect(await engine.up(gcpProgram(settings))).toBe(!fails);
   expect(requestsByResource(api.take(), "controller-0")).toEqual(
     requestsByResource(expected, "controller-0"),
   );
-  if (!ends && !refresh) {
+  if (!fails && !refresh) {
     expect(await engine.up(gcpProgram(settings))).toBe(true);
     expect(api.take()).toEqual([]);
   }

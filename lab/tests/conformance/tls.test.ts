@@ -20,7 +20,7 @@ describe("check", () => {
 });
 
 describe("create", () => {
-  // The engine never creates from refused inputs, and of some cases only the check was recorded.
+  // The engine never calls Create with inputs that Check rejected, and some cases recorded only Check.
   const created = makes.filter((make) => !make.failures && (make.created ?? make.createError));
   test.each(created.map(titled))("%s", async (_, recording) => {
     const making = tls.make(recording.type, realInputs(recording));
@@ -85,7 +85,7 @@ function titled<T extends MakeRecording | DiffRecording>(recording: T): [string,
   return [`${recording.type.split(":").pop()}: ${recording.case}${change}`, recording];
 }
 
-/** The recordings' blanked PEM blocks, put back. */
+/** Fills in the PEM blocks that were redacted from the recordings. */
 function realInputs(recording: MakeRecording): WireMap {
   return putBack(recording.inputs, {
     privateKeyPem: recording.type === TLS.certRequest ? pki.memberKeyPem : pki.caKeyPem,

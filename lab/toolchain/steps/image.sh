@@ -21,7 +21,7 @@ ready() {
   [[ -d $(path) ]]
 }
 
-# In a mount namespace of its own: what a killed mmdebstrap has mounted below the folder ends with it.
+# Use a separate mount namespace, so that a killed mmdebstrap leaves no mounts behind.
 bootstrap() {
   rm -rf "$1"
   # shellcheck disable=SC2016 # mmdebstrap's shell expands it

@@ -63,12 +63,12 @@ export async function makeBastion(lab: Lab): Promise<Record<string, string>> {
   };
   const ready =
     "for i in $(seq 50); do id jump && systemctl is-active ssh && break; sleep 1; done; sshd -T; cat /etc/ssh/ssh_host_ed25519_key.pub";
-  const said = await lab.onHost("bastion", "sh", "-c", ready);
-  if (!/^channeltimeout direct-tcpip=1m$/m.test(said)) throw new Error(said);
+  const output = await lab.onHost("bastion", "sh", "-c", ready);
+  if (!/^channeltimeout direct-tcpip=1m$/m.test(output)) throw new Error(output);
   return {
     sshReach: "bastion",
     "bastion.host": instance.networkInterfaces[0]?.accessConfigs[0]?.natIP ?? "",
     "bastion.user": USER,
-    "bastion.hostKey": /ssh-ed25519 \S+/.exec(said)?.[0] ?? "",
+    "bastion.hostKey": /ssh-ed25519 \S+/.exec(output)?.[0] ?? "",
   };
 }

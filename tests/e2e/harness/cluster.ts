@@ -96,8 +96,8 @@ export class Cluster {
   async fillDatabase(key: string): Promise<void> {
     const put = `head -c 1000000 /dev/urandom | base64 -w0 | ${etcdctlFor()} put ${key}`;
     const loop = `for i in $(seq 90); do ${put} 2>&1 || exit 0; done | tail -n1`;
-    const said = await this.lab.onHost("controller-0", "bash", "-c", `set -o pipefail; ${loop}`);
-    expect(said).toContain("mvcc: database space exceeded");
+    const output = await this.lab.onHost("controller-0", "bash", "-c", `set -o pipefail; ${loop}`);
+    expect(output).toContain("mvcc: database space exceeded");
   }
 
   /** Writes `count` keys of 1 MB each, starting with `key-0`. */

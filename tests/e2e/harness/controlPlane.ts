@@ -93,7 +93,7 @@ export class ApiClient {
   async stop(): Promise<z.infer<typeof Summary>> {
     this.process.stdin?.end();
     const { exitCode, stdout, stderr } = await this.process;
-    if (exitCode !== 0) throw new Error(`the API client ended with ${exitCode}:\n${stderr}`);
+    if (exitCode !== 0) throw new Error(`the API client exited with code ${exitCode}:\n${stderr}`);
     return Summary.parse(JSON.parse(stdout));
   }
 }

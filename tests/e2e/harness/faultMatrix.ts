@@ -38,7 +38,7 @@ export async function meetEveryFault(
   hosts: () => Promise<readonly string[]>,
 ): Promise<Encounter[]> {
   const encounters: Encounter[] = [];
-  const untold: string[] = [];
+  const unexplained: string[] = [];
   let round = 0;
   let isDone = true;
   let declared = "";
@@ -55,24 +55,26 @@ export async function meetEveryFault(
         settingsBefore = lab.settings();
         declared = await change.declare(round++, fault);
       }
-      const met = await meet(lab, change, fault, await hosts(), settingsBefore);
-      if (!met) {
+      const result = await injectFault(lab, change, fault, await hosts(), settingsBefore);
+      if (!result) {
         isDone = true;
         continue;
       }
-      encounter = { ...met.encounter, declared };
-      if (encounter.outcome === undefined) untold.push(`${row(change.name, encounter)}\n${met.output}`);
+      encounter = { ...result.encounter, declared };
+      if (encounter.outcome === undefined)
+        unexplained.push(`${row(change.name, encounter)}\n${result.output}`);
       isDone = encounter.outcome === "done";
     }
     if (!encounter) throw new Error(`${change.name} never reached a member`);
     encounters.push(encounter);
     process.stderr.write(`${row(change.name, encounter)}\n`);
   }
-  if (untold.length > 0) throw new Error(`stopped, and did not name the victim:\n${untold.join("\n")}`);
+  if (unexplained.length > 0)
+    throw new Error(`these runs failed without naming the victim:\n${unexplained.join("\n")}`);
   return encounters;
 }
 
-async function meet(
+async function injectFault(
   lab: Lab,
   { name, flags = [] }: Change,
   fault: Fault,
@@ -111,7 +113,7 @@ function reasonOf(output: string, victim: string): string | undefined {
 }
 
 function row(change: string, { fault, declared, during, victim, outcome }: Encounter): string {
-  return `  ${change} (${declared}), ${during}, ${victim} ${fault}: ${outcome ?? "NOT TOLD"}`;
+  return `  ${change} (${declared}), ${during}, ${victim} ${fault}: ${outcome ?? "VICTIM NOT NAMED"}`;
 }
 
 /** Returns the stack's current controllers. */

@@ -13,7 +13,7 @@ export interface Fault {
   readonly takesData?: true;
 }
 
-function undone(name: string, strike: string[], cease: string): Fault {
+function reversible(name: string, strike: string[], cease: string): Fault {
   const [command = "", ...words] = strike;
   return {
     name,
@@ -23,22 +23,22 @@ function undone(name: string, strike: string[], cease: string): Fault {
   };
 }
 
-function lasting(name: string, strike: Fault["strike"]): Fault {
+function permanent(name: string, strike: Fault["strike"]): Fault {
   return { name, strike, cease: async () => {}, needsUp: true };
 }
 
 /** Every fault that the tests inject into a member. */
 export const FAULTS: readonly Fault[] = [
-  undone("power cut", ["power-off"], "reset"),
-  undone("frozen", ["freeze"], "thaw"),
-  undone("cut off from its peers", ["partition", "peer"], "heal"),
-  undone("cut off one way, in", ["partition", "in"], "heal"),
-  undone("cut off one way, out", ["partition", "out"], "heal"),
-  undone("cut off both ways", ["partition", "both"], "heal"),
-  undone("disk full", ["fill"], "unfill"),
-  { ...lasting("data wiped", (lab, host) => lab.must("wipe", host)), takesData: true },
-  lasting("certificate expired", (lab, host) => layBadCertificate(lab, host, "expired")),
-  lasting("certificate of a wrong CA", (lab, host) => layBadCertificate(lab, host, "wrong CA")),
+  reversible("power cut", ["power-off"], "reset"),
+  reversible("frozen", ["freeze"], "thaw"),
+  reversible("partitioned from its peers", ["partition", "peer"], "heal"),
+  reversible("inbound traffic dropped", ["partition", "in"], "heal"),
+  reversible("outbound traffic dropped", ["partition", "out"], "heal"),
+  reversible("all traffic dropped", ["partition", "both"], "heal"),
+  reversible("disk full", ["fill"], "unfill"),
+  { ...permanent("data wiped", (lab, host) => lab.must("wipe", host)), takesData: true },
+  permanent("certificate expired", (lab, host) => layBadCertificate(lab, host, "expired")),
+  permanent("certificate from the wrong CA", (lab, host) => layBadCertificate(lab, host, "wrong CA")),
 ];
 
 /** The name of a controller's member in the stack. */
@@ -64,14 +64,14 @@ export async function repair(
     // An `up` that ran into the fault may have fixed it already.
     if (status !== 0) {
       if (!output.includes(remedy)) throw new Error(`verify does not say how to repair ${host}:\n${output}`);
-      await installAgain(lab, host, settingsBefore);
+      await reinstall(lab, host, settingsBefore);
     }
   }
   await untilWell(lab, host);
 }
 
 /** Follows docs/operate/replace-member.md: if a change is refused while the member is down, revert it first. */
-async function installAgain(lab: Lab, host: string, settingsBefore: string): Promise<void> {
+async function reinstall(lab: Lab, host: string, settingsBefore: string): Promise<void> {
   const again = ["--replace", `**::${memberOf(host)}-install`];
   const { status, output } = await lab.up({}, ...again);
   if (status === 0) return;

@@ -44,7 +44,7 @@ export async function killAtEveryPoint(lab: Lab, flags: readonly string[] = []):
       recovery = await recoverCloud(lab);
       continue;
     }
-    if (status !== 0) throw new Error(`a run after a kill failed by itself:\n${output}`);
+    if (status !== 0) throw new Error(`the run after a kill failed without being killed:\n${output}`);
     return points;
   }
 }

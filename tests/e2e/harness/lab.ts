@@ -14,7 +14,7 @@ import { type StopWatcher, watchStops } from "./stopWatcher";
 
 const ROOT = resolve(__dirname, "../../..");
 const LAB = join(ROOT, "lab/bin/lab");
-/** An `up` without a preview before it. */
+/** The arguments for an `up` that skips the preview. */
 export const UP = ["pulumi", "up", "--yes", "--skip-preview", "--non-interactive"] as const;
 const RUN_TIMEOUT_MS = 590_000;
 
@@ -164,7 +164,7 @@ export class Lab {
   /** Like {@link up}, but throws if the run succeeds. */
   async upRefused(settings: Record<string, string> = {}, ...flags: string[]): Promise<string> {
     const { status, output } = await this.up(settings, ...flags);
-    if (status === 0) throw new Error(`it was not refused:\n${output}`);
+    if (status === 0) throw new Error(`the up succeeded, but should have been refused:\n${output}`);
     return output;
   }
 

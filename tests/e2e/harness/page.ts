@@ -24,6 +24,6 @@ export async function runBlock(lab: Lab, block: string): Promise<void> {
     if (program === "pulumi" && args[0] === "up") await lab.mustUp({}, ...args.slice(1));
     else if (program === "pulumi") await lab.must("pulumi", ...args);
     else if (line.startsWith("gcloud compute instances reset ")) await lab.must("reset", host);
-    else throw new Error(`the lab has no such command: ${line}`);
+    else throw new Error(`the lab does not support this command: ${line}`);
   }
 }

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Lets a page's commands run unchanged in bash: `pulumi` and `npm run` go to the lab, and `gcloud storage` works on the
+# Runs documented commands unchanged in bash: `pulumi` and `npm run` go to the lab, and `gcloud storage` works on the
 # lab's buckets. typePage.ts sets its variables. Any other command of these tools is an error.
 
 # shellcheck disable=SC2034 # The pages use these variables.
@@ -25,11 +25,11 @@ npm() {
   case "$2 $3 $4 $6" in
     "etcdctl -- --stack --on") "$LAB" etcdctl "@$7" "${@:8}" ;;
     "etcdctl -- "* | "ssh -- "*) in_lab "$2" "${@:4}" ;;
-    *) echo "the lab has no npm $*" >&2 && return 1 ;;
+    *) echo "the lab does not support npm $*" >&2 && return 1 ;;
   esac
 }
 
-# `npx --no etcd-on-gce COMMAND…`, with the operator's yes to a command that asks.
+# `npx --no etcd-on-gce COMMAND…`, answering yes to any confirmation prompt.
 npx() {
   [[ $3 != restore && $3 != defrag ]] || set -- "$@" --yes
   in_lab tool "${@:3}"
@@ -70,6 +70,6 @@ for binding in json.load(sys.stdin)["bindings"]:
       nsenter "--net=/run/netns/$LAB_NETNS" curl --noproxy 127.0.0.1 -fsS -o /dev/null -X POST -T "${words[2]}" \
         "http://127.0.0.1:8702/upload/storage/v1/b/${bucket%%/*}/o?uploadType=media&name=${bucket#*/}"
       ;;
-    *) echo "the lab has no gcloud $*" >&2 && return 1 ;;
+    *) echo "the lab does not support gcloud $*" >&2 && return 1 ;;
   esac
 }

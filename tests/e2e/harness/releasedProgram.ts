@@ -18,7 +18,7 @@ const PROGRAM = ["Pulumi.yaml", "package.json", "tsconfig.json", "index.ts", "co
  */
 export function programOf(commit: string, lab: Lab, paths: readonly string[] = PROGRAM): string {
   if (spawnSync("git", ["cat-file", "-e", `${commit}^{commit}`], { cwd: ROOT }).status !== 0) {
-    throw new Error(`this clone lacks commit ${commit}, whose program is run here: git fetch --unshallow`);
+    throw new Error(`this test needs commit ${commit}, which this clone lacks; run git fetch --unshallow`);
   }
   const dir = join(lab.dir, `program-${commit.slice(0, 7)}`);
   mkdirSync(dir);

@@ -12,7 +12,7 @@ function onAll(lab: Lab, hosts: readonly string[], block: string): Promise<strin
   return Promise.all(hosts.map((host) => lab.onHost(host, "bash", "-c", `cd /root && set -e\n${block}`)));
 }
 
-/** Takes a snapshot with the page's commands, and returns it in base64. */
+/** Takes a snapshot with the commands in restore.md, and returns it in base64. */
 export async function takeSnapshot(lab: Lab): Promise<string> {
   const [save = ""] = below("Take a snapshot");
   await lab.onHost("controller-0", "bash", "-c", `cd /root && ${save}`);
@@ -20,9 +20,9 @@ export async function takeSnapshot(lab: Lab): Promise<string> {
 }
 
 /**
- * Restores a snapshot on every controller and starts etcd, with the page's commands.
+ * Restores a snapshot on every controller and starts etcd, with the commands in restore.md.
  *
- * @param minor etcd's minor version. For 3.4, the commands are adapted as the page describes.
+ * @param minor etcd's minor version. For 3.4, the commands are adapted as restore.md describes.
  * @returns the last block, which the operator runs with Pulumi afterwards.
  */
 export async function restore(
@@ -55,7 +55,7 @@ const as34 = (block: string) =>
   block.replaceAll("etcdutl", "etcdctl").replace(/ --bump-revision .* --mark-compacted/, "");
 
 /**
- * Saves the data of controller-2 and restores the cluster from it, with the page's commands.
+ * Saves the data of controller-2 and restores the cluster from it, with the commands in restore.md.
  *
  * @returns what they printed.
  */
@@ -65,14 +65,14 @@ export function restoreFromSurvivor(lab: Lab, bucket: string): Promise<string> {
   return mustType(lab.dir, [`${command.trim()} --bucket ${bucket} --bucket-project etcd-lab`]);
 }
 
-/** Restores a backup with the page's commands, and returns what they printed. */
+/** Restores a backup with the commands in restore.md, and returns what they printed. */
 export function restoreBackup(lab: Lab, address: string): Promise<string> {
   const [commands = ""] = below("Choose a backup");
   lab.allowsOverlappingStops(OPERATOR_STOPS_ALL);
   return mustType(lab.dir, [commands.replace("latest", `${address} --again`)]);
 }
 
-/** Runs the page's `pulumi up` after a preview with the same flags, and returns the preview. */
+/** Runs the documented `pulumi up` after a preview with the same flags, and returns the preview. */
 export async function upAfterRestore(lab: Lab, block: string): Promise<string> {
   const [program, command, stack, , ...flags] = block.trim().replaceAll("'", "").split(/\s+/);
   expect([program, command, stack]).toEqual(["pulumi", "up", "--stack"]);

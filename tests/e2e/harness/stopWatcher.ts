@@ -24,7 +24,7 @@ export class StopWatcher {
 
   constructor(private readonly labDir: string) {}
 
-  /** Notes that a command of the lab begins. Call the result when it has ended. */
+  /** Records the start of a lab command. Call the returned function when the command ends. */
   labCommand([command, ...args]: readonly string[]): () => void {
     if (command === "ssh") return this.hostCommand(args[0] ?? "", args.slice(1));
     if (command === "pulumi" && args.includes("destroy")) return this.begin({ kind: "destroy" });
@@ -32,7 +32,7 @@ export class StopWatcher {
     return isRun ? this.begin({ kind: "run" }) : () => {};
   }
 
-  /** Notes that the test begins a command on a host. Call the result when it has ended. */
+  /** Records the start of a test's command on a host. Call the returned function when the command ends. */
   hostCommand(host: string, argv: readonly string[]): () => void {
     return STOPS_SOMETHING.test(argv.join(" ")) ? this.begin({ kind: "stop by hand", host }) : () => {};
   }

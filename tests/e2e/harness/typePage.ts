@@ -6,10 +6,10 @@ import type { Ran } from "./lab";
 const ROOT = resolve(__dirname, "../../..");
 
 /**
- * Types a page's blocks into one shell on the operator's laptop, which pageShell.sh connects to the lab. As in a terminal,
- * a failing command does not stop the ones after it.
+ * Runs code blocks from the docs in one shell on the operator's laptop, which pageShell.sh connects to the lab. As in a
+ * terminal, a failing command does not stop the ones after it.
  *
- * @param values replace the page's example values: `{ BUCKET: "b" }` changes each line `BUCKET=…`.
+ * @param values replace the example values: `{ BUCKET: "b" }` changes each line `BUCKET=…`.
  */
 export async function typeBlocks(
   labDir: string,
@@ -33,6 +33,6 @@ export async function typeBlocks(
 /** Like {@link typeBlocks}, but throws with the output if the last command fails. */
 export async function mustType(...args: Parameters<typeof typeBlocks>): Promise<string> {
   const { status, output } = await typeBlocks(...args);
-  if (status !== 0) throw new Error(`the page's commands exited with code ${status}:\n${output}`);
+  if (status !== 0) throw new Error(`the documented commands exited with code ${status}:\n${output}`);
   return output;
 }

@@ -79,7 +79,7 @@ export class Workload {
   /**
    * Starts the clients with the stack's outputs, and returns once the cluster answers them.
    *
-   * @throws Error with the reason when it does not.
+   * @throws Error with the reason if it does not.
    */
   static async start(lab: Lab, options: WorkloadOptions = {}): Promise<Workload> {
     const dir = mkdtempSync(join(lab.dir, "workload-"));
@@ -107,7 +107,7 @@ export class Workload {
   async stop(): Promise<Summary> {
     this.process.stdin?.end();
     const { exitCode, stdout, stderr } = await this.process;
-    if (exitCode !== 0) throw new Error(`the workload ended with ${exitCode}:\n${stderr}`);
+    if (exitCode !== 0) throw new Error(`the workload exited with code ${exitCode}:\n${stderr}`);
     return JSON.parse(stdout) as Summary;
   }
 
@@ -147,7 +147,7 @@ export class Workload {
 
   private async running(): Promise<void> {
     let text = "";
-    const said = new Promise<void>((resolve) => {
+    const started = new Promise<void>((resolve) => {
       this.process.stderr?.on("data", (chunk: Buffer) => {
         text += chunk.toString();
         if (/^running$/m.test(text)) resolve();
@@ -158,7 +158,7 @@ export class Workload {
     });
     // Once the workload is running, stop() handles its exit.
     ended.catch(() => {});
-    await Promise.race([said, ended]);
+    await Promise.race([started, ended]);
   }
 }
 

@@ -21,7 +21,7 @@ const SUBNET = `${PROJECT}/regions/us-west1/subnetworks/kubernetes`;
 const REGION = "us-west1";
 const ZONE = "us-west1-a";
 
-/** The program of this repository with one controller, as it stood when the requests were recorded. */
+/** The program of this repository with one controller, as it was when the requests were recorded. */
 export function gcpProgram(settings: Settings): Declared[] {
   return [
     ["vpc", "gcp:compute/network:Network", { name: "kubernetes-the-hard-way", autoCreateSubnetworks: false }],

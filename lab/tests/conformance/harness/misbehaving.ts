@@ -7,7 +7,7 @@ export interface MisbehavingServer {
   stop(): Promise<void>;
 }
 
-/** Starts a server that does this with every connection. */
+/** Starts a server that passes every connection to this handler. */
 export async function misbehaving(act: (socket: Socket) => void): Promise<MisbehavingServer> {
   const sockets: Socket[] = [];
   const tcp = createServer((socket) => {

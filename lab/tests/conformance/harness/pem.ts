@@ -47,7 +47,7 @@ export async function makePki(tls: Provider): Promise<Pki> {
   };
 }
 
-/** Issues a certificate for {@link Pki.memberRequestPem}, with what is given changed. */
+/** Issues a certificate for {@link Pki.memberRequestPem}, with optional overrides. */
 export function makeLeaf(tls: Provider, pki: Pki, changes: WireMap): Promise<Resource> {
   return tls.make(TLS.locallySignedCert, {
     caCertPem: pki.caCertPem,

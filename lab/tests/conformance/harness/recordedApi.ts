@@ -7,7 +7,7 @@ import { createApi } from "../../../api/server";
 import { Store } from "../../../api/store";
 import type { HostBackend } from "../../../hosts/backend";
 
-/** One request that a plugin sent; `status` where it is refused. */
+/** One request that a plugin sent; `status` is set if it was rejected. */
 export interface ApiRequest {
   readonly method: string;
   /** Includes the query, except the parameters that every request has. */

@@ -31,7 +31,7 @@ export interface Recordings {
   baseOf(diff: DiffRecording): MakeRecording;
 }
 
-/** Reads `cases/<name>.jsonl`: one JSON object a line, taken from the official plugin by the provider protocol. */
+/** Reads `cases/<name>.jsonl`: one JSON object per line, recorded from the official plugin's gRPC calls. */
 export function readRecordings(name: string): Recordings {
   const lines = readFileSync(join(__dirname, "../cases", `${name}.jsonl`), "utf8")
     .trim()

@@ -8,7 +8,7 @@ interface Kept extends Resource {
   readonly unfinished: boolean;
 }
 
-/** Does with a plugin what the engine does in `up`, `refresh` and `destroy`, one resource at a time. */
+/** Calls a plugin as the engine does in `up`, `refresh` and `destroy`, one resource at a time. */
 export class SmallEngine {
   private readonly state = new Map<string, Kept>();
 

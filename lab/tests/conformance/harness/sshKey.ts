@@ -10,7 +10,7 @@ export interface SshKey {
   readonly publicKey: string;
 }
 
-/** Makes a key pair by ssh-keygen. */
+/** Generates a key pair with ssh-keygen. */
 export function makeSshKey(type = "ed25519"): SshKey {
   const folder = mkdtempSync(join(tmpdir(), "conformance-key-"));
   try {

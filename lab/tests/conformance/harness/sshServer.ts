@@ -23,7 +23,7 @@ export interface SshServer {
   readonly hostKeys: { readonly ed25519: string; readonly ecdsa: string };
   /** A host key that is not this server's. */
   readonly otherHostKey: string;
-  /** A connection that works, with what is given changed. */
+  /** Returns a working connection, with optional overrides. */
   connection(changes?: WireMap): WireMap;
   stop(): Promise<void>;
 }
@@ -127,7 +127,7 @@ LogLevel ERROR
 async function untilListening(port: number, gaveUp: () => boolean): Promise<void> {
   const deadline = Date.now() + READY_TIMEOUT_MS;
   while (!(await canConnect(port))) {
-    if (gaveUp() || Date.now() > deadline) throw new Error(`sshd does not listen on port ${port}`);
+    if (gaveUp() || Date.now() > deadline) throw new Error(`sshd is not listening on port ${port}`);
     await new Promise((resolve) => setTimeout(resolve, READY_POLL_MS));
   }
 }

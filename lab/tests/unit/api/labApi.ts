@@ -14,7 +14,7 @@ export const IMAGE = "projects/debian-cloud/global/images/family/debian-12";
 
 /** The lab's API with its own state file, and a fake backend that records its calls. */
 export class LabApi {
-  /** Calls of the backend, firewalls left out: `start {"name":…}`. */
+  /** The calls to the backend, except for firewall calls, such as `start {"name":…}`. */
   hostCalls: string[] = [];
   /** What the API has reported to the watcher. */
   readonly stops: ApiEvent[] = [];
@@ -34,7 +34,7 @@ export class LabApi {
     return new Store(join(this.directory, "state.json"));
   }
 
-  /** A new process on the state that the old one left. */
+  /** Simulates a restart of the API, with the same state file. */
   async restart(): Promise<void> {
     await this.stop();
     this.app = this.start();
@@ -138,7 +138,7 @@ export const INSTANCE = {
   ],
 } satisfies Resource;
 
-/** Makes what {@link INSTANCE} needs. */
+/** Creates the resources that {@link INSTANCE} depends on. */
 export async function prepare(lab: LabApi): Promise<void> {
   await lab.must("POST", "global/networks", { name: "kthw", autoCreateSubnetworks: false });
   await lab.must("POST", `${REGION}/subnetworks`, SUBNETWORK);

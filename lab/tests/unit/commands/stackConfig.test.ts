@@ -32,7 +32,7 @@ describe("the copy of the tracked settings", () => {
     expect(readFileSync(copy().file, "utf8")).toBe("encryptionsalt: v1:salt=\nconfig:\n  gcp:zone: two\n");
   });
 
-  it("keeps what a run has set while the tracked file stays as it is", () => {
+  it("keeps its own changes as long as the tracked file is unchanged", () => {
     writeFileSync(join(directory, "Pulumi.lab.yaml"), "config:\n  gcp:zone: one\n");
     refreshFromTracked(copy(), directory, "lab");
     writeFileSync(copy().file, "config:\n  gcp:zone: mine\n");

@@ -9,7 +9,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(proc, { recursive: true }));
 
-/** A machine on which one process has so many inotify instances, beside other files. */
+/** Fakes a machine on which one process has this many inotify instances, and some other open files. */
 function machine(limit: number, used: number): void {
   mkdirSync(join(proc, "sys/fs/inotify"), { recursive: true });
   writeFileSync(join(proc, "sys/fs/inotify/max_user_instances"), `${limit}\n`);

@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { Store } from "../../../api/store";
 import { createMetadataServer } from "../../../metadata/server";
 
-// Who may ask, and how long Google's guest agent waits. What it is told, every end-to-end test sees.
+// Tests access control and the guest agent's long poll. Every end-to-end test covers the metadata itself.
 
-/** Loopback addresses, so that the server sees the guest come from its own. */
+/** Loopback addresses, so that each caller has its own source address. */
 const [GUEST, STRANGER] = ["127.0.0.10", "127.0.0.11"];
 const PATH = "projects/p1/zones/us-west1-c/instances/controller-0";
 const guest = (keys: string) => ({
@@ -50,7 +50,7 @@ function ask(path: string, headers: Record<string, string> = GOOGLE, localAddres
   });
 }
 
-test("only an instance is told, by the header that no web page and no proxy sends", async () => {
+test("only instances get a response, and only with Metadata-Flavor and without X-Forwarded-For", async () => {
   const name = "/computeMetadata/v1/instance/name";
   expect(await ask(name)).toMatchObject({ status: 200, text: "controller-0" });
   expect((await ask(name, {})).status).toBe(403);
@@ -58,7 +58,7 @@ test("only an instance is told, by the header that no web page and no proxy send
   expect((await ask(name, GOOGLE, STRANGER)).status).toBe(404);
 });
 
-test("the guest agent asks for all of it, and waits for a change", async () => {
+test("the guest agent can fetch all metadata, and wait for a change", async () => {
   const all = "/computeMetadata/v1//?recursive=true&alt=json";
   const { etag, text } = await ask(all);
   expect(text).toContain('"id":1234567890123456789,');
