@@ -18,27 +18,27 @@ type Violation struct {
 	Operations []Op   `json:"operations"`
 }
 
-// Verdict is what check has found.
+// Verdict is the result of checking a history.
 type Verdict struct {
 	Holds      bool `json:"holds"`
 	Operations int  `json:"operations"`
 	Keys       int  `json:"keys"`
-	// UnknownWrites is the number of writes without an answer, UnknownEffective of those whose value was
-	// seen later on.
+	// UnknownWrites counts the writes that got no response. UnknownEffective counts those among them whose value
+	// was read later.
 	UnknownWrites    int         `json:"unknownWrites"`
 	UnknownEffective int         `json:"unknownEffective"`
 	Cluster          string      `json:"cluster,omitempty"`
 	FirstRevision    int64       `json:"firstRevision"`
 	LastRevision     int64       `json:"lastRevision"`
 	Violations       []Violation `json:"violations"`
-	// Undecided are the keys for which time was up.
+	// Undecided lists the keys whose check timed out.
 	Undecided []string `json:"undecided"`
 }
 
-// shownViolations bounds what is printed of each rule.
+// shownViolations is the most violations that are printed for each rule.
 const shownViolations = 5
 
-// judge applies every rule to a history, in bounded time.
+// judge checks a history against every rule. The timeout limits the search for a linearization.
 func judge(ops []Op, timeout time.Duration) (Verdict, error) {
 	if err := requireUniqueValues(ops); err != nil {
 		return Verdict{}, err
@@ -78,9 +78,9 @@ func judge(ops []Op, timeout time.Duration) (Verdict, error) {
 	return verdict, nil
 }
 
-// linearizable judges one key. The second result is false when time was up first.
+// linearizable checks the operations on one key. The second result is false if the check timed out.
 func linearizable(key string, known []Op, timeout time.Duration) (*Violation, bool) {
-	// Porcupine takes 0 and less for "no limit".
+	// Porcupine treats a timeout of 0 or less as "no limit".
 	timeout = max(timeout, time.Millisecond)
 	switch result, info := porcupine.CheckOperationsVerbose(register, operations(known), timeout); result {
 	case porcupine.Ok:
@@ -92,8 +92,8 @@ func linearizable(key string, known []Op, timeout time.Duration) (*Violation, bo
 	}
 }
 
-// explain names the end of the longest order that explains part of the history, and the first operations
-// that fit nowhere behind it.
+// explain reports where a history stops being linearizable: the last operations of the longest valid order, and
+// the first ones that cannot follow them.
 func explain(key string, known []Op, info porcupine.LinearizationInfo) *Violation {
 	var longest []porcupine.Operation
 	for _, partial := range info.PartialLinearizationsOperations()[0] {
@@ -117,12 +117,12 @@ func explain(key string, known []Op, info porcupine.LinearizationInfo) *Violatio
 	shown = append(shown, left[:min(len(left), 4)]...)
 	return &Violation{
 		Rule: "linearizable", Key: key, Operations: shown,
-		Text: fmt.Sprintf("no order explains all answers: %d of %d operations can be ordered, the key then holds %q, and what follows does not fit",
+		Text: fmt.Sprintf("not linearizable: %d of %d operations can be ordered, the key then holds %q, and no remaining operation can come next",
 			len(longest), len(known), state),
 	}
 }
 
-// sameCluster wants one cluster ID in all answers.
+// sameCluster checks that all responses have the same cluster ID.
 func sameCluster(ops []Op) (found []Violation) {
 	var first *Op
 	for i, op := range ops {
@@ -140,8 +140,8 @@ func sameCluster(ops []Op) (found []Violation) {
 	return found
 }
 
-// revisionsInOrder wants that no answer has a lower revision than one that came before its call, and that
-// a write has a higher one, which no other write has.
+// revisionsInOrder checks that a response's revision is never lower than that of any response received before
+// the call began. A write's revision must be higher, and unique.
 func revisionsInOrder(ops []Op) (found []Violation) {
 	known := slices.DeleteFunc(slices.Clone(ops), func(op Op) bool { return !op.OK })
 	byReturn := slices.Clone(known)
@@ -176,8 +176,8 @@ func revisionsInOrder(ops []Op) (found []Violation) {
 	return found
 }
 
-// revisionsOfValues wants that everybody who looks at a value finds it written at one revision, the one
-// that its writer was told. A write that was applied twice has two.
+// revisionsOfValues checks that every read of a value reports the revision that its writer was given. This
+// detects a write that was applied twice, because its value then has two revisions.
 func revisionsOfValues(ops []Op) (found []Violation) {
 	first := map[string]Op{}
 	revision := map[string]int64{}

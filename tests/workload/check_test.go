@@ -11,7 +11,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// history numbers operations: times, then revisions as given by at.
+// history is a list of operations. Use at to give each one its times and revision.
 type history []Op
 
 func at(op Op, call, ret, revision int64) Op {
@@ -38,10 +38,10 @@ func unknown(op Op, call int64) Op       { op.Swapped = false; return at(op, cal
 func TestJudge(t *testing.T) {
 	tests := map[string]struct {
 		ops history
-		// broken are the rules that must be named; none: the history holds.
+		// broken lists the rules that the checker must report. It is empty for a valid history.
 		broken []string
 	}{
-		"one after the other": {ops: history{
+		"sequential operations": {ops: history{
 			at(get(""), 1, 2, 1),
 			at(put("a"), 3, 4, 2),
 			at(seenAt(get("a"), 2), 5, 6, 2),
@@ -49,17 +49,17 @@ func TestJudge(t *testing.T) {
 			at(seenAt(refused("a", "x", "b"), 3), 9, 10, 3),
 			at(seenAt(get("b"), 3), 11, 12, 3),
 		}},
-		"a CAS on a key that is not there": {ops: history{
+		"a CAS on a missing key": {ops: history{
 			at(swap("", "a"), 1, 2, 2),
 			at(seenAt(refused("", "b", "a"), 2), 3, 4, 2),
 		}},
-		"concurrent operations in another order than their calls": {ops: history{
+		"concurrent operations that take effect out of call order": {ops: history{
 			at(put("a"), 1, 9, 3),
 			at(put("b"), 2, 8, 2),
 			at(seenAt(get("b"), 2), 3, 7, 2),
 			at(seenAt(get("a"), 3), 10, 11, 3),
 		}},
-		"unknown writes: one never, one late, one at once": {ops: history{
+		"unknown writes applied never, late and immediately": {ops: history{
 			unknown(put("never"), 1),
 			unknown(put("late"), 2),
 			unknown(put("soon"), 3),
@@ -103,7 +103,7 @@ func TestJudge(t *testing.T) {
 			ops:    history{at(get("a"), 1, 2, 2), unknown(put("a"), 3)},
 			broken: []string{"linearizable"},
 		},
-		"a value that nobody wrote": {
+		"a value that was never written": {
 			ops:    history{at(get("a"), 1, 2, 2)},
 			broken: []string{"linearizable"},
 		},
@@ -112,7 +112,7 @@ func TestJudge(t *testing.T) {
 			broken: []string{"linearizable"},
 		},
 		"a CAS that was applied twice": {
-			// Between the two, another client has put its expected value back in place of its own.
+			// The CAS is applied, overwritten by another client, and then applied again.
 			ops: history{
 				at(put("a"), 1, 2, 2),
 				at(swap("a", "b"), 3, 20, 3),
@@ -130,15 +130,15 @@ func TestJudge(t *testing.T) {
 			},
 			broken: []string{"modRevision"},
 		},
-		"a CAS refused although its value was there": {
+		"a CAS that failed although the key had the expected value": {
 			ops:    history{at(put("a"), 1, 2, 2), at(refused("a", "b", "a"), 3, 4, 2)},
 			broken: []string{"linearizable"},
 		},
-		"a revision that goes back": {
+		"a revision that decreases": {
 			ops:    history{at(put("a"), 1, 2, 7), at(get("a"), 3, 4, 6)},
 			broken: []string{"revision"},
 		},
-		"a write without a revision of its own": {
+		"a write that does not raise the revision": {
 			ops:    history{at(put("a"), 1, 2, 2), at(put("b"), 3, 4, 2)},
 			broken: []string{"revision"},
 		},
@@ -184,7 +184,7 @@ func TestJudgeRefusesAValueOfTwoWriters(t *testing.T) {
 }
 
 func TestJudgeIsUndecidedWhenTimeIsUp(t *testing.T) {
-	// Concurrent puts before a read that fits none: all their subsets have to be tried.
+	// No order of these concurrent puts explains the read, so the checker has to try every subset.
 	var ops history
 	for i := range int64(40) {
 		ops = append(ops, at(put(fmt.Sprint(i)), 1+i, 1000+i, 2+i))
@@ -211,7 +211,7 @@ func TestJudgeManyUnknownWritesInTime(t *testing.T) {
 	}
 }
 
-// endless is the plain model of a register whose unknown writes stay open for ever.
+// endless is the naive model of a register, in which a write with an unknown outcome stays pending forever.
 var endless = porcupine.Model{
 	Init: register.Init,
 	Step: func(state, input, _ any) (bool, any) {
@@ -226,7 +226,7 @@ var endless = porcupine.Model{
 	},
 }
 
-// Settling must change no verdict: small random histories, valid or not, against the plain model.
+// settle must not change any verdict. Compare it with the naive model on small random histories, valid or not.
 func TestSettleAgreesWithThePlainModel(t *testing.T) {
 	const never = 1 << 40
 	random := rand.New(rand.NewPCG(1, 2))

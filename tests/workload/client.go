@@ -19,21 +19,21 @@ import (
 )
 
 const (
-	// opTimeout bounds each operation.
+	// opTimeout is the time limit for each operation.
 	opTimeout = 3 * time.Second
-	// Members refuse pings that come more often than every 5 s.
+	// etcd rejects keepalive pings that are less than 5 s apart.
 	keepAlive        = 6 * time.Second
 	keepAliveTimeout = 3 * time.Second
-	// A connection is left alone for so long after an operation on it has failed.
+	// avoidance is how long a member is avoided after an operation on it has failed.
 	avoidance      = 5 * time.Second
 	reloadInterval = time.Second
 )
 
-// credentials are the files of the client's certificate, and of the CAs that it trusts. Without any, the
-// connection is plain.
+// credentials are the paths of the CA bundle, the client certificate and its key. If all are empty, the client
+// connects without TLS.
 type credentials struct{ caFile, certFile, keyFile string }
 
-// load reads the files anew. The digest tells whether they have changed.
+// load rereads the files. It also returns their digest, so that the caller can detect a change.
 func (c credentials) load() (*tls.Config, []byte, error) {
 	if c == (credentials{}) {
 		return nil, nil, nil
@@ -50,7 +50,7 @@ func (c credentials) load() (*tls.Config, []byte, error) {
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(texts[0]) {
-		return nil, nil, fmt.Errorf("%s: no certificates in it", c.caFile)
+		return nil, nil, fmt.Errorf("%s contains no certificates", c.caFile)
 	}
 	pair, err := tls.X509KeyPair(texts[1], texts[2])
 	if err != nil {
@@ -60,12 +60,12 @@ func (c credentials) load() (*tls.Config, []byte, error) {
 	return config, digest.Sum(nil), nil
 }
 
-// dial makes a client of one member; it connects in the background.
+// dial creates a client for one member. The client connects in the background.
 //
-// No write is sent twice. By default the client sends a write again when it fails with Canceled or
-// DeadlineExceeded before its own deadline, whatever its policy for writes says; a member whose clock is a
-// little ahead answers so, maybe after having applied it. One attempt per call rules that out. What is
-// left is gRPC's own transparent retry, of requests that no server has looked at.
+// A write must never be sent twice. By default, etcd's client retries a write that fails with Canceled or
+// DeadlineExceeded before its own deadline, whatever its retry policy says. A member whose clock is slightly
+// ahead returns those errors, possibly after applying the write. So allow one attempt per call. That leaves
+// only gRPC's transparent retry of requests that no server has processed.
 func dial(endpoint string, config *tls.Config) (*clientv3.Client, error) {
 	return clientv3.New(clientv3.Config{
 		Endpoints:            []string{endpoint},
@@ -78,7 +78,8 @@ func dial(endpoint string, config *tls.Config) (*clientv3.Client, error) {
 	})
 }
 
-// failFast lets a call without a connection fail with the reason for that, where etcd's client would wait.
+// failFast makes a call fail with the connection error if there is no connection. etcd's client would wait
+// instead.
 func failFast(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
 	return invoke(ctx, method, request, reply, conn, append(options, grpc.WaitForReady(false))...)
 }
@@ -107,7 +108,7 @@ func (m *member) avoided() bool {
 	return time.Now().Before(m.avoidUntil)
 }
 
-// pool has a connection to each endpoint, made anew whenever the files of the credentials change.
+// pool has one connection to each endpoint, and reconnects whenever the credential files change.
 //
 // One client with all endpoints would spread each process's operations over all members, and a frozen
 // member would stall them all.
@@ -127,7 +128,7 @@ func newPool(endpoints []string, credentials credentials) (*pool, error) {
 	return p, nil
 }
 
-// reload connects anew if the files have changed.
+// reload reconnects if the credential files have changed.
 func (p *pool) reload() (changed bool, err error) {
 	config, digest, err := p.credentials.load()
 	if err != nil {
@@ -149,13 +150,13 @@ func (p *pool) reload() (changed bool, err error) {
 	old := p.members
 	p.members, p.digest = members, digest
 	p.mu.Unlock()
-	// What is under way on the old connections ends by itself before that.
+	// By then, every operation on the old connections has finished or timed out.
 	time.AfterFunc(2*opTimeout, func() { closeAll(old) })
 	return true, nil
 }
 
-// watch reloads until the context ends. Files that do not fit together are being replaced just now: the
-// connections stay as they are until they do.
+// watch calls reload until the context ends. While the files are being replaced, the key and certificate may
+// not match. The existing connections are kept until they do.
 func (p *pool) watch(ctx context.Context, reloaded func(error)) {
 	ticker := time.NewTicker(reloadInterval)
 	defer ticker.Stop()
@@ -177,7 +178,7 @@ func (p *pool) watch(ctx context.Context, reloaded func(error)) {
 	}
 }
 
-// pick returns a connected member, the home one for choice; nil when none is connected.
+// pick returns a connected member, preferring the one at index home. It returns nil if none is connected.
 func (p *pool) pick(home int) *member {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
@@ -196,11 +197,11 @@ func (p *pool) pick(home int) *member {
 	return avoided
 }
 
-// await returns once the cluster answers, and fails with the last reason when it does not in time.
+// await waits until the cluster responds. If the context ends first, it returns the last error.
 func (p *pool) await(ctx context.Context, key string) error {
 	last := errors.New("no connection")
 	for home := 0; ; home++ {
-		// A call, not a look at the connection's state: the call's error says why there is none.
+		// Make a call instead of checking the connection's state, because only a call's error says what is wrong.
 		p.mu.RLock()
 		m := p.members[home%len(p.members)]
 		p.mu.RUnlock()

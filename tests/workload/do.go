@@ -9,9 +9,9 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// do performs an operation on a member and returns it with what came of it.
+// do performs an operation on a member, and returns it with its result filled in.
 func do(m *member, op Op, clock clock) Op {
-	// Never cancelled from outside: a write that is given up on would be one more of unknown outcome.
+	// Do not use the run's context: cancelling a write would leave its outcome unknown.
 	ctx, cancel := context.WithTimeout(context.Background(), opTimeout)
 	defer cancel()
 	op.CallNs = clock.now()
@@ -39,7 +39,7 @@ func attempt(ctx context.Context, m *member, op *Op) (*etcdserverpb.ResponseHead
 		return response.Header, nil
 	case CAS:
 		response, err := m.Txn(ctx).
-			If(holds(op.Key, op.Expected)).
+			If(hasValue(op.Key, op.Expected)).
 			Then(clientv3.OpPut(op.Key, op.Value)).
 			Else(clientv3.OpGet(op.Key)).
 			Commit()
@@ -61,8 +61,8 @@ func attempt(ctx context.Context, m *member, op *Op) (*etcdserverpb.ResponseHead
 	}
 }
 
-// holds compares a key with a value; empty: no such key.
-func holds(key, value string) clientv3.Cmp {
+// hasValue is the condition that a key has this value. An empty value means that the key does not exist.
+func hasValue(key, value string) clientv3.Cmp {
 	if value == "" {
 		return clientv3.Compare(clientv3.CreateRevision(key), "=", 0)
 	}

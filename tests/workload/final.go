@@ -5,11 +5,10 @@ import (
 	"time"
 )
 
-// finalTries is how often a member is asked for a key before it counts as gone.
+// finalTries is how many times a final read is attempted before the check fails.
 const finalTries = 3
 
-// readFinally reads every key of a history at every endpoint, one after the other, and returns the history
-// with these reads behind it.
+// readFinally reads every key of a history from each endpoint in turn, and appends these reads to the history.
 func readFinally(ops []Op, endpoints []string, credentials credentials) ([]Op, error) {
 	pool, err := newPool(endpoints, credentials)
 	if err != nil {
@@ -33,7 +32,7 @@ func readFinally(ops []Op, endpoints []string, credentials credentials) ([]Op, e
 			if err != nil {
 				return nil, err
 			}
-			// The system's clock may have been set since the run.
+			// Order the reads after the history explicitly, because the system clock may have changed since the run.
 			op.CallNs, op.ReturnNs = lastNs+1, lastNs+2
 			lastNs += 2
 			ops = append(ops, op)

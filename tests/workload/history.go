@@ -10,39 +10,39 @@ import (
 	"time"
 )
 
-// Kind is what an operation does, or what a line of a history says.
+// Kind is the type of an operation, or of another line in a history.
 type Kind string
 
 const (
 	// Put sets a key to a value that no other operation of the history writes.
 	Put Kind = "put"
-	// CAS sets a key to such a value if the key holds the expected one, and else reads the key.
+	// CAS sets a key to a unique value if the key has the expected one, and otherwise reads the key.
 	CAS Kind = "cas"
 	// Get is a linearizable read.
 	Get Kind = "get"
-	// End is the last line of a run that ended by itself. Without it, writes may have been in flight
-	// that the history does not have, and nothing can be said about what was read.
+	// End is the last line of a run that finished normally. Without it, the history may lack writes that were in
+	// flight, so its reads cannot be checked.
 	End Kind = "end"
 )
 
 // Op is one operation as its client saw it: a line of a history.
 type Op struct {
-	// Client is the process that did it. A process ends with its first operation of unknown outcome.
+	// Client identifies the process that ran the operation. A process ends at its first unknown outcome.
 	Client int    `json:"client"`
 	Kind   Kind   `json:"kind"`
 	Key    string `json:"key,omitempty"`
 	// Value is what a put or a CAS writes.
 	Value string `json:"value,omitempty"`
-	// Expected is what a CAS wants to find; empty: no such key.
+	// Expected is the value that a CAS compares with. Empty means that the key does not exist.
 	Expected string `json:"expected,omitempty"`
-	// Output is what a get or a CAS that did not swap has read; empty: no such key.
+	// Output is the value that a get or a failed CAS read. Empty means that the key does not exist.
 	Output string `json:"output,omitempty"`
-	// Swapped says of a CAS whether it has written.
+	// Swapped is true if a CAS wrote its value.
 	Swapped bool `json:"swapped,omitempty"`
 	// OK is false when the outcome is unknown: the write took effect at some time after CallNs, or never.
 	OK bool `json:"ok"`
-	// CallNs and ReturnNs are Unix times in ns, of a clock that never goes back during a run. ReturnNs is
-	// 0 when the outcome is unknown.
+	// CallNs and ReturnNs are Unix times in nanoseconds, from a monotonic clock. ReturnNs is 0 if the outcome is
+	// unknown.
 	CallNs   int64 `json:"callNs"`
 	ReturnNs int64 `json:"returnNs,omitempty"`
 	// Revision is the store's revision in the header of the response.
@@ -73,14 +73,14 @@ func (o Op) saw() (string, bool) {
 	}
 }
 
-// clock gives Unix times in ns that never go back, whatever happens to the system's clock.
+// clock returns Unix times in nanoseconds that never decrease, even if the system clock is changed.
 type clock struct{ start time.Time }
 
 func newClock() clock { return clock{time.Now()} }
 
 func (c clock) now() int64 { return c.start.UnixNano() + int64(time.Since(c.start)) }
 
-// recorder appends operations to a history as JSON lines, from many goroutines.
+// recorder appends operations to a history as JSON lines. It is safe for concurrent use.
 type recorder struct {
 	mu      sync.Mutex
 	encoder *json.Encoder
@@ -91,7 +91,7 @@ func newRecorder(w io.Writer) *recorder {
 	return &recorder{encoder: json.NewEncoder(w)}
 }
 
-// add writes one operation. The first error is kept for the end of the run.
+// add writes one operation. The first error is kept, and reported at the end of the run.
 func (r *recorder) add(op Op) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -132,7 +132,7 @@ func parseHistory(r io.Reader) ([]Op, error) {
 		return nil, err
 	}
 	if !ended {
-		return nil, fmt.Errorf("the last line is not an end: the run goes on, or was killed")
+		return nil, fmt.Errorf("the history is incomplete: the run is still going, or was killed")
 	}
 	return ops, nil
 }

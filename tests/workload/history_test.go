@@ -22,8 +22,8 @@ func TestHistoryRoundTrip(t *testing.T) {
 
 func TestHistoryRefusals(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                                      "the last line is not an end",
-		`{"client":0,"kind":"get","ok":true}`:   "the last line is not an end",
+		"":                                      "the history is incomplete",
+		`{"client":0,"kind":"get","ok":true}`:   "the history is incomplete",
 		`{"kind":"end"}` + "\n" + `{"kind":"ge`: "line 2: ",
 		`{"kind":"delete"}`:                     `line 1: kind "delete"`,
 	} {
@@ -50,6 +50,6 @@ func TestStatsGap(t *testing.T) {
 	}
 	s.add(at(get("c"), 1, 700*ms, 2), 3)
 	if !s.summary(700 * ms).RevisionWentBack {
-		t.Error("a revision that went back was not seen")
+		t.Error("a decreasing revision was not detected")
 	}
 }

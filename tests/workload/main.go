@@ -1,13 +1,13 @@
-// Command workload reads and writes a few keys of an etcd cluster for as long as something is done to it,
-// and judges afterwards whether the cluster has kept its promises.
+// Command workload reads and writes a few keys while a test changes an etcd cluster. Afterwards it checks that
+// the history is linearizable, and that no acknowledged write was lost.
 //
 //	workload run --endpoints=URL,... --cacert=FILE --cert=FILE --key=FILE --history=FILE
 //	workload check FILE [--timeout=60s] [--final-endpoints=URL,... --cacert=FILE --cert=FILE --key=FILE]
 //
-// A run goes on until its standard input is closed, SIGTERM, or --seconds have passed.
+// A run continues until its standard input is closed, it receives SIGTERM, or --seconds have passed.
 //
-// Exit codes: 0 done, or the history holds; 1 it does not; 2 usage, files or no cluster; 3 undecided, as
-// time was up.
+// Exit codes: 0 on success, 1 if the history breaks a rule, 2 for a usage, file or connection error, and 3 if
+// the check timed out.
 package main
 
 import (
@@ -30,7 +30,7 @@ const (
 	exitUndecided = 3
 )
 
-var errUsage = errors.New("usage: workload run|check; see --help of each")
+var errUsage = errors.New("usage: workload run|check; add --help to either for its flags")
 
 func main() {
 	code, err := dispatch(os.Args[1:])
@@ -59,14 +59,14 @@ func dispatch(args []string) (int, error) {
 
 func runCommand(args []string) error {
 	flags := flag.NewFlagSet("run", flag.ContinueOnError)
-	endpoints := flags.String("endpoints", "", "client `URLs` of the members, by commas")
+	endpoints := flags.String("endpoints", "", "comma-separated client `URLs` of the members")
 	options := runOptions{}
 	credentialFlags(flags, &options.credentials)
 	flags.StringVar(&options.history, "history", "", "`file` to append the operations to")
-	flags.IntVar(&options.clients, "clients", 6, "processes, half of them writers")
-	flags.IntVar(&options.keys, "keys", 4, "keys")
-	flags.IntVar(&options.rate, "rate", 60, "operations per second, of all clients together")
-	seconds := flags.Int("seconds", 600, "longest time to run, in s")
+	flags.IntVar(&options.clients, "clients", 6, "number of clients, half of which write")
+	flags.IntVar(&options.keys, "keys", 4, "number of keys")
+	flags.IntVar(&options.rate, "rate", 60, "operations per second, across all clients")
+	seconds := flags.Int("seconds", 600, "time limit in seconds")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -90,16 +90,16 @@ func runCommand(args []string) error {
 
 func (o runOptions) validate() error {
 	if len(o.endpoints) == 0 {
-		return errors.New("--endpoints: want the members' client URLs")
+		return errors.New("--endpoints is required: give the members' client URLs")
 	}
 	if o.history == "" {
-		return errors.New("--history: want a file")
+		return errors.New("--history is required: give a file name")
 	}
 	for name, value := range map[string]int{
 		"clients": o.clients, "keys": o.keys, "rate": o.rate, "seconds": int(o.duration),
 	} {
 		if value < 1 {
-			return fmt.Errorf("--%s: want 1 or more", name)
+			return fmt.Errorf("--%s must be at least 1", name)
 		}
 	}
 	return o.credentials.validate()
@@ -107,7 +107,7 @@ func (o runOptions) validate() error {
 
 func checkCommand(args []string) (int, error) {
 	flags := flag.NewFlagSet("check", flag.ContinueOnError)
-	timeout := flags.Duration("timeout", time.Minute, "longest time to search")
+	timeout := flags.Duration("timeout", time.Minute, "time limit for the check")
 	finalEndpoints := flags.String("final-endpoints", "", "client `URLs` at which to read every key once more")
 	var creds credentials
 	credentialFlags(flags, &creds)
@@ -152,26 +152,26 @@ func parseAround(flags *flag.FlagSet, args []string) (string, error) {
 	}
 	file := flags.Arg(0)
 	if file == "" {
-		return "", errors.New("want the file of a history")
+		return "", errors.New("give the history file to check")
 	}
 	if err := flags.Parse(flags.Args()[1:]); err != nil {
 		return "", err
 	}
 	if flags.NArg() > 0 {
-		return "", fmt.Errorf("%s: want one file", flags.Arg(0))
+		return "", fmt.Errorf("unexpected argument %s: give only one file", flags.Arg(0))
 	}
 	return file, nil
 }
 
 func credentialFlags(flags *flag.FlagSet, c *credentials) {
-	flags.StringVar(&c.caFile, "cacert", "", "`file` of the CAs to trust; read anew when it changes")
-	flags.StringVar(&c.certFile, "cert", "", "`file` of the client certificate; read anew when it changes")
+	flags.StringVar(&c.caFile, "cacert", "", "`file` of the CAs to trust; reloaded when it changes")
+	flags.StringVar(&c.certFile, "cert", "", "`file` of the client certificate; reloaded when it changes")
 	flags.StringVar(&c.keyFile, "key", "", "`file` of its private key")
 }
 
 func (c credentials) validate() error {
 	if c != (credentials{}) && (c.caFile == "" || c.certFile == "" || c.keyFile == "") {
-		return errors.New("--cacert, --cert and --key: want all three, or none for plain HTTP")
+		return errors.New("give all of --cacert, --cert and --key, or none for plain HTTP")
 	}
 	return nil
 }

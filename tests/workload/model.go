@@ -6,8 +6,8 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// register models one key: its state is the value it holds, empty while there is no such key. All
-// operations have a known outcome; see settle.
+// register models one key. Its state is the key's value, or empty if the key does not exist. Every operation
+// must have a known outcome; see settle.
 var register = porcupine.Model{
 	Init: func() any { return "" },
 	Step: func(state, input, _ any) (bool, any) {
@@ -15,7 +15,7 @@ var register = porcupine.Model{
 	},
 }
 
-// step says whether an operation of known outcome can take place in a state, and what comes of it.
+// step reports whether an operation is possible in a state, and returns the next state.
 func step(state string, op Op) (bool, string) {
 	switch {
 	case op.Kind == Put:
@@ -29,7 +29,7 @@ func step(state string, op Op) (bool, string) {
 	}
 }
 
-// operations turns a history of one key into porcupine's.
+// operations converts one key's history to Porcupine's format.
 func operations(ops []Op) []porcupine.Operation {
 	history := make([]porcupine.Operation, len(ops))
 	for i, op := range ops {
@@ -38,14 +38,14 @@ func operations(ops []Op) []porcupine.Operation {
 	return history
 }
 
-// settle decides the writes of unknown outcome. Every value is written by one operation only, hence:
+// settle resolves the writes whose outcome is unknown. Each value is written by only one operation, so:
 //
-//   - When a value was seen, its write took effect, and no later than whatever saw it returned.
-//   - When it was never seen, the history holds with the write exactly if it holds without it: whatever
-//     the write replaced would have been replaced by the next one anyway, and nothing looked in between.
+//   - If the value was read, the write took effect before that read returned.
+//   - If it was never read, the history is valid with the write exactly when it is valid without it: whatever
+//     the write replaced would have been replaced by the next one anyway, and nothing read it in between.
 //
-// So an unknown write gets a return time or goes away, and the search does not have to try all subsets of
-// writes that stay open for ever, which takes exponential time in their number. The second result is the
+// Each unknown write therefore gets a return time or is dropped. Otherwise it would stay pending forever, and
+// the search would try every subset of such writes, which takes exponential time. The second result is the
 // number of unknown writes that took effect.
 func settle(ops []Op) ([]Op, int) {
 	seenBy := map[string]int64{}
@@ -64,11 +64,11 @@ func settle(ops []Op) ([]Op, int) {
 	for _, op := range ops {
 		see(op)
 	}
-	// A CAS that turns out to have taken effect has itself seen a value, maybe of an unknown write.
+	// A CAS that turns out to have succeeded has also read a value, which may come from another unknown write.
 	for changed := true; changed; {
 		changed = false
 		for _, op := range ops {
-			if settled, yes := took(op, seenBy); yes && see(settled) {
+			if settled, yes := resolve(op, seenBy); yes && see(settled) {
 				changed = true
 			}
 		}
@@ -78,7 +78,7 @@ func settle(ops []Op) ([]Op, int) {
 	for _, op := range ops {
 		if op.OK {
 			known = append(known, op)
-		} else if settled, yes := took(op, seenBy); yes {
+		} else if settled, yes := resolve(op, seenBy); yes {
 			known = append(known, settled)
 			effective++
 		}
@@ -86,20 +86,20 @@ func settle(ops []Op) ([]Op, int) {
 	return known, effective
 }
 
-// took returns an unknown write as the known one that it is once its value was seen.
-func took(op Op, seenBy map[string]int64) (Op, bool) {
+// resolve turns an unknown write into a successful one, if its value was read.
+func resolve(op Op, seenBy map[string]int64) (Op, bool) {
 	seen, yes := seenBy[op.Value]
 	if op.OK || !yes {
 		return op, false
 	}
 	op.OK = true
 	op.Swapped = op.Kind == CAS
-	// A value that was seen before it was written: the model refuses it, given a valid interval.
+	// Keep the interval valid even if the value was read before the write began. The model then rejects it.
 	op.ReturnNs = max(seen, op.CallNs)
 	return op, true
 }
 
-// requireUniqueValues refuses what settle cannot judge.
+// requireUniqueValues checks that no two operations write the same value, which settle relies on.
 func requireUniqueValues(ops []Op) error {
 	writer := map[string]bool{}
 	for _, op := range ops {
@@ -107,7 +107,7 @@ func requireUniqueValues(ops []Op) error {
 			continue
 		}
 		if op.Value == "" || writer[op.Value] {
-			return fmt.Errorf("value %q of key %s: want a value that no other operation writes", op.Value, op.Key)
+			return fmt.Errorf("value %q of key %s: each write needs a unique, non-empty value", op.Value, op.Key)
 		}
 		writer[op.Value] = true
 	}

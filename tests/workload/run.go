@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// runOptions are what a run is made of.
+// runOptions are the flags of the run command.
 type runOptions struct {
 	endpoints   []string
 	credentials credentials
@@ -22,18 +22,17 @@ type runOptions struct {
 }
 
 const (
-	// startTimeout bounds the wait for the cluster's first answer.
+	// startTimeout is how long to wait for the cluster's first response.
 	startTimeout = 20 * time.Second
-	// readyInterval is how often a client without any connection looks again.
+	// readyInterval is how often a client checks for a connection while it has none.
 	readyInterval = 20 * time.Millisecond
-	// patience is how long a client waits for an answer before it goes on at another member, as a new
-	// process beside the one that waits. Members sit on what comes while they have no leader: were all
-	// clients to wait with them, the gap in the writes would be as long as an operation's timeout, however
-	// short the election.
+	// patience is how long a client waits for a response before it moves to another member, as a new process. A
+	// member without a leader holds on to requests. If every client waited for those, the gap between writes would
+	// be a whole opTimeout, however short the election.
 	patience = 300 * time.Millisecond
 )
 
-// run is a run under way.
+// run is the state of a run in progress.
 type run struct {
 	options runOptions
 	id      string
@@ -41,15 +40,15 @@ type run struct {
 	clock   clock
 	record  *recorder
 	stats   *stats
-	// latest has the value last seen of each key, what a CAS expects.
+	// latest has each key's last known value, which the next CAS expects.
 	latest []atomic.Pointer[string]
-	// open are the operations under way.
+	// open tracks the operations in flight.
 	open sync.WaitGroup
-	// process is the last number of a process that was given out.
+	// process is the highest process number assigned so far.
 	process atomic.Int64
 }
 
-// runWorkload reads and writes until the context ends or time is up, and returns what it has seen.
+// runWorkload reads and writes until the context ends or the time limit is reached, and returns a summary.
 func runWorkload(ctx context.Context, options runOptions) (Summary, error) {
 	file, err := os.OpenFile(options.history, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -63,8 +62,7 @@ func runWorkload(ctx context.Context, options runOptions) (Summary, error) {
 	defer pool.close()
 	r := &run{
 		options: options,
-		// Keys and values of its own, so that what earlier runs have left, or their unknown writes still
-		// do, does not matter.
+		// Use unique keys and values, so that data and delayed writes from earlier runs cannot affect this one.
 		id:     fmt.Sprintf("%08x", rand.Uint32()),
 		pool:   pool,
 		clock:  newClock(),
@@ -74,7 +72,7 @@ func runWorkload(ctx context.Context, options runOptions) (Summary, error) {
 	starting, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	if err := pool.await(starting, r.key(0)); err != nil {
-		return Summary{}, fmt.Errorf("the cluster does not answer: %w", err)
+		return Summary{}, fmt.Errorf("the cluster does not respond: %w", err)
 	}
 	fmt.Fprintln(os.Stderr, "running")
 	r.stats = newStats(r.clock.now())
@@ -90,7 +88,7 @@ func (r *run) key(n int) string {
 	return fmt.Sprintf("/workload/%s/%d", r.id, n)
 }
 
-// work runs all clients, and the watch of the credentials, until the context ends or time is up.
+// work runs the clients and watches the credential files, until the context ends or the time limit is reached.
 func (r *run) work(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, r.options.duration)
 	defer cancel()
@@ -105,10 +103,10 @@ func (r *run) work(ctx context.Context) {
 		defer close(watching)
 		r.pool.watch(ctx, func(err error) {
 			if err != nil {
-				fmt.Fprintf(os.Stderr, "the credentials stay as they are: %v\n", err)
+				fmt.Fprintf(os.Stderr, "keeping the current credentials: %v\n", err)
 				return
 			}
-			fmt.Fprintln(os.Stderr, "new credentials: connecting anew")
+			fmt.Fprintln(os.Stderr, "the credentials have changed; reconnecting")
 		})
 	}()
 	r.pace(ctx, turns)
@@ -118,7 +116,7 @@ func (r *run) work(ctx context.Context) {
 	<-watching
 }
 
-// pace gives out turns at the rate; a turn that no client is free for is lost.
+// pace hands out turns at the configured rate. A turn is dropped if no client is free.
 func (r *run) pace(ctx context.Context, turns chan<- struct{}) {
 	ticker := time.NewTicker(time.Second / time.Duration(r.options.rate))
 	defer ticker.Stop()
@@ -135,8 +133,8 @@ func (r *run) pace(ctx context.Context, turns chan<- struct{}) {
 	}
 }
 
-// client takes turns until there are no more. Even ones write, odd ones read. After an unknown outcome, or
-// when an answer is late, it goes on as a new process.
+// client performs one operation per turn. Even-numbered clients write, and odd-numbered ones read. After an
+// unknown outcome or a late response, a client continues as a new process.
 func (r *run) client(n int, turns <-chan struct{}) {
 	process := n
 	written := 0
@@ -173,23 +171,23 @@ func (r *run) client(n int, turns <-chan struct{}) {
 	}
 }
 
-// perform does an operation, counts and records it, and reports whether it was answered.
+// perform runs an operation, counts and records it, and reports whether it got a response.
 func (r *run) perform(m *member, key int, op Op) bool {
 	floor := r.stats.revision()
 	op = do(m, op, r.clock)
 	r.stats.add(op, floor)
 	if op.OK {
-		r.look(key, op)
+		r.remember(key, op)
 	}
-	// A read that failed has no effect, whenever.
+	// A failed read has no effect, so the history does not need it.
 	if op.OK || op.Kind != Get {
 		r.record.add(op)
 	}
 	return op.OK
 }
 
-// look remembers what the key is known to have held.
-func (r *run) look(key int, op Op) {
+// remember stores the key's last known value.
+func (r *run) remember(key int, op Op) {
 	value := op.Output
 	if op.wrote() {
 		value = op.Value

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// etcd is a member of its own on a free port, from the binary that ETCD_BIN names.
+// etcd starts a single member on a free port, from the binary in ETCD_BIN.
 type etcd struct {
 	t    *testing.T
 	args []string

@@ -6,28 +6,28 @@ import (
 	"time"
 )
 
-// Summary is what a run says of itself at its end.
+// Summary is what a run prints when it ends.
 type Summary struct {
 	Puts int `json:"puts"`
 	CAS  int `json:"cas"`
 	Gets int `json:"gets"`
-	// AcknowledgedWrites are the puts that were answered and the CAS that have swapped.
+	// AcknowledgedWrites counts the successful puts and CAS operations.
 	AcknowledgedWrites int `json:"acknowledgedWrites"`
 	UnknownWrites      int `json:"unknownWrites"`
 	FailedReads        int `json:"failedReads"`
-	// LongestWriteGapMs is the longest time without any acknowledged write, start and end of the run
-	// included, and LongestWriteGapAt when it began.
+	// LongestWriteGapMs is the longest time without an acknowledged write, including the start and end of the run.
+	// LongestWriteGapAt is when that gap began.
 	LongestWriteGapMs int64     `json:"longestWriteGapMs"`
 	LongestWriteGapAt time.Time `json:"longestWriteGapAt"`
 	FirstRevision     int64     `json:"firstRevision"`
 	LastRevision      int64     `json:"lastRevision"`
-	// RevisionWentBack says that an answer had a lower revision than one that came before its call.
+	// RevisionWentBack is true if a response had a lower revision than one received before the call began.
 	RevisionWentBack bool     `json:"revisionWentBack"`
 	Clusters         []string `json:"clusters"`
 	DurationMs       int64    `json:"durationMs"`
 }
 
-// stats counts while a run is under way.
+// stats collects the summary during a run.
 type stats struct {
 	mu        sync.Mutex
 	sum       Summary
@@ -41,14 +41,14 @@ func newStats(nowNs int64) *stats {
 	return &stats{startNs: nowNs, lastAckNs: nowNs, gapAtNs: nowNs, sum: Summary{Clusters: []string{}}}
 }
 
-// revision is the highest that any answer had so far.
+// revision returns the highest revision in any response so far.
 func (s *stats) revision() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.sum.LastRevision
 }
 
-// add counts an operation; floor is the revision that was known before its call.
+// add counts an operation. floor is the highest revision that was known before its call.
 func (s *stats) add(op Op, floor int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

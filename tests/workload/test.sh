@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The checker's own tests: what it must accept and, above all, what it must reject.
+# Runs the checker's own tests: it must accept valid histories and, above all, reject invalid ones.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # shellcheck source=../../lab/toolchain/common.sh
