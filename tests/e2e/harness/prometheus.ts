@@ -35,7 +35,7 @@ export class Prometheus {
     const { metricsTargets } = await lab.outputs();
     writeFileSync(join(dir, "etcd-targets.json"), JSON.stringify([{ targets: metricsTargets }]));
     const [make = ""] = blocksBelow("monitoring.md", "Make the files");
-    const lines = make.split("\n").filter((line) => /^(NIGHT|UNLESS)=|>~\/etcd-alerts\.json$/.test(line));
+    const lines = make.split("\n").filter((line) => /^(RUNBOOK|UNLESS)=|>~\/etcd-alerts\.json$/.test(line));
     execFileSync("bash", ["-ec", lines.join("\n")], { env: { ...process.env, HOME: dir } });
     const alerts = join(dir, "etcd-alerts.json");
     writeFileSync(alerts, faster(readFileSync(alerts, "utf8")));

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { FILES, ROOT, read } from "../repository";
 
 /** Released messages name these pages, so each remains as a pointer to its new place. */
-const MOVED = ["docs/operate/night.md"];
+const MOVED = ["docs/operate/night.md", "docs/operate/environments.md"];
 
 test.each(["operate", "develop"])(
   "each page in docs/%s can be reached from README or CONTRIBUTING",
