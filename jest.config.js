@@ -23,7 +23,12 @@ module.exports = {
   // Long enough for a real cluster, and for any test on a busy machine.
   testTimeout: 600_000,
   projects: [
-    project("unit", ["tests/unit", "tests/bench/unit", "lab/tests/unit"]),
+    {
+      ...project("unit", ["tests/unit", "tests/bench/unit", "lab/tests/unit"]),
+      // Reading a global is slow inside Jest's sandbox, and Pulumi's SDK does it for every Output. Keep this list short:
+      // a module that declares one of these names itself fails to parse, as asn1js would with Boolean or Set.
+      sandboxInjectedGlobals: ["Array", "Math", "Object", "Promise"],
+    },
     project("conformance", ["lab/tests/conformance"]),
     project("e2e", ["tests/e2e"], "tests/e2e/harness/releases.js"),
     project("soak", ["tests/soak"], "tests/e2e/harness/releases.js"),

@@ -69,31 +69,41 @@ test("`npm pack` in a fresh clone says to run `npm ci`", () => {
   expect({ status, stderr }).toEqual({ status: 1, stderr: expect.stringContaining("run 'npm ci' first") });
 });
 
-test("its types are those of the settings", () => {
-  writeFileSync(
-    join(project, "index.ts"),
-    `import { EtcdCluster, type EtcdClusterArgs, readEtcdStack } from "etcd-on-gce";
+describe("in a TypeScript program", () => {
+  let file: string;
+  let program: ts.Program;
+
+  // Both tests use one program, because reading the types of @pulumi/gcp takes seconds.
+  beforeAll(() => {
+    file = join(project, "index.ts");
+    writeFileSync(
+      file,
+      `import { EtcdCluster, type EtcdClusterArgs, readEtcdStack } from "etcd-on-gce";
 const args: EtcdClusterArgs = { controllerCount: 1, labels: { team: "platform" } };
 new EtcdCluster("etcd", args).outputs().endpoints;
 readEtcdStack("organization/etcd-on-gce/dev").then(({ addresses }) => addresses[0]?.length);
 // @ts-expect-error
 new EtcdCluster("etcd", { controllerCount: "1" });
 `,
-  );
-  const tsc = join(ROOT, "node_modules/.bin/tsc");
-  const flags = "--noEmit --strict --skipLibCheck --module nodenext --types node index.ts".split(" ");
-  const { stdout, status } = spawnSync(tsc, flags, { cwd: project, encoding: "utf8" });
-  expect({ stdout, status }).toEqual({ stdout: "", status: 0 });
-});
+    );
+    const flags = "--noEmit --strict --skipLibCheck --module nodenext --types node".split(" ");
+    const { options } = ts.parseCommandLine(flags);
+    const host = { ...ts.createCompilerHost(options), getCurrentDirectory: () => project };
+    program = ts.createProgram([file], options, host);
+  });
 
-test("an editor shows what each setting is", () => {
-  const file = join(project, "index.ts");
-  const program = ts.createProgram([file], { skipLibCheck: true, types: [] });
-  const [args] = program.getSourceFile(file)?.statements.filter(ts.isVariableStatement) ?? [];
-  const checker = program.getTypeChecker();
-  const type = checker.getTypeAtLocation(args?.declarationList.declarations[0] as ts.Node);
-  const shown = type.getProperty("region")?.getDocumentationComment(checker);
-  expect(ts.displayPartsToString(shown)).toBe(SETTINGS.region.description);
+  test("its types are those of the settings", () => {
+    const errors = ts.getPreEmitDiagnostics(program);
+    expect(errors.map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, "\n"))).toEqual([]);
+  });
+
+  test("an editor shows what each setting is", () => {
+    const [args] = program.getSourceFile(file)?.statements.filter(ts.isVariableStatement) ?? [];
+    const checker = program.getTypeChecker();
+    const type = checker.getTypeAtLocation(args?.declarationList.declarations[0] as ts.Node);
+    const shown = type.getProperty("region")?.getDocumentationComment(checker);
+    expect(ts.displayPartsToString(shown)).toBe(SETTINGS.region.description);
+  });
 });
 
 test.each([
