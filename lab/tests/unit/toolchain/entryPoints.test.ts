@@ -93,6 +93,31 @@ test("a failing part fails npm test, and the later parts still run", () => {
   expect(run("test")).toMatchObject({ status: 1, calls: expect.stringContaining("test:python") });
 });
 
+test.each(["bin/npx", "bin/npm", "tests/workload/test.sh"])(
+  "test:unit runs every part, and fails if %s does",
+  (failing) => {
+    expect(run("test", "--unit").status).toBe(0);
+    rmSync(join(checkout, "calls"));
+    fake(failing, "exit 1");
+    expect(run("test", "--unit")).toMatchObject({
+      status: 1,
+      calls: "npx jest --selectProjects unit\nnpm run test:python\ntest.sh \n",
+    });
+  },
+);
+
+test.each(["npx", "npm"])(
+  "test:fast prints the output of Jest and pytest, and fails if `%s` does",
+  (failing) => {
+    for (const name of ["npx", "npm"])
+      fake(`bin/${name}`, `echo "output of $*"; exit ${name === failing ? 1 : 0}`);
+    expect(run("test", "--fast")).toMatchObject({
+      status: 1,
+      stdout: expect.stringMatching(/^output of jest .*\noutput of run test:python\n/),
+    });
+  },
+);
+
 test("test:fast says how to get a tool that is missing, and skips only the tests that need it", () => {
   for (const name of ["pytest", "jq"]) rmSync(join(checkout, "bin", name));
   const { status, stdout, calls } = run("test", "--fast");
