@@ -8,6 +8,9 @@ import type { ControllerVm } from "./controllerVm";
 /** The timeout of one connection attempt. A stopped VM does not refuse connections; it never answers. */
 const DIAL_TIMEOUT_S = 5;
 
+/** The longest that one failed connection attempt and the pause after it take, as documented for `sshDialErrorLimit`. */
+export const PER_DIAL_S = 10;
+
 /** The SSH connection details of a node. */
 export type Connection = types.input.remote.ConnectionArgs;
 

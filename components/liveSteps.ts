@@ -5,6 +5,7 @@ import type { ControllerPlan } from "../core/plan/controllerPlan";
 import { listed, STOPPED_TITLE } from "../core/plan/messages";
 import type { Plan } from "../core/plan/plan";
 import type { Settings } from "../core/settings";
+import { PER_DIAL_S } from "./connection";
 import { ControllerQuestions, type Verdict } from "./controllerQuestions";
 import type { ControllerVm } from "./controllerVm";
 import { endRun } from "./endRun";
@@ -20,8 +21,6 @@ const PAUSE_MS = 2_000;
 const LOCK_WAIT_MS = 300_000;
 /** How long a member may take to serve again once its VM answers. */
 const RECOVERY_MS = 300_000;
-/** The longest that one failed connection attempt takes, as documented for `sshDialErrorLimit`. */
-const PER_DIAL_MS = 10_000;
 const UNKNOWN: MemberState = { state: "unknown", hasData: false, hasServed: false };
 
 /** One controller's resources, and the turns that hold them back. */
@@ -172,7 +171,7 @@ class LiveController implements ControllerSteps {
   }
 
   private async recoveryProblem(): Promise<string | undefined> {
-    let deadline = Date.now() + this.cluster.parts.settings.sshDialErrorLimit * PER_DIAL_MS;
+    let deadline = Date.now() + this.cluster.parts.settings.sshDialErrorLimit * PER_DIAL_S * 1000;
     let hasAnswered = false;
     for (;;) {
       const member = await this.questions.memberState().catch((error: Error) => error);

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { STOPPED_TITLE } from "../core/plan/messages";
 import type { ObservedVm } from "../core/plan/observed";
+import { PER_DIAL_S } from "./connection";
 import { printable } from "./controllerQuestions";
 import type { ControllerVm, ControllerVmArgs } from "./controllerVm";
 import { endRun } from "./endRun";
@@ -12,8 +13,6 @@ import { settled } from "./turn";
 
 const PAUSE_MS = 2_000;
 const ATTEMPT_LIMIT_MS = 90_000;
-/** The longest that one failed connection attempt takes, as documented for `sshDialErrorLimit`. */
-const PER_DIAL_MS = 10_000;
 /** How ssh and sudo say that the VM was reached, and did not accept the user. */
 const REFUSED = /Permission denied|Connection closed by|sudo/;
 
@@ -42,7 +41,7 @@ export async function waitForOsLogin(
     return;
 
   await settled(network.ready.map(({ urn }) => urn));
-  const deadline = Date.now() + sshDialErrorLimit * PER_DIAL_MS;
+  const deadline = Date.now() + sshDialErrorLimit * PER_DIAL_S * 1000;
   let hasLogged = false;
   for (;;) {
     // After Ctrl-C every call to the engine fails, so this lookup also ends the wait.

@@ -2,13 +2,10 @@ import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import { renderReach } from "../core/node/reach";
 import type { Settings } from "../core/settings";
-import { bastionEndpoint } from "./connection";
+import { bastionEndpoint, PER_DIAL_S } from "./connection";
 import type { ControllerVm } from "./controllerVm";
 import { readRemote } from "./nodeFiles";
 import { PhaseCommand } from "./phaseCommand";
-
-/** The longest that one failed connection attempt and its pause take, as documented for `sshDialErrorLimit`. */
-const PER_DIAL_S = 10;
 
 /** The VM to wait for. */
 export interface ReachArgs {
