@@ -31,8 +31,8 @@ import type { Network } from "./network";
 import { lookUpController } from "./observe";
 import type { OsLogin } from "./osLogin";
 import { waitForOsLogin } from "./osLoginCheck";
-import { ownStackLabel } from "./ownStack";
 import { createSshKey } from "./privateKey";
+import { ownStackLabel } from "./stackName";
 import { settled, waitingFor } from "./turn";
 
 /** The arguments of {@link ControllerVm}. */
@@ -116,7 +116,7 @@ export class ControllerVm extends pulumi.ComponentResource {
     return this.externalIp ?? this.ip;
   }
 
-  /** @deprecated Kept for compatibility with earlier releases. Use {@link ControllerVm.sshHost}. */
+  /** @deprecated Use {@link ControllerVm.sshHost}. */
   get listeningHost(): pulumi.Input<string> {
     return this.sshHost;
   }

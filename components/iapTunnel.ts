@@ -6,7 +6,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { prefixed } from "../core/etcd/topology";
 import { type IapTarget, LOOPBACK, tunnelCommand, tunnelPort, tunnelProblem } from "../core/node/iapTunnel";
 import { endRun } from "./endRun";
-import { ownStack } from "./ownStack";
+import { ownStack } from "./stackName";
 
 const LIMITS = {
   /**

@@ -107,7 +107,7 @@ export class MemberNode extends pulumi.ComponentResource {
     return this.converging;
   }
 
-  /** @deprecated Kept for compatibility with earlier releases. Use the `vmFingerprints` output. */
+  /** @deprecated Use the `vmFingerprints` output. */
   get convergedVm(): pulumi.Output<string> {
     return this.convergeCommand.create.apply((command) => parsePhase("converge", command ?? "")?.vm ?? "");
   }

@@ -6,7 +6,7 @@ import { REFUSED_TITLE } from "../core/plan/messages";
 import type { Plan } from "../core/plan/plan";
 import type { Settings } from "../core/settings";
 import { endRun } from "./endRun";
-import { ownStack } from "./ownStack";
+import { ownStack } from "./stackName";
 import { settled } from "./turn";
 
 /** The VPC's description. When a failed first run is retried, this is how it recognizes its own network. */

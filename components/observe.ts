@@ -1,18 +1,19 @@
 import { getDisk, getInstance, getNetwork, getSubnetwork } from "@pulumi/gcp/compute";
 import { getClientConfig } from "@pulumi/gcp/organizations";
 import * as pulumi from "@pulumi/pulumi";
+import { fingerprintOn } from "../core/compatibility";
 import { controllersOf, prefixed } from "../core/etcd/topology";
 import { loginUserOf } from "../core/node/login";
 import { GENERATION_LABEL } from "../core/plan/generation";
 import { type LastRun, lastRunOf, READ_OUTPUTS } from "../core/plan/lastRun";
 import type { Observed, ObservedController } from "../core/plan/observed";
 import { hardwareOf } from "../core/plan/vmHardware";
-import { dataDiskName, FINGERPRINT_KEY, STACK_LABEL } from "../core/plan/vmShape";
+import { dataDiskName, STACK_LABEL } from "../core/plan/vmShape";
 import type { Settings } from "../core/settings";
 import { unavailable } from "./availability";
 import { ownNetworkDescription } from "./network";
-import { ownStack, ownStackLabel } from "./ownStack";
 import { findClusterExports } from "./requireExport";
+import { ownStack, ownStackLabel } from "./stackName";
 import { settled } from "./turn";
 
 const RUNNING_STATUSES = ["RUNNING", "PROVISIONING", "STAGING", "REPAIRING"];
@@ -132,9 +133,7 @@ export async function lookUpVm(
       advancedMachineFeatures: vm.advancedMachineFeatures?.[0],
       bootDiskSizeGb: vm.bootDisks?.[0]?.initializeParams?.[0]?.size,
     }),
-    // Compatibility: earlier releases keep the fingerprint in a label. The label takes precedence, because such a
-    // release writes it again if it runs after this one.
-    fingerprint: vm.labels?.[FINGERPRINT_KEY] ?? vm.metadata?.[FINGERPRINT_KEY],
+    fingerprint: fingerprintOn(vm),
     isOfAnotherStack: (vm.labels?.[STACK_LABEL] ?? ownStackLabel()) !== ownStackLabel(),
     network: lastSegment(nic?.network),
     subnet: lastSegment(nic?.subnetwork),

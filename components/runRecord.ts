@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { fingerprintsIn } from "../core/compatibility";
 import { STOPPED_TITLE } from "../core/plan/messages";
 import type { Plan } from "../core/plan/plan";
 import { endRun } from "./endRun";
@@ -29,10 +30,7 @@ export class RunRecord {
     const recorded = Promise.all([this.isApplied, this.plan]).then(([isApplied, { lastOutputs }]) => {
       if (isApplied) return declared;
       if (!lastOutputs) return BEFORE_FIRST_RUN[name];
-      // Compatibility: the first release exported the fingerprints as `vmMarks`.
-      return name === "vmFingerprints"
-        ? (lastOutputs.vmFingerprints ?? lastOutputs.vmMarks)
-        : lastOutputs[name];
+      return name === "vmFingerprints" ? fingerprintsIn(lastOutputs) : lastOutputs[name];
     });
     return pulumi.output(recorded) as pulumi.Output<T>;
   }

@@ -49,7 +49,7 @@ export function checkedSettings(args: SettingsArgs, problems?: Problems): Return
   }
 }
 
-/** @deprecated Kept for compatibility with earlier releases. Use {@link stackSettings}. */
+/** @deprecated Use {@link stackSettings}. */
 export const readStackSettings = stackSettings;
 
 function nameOf(key: string): string {

@@ -1,4 +1,5 @@
 import { parseCidr } from "../cidr";
+import { UNRECORDED_DEFAULTS } from "../compatibility";
 import { controllerAddress, prefixed } from "../etcd/topology";
 import { SETTINGS, type Settings } from "../settings";
 import type { LastRun } from "./lastRun";
@@ -6,8 +7,6 @@ import { listed } from "./messages";
 import type { Observed, ObservedVm } from "./observed";
 
 const IMMUTABLE_SETTINGS = ["namePrefix", "region", "networkName", "subnetName", "subnetwork"] as const;
-/** Releases that did not record these settings did not have them either. */
-const UNRECORDED_DEFAULTS = { namePrefix: "", subnetwork: "" };
 
 /** Refuses changes that would make Pulumi replace the network or the subnet, and with it every VM at once. */
 export function foundationProblem(last: LastRun, settings: Settings): string {
@@ -89,7 +88,7 @@ export function nameConflictProblem(
   { namePrefix, networkName }: Settings,
 ): string {
   const vms = Object.entries(controllers).flatMap(([name, { vm }]) => (vm && !isOwn(vm) ? [name] : []));
-  // Releases up to 0.1.0 did not mark the network as this stack's, so infer that from the VMs.
+  // A network without this stack's description may still be its own (docs/develop/compatibility.md), so check the VMs.
   const hasOwn = Object.values(controllers).some(({ vm }) => isOwn(vm));
   const taken = [
     ...(isNetworkTaken && !hasOwn ? [`the network ${prefixed(namePrefix, networkName)}`] : []),

@@ -1,3 +1,4 @@
+import { derivedSettings, fingerprintsIn } from "../compatibility";
 import { controllerAddress } from "../etcd/topology";
 import { record } from "../json";
 import { resolveSettings, type Settings } from "../settings";
@@ -57,8 +58,8 @@ type Outputs = Partial<Readonly<Record<(typeof READ_OUTPUTS)[number], unknown>>>
  * @param subnetRange the subnet's current range, which is used if the outputs do not record `subnetCidr`.
  */
 export function lastRunOf(outputs: Outputs, subnetRange?: string): LastRun | undefined {
-  // Every successful run exports the fingerprints. Older releases called them `vmMarks`.
-  if (Object.keys(record(outputs.vmFingerprints ?? outputs.vmMarks)).length === 0) return undefined;
+  // Every successful run exports the fingerprints.
+  if (Object.keys(record(fingerprintsIn(outputs))).length === 0) return undefined;
   const addresses = ((outputs.endpoints ?? []) as string[]).map((url) => new URL(url).hostname);
   const disks = record(outputs.dataDisks) as DataDisks;
   const vms = record(outputs.appliedVms) as LastRun["vms"];
@@ -87,16 +88,5 @@ export function lastRunOf(outputs: Outputs, subnetRange?: string): LastRun | und
     );
     return { ...found, settings: recorded, addresses: applied };
   }
-  // A failed run may have changed the subnet's range, so trust it only if it matches the members' addresses.
-  const matchesMembers = subnetRange !== undefined && controllerAddress(subnetRange, 0) === addresses[0];
-  const settings = { ...settingsIn(outputs), ...(matchesMembers ? { subnetCidr: subnetRange } : {}) };
-  return { settings, ...found };
-}
-
-function settingsIn({ networkSelfLink, subnetSelfLink, etcdVersion }: Outputs): Partial<Settings> {
-  const networkName = /\/networks\/([^/]+)$/.exec(String(networkSelfLink))?.[1];
-  const [, region, subnetName] =
-    /\/regions\/([^/]+)\/subnetworks\/([^/]+)$/.exec(String(subnetSelfLink)) ?? [];
-  const found = { networkName, region, subnetName, etcdVersion };
-  return Object.fromEntries(Object.entries(found).filter(([, value]) => value !== undefined));
+  return { ...found, settings: derivedSettings(outputs, addresses[0], subnetRange) };
 }

@@ -21,8 +21,8 @@ export type VmSettings<Text = string> = Pick<
 > & { readonly diskKmsKey: Text; readonly serviceAccountEmail: Text };
 
 /**
- * The metadata key for a VM's fingerprint. Earlier releases kept it in a label of this name. But the provider sets
- * labels before it stops a VM, and if the start then fails, its next attempt is rejected with error 412.
+ * The metadata key for a VM's fingerprint. A label would not work: the provider sets labels before it stops a VM, and
+ * if the start then fails, its next attempt is rejected with error 412.
  */
 export const FINGERPRINT_KEY = "etcd-vm-fingerprint";
 

@@ -1,0 +1,48 @@
+/** Reads what earlier releases left in a stack's outputs and on its VMs. See docs/develop/compatibility.md. */
+
+import { controllerAddress } from "./etcd/topology";
+import { FINGERPRINT_KEY } from "./plan/vmShape";
+import type { Settings } from "./settings";
+
+type Outputs = Readonly<Record<string, unknown>>;
+type Texts = Readonly<Record<string, string>>;
+
+/** Releases that did not record these settings did not have them either. */
+export const UNRECORDED_DEFAULTS = { namePrefix: "", subnetwork: "" };
+
+/** Returns the VM fingerprints in a stack's outputs, under their current name or their old one. */
+export function fingerprintsIn(outputs: Outputs): unknown {
+  return outputs.vmFingerprints ?? outputs.vmMarks;
+}
+
+/**
+ * Returns a VM's fingerprint from its metadata, or from the label in which earlier releases kept it. The label takes
+ * precedence, because such a release writes it again if it runs after this one.
+ */
+export function fingerprintOn(vm: {
+  readonly labels?: Texts;
+  readonly metadata?: Texts;
+}): string | undefined {
+  return vm.labels?.[FINGERPRINT_KEY] ?? vm.metadata?.[FINGERPRINT_KEY];
+}
+
+/**
+ * Derives what it can of the last run's settings, for a release that had no `settings` output.
+ *
+ * @param firstAddress the address of the first member.
+ * @param subnetRange the subnet's current range in Google Cloud.
+ */
+export function derivedSettings(
+  { networkSelfLink, subnetSelfLink, etcdVersion }: Outputs,
+  firstAddress: string | undefined,
+  subnetRange: string | undefined,
+): Partial<Settings> {
+  const networkName = /\/networks\/([^/]+)$/.exec(String(networkSelfLink))?.[1];
+  const [, region, subnetName] =
+    /\/regions\/([^/]+)\/subnetworks\/([^/]+)$/.exec(String(subnetSelfLink)) ?? [];
+  // A failed run may have changed the subnet's range, so trust it only if it matches the members' addresses.
+  const matchesMembers = subnetRange !== undefined && controllerAddress(subnetRange, 0) === firstAddress;
+  const subnetCidr = matchesMembers ? subnetRange : undefined;
+  const found = { networkName, region, subnetName, etcdVersion, subnetCidr };
+  return Object.fromEntries(Object.entries(found).filter(([, value]) => value !== undefined));
+}
