@@ -6,13 +6,13 @@ import { containsRange } from "../core/cidr";
 import type { Settings } from "../core/settings";
 import { seriesName } from "../core/settings/machineSeries";
 
-type Wanted = Pick<
+type CheckedSettings = Pick<
   Settings,
   "image" | "bootDiskSizeGb" | "machineType" | "zones" | "serviceAccountEmail" | "subnetwork" | "subnetCidr"
 >;
 
 /** Asks Google Cloud about a setting's value, and returns what is wrong with it, or an empty string. */
-type Check = readonly [setting: keyof Wanted, ask: () => Promise<string>];
+type Check = readonly [setting: keyof CheckedSettings, ask: () => Promise<string>];
 
 const API_DISABLED = /has not been used in project|SERVICE_DISABLED|accessNotConfigured/;
 
@@ -24,7 +24,7 @@ const API_DISABLED = /has not been used in project|SERVICE_DISABLED|accessNotCon
  *   or enable the APIs that these checks call.
  */
 export async function unavailable(
-  wanted: Wanted,
+  wanted: CheckedSettings,
   isFirstRun: boolean,
   parent: pulumi.Resource,
 ): Promise<string[]> {
@@ -41,7 +41,7 @@ export async function unavailable(
 }
 
 interface Result {
-  readonly setting: keyof Wanted;
+  readonly setting: keyof CheckedSettings;
   readonly problem?: string;
   /** Set if the call failed in a way that says nothing about the value. It holds Google's message, if there is one. */
   readonly inconclusive?: string;
@@ -67,21 +67,24 @@ function warnAboutUnchecked(results: readonly Result[]): void {
   void pulumi.log.warn(`could not check ${settings} against Google Cloud: ${reason}`);
 }
 
-async function imageProblem({ image, bootDiskSizeGb }: Wanted, parent: pulumi.Resource): Promise<string> {
+async function imageProblem(
+  { image, bootDiskSizeGb }: CheckedSettings,
+  parent: pulumi.Resource,
+): Promise<string> {
   const [, project = "", family, name = ""] =
     /projects\/([^/]+)\/global\/images\/(family\/)?([^/]+)$/.exec(image) ?? [];
   const { diskSizeGb } = await getImage({ project, [family ? "family" : "name"]: name }, { parent });
   return diskSizeGb > bootDiskSizeGb
-    ? `the image needs ${diskSizeGb} GB, and bootDiskSizeGb is ${bootDiskSizeGb}: raise bootDiskSizeGb`
+    ? `the image needs ${diskSizeGb} GB, but bootDiskSizeGb is ${bootDiskSizeGb}: raise bootDiskSizeGb`
     : "";
 }
 
 async function accountProblem(email: string, parent: pulumi.Resource): Promise<string> {
   const { disabled } = await getAccount({ accountId: email }, { parent });
   if (disabled) return "it is disabled";
-  // The account that runs a preview does not need permission to use it.
+  // Skip the permission check in a preview, whose own account does not need to act as the VMs' account.
   if (pulumi.runtime.isDryRun() || !(await isDenied(email, parent))) return "";
-  return `you may not use it; its owner can grant access with \`gcloud iam service-accounts add-iam-policy-binding ${email} --role=roles/iam.serviceAccountUser --member=YOU\``;
+  return `you do not have permission to use it; its owner can grant access with \`gcloud iam service-accounts add-iam-policy-binding ${email} --role=roles/iam.serviceAccountUser --member=YOU\``;
 }
 
 /** Whether IAM says that the provider may not run VMs as the account. The provider has no function for this. */
@@ -102,13 +105,16 @@ async function isDenied(email: string, parent: pulumi.Resource): Promise<boolean
   return response.ok && permissions.length === 0;
 }
 
-async function subnetProblem({ subnetwork, subnetCidr }: Wanted, parent: pulumi.Resource): Promise<string> {
+async function subnetProblem(
+  { subnetwork, subnetCidr }: CheckedSettings,
+  parent: pulumi.Resource,
+): Promise<string> {
   // The provider's `selfLink` argument accepts only a full URL, and the setting holds the short form.
   const [, project = "", , region = "", , name = ""] = subnetwork.split("/");
   const { ipCidrRange } = await getSubnetwork({ project, region, name }, { parent });
   return containsRange(ipCidrRange, subnetCidr)
     ? ""
-    : `its range is ${ipCidrRange}, and subnetCidr is ${subnetCidr}: set subnetCidr to a range inside it`;
+    : `its range is ${ipCidrRange}, but subnetCidr is ${subnetCidr}: set subnetCidr to a range inside it`;
 }
 
 async function typeProblem(machineType: string, zone: string, parent: pulumi.Resource): Promise<string> {

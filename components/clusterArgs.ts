@@ -27,7 +27,7 @@ export interface EtcdClusterArgs extends Omit<SettingsArgs, keyof DeferredSettin
   readonly caPrivateKeys?: pulumi.Input<Readonly<Record<string, pulumi.Input<string>>>> | undefined;
 }
 
-/** The plan waits for these outputs, because changing them changes the VMs. */
+/** The plan waits for these settings if they are outputs, because they affect the VMs. */
 const AWAITED = ["serviceAccountEmail", "diskKmsKey"] as const;
 const DEFERRED = ["labels", "extraSans", "caPrivateKeys", ...AWAITED] as const;
 
@@ -67,7 +67,7 @@ export async function resolveAwaitedArgs(deferred: Partial<DeferredSettings>) {
     if (isKnown) known[name] = value;
     if (await pulumi.isSecret(output))
       await endRun(`${name}: got a secret, which the plan would show; wrap it in pulumi.unsecret(…)`);
-    if (known[name] === "") await endRun(`${name}: got an output that is empty; leave the argument out`);
+    if (known[name] === "") await endRun(`${name}: got an output that is empty; omit the argument instead`);
   }
   const unknown: string[] = names.filter((name) => !(name in known));
   if (!deferred.caPrivateKeys) return { known, unknown };

@@ -10,7 +10,7 @@ const LIMIT_MS = 120_000;
 const STATES = ["serving", "stopped", "no-quorum", "unhealthy"] as const;
 const ANSWERS = ["yes", "wait", "no"] as const;
 
-/** The answer of remote/cluster/stop_rule.py. Each reason has the form `CODE: words`. */
+/** The answer of remote/cluster/stop_rule.py. Each reason has the form `CODE: message`. */
 export interface Verdict {
   readonly answer: (typeof ANSWERS)[number];
   readonly reasons: readonly string[];
@@ -42,7 +42,7 @@ export class ControllerQuestions {
     };
   }
 
-  /** Asks the stop rule about the member `target`. After a yes, `holder` has the lock. */
+  /** Asks whether the member `target` may be stopped. If the answer is yes, `holder` now has the stop lock. */
   async mayStop(target: string, holder: string, deletesData: boolean): Promise<Verdict> {
     return verdictIn(await this.ask("may-stop", { ...this.asked, target, holder, deletesData }));
   }

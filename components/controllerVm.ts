@@ -169,11 +169,11 @@ export class ControllerVm extends pulumi.ComponentResource {
   private async checkRecovered(): Promise<void> {
     const { name, zone } = this.args.controller;
     const { vm, disk } = await lookUpController(name, zone, this);
-    const fix = "and Pulumi's state does not know it; run `pulumi up --refresh`, which brings it back";
+    const fix = "but Pulumi's state does not reflect that; run `pulumi up --refresh` to recreate it";
     if (!vm || !disk)
       await endRun(`${STOPPED_TITLE}\n${name}: its ${vm ? "data disk" : "VM"} is gone, ${fix}`);
     else if (vm.isStopped)
-      void pulumi.log.warn(`${name}: its VM is still off; \`pulumi up --refresh\` starts it`);
+      void pulumi.log.warn(`${name}: its VM is still stopped; run \`pulumi up --refresh\` to start it`);
   }
 
   private createAddress(): Address {
@@ -305,7 +305,7 @@ export class ControllerVm extends pulumi.ComponentResource {
   }
 }
 
-/** The metadata that lets the deploy key in. Under OS Login the VM has no key of its own, which would bypass IAM. */
+/** The metadata that authorizes the deploy key. With OS Login it holds no SSH key, because one would bypass IAM. */
 function loginMetadata({ osLogin, deployKey }: ControllerVmArgs): Record<string, pulumi.Input<string>> {
   if (osLogin) return { "enable-oslogin": "TRUE", [OS_LOGIN_USER_KEY]: osLogin.user };
   const keys = deployKey.publicKeyOpenssh.apply((key) => `${DEPLOY_USER}:${key.trim()}`);

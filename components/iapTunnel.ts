@@ -12,9 +12,9 @@ const LIMITS = {
   /**
    * A controller's sshd sends a keepalive every 15 s. Without this limit, Pulumi would wait forever on a dead tunnel.
    */
-  silentMs: 60_000,
+  idleTimeoutMs: 60_000,
   /** How long connections may keep failing. A new VM takes about half a minute to answer. */
-  patienceMs: 120_000,
+  retryLimitMs: 120_000,
 };
 
 /** The running gcloud processes. If this program is killed, their stdin closes and they exit by themselves. */
@@ -55,7 +55,7 @@ export async function requireGcloud(): Promise<void> {
 async function listen(
   port: number,
   target: pulumi.Input<IapTarget>,
-  { silentMs, patienceMs }: typeof LIMITS,
+  { idleTimeoutMs, retryLimitMs }: typeof LIMITS,
 ): Promise<void> {
   const known = new Promise<IapTarget>((resolve) => {
     pulumi.output(target).apply((vm) => resolve(vm as IapTarget));
@@ -63,14 +63,14 @@ async function listen(
   let last: Socket | undefined;
   let failingSince: number | undefined;
   const server = createServer(async (socket) => {
-    // The command plugin leaves a Command's connection open.
+    // Close the previous connection, because the command plugin leaves it open after its Command has finished.
     last?.destroy();
     last = socket;
     failingSince ??= Date.now();
     const vm = await known;
-    const stderrText = await forward(socket, vm, silentMs);
+    const stderrText = await forward(socket, vm, idleTimeoutMs);
     if (stderrText === undefined) failingSince = undefined;
-    if (stderrText === undefined || Date.now() - (failingSince ?? Date.now()) < patienceMs) return;
+    if (stderrText === undefined || Date.now() - (failingSince ?? Date.now()) < retryLimitMs) return;
     // With the port closed, Pulumi gives up after a few minutes. The other controllers' phases continue meanwhile.
     server.close();
     await pulumi.log.error(
@@ -87,7 +87,7 @@ async function listen(
 }
 
 /** Forwards a connection through gcloud until it closes. Returns gcloud's stderr if the VM never answered. */
-async function forward(socket: Socket, vm: IapTarget, silentMs: number): Promise<string | undefined> {
+async function forward(socket: Socket, vm: IapTarget, idleTimeoutMs: number): Promise<string | undefined> {
   const [program = "", ...words] = tunnelCommand(vm);
   const gcloud = spawn(program, words);
   gclouds.add(gcloud);
@@ -103,7 +103,7 @@ async function forward(socket: Socket, vm: IapTarget, silentMs: number): Promise
   for (const stream of [socket, stdin, stdout, stderr]) stream.on("error", () => undefined).unref();
   gcloud.unref();
   socket.on("close", () => gcloud.kill("SIGKILL")).pipe(stdin);
-  stdout.setTimeout(silentMs, () => socket.destroy()).pipe(socket);
+  stdout.setTimeout(idleTimeoutMs, () => socket.destroy()).pipe(socket);
   await new Promise((resolve) => gcloud.once("close", resolve));
   gclouds.delete(gcloud);
   socket.end();

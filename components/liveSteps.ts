@@ -116,12 +116,12 @@ class LiveController implements ControllerSteps {
   }
 
   async bootstrapped(): Promise<void> {
-    await this.succeeded(this.parts.member.bootstrap.stdout, "its bootstrap");
+    await this.succeeded(this.parts.member.bootstrap.stdout, "its bootstrap phase");
   }
 
   async converge(): Promise<void> {
     this.parts.convergeTurn.begin();
-    await this.succeeded(this.parts.member.convergeCommand.stdout, "its converge");
+    await this.succeeded(this.parts.member.convergeCommand.stdout, "its converge phase");
   }
 
   memberState(): Promise<MemberState> {
@@ -133,7 +133,8 @@ class LiveController implements ControllerSteps {
     const self = this.isRunning ? [this] : [];
     // The user has agreed to delete this disk, and there is no other member to ask.
     if (this.cluster.controllers.length === 1 && !this.isRunning) return;
-    // Only the controller itself can tell that its etcd is stopped. Only the others can vouch for the data.
+    // Normally ask the controller itself first, because only it can tell that its etcd is already stopped. If its disk
+    // will be deleted, ask the others first, because only they can confirm that they have the data.
     const asked = this.plan.losesData ? [...peers, ...self] : [...self, ...peers];
     const ask = () => firstVerdict(asked, (to) => to.mayStop(this.name, this.holder, this.plan.losesData));
     const deadline = Date.now() + LOCK_WAIT_MS;
@@ -144,7 +145,7 @@ class LiveController implements ControllerSteps {
       verdict = await ask();
     }
     if (verdict.answer !== "yes") {
-      const title = `${this.name} must not stop now, so no further VM was touched:`;
+      const title = `${this.name} cannot be stopped safely now, so no further VM was touched:`;
       await stop(
         listed(
           title,
@@ -176,7 +177,7 @@ class LiveController implements ControllerSteps {
     for (;;) {
       const member = await this.questions.memberState().catch((error: Error) => error);
       if (!(member instanceof Error)) {
-        // Without a majority it cannot serve yet. The stop rule protects the members that still run.
+        // A member without a quorum cannot serve yet, so do not wait for it. The stop rule protects the members that still run.
         if (member.state === "serving" || member.state === "no-quorum") return undefined;
         if (!member.hasData)
           return "it has no data, or --target or --exclude left out the commands that set it up";
@@ -189,14 +190,16 @@ class LiveController implements ControllerSteps {
     }
   }
 
-  /** Ctrl-C does not reach the program. But after it every call to the engine fails, and this one ends the wait. */
+  /** Sleeps between two attempts. The program does not receive Ctrl-C, but every call to the engine fails after it, so
+   * the lookup is there to end the wait. */
   private async pause(): Promise<void> {
     await sleep(PAUSE_MS);
     await lookUpVm(this.name, this.parts.vm.controller.zone, this.parts.vm);
   }
 
   /**
-   * Under `--continue-on-error`, Pulumi carries on after a failure, and only an unknown output shows it.
+   * Waits for an output, and fails the run if its resource failed. Under `--continue-on-error`, an unknown output is
+   * the only sign of a failure.
    *
    * @returns undefined for a resource that `--target` kept Pulumi from creating.
    */

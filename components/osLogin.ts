@@ -11,7 +11,7 @@ import { REFUSED_TITLE } from "../core/plan/messages";
 import type { Plan } from "../core/plan/plan";
 import { endRun } from "./endRun";
 
-/** What is needed to let the deploy key in through OS Login. */
+/** The arguments of {@link OsLogin}. */
 export interface OsLoginArgs {
   /** The service account to log in as: the setting `osLoginServiceAccount`. */
   readonly email: string;
@@ -26,7 +26,7 @@ export class OsLogin extends pulumi.ComponentResource {
   readonly email: string;
   /** The service account's POSIX user name. */
   readonly user: pulumi.Output<string>;
-  /** The deploy key's private half. It resolves once Google has the public half. */
+  /** The private deploy key. It resolves once the public key has been registered with Google. */
   readonly privateKey: pulumi.Output<string>;
   /** What must exist before a VM turns OS Login on, because the VM then drops the key in its metadata. */
   readonly prerequisites: pulumi.Resource[];

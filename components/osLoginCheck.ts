@@ -13,7 +13,7 @@ import { settled } from "./turn";
 
 const PAUSE_MS = 2_000;
 const ATTEMPT_LIMIT_MS = 90_000;
-/** How ssh and sudo say that the VM was reached, and did not accept the user. */
+/** Matches the errors of ssh and sudo that mean that the VM was reached but rejected the user. */
 const REFUSED = /Permission denied|Connection closed by|sudo/;
 
 /**

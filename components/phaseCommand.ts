@@ -31,7 +31,7 @@ export class PhaseCommand extends remote.Command {
     );
   }
 
-  /** A skipped Command still has its old script. One that failed under `--continue-on-error` has an unknown stdout. */
+  /** Tells what this `up` did with the Command. A skipped one still has its old script. One that failed under `--continue-on-error` has an unknown stdout. */
   async outcome(): Promise<Outcome> {
     const { isKnown, value } = await settled([this.stdout, this.update, this.inputs.update]);
     if (!isKnown) return "failed";

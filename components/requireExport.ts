@@ -51,5 +51,5 @@ export function missingExport(
   const fix =
     "export the cluster's outputs(): `export const etcd = cluster.outputs();` or `export = cluster.outputs();`";
   const several = `with several clusters, export each under its name: \`export = { ${JSON.stringify(cluster)}: cluster.outputs(), … };\``;
-  return `the program exports no ${REQUIRED_OUTPUT} of ${cluster}, which its next run needs; ${fix}; ${several}`;
+  return `the program does not export the output ${REQUIRED_OUTPUT} of the cluster ${cluster}, which its next run needs; ${fix}; ${several}`;
 }

@@ -12,8 +12,9 @@ export type RecordedOutput = "settings" | "vmFingerprints" | "dataDisks" | "gene
 const BEFORE_FIRST_RUN = { settings: undefined, vmFingerprints: {}, dataDisks: {}, generation: undefined };
 
 /**
- * Keeps the outputs truthful. Pulumi writes them after a run that `--target` kept from applying anything, and with unknown
- * values after a failure under `--continue-on-error`. The next run would then skip a restore or an upgrade check.
+ * Makes the outputs record only what was really applied. Pulumi writes outputs even if `--target` kept the run from
+ * applying anything, and writes unknown values after a failure under `--continue-on-error`. The next run would then
+ * skip a restore or an upgrade check.
  */
 export class RunRecord {
   private readonly isApplied: Promise<boolean>;
@@ -40,6 +41,6 @@ async function wereApplied(commands: readonly PhaseCommand[]): Promise<boolean> 
   const outcomes = await Promise.all(commands.map((command) => command.outcome()));
   // Exiting now preserves the last run's outputs.
   if (outcomes.includes("failed"))
-    await endRun(`${STOPPED_TITLE}\na phase has failed, so the outputs stay as they were`);
+    await endRun(`${STOPPED_TITLE}\na phase failed, so the stack's outputs were left unchanged`);
   return outcomes.every((outcome) => outcome === "applied");
 }

@@ -73,9 +73,9 @@ export class Schedule {
     // A rejection is left unhandled on purpose: the SDK then fails the run, as it does for a resource.
     void this.plan.then(async (plan) => {
       const cluster = new LiveCluster({ settings, plan, controllers, deployKey, network: network.ready });
-      // The outputs lag behind the cluster after a run that failed in its last phase, and in an older state.
+      // Ask the members, because the outputs miss a restore if its run failed in the last phase or the state is outdated.
       const isRestored = plan.restores !== "" && (await cluster.hasRestored(plan.restores));
-      if (isRestored) void pulumi.log.info(`restoreFrom: ${plan.restores} has been restored already`);
+      if (isRestored) void pulumi.log.info(`restoreFrom: ${plan.restores} has already been restored`);
       const restores = isRestored ? "" : plan.restores;
       this.confirmRestore(restores);
       await rollOut({ ...plan, restores }, cluster);

@@ -85,5 +85,5 @@ function strayFix(key: string): string {
   const right = `${getProject()}:${nameOf(key)}`;
   const pulumi = (command: string) => `pulumi config ${command} --stack ${getStack()}`;
   const move = `${pulumi("get")} ${key} | ${pulumi("set")}${isSecret(key) ? " --secret" : ""} ${right}`;
-  return `nothing reads it, since this project is called ${getProject()}; the right key is ${right}: ${move} && ${pulumi("rm")} ${key}`;
+  return `it would be ignored, because this project is called ${getProject()}; the right key is ${right}: ${move} && ${pulumi("rm")} ${key}`;
 }

@@ -11,7 +11,7 @@ export function waitingFor(event: Promise<unknown>): Promise<pulumi.Resource[]> 
 
 /** Holds resources back until the rollout says that it is their turn. */
 export class Turn {
-  /** Lets the waiting resources go to Pulumi. */
+  /** Lets the waiting resources be registered with Pulumi. */
   begin: () => void = () => undefined;
   readonly begun = new Promise<void>((resolve) => {
     this.begin = resolve;

@@ -24,7 +24,7 @@ export async function withSsh<T>(
     agent?.kill();
     rmSync(directory, { recursive: true, force: true });
   };
-  // `process.exit` skips `finally`, and the agent would live on with the key.
+  // `process.exit` skips `finally`, which would leave the agent running with the key.
   process.once("exit", cleanUp);
   try {
     writeFileSync(join(directory, "known_hosts"), access.knownHosts);

@@ -67,11 +67,11 @@ export interface OtherOutputs {
   readonly dataDisks: Readonly<
     Record<string, { zone: string; type: string; sizeGb: number; kmsKey: string }>
   >;
-  /** For the stack's own next `up`: each VM as Pulumi left it, to tell a change by hand from a transform. */
+  /** For the stack's own next `up`: each VM as Pulumi left it, to tell a manual change from a transform. */
   readonly appliedVms: Readonly<Record<string, { instanceId: string; project: string; hardware: string }>>;
   /** For the stack's own next `up`, which refuses a component that was renamed without an alias. */
   readonly clusterUrn: string;
-  /** For the stack's own next `up`: how often the cluster was created again after losing every disk. */
+  /** For the stack's own next `up`: how many times the cluster was recreated after losing every disk. */
   readonly generation: number;
   /** When the API servers' previous certificates expire, by name. It appears once an `up` has replaced one. */
   readonly replacedCertificateExpiry?: Readonly<Record<string, string>> | undefined;
@@ -114,8 +114,8 @@ export const CONTRACT_OUTPUTS: readonly string[] = Object.keys(SHAPES);
 export function requireContractVersion(version: unknown): void {
   if (version === CONTRACT_VERSION) return;
   throw new Error(
-    `contractVersion: got ${JSON.stringify(version)}; this reader knows ${CONTRACT_VERSION}. ` +
-      "Use the reader of the same release as the etcd stack, or run `pulumi up` on the etcd stack.",
+    `contractVersion: got ${JSON.stringify(version)}; this reader supports only ${CONTRACT_VERSION}. ` +
+      "Use the reader from the same release as the etcd stack, or run `pulumi up` on the etcd stack.",
   );
 }
 

@@ -17,6 +17,8 @@ const RBAC_BYPASS = "etcd's role-based access control can be bypassed";
 /**
  * Taken from etcd's CHANGELOG-3.4.md to CHANGELOG-3.7.md, with data loss and corruption first. If 3.4 has no fix, its
  * entry names the 3.5 release that has one.
+ *
+ * core/node/advisedFlags.ts looks for the word "defragmentation" in these texts, so keep it when you reword one.
  */
 export const DEFECTS: readonly Defect[] = [
   {
@@ -25,15 +27,15 @@ export const DEFECTS: readonly Defect[] = [
     singleMemberOnly: true,
   },
   {
-    problem: "a crash during a defragmentation can make a member's data differ",
+    problem: "a crash during defragmentation can leave a member's data inconsistent",
     fixedIn: { 5: "3.5.6" },
   },
   {
-    problem: "a defragmentation while a member catches up can damage its data",
+    problem: "defragmentation can corrupt the data of a member that is catching up",
     fixedIn: { 4: "3.4.38", 5: "3.5.23", 6: "3.6.5" },
   },
   {
-    problem: "revisions can go back after a crash during a compaction",
+    problem: "the revision can decrease after a crash during compaction",
     fixedIn: { 4: "3.4.32", 5: "3.5.14" },
   },
   {
@@ -41,11 +43,11 @@ export const DEFECTS: readonly Defect[] = [
     fixedIn: { 4: "3.4.24", 5: "3.5.7" },
   },
   {
-    problem: "a member may not start again after another one was replaced",
+    problem: "a member can fail to restart after another member was replaced",
     fixedIn: { 6: "3.6.4" },
   },
   {
-    problem: "leases can end too early, and watches can miss events",
+    problem: "leases can expire too early, and watches can miss events",
     fixedIn: { 4: "3.4.31", 5: "3.5.13" },
   },
   {

@@ -24,7 +24,7 @@ export function caCertificateProblem(pem: string): string | undefined {
   // Despite its name, this property lists the extended key usages. A CA's list limits the certificates that it signs.
   const usages: readonly string[] | undefined = certificate.keyUsage;
   if (usages && ![SERVER_AUTH, CLIENT_AUTH].every((usage) => usages.includes(usage)))
-    return `${name} may not sign for both servers and clients, which members are; ask for one with the extended key usages serverAuth and clientAuth, or with none`;
+    return `${name} is not allowed to sign for both servers and clients, and each member is both; ask for one with the extended key usages serverAuth and clientAuth, or with none`;
   if (!isSupportedKey(certificate.publicKey))
     return `${name} has an unsupported key; use RSA with at least 2048 bits, or ECDSA with P-256, P-384 or P-521`;
   return undefined;

@@ -4,7 +4,7 @@ export function shellQuote(word: string): string {
 }
 
 /**
- * A command with one option a line, so that a changed option is one changed line in a preview.
+ * Renders a command with one option per line, so that a changed option is one changed line in a preview.
  *
  * @param options name to value, in order; an option reads `--name value`.
  */

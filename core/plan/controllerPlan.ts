@@ -10,9 +10,9 @@ import { declaredDisk, vmFingerprint } from "./vmShape";
 export interface ControllerPlan extends ObservedController {
   readonly name: string;
   /**
-   * - `new`: not a member yet, and Google Cloud has nothing of it.
+   * - `new`: not a member yet, and neither its VM nor its data disk exists.
    * - `stopped`: its VM is stopped.
-   * - `missing`: its VM or data disk should exist, and does not.
+   * - `missing`: its VM or data disk should exist, but does not.
    */
   readonly status: "new" | "running" | "stopped" | "missing";
   /** Its VM or data disk differs from the settings. */
@@ -25,7 +25,7 @@ export interface ControllerPlan extends ObservedController {
   readonly losesData: boolean;
   /** Pulumi may delete its data disk to replace it, even if the settings do not call for that. */
   readonly mayReplaceDisk: boolean;
-  /** Its VM is not the one that the last successful run left, so its member may never have come back. */
+  /** Its VM has been replaced since the last successful run, so its member may not have been started again. */
   readonly isUnfinished: boolean;
   /** The generation for its data disk's label. */
   readonly generation: number;

@@ -59,7 +59,7 @@ export function dataLossProblem(
   const what =
     count > 1
       ? `the data on them is deleted, their members rejoin one at a time${lines.length === count ? "" : ", and the other members keep their data"}`
-      : "all data of the cluster is deleted";
+      : "all of the cluster's data is deleted";
   return listed(
     `this change replaces data disks: ${what}. No VM or data disk was touched:`,
     lines,
@@ -68,10 +68,10 @@ export function dataLossProblem(
   );
 }
 
-/** The refusal for a data disk that Pulumi wants to create again, while too few other members run to refill it. */
+/** The refusal for a data disk that Pulumi wants to recreate while too few other members are running to resync it. */
 export function lastCopyProblem(controller: string): string {
   return (
-    `${controller}: Pulumi would replace its data disk, but the other members do not form a majority that could give the data back. ` +
+    `${controller}: Pulumi would replace its data disk, but the other members do not form a majority that it could copy the data from. ` +
     "Leave out --replace, or bring the other members back first. If the state is out of date, run `pulumi up --refresh`; " +
     "after a killed run, see docs/operate/killed-run.md"
   );

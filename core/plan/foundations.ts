@@ -9,7 +9,7 @@ import type { Observed, ObservedVm } from "./observed";
 const IMMUTABLE_SETTINGS = ["namePrefix", "region", "networkName", "subnetName", "subnetwork"] as const;
 
 /** Refuses changes that would make Pulumi replace the network or the subnet, and with it every VM at once. */
-export function foundationProblem(last: LastRun, settings: Settings): string {
+export function immutableSettingsProblem(last: LastRun, settings: Settings): string {
   const before = { ...UNRECORDED_DEFAULTS, ...last.settings };
   const lines = [
     ...IMMUTABLE_SETTINGS.flatMap((name) => {
@@ -59,7 +59,7 @@ function line(name: string, now: string, was: string): string {
 export function regionProblem(providerRegion: string | undefined, { region }: Settings): string {
   if (!providerRegion || region !== SETTINGS.region.default || providerRegion === region) return "";
   return (
-    `region: got ${JSON.stringify(region)}, and gcp:region is ${JSON.stringify(providerRegion)}; a cluster cannot be moved later. ` +
+    `region: got ${JSON.stringify(region)}, but gcp:region is ${JSON.stringify(providerRegion)}; a cluster cannot be moved later. ` +
     `Set region and zones to those of ${providerRegion}, or gcp:region to ${region}`
   );
 }
@@ -77,7 +77,7 @@ export function leftoverProblem({ controllers }: Observed, settings: Settings): 
   if (!other || settings.subnetwork) return "";
   const [name, { vm }] = other;
   return (
-    `networkName, subnetName: got ${JSON.stringify(networkName)} and ${JSON.stringify(subnetName)}, and ${name} is in ` +
+    `networkName, subnetName: got ${JSON.stringify(networkName)} and ${JSON.stringify(subnetName)}, but ${name} is in ` +
     `${vm?.network} and ${vm?.subnet}; set them back, or run \`pulumi destroy\` first. For a second cluster, set namePrefix`
   );
 }
@@ -101,7 +101,7 @@ export function nameConflictProblem(
   );
 }
 
-/** The refusal for a network or subnet that Pulumi wants to create again, although the settings have not changed it. */
+/** The refusal for a network or subnet that Pulumi wants to recreate, although the settings have not changed it. */
 export function replacedNetworkProblem(what: string): string {
   return (
     `Pulumi would replace the cluster's ${what}, which takes down every VM at once. Leave it out of --replace, and undo ` +

@@ -1,6 +1,6 @@
 /** The titles of the plan's messages. The code that reads a preview finds the messages by these titles. */
 export const REFUSED_TITLE = "This run is refused, and nothing was touched:";
-export const STOPPED_TITLE = "This run cannot go on:";
+export const STOPPED_TITLE = "This run cannot continue:";
 export const CHANGES_TITLE = "What this run does to the cluster:";
 
 /** The suffix of the line for a data disk whose replacement `acceptDataLoss` has confirmed. */

@@ -61,7 +61,7 @@ export function planOf(observed: Observed, settings: Settings): Plan {
     ],
     warnings:
       settings.acceptDataLoss && lost.length === 0
-        ? ["acceptDataLoss is set, and no data disk is replaced: remove it from the settings"]
+        ? ["acceptDataLoss is set, but this run replaces no data disk: remove it from the settings"]
         : [],
     changes: last
       ? [
@@ -91,7 +91,7 @@ function controllerChanges(controllers: readonly ControllerPlan[]): string[] {
     ...(order.length > 0 ? [`VMs and data disks change in this order: ${order.join(", ")}`] : []),
     ...controllers.flatMap(({ name, drift }) => (drift.length > 0 ? [driftLine(name, drift)] : [])),
     ...controllers.flatMap(({ name, vm }) =>
-      vm?.isStopped ? [`${name}: its VM is off; this run starts it`] : [],
+      vm?.isStopped ? [`${name}: its VM is stopped, and will be started`] : [],
     ),
   ];
 }
@@ -99,6 +99,6 @@ function controllerChanges(controllers: readonly ControllerPlan[]): string[] {
 function driftLine(name: string, drift: readonly string[]): string {
   const effect = drift.includes("bootDiskSizeGb")
     ? "replaces the VM, unless you first set bootDiskSizeGb to the size of its boot disk"
-    : "stops the VM to change it back";
+    : "stops the VM to revert the change";
   return `${name}: ${drift.join(", ")} changed outside Pulumi; \`pulumi up --refresh\` ${effect}`;
 }

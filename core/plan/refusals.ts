@@ -3,7 +3,7 @@ import { parseVersion } from "../etcd/version";
 import type { Settings } from "../settings";
 import { type DataDisks, dataLossProblem, replacedDisks } from "./dataDisks";
 import {
-  foundationProblem,
+  immutableSettingsProblem,
   leftoverProblem,
   nameConflictProblem,
   projectProblem,
@@ -63,7 +63,7 @@ function runningClusterProblems(
   { present, declared }: { present: DataDisks; declared: DataDisks },
   restores: boolean,
 ): string[] {
-  const fixed = foundationProblem(last, settings);
+  const fixed = immutableSettingsProblem(last, settings);
   // A new region would also replace every data disk. Return early, because `acceptDataLoss` cannot allow that.
   if (fixed) return [fixed];
   const steps = [
@@ -83,6 +83,6 @@ function singleMemberProblem({ controllerCount, etcdVersion }: Settings): string
   const version = parseVersion(etcdVersion);
   const needed = controllerCount === 1 && version ? singleMemberNeeds(version) : undefined;
   return needed
-    ? `etcdVersion: got ${JSON.stringify(etcdVersion)}; a single member can lose acknowledged writes with it: use ${needed} or later, or controllerCount 3`
+    ? `etcdVersion: got ${JSON.stringify(etcdVersion)}; a single member can lose acknowledged writes on this version: use ${needed} or later, or set controllerCount to 3`
     : "";
 }

@@ -17,8 +17,8 @@ export function restoreProblem(backup: string, { etcdVersion }: Settings): strin
   const minor = parseBackup(backup)?.version.minor;
   if (minor === undefined || minor === parseVersion(etcdVersion)?.minor) return "";
   return (
-    `restoreFrom: got ${JSON.stringify(backup)}, the data of an etcd 3.${minor}, and etcdVersion is ${etcdVersion}; ` +
-    `set that to a release of 3.${minor}, and change it when the data is back`
+    `restoreFrom: got ${JSON.stringify(backup)}, a backup from etcd 3.${minor}, but etcdVersion is ${etcdVersion}; ` +
+    `set etcdVersion to a release of 3.${minor}, and change it after the restore`
   );
 }
 
@@ -27,10 +27,10 @@ export function restoreOverDisksProblem(replaced: readonly string[]): string {
   return listed(
     "restoreFrom: this run would delete data disks before it has read the backup. Nothing was touched:",
     replaced,
-    "Set zones, dataDiskType, diskKmsKey and dataDiskSizeGb to match the existing disks, and change them when the data is back. Or restore on a new stack.",
+    "Set zones, dataDiskType, diskKmsKey and dataDiskSizeGb to match the existing disks, and change them after the restore. Or restore to a new stack.",
   );
 }
 
 export function restoreLine(backup: string): string {
-  return `all data goes back to ${parseBackup(backup)?.time}: every write since then is lost`;
+  return `all data is rolled back to ${parseBackup(backup)?.time}: every write since then is lost`;
 }

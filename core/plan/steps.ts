@@ -4,7 +4,7 @@ import type { Settings } from "../settings";
 import { allowsKeys, type EtcdFlags, hasTlsMinVersion, requiredSuite } from "../settings/etcdFlags";
 import type { LastRun } from "./lastRun";
 
-/** Refuses changes that a running cluster needs several runs for. Returns one line each, with the next step. */
+/** Refuses changes that take several runs on an existing cluster. Returns one line each, with the next step. */
 export function stepProblems(
   { settings: last, addresses }: LastRun,
   settings: Settings,
@@ -14,7 +14,7 @@ export function stepProblems(
     // A restore replaces the data with a backup of the declared minor version, so the old version does not matter.
     ...(restores ? [] : versionProblem(last.etcdVersion, settings.etcdVersion)),
     ...caProblem(last, settings),
-    // A restore starts all members together, so old and new settings never meet.
+    // A restore starts all members together, so members with old and new settings never run side by side.
     ...(restores ? [] : [...tlsVersionProblem(last, settings), ...cipherProblem(last, settings)]),
     ...countProblem(addresses.length, settings.controllerCount),
   ];
@@ -30,7 +30,7 @@ function versionProblem(was: string | undefined, now: string): string[] {
   if (!from || !to || from.minor === to.minor) return [];
   const refusal = refuseUpgrade(from, to);
   if (!refusal) return [];
-  const got = `etcdVersion: got "${now}", and the cluster runs ${was}`;
+  const got = `etcdVersion: got "${now}", but the cluster runs ${was}`;
   if (refusal === "minor-skipped")
     return [`${got}: minor versions cannot be skipped; set it to ${releaseOf(from.minor + 1)} first`];
   if (refusal === "below-floor")
@@ -48,7 +48,7 @@ function downgradeAdvice({ minor }: Version): string {
   const oldest = MINORS[minor]?.from;
   return oldest
     ? `from 3.${minor}, etcd can only be downgraded to ${oldest} or later; set it to ${releaseOf(minor - 1)}`
-    : `etcd cannot be downgraded from 3.${minor}; leave it, or restore a backup of the older release: docs/operate/restore.md`;
+    : `etcd cannot be downgraded from 3.${minor}; keep the current version, or restore a backup of the older release: docs/operate/restore.md`;
 }
 
 /**
@@ -64,7 +64,7 @@ function caProblem(
     ? `caTrusted ${JSON.stringify(trusted)} and caActive ${caActive}`
     : `caTrusted ${JSON.stringify([active, caActive])} and caActive ${active}`;
   return [
-    `caTrusted, caActive: got ${JSON.stringify(caTrusted)} and ${caActive}, the members trust ${JSON.stringify(trusted)}, and ${active} signs; ` +
+    `caTrusted, caActive: got ${JSON.stringify(caTrusted)} and ${caActive}, but the members trust ${JSON.stringify(trusted)} and their certificates are signed by CA ${active}; ` +
       `the next step is ${next}: docs/operate/rotate-ca.md`,
   ];
 }
@@ -74,11 +74,11 @@ function tlsVersionProblem(last: Partial<Settings>, { etcdVersion, etcdFlags }: 
   const needsTls13 = (flags: EtcdFlags = {}) => flags["tls-min-version"] === "TLS1.3";
   if (needsTls13(etcdFlags) && !hasTlsMinVersion(last.etcdVersion ?? etcdVersion))
     return [
-      `etcdFlags.tls-min-version: got "TLS1.3", and the members still run ${last.etcdVersion}; upgrade first, and set the flag in the next run`,
+      `etcdFlags.tls-min-version: got "TLS1.3", but the members still run ${last.etcdVersion}; upgrade first, and set the flag in the next run`,
     ];
   if (needsTls13(last.etcdFlags) && !hasTlsMinVersion(etcdVersion))
     return [
-      `etcdVersion: got "${etcdVersion}", and the members still require TLS 1.3; remove etcdFlags.tls-min-version first, and change the version in the next run`,
+      `etcdVersion: got "${etcdVersion}", but the members still require TLS 1.3; remove etcdFlags.tls-min-version first, and change the version in the next run`,
     ];
   return [];
 }
@@ -89,7 +89,7 @@ function cipherProblem(last: Partial<Settings>, { certKeyAlgorithm, etcdFlags }:
   if (allowsKeys(flagsBefore, certKeyAlgorithm) && allowsKeys(etcdFlags, before)) return [];
   const both = `${requiredSuite(before)} and ${requiredSuite(certKeyAlgorithm)}`;
   return [
-    `certKeyAlgorithm: got "${certKeyAlgorithm}", and the members have ${before} certificates; first apply etcdFlags.cipher-suites with both ${both}, then change the algorithm in a run of its own`,
+    `certKeyAlgorithm: got "${certKeyAlgorithm}", but the members have ${before} certificates; first apply etcdFlags.cipher-suites with both ${both}, then change the algorithm in a separate run`,
   ];
 }
 
@@ -100,6 +100,6 @@ function cipherProblem(last: Partial<Settings>, { certKeyAlgorithm, etcdFlags }:
 function countProblem(was: number, now: number): string[] {
   if (now >= was - 2) return [];
   return [
-    `controllerCount: got ${now}, and the cluster has ${was} members: at most two can be removed in one run; set it to ${was - 2} first`,
+    `controllerCount: got ${now}, but the cluster has ${was} members: at most two can be removed in one run; set it to ${was - 2} first`,
   ];
 }

@@ -5,7 +5,8 @@ import { dataDiskName } from "./vmShape";
 /**
  * The refusal for a cluster that exists in Google Cloud, but not in Pulumi's state under the component's URN.
  *
- * @param leftInState what this run registered before it could know. The entries would hide an alias from Pulumi.
+ * @param leftInState the URNs that this run registered before it found the problem. While they are in the state, Pulumi
+ *   ignores an alias.
  */
 export function unknownToStateProblem(
   { controllers, hasLastRun, lastUrn }: Plan,

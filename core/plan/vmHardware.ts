@@ -5,7 +5,7 @@ import { ownAccountId, vmShape } from "./vmShape";
 
 /**
  * The properties that someone can change by hand, and that Pulumi can only change back by stopping or replacing the VM.
- * Each value is plain text, so that the provider's look-up, its resource outputs and the settings can be compared.
+ * Each value is plain text, so that the provider's lookup, its resource outputs and the settings can be compared.
  */
 export type VmHardware = Readonly<Record<string, string>>;
 

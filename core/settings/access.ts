@@ -24,14 +24,14 @@ export const ACCESS = {
     description:
       "Address ranges that may reach etcd's client port 2379, for API servers that do not run on the controllers.",
     effect: "firewall",
-    tidy: asRange,
+    normalize: asRange,
     each: checkRange,
   }),
   metricsSourceRanges: list("string", {
     default: [],
     description: "Address ranges that may scrape etcd's metrics on port 2381.",
     effect: "metrics",
-    tidy: asRange,
+    normalize: asRange,
     each: checkRange,
   }),
   sshReach: choice(["internal", "iap", "external", "bastion"], "use internal, iap, external or bastion", {
@@ -45,7 +45,7 @@ export const ACCESS = {
     description:
       "Address ranges that may reach port 22, in addition to subnetCidr. The default is Google's range for IAP.",
     effect: "firewall",
-    tidy: asRange,
+    normalize: asRange,
     each: checkRange,
     check: checkSshSources,
   }),
@@ -63,8 +63,8 @@ export const ACCESS = {
       "Turns on OS Login. Pulumi and the command-line tool then log in as this existing service account, and the VMs have no SSH key in their metadata.",
     effect: "login",
     // IAM policies put this prefix before an account.
-    tidy: (email) => email.replace(/^serviceAccount:/i, "").toLowerCase(),
-    like: [
+    normalize: (email) => email.replace(/^serviceAccount:/i, "").toLowerCase(),
+    pattern: [
       /^([-a-z0-9]+@[-.a-z0-9]+\.gserviceaccount\.com)?$/,
       "write the email of a service account, NAME@PROJECT.iam.gserviceaccount.com; a person's account cannot be used",
     ],
@@ -90,9 +90,9 @@ function asRange(text: string): string {
 function checkSshSources(ranges: readonly string[], report: Report, { sshReach }: Settings): void {
   if (ranges.length === 0) report(ranges, "write the ranges from which Pulumi or the bastion connects");
   if (sshReach === "external" && ranges.join() === IAP_SOURCE_RANGE) {
-    const why = 'sshReach "external" connects to public addresses, and this is the range of IAP';
+    const why = 'sshReach "external" connects to public addresses, but this is the IAP range';
     report(ranges, `${why}; write the address of the machine that runs Pulumi`);
   }
   if (sshReach === "iap" && !ranges.some((range) => containsRange(range, IAP_SOURCE_RANGE)))
-    report(ranges, `sshReach "iap" comes from ${IAP_SOURCE_RANGE}; add it`);
+    report(ranges, `sshReach "iap" connects from ${IAP_SOURCE_RANGE}; add it`);
 }

@@ -7,8 +7,11 @@ export const BACKUPS = {
     default: "",
     description: "Name of an existing Cloud Storage bucket for hourly backups.",
     effect: "backups",
-    tidy: (name) => name.replace(/^gs:\/\/|\/$/g, ""),
-    like: [/^([a-z0-9][-_.a-z0-9]{1,220}[a-z0-9])?$/, "write the name of a bucket, such as my-etcd-backups"],
+    normalize: (name) => name.replace(/^gs:\/\/|\/$/g, ""),
+    pattern: [
+      /^([a-z0-9][-_.a-z0-9]{1,220}[a-z0-9])?$/,
+      "write the name of a bucket, such as my-etcd-backups",
+    ],
   }),
   restoreFrom: text({
     default: "",
@@ -17,7 +20,7 @@ export const BACKUPS = {
     effect: "restore",
     check: (address, report) => {
       if (address && !parseBackup(address))
-        report(address, "write the address of a backup, gs://BUCKET/TIME-CONTROLLER-VERSION.db");
+        report(address, "write the URL of a backup, gs://BUCKET/TIME-CONTROLLER-VERSION.db");
     },
   }),
 };

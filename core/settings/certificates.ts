@@ -29,7 +29,10 @@ export const CERTIFICATES = {
     check: (hours, report, all) => {
       const last = Math.max(all.certValidityHours - 1, 0);
       if (hours < 0 || hours > last)
-        report(hours, `use 0 to ${last}, less than certValidityHours, or every up would renew`);
+        report(
+          hours,
+          `use 0 to ${last}, less than certValidityHours, or every up would renew the certificates`,
+        );
     },
   }),
   caValidityHours: integer({

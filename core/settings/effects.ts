@@ -2,11 +2,11 @@
 export const EFFECTS = {
   restart: "rolling restart",
   flags: "rolling restart: [etcd-flags.md](etcd-flags.md)",
-  build: "rolling restart, if the checksum is that of a different build",
+  build: "rolling restart, if the checksum belongs to a different build",
   upgrade: "rolling restart, with extra checks: [upgrade.md](upgrade.md)",
   trust: "rolling restart: [rotate-ca.md](rotate-ca.md)",
   ownCa:
-    "a new generation comes in by a rotation; replacing one that is in use is refused: [own-ca.md](own-ca.md)",
+    "a new generation is added through a CA rotation; replacing one that is in use is refused: [own-ca.md](own-ca.md)",
   ownCaKey: "no effect by itself",
   signer: "this CA reissues every certificate, without a restart: [rotate-ca.md](rotate-ca.md)",
   leaves:

@@ -7,7 +7,7 @@ import { parseQuantity, type Unit } from "./units";
 export type Report = (got: unknown, fix: string, part?: string) => void;
 
 /** A setting's entry in the table, apart from its type. */
-interface About<T> {
+interface SettingSpec<T> {
   readonly default: T;
   readonly description: string;
   /** What a change does to a running cluster. */
@@ -20,7 +20,7 @@ interface About<T> {
 }
 
 /** One setting. */
-export interface Setting<T = unknown> extends Required<About<T>> {
+export interface Setting<T = unknown> extends Required<SettingSpec<T>> {
   /** What to write when a value has another type. */
   readonly fix: string;
   /**
@@ -32,15 +32,15 @@ export interface Setting<T = unknown> extends Required<About<T>> {
 }
 
 /** Normalizes a pasted value, for example by removing the `v` of an etcd tag. A clean value is left unchanged. */
-type Tidy = (text: string) => string;
+type Normalizer = (text: string) => string;
 
-export const lowerCase: Tidy = (text) => text.toLowerCase();
+export const lowerCase: Normalizer = (text) => text.toLowerCase();
 
 /** A whole number. With a `unit`, it may also be typed with a suffix, as in `4GiB` or `90d`. */
 export function integer(
-  about: About<number> & { range?: readonly [number, number]; unit?: Unit },
+  spec: SettingSpec<number> & { range?: readonly [number, number]; unit?: Unit },
 ): Setting<number> {
-  const { range, unit, check, ...rest } = about;
+  const { range, unit, check, ...rest } = spec;
   return {
     ...rest,
     fix: unit?.fix ?? "write a whole number",
@@ -58,46 +58,47 @@ function wholeNumber(value: unknown): unknown {
   return typeof value === "string" && /^\s*-?\d{1,15}\s*$/.test(value) ? Number(value) : value;
 }
 
-/** A string. `like` holds the pattern that it must match, and the fix to print if it does not. */
+/** A string. `pattern` holds the regular expression that it must match, and the fix to print if it does not. */
 export function text(
-  about: About<string> & { like?: readonly [RegExp, string]; tidy?: Tidy },
+  spec: SettingSpec<string> & { pattern?: readonly [RegExp, string]; normalize?: Normalizer },
 ): Setting<string> {
-  const { like, tidy, check, ...rest } = about;
+  const { pattern, normalize, check, ...rest } = spec;
   return {
     ...rest,
     fix: "write a string",
-    read: (value) => oneWord(value, tidy),
+    read: (value) => oneWord(value, normalize),
     is: (value): value is string => typeof value === "string",
     check: (value, report, all) => {
-      if (like && !like[0].test(value)) report(value, like[1]);
+      if (pattern && !pattern[0].test(value)) report(value, pattern[1]);
       check?.(value, report, all);
     },
   };
 }
 
 /** Removes whitespace at both ends and around slashes, where no setting can have any. */
-function oneWord(value: unknown, tidy: Tidy = (text) => text): unknown {
-  return typeof value === "string" ? tidy(value.trim().replace(/\s*\/\s*/g, "/")) : value;
+function oneWord(value: unknown, normalize: Normalizer = (text) => text): unknown {
+  return typeof value === "string" ? normalize(value.trim().replace(/\s*\/\s*/g, "/")) : value;
 }
 
 /** One of `values`, case-insensitively. Any other string is rejected with `fix`. */
 export function choice<T extends string>(
   values: readonly T[],
   fix: string,
-  about: About<NoInfer<T>>,
+  spec: SettingSpec<NoInfer<T>>,
 ): Setting<T> {
   const check = (value: string, report: Report, all: Settings) => {
-    if ((values as readonly string[]).includes(value)) about.check?.(value as T, report, all);
+    if ((values as readonly string[]).includes(value)) spec.check?.(value as T, report, all);
     else report(value, fix);
   };
-  const tidy: Tidy = (value) => values.find((known) => known.toLowerCase() === value.toLowerCase()) ?? value;
-  return text({ ...about, check, tidy }) as Setting<T>;
+  const normalize: Normalizer = (value) =>
+    values.find((known) => known.toLowerCase() === value.toLowerCase()) ?? value;
+  return text({ ...spec, check, normalize }) as Setting<T>;
 }
 
-export function flag(about: About<boolean>): Setting<boolean> {
+export function flag(spec: SettingSpec<boolean>): Setting<boolean> {
   return {
     check: () => {},
-    ...about,
+    ...spec,
     fix: "write true or false",
     read: (value) => {
       const word = String(value).trim().toLowerCase();
@@ -110,13 +111,13 @@ export function flag(about: About<boolean>): Setting<boolean> {
 /** A list. `each` validates every element. */
 export function list<T extends "string" | "number", V = T extends "string" ? string : number>(
   of: T,
-  about: About<readonly V[]> & {
+  spec: SettingSpec<readonly V[]> & {
     each?: (element: V, report: Report, all: Settings) => void;
-    tidy?: Tidy;
+    normalize?: Normalizer;
   },
 ): Setting<readonly V[]> {
-  const { each, tidy, check, ...rest } = about;
-  const element = (value: unknown) => (of === "string" ? oneWord(value, tidy) : wholeNumber(value));
+  const { each, normalize, check, ...rest } = spec;
+  const element = (value: unknown) => (of === "string" ? oneWord(value, normalize) : wholeNumber(value));
   return {
     ...rest,
     fix: `write a list of ${of}s`,
@@ -148,11 +149,11 @@ function elementsOf(value: unknown): unknown {
 
 /** A map of strings. */
 export function texts(
-  about: About<Readonly<Record<string, string>>>,
+  spec: SettingSpec<Readonly<Record<string, string>>>,
 ): Setting<Readonly<Record<string, string>>> {
   return {
     check: () => {},
-    ...about,
+    ...spec,
     fix: "write a map of names to strings, such as team=infra",
     read: textsOf,
     is: (value): value is Record<string, string> =>

@@ -27,15 +27,16 @@ export const PLACEMENT = {
       "Number of controllers, the VMs that each run one etcd member: 1, 3, 5 or 7. Their addresses start at the tenth address of subnetCidr.",
     effect: "members",
     check: (count, report) => {
-      if (![1, 3, 5, 7].includes(count)) report(count, "use 1, 3, 5 or 7: an even number adds no tolerance");
+      if (![1, 3, 5, 7].includes(count))
+        report(count, "use 1, 3, 5 or 7: an even number adds no fault tolerance");
     },
   }),
   region: text({
     default: "us-west1",
     description: "Compute Engine region of the subnet, the addresses and all controllers.",
     effect: "fixed",
-    tidy: lowerCase,
-    like: [REGION, "write a region such as us-west1"],
+    normalize: lowerCase,
+    pattern: [REGION, "write a region such as us-west1"],
     check: (region, report, all) => {
       const other = otherRegionOf(all.zones, region);
       if (other)
@@ -51,7 +52,7 @@ export const PLACEMENT = {
     default: ["us-west1-a", "us-west1-b", "us-west1-c"],
     description: "Zones of that region. Controllers are assigned to them round-robin.",
     effect: "disks",
-    tidy: lowerCase,
+    normalize: lowerCase,
     check: (zones, report, all) => {
       if (zones.length === 0) report(zones, `write at least one zone of region ${all.region}`);
       if (new Set(zones).size !== zones.length) report(zones, "write each zone once");
@@ -69,18 +70,18 @@ export const PLACEMENT = {
     description:
       "Prefix for all resource names, as in `dev-controller-0`. Use it to run a second cluster in the same Google Cloud project.",
     effect: "fixed",
-    tidy: (prefix) => lowerCase(prefix).replace(/-$/, ""),
+    normalize: (prefix) => lowerCase(prefix).replace(/-$/, ""),
     // A service account's ID has 30 characters at most.
-    like: [
+    pattern: [
       /^([a-z]([-a-z0-9]{0,12}[a-z0-9])?)?$/,
-      "write 1 to 14 letters, digits and hyphens, a letter first",
+      "write 1 to 14 letters, digits and hyphens, starting with a letter",
     ],
   }),
   networkName: text({
     default: "kubernetes-the-hard-way",
     description: "Name of the VPC network to create. Firewall rules are named after it.",
     effect: "fixed",
-    like: GCE_NAME,
+    pattern: GCE_NAME,
     // The names of the firewall rules and the router add a suffix to this name. This is the longest suffix.
     check: (name, report, { namePrefix }) =>
       checkLength(name, report, namePrefix, "-etcd-clients", ": firewall rules are named after it"),
@@ -89,7 +90,7 @@ export const PLACEMENT = {
     default: "kubernetes",
     description: "Name of the subnet to create.",
     effect: "fixed",
-    like: GCE_NAME,
+    pattern: GCE_NAME,
     check: (name, report, { namePrefix }) => checkLength(name, report, namePrefix),
   }),
   subnetwork: text({
@@ -98,8 +99,8 @@ export const PLACEMENT = {
       "An existing subnet to use instead of creating a network. It may belong to a Shared VPC. subnetCidr must lie within its range.",
     effect: "fixed",
     // Also accept a full self link, as Pulumi outputs have it.
-    tidy: (link) => link.replace(/^https:\/\/[^/]+\/compute\/\w+\//, ""),
-    like: [
+    normalize: (link) => link.replace(/^https:\/\/[^/]+\/compute\/\w+\//, ""),
+    pattern: [
       /^(projects\/[^/]+\/regions\/[^/]+\/subnetworks\/[^/]+)?$/,
       "write projects/PROJECT/regions/REGION/subnetworks/NAME",
     ],
@@ -127,8 +128,8 @@ export const MACHINES = {
     description:
       "Machine type of all controllers. Its series determines the CPU architecture and the boot disk type.",
     effect: "vms",
-    tidy: lowerCase,
-    like: GCE_NAME,
+    normalize: lowerCase,
+    pattern: GCE_NAME,
     check: (machineType, report) => {
       const known = Object.keys(MACHINE_SERIES).join(", ");
       if (GCE_NAME[0].test(machineType) && !seriesOf(machineType))
@@ -142,7 +143,7 @@ export const MACHINES = {
     default: "projects/debian-cloud/global/images/family/debian-12",
     description: "Boot image or image family.",
     effect: "vms",
-    like: [IMAGE, "write projects/PROJECT/global/images/family/FAMILY, or …/images/NAME"],
+    pattern: [IMAGE, "write projects/PROJECT/global/images/family/FAMILY, or …/images/NAME"],
     check: (image, report, all) => {
       const { machineType, architecture } = all;
       const [, project = ""] = /projects\/([^/]+)\/global\/images\/family\//.exec(image) ?? [];
@@ -175,7 +176,8 @@ export const MACHINES = {
     check: (type, report, all) => {
       const { machineType } = all;
       const types = seriesOf(machineType)?.dataDiskTypes ?? DISK_TYPES;
-      if (!types.includes(type)) report(type, `machineType ${machineType} takes ${types.join(" or ")}`);
+      if (!types.includes(type))
+        report(type, `machineType ${machineType} supports only ${types.join(" or ")}`);
     },
   }),
   dataDiskSizeGb: integer({
@@ -190,7 +192,7 @@ export const MACHINES = {
     description:
       "Cloud KMS key that encrypts the boot and data disks (CMEK), instead of a Google-managed key.",
     effect: "disks",
-    like: [
+    pattern: [
       /^(projects\/[^/]+\/locations\/[^/]+\/keyRings\/[^/]+\/cryptoKeys\/[^/]+)?$/,
       "write projects/PROJECT/locations/REGION/keyRings/RING/cryptoKeys/KEY",
     ],
@@ -207,15 +209,15 @@ export const MACHINES = {
       "An existing service account for the VMs. By default, the program creates one that has no roles.",
     effect: "vms",
     // IAM policies put this prefix before an account.
-    tidy: (email) => email.replace(/^serviceAccount:/i, ""),
-    like: [/^([^@\s]+@[^@\s]+\.gserviceaccount\.com)?$/, "write NAME@PROJECT.iam.gserviceaccount.com"],
+    normalize: (email) => email.replace(/^serviceAccount:/i, ""),
+    pattern: [/^([^@\s]+@[^@\s]+\.gserviceaccount\.com)?$/, "write NAME@PROJECT.iam.gserviceaccount.com"],
   }),
   acceptDataLoss: text({
     default: "",
     description:
       "Confirms one change that deletes data disks. The error that refuses the change prints the value to set.",
     effect: "consent",
-    like: [/^([0-9a-f]{16})?$/, "write the 16 hex digits that the error message printed"],
+    pattern: [/^([0-9a-f]{16})?$/, "write the 16 hex digits that the error message printed"],
   }),
   labels: texts({
     default: {},

@@ -29,14 +29,16 @@ export const OWN_CA = {
 };
 
 function pemMap(
-  tidy: (pem: string) => string,
+  normalize: (pem: string) => string,
   about: Pick<Setting<PemByCa>, "description" | "effect" | "check">,
 ): Setting<PemByCa> {
   const is = (value: unknown): value is PemByCa =>
     isObject(value) && Object.values(value).every((pem) => typeof pem === "string");
   const read = (value: unknown) => {
     const map = parseJson(value);
-    return is(map) ? Object.fromEntries(Object.entries(map).map(([name, pem]) => [name, tidy(pem)])) : value;
+    return is(map)
+      ? Object.fromEntries(Object.entries(map).map(([name, pem]) => [name, normalize(pem)]))
+      : value;
   };
   const fix = "write a map from CA generations, such as ca-1, to PEM strings: docs/operate/own-ca.md";
   return { ...about, default: {}, fix, read, is };

@@ -14,7 +14,7 @@ export const RELEASE = {
     description: `etcd version, as MAJOR.MINOR.PATCH of ${supportedMinorsText()}. The default comes from Kubernetes The Hard Way and has known vulnerabilities; use ${recommendedReleases()}.`,
     effect: "upgrade",
     // etcd's Git tags have a leading `v`.
-    tidy: (version) => version.replace(/^v(?=\d)/i, ""),
+    normalize: (version) => version.replace(/^v(?=\d)/i, ""),
     check: checkVersion,
   }),
   etcdDownloadBaseUrl: text({
@@ -30,8 +30,8 @@ export const RELEASE = {
       "SHA-256 checksum of the release tarball. Needed only for a version that the program has no checksum for, or for your own build.",
     effect: "build",
     // Also accept a whole line of `sha256sum` output.
-    tidy: (sum) => lowerCase(sum).replace(/^sha256:\s*|(?<=^[0-9a-f]{64}) .*$/g, ""),
-    like: [/^([0-9a-f]{64})?$/, "write the tarball's sha256 as 64 lower-case hex digits"],
+    normalize: (sum) => lowerCase(sum).replace(/^sha256:\s*|(?<=^[0-9a-f]{64}) .*$/g, ""),
+    pattern: [/^([0-9a-f]{64})?$/, "write the tarball's sha256 as 64 lower-case hex digits"],
   }),
   quotaBackendBytes: integer({
     default: 2 * GIB,

@@ -47,7 +47,7 @@ function checkTags(tags: readonly string[], report: Report, all: Settings): void
     if (!/^[a-z]([-a-z0-9]{0,61}[a-z0-9])?$/.test(tag))
       report(
         tag,
-        "write up to 63 lowercase letters, digits and hyphens, with a letter first and no hyphen last",
+        "write up to 63 lowercase letters, digits and hyphens, starting with a letter and not ending with a hyphen",
       );
     else if (own.includes(tag)) report(tag, "the program sets this tag itself; remove it");
   }

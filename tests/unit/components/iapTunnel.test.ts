@@ -99,7 +99,7 @@ afterAll(() => {
 test("a VM that is not reached in time is reported with a fix, and its port is closed", async () => {
   const told = jest.spyOn(pulumi.log, "error").mockResolvedValue();
   fakeGcloud(REFUSED);
-  const dial = await way({ silentMs: 600_000, patienceMs: 300 });
+  const dial = await way({ idleTimeoutMs: 600_000, retryLimitMs: 300 });
   while (told.mock.calls.length === 0) await untilOver(dial());
   expect(told.mock.calls[0]?.[0]).toMatch(
     /^controller-0 cannot be reached through IAP \(press Ctrl-C to stop waiting\): .*add-iam-policy-binding p-1 .* \(ERROR: .*4033/,
@@ -135,7 +135,7 @@ test("a new connection closes the previous one, which the command plugin leaves 
 
 test("a tunnel that dies closes its connection", async () => {
   fakeGcloud(carrying());
-  const dead = (await way({ silentMs: 600_000, patienceMs: 600_000 }))();
+  const dead = (await way({ idleTimeoutMs: 600_000, retryLimitMs: 600_000 }))();
   await until(() => dead.text !== "");
   process.kill(Number.parseInt(ran()[0] ?? "", 10), "SIGTERM");
   await until(() => dead.isOver);
@@ -144,8 +144,8 @@ test("a tunnel that dies closes its connection", async () => {
 test("a tunnel that falls silent is killed, and its connection is closed", async () => {
   fakeGcloud(carrying());
   // On a busy machine the limit may pass before gcloud has started, so retry with a longer one.
-  for (let silentMs = 500; ; silentMs *= 2) {
-    const silent = (await way({ silentMs, patienceMs: 600_000 }))();
+  for (let idleTimeoutMs = 500; ; idleTimeoutMs *= 2) {
+    const silent = (await way({ idleTimeoutMs, retryLimitMs: 600_000 }))();
     await until(() => silent.text !== "" || silent.isOver);
     if (silent.text === "") continue;
     await until(() => silent.isOver && isGone(ran().at(-1)));

@@ -56,7 +56,7 @@ test.each([
   ],
   [
     { bootDiskSizeGb: "20" },
-    `image: got "${IMAGE}"; the image needs 30 GB, and bootDiskSizeGb is 20: raise bootDiskSizeGb`,
+    `image: got "${IMAGE}"; the image needs 30 GB, but bootDiskSizeGb is 20: raise bootDiskSizeGb`,
   ],
   [{ machineType: "n2-standard-8" }, 'machineType: got "n2-standard-8"; us-west1-a has no such type'],
   [{ machineType: "n2d-custom-4-8192" }, 'machineType: got "n2d-custom-4-8192"; us-west1-a has no such type'],
@@ -148,7 +148,7 @@ test("a failed lookup fails the run, and is not mistaken for a missing resource"
     );
   expect((await graphOf(plan, outputsOf(), failing)).exported).toBe("ended");
   expect(ended()[0]).toMatch(
-    /^This run cannot go on:\n.*nothing was touched: .*compute\.disks\.get is missing/,
+    /^This run cannot continue:\n.*nothing was touched: .*compute\.disks\.get is missing/,
   );
 });
 
@@ -180,13 +180,13 @@ test.each([
 ])("%s fails the run, and the error gives the fix", async (_what, cloud, words) => {
   await upAgain(cloud);
   expect(ended()).toEqual([
-    `${STOPPED_TITLE}\n${words}, and Pulumi's state does not know it; run \`pulumi up --refresh\`, which brings it back`,
+    `${STOPPED_TITLE}\n${words}, but Pulumi's state does not reflect that; run \`pulumi up --refresh\` to recreate it`,
   ]);
 });
 
 test("a VM that stays stopped, as when --target skips it, causes a warning", async () => {
   expect((await upAgain(off)).warnings).toContain(
-    "controller-1: its VM is still off; `pulumi up --refresh` starts it",
+    "controller-1: its VM is still stopped; run `pulumi up --refresh` to start it",
   );
   expect(ended()).toEqual([]);
 });

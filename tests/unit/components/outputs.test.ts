@@ -188,7 +188,7 @@ test("reports all invalid arguments at once, before any resource is registered",
     "3 problems in the settings; nothing was changed:",
     "  - zoned: got a value; there is no such setting; did you mean zones?",
     "  - region: got 5; write a string",
-    "  - controllerCount: got 4; use 1, 3, 5 or 7: an even number adds no tolerance",
+    "  - controllerCount: got 4; use 1, 3, 5 or 7: an even number adds no fault tolerance",
   ]);
   expect(graph.resources).toEqual([]);
 });
@@ -196,7 +196,7 @@ test("reports all invalid arguments at once, before any resource is registered",
 describe("a program's exports", () => {
   test("must include what the next run reads", () => {
     const message =
-      "the program exports no vmFingerprints of etcd, which its next run needs; export the cluster's outputs()";
+      "the program does not export the output vmFingerprints of the cluster etcd, which its next run needs; export the cluster's outputs()";
     const own = { vmFingerprints: {}, settings: { namePrefix: "dev" } };
     for (const exported of [
       undefined,

@@ -23,7 +23,7 @@ const move = (from: string, to: string, flag = "") =>
 test("a setting under the project's old name is refused, with the right key and the command that moves it", () => {
   expect(refusalOf("platform", { "etcd-on-gce:quotaBackendBytes": "4294967296" })).toBe(
     "1 problem in the settings; nothing was changed:\n" +
-      "  - etcd-on-gce:quotaBackendBytes: got a value; nothing reads it, since this project is called platform; " +
+      "  - etcd-on-gce:quotaBackendBytes: got a value; it would be ignored, because this project is called platform; " +
       `the right key is platform:quotaBackendBytes: ${move("etcd-on-gce:quotaBackendBytes", "platform:quotaBackendBytes")}`,
   );
 });
@@ -47,7 +47,7 @@ test("all misplaced settings are reported at once, together with their invalid v
 test.each([
   ["another former name, with a setting that is this program's alone", "platform", "infra:sshReach"],
 ])("%s is found", (_, name, key) => {
-  expect(refusalOf(name, { [key]: "{}" })).toContain(`${key}: got a value; nothing reads it`);
+  expect(refusalOf(name, { [key]: "{}" })).toContain(`${key}: got a value; it would be ignored`);
 });
 
 test("every key is reported in a namespace that clearly holds this program's settings", () => {

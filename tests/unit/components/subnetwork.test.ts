@@ -31,7 +31,7 @@ test("the controllers' range must lie inside the subnet's range", async () => {
   await withRange("10.9.0.0/16");
   expect(endRun).toHaveBeenCalledWith(
     expect.stringContaining(
-      "its range is 10.9.0.0/16, and subnetCidr is 10.8.1.0/24: set subnetCidr to a range inside it",
+      "its range is 10.9.0.0/16, but subnetCidr is 10.8.1.0/24: set subnetCidr to a range inside it",
     ),
   );
 });

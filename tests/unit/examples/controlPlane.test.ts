@@ -142,7 +142,7 @@ test.each([
 
 test("an etcd stack with another contract version is refused before anything is registered", async () => {
   await expect(build({}, { ...ETCD_OUTPUTS, contractVersion: 2 })).rejects.toThrow(
-    /^stack organization\/etcd-on-gce\/test: contractVersion: got 2; this reader knows 1\. /,
+    /^stack organization\/etcd-on-gce\/test: contractVersion: got 2; this reader supports only 1\. /,
   );
 });
 

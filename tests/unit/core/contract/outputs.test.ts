@@ -62,8 +62,8 @@ test.each([
 ])("contract version %j is refused before anything else", (contractVersion, shown) => {
   expect(() => validateOutputs({ contractVersion, memberList: 5 })).toThrow(
     new Error(
-      `contractVersion: got ${shown}; this reader knows 1. ` +
-        "Use the reader of the same release as the etcd stack, or run `pulumi up` on the etcd stack.",
+      `contractVersion: got ${shown}; this reader supports only 1. ` +
+        "Use the reader from the same release as the etcd stack, or run `pulumi up` on the etcd stack.",
     ),
   );
 });

@@ -17,7 +17,7 @@ test("a leaf with more than twice its early-renewal window left gets no warning"
 test("a leaf with less time left gets a warning that says when an up will renew it", () => {
   expect(warning("controller-0", 1439.5)).toBe(
     "certificate controller-0 expires in 1439 hours, at 2030-03-01T23:30:00.000Z; " +
-      "a `pulumi up` from 2030-01-30T23:30:00.000Z on renews it without a restart",
+      "run `pulumi up` after 2030-01-30T23:30:00.000Z to renew it without a restart",
   );
 });
 
@@ -33,8 +33,8 @@ test("a CA that outlives a leaf signed today gets no warning", () => {
 
 test("a CA that expires sooner gets a warning to replace it", () => {
   expect(warning("ca-2", 8759)).toBe(
-    "CA generation 2 expires in 8759 hours, at 2030-12-31T23:00:00.000Z: less than certValidityHours (8760). " +
-      "Replace it: docs/operate/rotate-ca.md",
+    "CA generation 2 expires in 8759 hours, at 2030-12-31T23:00:00.000Z, so it has less than certValidityHours (8760) left. " +
+      "Rotate it: docs/operate/rotate-ca.md",
   );
   expect(warning("ca-2", 0)).toMatch(/^CA generation 2 has expired, /);
 });

@@ -50,5 +50,5 @@ test("a leftover acceptDataLoss does not allow a later change to the same disks"
 test("replacing the only disk is reported as losing all data, even if members are being added", () => {
   const one = { "controller-0": DISK };
   const other = { ...three(), "controller-0": { ...DISK, type: "pd-balanced" } };
-  expect(dataLossProblem(one, other, "")).toMatch(/all data of the cluster is deleted/);
+  expect(dataLossProblem(one, other, "")).toMatch(/all of the cluster's data is deleted/);
 });

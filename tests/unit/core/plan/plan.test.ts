@@ -77,7 +77,7 @@ test("the plan lists the data disks that are replaced", () => {
 test("the plan lists VMs that differ from the settings, even if no setting changed", () => {
   expect(planOf(halfDone(), settingsOf()).changes).toEqual([
     "VMs and data disks change in this order: controller-1",
-    "controller-1: its VM is off; this run starts it",
+    "controller-1: its VM is stopped, and will be started",
   ]);
 });
 
@@ -96,7 +96,7 @@ test("the settings recorded for the next run contain no password", () => {
 test("a release that can lose writes is refused for a single member, unless the cluster already has only one", () => {
   const single = (etcdVersion: string) => ({ controllerCount: "1", etcdVersion });
   const problem =
-    'etcdVersion: got "3.5.4"; a single member can lose acknowledged writes with it: use 3.5.5 or later, or controllerCount 3';
+    'etcdVersion: got "3.5.4"; a single member can lose acknowledged writes on this version: use 3.5.5 or later, or set controllerCount to 3';
   expect(planOf(NOTHING, settingsOf(single("3.5.4"))).refusals).toEqual([problem]);
   expect(planOf(NOTHING, settingsOf(single("3.5.5"))).refusals).toEqual([]);
   expect(
@@ -122,7 +122,7 @@ test.each<[string, Raw, Raw, string]>([
     "a way back that etcd does not have",
     { etcdVersion: "3.5.33" },
     { etcdVersion: "3.4.27" },
-    "etcd cannot be downgraded from 3.5; leave it",
+    "etcd cannot be downgraded from 3.5; keep the current version",
   ],
   [
     "a way back to too old a patch",
@@ -206,7 +206,7 @@ test("a stopped VM is started, and the plan says so", () => {
     "controller-1": { vm: vm && { ...vm, isStopped: true } },
   });
   expect(planOf(observed, settingsOf())).toMatchObject({
-    changes: ["controller-1: its VM is off; this run starts it"],
+    changes: ["controller-1: its VM is stopped, and will be started"],
   });
 });
 

@@ -8,7 +8,7 @@ test("a new restoreFrom is restored, and the plan says what is lost", () => {
   const plan = planOf(runningCluster(), settingsOf({ restoreFrom: backup("3.4.10") }));
   expect(plan).toMatchObject({ refusals: [], restores: backup("3.4.10") });
   expect(restoreLine(plan.restores)).toBe(
-    "all data goes back to 2026-01-31 12:00 UTC: every write since then is lost",
+    "all data is rolled back to 2026-01-31 12:00 UTC: every write since then is lost",
   );
 });
 
@@ -52,7 +52,7 @@ test.each([
     expect(refusals("3.4.27")).toEqual([]);
     expect(refusals("3.5.33")).toEqual([
       expect.stringContaining(
-        "the data of an etcd 3.4, and etcdVersion is 3.5.33; set that to a release of 3.4",
+        "a backup from etcd 3.4, but etcdVersion is 3.5.33; set etcdVersion to a release of 3.4",
       ),
     ]);
   },

@@ -80,7 +80,7 @@ const CHANGES: Readonly<Record<keyof SettingValues, Case>> = {
   },
   caCertificates: {
     to: { caTrusted: "[1,2]", caCertificates: JSON.stringify({ "ca-2": CA.cert }) },
-    says: "a new generation comes in by a rotation",
+    says: "a new generation is added through a CA rotation",
   },
   caPrivateKeys: {
     to: { caTrusted: "[1,2]", ...ownCaSettings({ "ca-2": CA }) },

@@ -4,7 +4,7 @@ const RANGE = "write an IPv4 range such as 10.240.0.0/24, with zero host bits";
 const WORLD = "use only the range that needs access, /8 or narrower";
 const NO_RANGE = "write the ranges from which Pulumi or the bastion connects";
 const EXTERNAL =
-  'sshReach "external" connects to public addresses, and this is the range of IAP; write the address of the machine that runs Pulumi';
+  'sshReach "external" connects to public addresses, but this is the IAP range; write the address of the machine that runs Pulumi';
 
 type Case = [raw: Record<string, string>, lines: string[]];
 
@@ -31,7 +31,7 @@ const BAD: Case[] = [
   ...["203.0.113.0/24", "35.235.240.0/21"].map(
     (v): Case => [
       { sshReach: "iap", sshSourceRanges: JSON.stringify([v]) },
-      [`sshSourceRanges: got ["${v}"]; sshReach "iap" comes from 35.235.240.0/20; add it`],
+      [`sshSourceRanges: got ["${v}"]; sshReach "iap" connects from 35.235.240.0/20; add it`],
     ],
   ),
   ...["0", "-1", "201"].map(

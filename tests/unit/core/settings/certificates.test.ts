@@ -3,7 +3,7 @@ import { problemsOf } from "./problemsOf";
 const ALGORITHM = "use ECDSA (P-256) or RSA (2048 bits)";
 const GENERATIONS = "trust one CA generation, or two while rotating";
 const NUMBERS = "write distinct whole numbers, 1 or higher";
-const RENEWAL = "less than certValidityHours, or every up would renew";
+const RENEWAL = "less than certValidityHours, or every up would renew the certificates";
 
 const many = (setting: string, values: readonly string[], fix: string) =>
   values.map((v): [Record<string, string>, string[]] => [

@@ -3,7 +3,7 @@ import { parseSettings } from "./parsed";
 import { problemsOf } from "./problemsOf";
 
 const GCE_NAME = "write a GCE name: lower case, digits and hyphens";
-const COUNT = "use 1, 3, 5 or 7: an even number adds no tolerance";
+const COUNT = "use 1, 3, 5 or 7: an even number adds no fault tolerance";
 const ZONES = "write zones of region us-west1, such as us-west1-a";
 const IMAGE = "write projects/PROJECT/global/images/family/FAMILY, or …/images/NAME";
 const DISK = "etcd needs fast fsync; use one of pd-ssd, pd-balanced, hyperdisk-balanced";
@@ -42,7 +42,11 @@ const BAD: [setting: string, raw: string, line: string][] = [
     "projects/p/regions/us-east1/subnetworks/s",
     'subnetwork: got "projects/p/regions/us-east1/subnetworks/s"; the cluster\'s region is us-west1: use a subnet there',
   ],
-  ["namePrefix", "0a", 'namePrefix: got "0a"; write 1 to 14 letters, digits and hyphens, a letter first'],
+  [
+    "namePrefix",
+    "0a",
+    'namePrefix: got "0a"; write 1 to 14 letters, digits and hyphens, starting with a letter',
+  ],
   ["subnetName", "a".repeat(64), `subnetName: got "${"a".repeat(64)}"; ${GCE_NAME}`],
   ...[
     "",
@@ -65,7 +69,7 @@ const BAD: [setting: string, raw: string, line: string][] = [
   [
     "dataDiskType",
     "hyperdisk-balanced",
-    'dataDiskType: got "hyperdisk-balanced"; machineType e2-standard-2 takes pd-ssd or pd-balanced',
+    'dataDiskType: got "hyperdisk-balanced"; machineType e2-standard-2 supports only pd-ssd or pd-balanced',
   ],
   ...["my-key", "projects/p/locations/l/keyRings/r/cryptoKeys/k/cryptoKeyVersions/1"].map(
     (key): [string, string, string] => ["diskKmsKey", key, `diskKmsKey: got "${key}"; ${KMS}`],
@@ -154,7 +158,7 @@ test.each([
 
 test("a series that supports only Hyperdisk needs a Hyperdisk data disk", () => {
   expect(problemsOf({ machineType: "c4-standard-2" })).toEqual([
-    'dataDiskType: got "pd-ssd"; machineType c4-standard-2 takes hyperdisk-balanced',
+    'dataDiskType: got "pd-ssd"; machineType c4-standard-2 supports only hyperdisk-balanced',
   ]);
 });
 

@@ -37,7 +37,7 @@ test.each([
   [
     "a CA for servers only",
     issue(root, { extensions: [...CA_EXTENSIONS, "extendedKeyUsage=serverAuth"] }),
-    "may not sign for both servers and clients",
+    "is not allowed to sign for both servers and clients",
   ],
   ["a chain", { ...ca, cert: ca.cert + root.cert }, "it is a chain"],
   ["a file name", { ...ca, cert: "ca.pem" }, "write one certificate in PEM format"],

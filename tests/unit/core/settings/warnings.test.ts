@@ -9,14 +9,14 @@ const BYPASS = "etcd's role-based access control can be bypassed";
 
 /** Each defect, with the last release that has it and the first that does not. */
 test.each([
-  ["a defragmentation while a member catches up can damage its data", "3.4.37", "3.4.38"],
-  ["a defragmentation while a member catches up can damage its data", "3.5.22", "3.5.23"],
-  ["a defragmentation while a member catches up can damage its data", "3.6.4", "3.6.5"],
-  ["a crash during a defragmentation can make a member's data differ", "3.5.5", "3.5.6"],
-  ["revisions can go back after a crash during a compaction", "3.4.31", "3.4.32"],
-  ["revisions can go back after a crash during a compaction", "3.5.13", "3.5.14"],
+  ["defragmentation can corrupt the data of a member that is catching up", "3.4.37", "3.4.38"],
+  ["defragmentation can corrupt the data of a member that is catching up", "3.5.22", "3.5.23"],
+  ["defragmentation can corrupt the data of a member that is catching up", "3.6.4", "3.6.5"],
+  ["a crash during defragmentation can leave a member's data inconsistent", "3.5.5", "3.5.6"],
+  ["the revision can decrease after a crash during compaction", "3.4.31", "3.4.32"],
+  ["the revision can decrease after a crash during compaction", "3.5.13", "3.5.14"],
   ["a learner that never started can be promoted", "3.5.6", "3.5.7"],
-  ["a member may not start again after another one was replaced", "3.6.3", "3.6.4"],
+  ["a member can fail to restart after another member was replaced", "3.6.3", "3.6.4"],
   ["a read can be stale after a member's process was paused", "3.5.27", "3.5.28"],
   [
     `${BYPASS} in several APIs and in nested transactions (CVE-2026-33413, CVE-2026-33343)`,
@@ -33,7 +33,7 @@ test.each([
 
 test("the warning names the worst defect, and the page that lists the others", () => {
   expect(warningsAt("3.4.10")).toEqual([
-    "etcdVersion 3.4.10 has known defects: a defragmentation while a member catches up can damage its data " +
+    "etcdVersion 3.4.10 has known defects: defragmentation can corrupt the data of a member that is catching up " +
       "(fixed in 3.4.38), and 11 more in docs/operate/upgrade.md. Plan the upgrade to 3.5.33 or 3.6.14.",
   ]);
 });
