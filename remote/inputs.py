@@ -136,5 +136,5 @@ def read(kind: Type[Input], document: str) -> Input:
     sent = {name: type(value).__name__ for name, value in values.items()}
     known = {field.name: getattr(field.type, "__name__") for field in fields(kind)}
     if sent != known:
-        raise Refusal("OPTIONS_MISMATCH", f"the phase was sent {sent}, and takes {known}")
+        raise Refusal("OPTIONS_MISMATCH", f"the phase received {sent}, but expects {known}")
     return kind(**values)

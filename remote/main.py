@@ -87,9 +87,9 @@ def refusal_for(error: Exception) -> Refusal:
     if isinstance(error, NoMemberList):
         return error.refusal
     if isinstance(error, OSError) and error.errno in (errno.ENOSPC, errno.EDQUOT):
-        fix = "look at df -h and df -hi, and free some space"
+        fix = "check 'df -h' and 'df -hi', and free some space"
         return Refusal("DISK_FULL", f"a file could not be written: {error}", fix)
     if not isinstance(error, (Unknown, OSError)):
         log_output(traceback.format_exc())
-    what = f"a check was interrupted, and the phase ended there: {error}"
+    what = f"the phase stopped because a check could not be completed: {error}"
     return Refusal("CHECK_INTERRUPTED", what, "Run 'pulumi up' again")

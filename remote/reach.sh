@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Runs on the bastion, as its user: waits until a VM shows the host key that every connection pins. The command plugin
-# has one stream through a bastion for each dial, and the first key of a new VM, its guest agent's, would end it.
+# Runs on the bastion as the SSH user, and waits until a VM presents its pinned host key. A new VM first presents a key
+# that its guest agent generated. The command plugin opens only one stream through the bastion per dial, so a handshake
+# that fails on that key would close the stream that its retries need.
 set -euo pipefail
 
 die() {
@@ -9,7 +10,7 @@ die() {
 }
 
 main() {
-  local name='' ip='' host_key='' limit='' said
+  local name='' ip='' host_key='' limit='' output
   while (($# > 1)); do
     case $1 in
       --name) name=$2 ;;
@@ -20,11 +21,11 @@ main() {
     shift 2
   done
   command -v ssh-keyscan >/dev/null || die TOOL_MISSING "the bastion has no ssh-keyscan; install openssh-client there"
-  until said=$(ssh-keyscan -T 5 -t ed25519 "$ip" 2>&1 </dev/null) && grep -qF "$host_key" <<<"$said"; do
-    # Whoever answers there may have written anything.
-    said=${said//[^[:print:]]/ }
+  until output=$(ssh-keyscan -T 5 -t ed25519 "$ip" 2>&1 </dev/null) && grep -qF "$host_key" <<<"$output"; do
+    # The answer is untrusted, so remove control characters before printing it.
+    output=${output//[^[:print:]]/ }
     ((SECONDS < limit)) ||
-      die VM_NOT_REACHED "$name does not show its pinned host key at port 22 of $ip after $limit s; ssh-keyscan says: ${said:0:300}"
+      die VM_NOT_REACHED "$name did not present its pinned host key on port 22 of $ip within $limit s; ssh-keyscan says: ${output:0:300}"
     sleep 1
   done
 }

@@ -1,8 +1,9 @@
 #!/bin/bash -p
-# Runs as root before every start of etcd, with the variables of etcd's own environment files: none of them may be a
-# way to run something, so bash is started with -p. A member without a WAL may start only on a one-shot permit:
-# an empty data dir that starts on its own either creates a second cluster or comes back under its old ID
-# having forgotten its votes. systemd reads its exit status: 1 refuses the start for good, 255 for a moment.
+# Runs as root before every start of etcd. A member without a WAL may only start with a one-time permit. Otherwise it
+# would either create a second cluster, or come back under its old ID having forgotten its votes.
+#
+# Exit code 1 refuses the start permanently, and 255 makes systemd retry. The script inherits the variables from etcd's
+# environment files, so bash runs with -p to keep them from injecting code.
 set -Eeuo pipefail
 trap 'exit 255' ERR
 unset LD_PRELOAD LD_LIBRARY_PATH LD_AUDIT GCONV_PATH LOCPATH
@@ -12,14 +13,14 @@ PERMIT=/var/lib/etcd-node/start-permit.env
 
 log() { printf 'etcd-node: %s: start-guard: %s\n' "${HOSTNAME%%.*}" "$1" >&2; }
 
-# True for one word of a state and one initial cluster, of characters that neither systemd nor bash reads as more:
-# systemd takes a carriage return for a line's end, and the text after it for another variable.
-is_plain() {
+# True if the text is exactly one cluster state and one initial cluster, with no character that is special to systemd or
+# bash. For example, systemd treats a carriage return as a line break, so the text after it could set another variable.
+is_valid_permit() {
   local LC_ALL=C state='^INITIAL_CLUSTER_STATE=(new|existing)' cluster='INITIAL_CLUSTER=[A-Za-z0-9._=:/,-]+$'
   [[ $1 =~ $state$'\n'$cluster ]]
 }
 
-# Of what only a restart changes; remote/host/config.py has the same.
+# Hashes everything that only a restart can change. remote/host/config.py computes the same hash.
 fingerprint() {
   local binary
   binary=$(readlink -f /usr/local/bin/etcd)
@@ -38,18 +39,18 @@ main() {
     exit 255
   fi
   if [[ -e $DATA_DIR/member/restored-for ]]; then
-    log "ERROR RESTORE_UNFINISHED: this is a backup's data, and the others may not have it yet. Finish the restore by 'pulumi up', or abort it: docs/operate/restore.md"
+    log "ERROR RESTORE_UNFINISHED: this data was restored from a backup, and the other members may not have it yet. Finish the restore with 'pulumi up', or abort it: docs/operate/restore.md"
     exit 1
   elif compgen -G "$DATA_DIR/member/wal/*.wal" >/dev/null; then
     rm -f "$PERMIT"
   elif [[ ! -f $PERMIT ]]; then
-    log "ERROR NO_DATA: no WAL in $DATA_DIR and no permit: the data is gone. Let it join again by 'pulumi up' with --replace of its converge command: docs/operate/replace-member.md"
+    log "ERROR NO_DATA: no WAL in $DATA_DIR and no permit: the data is gone. To rejoin, run 'pulumi up --replace' on this member's converge command: docs/operate/replace-member.md"
     exit 1
-  elif ! is_plain "$(<"$PERMIT")"; then
-    log "ERROR PERMIT_INVALID: the permit in $PERMIT is not plain; remove it and run 'pulumi up'"
+  elif ! is_valid_permit "$(<"$PERMIT")"; then
+    log "ERROR PERMIT_INVALID: the permit in $PERMIT is malformed; remove it and run 'pulumi up'"
     exit 1
   else
-    # Gone before it is used: a start that dies now needs a new permit, never an old one twice.
+    # Consume the permit before etcd starts, so that it cannot be used a second time if this start fails.
     mv -f "$PERMIT" "$RUN_DIR/start.env"
     sync "${PERMIT%/*}"
     chmod 0644 "$RUN_DIR/start.env"

@@ -115,22 +115,22 @@ def save_and_upload(node: Backup) -> str:
     """Returns the backup's address."""
     version = running_version(LOCAL)
     if not version or not self_is_healthy():
-        raise Refusal("SELF_UNHEALTHY", "this member has no quorum, so its data may be old, and no backup was made")
+        raise Refusal("SELF_UNHEALTHY", "this member has no quorum, so its data may be stale; no backup was made")
     size_mib = database_size(LOCAL) // MIB + 1
     need, free = 2 * size_mib + SPARE_MIB, free_mib(SCRATCH)
     if free < need:
-        what = f"a backup needs {need} MiB on the boot disk for a moment, and {free} MiB are free"
+        what = f"a backup needs {need} MiB of temporary space on the boot disk, but only {free} MiB are free"
         raise Refusal("BOOT_DISK_FULL", what, "free some space or raise bootDiskSizeGb")
     with tempfile.TemporaryDirectory(prefix="etcd-backup-", dir=SCRATCH) as scratch:
         if size_mib >= THROTTLE_FROM_MIB:
             continue_throttled(Path(scratch))
         file = Path(scratch) / f"{stamp()}-{node.name}-{version}.db"
         if not fetch_snapshot(LOCAL, file):
-            fix = "for 'permission denied' in the journal, see docs/operate/troubleshooting.md#authentication"
-            raise Refusal("SNAPSHOT_FAILED", "etcd gave no snapshot, so no backup was made", fix)
+            fix = "if the journal says 'permission denied', see docs/operate/troubleshooting.md#authentication"
+            raise Refusal("SNAPSHOT_FAILED", "etcd did not return a snapshot, so no backup was made", fix)
         log("restoring the snapshot as a test")
         if not restore_snapshot(version, file, Path(scratch) / "trial"):
-            raise Refusal("BACKUP_DAMAGED", "the snapshot cannot be restored, and was not sent", "the journal says why")
+            raise Refusal("BACKUP_DAMAGED", "the snapshot cannot be restored, and was not uploaded", "see the journal")
         address = f"gs://{node.bucket}/{file.name}"
         log("uploading the snapshot")
         upload(file, address)

@@ -29,7 +29,7 @@ def make_first_backup(name: str) -> None:
 def try_bucket(name: str, bucket: str, wait_s: int) -> None:
     log(f"making the first backup to gs://{bucket}")
     # `start` would only wait for a backup to the previous bucket that is still running.
-    run("systemctl", "restart", SERVICE_NAME, limit_s=wait_s)
+    run("systemctl", "restart", SERVICE_NAME, timeout_s=wait_s)
     if has_good_backup(bucket):
         log("the first backup succeeded")
     elif is_running():

@@ -21,7 +21,7 @@ from host.clock import Progress, wait_until
 from host.files import clear, free_mib
 from host.log import log, log_output
 from host.paths import DECLARED, DISK_MOUNT, RELEASES
-from host.process import LONGEST_OUTPUT, run, succeeds, without_proxy
+from host.process import MAX_OUTPUT_BYTES, run, succeeds, without_proxy
 
 SNAPSHOTS = DISK_MOUNT / "snapshots"
 KEEP_SNAPSHOTS = 2
@@ -58,7 +58,7 @@ def disk_space_blockers(count: int, what: str, endpoints: Iterable[str]) -> Bloc
         except Unanswered:
             yield Refusal(
                 "MEMBER_UNHEALTHY",
-                f"{endpoint} does not say how large its database is, so it is unknown whether the data disk can hold a copy",
+                f"{endpoint} did not report its database size, so it is unknown whether the data disk can hold a copy",
             )
             return
     need = count * max(sizes) + SPARE_MIB
@@ -67,7 +67,7 @@ def disk_space_blockers(count: int, what: str, endpoints: Iterable[str]) -> Bloc
         yield Refusal(
             "DATA_DISK_FULL",
             f"the data disk has {free} MiB free, and {what} {need} MiB",
-            f"remove {DISK_MOUNT}/archive-* or snapshots that are not needed any more, or raise dataDiskSizeGb",
+            f"remove {DISK_MOUNT}/archive-* directories or snapshots that you no longer need, or raise dataDiskSizeGb",
         )
 
 
@@ -90,10 +90,10 @@ def fetch_snapshot(endpoint: str, file: Path) -> bool:
             size = part.stat().st_size
         return Progress(size, f"{size // MIB} MiB so far")
 
-    with tempfile.TemporaryFile("w+", errors="replace") as words:
+    with tempfile.TemporaryFile("w+", errors="replace") as output:
         call = [*command(endpoint, limit="3600s"), "snapshot", "save", str(file)]
         process = subprocess.Popen(
-            call, stdin=subprocess.DEVNULL, stdout=words, stderr=subprocess.STDOUT, env=without_proxy()
+            call, stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT, env=without_proxy()
         )
 
         def has_ended() -> bool:
@@ -105,8 +105,8 @@ def fetch_snapshot(endpoint: str, file: Path) -> bool:
             process.kill()
             process.wait()
             clear(part)
-        words.seek(0)
-        log_output(words.read(LONGEST_OUTPUT))
+        output.seek(0)
+        log_output(output.read(MAX_OUTPUT_BYTES))
     return file.exists()
 
 
@@ -129,7 +129,7 @@ class SnapshotStatus(NamedTuple):
 
 def status_of(version: str, file: Path) -> Optional[SnapshotStatus]:
     """Checks the structure of a snapshot or database file, and returns None if it is damaged."""
-    status, output = run(*snapshot_tool(version), "status", str(file), "--write-out=json", limit_s=600, errors=True)
+    status, output = run(*snapshot_tool(version), "status", str(file), "--write-out=json", timeout_s=600, errors=True)
     # Some releases log to stderr before they print the result.
     for line in output.splitlines() if status == 0 else []:
         with suppress(ValueError, LookupError, TypeError):
@@ -143,13 +143,13 @@ def can_bump_revision(version: str) -> bool:
     """A call that fails is an error: a member that skipped the bump would start at a different revision than the rest."""
     status, usage = run(*snapshot_tool(version), "restore", "--help", errors=True)
     if status != 0:
-        raise Unanswered(f"the restore tool of etcd {version} does not run: {usage[:300]}")
+        raise Unanswered(f"the restore tool of etcd {version} failed to run: {usage[:300]}")
     return "--bump-revision" in usage
 
 
 def restore_snapshot(version: str, file: Path, directory: Path, *flags: str) -> bool:
     """Runs the release's own tool, which verifies the SHA-256 at the end of a snapshot."""
-    return succeeds(*snapshot_tool(version), "restore", str(file), f"--data-dir={directory}", *flags, limit_s=3000)
+    return succeeds(*snapshot_tool(version), "restore", str(file), f"--data-dir={directory}", *flags, timeout_s=3000)
 
 
 def save_snapshot(endpoint: str) -> None:
@@ -160,25 +160,25 @@ def save_snapshot(endpoint: str) -> None:
         part.unlink()
     file = SNAPSHOTS / f"{stamp()}.db"
     if not fetch_snapshot(endpoint, file):
-        words = f"no snapshot of {endpoint} could be saved to {file}, for the reason above, so nothing was changed"
+        what = f"no snapshot of {endpoint} could be saved to {file}, for the reason above, so nothing was changed"
         free = free_mib(DISK_MOUNT)
-        raise Refusal("SNAPSHOT_FAILED", words, f"is there space on the data disk? ({free}M free)")
+        raise Refusal("SNAPSHOT_FAILED", what, f"is there space on the data disk? ({free}M free)")
     if not is_complete_snapshot(file):
         # Otherwise it would count as one of the newest.
         file.unlink()
         raise Refusal("SNAPSHOT_FAILED", f"the snapshot {file} is incomplete; nothing was changed")
     log(f"saved a snapshot to {file}")
     if NEWEST_BACKUP.exists():
-        send_copy(file, running_version(endpoint))
+        upload_copy(file, running_version(endpoint))
     for old in all_but_newest(KEEP_SNAPSHOTS, SNAPSHOTS, f"{STAMP}.db"):
         old.unlink()
 
 
-def send_copy(file: Path, version: str) -> None:
+def upload_copy(file: Path, version: str) -> None:
     """Uploads the snapshot without retries: the copy on the data disk is enough, and a repair may be waiting."""
     address = f"gs://{NEWEST_BACKUP.read_text()}/{file.stem}-{socket.gethostname().split('.')[0]}-{version}.db"
     try:
         upload(file, address, attempts=1)
-        log(f"sent it to {address}")
+        log(f"uploaded the snapshot to {address}")
     except (Refusal, Unknown) as error:
         log(f"the snapshot was not uploaded, and exists only on this controller: {error}")

@@ -87,7 +87,9 @@ def download(address: str, file: Path, if_missing: str) -> None:
                     received.update(block)
                     target.write(block)
             if response.length:
-                raise TransientError("STORAGE_UNREACHABLE", f"{address} ended in the middle", "run 'pulumi up' again")
+                raise TransientError(
+                    "STORAGE_UNREACHABLE", f"the download of {address} was cut short", "run 'pulumi up' again"
+                )
             # An object that gcloud uploaded in parallel parts has no MD5.
             stored = re.search(r"md5=([^,\s]+)", response.getheader("X-Goog-Hash", ""))
         if stored and stored[1] != base64.b64encode(received.digest()).decode():
@@ -160,7 +162,7 @@ def read_block(response: HTTPResponse, address: str) -> bytes:
 
 def unreachable(address: str, error: Exception) -> TransientError:
     fix = "check the VM's firewall rules, and that its subnet has Private Google Access or Cloud NAT"
-    return TransientError("STORAGE_UNREACHABLE", f"{HOST} gave no answer for {address}: {error!r}", fix)
+    return TransientError("STORAGE_UNREACHABLE", f"{HOST} did not answer the request for {address}: {error!r}", fix)
 
 
 def refusal_for(response: HTTPResponse, address: str, role: str) -> Refusal:
@@ -168,14 +170,14 @@ def refusal_for(response: HTTPResponse, address: str, role: str) -> Refusal:
     status, message = response.status, error_message(response)
     if status == 400 and "MD5" in message:
         return TransientError("BACKUP_DAMAGED", f"{address} was damaged in transit and was not stored: {message}")
-    what, fix = f"Cloud Storage refuses {address}: {status} {message}", ""
+    what, fix = f"Cloud Storage rejected the request for {address}: {status} {message}", ""
     if status in (408, 429) or status >= 500:
         return TransientError("STORAGE_REFUSED", what)
     if status == 412:
         return AlreadyExists("STORAGE_REFUSED", what)
     if status == 403:
         member = f"serviceAccount:{required_metadata(f'{ACCOUNT}/email', 'service account')[:200]}"
-        fix = f"To grant it: gcloud storage buckets add-iam-policy-binding gs://{parts_of(address)[0]} --role=roles/storage.{role} --member={member}"
+        fix = f"To grant access: gcloud storage buckets add-iam-policy-binding gs://{parts_of(address)[0]} --role=roles/storage.{role} --member={member}"
     if status == 404:
         return NotFound("STORAGE_REFUSED", what)
     return Refusal("STORAGE_REFUSED", what, fix)

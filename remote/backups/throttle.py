@@ -18,7 +18,7 @@ SLICE_S = 0.002
 # The backup gets one part in PAUSE_RATIO + 1 of the time.
 PAUSE_RATIO = 3
 # A huge database on a slow disk finishes at full speed rather than run into the unit's timeout.
-LONGEST_THROTTLE_S = 25 * 60
+MAX_THROTTLE_S = 25 * 60
 
 
 def continue_throttled(directory: Path) -> None:
@@ -41,7 +41,7 @@ def continue_throttled(directory: Path) -> None:
 
 def throttle(child: int, directory: Path) -> None:
     """Leaves the child unreaped, so that its process group exists for as long as it is signalled."""
-    end = time.monotonic() + LONGEST_THROTTLE_S
+    end = time.monotonic() + MAX_THROTTLE_S
     flushed: dict[str, int] = {}
     while time.monotonic() < end and not os.waitid(os.P_PID, child, os.WEXITED | os.WNOHANG | os.WNOWAIT):
         time.sleep(SLICE_S)

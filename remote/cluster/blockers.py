@@ -4,6 +4,7 @@ from contextlib import suppress
 from typing import Iterable, Iterator, Optional, Sequence
 
 from cluster.etcd import LOCAL, Member, accepts_tcp, alarms, ask_all, client_url, is_healthy, known_members, status
+from cluster.stop_rule import alarm_blockers
 from errors import NoMemberList, Refusal, Unanswered, Unknown, or_default
 from host.log import log, log_output
 from host.systemd import is_down
@@ -49,7 +50,7 @@ def peer_url_blockers(declared: Declared, members: Sequence[Member]) -> Blockers
             if member.id == own or own is None and member.name == name:
                 yield Refusal(
                     "PEER_URL_CHANGED",
-                    f"the cluster lists {name} with the peer URL {member.peer_url}, and the settings have {url}",
+                    f"the cluster lists {name} with the peer URL {member.peer_url}, but the settings have {url}",
                     f"run 'etcdctl member update {member.id:x} --peer-urls={url}' on a controller",
                 )
 
@@ -68,7 +69,7 @@ def alarm_lines(declared: Declared) -> list[str]:
         if accepts_tcp(endpoint):
             with suppress(Unanswered):
                 return alarms(endpoint)
-    raise Unanswered("no member says whether an alarm is raised")
+    raise Unanswered("no member reported its alarms")
 
 
 def restore_blockers(declared: Declared) -> Blockers:
@@ -79,60 +80,52 @@ def restore_blockers(declared: Declared) -> Blockers:
     for endpoint in reachable(declared.endpoints) or ([] if is_down() else [LOCAL]):
         yield Refusal(
             "ETCD_RUNS",
-            f"etcd runs at {endpoint}, and a restore would cost it every write since the backup",
+            f"etcd is running at {endpoint}, and a restore would discard every write since the backup",
             "run 'sudo systemctl disable --now etcd' on every controller, or abort the restore: docs/operate/restore.md",
         )
 
 
-def alarm_blockers(declared: Declared, but: str = "") -> Blockers:
-    try:
-        lines = [line for line in alarm_lines(declared) if not but or f" alarm:{but} " not in f"{line} "]
-    except Unanswered as error:
-        yield Refusal("NO_QUORUM", str(error))
-        return
-    if lines:
-        yield Refusal(
-            "ALARM_RAISED", f"an alarm is raised: {' '.join(lines)[:500]}", "see docs/operate/troubleshooting.md"
-        )
+def alarm_blockers_except_nospace(declared: Declared) -> Blockers:
+    return alarm_blockers(lambda: alarm_lines(declared), ignores_nospace=True)
 
 
-def refuse_lasting_alarm(declared: Declared) -> None:
+def refuse_persistent_alarm(declared: Declared) -> None:
     """
     Fails on any alarm but NOSPACE. From 3.5 on, etcdctl reports members as unhealthy during an alarm, so call this
     before waiting for them to become healthy.
     """
-    for reason in alarm_blockers(declared, but="NOSPACE"):
+    for reason in alarm_blockers_except_nospace(declared):
         if reason.code == "ALARM_RAISED":
-            raise Refusal(reason.code, reason.what, f"{reason.fix}. It is not cleared by itself")
+            raise Refusal(reason.code, reason.what, f"{reason.fix}. It will not clear by itself")
 
 
-def refuse_on(declared: Declared, reasons: Iterable[Refusal], left_alone: str = "") -> None:
+def refuse_on(declared: Declared, reasons: Iterable[Refusal], unchanged: str = "") -> None:
     """If there are any reasons, logs them all and fails with the code of the first."""
     found = list(reasons)
     if found:
         log_output("".join(f"  - {reason}\n" for reason in found))
-        left_alone = left_alone or f"nothing was changed on {declared.name}"
+        unchanged = unchanged or f"nothing was changed on {declared.name}"
         raise Refusal(
-            found[0].code, f"refused, {left_alone}, for the reasons above", "fix them and run 'pulumi up' again"
+            found[0].code, f"refused for the reasons above; {unchanged}", "fix them and run 'pulumi up' again"
         )
 
 
-def agreed_or_refuse(declared: Declared, endpoints: Iterable[str], left_alone: str = "") -> list[Member]:
+def agreed_or_refuse(declared: Declared, endpoints: Iterable[str], unchanged: str = "") -> list[Member]:
     """Returns the member list, and fails the phase if the members do not agree on one."""
     try:
         return known_members(endpoints)
     except NoMemberList as error:
-        refuse_on(declared, [error.refusal], left_alone)
+        refuse_on(declared, [error.refusal], unchanged)
         raise
 
 
 def log_health_of_others(declared: Declared) -> None:
     """When the leader hangs, followers fail their checks too, so the error alone may name the wrong member."""
     with suppress(Unknown):
-        ill = not_healthy(declared.others)
-        states = [f"{url} {'not ' if url in ill else ''}healthy" for url in declared.others]
+        unhealthy = not_healthy(declared.others)
+        states = [f"{url} {'not ' if url in unhealthy else ''}healthy" for url in declared.others]
         if states:
-            log("seen: " + "; ".join(states))
+            log("health of the other members: " + "; ".join(states))
 
 
 def self_is_healthy() -> bool:

@@ -14,7 +14,7 @@ from cluster.etcd import accepts_client, accepts_tcp, ask_all
 from errors import Refusal
 from host import clock
 from host.clock import wait_until
-from host.config import take_declared_pki
+from host.config import activate_declared_pki
 from host.log import log
 from host.openssl import certificates_in, has_expired, is_issued_by, is_valid_now, served_certificate, validity_period
 from host.openssl import verification_error
@@ -23,7 +23,7 @@ from host.systemd import is_down, restart_etcd_without_waiting
 from inputs import Declared
 
 # Certificates are dated by the machine that runs Pulumi, and this node's clock may be a few seconds behind it.
-CLOCK_LIMIT_S = 60
+CLOCK_TIMEOUT_S = 60
 
 
 def serves_declared_leaf(declared: Declared) -> bool:
@@ -52,8 +52,8 @@ def certificate_blocker_at(endpoint: str) -> Optional[Refusal]:
     if served and not is_issued_by((DECLARED_PKI / "ca.pem").read_text(), served):
         return Refusal(
             "CA_STILL_USED",
-            f"{endpoint} still uses a certificate of the CA that leaves caTrusted",
-            "put that CA back into caTrusted until every member has a certificate of caActive",
+            f"{endpoint} still uses a certificate from the CA that is being removed from caTrusted",
+            "put that CA back into caTrusted until every member has a certificate signed by caActive",
         )
     if served and accepts_client(endpoint, DECLARED_PKI):
         return None
@@ -61,7 +61,7 @@ def certificate_blocker_at(endpoint: str) -> Optional[Refusal]:
         return Refusal(
             "CA_NOT_TRUSTED",
             f"{endpoint} does not trust the CA that signs the new certificate",
-            "set caActive back, add the new CA to caTrusted, run 'pulumi up', and then set caActive",
+            "revert caActive, add the new CA to caTrusted, run 'pulumi up', and then set caActive",
         )
     return Refusal(
         "MEMBER_UNHEALTHY",
@@ -72,12 +72,14 @@ def certificate_blocker_at(endpoint: str) -> Optional[Refusal]:
 
 def wait_for_validity(pki: Path) -> None:
     if "not yet valid" in verification_error(pki):
-        log(f"the certificates are not valid yet by this controller's clock: waiting up to {CLOCK_LIMIT_S} s")
-        wait_until(CLOCK_LIMIT_S, "they are valid", lambda: "not yet valid" not in verification_error(pki))
+        log(f"the certificates are not valid yet by this controller's clock: waiting up to {CLOCK_TIMEOUT_S} s")
+        wait_until(
+            CLOCK_TIMEOUT_S, "the certificates are valid", lambda: "not yet valid" not in verification_error(pki)
+        )
     if found := verification_error(pki):
         since, until = map(date, validity_period(pki))
-        what = f"openssl refuses the certificate: {found}. They are valid from {since} until {until}, and this controller's clock says {date(clock.now())}"
-        fix = "If a clock is wrong, this one or that of the machine that runs 'pulumi up', set it; else renew the certificate: docs/operate/renew-certificates.md"
+        what = f"openssl rejects the certificate: {found}. The certificate chain is valid from {since} until {until}, and this controller's clock says {date(clock.now())}"
+        fix = "If the clock is wrong here or on the machine that runs 'pulumi up', correct it. Otherwise renew the certificate: docs/operate/renew-certificates.md"
         raise Refusal("CERTIFICATE_NOT_VALID", what, fix)
 
 
@@ -94,17 +96,17 @@ def replace_unusable_certificate() -> None:
     if not (CURRENT_PKI / "kubernetes.pem").exists() or is_valid_now(CURRENT_PKI):
         return
     if (CURRENT_PKI / "ca.pem").read_text() == (DECLARED_PKI / "ca.pem").read_text():
-        log("the certificate in place is untrusted or has expired; etcd reads the declared one from now on")
-        take_declared_pki()
+        log("the installed certificate is untrusted or has expired; switching etcd to the declared one")
+        activate_declared_pki()
     elif all(map(has_expired, certificates_in((CURRENT_PKI / "ca.pem").read_text()))):
         # No member can talk to its peers or to a client, so all members restart at once.
         log(
-            "every CA in place has expired, so the members trust no one: restarting etcd with the declared certificates"
+            "every installed CA has expired, so the members trust no one: restarting etcd with the declared certificates"
         )
-        take_declared_pki()
+        activate_declared_pki()
         if (BIN / "etcd").exists() and not is_down():
             restart_etcd_without_waiting()
     else:
-        what = "the certificate in place has expired, and the CAs change at the same time"
-        fix = "set caTrusted and caActive back, run 'pulumi up', then change them"
+        what = "the installed certificate has expired, and cannot be renewed in the same run that changes the CAs"
+        fix = "revert caTrusted and caActive, run 'pulumi up', then change them"
         raise Refusal("CERTIFICATE_NOT_VALID", what, fix)

@@ -78,5 +78,5 @@ def defragment(cluster: Cluster, member: OwnMember, stop: Stop) -> Verdict:
         cluster.unlock(stop.holder)
     if not has_succeeded:
         what = "the defragmentation failed, and the member is serving its old database again"
-        raise Refusal("COMMAND_FAILED", what, "'journalctl -u etcd-defrag' on the controller says why")
+        raise Refusal("COMMAND_FAILED", what, "see 'journalctl -u etcd-defrag' on the controller")
     return verdict

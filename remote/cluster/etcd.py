@@ -22,8 +22,8 @@ from host.process import output_of, run, succeeds
 LOCAL = "https://127.0.0.1:2379"
 
 # A member chooses its own name and client URLs, so other characters could be used to inject a field or a line.
-PLAIN_NAME = re.compile(r"[A-Za-z0-9._-]{0,200}")
-PLAIN_URL = re.compile(r"https?://[A-Za-z0-9.-]{1,200}:[0-9]{1,5}")
+SAFE_NAME = re.compile(r"[A-Za-z0-9._-]{0,200}")
+SAFE_URL = re.compile(r"https?://[A-Za-z0-9.-]{1,200}:[0-9]{1,5}")
 VERSION = re.compile(r"(0|[1-9][0-9]{0,3})(\.(0|[1-9][0-9]{0,3})){2}")
 
 Answer = TypeVar("Answer")
@@ -58,7 +58,7 @@ class Status(dict[str, int]):
     """The numeric fields of `etcdctl endpoint status`."""
 
     def __missing__(self, name: str) -> int:
-        raise Unanswered(f"the member does not say its {name}")
+        raise Unanswered(f"the member did not report its {name}")
 
 
 class Versions(NamedTuple):
@@ -81,17 +81,17 @@ def command(at: str, pki: Path = ETC, limit: str = "5s", program: Path = BIN) ->
     return [f"{program}/etcdctl", "--dial-timeout=2s", *certificates, f"--command-timeout={limit}", f"--endpoints={at}"]
 
 
-def etcdctl(*words: str, at: str = LOCAL, program: Path = BIN) -> str:
-    return output_of(*command(at, program=program), *words, limit_s=20)
+def etcdctl(*args: str, at: str = LOCAL, program: Path = BIN) -> str:
+    return output_of(*command(at, program=program), *args, timeout_s=20)
 
 
-def change(*words: str, at: str = LOCAL, program: Path = BIN) -> bool:
+def change(*args: str, at: str = LOCAL, program: Path = BIN) -> bool:
     """
     Sends a request that changes the cluster, and logs etcdctl's output. The change may have happened even if this
     returns False, because the answer can be lost, so callers check the result afterwards.
     """
     try:
-        status, output = run(*command(at, program=program), *words, limit_s=20, errors=True)
+        status, output = run(*command(at, program=program), *args, timeout_s=20, errors=True)
     except Interrupted as error:
         status, output = 1, str(error)
     log_output(output)
@@ -119,10 +119,10 @@ def get(url: str, *flags: str, pki: Path = ETC) -> str:
 
 def versions(at: str = LOCAL, pki: Path = ETC) -> Versions:
     try:
-        said = json.loads(get(f"{at}/version", pki=pki))
-        texts = [str(said.get(name, "")) for name in ("etcdserver", "etcdcluster", "storage")]
+        reported = json.loads(get(f"{at}/version", pki=pki))
+        texts = [str(reported.get(name, "")) for name in ("etcdserver", "etcdcluster", "storage")]
     except (ValueError, AttributeError) as error:
-        raise Unanswered(f"{at} does not say its version") from error
+        raise Unanswered(f"{at} did not report its version") from error
     return Versions(*(text if VERSION.fullmatch(text) else "" for text in texts))
 
 
@@ -144,7 +144,7 @@ def is_healthy(at: str = LOCAL) -> bool:
     True if the member can get an answer from a quorum. From 3.5 on, etcdctl also fails during an alarm. NOSPACE is
     ignored here, because a member with a full database still answers.
     """
-    status, output = run(*command(at), "endpoint", "health", limit_s=20, errors=True)
+    status, output = run(*command(at), "endpoint", "health", timeout_s=20, errors=True)
     return status == 0 or re.search(r'Active Alarm\(s\): (NOSPACE *)+($|")', output, re.M) is not None
 
 
@@ -156,7 +156,7 @@ def accepts_tcp(endpoint: str) -> bool:
         return True
     except OSError as error:
         if error.errno in (errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.ENOBUFS):
-            raise Interrupted(f"{endpoint} could not be connected to: {error}") from error
+            raise Interrupted(f"could not connect to {endpoint}: {error}") from error
         return False
 
 
@@ -165,7 +165,7 @@ def members(at: str = LOCAL) -> list[Member]:
     Returns this member's view of the member list. An unsafe name or client URL becomes `not-plain`, so that one bad
     entry does not make the whole list unusable.
     """
-    text = output_of(*command(at), "member", "list", "-w", "fields", limit_s=20, longest=1 << 26)
+    text = output_of(*command(at), "member", "list", "-w", "fields", timeout_s=20, max_bytes=1 << 26)
     found: list[dict[str, list[str]]] = []
     for name, value in re.findall(r'^"(ID|Name|PeerURL|ClientURL|IsLearner)" : (.*)$', text, re.M):
         if name == "ID":
@@ -173,24 +173,24 @@ def members(at: str = LOCAL) -> list[Member]:
         if found:
             found[-1].setdefault(name, []).append(value[1:-1] if value.startswith('"') else value)
     if not found:
-        raise Unanswered(f"{at} lists no member")
+        raise Unanswered(f"{at} returned an empty member list")
     try:
         return [member_of(fields) for fields in found]
     except (KeyError, ValueError) as error:
-        words = "the member list is malformed, or has a peer URL with unexpected characters"
-        raise NoMemberList("MEMBER_LIST_INVALID", words) from error
+        what = "the member list is malformed, or has a peer URL with unexpected characters"
+        raise NoMemberList("MEMBER_LIST_INVALID", what) from error
 
 
 def member_of(fields: dict[str, list[str]]) -> Member:
     peer_urls, learner = fields["PeerURL"], fields["IsLearner"][0]
-    if not all(PLAIN_URL.fullmatch(url) for url in peer_urls) or learner not in ("true", "false"):
+    if not all(SAFE_URL.fullmatch(url) for url in peer_urls) or learner not in ("true", "false"):
         raise ValueError(fields)
     name, client_urls = fields["Name"][0], fields.get("ClientURL", [])[:4]
     return Member(
         id=int(fields["ID"][0]),
-        name=name if PLAIN_NAME.fullmatch(name) else "not-plain",
+        name=name if SAFE_NAME.fullmatch(name) else "not-plain",
         peer_url=",".join(peer_urls),
-        client_urls=tuple(url if PLAIN_URL.fullmatch(url) else "https://not-plain:1" for url in client_urls),
+        client_urls=tuple(url if SAFE_URL.fullmatch(url) else "https://not-plain:1" for url in client_urls),
         is_learner=learner == "true",
     )
 
@@ -232,11 +232,11 @@ def move_leader(to: str, at: str) -> bool:
     """Transfers the leadership from the member at `at` to the one at `to`, and tolerates a lost answer."""
     leader = status(at)["MemberID"]
 
-    def another_leads() -> bool:
+    def has_new_leader() -> bool:
         return status()["Leader"] not in (0, leader)
 
     return change("move-leader", f"{status(to)['MemberID']:x}", at=at) or wait_until(
-        10, "another member leads", another_leads
+        10, "another member is the leader", has_new_leader
     )
 
 
@@ -251,7 +251,7 @@ def has_authentication(at: str) -> bool:
     status, output = run(*command(at), *probe, errors=True)
     is_rejected = any(text in output for text in ("authentication failed", "user name is empty", "permission denied"))
     if status != 0 and not is_rejected:
-        raise Unanswered(f"{at} does not say whether authentication is enabled")
+        raise Unanswered(f"{at} did not report whether authentication is enabled")
     return is_rejected
 
 

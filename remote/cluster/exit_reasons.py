@@ -7,7 +7,7 @@ from typing import Iterable
 from cluster.etcd import Member
 from host import clock
 from host.files import file_contains, has_wal
-from host.systemd import is_between_starts, is_down, journal
+from host.systemd import is_awaiting_restart, is_down, journal
 
 # What etcd logs before it exits on a corrupt WAL or database. A full disk or an unreadable private key must not
 # match.
@@ -39,7 +39,7 @@ def exited_on_unreadable_data() -> bool:
         return False
     # While etcd is exiting, the unit is briefly in neither state, so poll.
     for _ in range(20):
-        if is_down() or is_between_starts():
+        if is_down() or is_awaiting_restart():
             return True
         clock.sleep(0.1)
     return False

@@ -7,11 +7,11 @@ from contextlib import suppress
 from typing import Optional, Sequence
 
 from backups.snapshot import disk_space_blockers, drop_old_archives, new_archive, save_snapshot
-from cluster.blockers import Blockers, agreed_or_refuse, alarm_blockers, health_blockers, others_in, peer_url_blockers
-from cluster.blockers import refuse_lasting_alarm, refuse_on
+from cluster.blockers import Blockers, agreed_or_refuse, alarm_blockers_except_nospace, health_blockers, others_in
+from cluster.blockers import peer_url_blockers, refuse_on, refuse_persistent_alarm
 from cluster.etcd import LOCAL, Member, change, is_healthy, known_members, running_version, status
 from cluster.quota import quota_blockers
-from cluster.versions import minor_of, reads_no_old_log, series_of, version_blockers
+from cluster.versions import cannot_read_old_log, minor_of, series_of, version_blockers
 from errors import Refusal, Unanswered, or_default
 from host.client_port import closed_client_port
 from host.clock import Progress, wait_until
@@ -40,20 +40,20 @@ def own_member(declared: Declared, members: Sequence[Member]) -> Optional[Member
 
 def remove_member(declared: Declared, member: Member, at: str, asked: Sequence[str]) -> None:
     """First checks that it is not a declared member whose peer URL was changed by hand."""
-    left_alone = "and no member was removed"
-    refuse_on(declared, peer_url_blockers(declared, agreed_or_refuse(declared, asked, left_alone)), left_alone)
+    unchanged = "no member was removed"
+    refuse_on(declared, peer_url_blockers(declared, agreed_or_refuse(declared, asked, unchanged)), unchanged)
 
-    def is_off_the_list() -> bool:
+    def is_removed() -> bool:
         return member.id not in [other.id for other in known_members(asked)]
 
     if not change("member", "remove", f"{member.id:x}", at=at) and not wait_until(
-        10, "it is off the list", is_off_the_list
+        10, "the member is no longer listed", is_removed
     ):
         raise Refusal("MEMBER_CHANGE_REFUSED", f"the cluster refused to remove {member.name}")
 
 
 def archive_data() -> None:
-    stop_etcd(limit_s=100)
+    stop_etcd(timeout_s=100)
     if (DATA_DIR / "member").exists():
         archive = new_archive()
         log(f"moving the old data to {archive}")
@@ -79,7 +79,7 @@ def initial_cluster_of(declared: Declared, members: Sequence[Member]) -> str:
 def join_cluster(declared: Declared, members: Sequence[Member]) -> None:
     """`members` is empty if no other member answered."""
     if not members or not or_default(lambda: healthy_other(declared), default=""):
-        refuse_lasting_alarm(declared)
+        refuse_persistent_alarm(declared)
         what = f"no data on {declared.name} and no healthy quorum to join; nothing was changed"
         fix = "Bring the other members back, or restore a snapshot on all (docs/operate/restore.md); a new empty cluster is never started"
         raise Refusal("NO_QUORUM", what, fix)
@@ -107,8 +107,8 @@ def enter_cluster(declared: Declared, members: Sequence[Member], own: Optional[M
     others = others_in(members, declared)
     # Do not wait for declared controllers that have not joined yet. NOSPACE does not block a join either: a full
     # database accepts members, and the quota cannot be raised while a member is lost.
-    ill = health_blockers("is a member and not healthy", others)
-    refuse_on(declared, [*ill, *alarm_blockers(declared, but="NOSPACE")])
+    unhealthy = health_blockers("is a member but is not healthy", others)
+    refuse_on(declared, [*unhealthy, *alarm_blockers_except_nospace(declared)])
     needed = "the data of a new member and a snapshot need"
     refuse_on(declared, disk_space_blockers(2, needed, [member.client_url for member in others]))
     if own:
@@ -125,7 +125,7 @@ def enter_cluster(declared: Declared, members: Sequence[Member], own: Optional[M
     # etcd accepts a new member only after every voting member has been connected for 5 s.
     if not wait_until(60, "the cluster accepts the new learner", add_learner):
         raise Refusal("MEMBER_CHANGE_REFUSED", "the cluster did not accept a new learner")
-    return agreed_or_refuse(declared, declared.others, "and the new member was not started")
+    return agreed_or_refuse(declared, declared.others, "the new member was not started")
 
 
 def join_version_blockers(declared: Declared) -> Blockers:
@@ -142,7 +142,7 @@ def join_version_blockers(declared: Declared) -> Blockers:
             f"no member runs etcd {series} yet, and a controller without data cannot be the first",
             f"set etcdVersion {newest}, run 'pulumi up', then upgrade",
         )
-    elif oldest and wanted > minor_of(oldest) and reads_no_old_log(declared.version):
+    elif oldest and wanted > minor_of(oldest) and cannot_read_old_log(declared.version):
         yield Refusal(
             "UPGRADE_TOO_EARLY",
             f"a member still runs etcd {oldest} and can send log entries that etcd {series} cannot read to a controller without data",
@@ -158,8 +158,8 @@ def own_role_is(declared: Declared, learner: bool) -> bool:
 
 def entries_to_apply() -> int:
     """Returns how many committed entries this member has not applied yet."""
-    said = status()
-    return said["RaftIndex"] - said["RaftAppliedIndex"]
+    fields = status()
+    return fields["RaftIndex"] - fields["RaftAppliedIndex"]
 
 
 def entries_behind(declared: Declared) -> int:
@@ -175,7 +175,7 @@ def entries_behind(declared: Declared) -> int:
         with suppress(Unanswered):
             indexes.append(status(endpoint)["RaftIndex"])
     if not indexes:
-        raise Unanswered("no other member says how far it is")
+        raise Unanswered("no other member reported its raft index")
     return max(indexes) - applied
 
 
@@ -207,7 +207,7 @@ def catch_up(declared: Declared) -> None:
 
     if not wait_until(300, "the learner has caught up", lambda: entries_behind(declared) < MAX_LAG, progress):
         show_journal()
-        what = "the learner does not catch up; it stays a learner, quorum is not affected. Run 'pulumi up' again"
+        what = "the learner did not catch up; it stays a learner, and the quorum is not affected. Run 'pulumi up' again"
         raise Refusal("NOT_CAUGHT_UP", what)
 
     # etcd syncs the files that it receives, but not their directories, and could not start after a power loss.

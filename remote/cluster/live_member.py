@@ -15,8 +15,8 @@ from host.files import free_mib
 from host.paths import DATA_DIR
 from host.process import succeeds
 
-DEFRAG_LIMIT_S = 1800
-RECOVERY_LIMIT_S = 300
+DEFRAG_TIMEOUT_S = 1800
+RECOVERY_TIMEOUT_S = 300
 
 
 class OwnStatus(NamedTuple):
@@ -55,7 +55,7 @@ class LiveMember:
         """Runs in a unit of its own, so that etcd starts again even if this process is killed or SSH drops."""
         properties = [
             "Type=oneshot",
-            f"TimeoutStartSec={DEFRAG_LIMIT_S}",
+            f"TimeoutStartSec={DEFRAG_TIMEOUT_S}",
             "ExecStartPre=systemctl stop etcd",
             "ExecStopPost=systemctl start --no-block etcd",
             # An etcd that started meanwhile would open the file that is about to be replaced, and write to it unseen.
@@ -66,7 +66,7 @@ class LiveMember:
         as_etcd = ["setpriv", "--reuid=etcd", "--regid=etcd", "--clear-groups"]
         defrag = [snapshot_tool(linked_version())[0], "defrag", f"--data-dir={DATA_DIR}"]
         flags = [f"--property={each}" for each in properties]
-        return succeeds(*unit, *flags, *as_etcd, *defrag, limit_s=DEFRAG_LIMIT_S + 120)
+        return succeeds(*unit, *flags, *as_etcd, *defrag, timeout_s=DEFRAG_TIMEOUT_S + 120)
 
     def wait_until_serving(self) -> bool:
-        return wait_until(RECOVERY_LIMIT_S, "the member is serving again", self.is_serving)
+        return wait_until(RECOVERY_TIMEOUT_S, "the member is serving again", self.is_serving)

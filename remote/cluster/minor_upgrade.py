@@ -12,7 +12,7 @@ from cluster.downgrade import current_version, downgrades, lowers_minor, raises_
 from cluster.downgrade import start_downgrade
 from cluster.etcd import LOCAL, Member, delete_key, is_healthy, put_key, running_version
 from cluster.exit_reasons import marked_as_removed
-from cluster.versions import minor_of, reads_no_old_log, series_of
+from cluster.versions import cannot_read_old_log, minor_of, series_of
 from errors import Refusal
 from host import clock
 from host.clock import wait_until
@@ -40,7 +40,7 @@ def prepare_minor(declared: Declared) -> list[str]:
     if not self_is_healthy():
         if is_new:
             what = f"etcd is not healthy on {declared.name}, where it ran {linked_version()}, and only a healthy member can change its minor version"
-            fix = "see 'journalctl -u etcd' there, bring it back with that release and run 'pulumi up' again"
+            fix = "see 'journalctl -u etcd' there, get it healthy on that version, and run 'pulumi up' again"
             raise Refusal("UPGRADE_TOO_EARLY", what, fix)
         return []
     members = agreed_or_refuse(declared, declared.endpoints)
@@ -58,7 +58,7 @@ def prepare_data(declared: Declared, members: Sequence[Member]) -> None:
     refuse_on(declared, removal_mark_blockers(declared, members))
     if lowers_minor(declared):
         start_downgrade(declared, series_of(declared.version), members)
-    elif reads_no_old_log(declared.version) and is_first_to_upgrade(declared, members):
+    elif cannot_read_old_log(declared.version) and is_first_to_upgrade(declared, members):
         renew_raft_snapshots(declared, members)
 
 
@@ -72,7 +72,7 @@ def commit_index(declared: Declared) -> None:
         60, "the write is in this member's database", lambda: file_contains(probe, DATABASE)
     )
     if not delete_key(PROBE_KEY) or not is_written:
-        what = f"the key {PROBE_KEY} could not be written to this member's database and deleted again; without it {declared.version} can treat members as removed"
+        what = f"the key {PROBE_KEY} could not be written to this member's database and deleted again; without that write, etcd {declared.version} may treat current members as removed"
         raise Refusal("WRITE_FAILED", what, f"Nothing was changed on {declared.name}. Run 'pulumi up' again")
 
 
@@ -82,7 +82,7 @@ def removal_mark_blockers(declared: Declared, members: Sequence[Member]) -> Bloc
         yield Refusal(
             "MARKED_AS_REMOVED",
             f"this member's data marks current members as removed: {marked}; etcd {series_of(declared.version)} would shut them down",
-            f"Let these members join again under {series_of(current_version())} first, see docs/operate/upgrade.md#members-marked-as-removed",
+            f"Have these members rejoin on {series_of(current_version())} first; see docs/operate/upgrade.md#members-marked-as-removed",
         )
 
 
@@ -96,16 +96,12 @@ def watch(declared: Declared, others: Sequence[str]) -> None:
     """A member that the upgraded one treats as removed shuts down within seconds, so wait before upgrading the next."""
     if not others:
         return
-    log(f"watching the other members for {WATCH_S} s before the next one")
+    log(f"watching the other members for {WATCH_S} s before moving on")
     end = clock.monotonic() + WATCH_S
     while clock.monotonic() < end:
         for endpoint in others:
             if not wait_until(15, f"{endpoint} is healthy again", lambda: is_healthy(endpoint)):
-                what = (
-                    f"{endpoint} is not healthy since this member runs {declared.version}; no other member was touched"
-                )
-                fix = (
-                    "Set etcdVersion to what this member ran before: docs/operate/upgrade.md#roll-back-a-failed-upgrade"
-                )
+                what = f"{endpoint} became unhealthy after this member moved to {declared.version}; no other member was touched"
+                fix = "Set etcdVersion to the version that this member ran before: docs/operate/upgrade.md#roll-back-a-failed-upgrade"
                 raise Refusal("UPGRADE_BROKE_MEMBER", what, fix)
         clock.sleep(2)

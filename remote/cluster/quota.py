@@ -1,6 +1,6 @@
 """etcd's database quota, and the NOSPACE alarm with which it rejects writes."""
 
-from cluster.blockers import Blockers, alarm_blockers, alarm_lines, refuse_on
+from cluster.blockers import Blockers, alarm_blockers_except_nospace, alarm_lines, refuse_on
 from cluster.etcd import LOCAL, change, client_url, status
 from errors import Refusal, Unanswered, or_default
 from host.clock import wait_until
@@ -54,31 +54,31 @@ def quota_blockers(declared: Declared, endpoint: str) -> Blockers:
     if size >= want and (now or not any("alarm:NOSPACE" in line for line in alarm_lines(declared))):
         yield Refusal(
             "QUOTA_TOO_SMALL",
-            f"the database has {size // MIB} MiB, and quotaBackendBytes {want} is {want // MIB} MiB: etcd would accept no writes",
+            f"the database is {size // MIB} MiB, but quotaBackendBytes {want} is only {want // MIB} MiB: etcd would reject all writes",
             "Set it higher, or compact and defragment first; see docs/operate/troubleshooting.md",
         )
 
 
-def members_without_room(declared: Declared) -> list[str]:
+def full_members(declared: Declared) -> list[str]:
     """Returns the members that use more than 95 % of the declared quota."""
     want = declared_quota()
     sizes = {name: status(client_url(url))["DBSize"] for name, url in declared.peer_urls.items()}
     return [f"{name} ({size // MIB} of {want // MIB} MiB)" for name, size in sizes.items() if size > want * 95 // 100]
 
 
-def clear_full_alarm(declared: Declared) -> None:
+def clear_nospace_alarm(declared: Declared) -> None:
     """Disarms NOSPACE if every member has space again. All members run with the declared quota by now."""
     if not alarm_lines(declared):
         return
     # Disarming clears every alarm.
-    refuse_on(declared, alarm_blockers(declared, but="NOSPACE"), "and no alarm was cleared")
-    if full := members_without_room(declared):
-        what = f"etcd accepts no writes: the alarm NOSPACE is raised, and there is no space in the database of {', '.join(full)}"
+    refuse_on(declared, alarm_blockers_except_nospace(declared), "no alarm was cleared")
+    if full := full_members(declared):
+        what = f"etcd rejects all writes: the NOSPACE alarm is raised, and the database is full on {', '.join(full)}"
         fix = "Raise quotaBackendBytes, or compact and defragment; see docs/operate/troubleshooting.md"
         raise Refusal("ALARM_RAISED", what, fix)
-    log("every member has space in its database again: clearing the alarm NOSPACE")
+    log("every member has space in its database again: clearing the NOSPACE alarm")
     # The answer may be lost, so check the alarms afterwards instead.
     change("alarm", "disarm")
     if not wait_until(20, "no alarm is raised", lambda: not alarm_lines(declared)):
-        fix = "run 'etcdctl alarm disarm' on a member, and 'pulumi up' again"
-        raise Refusal("ALARM_RAISED", "the alarm NOSPACE could not be cleared", fix)
+        fix = "run 'etcdctl alarm disarm' on a member, then run 'pulumi up' again"
+        raise Refusal("ALARM_RAISED", "the NOSPACE alarm could not be cleared", fix)

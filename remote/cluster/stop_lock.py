@@ -52,10 +52,10 @@ def release(holder: str, at: str) -> None:
 
 def read(at: str) -> Entry:
     """A backup can contain the key. A restored cluster has a new ID, so a lock with another ID counts as free."""
-    said = etcdctl(at, "get", KEY, "-w", "json")
+    output = etcdctl(at, "get", KEY, "-w", "json")
     try:
         # etcdctl may log warnings before its answer.
-        response = json.loads(said.strip().splitlines()[-1])
+        response = json.loads(output.strip().splitlines()[-1])
         cluster = f"{response['header']['cluster_id']:x}"
         if not response.get("kvs"):
             return Entry(cluster, "", 0)
@@ -65,19 +65,19 @@ def read(at: str) -> Entry:
         is_held = written_in == cluster and bool(key.get("lease"))
         return Entry(cluster, holder[:100] if is_held else "", int(key["mod_revision"]))
     except (ValueError, LookupError, TypeError, AttributeError) as error:
-        raise Unanswered(f"{at} did not say who holds {KEY}") from error
+        raise Unanswered(f"{at} did not report who holds {KEY}") from error
 
 
 def change_if_unchanged(entry: Entry, request: str, at: str) -> bool:
     """Of two tools that have read the same entry, only one succeeds."""
-    said = etcdctl(at, "txn", stdin=f'mod("{KEY}") = "{entry.revision}"\n\n{request}\n\n\n')
-    return "SUCCESS" in said.splitlines()
+    output = etcdctl(at, "txn", stdin=f'mod("{KEY}") = "{entry.revision}"\n\n{request}\n\n\n')
+    return "SUCCESS" in output.splitlines()
 
 
-def etcdctl(at: str, *words: str, stdin: str = "") -> str:
-    status, said = run(*command(at), *words, stdin=stdin, limit_s=20, errors=True)
+def etcdctl(at: str, *args: str, stdin: str = "") -> str:
+    status, output = run(*command(at), *args, stdin=stdin, timeout_s=20, errors=True)
     if status == 0:
-        return said
-    if refusal := REFUSALS.search(said):
+        return output
+    if refusal := REFUSALS.search(output):
         raise LockUnavailable(f"etcd does not allow writing {KEY}: {refusal[0]}")
     raise Unanswered(f"{at} did not answer a request for the lock {KEY}")

@@ -11,7 +11,7 @@ evidence of its own:
 """
 
 from dataclasses import dataclass
-from typing import Iterable, Iterator, Literal, Protocol, Sequence
+from typing import Callable, Iterable, Iterator, Literal, Protocol, Sequence
 
 from cluster.etcd import Member
 from errors import NoMemberList, Refusal, Unanswered
@@ -105,7 +105,7 @@ def blockers(cluster: Cluster, stop: Stop) -> Iterator[Refusal]:
         # It is not part of the cluster, or no other member could stand in for it.
         return
     # Asking for alarms can take seconds, so it comes before the health checks, which must be as fresh as possible.
-    alarms = list(alarm_blockers(cluster, stop))
+    alarms = list(alarm_blockers(cluster.alarms, ignores_nospace=stop.relieves_nospace))
     unhealthy = cluster.unhealthy([member for member in members if member.has_started and not member.is_learner])
     if not stop.deletes_data and runs_without(target, members, unhealthy):
         return
@@ -121,9 +121,10 @@ def blockers(cluster: Cluster, stop: Stop) -> Iterator[Refusal]:
     yield from alarms
 
 
-def alarm_blockers(cluster: Cluster, stop: Stop) -> Iterator[Refusal]:
+def alarm_blockers(list_alarms: Callable[[], Sequence[str]], ignores_nospace: bool) -> Iterator[Refusal]:
+    """Yields a reason if an alarm is raised, or if no member reports its alarms."""
     try:
-        lines = [line for line in cluster.alarms() if not (stop.relieves_nospace and "alarm:NOSPACE" in line.split())]
+        lines = [line for line in list_alarms() if not (ignores_nospace and "alarm:NOSPACE" in line.split())]
     except Unanswered as error:
         yield Refusal("NO_QUORUM", str(error))
         return

@@ -22,7 +22,7 @@ def has_to_undo_upgrade(declared: Declared) -> bool:
     shuts down those that it takes for removed, each time they come back. So all upgraded members roll back at once.
     """
     ran, wanted = linked_version(), minor_of(declared.version)
-    if not ran or minor_of(ran) <= wanted or was_told_to_downgrade() or not upgrade_broke_a_member(declared):
+    if not ran or minor_of(ran) <= wanted or downgrade_was_enabled() or not upgrade_broke_a_member(declared):
         return False
     # The last cluster version that this member logged is the oldest version that can read its data.
     cluster = re.search(r'cluster version.*"(?:cluster-version|to)":"([0-9.]+)"', journal("--reverse"))
@@ -46,7 +46,7 @@ def linked_since() -> int:
     return int((BIN / "etcd").lstat().st_mtime)
 
 
-def was_told_to_downgrade() -> bool:
+def downgrade_was_enabled() -> bool:
     """
     True if a downgrade was enabled while this release ran. That also lowers the cluster version, but shuts no member
     down, so a rolling restart is enough.
@@ -55,15 +55,15 @@ def was_told_to_downgrade() -> bool:
 
 
 def undo_upgrade(declared: Declared) -> None:
-    log(f"not every member is healthy, and this one ran etcd {linked_version()}: going back to {declared.version}")
-    log_output(stop_etcd(limit_s=60))
-    set_aside_new_snapshots()
+    log(f"not every member is healthy, and this one ran etcd {linked_version()}: rolling back to {declared.version}")
+    log_output(stop_etcd(timeout_s=60))
+    archive_new_snapshots()
     apply_declared(declared)
     put_file(MEMBER_WAS_HERE, f"{declared.version}\n")
     start_declared()
 
 
-def set_aside_new_snapshots() -> None:
+def archive_new_snapshots() -> None:
     """
     3.6 copies the marks of removed members into its raft snapshots, and 3.5 would then reject the same members. Without
     those snapshots, it replays the log from an older one.
@@ -74,7 +74,9 @@ def set_aside_new_snapshots() -> None:
         return
     first_log = DATA_DIR / "member/wal/0000000000000000-0000000000000000.wal"
     if len(new) == len(snapshots) and not first_log.exists():
-        log(f"the log does not reach back before the raft snapshots of {linked_version()}; they stay")
+        log(
+            f"keeping the raft snapshots of {linked_version()}, because the WAL does not go back far enough to replay without them"
+        )
         return
     archive = new_archive()
     log(f"moving the raft snapshots of {linked_version()} to {archive}")

@@ -24,7 +24,7 @@ def series_of(version: str) -> str:
     return version.rpartition(".")[0]
 
 
-def reads_no_old_log(version: str) -> bool:
+def cannot_read_old_log(version: str) -> bool:
     """3.7 exits at startup on raft log entries that 3.5 wrote. Later versions never read that far back."""
     return minor_of(version) == 7
 
@@ -49,15 +49,15 @@ def version_blockers(declared: Declared, has_data: bool = False) -> Blockers:
     elif new > old and new in UPGRADE_FROM:
         yield from old_patch_blockers(declared, old, *UPGRADE_FROM[new])
     elif (old, new) == (4, 5):
-        said = ask_all(
+        answers = ask_all(
             lambda url: or_default(lambda: has_authentication(url), default=None), declared.endpoints
         ).values()
-        if all(enabled is None for enabled in said):
-            raise Unanswered("no member says whether authentication is enabled")
-        if any(said):
+        if all(enabled is None for enabled in answers):
+            raise Unanswered("no member reported whether authentication is enabled")
+        if any(answers):
             yield Refusal(
                 "AUTH_ENABLED",
-                "authentication is enabled, and etcd cannot go from 3.4 to 3.5 with it",
+                "authentication is enabled, which etcd does not support during an upgrade from 3.4 to 3.5",
                 "run 'etcdctl auth disable' first",
             )
 
@@ -66,14 +66,16 @@ def downgrade_blockers(declared: Declared, old: int, has_data: bool) -> Blockers
     at = f"the cluster is at 3.{old} and etcdVersion {declared.version} is older"
     oldest, newest = UPGRADE_FROM.get(old, ("", ""))
     if not oldest or minor_of(declared.version) < old - 1:
-        yield Refusal("UPGRADE_PATH", f"{at}: etcd cannot go back", f"set etcdVersion 3.{old}.x")
+        yield Refusal("UPGRADE_PATH", f"{at}: etcd does not support this downgrade", f"set etcdVersion 3.{old}.x")
     elif patch_of(declared.version) < patch_of(oldest):
-        yield Refusal("UPGRADE_PATH", f"{at}: 3.{old} goes back to {oldest} or later", f"set etcdVersion {newest}")
+        yield Refusal(
+            "UPGRADE_PATH", f"{at}: 3.{old} can only be downgraded to {oldest} or later", f"set etcdVersion {newest}"
+        )
     elif not has_data:
         yield Refusal(
             "UPGRADE_PATH",
-            f"{at}: only a healthy member can begin to go back",
-            "set etcdVersion to the release that the others run, run 'pulumi up', then go back",
+            f"{at}: only a healthy member can start a downgrade",
+            "set etcdVersion to the other members' version, run 'pulumi up', then downgrade",
         )
 
 

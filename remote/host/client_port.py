@@ -22,7 +22,7 @@ def open_client_port() -> None:
 def closed_client_port() -> Iterator[None]:
     try:
         if not succeeds("ip", "rule", "add", *RULE):
-            log("the client port stays open, for the reason above: clients may get errors until this member has joined")
+            log("could not block the client port (see above), so clients may get errors until this member has joined")
         yield
     finally:
         open_client_port()

@@ -34,11 +34,14 @@ class Progress(NamedTuple):
 
 
 def wait_until(
-    limit_s: float, what: str, condition: Callable[[], bool], progress: Callable[[], Progress] = lambda: Progress(0, "")
+    timeout_s: float,
+    what: str,
+    condition: Callable[[], bool],
+    progress: Callable[[], Progress] = lambda: Progress(0, ""),
 ) -> bool:
     """
-    Polls until the condition is true, and returns False after `limit_s` seconds without progress. A check that gives no
-    result counts as "not yet".
+    Polls until the condition is true, and returns False after `timeout_s` seconds without progress. A check that gives
+    no result counts as "not yet".
     """
 
     def ask(question: Callable[[], Answer], default: Answer) -> Answer:
@@ -53,8 +56,8 @@ def wait_until(
         current, (done, text) = monotonic(), ask(progress, Progress(0, "its progress is unknown"))
         if done > best:
             best, last_progress = done, current
-        if current - last_progress >= limit_s:
-            log(f"gave up after {limit_s:.0f} s waiting until {what}" + (f": {text}" if text else ""))
+        if current - last_progress >= timeout_s:
+            log(f"gave up after {timeout_s:.0f} s waiting until {what}" + (f": {text}" if text else ""))
             return False
         if text and current - last_logged >= 30:
             last_logged = current

@@ -15,7 +15,7 @@ from host.systemd import enable_etcd, reset_failed_etcd, start_etcd
 from inputs import Declared
 
 # Matches a cluster state and an initial cluster, without any character that is special to systemd or bash.
-PLAIN_PERMIT = re.compile(r"INITIAL_CLUSTER_STATE=(new|existing)\nINITIAL_CLUSTER=[A-Za-z0-9._=:/,-]{1,4000}\n")
+VALID_PERMIT = re.compile(r"INITIAL_CLUSTER_STATE=(new|existing)\nINITIAL_CLUSTER=[A-Za-z0-9._=:/,-]{1,4000}\n")
 
 
 def fingerprint(binary: Path, unit: Path, environment: str, ca: Path) -> str:
@@ -72,10 +72,10 @@ def require_declared(version: str, config: str) -> None:
     )
     if hashlib.sha256(texts.encode()).hexdigest()[:16] != config:
         what = "an interrupted run has installed settings that differ from the declared ones, and nothing was changed"
-        raise Refusal("OPTIONS_MISMATCH", what, "run 'pulumi up' with --replace of this member's install command")
+        raise Refusal("OPTIONS_MISMATCH", what, "run 'pulumi up --replace' on this member's install command")
 
 
-def take_declared_pki() -> None:
+def activate_declared_pki() -> None:
     """Switches one link, so that etcd never reads the new certificate with the old key."""
     switch_link(os.readlink(DECLARED_PKI), CURRENT_PKI)
 
@@ -85,10 +85,10 @@ def apply_declared(declared: Declared) -> None:
     # Query the metadata server first, so that nothing is left half applied if it is down.
     ip = required_metadata("instance/network-interfaces/0/ip", "address")
     if ip != declared.ip:
-        what = f"the metadata server says the internal address is {ip[:100]}, declared is {declared.ip}"
+        what = f"the metadata server says the internal address is {ip[:100]} instead of {declared.ip}"
         raise Refusal("WRONG_VM", what, "is this the right VM?")
     link_release(declared.version)
-    take_declared_pki()
+    activate_declared_pki()
     for file in ("ca.pem", "kubernetes.pem", "kubernetes-key.pem"):
         switch_link(f"pki/current/{file}", ETC / file)
     put_file(ETC / "etcd.env", (DECLARED / "etcd.env").read_text())
@@ -112,9 +112,9 @@ def node_env(declared: Declared) -> str:
 def grant_permit(state: str, initial_cluster: str) -> None:
     """Lets a member without data start, once."""
     permit = f"INITIAL_CLUSTER_STATE={state}\nINITIAL_CLUSTER={initial_cluster}\n"
-    if not PLAIN_PERMIT.fullmatch(permit):
-        what = "the initial cluster is not plain text, so nothing was started"
-        fix = "look at 'etcdctl member list | cat -v' on another member"
+    if not VALID_PERMIT.fullmatch(permit):
+        what = "the initial cluster has unexpected characters or is too long, so nothing was started"
+        fix = "check 'etcdctl member list | cat -v' on another member"
         raise Refusal("MEMBER_LIST_INVALID", what, fix)
     write_file(PERMIT, permit, 0o600)
 

@@ -62,14 +62,14 @@ def mount_data_disk(node: Install) -> None:
         directory.mkdir(parents=True, exist_ok=True)
     run_or_refuse("systemctl", "enable", "--quiet", "--no-reload", *MOUNTS)
     if not succeeds("systemctl", "start", DISK_UNIT):
-        raise Refusal("DISK_NOT_MOUNTED", "the data disk does not mount", f"see 'journalctl -u {DISK_UNIT}'")
+        raise Refusal("DISK_NOT_MOUNTED", "the data disk could not be mounted", f"see 'journalctl -u {DISK_UNIT}'")
     grow_file_system(device, int(node.size))
     data = DISK_MOUNT / "data"
     data.mkdir(exist_ok=True)
     data.chmod(0o700)
     shutil.chown(data, "etcd", "etcd")
     if not succeeds("systemctl", "start", DATA_UNIT):
-        raise Refusal("DISK_NOT_MOUNTED", f"{DATA_DIR} does not mount", f"see 'journalctl -u {DATA_UNIT}'")
+        raise Refusal("DISK_NOT_MOUNTED", f"{DATA_DIR} could not be mounted", f"see 'journalctl -u {DATA_UNIT}'")
     if not is_mounted():
         raise Refusal("DISK_NOT_MOUNTED", f"{DATA_DIR} is not on the data disk")
 
@@ -82,16 +82,18 @@ def format_empty_disk(device: Path) -> None:
     status, kind = run("blkid", "--probe", "--match-tag", "TYPE", "--output", "value", str(device))
     if status == 2:
         if run("cmp", "--bytes=2048", str(device), "/dev/zero").status != 0:
-            words = f"no file system is found on the data disk {device}, which cannot be read, or is not empty"
-            raise Refusal("DISK_NOT_EMPTY", f"{words}; it was not formatted", "See 'dmesg' on the controller")
+            what = f"the data disk {device} has no recognisable file system, but is either unreadable or not blank"
+            raise Refusal("DISK_NOT_EMPTY", f"{what}; it was not formatted", "See 'dmesg' on the controller")
         log("formatting the empty data disk")
         lazy = "lazy_itable_init=0,lazy_journal_init=0,discard"
         if not succeeds("mkfs.ext4", "-q", "-m", "0", "-L", "etcd-data", "-E", lazy, str(device)):
             raise Refusal("DISK_FORMAT_FAILED", f"mkfs.ext4 failed on {device}")
     elif status != 0 or kind.strip() != "ext4":
-        holds = f"{kind.strip() or 'something unreadable'} (blkid {status})"
+        content = f"{kind.strip() or 'something unreadable'} (blkid exit code {status})"
         raise Refusal(
-            "DISK_NOT_EMPTY", f"the data disk {device} holds {holds}, not ext4", "move it away or wipe it by hand"
+            "DISK_NOT_EMPTY",
+            f"the data disk {device} contains {content}, not ext4",
+            "move its contents elsewhere, or wipe it by hand",
         )
 
 
@@ -100,9 +102,9 @@ def grow_file_system(device: Path, gib: int) -> None:
         return int(output_of("blockdev", "--getsize64", str(device)))
 
     if not wait_until(60, f"the VM sees a disk of {gib} GiB", lambda: size() >= gib * GIB):
-        has = f"the data disk has {size() // GIB} GiB after 60 s, declared are {gib}"
-        raise Refusal("DISK_NOT_GROWN", has, "compare dataDiskSizeGb with the disk")
+        what = f"the data disk is still {size() // GIB} GiB after 60 s, instead of {gib} GiB"
+        raise Refusal("DISK_NOT_GROWN", what, "compare dataDiskSizeGb with the disk")
     # Does nothing unless the disk has grown.
     if not succeeds("resize2fs", str(device.resolve())):
-        words = "the file system on the data disk does not grow; resize2fs says why above, and dmesg on the controller"
-        raise Refusal("DISK_NOT_GROWN", words)
+        what = "the file system on the data disk could not be grown; see the output of resize2fs above, and 'dmesg' on the controller"
+        raise Refusal("DISK_NOT_GROWN", what)

@@ -14,7 +14,7 @@ from host.process import output_of, run
 
 LOCK = RUN_DIR / "lock"
 # Shorter than every phase's timeout in core/node/phases.ts, so that the phase can still report why it fails.
-LOCK_LIMIT_S = 100
+LOCK_TIMEOUT_S = 100
 
 
 def take_lock() -> None:
@@ -25,14 +25,14 @@ def take_lock() -> None:
     # Only root may open the file, because anyone who can read it can hold the lock.
     lock = os.open(LOCK, os.O_RDWR | os.O_CREAT, 0o600)
     os.fchmod(lock, 0o600)
-    end = clock.monotonic() + LOCK_LIMIT_S
+    end = clock.monotonic() + LOCK_TIMEOUT_S
     while True:
         try:
             return fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
             if clock.monotonic() >= end:
-                held = f"another phase has held the node's lock for {LOCK_LIMIT_S} s; look at 'fuser {LOCK}'"
-                raise Refusal("NODE_BUSY", held) from None
+                what = f"another phase has held the node's lock for {LOCK_TIMEOUT_S} s; find it with 'fuser {LOCK}'"
+                raise Refusal("NODE_BUSY", what) from None
             clock.sleep(0.5)
 
 
@@ -108,7 +108,7 @@ def size_mib(path: Path) -> int:
 
 def file_contains(text: str, file: Path) -> bool:
     """Splits on NUL with `grep -z`: split on newlines, one "line" of a database could need gigabytes of memory."""
-    status = run("grep", "-qazF", text, str(file), limit_s=3600).status
+    status = run("grep", "-qazF", text, str(file), timeout_s=3600).status
     if status > 1:
         raise Unanswered(f"{file} could not be read")
     return status == 0

@@ -50,14 +50,14 @@ def close_metadata(name: str, has_changed: bool) -> None:
     if not has_changed and is_closed():
         return
     if not succeeds("systemctl", "restart", METADATA_UNIT):
-        what = f"the metadata server cannot be closed to all but root; see 'journalctl -u {METADATA_UNIT}' on {name}"
+        what = f"access to the metadata server could not be restricted to root; see 'journalctl -u {METADATA_UNIT}' on {name}"
         raise Refusal("METADATA_OPEN", what)
     # This only happens in a container without CAP_NET_ADMIN.
     if not is_closed():
         log("the metadata server stays open to every process: this host is not allowed to add routing rules")
 
 
-def narrow_sshd(name: str) -> None:
+def harden_sshd(name: str) -> None:
     """Leaves TCP forwarding as the image configures it, because a controller may serve as the bastion."""
     settings = (
         "PasswordAuthentication no\nKbdInteractiveAuthentication no\nPermitRootLogin no\n"
@@ -69,5 +69,5 @@ def narrow_sshd(name: str) -> None:
     ):
         # Otherwise the next run would assume that sshd has loaded them.
         SSHD_SETTINGS.unlink()
-        what = f"sshd does not take its new settings; see 'journalctl -u ssh -u sshd' on {name}"
+        what = f"sshd did not accept its new settings; see 'journalctl -u ssh -u sshd' on {name}"
         raise Refusal("SSHD_REFUSED", what)

@@ -14,14 +14,14 @@ def sanitize(text: str) -> str:
     return re.sub(r"^[ \t]*::", " : :", plain, flags=re.M)
 
 
-def log_output(text: str, from_whom: str = "") -> None:
+def log_output(text: str, prefix: str = "") -> None:
     """Logs another program's output to stderr and to the journal, where the `logs` command finds it."""
     if text.strip():
-        print(sanitize(from_whom + text).rstrip(), file=sys.stderr, flush=True)
+        print(sanitize(prefix + text).rstrip(), file=sys.stderr, flush=True)
         syslog.syslog(sanitize(text).rstrip())
 
 
 def log(text: str) -> None:
     phase = sys.argv[1] if len(sys.argv) > 1 else "python"
     node = f"etcd-node: {socket.gethostname().split('.')[0]}: "
-    log_output(f"{phase}: " + text[:4000].replace("\n", " | "), from_whom=node)
+    log_output(f"{phase}: " + text[:4000].replace("\n", " | "), prefix=node)

@@ -8,7 +8,7 @@ def metadata(path: str, *flags: str) -> str:
     """A value from the metadata server."""
     url = f"http://metadata.google.internal/computeMetadata/v1/{path}"
     retries = flags or ("--retry", "5", "--retry-all-errors", "--max-time", "10")
-    return output_of("curl", "-fsS", *retries, "-H", "Metadata-Flavor: Google", url, limit_s=90).strip()
+    return output_of("curl", "-fsS", *retries, "-H", "Metadata-Flavor: Google", url, timeout_s=90).strip()
 
 
 def required_metadata(path: str, what: str) -> str:
@@ -16,6 +16,6 @@ def required_metadata(path: str, what: str) -> str:
     try:
         return metadata(path)
     except Unanswered as error:
-        words = f"the metadata server does not answer with this VM's {what}, so nothing was changed"
+        message = f"the metadata server did not return this VM's {what}, so nothing was changed"
         fix = "Does a firewall or a route on the VM block it? Fix it and run 'pulumi up' again"
-        raise Refusal("NO_METADATA", words, fix) from error
+        raise Refusal("NO_METADATA", message, fix) from error

@@ -71,5 +71,5 @@ def served_certificate(endpoint: str, pki: Path = ETC) -> str:
     waiting for a quorum accepts the connection, but never completes the handshake.
     """
     client = ("-cert", f"{pki}/kubernetes.pem", "-key", f"{pki}/kubernetes-key.pem")
-    session = run(*OPENSSL, "s_client", "-connect", endpoint.rpartition("/")[2], *client, limit_s=10)
+    session = run(*OPENSSL, "s_client", "-connect", endpoint.rpartition("/")[2], *client, timeout_s=10)
     return next(iter(certificates_in(session.output)), "")

@@ -10,7 +10,7 @@ from errors import Interrupted, Refusal, Unanswered
 from host.log import log_output
 
 # The default limit on a program's output, in bytes. A list of seven members takes about 800.
-LONGEST_OUTPUT = 65536
+MAX_OUTPUT_BYTES = 65536
 TOO_LONG = 1
 
 
@@ -31,8 +31,8 @@ def without_proxy() -> dict[str, str]:
 
 def run(
     *command: str,
-    limit_s: float = 30,
-    longest: int = LONGEST_OUTPUT,
+    timeout_s: float = 30,
+    max_bytes: int = MAX_OUTPUT_BYTES,
     stdin: str = "",
     errors: bool = False,
     use_proxy: bool = False,
@@ -40,7 +40,7 @@ def run(
     """Runs a program and waits for it. `errors` adds stderr to the output. Output beyond the limit is cut off."""
     try:
         process = subprocess.Popen(
-            ["timeout", "--foreground", str(limit_s), *command],
+            ["timeout", "--foreground", str(timeout_s), *command],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT if errors else subprocess.DEVNULL,
@@ -53,33 +53,33 @@ def run(
         with contextlib.suppress(BrokenPipeError):
             process.stdin.write(stdin.encode())
             process.stdin.close()
-        output = process.stdout.read(longest + 1)
-    is_too_long = len(output) > longest
+        output = process.stdout.read(max_bytes + 1)
+    is_too_long = len(output) > max_bytes
     # Too much output causes SIGPIPE, which is not an interruption. A shell reports SIGKILL as 137, and `timeout` exits
     # with 125 if it could not start the program.
     if process.returncode in (128 + signal.SIGKILL, 125) or process.returncode < 0 and not is_too_long:
         raise Interrupted(f"{command[0]} was killed")
-    return Completed(TOO_LONG if is_too_long else process.returncode, output[:longest].decode("utf-8", "replace"))
+    return Completed(TOO_LONG if is_too_long else process.returncode, output[:max_bytes].decode("utf-8", "replace"))
 
 
-def output_of(*command: str, limit_s: float = 30, longest: int = LONGEST_OUTPUT) -> str:
+def output_of(*command: str, timeout_s: float = 30, max_bytes: int = MAX_OUTPUT_BYTES) -> str:
     """Returns stdout. Raises `Unanswered` if the program fails, times out or prints too much."""
-    status, output = run(*command, limit_s=limit_s, longest=longest)
+    status, output = run(*command, timeout_s=timeout_s, max_bytes=max_bytes)
     if status != 0:
-        raise Unanswered(f"'{' '.join(command)}' ended with {status}")
+        raise Unanswered(f"'{' '.join(command)}' exited with code {status}")
     return output
 
 
-def succeeds(*command: str, limit_s: float = 600) -> bool:
+def succeeds(*command: str, timeout_s: float = 600) -> bool:
     """Runs a program that changes something, and logs its output if it fails."""
-    status, output = run(*command, limit_s=limit_s, errors=True)
+    status, output = run(*command, timeout_s=timeout_s, errors=True)
     if status != 0:
         log_output(output)
     return status == 0
 
 
-def run_or_refuse(*command: str, limit_s: float = 600) -> None:
+def run_or_refuse(*command: str, timeout_s: float = 600) -> None:
     """Like `succeeds`, but a failure ends the phase."""
-    if not succeeds(*command, limit_s=limit_s):
+    if not succeeds(*command, timeout_s=timeout_s):
         what = f"'{' '.join(command)}' failed, for the reason above; fix it and run 'pulumi up' again"
         raise Refusal("COMMAND_FAILED", what)

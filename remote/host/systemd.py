@@ -18,7 +18,7 @@ def etcd_state() -> str:
     """Returns systemd's ActiveState."""
     state = run("systemctl", "is-active", "etcd").output.strip()
     if not state:
-        raise Unanswered("systemd does not say whether etcd is active")
+        raise Unanswered("systemd did not report whether etcd is active")
     return state
 
 
@@ -27,7 +27,7 @@ def is_down() -> bool:
     return etcd_state() not in ("active", "activating", "reloading")
 
 
-def is_between_starts() -> bool:
+def is_awaiting_restart() -> bool:
     return etcd_property("SubState") == "auto-restart"
 
 
@@ -35,9 +35,9 @@ def journal(*flags: str) -> str:
     """Returns at most 64 MiB, so pass `--reverse` to search the newest entries first."""
     call = ("journalctl", "--unit", "etcd", "--no-pager", "--output", "cat", *flags)
     # `bootstrap` reads the journal twice, and must finish within 120 s.
-    status, text = run(*call, limit_s=50, longest=1 << 26)
+    status, text = run(*call, timeout_s=50, max_bytes=1 << 26)
     if status not in (0, TOO_LONG):
-        raise Unanswered(f"journalctl ended with {status}")
+        raise Unanswered(f"journalctl exited with code {status}")
     return text
 
 
@@ -76,16 +76,16 @@ def start_etcd() -> None:
 def restart_etcd() -> None:
     """Waits for a minute at most, because a member without a quorum never reports that it is ready."""
     reset_failed_etcd()
-    succeeds("systemctl", "restart", "etcd", limit_s=60)
+    succeeds("systemctl", "restart", "etcd", timeout_s=60)
 
 
 def restart_etcd_without_waiting() -> None:
     run_or_refuse("systemctl", "restart", "--no-block", "etcd")
 
 
-def stop_etcd(limit_s: float) -> str:
+def stop_etcd(timeout_s: float) -> str:
     """Returns what systemctl printed. Its failure is not an error, because a new VM has no unit to stop."""
-    return run("systemctl", "stop", "etcd", limit_s=limit_s, errors=True).output
+    return run("systemctl", "stop", "etcd", timeout_s=timeout_s, errors=True).output
 
 
 def schedule_reboot() -> None:

@@ -20,17 +20,17 @@ from host.systemd import is_down
 from inputs import Declared
 
 # The backup's unit gives up after 50 minutes.
-BACKUP_LIMIT_S = 3100
+BACKUP_TIMEOUT_S = 3100
 
 
 def back_up_now(_: Declared) -> None:
     """Runs the same unit as the timer, so that the backup is tested, throttled and recorded like any other."""
     # A backup that is already running may lack writes that the operator expects this one to have.
-    wait_until(BACKUP_LIMIT_S, "the running backup has finished", lambda: not is_running())
+    wait_until(BACKUP_TIMEOUT_S, "the running backup has finished", lambda: not is_running())
     # Two backups that start in the same second would have the same name.
     clock.sleep(1)
     # With the unit of earlier releases, `start` hangs while a failed backup waits for its retry.
-    if run("systemctl", "restart", SERVICE_NAME, limit_s=BACKUP_LIMIT_S).status == 0:
+    if run("systemctl", "restart", SERVICE_NAME, timeout_s=BACKUP_TIMEOUT_S).status == 0:
         print(json.dumps({"address": last_good_backup(NEWEST_BACKUP.read_text())}))
     else:
         print(json.dumps({"failure": last_failure() or "the backup did not run"}))
@@ -50,13 +50,13 @@ def send_data(_: Declared) -> None:
         return
     need, free = database_size(LOCAL) // MIB + SPARE_MIB, free_mib(SCRATCH)
     if free < need:
-        what = f"the snapshot needs {need} MiB on the boot disk for a moment, and {free} MiB are free"
+        what = f"the snapshot needs {need} MiB of temporary space on the boot disk, but only {free} MiB are free"
         raise Refusal("BOOT_DISK_FULL", what, "free some space or raise bootDiskSizeGb")
     with tempfile.TemporaryDirectory(prefix="etcd-snapshot-", dir=SCRATCH) as scratch:
         file = Path(scratch) / "snapshot.db"
         if not fetch_snapshot(LOCAL, file):
-            fix = "for 'permission denied' in the journal, see docs/operate/troubleshooting.md#authentication"
-            raise Refusal("SNAPSHOT_FAILED", "etcd gave no snapshot", fix)
+            fix = "if the journal says 'permission denied', see docs/operate/troubleshooting.md#authentication"
+            raise Refusal("SNAPSHOT_FAILED", "etcd did not return a snapshot", fix)
         send_file(file)
 
 

@@ -25,7 +25,7 @@ from host.openssl import certificates_in, has_matching_key
 from host.paths import DECLARED_PKI, ETC, MEMBER_WAS_HERE, PERMIT, UNIT
 from host.systemd import etcd_state, show_journal, start_etcd
 from inputs import Bootstrap, Declared
-from phases.restore import RESTORED_FOR, RESTORED_FROM, take_restored_data
+from phases.restore import RESTORED_FOR, RESTORED_FROM, accept_restored_data
 
 PKI_FILES = ("ca.pem", "kubernetes.pem", "kubernetes-key.pem")
 
@@ -36,7 +36,7 @@ def bootstrap(declared: Bootstrap) -> None:
     stage_certificates(sys.stdin.read())
     replace_unusable_certificate()
     if RESTORED_FOR.exists():
-        take_restored_data(declared)
+        accept_restored_data(declared)
     # With `restoreFrom` set, this phase runs only after the restore has finished on every controller.
     if declared.backup:
         put_file(RESTORED_FROM, declared.backup)
@@ -59,16 +59,16 @@ def start(declared: Bootstrap) -> None:
             refuse_new_minor(declared)
             apply_declared(declared)
         start_etcd()
-        log("starting the member on its data")
+        log("starting the member with its existing data")
         return
     # An earlier run may have left an unused permit, which may no longer be justified.
     clear(PERMIT)
     # etcd is stopped here and has no data: nothing reads these files yet.
     apply_declared(declared)
-    if may_found(declared):
-        found(declared)
+    if may_create_cluster(declared):
+        create_cluster(declared)
     else:
-        log("no data here; converge lets this controller join as a learner")
+        log("no data here; converge will add this controller as a learner")
 
 
 def stage_certificates(text: str) -> None:
@@ -117,11 +117,11 @@ def check_certificates(pki: Path) -> None:
     if not certificates_in((pki / "kubernetes.pem").read_text()):
         raise Refusal("CERTIFICATES_DAMAGED", "kubernetes.pem is not a certificate")
     if not has_matching_key(pki):
-        raise Refusal("CERTIFICATES_DAMAGED", "kubernetes-key.pem is not the key of kubernetes.pem")
+        raise Refusal("CERTIFICATES_DAMAGED", "kubernetes-key.pem does not match kubernetes.pem")
     wait_for_validity(pki)
 
 
-def may_found(declared: Bootstrap) -> bool:
+def may_create_cluster(declared: Bootstrap) -> bool:
     """
     True if this member may create the cluster. The command must never have succeeded before, the controller must be a
     founder, its disk must never have held a member, and every running member must list it as not yet started.
@@ -132,13 +132,13 @@ def may_found(declared: Bootstrap) -> bool:
         log("restoreFrom is set, so an empty cluster is never created")
         return False
     if MEMBER_WAS_HERE.exists():
-        log("the data disk has held a member whose WAL is gone; not creating a cluster")
+        log("the data disk belonged to a member whose WAL is gone; not creating a cluster")
         return False
     expects = ask_all(lambda endpoint: expects_to_start(declared, endpoint), reachable(declared.others))
     others = [endpoint for endpoint, is_expected in expects.items() if not is_expected]
     if others:
         log(
-            f"a cluster is running that does not wait for this member, says {', '.join(others)}; not creating a cluster"
+            f"a cluster is already running at {', '.join(others)} and is not waiting for this member; not creating a cluster"
         )
     return not others
 
@@ -147,7 +147,7 @@ def expects_to_start(declared: Declared, endpoint: str) -> bool:
     return is_listed_as_unstarted(declared.own_peer_url, re.sub(r":2379$", ":2380", endpoint))
 
 
-def found(declared: Bootstrap) -> None:
+def create_cluster(declared: Bootstrap) -> None:
     """Creates the cluster together with the other founders."""
     names = declared.founders.split(",")
     grant_permit("new", ",".join(f"{name}={url}" for name, url in declared.peer_urls.items() if name in names))
@@ -155,7 +155,7 @@ def found(declared: Bootstrap) -> None:
     # Fail in this phase rather than a later one, so that the command stays in `create` mode and the next run can retry.
     if not wait_until(30, "etcd has written its first WAL", has_wal):
         show_journal()
-        what = f"etcd does not start; see 'journalctl -u etcd' on {declared.name}, fix it and run 'pulumi up' again"
+        what = f"etcd did not start; see 'journalctl -u etcd' on {declared.name}, fix it and run 'pulumi up' again"
         raise Refusal("ETCD_NOT_STARTED", what)
     MEMBER_WAS_HERE.touch()
     log(f"creating the cluster with {', '.join(names)}")
@@ -167,9 +167,9 @@ def refuse_new_minor(declared: Bootstrap) -> None:
     member.
     """
     # Releases up to 0.1.0 did not record the version, so ask the other members instead.
-    wrote = MEMBER_WAS_HERE.read_text().strip()
-    ran = wrote or cluster_version(declared.others, DECLARED_PKI)
+    recorded = MEMBER_WAS_HERE.read_text().strip()
+    ran = recorded or cluster_version(declared.others, DECLARED_PKI)
     if ran and minor_of(ran) != minor_of(declared.version):
-        what = f"this VM is new, etcd {wrote or series_of(ran)} has run on its data, and only a running member can change its minor version"
-        fix = f"set etcdVersion {wrote or 'back'}, run 'pulumi up', then change it"
+        what = f"this VM is new, its data was last used by etcd {recorded or series_of(ran)}, and only a running member can change its minor version"
+        fix = f"set etcdVersion {recorded or 'to the previous version'}, run 'pulumi up', then change it"
         raise Refusal("UPGRADE_TOO_EARLY", what, fix)

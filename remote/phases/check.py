@@ -45,7 +45,7 @@ UNIT_PROPERTIES = {
 # Where each delivered file is installed, except for the program's own files.
 LIVE = {"etcd.service": UNIT, "comeBack.conf": DROP_IN, "etcd.env": ETC / "etcd.env"}
 LIVE.update({name: ETC / name for name in ("ca.pem", "kubernetes.pem")})
-LEAST_FREE_PERCENT = 5
+MIN_FREE_PERCENT = 5
 
 
 def check(declared: Check) -> None:
@@ -53,8 +53,8 @@ def check(declared: Check) -> None:
     report = {"differences": found, "cluster": "", "leader": "", "members": []}
     with suppress(Unknown):
         versions()
-        said = status()
-        report.update(cluster=f"{said['ClusterID']:x}", leader=f"{said['Leader']:x}")
+        fields = status()
+        report.update(cluster=f"{fields['ClusterID']:x}", leader=f"{fields['Leader']:x}")
         report.update(members=[str(member) for member in members()])
     print(json.dumps(report))
 
@@ -107,16 +107,16 @@ def release(declared: Check) -> Differences:
 
 
 def process(declared: Check) -> Differences:
-    found = "what is declared" if was_started_with(declared.version) else "something else, or unknown"
-    yield "what the process was started with", "what is declared", found
+    found = "current" if was_started_with(declared.version) else "outdated, or unknown"
+    yield "configuration of the running process", "current", found
 
 
 def certificates(declared: Check) -> Differences:
-    yield "the certificate's key", "in place", "in place" if has_matching_key(ETC) else "another"
+    yield "the certificate's key", "matching", "matching" if has_matching_key(ETC) else "not matching"
     yield f"{ETC}/kubernetes-key.pem", "0640 root:etcd", access_to(ETC / "kubernetes-key.pem")
-    yield "the certificate", "valid", "valid" if is_valid_now(ETC) else "expired, or of another CA"
-    served = "the one in place" if serves_declared_leaf(declared) else "another, or none"
-    yield "the certificate on both ports", "the one in place", served
+    yield "the certificate", "valid", "valid" if is_valid_now(ETC) else "expired, or signed by another CA"
+    served = "the installed one" if serves_declared_leaf(declared) else "a different one, or none"
+    yield "the certificate on both ports", "the installed one", served
 
 
 def data_disk(_: Check) -> Differences:
@@ -126,8 +126,8 @@ def data_disk(_: Check) -> Differences:
     # Use free space or free inodes, whichever is lower. etcd exits when its disk is full, and snapshots need space too.
     used = re.findall(r"([0-9]+)%", output_of("df", "--output=pcent,ipcent", str(DATA_DIR)))
     free = 100 - max(map(int, used))
-    enough = f"{LEAST_FREE_PERCENT} % free or more"
-    yield "space on the data disk", enough, enough if free >= LEAST_FREE_PERCENT else f"{free} % free"
+    enough = f"{MIN_FREE_PERCENT} % free or more"
+    yield "space on the data disk", enough, enough if free >= MIN_FREE_PERCENT else f"{free} % free"
 
 
 def database(_: Check) -> Differences:
@@ -144,9 +144,9 @@ def database(_: Check) -> Differences:
 
 
 def version(declared: Check) -> Differences:
-    said = versions()
-    yield "etcd server", declared.version, said.server
-    yield "etcd cluster", series_of(declared.version), series_of(said.cluster)
+    reported = versions()
+    yield "etcd server", declared.version, reported.server
+    yield "etcd cluster", series_of(declared.version), series_of(reported.cluster)
 
 
 def health(_: Check) -> Differences:

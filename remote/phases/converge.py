@@ -5,7 +5,7 @@ does the least that is needed. That is nothing, a reload of the certificate, a r
 
 from backups.backup import schedule_backups
 from backups.snapshot import stamp
-from cluster.blockers import majority_is_down, peer_url_blockers, reachable, refuse_lasting_alarm, refuse_on
+from cluster.blockers import majority_is_down, peer_url_blockers, reachable, refuse_on, refuse_persistent_alarm
 from cluster.blockers import self_is_healthy
 from cluster.certificates import certificate_blockers, serves_declared_leaf
 from cluster.downgrade import end_unwanted_downgrade
@@ -27,7 +27,7 @@ from host.disk import require_data_disk
 from host.files import clear, has_wal, put_file
 from host.log import log
 from host.paths import CURRENT_PKI, DECLARED_PKI, DISK_MOUNT, ETC, MEMBER_WAS_HERE
-from host.systemd import is_between_starts, is_down, restart_etcd, show_journal
+from host.systemd import is_awaiting_restart, is_down, restart_etcd, show_journal
 from inputs import Converge, Declared
 
 WAITING = "this member is waiting for a quorum"
@@ -64,7 +64,7 @@ def bring_up_to_date(declared: Declared) -> None:
         wait_for_self(declared)
     hot_reload(declared)
     watch(declared, watched)
-    log("runs what is declared")
+    log("the member is up to date")
 
 
 def join_if_needed(declared: Declared) -> None:
@@ -81,7 +81,7 @@ def join_if_needed(declared: Declared) -> None:
         refuse_on(declared, [problem.refusal] if problem else [])
         join_cluster(declared, members)
     elif members and not own:
-        log("the running cluster no longer knows this member: its data cannot be used")
+        log("this member has been removed from the cluster, so its data cannot be used")
         join_cluster(declared, members)
     elif own and own.is_learner:
         finish_join(declared)
@@ -89,7 +89,7 @@ def join_if_needed(declared: Declared) -> None:
 
 def wait_for_self(declared: Declared) -> None:
     if not self_is_healthy():
-        refuse_lasting_alarm(declared)
+        refuse_persistent_alarm(declared)
         if not wait_until(180, f"etcd on {declared.name} is healthy", self_is_healthy):
             raise unhealthy_refusal(declared)
     if not wait_until(
@@ -98,7 +98,7 @@ def wait_for_self(declared: Declared) -> None:
         lambda: entries_to_apply() < MAX_LAG,
         lambda: progress_from_backlog(entries_to_apply()),
     ):
-        raise Refusal("NOT_CAUGHT_UP", "the member does not catch up with the leader")
+        raise Refusal("NOT_CAUGHT_UP", "the member did not catch up with the leader")
     put_file(MEMBER_WAS_HERE, f"{declared.version}\n")
 
 
@@ -106,12 +106,12 @@ def unhealthy_refusal(declared: Declared) -> Refusal:
     show_journal()
     if or_default(exited_as_removed, default=False):
         log(
-            "another member that runs a newer minor treats this member as removed: docs/operate/upgrade.md#roll-back-a-failed-upgrade"
+            "another member that runs a newer minor version treats this member as removed: docs/operate/upgrade.md#roll-back-a-failed-upgrade"
         )
     if or_default(exited_on_unreadable_data, default=False):
         return unreadable_data(declared)
     fix = f"See 'journalctl -u etcd' on {declared.name}, fix it and run 'pulumi up' again"
-    return Refusal("SELF_UNHEALTHY", "the member is not healthy; nothing after it was touched", fix)
+    return Refusal("SELF_UNHEALTHY", "the member is not healthy; the rollout stopped here", fix)
 
 
 def unreadable_data(declared: Declared) -> Refusal:
@@ -120,11 +120,11 @@ def unreadable_data(declared: Declared) -> Refusal:
     if or_default(lambda: healthy_other(declared), default=""):
         prefix, _, index = declared.name.rpartition("controller-")
         command = f"'pulumi up' with --replace '**::{prefix}member-{index}-converge'"
-        way_out = f"When every other member is healthy, move the data aside there, '{stop} mv {data} {DISK_MOUNT}/archive-{stamp()}', and run {command}"
+        fix = f"When every other member is healthy, move the data aside on that controller with '{stop} mv {data} {DISK_MOUNT}/archive-{stamp()}', and run {command}"
     else:
-        way_out = f"No other member is healthy, so this may be the only copy: leave it there, and copy it first, '{stop} cp -a {data} {DISK_MOUNT}/only-copy'. Bring the other members back, or restore a snapshot: docs/operate/restore.md"
-    what = f"etcd cannot start on its own data on {declared.name}; nothing after it was touched"
-    return Refusal("DATA_UNREADABLE", what, way_out)
+        fix = f"No other member is healthy, so this may be the only copy: leave it in place, and first copy it with '{stop} cp -a {data} {DISK_MOUNT}/only-copy'. Bring the other members back, or restore a snapshot: docs/operate/restore.md"
+    what = f"etcd cannot start on its own data on {declared.name}; the rollout stopped here"
+    return Refusal("DATA_UNREADABLE", what, fix)
 
 
 def hot_reload(declared: Declared) -> None:
@@ -144,16 +144,18 @@ def wait_for_quorum(declared: Declared) -> None:
     if was_started_with(declared.version):
         apply_declared(declared)
         log(WAITING)
-    elif not changes_minor(declared) and wait_until(12, "etcd has ended again, or not", is_between_starts):
+    elif not changes_minor(declared) and wait_until(
+        12, "etcd exits again, which would mean a crash loop", is_awaiting_restart
+    ):
         # A crash-looping member serves no clients, and the old settings may be the cause, so apply the new ones.
         apply_declared(declared)
         start_declared()
-        log("etcd stopped at each start; it starts with what is declared now, and is waiting for a quorum")
+        log("etcd was in a crash loop; it is now starting with the declared configuration, and is waiting for a quorum")
     else:
         # A partitioned member looks the same, and no later run would revisit it.
-        words = f"{WAITING} and does not run the declared configuration; nothing was changed on {declared.name}"
-        fix = "Bring the others back, or revert the change until they are, and run 'pulumi up' again"
-        raise Refusal("NO_QUORUM", words, fix)
+        what = f"{WAITING} and does not run the declared configuration; nothing was changed on {declared.name}"
+        fix = "Bring the other members back, or revert the change until they are back, and run 'pulumi up' again"
+        raise Refusal("NO_QUORUM", what, fix)
 
 
 def restart_member(declared: Declared) -> list[str]:
@@ -162,7 +164,8 @@ def restart_member(declared: Declared) -> list[str]:
     if is_down() and len(reachable(declared.others)) + 1 < declared.majority:
         # The stop rule would allow it, but nothing could show whether the member works with the new settings.
         refuse_on(
-            declared, [Refusal("NO_QUORUM", "too few members run for this one to become healthy with other settings")]
+            declared,
+            [Refusal("NO_QUORUM", "too few members are running for this one to become healthy with new settings")],
         )
     is_new_minor = changes_minor(declared)
     stop = own_stop(declared, relieves_nospace=raises_quota() and not is_new_minor)
@@ -173,7 +176,7 @@ def restart_member(declared: Declared) -> list[str]:
         refuse_on(declared, blockers(LiveCluster(declared), stop))
         watched = prepare_minor(declared)
     with permission_to_stop(declared, stop):
-        log("restarting etcd with what is declared; if it leads, it hands that over as it stops")
+        log("restarting etcd with the declared configuration; a leader transfers its leadership first")
         apply_declared(declared)
         restart_etcd()
         wait_for_self(declared)

@@ -4,20 +4,20 @@ from cluster.defrag import defragment
 from cluster.etcd import LOCAL, command
 from cluster.live_cluster import LiveCluster
 from cluster.live_member import LiveMember, own_status
-from cluster.quota import clear_full_alarm
+from cluster.quota import clear_nospace_alarm
 from cluster.stop_rule import Stop
 from errors import Refusal
 from host.process import run
 from inputs import Declared, Defrag
 from phases.rollout import print_verdict
 
-COMPACT_LIMIT_S = 600
+COMPACT_TIMEOUT_S = 600
 
 
 def compact(_: Declared) -> None:
     """`--physical` waits until the old revisions are deleted. Otherwise the defragmentation would copy them."""
-    call = [*command(LOCAL, limit=f"{COMPACT_LIMIT_S}s"), "compact", "--physical", str(own_status().revision)]
-    exit_code, output = run(*call, limit_s=COMPACT_LIMIT_S + 10, errors=True)
+    call = [*command(LOCAL, limit=f"{COMPACT_TIMEOUT_S}s"), "compact", "--physical", str(own_status().revision)]
+    exit_code, output = run(*call, timeout_s=COMPACT_TIMEOUT_S + 10, errors=True)
     if exit_code != 0 and "required revision has been compacted" not in output:
         raise Refusal("COMMAND_FAILED", f"the compaction failed: {output.strip()[-300:]}")
     print("{}")
@@ -29,5 +29,5 @@ def defrag(declared: Defrag) -> None:
 
 
 def clear_nospace(declared: Declared) -> None:
-    clear_full_alarm(declared)
+    clear_nospace_alarm(declared)
     print("{}")

@@ -15,7 +15,7 @@ from host import clock
 from host.clock import wait_until
 from host.disk import MOUNTS, mount_data_disk, put_mount_units
 from host.files import clear, free_mib, put_file, sync
-from host.harden import METADATA_UNIT, close_metadata, narrow_sshd, put_metadata_unit
+from host.harden import METADATA_UNIT, close_metadata, harden_sshd, put_metadata_unit
 from host.log import log
 from host.metadata import required_metadata
 from host.paths import DECLARED, DECLARED_FILES, RELEASES
@@ -36,7 +36,7 @@ def install(node: Install) -> None:
     check_node(node)
     put_mount_units(node)
     load_units(node, has_changed=put_metadata_unit())
-    narrow_sshd(node.name)
+    harden_sshd(node.name)
     if run("getent", "passwd", "etcd").status != 0:
         home = ("--no-create-home", "--home-dir", "/var/lib/etcd", "--shell", "/usr/sbin/nologin")
         run_or_refuse("useradd", "--system", "--user-group", *home, "etcd")
@@ -54,7 +54,9 @@ def check_node(node: Install) -> None:
         raise Refusal("WRONG_VM", what, "does the address belong to another VM?")
     for tool in TOOLS:
         if not shutil.which(tool):
-            raise Refusal("TOOL_MISSING", f"{tool} is not in the image", "use an image with it, such as debian-12")
+            raise Refusal(
+                "TOOL_MISSING", f"{tool} is not in the image", "use an image that includes it, such as debian-12"
+            )
 
 
 def load_units(node: Install, has_changed: bool) -> None:
@@ -98,24 +100,24 @@ def download(node: Install, mirror: str, file: Path) -> None:
         download_over_http(node, mirror, file)
     got = hashlib.sha256(file.read_bytes()).hexdigest()
     if got != node.sha256:
-        what = f"wrong checksum of {node.url}: got {got}, expected {node.sha256}; nothing was unpacked"
+        what = f"wrong checksum for {node.url}: got {got}, expected {node.sha256}; nothing was unpacked"
         raise Refusal("WRONG_RELEASE", what, "Check etcdSha256 or the mirror")
 
 
 def download_over_http(node: Install, mirror: str, file: Path) -> None:
-    patience = ("--retry", "5", "--retry-all-errors", "--connect-timeout", "10", "--max-time", "300")
-    command = ("curl", "--config", "-", "-fsSL", *patience, "--output", str(file), node.url)
-    status, said = CURL_TIMEOUT, ""
+    retry_flags = ("--retry", "5", "--retry-all-errors", "--connect-timeout", "10", "--max-time", "300")
+    command = ("curl", "--config", "-", "-fsSL", *retry_flags, "--output", str(file), node.url)
+    status, output = CURL_TIMEOUT, ""
 
     def try_once() -> bool:
-        nonlocal status, said
-        status, said = run(*command, stdin=mirror, errors=True, limit_s=600, use_proxy=True)
+        nonlocal status, output
+        status, output = run(*command, stdin=mirror, errors=True, timeout_s=600, use_proxy=True)
         return status != CURL_TIMEOUT
 
     # Only timeouts are worth a longer wait: a wrong URL should fail after curl's own retries.
     wait_until(NAT_READY_S, "the download server answers", try_once)
     if status != 0:
-        log(said)
+        log(output)
         fix = "check etcdDownloadBaseUrl and the controller's Internet access (Cloud NAT)"
         raise Refusal("DOWNLOAD_FAILED", f"download failed: {node.url}", fix)
 
@@ -130,10 +132,10 @@ def unpack(node: Install, tarball: Path, directory: Path) -> None:
         else:
             clear(path)
     # On Arm, etcd 3.4 prints its version only if this variable is set, and prints a warning first.
-    said = run("env", "ETCD_UNSUPPORTED_ARCH=arm64", f"{directory}/etcd", "--version").output
-    holds = said.partition("etcd Version: ")[2].partition("\n")[0]
-    if holds != node.version:
-        what = f"the tarball holds etcd '{holds}', declared is {node.version}; check etcdVersion and etcdSha256"
+    output = run("env", "ETCD_UNSUPPORTED_ARCH=arm64", f"{directory}/etcd", "--version").output
+    version = output.partition("etcd Version: ")[2].partition("\n")[0]
+    if version != node.version:
+        what = f"the tarball contains etcd '{version}' instead of {node.version}; check etcdVersion and etcdSha256"
         raise Refusal("WRONG_RELEASE", what)
     (directory / "SHA256").write_text(f"{node.sha256}\n")
     for path in directory.iterdir():

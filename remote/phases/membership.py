@@ -1,10 +1,10 @@
 """The last phase, on one controller. It removes undeclared members one at a time, and prints the member list."""
 
 from backups.first_backup import make_first_backup
-from cluster.blockers import agreed_or_refuse, not_healthy, reachable, refuse_lasting_alarm
+from cluster.blockers import agreed_or_refuse, not_healthy, reachable, refuse_persistent_alarm
 from cluster.etcd import LOCAL, Member, ask_all, client_url, members, move_leader, running_version, status
 from cluster.join import remove_member
-from cluster.quota import clear_full_alarm
+from cluster.quota import clear_nospace_alarm
 from errors import Refusal
 from host import clock
 from host.clock import wait_until
@@ -14,12 +14,12 @@ from inputs import Declared
 
 def membership(declared: Declared) -> None:
     if not_healthy(declared.endpoints):
-        refuse_lasting_alarm(declared)
+        refuse_persistent_alarm(declared)
         if not all_become_healthy(declared):
-            fix = "bring them back, or have them join again by 'pulumi up --replace' of their converge command (docs/operate/replace-member.md)"
+            fix = "bring them back, or have them rejoin by running 'pulumi up --replace' on their converge commands (docs/operate/replace-member.md)"
             raise Refusal("MEMBER_UNHEALTHY", f"not healthy: {unhealthy_as_seen_here(declared)}", fix)
     refuse_other_versions(declared)
-    clear_full_alarm(declared)
+    clear_nospace_alarm(declared)
     while leaving := undeclared_members(declared):
         remove(leaving[0], declared)
     print_members()
@@ -32,8 +32,8 @@ def all_become_healthy(declared: Declared) -> bool:
 
 def unhealthy_as_seen_here(declared: Declared) -> str:
     """A controller that reaches no other member may itself be the unreachable one, so the text mentions that."""
-    ill = not_healthy(declared.endpoints)
-    names = " ".join(name for name, url in declared.peer_urls.items() if client_url(url) in ill)
+    unhealthy = not_healthy(declared.endpoints)
+    names = " ".join(name for name, url in declared.peer_urls.items() if client_url(url) in unhealthy)
     if declared.others and len(reachable(declared.endpoints)) <= 1:
         names += f" (as seen from {declared.name}, which reaches no other member and may itself be the unreachable one)"
     return names
@@ -47,13 +47,13 @@ def refuse_other_versions(declared: Declared) -> None:
         if running[client_url(url)] not in ("", declared.version)
     ]
     if others:
-        what = f"declared is etcd {declared.version}, and these run another version: {', '.join(others)}"
-        raise Refusal("OTHER_VERSION_RUNS", what, "run 'pulumi up --replace' of their converge command")
+        what = f"etcdVersion is {declared.version}, but these members run another version: {', '.join(others)}"
+        raise Refusal("OTHER_VERSION_RUNS", what, "run 'pulumi up --replace' on their converge commands")
 
 
 def undeclared_members(declared: Declared) -> list[Member]:
     """Returns the leader last, so that at most one leadership transfer is needed."""
-    found = agreed_or_refuse(declared, declared.endpoints, "and no other member was removed")
+    found = agreed_or_refuse(declared, declared.endpoints, "no other member was removed")
     leader = status()["Leader"]
     leaving = [member for member in found if member.peer_url not in declared.peer_urls.values()]
     return sorted(leaving, key=lambda member: member.id == leader)
@@ -76,5 +76,5 @@ def print_members() -> None:
     found = members()
     if "not-plain" in "".join(map(str, found)):
         fix = "see MEMBER_LIST_INVALID in docs/operate/troubleshooting.md"
-        log(f"a member has a name or a client URL of odd characters, shown as 'not-plain': {fix}")
+        log(f"a member's name or client URL has unexpected characters, and is shown as 'not-plain': {fix}")
     print("\n".join(map(str, found)))

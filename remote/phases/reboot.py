@@ -18,7 +18,7 @@ BEGUN = RUN_DIR / "reboot-begun"
 def reboot(declared: Reboot) -> None:
     """The caller waits if another tool holds the lock, and releases the lock when the member is healthy again."""
     if all(wanted == found for _, wanted, found in reasons_to_reboot()):
-        log("another run has restarted the VM in the meantime")
+        log("another run has already restarted the VM")
         return
     require_permission(declared, LiveCluster(declared), Stop(declared.own_peer_url, declared.holder), wait_s=0)
     log("restarting the VM; if its member is the leader, it transfers the leadership first")

@@ -41,9 +41,9 @@ def restore(declared: RestoreRun) -> None:
         log("this controller was added after the restore, so it joins the other members")
         return
     require_data_disk()
-    # The program asks for this beforehand, but it cannot ask VMs that are stopped or missing.
+    # The Pulumi program checks this beforehand, but it cannot ask VMs that are stopped or missing.
     if restored_from() == declared.backup:
-        log(f"{declared.backup} has been restored here already, and the data stays as it is")
+        log(f"{declared.backup} has already been restored here, so the data is left unchanged")
         return
     refuse_on(declared, restore_blockers(declared))
     # Remove what a killed run has left.
@@ -57,7 +57,7 @@ def restore(declared: RestoreRun) -> None:
     finally:
         clear(NEW)
     sync(DATA)
-    log(f"has the data of {declared.backup}")
+    log(f"restored {declared.backup}")
     if revision:
         # The program compares this line across the members before it starts any of them.
         print(f"revision {revision}")
@@ -72,9 +72,11 @@ def make_data(declared: RestoreRun) -> Optional[int]:
     download(declared.backup, backup, if_missing="correct restoreFrom")
     need, free = backup.stat().st_size // MIB + SPARE_MIB, free_mib(DISK_MOUNT)
     if free < need:
-        words = f"the data disk has {free} MiB free, and the restore needs {need} MiB"
+        what = f"the data disk has {free} MiB free, and the restore needs {need} MiB"
         raise Refusal(
-            "DATA_DISK_FULL", words, f"remove {DISK_MOUNT}/archive-* that are not needed, or raise dataDiskSizeGb"
+            "DATA_DISK_FULL",
+            what,
+            f"remove {DISK_MOUNT}/archive-* directories that you no longer need, or raise dataDiskSizeGb",
         )
     backup_revision = checked_revision(declared, backup)
     flags = [
@@ -107,7 +109,9 @@ def checked_revision(declared: Restore, backup: Path) -> int:
     """A copy of a member's database has no checksum, so only its structure and its length show that it is complete."""
     size = backup.stat().st_size
     if size == 0 or not is_complete_snapshot(backup) and size % PAGE_BYTES != 0:
-        raise damaged(declared, f"because its {size} bytes are neither a whole snapshot nor a whole database file")
+        raise damaged(
+            declared, f"because its {size} bytes are neither a complete snapshot nor a complete database file"
+        )
     status = status_of(declared.version, backup)
     if not status:
         raise damaged(declared, "for the reason above")
@@ -130,13 +134,13 @@ def settings_of(declared: Restore) -> str:
     return f"restoreFrom {declared.backup!r}, etcd {series_of(declared.version)} and controllerCount {len(declared.peer_urls)}"
 
 
-def take_restored_data(declared: Restore) -> None:
+def accept_restored_data(declared: Restore) -> None:
     """Allows etcd to start on the restored data, with the declared version and settings, whatever ran here before."""
     made_for = RESTORED_FOR.read_text()
     if made_for != settings_of(declared):
-        words = f"a backup was restored here with {made_for}, and the settings say {settings_of(declared)}"
-        fix = "set them back, restore a copy of the backup from another folder, or abort: docs/operate/restore.md"
-        raise Refusal("RESTORE_UNFINISHED", words, fix)
+        what = f"a backup was restored here with {made_for}, but the settings now have {settings_of(declared)}"
+        fix = "revert the settings, restore a copy of the backup from another folder, or abort: docs/operate/restore.md"
+        raise Refusal("RESTORE_UNFINISHED", what, fix)
     apply_declared(declared)
     put_file(MEMBER_WAS_HERE, f"{declared.version}\n")
     JUST_RESTORED.touch()

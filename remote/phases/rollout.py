@@ -15,7 +15,7 @@ from cluster.stop_rule import Stop, Verdict, may_stop
 from errors import or_default
 from host.files import has_wal
 from host.paths import MEMBER_WAS_HERE
-from host.systemd import is_between_starts, is_down
+from host.systemd import is_awaiting_restart, is_down
 from inputs import Declared, MayStop, Unlock
 from phases.restore import restored_from
 
@@ -50,7 +50,7 @@ def answer_member_state(declared: Declared) -> None:
 
 
 def member_state(declared: Declared) -> str:
-    if is_down() or is_between_starts():
+    if is_down() or is_awaiting_restart():
         return "stopped"
     if self_is_healthy():
         return "serving" if or_default(entries_to_apply, default=MAX_LAG) < MAX_LAG else "unhealthy"

@@ -102,7 +102,7 @@ class TestBackup:
         cluster.snapshot = b"wrong checksum".ljust(4128)
         self.assert_failed(node, "BACKUP_DAMAGED", "cannot be restored")
 
-    def test_fails_if_etcd_gives_no_snapshot(self, node, cluster):
+    def test_fails_if_etcd_returns_no_snapshot(self, node, cluster):
         cluster.refuse("snapshot save")
         self.assert_failed(node, "SNAPSHOT_FAILED")
 

@@ -90,7 +90,7 @@ class TestNoClusterIsCreated:
 
     def test_on_a_disk_that_has_held_a_member(self, node):
         node.write(MARKER, "")
-        assert "has held a member" in assert_not_started(node, node.bootstrap()).stderr
+        assert "belonged to a member" in assert_not_started(node, node.bootstrap()).stderr
 
     def test_while_restore_from_is_set(self, node):
         run = node.bootstrap(backup="gs://b/20260131T120000Z-controller-0-3.4.10.db")
@@ -254,6 +254,6 @@ class TestRunId:
         ids = {run.ok().stdout for run in [*runs, node.bootstrap(mode="update")]}
         assert len(ids) == 4 and all(re.fullmatch(RUN_ID, each) for each in ids)
 
-    def test_of_the_previous_phase_is_not_taken_for_part_of_a_certificate(self, node):
+    def test_of_the_previous_phase_is_not_mistaken_for_part_of_a_certificate(self, node):
         node.bootstrap(stdin="run 5d4c1c3e-1111-4222-8333-444455556666\n").ok()
         assert node.read("/etc/etcd/ca.pem") == pki.ca()

@@ -59,7 +59,7 @@ class TestDelivery:
     @pytest.mark.parametrize(
         "change, code, text",
         [
-            (lambda: {"key": pki.issue("renewed").key}, "CERTIFICATES_DAMAGED", "is not the key of kubernetes.pem"),
+            (lambda: {"key": pki.issue("renewed").key}, "CERTIFICATES_DAMAGED", "does not match kubernetes.pem"),
             (lambda: {"cert": "-----BEGIN CERTIFICATE-----\n"}, "CERTIFICATES_DAMAGED", "is not a certificate"),
             (lambda: {"key": ""}, "CERTIFICATES_DAMAGED", "kubernetes-key.pem did not arrive"),
             (lambda: {"key": f"{pki.issue().key}=== ../../passwd\nx\n"}, "CERTIFICATES_DAMAGED", "../../passwd"),

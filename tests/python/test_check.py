@@ -29,7 +29,7 @@ CHANGES = {
     "unit: unit SubState": lambda node: node.unit_properties.update(etcd={"SubState": "auto-restart"}),
     "unit: unit DropInPaths": lambda node: node.write("/etc/systemd/system/etcd.service.d/x.conf", ""),
     "release: /usr/local/bin/etcdctl": lambda node: link(node, "/usr/local/bin/etcdctl", "etcd"),
-    "process: what the process was started with": lambda node: node.write("/run/etcd-node/started-with", "other\n"),
+    "process: configuration of the running process": lambda node: node.write("/run/etcd-node/started-with", "other\n"),
     "certificates: /etc/etcd/kubernetes-key.pem": lambda node: node.path("/etc/etcd/kubernetes-key.pem").chmod(0o644),
     "data disk: /var/lib/etcd": lambda node: node.path("/var/lib/etcd").chmod(0o755),
     "data disk: space on the data disk": lambda node: setattr(node, "used_inodes_percent", 96),

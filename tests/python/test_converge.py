@@ -13,7 +13,7 @@ DECLARED_UNIT = "/var/lib/etcd-node/declared/etcd.service"
 
 class TestNoRestart:
     def test_when_etcd_runs_the_declared_configuration(self, node):
-        assert "runs what is declared" in node.converge().ok().untouched().stderr
+        assert "the member is up to date" in node.converge().ok().untouched().stderr
 
     def test_when_only_pulumis_triggers_changed(self, node):
         node.converge(triggers={"pki": "2", "instance": "2"}).ok().untouched()

@@ -89,5 +89,5 @@ def test_a_failure_is_reported_and_leaves_no_lock(node, fault, code):
 @pytest.mark.parametrize(
     "size, in_use, expected", [(100, 55, True), (100, 56, False), (99, 1, False), (900, 700, True), (900, 850, False)]
 )
-def test_it_is_due_if_it_frees_much_or_ends_a_nearly_full_database(size, in_use, expected):
+def test_it_is_due_if_it_frees_much_space_or_relieves_a_nearly_full_database(size, in_use, expected):
     assert is_due(Usage(size * MIB, in_use * MIB), quota=1000 * MIB) == expected

@@ -39,7 +39,7 @@ class TestRun:
         ],
     )
     def test_returns_the_exit_code_and_limited_output(self, script, result):
-        assert run("bash", "-c", script, longest=100) == result
+        assert run("bash", "-c", script, max_bytes=100) == result
 
     @pytest.mark.parametrize("signal", ["KILL", "TERM"])
     def test_a_killed_program_gives_no_result_and_satisfies_no_condition(self, signal):
@@ -51,7 +51,7 @@ class TestRun:
         assert not clock.wait_until(0.2, "it succeeds", killed)
 
     def test_a_program_that_takes_too_long_fails(self):
-        assert run("sleep", "600", limit_s=0.1) == (124, "")
+        assert run("sleep", "600", timeout_s=0.1) == (124, "")
 
 
 class TestLock:

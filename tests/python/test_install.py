@@ -43,7 +43,7 @@ def install(node, **changes):
 
 
 class TestFreshController:
-    def test_the_metadata_server_is_closed_to_all_but_root_before_etcd_has_a_user(self, node):
+    def test_the_metadata_server_is_restricted_to_root_before_the_etcd_user_exists(self, node):
         run = install(node).ok()
         rule = "to 169.254.169.254 ipproto 6 dport 80-65534"
         assert re.findall(r"ExecStart=/bin/ip rule add (.*)", node.read(f"{UNITS}/{METADATA_UNIT}")) == [

@@ -1,4 +1,4 @@
-"""After `etcdctl member update`, a member has a peer URL that is not declared. It must not be taken for a stranger."""
+"""After `etcdctl member update`, a member has a peer URL that is not declared. It must not be mistaken for a non-member."""
 
 import pytest
 from fake_cluster import peer_url

@@ -119,7 +119,7 @@ class TestCorruptAlarm:
 
 
 class TestQuotaBelowTheDatabaseSizeIsRefused:
-    REASON = ("QUOTA_TOO_SMALL", "65 MiB", "quotaBackendBytes 67108864 is 64 MiB")
+    REASON = ("QUOTA_TOO_SMALL", "65 MiB", "quotaBackendBytes 67108864 is only 64 MiB")
 
     @pytest.fixture
     def node(self, deploy):

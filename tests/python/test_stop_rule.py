@@ -85,7 +85,7 @@ def test_a_controller_that_etcd_does_not_list_may_stop(node, cluster):
     assert ask(node, 3, asker=0).answer == "yes"
 
 
-def test_a_member_that_is_listed_under_another_address_is_not_taken_for_a_stranger(node, cluster):
+def test_a_member_that_is_listed_under_another_address_is_not_mistaken_for_a_non_member(node, cluster):
     cluster[0].member.peer_urls = ["https://controller-0:2380"]
     assert codes(ask(node, 0)) == ["PEER_URL_CHANGED"]
 
@@ -101,13 +101,13 @@ def test_the_learner_itself_may_stop(node, cluster):
     assert ask(node, 2).answer == "yes"
 
 
-def test_members_that_disagree_are_a_no(node, cluster):
+def test_no_member_may_stop_while_the_members_disagree(node, cluster):
     cluster[2].stale_members = cluster.members[1:]
     assert codes(ask(node, 0)) == ["MEMBERS_DISAGREE"]
 
 
 @pytest.mark.parametrize("request_", ["lease grant", "alarm list"])
-def test_no_answer_is_a_no(node, cluster, request_):
+def test_no_member_may_stop_if_none_answers(node, cluster, request_):
     cluster.refuse(request_)
     assert codes(ask(node, 0)) == ["NO_QUORUM"]
 

@@ -60,7 +60,7 @@ CROSSINGS = {
     ),
     "alarms": (
         str,
-        lambda _: blockers.refuse_on(DECLARED, blockers.alarm_blockers(DECLARED)),
+        lambda _: blockers.refuse_on(DECLARED, blockers.alarm_blockers_except_nospace(DECLARED)),
         r"(  - (ALARM_RAISED|NO_QUORUM): .{1,700}\nrefused: .*|None)$",
     ),
     "what etcdctl says of a change": (str, lambda _: etcd.change("member", "add"), ""),

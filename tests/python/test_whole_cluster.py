@@ -21,7 +21,7 @@ def up(nodes, version=None, certificates=None, **changes):
 
 
 @pytest.mark.parametrize("size", [1, 3, 5])
-def test_a_new_cluster_is_founded_and_a_second_run_changes_nothing(deploy, size):
+def test_a_new_cluster_is_created_and_a_second_run_changes_nothing(deploy, size):
     nodes = deploy(size=size, stage="installed").deployment.all()
     assert up(nodes, mode="create") == up(nodes) == [[]] * size
     assert [len(node.starts) for node in nodes] == [1] * size

@@ -48,6 +48,6 @@ test("past the limit the run ends, and says which VM and what was seen", () => {
   expect([status, stderr.trim().split("\n").length]).toEqual([1, 1]);
   expect(stderr).not.toContain("\u001b");
   expect(stderr).toMatch(
-    /^etcd-node: bastion: reach: ERROR VM_NOT_REACHED: controller-0 does not show its pinned host key at port 22 of 10\.240\.0\.10 after 1 s; ssh-keyscan says: .*AAAAC3agents/,
+    /^etcd-node: bastion: reach: ERROR VM_NOT_REACHED: controller-0 did not present its pinned host key on port 22 of 10\.240\.0\.10 within 1 s; ssh-keyscan says: .*AAAAC3agents/,
   );
 });

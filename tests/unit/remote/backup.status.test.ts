@@ -38,7 +38,7 @@ describe("the last phase of an up", () => {
     return warningsIn(run.stderr, new Date(Date.now() - 600_000));
   }
 
-  test("warns with the fix if that backup fails, and still succeeds", () => {
+  test("warns with the fix if the first backup fails, and still succeeds", () => {
     node.write("/fake/storage/answer", "403 denied");
     expect(finishUp()).toEqual([
       expect.stringMatching(

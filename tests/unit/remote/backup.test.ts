@@ -29,7 +29,7 @@ describe("a snapshot before a risky step", () => {
     node = scheduled.copy();
   });
 
-  test("goes to the bucket as well, under a name that restoreFrom takes", () => {
+  test("is also uploaded, under a name that restoreFrom accepts", () => {
     expectSuccess(
       runWithStorage(node, ["env", `PYTHONPATH=/fake/python:${NODE_LIB_DIR}`, "python3", "-c", save]),
     );

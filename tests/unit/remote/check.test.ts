@@ -46,6 +46,6 @@ function differences(backupBucket = ""): string[] {
   );
 }
 
-test("a node that is as declared has no difference", () => {
+test("a node that matches its settings has no differences", () => {
   expect(differences()).toEqual([]);
 });

@@ -34,7 +34,7 @@ function expectSuccess({ code, stderr }: RunResult): void {
 test("a mirror's user and password arrive on stdin, and appear in no argument or message", () => {
   const stdin = 'user = "u:geheim42"\n';
   const run = install({ sha256: "0".repeat(64) }, { stdin, spyOnAll: true });
-  expect(run.stderr).toContain("wrong checksum of ");
+  expect(run.stderr).toContain("wrong checksum for ");
   expectSuccess(install({}, { stdin, spyOnAll: true }));
   expect(node.calls(/^curl .*mirror/)).toEqual(Array(2).fill(expect.stringMatching(/^curl --config - /)));
   expect([...node.calls(), run.stderr].join("\n")).not.toContain("geheim42");
@@ -52,7 +52,7 @@ describe("on a fresh node", () => {
     expect(node.read(`/opt/etcd/v${VERSION}/SHA256`)).toBe(`${release.sha256}\n`);
   });
 
-  test("makes etcd's own user, without a login or a home", () => {
+  test("creates the etcd user, without a login shell or a home directory", () => {
     expect(node.read("/etc/passwd")).toMatch(/^etcd:x:\d+:\d+::\/var\/lib\/etcd:\/usr\/sbin\/nologin$/m);
     expect(node.exists("/home/etcd")).toBe(false);
   });
@@ -79,7 +79,7 @@ describe("on a fresh node", () => {
 });
 
 describe("the release is refused", () => {
-  test("when there is no room for it, before it is downloaded", () => {
+  test("when there is no space for it, before it is downloaded", () => {
     const { code, stderr } = install({}, { roomMib: 20 });
     expect(code).toBe(1);
     expect(stderr).toMatch(
@@ -95,7 +95,7 @@ describe("as the program sends it: one script on stdin", () => {
       renderSentRun("install", phaseDocument("install", options())),
     );
 
-  test("puts the phases in place and installs", () => {
+  test("installs the program and the release", () => {
     node.remove(NODE_LIB_DIR);
     node.write(`${NODE_LIB_DIR}/lib.sh`, "of another release\n");
     expectSuccess(node.run(["bash", "-s"], { stdin: bundle() }));

@@ -16,7 +16,7 @@ function probe(script: string, options: RunOptions = {}): string {
 }
 
 describe("a file", () => {
-  test("stays as it was when there is no room for the new one", () => {
+  test("keeps its old content when there is no space for the new", () => {
     const script = `Path("/opt/file").write_text("old")
 try: files.write_file(Path("/opt/file"), "x" * 2000000)
 except OSError: print(Path("/opt/file").read_text())`;

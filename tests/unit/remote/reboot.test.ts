@@ -38,7 +38,7 @@ function reboot(): RunResult {
 
 const restarts = () => node.calls(/systemctl reboot/).length;
 
-test("the VM reboots if all other members are healthy, and reports the pending reboot until then", () => {
+test("the VM reboots if all other members are healthy, and the reboot is marked as begun", () => {
   expectSuccess(reboot());
   expect(restarts()).toBe(1);
   expect(node.exists("/run/etcd-node/reboot-begun")).toBe(true);

@@ -77,7 +77,7 @@ describe("with a WAL", () => {
   });
 
   test.each(["/etc/etcd/etcd.env", "/etc/etcd/pki/current/ca.pem"])(
-    "refuses for a moment only when it cannot read %s",
+    "refuses only temporarily when it cannot read %s",
     (path) => {
       node.remove(path);
       expect(guard().code).toBe(255);
@@ -106,7 +106,7 @@ describe("as root, with the variables of etcd's environment files,", () => {
     expect(node.exists("/tmp/pwned")).toBe(false);
   });
 
-  test("checks its own node, whatever root directory they name", () => {
+  test("ignores a root directory that they name", () => {
     expectSuccess(node.run(["env", "NODE_ROOT=/tmp/elsewhere", GUARD]));
     expect(node.exists("/tmp/elsewhere")).toBe(false);
   });
@@ -114,7 +114,7 @@ describe("as root, with the variables of etcd's environment files,", () => {
 
 describe("without a WAL", () => {
   const REFUSAL =
-    "no WAL in /var/lib/etcd and no permit: the data is gone. Let it join again by 'pulumi up' with --replace of its converge command";
+    "no WAL in /var/lib/etcd and no permit: the data is gone. To rejoin, run 'pulumi up --replace' on this member's converge command";
 
   beforeEach(() => node.remove("/var/lib/etcd/member"));
 
@@ -141,7 +141,7 @@ describe("without a WAL", () => {
     ["nothing in it", ""],
   ])("refuses a permit with %s", (_what, permit) => {
     node.write(PERMIT, permit);
-    expectFailure(guard(), "is not plain; remove it and run 'pulumi up'");
+    expectFailure(guard(), "is malformed; remove it and run 'pulumi up'");
     expect(node.exists(START_ENV)).toBe(false);
   });
 
@@ -154,7 +154,7 @@ describe("without a WAL", () => {
     expect(node.exists(START_ENV)).toBe(false);
   });
 
-  test("systemd's own restart of an etcd that died before its WAL is refused", () => {
+  test("refuses systemd's automatic restart of an etcd that died before writing its WAL", () => {
     node.write("/fake/etcd-state", "failed\n");
     node.write(PERMIT, AS_NEW);
     node.write("/fake/etcd-dies", "");
