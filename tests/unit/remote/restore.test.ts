@@ -17,7 +17,7 @@ const NOW_US = Date.now() * 1000;
 const databaseOf = (text: string) => text.padEnd(4096, "\0");
 /** A snapshot is a database followed by a checksum. */
 const snapshotOf = (text: string) => databaseOf(text) + "#".repeat(32);
-const SNAPSHOT = snapshotOf("the backup's data, revision=82");
+const SNAPSHOT = snapshotOf("the backup's data");
 
 let certificates: Certificates;
 let stopped: TestNode;

@@ -151,16 +151,6 @@ export class TestNode {
       : [];
   }
 
-  /** Kills the whole run just before a fake handles a call that contains `part`. */
-  cutBefore(part: string): void {
-    this.write("/fake/cut-before", `${part}\n`);
-  }
-
-  /** Undoes {@link cutBefore}. */
-  uncut(): void {
-    this.remove("/fake/cut-before");
-  }
-
   forgetCalls(): void {
     rmSync(this.at("/fake/calls"), { force: true });
   }

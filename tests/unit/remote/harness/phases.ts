@@ -87,23 +87,6 @@ export function runningNode(certificates: Certificates): TestNode {
   return node;
 }
 
-/** Runs `membership` as the program does, on the first controller. */
-export function membership(node: TestNode, changed: Options = {}, listening = LISTENING): RunResult {
-  const options: PhaseValues<"membership"> = {
-    name: node.name,
-    version: VERSION,
-    members: declaredMembers(),
-    instances: "1,2,3",
-    ...changed,
-  };
-  return node.phase("membership", options, { listening });
-}
-
-/** The reasons that a run gave for its refusal, without their codes. */
-export function reasonsOf({ stderr }: RunResult): string[] {
-  return stderr.split("\n").flatMap((line) => /^ {2}- (?:[A-Z_]+: )?(.*)$/.exec(line)?.[1] ?? []);
-}
-
 /** Expects a run to have succeeded and without an error in its log. */
 export function expectSuccess({ code, stderr }: RunResult): void {
   expect({ code, errors: stderr.split("\n").filter((line) => line.includes("ERROR")), stderr }).toMatchObject(

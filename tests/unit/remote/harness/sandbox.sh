@@ -38,5 +38,5 @@ hostname "$name"
 start_listeners
 make_data_disk
 mount --all --fstab "$tree/fake/fstab"
-# No exec: the first process of a PID namespace cannot be killed from inside, as a test does.
+# No exec: as PID 1 of the namespace, the command would ignore signals that it has no handler for.
 chroot "$tree" "$@"

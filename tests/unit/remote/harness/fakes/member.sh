@@ -1,16 +1,16 @@
 # shellcheck shell=bash
-# Sourced by the fakes that speak to a member of /fake/cluster, by its address: `self` is this node's,
-# `down@IP` lets a member answer no one, `served@IP` is the certificate that it serves and `trusts@IP` the
-# CA bundle that it was started with. This node's own member serves the live certificate, which etcd reads
-# again at every handshake, and trusts what it was started with.
+# Sourced by the fakes that talk to a member. In /fake/cluster, `self` is this node's address, `served@IP` is the
+# certificate that another member serves, and `trusts@IP` is the CA bundle that it was started with. This node's own
+# member serves the installed certificate, which etcd reads again at every handshake, and trusts the bundle that it was
+# started with.
 # shellcheck source=common.sh
 source /fake/common.sh
 
 CLUSTER=/fake/cluster
 
-# Each fork costs a test milliseconds, and these are called by the hundred: builtins wherever they do.
+# These functions use builtins where possible: a test calls them hundreds of times, and each fork takes milliseconds.
 
-# slurp VARIABLE FILE…: the first of the files that is there; nothing without one.
+# slurp VARIABLE FILE…: reads the first file that exists, or sets an empty string.
 slurp() {
   local file
   for file in "${@:2}"; do
@@ -22,7 +22,7 @@ slurp() {
   printf -v "$1" ''
 }
 
-# first_line VARIABLE DEFAULT FILE…: the first line of the first of the files that is there.
+# first_line VARIABLE DEFAULT FILE…: reads the first line of the first file that exists.
 first_line() {
   local file
   for file in "${@:3}"; do
@@ -39,7 +39,7 @@ self=${self%$'\n'}
 
 is_self() { [[ $1 == 127.0.0.1 || $1 == "$self" ]]; }
 
-# member_of VARIABLE ADDRESS: its own address, also when asked on the loopback one.
+# member_of VARIABLE ADDRESS: sets the member's address, resolving loopback to this node's.
 member_of() { if is_self "$2"; then printf -v "$1" %s "$self"; else printf -v "$1" %s "$2"; fi; }
 
 answers() {
@@ -48,15 +48,15 @@ answers() {
     slurp state /fake/etcd-state
     [[ $state == active$'\n' ]]
   else
-    [[ ! -e $CLUSTER/down@$1 ]] && { : 3<>"/dev/tcp/$1/2379"; } 2>/dev/null
+    { : 3<>"/dev/tcp/$1/2379"; } 2>/dev/null
   fi
 }
 
-# member_serves VARIABLE ADDRESS: nothing when the member serves none, or when the test does not care.
+# member_serves VARIABLE ADDRESS: sets the member's certificate, or an empty string if the test has set none.
 member_serves() {
   if is_self "$2"; then
-    slurp "$1" "$CLUSTER/served@$self" /etc/etcd/kubernetes.pem
-  elif [[ ! -e $CLUSTER/down@$2 ]]; then
+    slurp "$1" /etc/etcd/kubernetes.pem
+  else
     slurp "$1" "$CLUSTER/served@$2"
   fi
 }
@@ -64,7 +64,7 @@ member_serves() {
 # member_trusts VARIABLE ADDRESS
 member_trusts() { if is_self "$2"; then slurp "$1" /fake/process-ca.pem; else slurp "$1" "$CLUSTER/trusts@$2"; fi; }
 
-# is_signed BUNDLE CERTIFICATE, both as text; no text passes. openssl judges each pair once.
+# is_signed BUNDLE CERTIFICATE, both as PEM text. An empty argument passes. Successes are cached.
 is_signed() {
   [[ -n $1 && -n $2 ]] || return 0
   local bundle=${1//[^A-Za-z0-9]/} certificate=${2//[^A-Za-z0-9]/}
