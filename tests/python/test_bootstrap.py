@@ -217,7 +217,7 @@ class TestNewVmWithTheOldDisk:
 
     def test_asks_the_cluster_if_an_earlier_release_did_not_record_the_version(self, node):
         node.write(MARKER, "")
-        node.bootstrap(mode="update", version="3.6.14").refused("UPGRADE_TOO_EARLY", "etcd 3.5 ").untouched()
+        node.bootstrap(mode="update", version="3.6.14").refused("UPGRADE_TOO_EARLY", "etcd 3.5,").untouched()
         assert node.bootstrap(mode="update").ok().actions == STARTED
 
     def test_recovers_from_a_run_that_was_killed_before_it_wrote_the_unit(self, node):

@@ -64,7 +64,7 @@ class TestFirstMember:
 
     def test_does_not_begin_while_its_data_marks_a_member_as_removed(self, node, cluster):
         node.write(DATABASE, f"page{cluster[1].member_id:x}removedpage")
-        run = node.converge(OLD).blocked_by(("MARKED_AS_REMOVED", "controller-1", "etcd 3.5", "under 3.6"))
+        run = node.converge(OLD).blocked_by(("MARKED_AS_REMOVED", "controller-1", "etcd 3.5", "rejoin on 3.6"))
         assert requests(run) == []
 
     @pytest.mark.parametrize(

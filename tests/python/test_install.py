@@ -224,7 +224,9 @@ class TestDataDisk:
     @pytest.mark.parametrize("status, kind", [(0, "xfs"), (0, "LVM2_member"), (4, ""), (8, "")])
     def test_with_anything_but_ext4_is_not_formatted(self, node, status, kind):
         node.blkid = (status, f"{kind}\n")
-        install(node).refused("DISK_NOT_EMPTY", f"{kind or 'something unreadable'} (blkid {status})").untouched()
+        install(node).refused(
+            "DISK_NOT_EMPTY", f"{kind or 'something unreadable'} (blkid exit code {status})"
+        ).untouched()
 
     def test_without_a_signature_is_not_formatted_if_it_is_unreadable_or_not_blank(self, node):
         node.disk_is_blank = False
