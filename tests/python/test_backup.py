@@ -2,6 +2,7 @@
 
 import os
 import re
+from pathlib import Path
 
 import pytest
 from fake_storage import TOKEN
@@ -120,14 +121,32 @@ class TestBackup:
         self.assert_failed(node, "STORAGE_REFUSED", f"{status} Google's reason")
         assert len(node.storage.requests) == 1
 
-    @pytest.mark.parametrize("fault", [503, "damaged", "unanswered"])
+    @pytest.mark.parametrize("fault", [429, 503, "damaged", "unanswered"])
     def test_is_stored_once_and_intact_after_a_transient_fault(self, node, cluster, fault):
         node.storage.fail(fault, times=2)
         back_up(node).ok()
         assert list(node.storage.objects.values()) == [cluster.snapshot]
 
+    def test_is_retried_by_a_timer_until_it_succeeds(self, node):
+        def setting(unit, name):
+            return re.search(f"^{name}=(.*)$", node.read(f"{UNITS}/{unit}"), re.M)[1]
+
+        assert setting("etcd-backup.timer", "Wants") == "etcd-backup-retry.timer"
+        assert setting("etcd-backup-retry.service", "ExecStart") == "systemctl start --no-block etcd-backup.service"
+        condition = Path(setting("etcd-backup-retry.service", "ConditionPathExists"))
+        assert not condition.exists()
+        node.storage.fail(404, times=1)
+        back_up(node).refused("STORAGE_REFUSED")
+        assert condition.exists()
+        back_up(node).ok()
+        assert not condition.exists()
+
 
 class TestVerifyReports:
+    def test_a_bucket_that_converge_has_never_set_up(self, deploy):
+        [finding] = findings(deploy())
+        assert "newest-backup" in finding
+
     def test_no_backup_until_one_succeeds_and_again_after_the_bucket_changes(self, node):
         assert findings(node) == [NONE_YET]
         back_up(node).ok()

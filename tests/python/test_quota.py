@@ -41,12 +41,15 @@ class TestFullDatabase:
         node.declare(env)
         node.converge().blocked_by(("ALARM_RAISED", "alarm:NOSPACE"))
 
-    def test_another_alarm_blocks_even_the_restart_for_a_larger_quota(self, deploy):
-        node = deploy("3.4.10", env=quota(64))
+    @pytest.mark.parametrize("version", ["3.4.10", "3.5.33"])
+    def test_another_alarm_blocks_even_the_restart_for_a_larger_quota(self, deploy, version):
+        node = deploy(version, env=quota(64))
         node.cluster.raise_alarm("NOSPACE")
         node.cluster.raise_alarm("CORRUPT")
         node.declare(quota(128))
-        node.converge().blocked_by(("ALARM_RAISED", "alarm:CORRUPT"))
+        # On 3.5 the alarm also fails the other members' health checks.
+        unhealthy = ["MEMBER_UNHEALTHY"] * 2 if version == "3.5.33" else []
+        node.converge().blocked_by(*unhealthy, ("ALARM_RAISED", "alarm:CORRUPT"))
 
     def test_the_last_phase_disarms_the_alarm_once_every_member_has_space_even_if_the_answer_is_lost(
         self, node, cluster
