@@ -66,5 +66,6 @@ test.each(["hard-way", "kubeadm"])("the page moves the %s cluster into a new sta
   await backups.put("written", "after the move");
   await backups.revision(controllers(3));
   await cluster.expectMembers(3);
+  await backups.retryFailed(controllers(3));
   await cluster.expectAsDeclared();
 });

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { readStackExport } from "../../core/stackExport";
+import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { describeWithOsLogin } from "../e2e/harness/osLogin";
@@ -14,12 +15,14 @@ describeWithOsLogin("OS Login", () => {
   const POLICY = "compute.requireOsLogin";
   let lab: Lab;
   let cluster: Cluster;
+  let backups: Backups;
   let user: string;
 
   beforeAll(async () => {
     lab = new Lab();
     cluster = new Cluster(lab);
-    await lab.boot();
+    backups = new Backups(lab);
+    await backups.boot();
     await lab.must("login-account", "etcd-ssh");
     await lab.must("policy", "deny", POLICY);
     user = `sa_${((await lab.api("GET", `serviceAccounts/${ACCOUNT}`)) as { uniqueId: string }).uniqueId}`;
@@ -74,9 +77,15 @@ describeWithOsLogin("OS Login", () => {
     await cluster.expectAsDeclared();
     const { stdout: logs } = await lab.must("journals");
     for (const host of HOSTS) expect(logs).toContain(host);
+    expect((await lab.must("tool", "status")).output).toContain("3 of 3 members are healthy.");
+    const snapshot = join(lab.dir, "snapshot.db");
+    await lab.must("tool", "backup", "--output", snapshot);
+    expect(readFileSync(snapshot).length).toBeGreaterThan(0);
+    await lab.must("tool", "defrag", "--yes");
+    expect(lab.membersTakenDown().toSorted()).toEqual(HOSTS);
     await lab.onHost("controller-2", "touch", "/run/reboot-required");
     await lab.must("reboot");
-    expect(lab.membersTakenDown()).toEqual(["controller-2"]);
+    expect(lab.membersTakenDown().slice(HOSTS.length)).toEqual(["controller-2"]);
   });
 
   test("a preview needs no permission to impersonate the account", async () => {
@@ -145,10 +154,49 @@ describeWithOsLogin("OS Login", () => {
     await cluster.expectAsDeclared();
   });
 
+  test("switching to another account needs permission to impersonate it, and revokes the first account's key", async () => {
+    const other = (await lab.must("login-account", "etcd-ssh-2")).stdout.trim();
+    const call = (verb: string, body: object) => lab.api("POST", `serviceAccounts/${other}:${verb}`, body);
+    const policy = await call("getIamPolicy", {});
+    await call("setIamPolicy", { policy: {} });
+    expect(await lab.upRefused({ osLoginServiceAccount: other })).toContain(
+      "iam.serviceAccounts.getAccessToken",
+    );
+    expect(await sudoUserOn("controller-0")).toBe(user);
+
+    await call("setIamPolicy", { policy });
+    await lab.mustUp();
+    const { uniqueId } = (await lab.api("GET", `serviceAccounts/${other}`)) as { uniqueId: string };
+    expect(await sudoUserOn("controller-2")).toBe(`sa_${uniqueId}`);
+    expect(await logIn(lab, await deployKey(), "controller-2", user)).toMatch(/Permission denied/);
+    expect(lab.membersTakenDown()).toEqual([]);
+  });
+
+  test("a restore that was killed is finished with `recover` and the same command", async () => {
+    lab.allowsOverlappingStops("a restore stops every member");
+    await lab.mustUp({ backupBucket: backups.bucket });
+    const snapshot = join(lab.dir, "to-restore.db");
+    await backups.put("key", "in the snapshot");
+    await lab.must("tool", "backup", "--output", snapshot);
+    await backups.put("key", "after the snapshot");
+
+    const running = lab.start("tool", "restore", snapshot, "--yes");
+    await running.shows((output) => /-restore-\w+ created/.test(output) || undefined);
+    expect(lab.cutNow()).toBe(true);
+    await running.ended;
+    await lab.must("pulumi", "cancel", "--yes");
+    await lab.must("tool", "recover");
+    await lab.must("tool", "restore", snapshot, "--yes");
+
+    expect(await backups.valueOf("key")).toBe("in the snapshot");
+    await backups.retryFailed(HOSTS);
+    await cluster.expectAsDeclared();
+  });
+
   test("destroy removes the key from the account's profile", async () => {
     const profiles = () => readFileSync(join(lab.dir, "api-state.json"), "utf8");
     expect(profiles()).toMatch(/"sshPublicKeys":\{"/);
     await lab.must("pulumi", "destroy", "--yes", "--skip-preview", "--non-interactive");
-    expect(profiles()).toContain('"sshPublicKeys":{}');
+    expect(profiles()).not.toMatch(/"sshPublicKeys":\{"/);
   });
 });

@@ -30,6 +30,7 @@ async function expectData(keys: Record<string, string>, members: number, version
   expect(new Set(await cluster.versions(controllers(members)))).toEqual(new Set([version]));
   for (const [key, value] of Object.entries(keys))
     expect([key, await backups.valueOf(key)]).toEqual([key, value]);
+  await backups.retryFailed(controllers(members));
   await cluster.expectAsDeclared();
 }
 
