@@ -42,7 +42,7 @@ jobs:
       - uses: ./.github/actions/pulumi
         with:
           workload_identity_provider: ${{ vars[format('GCP_WORKLOAD_IDENTITY_PROVIDER_{0}', matrix.stack)] || vars.GCP_WORKLOAD_IDENTITY_PROVIDER }}
-          # Compatibility: a fork that was set up before `verify` had its own account uses the preview's account.
+          # The fallback is for older forks: docs/develop/compatibility.md.
           service_account: ${{ vars[format('GCP_VERIFY_SERVICE_ACCOUNT_{0}', matrix.stack)] || vars[format('GCP_PREVIEW_SERVICE_ACCOUNT_{0}', matrix.stack)] }}
       - id: verify
         env:

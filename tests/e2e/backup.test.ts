@@ -41,7 +41,9 @@ test("a member uploads a backup to Cloud Storage, and verify finds it recent", a
 
 test("a restore is refused while etcd is running, and changes nothing", async () => {
   const before = await cluster.pids(HOSTS);
-  expect(await lab.upRefused({ restoreFrom })).toContain("ERROR ETCD_RUNS: refused, nothing was changed on");
+  expect(await lab.upRefused({ restoreFrom })).toContain(
+    "ERROR ETCD_RUNS: refused for the reasons above; nothing was changed on",
+  );
   expect([await cluster.pids(HOSTS), await backups.valueOf("after")]).toEqual([before, "the backup"]);
 });
 
@@ -56,7 +58,7 @@ test("a restore fails if the account cannot read backups, and the error says whi
 test("with etcd stopped and a disk lost, one up restores the backup on all members", async () => {
   await cluster.loseVm("controller-2", true);
   const up = await lab.mustUp({}, "--refresh");
-  expect(up).toMatch(/all data goes back to .* UTC: every write since then is lost/);
+  expect(up).toMatch(/all data is rolled back to .* UTC: every write since then is lost/);
   expect(up).toContain("warning: etcdVersion: 3.4.10 cannot bump revisions");
   await expectRestored();
   expect(await lab.mustUp()).toMatch(/Resources:\n +\d+ unchanged(\n|$)/);

@@ -41,7 +41,7 @@ test("the preview warns of a certificate that is nearly due for renewal, and the
   await lab.leavesEndIn(50, /1/);
   const { output } = await lab.must("pulumi", "preview", "--non-interactive");
   expect(output).toMatch(
-    /warning: certificate controller-1 expires in 1199 hours, .* renews it without a restart/,
+    /warning: certificate controller-1 expires in 1199 hours, .* to renew it without a restart/,
   );
   const ends = (await lab.outputs()).certificateExpiry as Record<string, string>;
   expect(Object.keys(ends).sort()).toEqual(["ca-1", "etcd-client", ...HOSTS, "kubernetes"].sort());

@@ -190,7 +190,7 @@ describe("verify", () => {
     for (const what of [
       "/etc/etcd/etcd.env",
       "unit UnitFileState",
-      "what the process was started with",
+      "configuration of the running process",
       "/etc/etcd/kubernetes-key.pem",
     ]) {
       expect(output).toContain(`controller-1: ${what}\n`);

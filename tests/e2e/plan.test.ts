@@ -48,7 +48,7 @@ test("once the refused settings are reverted, up changes nothing", async () => {
 test("if a VM is missing, the run fails and names the command that recreates it", async () => {
   await cluster.loseVm("controller-1");
   const advice =
-    "controller-1: its VM is gone, and Pulumi's state does not know it; run `pulumi up --refresh`";
+    "controller-1: its VM is gone, but Pulumi's state does not reflect that; run `pulumi up --refresh`";
   const preview = await lab.run(...PREVIEW);
   expect([preview.status === 0, preview.output]).toEqual([false, expect.stringContaining(advice)]);
   expect(await lab.upRefused()).toContain(advice);
@@ -60,7 +60,7 @@ test("if a VM is missing, the run fails and names the command that recreates it"
 test("a targeted run that excludes a stopped VM succeeds with a warning", async () => {
   await lab.api("POST", "zones/us-west1-b/instances/controller-1/stop");
   const up = await lab.mustUp({ "sshSourceRanges[0]": "10.1.0.0/24" }, "--target", "**::etcd-network-ssh");
-  expect(up).toContain("controller-1: its VM is still off; `pulumi up --refresh` starts it");
+  expect(up).toContain("controller-1: its VM is still stopped; run `pulumi up --refresh` to start it");
   await lab.mustUp();
   await cluster.expectMembers(3);
 });

@@ -41,7 +41,7 @@ test("no VM is touched while a member is still joining", async () => {
   const id = /Member +(\w+) added/.exec((await lab.must("etcdctl", ...learner)).stdout)?.[1] ?? "";
   const output = await lab.upRefused({ machineType: "e2-standard-4" });
   await lab.must("etcdctl", "member", "remove", id);
-  expect(output).toContain("controller-0 must not stop now, so no further VM was touched");
+  expect(output).toContain("controller-0 cannot be stopped safely now, so no further VM was touched");
   expect(output).toContain("JOIN_UNFINISHED");
   expect(lab.membersTakenDown()).toEqual([]);
 });

@@ -22,7 +22,7 @@ test("with authentication enabled, the upgrade from 3.4 is refused, even if the 
   await lab.must("etcdctl", "user", "grant-role", "etcd-member", "root");
   await lab.must("etcdctl", "auth", "enable");
   const output = await lab.upRefused({ etcdVersion: "3.5.33" });
-  expect(output).toContain("authentication is enabled, and etcd cannot go from 3.4 to 3.5 with it");
+  expect(output).toContain("authentication is enabled, which etcd does not support during an upgrade");
   await lab.must("etcdctl", "auth", "disable");
   await lab.mustUp();
   await cluster.expectMembers(3);

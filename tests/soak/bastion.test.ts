@@ -39,7 +39,9 @@ test("replaced and recreated VMs are reachable through the bastion", async () =>
 test("a node that dies during a phase fails the run within two minutes, and the error names it", async () => {
   await lab.set({ quotaBackendBytes: "4294967296" });
   const run = lab.startUp();
-  expect(await run.shows((output) => /restarting etcd with what/.exec(output)?.[0])).toBeDefined();
+  expect(
+    await run.shows((output) => /restarting etcd with the declared configuration/.exec(output)?.[0]),
+  ).toBeDefined();
   await lab.must("power-off", "controller-0");
   const began = Date.now();
   const { status, output } = await run.ended;

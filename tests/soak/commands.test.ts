@@ -4,7 +4,7 @@ import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 
-// The commands status, backup, defrag and restore, on one cluster.
+// Tests the status, backup, defrag and restore commands on one cluster.
 
 const HOSTS = controllers(3);
 const lab = new Lab();
@@ -42,7 +42,7 @@ test("status and backup work on a healthy cluster", async () => {
   expect(await tool(0, "status")).toContain("3 of 3 members are healthy.");
 });
 
-test("with a member down, status names it and defrag stops no other", async () => {
+test("with a member down, status names it and defrag stops no other member", async () => {
   await lab.onHost("controller-1", "systemctl", "stop", "etcd");
   expect(await tool(1, "status")).toMatch(/^controller-1 .* stopped /m);
   expect(await tool(1, "defrag", "--yes")).toContain("controller-1 is not healthy");
@@ -59,7 +59,7 @@ test("defrag restarts the leader last, and clears NOSPACE", async () => {
   await backups.put("key", "after the backup");
 });
 
-test("a survivor's data wins over the latest backup", async () => {
+test("a survivor's data is preferred to the latest backup", async () => {
   lab.allowsOverlappingStops("a restore stops the survivor");
   await backups.put("key", "on the survivor");
   const served = await backups.revision(HOSTS);

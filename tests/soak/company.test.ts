@@ -10,7 +10,7 @@ import { mustType } from "../e2e/harness/typePage";
 import { expectNothingLost, startClients } from "../e2e/harness/watched";
 import type { Workload } from "../e2e/harness/workload";
 
-// One cluster takes its release from a bucket, and then gets tags, metadata, etcd flags and a company's CA while
+// One cluster downloads etcd from a bucket, and then gets tags, metadata, etcd flags and a company's CA while
 // clients write to it.
 
 const HOSTS = controllers(3);
@@ -134,7 +134,7 @@ test("the CA's key is in no log and no unencrypted file, and no write was lost",
   await expectNothingLost(clients, "a company's settings");
 });
 
-test("the guard finds nothing to change, and reports another CA under the same number as unsafe", async () => {
+test("the guard finds nothing to change, and reports a different CA under the same number as unsafe", async () => {
   expect((await lab.must("preview")).output).toContain("Safe: nothing changes.");
   await setCa("ca-2", sibling);
   const { status, output } = await lab.run("preview");

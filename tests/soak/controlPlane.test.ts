@@ -40,7 +40,7 @@ test("an unknown contract version is refused with both version numbers, and noth
   const { status, output } = await controlPlane.up();
   await contract(1);
   expect(status).not.toBe(0);
-  expect(output).toContain("contractVersion: got 2; this reader knows 1");
+  expect(output).toContain("contractVersion: got 2; this reader supports only 1");
   expect(output).not.toMatch(/(Command|PrivateKey) \S+ creat/);
 });
 
@@ -113,7 +113,7 @@ describe("the Kubernetes API", () => {
   });
 });
 
-test("after each of two restores the API has the backup's objects, and a watcher is told to list again", async () => {
+test("after each of two restores the API has the backup's objects, and a watcher has to relist", async () => {
   const path = "/api/v1/namespaces/kube-public/configmaps";
   const create = (name: string) => client.create(path, { metadata: { name } });
   const list = async () =>

@@ -36,7 +36,7 @@ test("replacing the only member's data disk with a smaller one or another type i
     /controller-0: pd-ssd of 50 GB in us-west1-a, would be pd-ssd of 20 GB/,
   );
   await lab.set({ dataDiskSizeGb: "50" });
-  await expectRefusal({ dataDiskType: "pd-balanced" }, /all data of the cluster is deleted/);
+  await expectRefusal({ dataDiskType: "pd-balanced" }, /all of the cluster's data is deleted/);
   await lab.set({ dataDiskType: "pd-ssd" });
   await lab.set({ dataDiskSizeGb: "60" });
   expect((await lab.must("pulumi", "preview", "--non-interactive")).output).not.toMatch(

@@ -48,8 +48,8 @@ describe("a downgrade that fails at the second member", () => {
   test("stops there, while the other members keep serving", async () => {
     await breakStart(lab, "controller-1");
     const output = await lab.upRefused({ etcdVersion: "3.5.33" });
-    expect(output).toContain("telling etcd that the cluster goes back to 3.5");
-    expect(output).toContain("the member is not healthy; nothing after it was touched");
+    expect(output).toContain("enabling the downgrade to 3.5");
+    expect(output).toContain("the member is not healthy; the rollout stopped here");
     expect(await cluster.versions(["controller-0", "controller-2"])).toEqual(["3.5.33", "3.6.14"]);
     await lab.must("etcdctl", "put", "while-one-is-down", "yes");
     // The members are not all downgraded at once: the remaining one waits for the unhealthy one.
@@ -79,7 +79,7 @@ test.each([
   expect(await cluster.versions(HOSTS)).toEqual(all(version));
   expect(await cluster.memberIds()).toEqual(before);
   // The raft snapshot is forced only before the upgrade to 3.7, once for the whole cluster.
-  expect(output.includes("every member saves a raft snapshot")).toBe(version === "3.7.3");
+  expect(output.includes("every member save a raft snapshot")).toBe(version === "3.7.3");
 });
 
 test("no acknowledged write is lost, and no member is marked as removed", async () => {

@@ -53,7 +53,7 @@ test("expired leaf certificates must be renewed before the CA bundle changes, as
   await lab.leavesEndIn(-1);
   const both = { "caTrusted[0]": "1", "caTrusted[1]": "2" };
   expect(await lab.upRefused(both)).toContain(
-    "the CAs change at the same time; set caTrusted and caActive back",
+    "in the same run that changes the CAs; revert caTrusted and caActive",
   );
   await lab.unset("caTrusted");
   await lab.mustUp();

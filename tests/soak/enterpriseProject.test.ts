@@ -67,7 +67,7 @@ describeWithOsLogin("a locked-down project", () => {
     ]);
   }
 
-  /** What controller-0's etcd answers to a client that uses at most this TLS version. */
+  /** Returns the response of controller-0's etcd to a client that uses at most this TLS version. */
   function healthOver(tlsVersion: string): Promise<string> {
     const tls =
       "--cacert /etc/etcd/ca.pem --cert /etc/etcd/kubernetes.pem --key /etc/etcd/kubernetes-key.pem";

@@ -45,7 +45,7 @@ describe("a first up that fails", () => {
     expect(status).not.toBe(0);
     expect(output).toMatch(
       new RegExp(
-        `wrong checksum of http://10\\.240\\.0\\.1:8701/etcd/v3\\.4\\.10/\\S+: got [0-9a-f]{64}, expected ${wrong}`,
+        `wrong checksum for http://10\\.240\\.0\\.1:8701/etcd/v3\\.4\\.10/\\S+: got [0-9a-f]{64}, expected ${wrong}`,
       ),
     );
     expect(output).toContain("nothing was unpacked. Check etcdSha256 or the mirror");

@@ -52,7 +52,7 @@ test("a member that loses its data rejoins while the NOSPACE alarm is raised", a
   // The member rejoins, but the run fails because the alarm is still raised.
   const output = await lab.upRefused({}, "--replace", "**::member-1-converge");
   expect(output).toContain("joined the cluster");
-  expect(output).toContain("etcd accepts no writes: the alarm NOSPACE is raised");
+  expect(output).toContain("etcd rejects all writes: the NOSPACE alarm is raised");
   await lab.mustUp({ quotaBackendBytes: "1073741824" });
   await expectWrites();
   for (const host of HOSTS)

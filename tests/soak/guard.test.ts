@@ -51,7 +51,9 @@ test.each<[string, Record<string, string>]>([
     expect.stringContaining("⛔ **Unsafe: the program refuses this run."),
   ]);
   expect(comment).toContain(name);
-  expect(comment).toContain(`Without effect, since no rule of the guard decides it: \`${override}\`.`);
+  expect(comment).toContain(
+    `These overrides have no effect, because no guard rule applies to them: \`${override}\`.`,
+  );
 });
 
 test("only acceptDataLoss allows replacing data disks, but the guard still accepts its override line", async () => {

@@ -18,7 +18,7 @@ import { Lab } from "../e2e/harness/lab";
 import type { Conditions } from "./harness/cannedGoogle";
 import { expectExit, onLaptop, ROOT } from "./harness/laptop";
 
-// `etcd-on-gce init` with the real gcloud, against canned answers inside the lab's network, which has no way out.
+// Tests `etcd-on-gce init` with the real gcloud, against canned responses in the lab's isolated network.
 
 const gcloud = execa.sync("sh", ["-c", "command -v gcloud"], { reject: false }).stdout;
 if (!gcloud) process.stderr.write("init.test.ts is skipped, because it needs the real gcloud on the PATH.\n");
@@ -127,7 +127,7 @@ ${readToolchain().engineDir}/pulumi "\${@/#--secrets-provider=gcpkms:*/--secrets
     expect(ran.stderr).toContain("needs 90 SSD_TOTAL_GB in europe-west1, and 50 of 50 are free");
   });
 
-  test("the stack that it made comes up in the lab", async () => {
+  test("the stack that it created can be deployed in the lab", async () => {
     const stack = parse(read("fork/Pulumi.dev.yaml"));
     const { config } = parse(readFileSync(join(ROOT, "Pulumi.lab.yaml"), "utf8"));
     const labOnly = {

@@ -73,7 +73,7 @@ test.each([
     const left = await stateOf(path);
     expect(left.error).toBeUndefined();
     if (status) expect(left.status).toMatch(status);
-    // The run also names the other resources that were being created, as far as it gets.
+    // The run may also name other resources that were being created, depending on how far it gets.
     let output: string;
     do {
       output = await lab.upRefused();

@@ -20,7 +20,7 @@ test("a password in the mirror's URL works, and never appears in plaintext", asy
   expect(preview.output).not.toContain(PASSWORD);
   expect(lab.stateFiles()).not.toContain(PASSWORD);
   const failed = await lab.upRefused({ etcdSha256: "0".repeat(64) });
-  expect(failed).toContain("wrong checksum of http://10.240.0.1:8701/etcd/");
+  expect(failed).toContain("wrong checksum for http://10.240.0.1:8701/etcd/");
   await lab.unset("etcdSha256");
   const log = await lab.onHost(
     "controller-0",

@@ -15,7 +15,7 @@ const cluster = new Cluster(lab);
 const backups = new Backups(lab);
 const snapshots: Record<string, string> = {};
 
-/** Runs a hand-made etcd with its own CA and member name, and takes its snapshot with the page's commands. */
+/** Runs a hand-made etcd with its own CA and member name, and takes its snapshot with the commands in move-in.md. */
 async function snapshotOfOldCluster(name: string, certificates: string, [ca, cert, key]: string[]) {
   const script = `set -e
 mount -t tmpfs tmpfs /etc/etcd
@@ -58,14 +58,17 @@ beforeAll(async () => {
 });
 afterAll(() => lab.down());
 
-test.each(["hard-way", "kubeadm"])("the page moves the %s cluster into a new stack", async (name) => {
-  await lab.must("pulumi", "destroy", "--yes", "--non-interactive");
-  const values = { BUCKET: backups.bucket, FILE: snapshots[name] ?? "" };
-  expect(await mustType(lab.dir, [restore], values)).toContain(KEY);
-  expect(await backups.valueOf(KEY)).toBe(name);
-  await backups.put("written", "after the move");
-  await backups.revision(controllers(3));
-  await cluster.expectMembers(3);
-  await backups.retryFailed(controllers(3));
-  await cluster.expectAsDeclared();
-});
+test.each(["hard-way", "kubeadm"])(
+  "following move-in.md moves the %s cluster into a new stack",
+  async (name) => {
+    await lab.must("pulumi", "destroy", "--yes", "--non-interactive");
+    const values = { BUCKET: backups.bucket, FILE: snapshots[name] ?? "" };
+    expect(await mustType(lab.dir, [restore], values)).toContain(KEY);
+    expect(await backups.valueOf(KEY)).toBe(name);
+    await backups.put("written", "after the move");
+    await backups.revision(controllers(3));
+    await cluster.expectMembers(3);
+    await backups.retryFailed(controllers(3));
+    await cluster.expectAsDeclared();
+  },
+);

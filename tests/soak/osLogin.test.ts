@@ -7,7 +7,7 @@ import { Lab } from "../e2e/harness/lab";
 import { describeWithOsLogin } from "../e2e/harness/osLogin";
 import { logIn } from "./harness/thief";
 
-// docs/operate/reach-a-controller.md#os-login, with Google's real guest agent and OS Login modules on the hosts.
+// Tests docs/operate/reach-a-controller.md#os-login, with Google's real guest agent and OS Login modules on the hosts.
 
 describeWithOsLogin("OS Login", () => {
   const HOSTS = controllers(3);
@@ -131,7 +131,7 @@ describeWithOsLogin("OS Login", () => {
     expect(await lab.plainState()).not.toContain("os-login-");
   });
 
-  test("without the administrator role, the switch stops at the first VM, also on a second try", async () => {
+  test("without the administrator role, the switch stops at the first VM, even on a second try", async () => {
     await lab.must("login-account", "etcd-ssh", "roles/compute.osLogin");
     await lab.must("policy", "deny", POLICY);
     for (let attempt = 0; attempt < 2; attempt++) {

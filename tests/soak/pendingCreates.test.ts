@@ -18,7 +18,7 @@ async function killWhile(what: string, path: string, ...flags: string[]): Promis
   const begun = await run.shows((output) => new RegExp(`${what} creat`).exec(output)?.[0]);
   if (!begun) {
     const { output } = await run.ended;
-    // Google Cloud is still creating the resource that the previous run was killed over.
+    // Google Cloud is still creating the resource that the previous run was waiting for when it was killed.
     if (/resourceNotReady/.test(output)) return killWhile(what, path, ...flags);
     throw new Error(`it ended without ${what}:\n${output}`);
   }

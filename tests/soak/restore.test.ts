@@ -18,7 +18,7 @@ beforeAll(async () => {
 });
 afterAll(() => lab.down());
 
-test("the page's commands take a snapshot", async () => {
+test("the commands in restore.md take a snapshot", async () => {
   await lab.must("etcdctl", "put", "before", "the snapshot");
   snapshot = await takeSnapshot(lab);
   expect(Buffer.from(snapshot, "base64").length % 512).toBe(32);
@@ -36,7 +36,7 @@ test("with most disks lost, up recreates the VMs but refuses to bootstrap a new 
   }
 });
 
-test("the page's commands restore the snapshot on every controller", async () => {
+test("the commands in restore.md restore the snapshot on every controller", async () => {
   const up = await restore(lab, HOSTS, snapshot, "3.5");
   process.stderr.write(`the preview of the end of a restore:\n${await upAfterRestore(lab, up)}\n`);
 });
@@ -52,7 +52,7 @@ test("the restored cluster has a new ID, the snapshot's data, and no later write
 });
 
 test.each(["runs", "is down"] as const)(
-  "with two members lost, the page keeps every write of a survivor whose etcd %s",
+  "with two members lost, following restore.md keeps every write of a survivor whose etcd %s",
   async (etcd) => {
     await backups.put("newest", etcd);
     const served = await backups.revision(HOSTS);

@@ -100,7 +100,7 @@ test("a single-member clone in another region fails without the bucket, and the 
   await lab.unset("backupBucket");
   const elsewhere = { region: "europe-west1", "zones[0]": "europe-west1-b", controllerCount: "1" };
   await backups.without(async () => {
-    expect(await lab.upRefused(elsewhere)).toContain(`Cloud Storage refuses ${of36}: 404`);
+    expect(await lab.upRefused(elsewhere)).toContain(`Cloud Storage rejected the request for ${of36}: 404`);
     expect(await lab.onHost("controller-0", "sh", "-c", "pidof etcd || echo none")).toBe("none");
   });
   await lab.mustUp();

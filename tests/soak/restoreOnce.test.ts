@@ -30,7 +30,7 @@ test("a targeted run does not record a pending restore as done", async () => {
   expect(await preview()).toContain(LOSES_WRITES);
 });
 
-test("a restore whose run never reached its last phase is known to be done", async () => {
+test("a restore whose run never reached its last phase is recognised as done", async () => {
   await backups.turnOff(HOSTS);
   const running = lab.startUp();
   await running.shows((output) => output.includes("member-2-converge updating") || undefined);
@@ -41,7 +41,7 @@ test("a restore whose run never reached its last phase is known to be done", asy
   await backups.put("key", "after the restore");
   await lab.set({ machineType: "e2-standard-4" });
   expect(await preview()).not.toContain(LOSES_WRITES);
-  expect(await lab.mustUp()).toContain("has been restored already");
+  expect(await lab.mustUp()).toContain("has already been restored");
   expect(lab.membersTakenDown()).toEqual(HOSTS);
   expect(await backups.valueOf("key")).toBe("after the restore");
 });
@@ -62,7 +62,7 @@ test("after every disk is lost, the backup that is still set is restored again, 
   expect(await backups.revision(HOSTS)).toBeGreaterThan(revision);
 });
 
-test("after a destroy that stopped at the network, up restores, also if its first attempt fails", async () => {
+test("after a destroy that stopped at the network, up restores, even if its first attempt fails", async () => {
   const network = "projects/etcd-lab/global/networks/kubernetes-the-hard-way";
   const allowed = [{ IPProtocol: "tcp", ports: ["22"] }];
   await lab.api("POST", "global/firewalls", {
@@ -74,7 +74,7 @@ test("after a destroy that stopped at the network, up restores, also if its firs
   const destroy = await lab.run("pulumi", "destroy", "--yes", "--skip-preview", "--non-interactive");
   expect(destroy.output).toContain("is already being used by");
   await backups.without(async () => {
-    expect(await lab.upRefused()).toContain("Cloud Storage refuses");
+    expect(await lab.upRefused()).toContain("Cloud Storage rejected the request for");
   });
   await lab.mustUp();
   expect(await backups.valueOf("key")).toBe("in the backup");

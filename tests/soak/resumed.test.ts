@@ -60,7 +60,7 @@ test("Ctrl-C ends a run that waits for the lock", async () => {
   await running.shows((output) => output.includes("STOP_IN_PROGRESS") || undefined);
   pressCtrlC();
   // Without Ctrl-C the run would wait five minutes, and end with a refusal.
-  expect((await running.ended).output).not.toContain("must not stop now");
+  expect((await running.ended).output).not.toContain("cannot be stopped safely now");
   await lab.must("etcdctl", "lease", "revoke", lease);
   await lab.set({ machineType: "e2-standard-4" });
   expect(lab.membersTakenDown()).toEqual([]);

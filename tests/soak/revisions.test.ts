@@ -35,7 +35,7 @@ async function expectNoChanges(): Promise<void> {
   await lab.must("pulumi", "preview", "--non-interactive", "--expect-no-changes");
 }
 
-/** Expects the old backup's data above every revision so far, and then writes to move the revision on. */
+/** Expects the old backup's data at a higher revision than any so far, and then writes to advance the revision. */
 async function expectRestoredAbove(): Promise<void> {
   expect(await backups.revision(HOSTS)).toBeGreaterThan(served);
   expect([await backups.valueOf("before"), await backups.valueOf("after")]).toEqual(["the backup", ""]);
@@ -43,7 +43,7 @@ async function expectRestoredAbove(): Promise<void> {
   served = await backups.revision(HOSTS);
 }
 
-test("taking over a restored cluster neither restarts nor restores it, and its backup still counts", async () => {
+test("taking over a restored cluster neither restarts nor restores it, and verify still accepts its backup", async () => {
   expect((await lab.run("verify")).stdout).toMatch(/^backups +ok +ok +ok$/m);
   const pids = await cluster.pids(HOSTS);
   await lab.mustUp();
@@ -53,7 +53,7 @@ test("taking over a restored cluster neither restarts nor restores it, and its b
   await cluster.expectAsDeclared();
 });
 
-test("the released program's backup restores again by a saved plan, at a higher revision", async () => {
+test("a saved plan restores the released program's backup again, at a higher revision", async () => {
   await lab.set({ restoreFrom: await backups.copy(oldBackup, "second") });
   await backups.turnOff(HOSTS);
   const plan = join(lab.dir, "plan.json");

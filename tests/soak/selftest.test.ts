@@ -16,7 +16,7 @@ import { Lab } from "../e2e/harness/lab";
 import { installInto } from "../installed";
 import { expectExit, onLaptop, ROOT } from "./harness/laptop";
 
-// `etcd-on-gce selftest`, unchanged, against the lab. Set SELFTEST_REPORT to a file name to keep the report.
+// Runs the unmodified `etcd-on-gce selftest` in the lab. Set SELFTEST_REPORT to a file name to keep the report.
 
 const HOUR_MS = 3_600_000;
 const lab = new Lab();

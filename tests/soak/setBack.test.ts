@@ -21,7 +21,7 @@ afterAll(() => lab.down());
 test("a machine type change fails at the second VM", async () => {
   await breakStart(lab, "controller-1");
   const output = await lab.upRefused({ machineType: "e2-standard-4" });
-  expect(output).toContain("the member is not healthy; nothing after it was touched");
+  expect(output).toContain("the member is not healthy; the rollout stopped here");
   await repairStart(lab, "controller-1");
   await lab.onHost("controller-1", "systemctl", "restart", "etcd");
   await cluster.expectMembers(3);

@@ -41,7 +41,7 @@ test.each([
   expect(await holder()).toBe("");
 });
 
-test("a lock from before a restore has another cluster ID, and blocks nothing", async () => {
+test("a lock from before a restore has a different cluster ID, and blocks nothing", async () => {
   await takeLock(600, "abc");
   expect(await lab.mustUp({ quotaBackendBytes: "3221225472" })).not.toContain("another run");
 });

@@ -40,7 +40,7 @@ test("--replace of all data disks lets each member rejoin before the next disk i
   expect(lab.membersTakenDown()).toEqual(HOSTS);
 });
 
-test("--replace of the addresses fails at the first, which is in use, and takes no member down", async () => {
+test("--replace of the addresses fails at the first address, which is in use, and takes no member down", async () => {
   const output = await lab.upRefused({}, "--replace", "**:Address::controller-*");
   expect(output.match(/Address controller-\d-address \*\*deleting failed/g)).toHaveLength(1);
   expect(lab.membersTakenDown()).toEqual([]);
@@ -64,7 +64,7 @@ test("boot disks that were grown by hand are named in the preview, and a refresh
   expect(output).toContain("controller-2: bootDiskSizeGb changed outside Pulumi");
 });
 
-test("with bootDiskSizeGb set as that line says, a grown boot disk replaces nothing", async () => {
+test("with bootDiskSizeGb set as the preview advises, a grown boot disk replaces nothing", async () => {
   for (const host of HOSTS) await lab.api("POST", `${zoneOf(host)}/disks/${host}/resize`, { sizeGb: 30 });
   await lab.mustUp({ bootDiskSizeGb: "30" }, "--refresh");
   expect(lab.membersTakenDown()).toEqual([]);
@@ -125,10 +125,10 @@ test("a member whose VM is stopped is back before --replace stops another", asyn
 
 test("no acknowledged write is lost", () => expectNothingLost(clients, "unpredicted changes"));
 
-test("the documented limit: with etcd stopped on a running VM, --replace stops its first VM, and only that", async () => {
+test("the documented limit: with etcd stopped on a running VM, --replace stops only its first VM", async () => {
   lab.allowsOverlappingStops("the program cannot see a flag", ({ host }) => host === "controller-0");
   await lab.onHost("controller-2", "systemctl", "stop", "etcd");
-  expect(await lab.upRefused({}, ...ALL_VMS)).toContain("controller-1 must not stop now");
+  expect(await lab.upRefused({}, ...ALL_VMS)).toContain("controller-1 cannot be stopped safely now");
   expect(lab.membersTakenDown()).toEqual(["controller-0"]);
   await lab.onHost("controller-2", "systemctl", "start", "etcd");
   await untilWell(lab, "controller-2");

@@ -60,7 +60,7 @@ describe("an upgrade that fails at the second member", () => {
   test("stops there, while the other members keep serving", async () => {
     await breakStart(lab, "controller-1");
     const output = await lab.upRefused({ etcdVersion: "3.5.33" });
-    expect(output).toContain("the member is not healthy; nothing after it was touched");
+    expect(output).toContain("the member is not healthy; the rollout stopped here");
     expect(await cluster.versions(["controller-0", "controller-2"])).toEqual(["3.5.33", "3.4.23"]);
     await lab.must("etcdctl", "put", "while-one-is-down", "yes");
     await repairStart(lab, "controller-1");

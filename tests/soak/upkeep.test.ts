@@ -29,7 +29,7 @@ test("controllers that need a reboot are restarted one at a time, the leader las
   const after = await cluster.pids(HOSTS);
   for (const [index, host] of HOSTS.entries())
     expect([host, after[index] === before[index]]).toEqual([host, ![leader, follower].includes(host)]);
-  expect((await lab.must("reboot")).stdout).toBe("No controller waits for a restart.");
+  expect((await lab.must("reboot")).stdout).toBe("No controller needs a reboot.");
   await cluster.expectAsDeclared();
 });
 

@@ -53,7 +53,7 @@ test("at Google's latencies a member is still down when its VM is RUNNING, and a
   await untilStatus("TERMINATED");
   await lab.api("POST", `${VM_0}/start`);
   await untilStatus("RUNNING");
-  // Under another user agent the request looks like a plugin's.
+  // With a different user agent, the request looks like a plugin's.
   const url =
     "http://127.0.0.1:8700/compute/v1/projects/etcd-lab/zones/us-west1-b/instances/controller-1/stop";
   await lab.inNetwork(["curl", "-sSf", "-X", "POST", "-A", "plugin", "-H", "Authorization: Bearer lab", url]);

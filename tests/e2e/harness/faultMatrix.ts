@@ -105,8 +105,8 @@ function reasonOf(output: string, victim: string): string | undefined {
   return (
     lines
       .filter((line) => /ERROR|not healthy|dial tcp|does not answer|serves/.test(line))
-      // A "seen:" line lists every other member, so it counts only if it reports the victim as unhealthy.
-      .filter((line) => !line.includes("seen: ") || line.includes(`${address}:2379 not healthy`))
+      // The health summary lists every other member, so it counts only if it reports the victim as unhealthy.
+      .filter((line) => !line.includes("other members: ") || line.includes(`${address}:2379 not healthy`))
       .at(-1)
       ?.trim()
   );

@@ -76,7 +76,7 @@ async function reinstall(lab: Lab, host: string, settingsBefore: string): Promis
   const { status, output } = await lab.up({}, ...again);
   if (status === 0) return;
   const declared = lab.settings();
-  if (declared === settingsBefore || !/refused|CAs change at the same time/.test(output))
+  if (declared === settingsBefore || !/refused|same run that changes the CAs/.test(output))
     throw new Error(output);
   lab.putSettings(settingsBefore);
   await lab.mustUp({}, ...again);

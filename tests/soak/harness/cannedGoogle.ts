@@ -1,7 +1,7 @@
 import { appendFileSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
 
-// Usage: cannedGoogle.ts PORT CONDITIONS_FILE LOG_FILE. Answers the calls that gcloud makes for `init`, in the shapes of
+// Usage: cannedGoogle.ts PORT CONDITIONS_FILE LOG_FILE. Answers the calls that gcloud makes for `init`, in the format of
 // Google's REST references, and remembers what was created. It logs every call that changes something.
 
 /** How the project is restricted. The test can rewrite the file between runs. */

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Lab, type Ran, UP } from "../../e2e/harness/lab";
 
-/** Runs commands in a lab, and keeps them as a shell script that does the same in another lab. */
+/** Runs commands in a lab, and records them as a shell script that replays them in another lab. */
 export class Transcript {
   private readonly lines: string[] = [];
   /** What the last `up` printed. */
@@ -44,7 +44,7 @@ export class Transcript {
     await sleep(seconds * 1000);
   }
 
-  /** Runs `up`, and kills it if it is still running after so many seconds. */
+  /** Runs `up`, and kills it if it is still running after the given number of seconds. */
   async up(
     flags: readonly string[],
     killAfterSeconds?: number,
@@ -64,7 +64,7 @@ export class Transcript {
     return { ...ran, wasKilled };
   }
 
-  /** A long walk shows its progress as it goes. */
+  /** Prints each line at once, so that a long walk shows its progress. */
   private add(line: string): void {
     this.lines.push(line);
     process.stderr.write(`${line}\n`);

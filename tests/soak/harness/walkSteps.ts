@@ -30,7 +30,7 @@ export interface Failure {
   readonly member: number;
 }
 
-/** What a step gives its `up` to do. A member of `*` means all of them. */
+/** The change that a step's `up` has to apply. A member of `*` means all of them. */
 export type Change =
   | { readonly kind: "setting"; readonly name: Setting; readonly target: number | undefined }
   | { readonly kind: "grow data disks" }

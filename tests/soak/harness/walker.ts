@@ -74,7 +74,7 @@ export class Walker {
       const ran = await this.up(["--refresh", ...rejoin]);
       if (ran.status !== 0) await this.consentIfAsked(ran);
       // Starting a VM sets its desiredStatus, which the next up removes again.
-      return ran.status === 0 && ran.output.includes("this run starts it") ? this.up([]) : ran;
+      return ran.status === 0 && ran.output.includes("is stopped, and will be started") ? this.up([]) : ran;
     });
     if (this.hasConsent) {
       this.hasConsent = false;

@@ -180,7 +180,7 @@ test("etcd keeps running, and the configuration is reverted, if the program igno
 
 test("a 403 is retried while the IAM change propagates", async () => {
   const { calls, state, restore } = world({});
-  state.failures = [`STORAGE_REFUSED: Cloud Storage refuses ${OLD}: 403 denied`];
+  state.failures = [`STORAGE_REFUSED: Cloud Storage rejected the request for ${OLD}: 403 denied`];
   await restore(OLD);
   expect(calls.slice(-4)).toEqual(["up", "pause", "up", "revoke"]);
 });
