@@ -10,10 +10,7 @@ import { settled } from "./turn";
  *
  * @returns the output `replacedCertificateExpiry`, from which `verify` and the workflows repeat the deadline.
  */
-export async function noteRenewals(
-  pki: Pki,
-  plan: Promise<Plan>,
-): Promise<Record<string, string> | undefined> {
+export async function noteRenewals(pki: Pki, plan: Promise<Plan>): Promise<Record<string, string>> {
   const { lastOutputs } = await plan;
   const deadlines = { ...record(lastOutputs?.replacedCertificateExpiry) } as Record<string, string>;
   for (const [name, leaf] of Object.entries({ kubernetes: pki.kubernetes, "etcd-client": pki.etcdClient })) {
@@ -30,5 +27,5 @@ export async function noteRenewals(
         `the old one expires at ${deadlines[name]}: docs/operate/renew-certificates.md`,
     );
   }
-  return Object.keys(deadlines).length > 0 ? deadlines : undefined;
+  return deadlines;
 }

@@ -73,7 +73,7 @@ export interface OtherOutputs {
   readonly clusterUrn: string;
   /** For the stack's own next `up`: how many times the cluster was recreated after losing every disk. */
   readonly generation: number;
-  /** When the API servers' previous certificates expire, by name. It appears once an `up` has replaced one. */
+  /** When the API servers' previous certificates expire, by name. Empty until an `up` has replaced one. */
   readonly replacedCertificateExpiry?: Readonly<Record<string, string>> | undefined;
   /** Reserved public addresses in order of the controllers; none unless `sshReach` is external. */
   readonly externalAddresses: readonly string[];

@@ -58,6 +58,10 @@ describe("index.ts", () => {
     ]);
   });
 
+  test("leaves no output undefined, which Pulumi would warn about in every run", () => {
+    expect(Object.keys(outputs).filter((name) => outputs[name] === undefined)).toEqual([]);
+  });
+
   test("exports the values from its resources", async () => {
     const {
       certificateExpiry,
