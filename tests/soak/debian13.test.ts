@@ -5,7 +5,10 @@ const lab = new Lab();
 const cluster = new Cluster(lab);
 const FAMILY = "projects/debian-cloud/global/images/family";
 
-beforeAll(() => lab.boot());
+beforeAll(async () => {
+  await lab.must("build", "image", "debian-13");
+  await lab.boot();
+});
 afterAll(() => lab.down());
 
 const release = (host: string) => lab.onHost(host, "sh", "-c", ". /etc/os-release && echo $VERSION_ID");

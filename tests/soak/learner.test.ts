@@ -4,10 +4,10 @@ import { Lab } from "../e2e/harness/lab";
 const lab = new Lab();
 const cluster = new Cluster(lab);
 
-/** Kills a join after the learner has caught up but before it is promoted. The phase is the parent of `timeout`. */
-const KILLING_SYNC = `#!/bin/sh
-case "$*" in *member/snap) rm "$0"; kill -9 $(cut -d' ' -f4 /proc/$PPID/stat) ;; esac
-exec /bin/sync "$@"`;
+/** Kills a join just before it promotes the learner. A phase runs every program through `timeout`, which this wraps. */
+const KILLING_TIMEOUT = `#!/bin/sh
+case "$*" in *" member promote "*) rm "$0"; kill -9 $PPID; exit 1 ;; esac
+exec /usr/bin/timeout "$@"`;
 
 /** Runs etcdctl on a controller and returns its output. `ends` has the last octet of each endpoint's address. */
 function etcdctl(host: string, ends: readonly number[], words: string): Promise<string> {
@@ -19,8 +19,8 @@ beforeAll(async () => {
   await lab.boot();
   await lab.mustUp();
   await lab.must("wipe", "controller-1");
-  const plant = 'echo "$0" >/usr/local/bin/sync; chmod +x /usr/local/bin/sync';
-  await lab.onHost("controller-1", "sh", "-c", plant, KILLING_SYNC);
+  const plant = 'echo "$0" >/usr/local/bin/timeout; chmod +x /usr/local/bin/timeout';
+  await lab.onHost("controller-1", "sh", "-c", plant, KILLING_TIMEOUT);
   await lab.upRefused({}, "--replace", "**::member-1-converge");
 });
 afterAll(() => lab.down());

@@ -66,6 +66,10 @@ test("without a quorum nothing is created and nothing is changed", async () => {
   await cluster.loseVm("controller-1", true);
   const { status, output } = await lab.run("pulumi", "up", "--yes", "--non-interactive", "--refresh");
   expect(status).not.toBe(0);
-  expect(output).not.toContain("creating the cluster");
+  expect(output).toContain("NO_QUORUM");
+  // Pulumi does not show what a successful bootstrap logs, so read the journal.
+  const phases = await lab.onHost("controller-1", "journalctl", "-t", "etcd-node", "-o", "cat", "--no-pager");
+  expect(phases).toContain("install: ");
+  expect(phases).not.toContain("creating the cluster");
   expect(await lab.onHost("controller-1", "sh", "-c", "pidof etcd || echo none")).toBe("none");
 });
