@@ -17,7 +17,7 @@ import type { DeferredSettings } from "./clusterArgs";
 import { LeafCertificate } from "./leafCertificate";
 import { createKey } from "./privateKey";
 
-/** The settings that shape certificates. */
+/** The settings that affect the CAs and certificates. */
 export type PkiArgs = Pick<
   Settings,
   | "certKeyAlgorithm"

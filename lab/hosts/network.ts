@@ -74,7 +74,7 @@ export async function createHostNetwork(host: string, address: string): Promise<
   await removeHostNetwork(host);
   await run("ip", ["netns", "add", netns]);
   await attempt("ip", ["-n", LAB_NETNS, "link", "del", veth]);
-  // Create the pair in the bridge's namespace, with one end in the host's.
+  // Create a veth pair, with one end in the bridge's network namespace and the other in the host's.
   const peer = ["peer", "name", "host0", "address", macOf(address), "netns", netns];
   await run("ip", ["-n", LAB_NETNS, "link", "add", veth, "type", "veth", ...peer]);
   await run("ip", ["-n", LAB_NETNS, "link", "set", veth, "master", BRIDGE, "up"]);

@@ -59,7 +59,7 @@ async function answer(request: FastifyRequest, reply: FastifyReply, store: Store
     const caller = callerOf(request, store);
     return caller && at.reduce<unknown>(inside, metadataOf(caller));
   };
-  // The token is not listed in its account's directory.
+  // Handle the token separately, because it is not listed in its service account's directory.
   const account =
     /^instance\/service-accounts\/[^/]+\/token$/.test(parts.join("/")) && look(parts.slice(0, 3));
   if (account)

@@ -123,7 +123,7 @@ function reachable(recording: MakeRecording, connection: WireMap): WireMap {
   };
 }
 
-/** Substitutes this machine's names into a recorded text. */
+/** Replaces the address, shell and home directory in a recorded text with this machine's. */
 function here(text: string): string {
   const shell = userInfo().shell ?? "";
   return text
