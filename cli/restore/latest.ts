@@ -1,6 +1,5 @@
 import { basename } from "node:path";
 import { backupTime } from "../../core/etcd/backup";
-import { toolCommand } from "../../core/toolCommand";
 import { bucketOf } from "../backups/storage";
 import { reached } from "../members/survey";
 import type { RestoreContext } from "./context";
@@ -33,19 +32,21 @@ export async function latestBackup(bucket: string, context: RestoreContext): Pro
  * Clusters in different projects can have the same controller names. Each member records its last good backup, so a
  * newer one with its name is either another cluster's or a snapshot, which members do not record.
  */
-export function requireRecordedBackup(address: string, { members, options }: RestoreContext): void {
+export function requireRecordedBackup(address: string, { members, facts }: RestoreContext): void {
   const name = controllerOf(address);
   const recorded = reached(members)
     .flatMap(({ status }) => status.backups?.last || [])
     .filter((last) => bucketOf(last) === bucketOf(address))
     .sort((a, b) => timeOf(a) - timeOf(b));
-  const own = recorded.findLast((last) => controllerOf(last) === name);
+  // A controller that this cluster does not have may have been removed, but then its backup is not the newest for long.
+  const isMember = facts.controllers.some((controller) => controller.name === name);
+  const own = recorded.findLast((last) => !isMember || controllerOf(last) === name);
   if (own === undefined || timeOf(address) <= timeOf(own)) return;
   throw new Error(
-    `nothing was changed: the newest backup is ${address}, but this cluster's ${name} has no record of it. ` +
-      "It is either a snapshot from before an upgrade or a member's replacement, or a backup of another cluster with the same names.\n" +
-      `If no other cluster uses this bucket, run: ${toolCommand(`restore ${address}`, options)}\n` +
-      `To restore the newest backup that this cluster has recorded, run: ${toolCommand(`restore ${recorded.at(-1)}`, options)}`,
+    `nothing was changed: the newest backup is ${address}, but no member of this cluster has a record of it. ` +
+      "It is either a snapshot from before an upgrade or a membership change, or a backup of another cluster with the same names.\n" +
+      "If no other cluster uses this bucket, give that address instead of `latest`. " +
+      `Otherwise give the newest backup that this cluster has recorded: ${recorded.at(-1)}`,
   );
 }
 

@@ -118,17 +118,20 @@ describe("`latest` in a bucket that several clusters share", () => {
     expect(state.last).toBe(NEW);
   });
 
-  test("is refused if the member in its name did not record it, as when two clusters have the same names", async () => {
-    const lastBackup = (last: string) => ({ backups: { last, failure: "", isTimerOn: true } });
-    const { calls, state, restore } = world(lastBackup(OLD), lastBackup(NEW), {});
-    const foreign = "gs://bucket/20260131T130000Z-controller-0-3.5.33.db";
-    state.objects.push(foreign);
-    await expect(restore("latest")).rejects.toThrow(`etcd-on-gce restore ${NEW}`);
-    expect([state.configured, calls]).toEqual(["", []]);
-    state.objects.pop();
-    await restore("latest");
-    expect(state.last).toBe(NEW);
-  });
+  test.each(["controller-0", "controller-4"])(
+    "is refused if it comes from the %s of another cluster with the same prefix",
+    async (name) => {
+      const lastBackup = (last: string) => ({ backups: { last, failure: "", isTimerOn: true } });
+      const { calls, state, restore } = world(lastBackup(OLD), lastBackup(NEW), {});
+      const foreign = `gs://bucket/20260131T130000Z-${name}-3.5.33.db`;
+      state.objects.push(foreign);
+      await expect(restore("latest")).rejects.toThrow(`this cluster has recorded: ${NEW}`);
+      expect([state.configured, calls]).toEqual(["", []]);
+      state.objects.pop();
+      await restore("latest");
+      expect(state.last).toBe(NEW);
+    },
+  );
 });
 
 test("a rerun after members have started stops no member, even if a newer backup exists", async () => {
