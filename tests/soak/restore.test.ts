@@ -30,9 +30,12 @@ test("with most disks lost, up recreates the VMs but refuses to bootstrap a new 
   const { status, output } = await lab.up({}, "--refresh");
   expect(status).not.toBe(0);
   expect(output).toMatch(/no healthy quorum to join|the member is not healthy/);
-  expect(output).not.toContain("creating the cluster");
   for (const host of ["controller-0", "controller-1"]) {
     expect(await lab.onHost(host, "sh", "-c", "pidof etcd || echo none")).toBe("none");
+    // Pulumi does not show the bootstrap phase's log, so read it from the journal.
+    const log = await lab.onHost(host, "journalctl", "-t", "etcd-node", "-o", "cat", "--no-pager");
+    expect(log).toContain("bootstrap: no data here");
+    expect(log).not.toContain("creating the cluster");
   }
 });
 

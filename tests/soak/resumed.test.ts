@@ -34,12 +34,15 @@ async function expectRefusedWhileOneIsDown(): Promise<void> {
 test("after Ctrl-C in a VM change, a member that has failed since then goes first", async () => {
   await lab.set({ machineType: "e2-standard-4" });
   const running = lab.startUp();
-  await running.shows((output) => output.includes("member-0-converge updating") || undefined);
+  expect(await running.shows((output) => output.includes("member-0-converge updating") || undefined)).toBe(
+    true,
+  );
   pressCtrlC();
   await running.ended;
   await untilWell(lab, "controller-0");
   await lab.onHost("controller-2", "systemctl", "stop", "etcd");
   const output = await lab.mustUp();
+  expect(output).toContain("controller-2 updated");
   expect(output.search(/controller-2 updated/)).toBeLessThan(output.search(/controller-1 updating/));
   expect(lab.membersTakenDown()).toEqual(["controller-0", "controller-1"]);
   await lab.mustUp({}, "--expect-no-changes");
@@ -57,7 +60,7 @@ test("Ctrl-C ends a run that waits for the lock", async () => {
   );
   await lab.set({ machineType: "e2-standard-8" });
   const running = lab.startUp();
-  await running.shows((output) => output.includes("STOP_IN_PROGRESS") || undefined);
+  expect(await running.shows((output) => output.includes("STOP_IN_PROGRESS") || undefined)).toBe(true);
   pressCtrlC();
   // Without Ctrl-C the run would wait five minutes, and end with a refusal.
   expect((await running.ended).output).not.toContain("cannot be stopped safely now");

@@ -21,15 +21,20 @@ async function expectMembers(count: number): Promise<void> {
   expect(await cluster.clusterId()).toBe(clusterId);
 }
 
+/** Pulumi does not show the bootstrap phase's log, so read it from the journal. */
+const phaseLog = (host: string) =>
+  lab.onHost(host, "journalctl", "-t", "etcd-node", "-o", "cat", "--no-pager");
+
 test("a single-member cluster is healthy", () => expectMembers(1));
 
 test.each([3, 5])("grows to %i members, and no new member bootstraps a cluster", async (count) => {
   const before = await cluster.pids(["controller-0"]);
-  const output = await lab.mustUp({ controllerCount: String(count) });
+  await lab.mustUp({ controllerCount: String(count) });
   await expectMembers(count);
   expect(await cluster.pids(["controller-0"])).toEqual(before);
-  expect(output).not.toContain("creating the cluster");
+  expect(await phaseLog("controller-0")).toContain("creating the cluster");
   for (const host of controllers(count).slice(1)) {
+    expect(await phaseLog(host)).not.toContain("creating the cluster");
     const journal = await lab.onHost(host, "journalctl", "-u", "etcd", "-o", "cat", "--no-pager");
     expect(journal).toContain('"initial-cluster-state":"existing"');
     expect(journal).not.toContain('"initial-cluster-state":"new"');

@@ -30,6 +30,7 @@ test("a machine type change fails at the second VM", async () => {
 test("reverting it changes one VM at a time, although the settings match the last successful up", async () => {
   const output = await lab.mustUp({ machineType: "e2-standard-2" });
   const at = (event: RegExp) => output.search(event);
+  expect(output).toContain("Command member-0-converge updated");
   expect(at(/Instance controller-1 updating/)).toBeGreaterThan(at(/Command member-0-converge updated/));
   expect(at(/Instance controller-0 updating/)).toBeGreaterThan(-1);
   await cluster.expectMembers(3);
@@ -40,6 +41,6 @@ test("no acknowledged write is lost, and clients are served throughout", () =>
   expectNothingLost(clients, "set back", 30_000));
 
 test("once the VMs match the settings again, the next up changes nothing", async () => {
-  expect(await lab.mustUp()).toMatch(/unchanged/);
+  expect(await lab.mustUp()).toMatch(/Resources:\n +\d+ unchanged(\n|$)/);
   expect(await cluster.versions(HOSTS)).toEqual(["3.5.33", "3.5.33", "3.5.33"]);
 });

@@ -37,9 +37,8 @@ async function until(what: string, test: () => Promise<boolean>): Promise<void> 
 beforeAll(async () => {
   await lab.boot();
   await lab.mustUp({ etcdVersion: "3.4.10" });
-  // Install every release on every node, without restarting any member.
-  for (const version of ["3.5.33", "3.6.14"])
-    await lab.up({ etcdVersion: version }, "--target", "**::member-*-install");
+  // Install 3.5 on every node, without restarting any member.
+  await lab.up({ etcdVersion: "3.5.33" }, "--target", "**::member-*-install");
   for (const host of HOSTS) {
     await startOn(host, "3.5.33");
     await until(`${host} is healthy on 3.5.33`, () => healthy(host));
@@ -66,6 +65,7 @@ test("the upgrade to 3.6 is refused without touching any member, and the error n
 
 test("if 3.6 was started anyway and quorum is lost, an up with 3.5 recovers the cluster", async () => {
   lab.allowsOverlappingStops("a failed upgrade is rolled back while other members are down");
+  // The refused upgrade in the previous test has installed this release.
   await startOn("controller-0", "3.6.14");
   const isUp = async (host: string) =>
     (await lab.onHost(host, "sh", "-c", "systemctl is-active etcd || true")).trim() === "active";
