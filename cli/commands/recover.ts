@@ -7,7 +7,7 @@ import { out } from "../terminal";
 export const recover = defineCommand({
   name: "recover",
   summary: "repair the stack's state after a killed `pulumi up`",
-  description: `Repairs the stack's state after \`pulumi up\` was killed. Resources that were being created may exist in Google Cloud without being in the state. This adds them, so that \`pulumi up --refresh\` keeps those that exist and creates the rest.
+  description: `Repairs the stack's state after \`pulumi up\` was killed. Resources that were being created may exist in Google Cloud without being in the state. This adds them, so that \`pulumi up --refresh\` keeps those that exist and creates the rest. It also puts back the stack's outputs and the record of the founders, which a failed \`pulumi up --replace '**'\` leaves empty.
 
 Exit code: 0 done, 1 failed.`,
   failureCode: 1,
@@ -57,13 +57,15 @@ const IDS: Readonly<Record<string, (of: (input: string) => string) => string>> =
 };
 
 /**
- * Adds resources whose creation was interrupted to an exported state, and lists their URNs. Undefined if nothing
- * was pending.
+ * Adds resources whose creation was interrupted to an exported state, puts back emptied records, and lists the URNs of
+ * both. Undefined if there is nothing to repair.
  */
 export function recovered(exported: string): { state: string; urns: string[] } | undefined {
   const stack = JSON.parse(exported) as Export;
   const { resources = [], pending_operations: pending = [] } = stack.deployment;
-  if (pending.length === 0) return undefined;
+  const refilled = resources.map((resource) => withReplacedContent(resource, resources));
+  const records = refilled.filter((resource, index) => resource !== resources[index]);
+  if (pending.length === 0 && records.length === 0) return undefined;
   const provider = resources.findLast(({ type }) => type === "pulumi:providers:gcp");
   const created = pending.flatMap(({ type, resource }) => {
     const idOf = IDS[resource.type];
@@ -71,10 +73,27 @@ export function recovered(exported: string): { state: string; urns: string[] } |
     const inputs = { project: provider?.inputs?.project, ...resource.inputs };
     return [{ ...resource, id: idOf((input) => text(inputs, input, resource.urn)), outputs: {} }];
   });
-  const state = created.reduce<readonly Resource[]>(withResource, resources);
+  const state = created.reduce<readonly Resource[]>(withResource, refilled);
   // Other pending operations can be dropped: their resources keep their old state, and phases and keys leave nothing behind.
   const deployment = { ...stack.deployment, resources: state, pending_operations: [] };
-  return { state: JSON.stringify({ ...stack, deployment }), urns: created.map(({ urn }) => urn) };
+  const urns = [...records, ...created].map(({ urn }) => urn);
+  return { state: JSON.stringify({ ...stack, deployment }), urns };
+}
+
+/**
+ * `--replace '**'` also replaces the stack itself and the record of the founders, before the program can refuse. The
+ * replacements are empty, so the cluster looks unknown to the state. The old entries are still there, marked for
+ * deletion.
+ */
+function withReplacedContent(resource: Resource, all: readonly Resource[]): Resource {
+  if (resource.delete || !isEmptyRecord(resource)) return resource;
+  const old = all.find((other) => other.urn === resource.urn && other.delete && !isEmptyRecord(other));
+  return old ? { ...resource, inputs: old.inputs ?? {}, outputs: old.outputs ?? {} } : resource;
+}
+
+function isEmptyRecord({ type, outputs = {} }: Resource): boolean {
+  if (type === "pulumi:pulumi:Stack") return Object.keys(outputs).length === 0;
+  return type === "pulumi:index:Stash" && Array.isArray(outputs.output) && outputs.output.length === 0;
 }
 
 /**

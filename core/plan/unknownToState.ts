@@ -1,4 +1,5 @@
 import { shellQuote } from "../node/shell";
+import { toolCommand } from "../toolCommand";
 import type { Plan } from "./plan";
 import { dataDiskName } from "./vmShape";
 
@@ -24,6 +25,7 @@ export function unknownToStateProblem(
         `Google Cloud has this cluster's data disks, but this stack's state does not: ${disks}.`,
         "Log in to the backend that has the stack's state, or recover that state: docs/operate/restore.md#the-state-or-its-key-is-lost",
         "If you renamed the EtcdCluster, give it its old name as an alias. For a second cluster, set namePrefix.",
+        `If you ran \`pulumi up --replace '**'\`, remove nothing and run \`${toolCommand("recover")}\` instead.`,
       ];
   const cleanUp = leftInState.map((urn) => `  pulumi state delete --yes ${shellQuote(urn)}`);
   const intro = "First remove the empty entries that this run has added to the state:";

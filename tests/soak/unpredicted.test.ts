@@ -112,6 +112,7 @@ test.each([
   expect(await lab.upRefused({}, "--replace", urn)).toContain("already exists");
   expect(preview.output).toContain(`Pulumi would replace the cluster's ${what}`);
   expect(preview.status).not.toBe(0);
+  await lab.must("tool", "recover");
   await lab.mustUp();
   expect(lab.membersTakenDown()).toEqual([]);
   expect((await lab.outputs()).caCertPem).toBe(caCertPem);

@@ -30,6 +30,36 @@ test("a state without pending operations is left unchanged", () => {
   expect(recovered(exported([]))).toBeUndefined();
 });
 
+describe("after a failed `--replace '**'`", () => {
+  const stack = (outputs: object, more = {}) =>
+    resource("pulumi:pulumi:Stack", "dev", {}, { outputs, ...more });
+  const founders = (names: string[], more = {}) =>
+    resource(
+      "pulumi:index:Stash",
+      "etcd-founders",
+      { input: names },
+      { outputs: { output: names }, ...more },
+    );
+  const OUTPUTS = { contractVersion: 1 };
+  const old = [stack(OUTPUTS, { delete: true }), founders(["controller-0"], { delete: true })];
+
+  test("the outputs and the founders are put back, also if it failed twice", () => {
+    const deleted = [stack({}, { delete: true }), founders([], { delete: true }), ...old];
+    expect(deploymentOf(exported([], [stack({}), founders([]), ...deleted])).resources).toEqual([
+      PROVIDER,
+      stack(OUTPUTS),
+      founders(["controller-0"]),
+      ...deleted,
+    ]);
+  });
+
+  test("records that have content, or nothing to go back to, are left alone", () => {
+    const newer = [stack({ contractVersion: 1, generation: 2 }), founders(["controller-1"])];
+    expect(recovered(exported([], [...newer, ...old]))).toBeUndefined();
+    expect(recovered(exported([], [stack({}), founders([])]))).toBeUndefined();
+  });
+});
+
 const ZONAL = { name: "controller-1", zone: "us-west1-b" };
 const REGIONAL = { name: "controller-1", region: "us-west1" };
 test.each([
