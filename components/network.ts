@@ -174,13 +174,18 @@ export class Network extends pulumi.ComponentResource {
   }
 }
 
-/** Fails the run if Pulumi would replace the network or subnet of a cluster that has VMs. */
+/**
+ * Fails the run if Pulumi would replace the network or subnet of a cluster that has VMs. For any cluster that has data
+ * disks, it resolves only once the network is in place. That must not depend on the last outputs, because
+ * `--replace '**'` empties them.
+ */
 export async function requireNetworkKept({ vpc, subnet }: Network, plan: Promise<Plan>): Promise<void> {
-  const { isFounded, controllers } = await plan;
-  if (!isFounded || !controllers.some(({ vm }) => vm)) return;
+  const { hasDisks, isFounded, controllers } = await plan;
+  const mustBeKept = isFounded && controllers.some(({ vm }) => vm);
+  if (!hasDisks && !mustBeKept) return;
   for (const [what, resource] of Object.entries({ network: vpc, subnet })) {
     // A preview knows the ID of every resource that it does not create.
-    if (!(await settled(resource.id)).isKnown)
-      await endRun(`${REFUSED_TITLE}\n${replacedNetworkProblem(what)}`);
+    const { isKnown } = await settled(resource.id);
+    if (!isKnown && mustBeKept) await endRun(`${REFUSED_TITLE}\n${replacedNetworkProblem(what)}`);
   }
 }

@@ -103,20 +103,24 @@ test("a run that replaces VMs but leaves out their commands stops after the firs
 });
 
 test.each([
-  ["the network", "**:Network::etcd-network", "network"],
-  ["the subnet", "**:Subnetwork::etcd-network-subnet", "subnet"],
-  ["everything", "**", "network"],
-])("--replace of %s is refused in the preview, and fails harmlessly without one", async (_, urn, what) => {
-  const { caCertPem } = await lab.outputs();
-  const preview = await lab.run("pulumi", "preview", "--non-interactive", "--replace", urn);
-  expect(await lab.upRefused({}, "--replace", urn)).toContain("already exists");
-  expect(preview.output).toContain(`Pulumi would replace the cluster's ${what}`);
-  expect(preview.status).not.toBe(0);
-  await lab.must("tool", "recover");
-  await lab.mustUp();
-  expect(lab.membersTakenDown()).toEqual([]);
-  expect((await lab.outputs()).caCertPem).toBe(caCertPem);
-});
+  ["the network", "**:Network::etcd-network", "network", /already exists/],
+  ["the subnet", "**:Subnetwork::etcd-network-subnet", "subnet", /already exists/],
+  // Which error comes first depends on whether Pulumi has saved the emptied outputs before the program reads them.
+  ["everything", "**", "network", /already exists|etcd-on-gce recover/],
+])(
+  "--replace of %s is refused in the preview, and fails harmlessly without one",
+  async (_, urn, what, error) => {
+    const { caCertPem } = await lab.outputs();
+    const preview = await lab.run("pulumi", "preview", "--non-interactive", "--replace", urn);
+    expect(await lab.upRefused({}, "--replace", urn)).toMatch(error);
+    expect(preview.output).toContain(`Pulumi would replace the cluster's ${what}`);
+    expect(preview.status).not.toBe(0);
+    await lab.must("tool", "recover");
+    await lab.mustUp();
+    expect(lab.membersTakenDown()).toEqual([]);
+    expect((await lab.outputs()).caCertPem).toBe(caCertPem);
+  },
+);
 
 test("a member whose VM is stopped is back before --replace stops another", async () => {
   await lab.api("POST", `${zoneOf("controller-0")}/instances/controller-0/stop`);
