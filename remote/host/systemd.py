@@ -3,7 +3,7 @@
 import re
 from typing import Mapping, Optional
 
-from errors import Unanswered, or_default
+from errors import Refusal, Unanswered, or_default
 from host.log import log_output
 from host.paths import PROCESSES
 from host.process import TOO_LONG, output_of, run, run_or_refuse, succeeds
@@ -90,4 +90,9 @@ def stop_etcd(timeout_s: float) -> str:
 
 def schedule_reboot() -> None:
     """Reboots after a second, so that the caller's SSH session can end first."""
-    run_or_refuse("systemd-run", "--on-active=1", "--timer-property=AccuracySec=100ms", "systemctl", "reboot")
+    try:
+        run_or_refuse("systemd-run", "--on-active=1", "--timer-property=AccuracySec=100ms", "systemctl", "reboot")
+    except Refusal:
+        # systemd accepts no new timer once another run's reboot has begun.
+        if run("systemctl", "is-system-running").output.strip() != "stopping":
+            raise

@@ -155,6 +155,7 @@ class Controller:
         self.metadata = {"name": self.name, "ip": self.ip, "id": "100", "email": "etcd@p.iam.gserviceaccount.com"}
         self.metadata["token"] = json.dumps({"access_token": TOKEN})
         self.mirror, self.missing_tools, self.is_arm = {}, set(), False
+        self.system_state = "running"
         self.is_mounted, self.free_mib, self.free_inodes, self.used_inodes_percent = True, 10_000, 1000, 1
         self.blkid, self.disk_is_blank, self.disk_gib = (2, ""), True, 20
         # A broken unit fails to start, and a skipped one has a condition that is not met.

@@ -157,6 +157,8 @@ class Programs:
 
     def systemctl(self, *argv):
         verb, *units = [word for word in argv if not word.startswith("--")] + [""]
+        if verb == "is-system-running":
+            raise Exit(0 if self.node.system_state == "running" else 1, f"{self.node.system_state}\n")
         if verb == "show":
             properties = self.properties_of(units[0])
             names = value_after("--property", argv).split(",")
@@ -209,6 +211,8 @@ class Programs:
 
     def systemd_run(self, *argv):
         assert argv[-2:] == ("systemctl", "reboot")
+        if self.node.system_state == "stopping" or "reboot.timer" in self.node.broken_units:
+            raise Exit(1, stderr="Failed to start transient timer unit\n")
         self.etcd.cluster.note_stop(self.etcd)
         self.node.actions.append("reboot")
 

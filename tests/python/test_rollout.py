@@ -115,6 +115,14 @@ class TestReboot:
         node.remove("/run/reboot-required")
         self.reboot(node).ok().untouched()
 
+    def test_succeeds_if_another_run_is_already_shutting_the_vm_down(self, node):
+        node.system_state = "stopping"
+        assert self.reboot(node).ok().actions == []
+
+    def test_fails_if_systemd_cannot_schedule_it_for_another_reason(self, node):
+        node.broken_units = {"reboot.timer"}
+        self.reboot(node).refused("COMMAND_FAILED")
+
     def test_is_refused_while_another_member_is_unhealthy(self, node, cluster):
         cluster[2].hangs = True
         self.reboot(node).blocked_by(("MEMBER_UNHEALTHY", client_url(2)))
