@@ -38,7 +38,7 @@ export function requireRecordedBackup(address: string, { members, facts }: Resto
     .flatMap(({ status }) => status.backups?.last || [])
     .filter((last) => bucketOf(last) === bucketOf(address))
     .sort((a, b) => timeOf(a) - timeOf(b));
-  // A controller that this cluster does not have may have been removed, but then its backup is not the newest for long.
+  // A controller that is not in this cluster has no record of its own, so compare with the records of all members.
   const isMember = facts.controllers.some((controller) => controller.name === name);
   const own = recorded.findLast((last) => !isMember || controllerOf(last) === name);
   if (own === undefined || timeOf(address) <= timeOf(own)) return;
