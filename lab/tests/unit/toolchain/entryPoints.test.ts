@@ -79,6 +79,21 @@ test("npm test refuses an unknown argument before it runs anything", () => {
   });
 });
 
+test("test:unit warns about an unknown argument, and still runs", () => {
+  expect(run("test", "--unit", "--ci")).toMatchObject({
+    status: 0,
+    calls: expect.stringContaining("npx jest"),
+    stderr: expect.stringMatching(/^warning: .*--ci/),
+  });
+});
+
+test("outside Linux, test:unit runs, and npm test says what to run instead", () => {
+  rmSync(join(checkout, "bin/uname"));
+  fake("bin/uname", "echo Darwin");
+  expect(run("test")).toMatchObject({ status: 1, stderr: expect.stringContaining("needs Linux") });
+  expect(run("test", "--unit")).toMatchObject({ status: 0, calls: expect.stringContaining("npx jest") });
+});
+
 test("without root, npm test runs the rest and says what it left out", () => {
   const { status, stdout, calls } = run("test");
   expect(status).toBe(0);
