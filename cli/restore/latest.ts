@@ -1,5 +1,5 @@
 import { basename } from "node:path";
-import { backupTime } from "../../core/etcd/backup";
+import { backupSource, backupTime } from "../../core/etcd/backup";
 import { bucketOf } from "../backups/storage";
 import { reached } from "../members/survey";
 import type { RestoreContext } from "./context";
@@ -14,7 +14,7 @@ export async function latestBackup(bucket: string, context: RestoreContext): Pro
     .filter((address) => address === `gs://${bucket}/${basename(address)}`);
   if (addresses.length === 0) throw new Error(`gs://${bucket} has no backups`);
   // The list is sorted oldest first, so the map keeps the newest backup of each cluster.
-  const newest = new Map(addresses.map((address) => [prefixOf(controllerOf(address)), address]));
+  const newest = new Map(addresses.map((address) => [prefixOf(backupSource(address)), address]));
   const own = ownPrefix(context);
   const candidates = [...newest].filter(([prefix]) => own === undefined || prefix === own);
   if (candidates.length === 1 && candidates[0]) return candidates[0][1];
@@ -33,14 +33,14 @@ export async function latestBackup(bucket: string, context: RestoreContext): Pro
  * newer one with its name is either another cluster's or a snapshot, which members do not record.
  */
 export function requireRecordedBackup(address: string, { members, facts }: RestoreContext): void {
-  const name = controllerOf(address);
+  const name = backupSource(address);
   const recorded = reached(members)
     .flatMap(({ status }) => status.backups?.last || [])
     .filter((last) => bucketOf(last) === bucketOf(address))
     .sort((a, b) => timeOf(a) - timeOf(b));
   // A controller that is not in this cluster has no record of its own, so compare with the records of all members.
   const isMember = facts.controllers.some((controller) => controller.name === name);
-  const own = recorded.findLast((last) => !isMember || controllerOf(last) === name);
+  const own = recorded.findLast((last) => !isMember || backupSource(last) === name);
   if (own === undefined || timeOf(address) <= timeOf(own)) return;
   throw new Error(
     `nothing was changed: the newest backup is ${address}, but no member of this cluster has a record of it. ` +
@@ -55,10 +55,6 @@ function ownPrefix({ facts, stack }: RestoreContext): string | undefined {
   const [controller] = facts.controllers;
   if (controller) return prefixOf(controller.name);
   return stack.config("namePrefix").toLowerCase().replace(/-$/, "") || undefined;
-}
-
-function controllerOf(address: string): string {
-  return basename(address).replace(/^\d+T\d+Z-|-[\d.]+\.db$/g, "");
 }
 
 function prefixOf(controller: string): string {

@@ -16,7 +16,12 @@ export function backupTime(address: string): Date | undefined {
   return Number.isNaN(time.getTime()) ? undefined : time;
 }
 
-/** The file name of a backup, which {@link parseBackup} and {@link backupTime} read. */
+/** The name of the controller that took a backup, according to its URL. */
+export function backupSource(address: string): string {
+  return address.replace(/^.*\//, "").replace(/^\d+T\d+Z-|-[\d.]+\.db$/g, "");
+}
+
+/** The file name of a backup, which the functions above read. */
 export function backupName(time: Date, source: string, etcdVersion: string): string {
   return `${time.toISOString().replace(/[-:]|\.\d+/g, "")}-${source}-${etcdVersion}.db`;
 }
