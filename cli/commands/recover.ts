@@ -131,5 +131,5 @@ export function runRecover(target: Target): string {
   // `stack import` fails while another run holds the stack's lock.
   pulumi(target, ["stack", "import"], found.state);
   const list = found.urns.map((urn) => `  ${urn.split("::").pop()}\n`).join("");
-  return `Added to the state:\n${list || "  nothing\n"}Run \`pulumi up --refresh\`.\n`;
+  return `Repaired in the state:\n${list || "  nothing\n"}Run \`pulumi up --refresh\`.\n`;
 }

@@ -139,7 +139,7 @@ describe("the command", () => {
   test("imports the state and prints the next step", () => {
     standIn(`echo "$@" >${directory}/words; cat >${directory}/imported.json`);
     expect(runRecover({ stack: "dev" })).toBe(
-      "Added to the state:\n  controller-0-data\nRun `pulumi up --refresh`.\n",
+      "Repaired in the state:\n  controller-0-data\nRun `pulumi up --refresh`.\n",
     );
     expect(readFileSync(join(directory, "words"), "utf8")).toBe(
       "stack import --non-interactive --stack dev\n",
