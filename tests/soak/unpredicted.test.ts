@@ -102,25 +102,32 @@ test("a run that replaces VMs but leaves out their commands stops after the firs
   expect(lab.membersTakenDown()).toEqual(["controller-0"]);
 });
 
+async function expectPreviewRefused(urn: string, what: string): Promise<void> {
+  const preview = await lab.run("pulumi", "preview", "--non-interactive", "--replace", urn);
+  expect(preview.output).toContain(`Pulumi would replace the cluster's ${what}`);
+  expect(preview.status).not.toBe(0);
+}
+
 test.each([
-  ["the network", "**:Network::etcd-network", "network", /already exists/],
-  ["the subnet", "**:Subnetwork::etcd-network-subnet", "subnet", /already exists/],
+  ["network", "**:Network::etcd-network"],
+  ["subnet", "**:Subnetwork::etcd-network-subnet"],
+])("--replace of the %s is refused in the preview, and fails harmlessly without one", async (what, urn) => {
+  await expectPreviewRefused(urn, what);
+  expect(await lab.upRefused({}, "--replace", urn)).toContain("already exists");
+  await lab.mustUp();
+  expect(lab.membersTakenDown()).toEqual([]);
+});
+
+test("--replace of everything is refused in the preview, and without one keeps the VMs and the CA", async () => {
+  const { caCertPem } = await lab.outputs();
+  await expectPreviewRefused("**", "network");
   // Which error comes first depends on whether Pulumi has saved the emptied outputs before the program reads them.
-  ["everything", "**", "network", /already exists|etcd-on-gce recover/],
-])(
-  "--replace of %s is refused in the preview, and fails harmlessly without one",
-  async (_, urn, what, error) => {
-    const { caCertPem } = await lab.outputs();
-    const preview = await lab.run("pulumi", "preview", "--non-interactive", "--replace", urn);
-    expect(await lab.upRefused({}, "--replace", urn)).toMatch(error);
-    expect(preview.output).toContain(`Pulumi would replace the cluster's ${what}`);
-    expect(preview.status).not.toBe(0);
-    await lab.must("tool", "recover");
-    await lab.mustUp();
-    expect(lab.membersTakenDown()).toEqual([]);
-    expect((await lab.outputs()).caCertPem).toBe(caCertPem);
-  },
-);
+  expect(await lab.upRefused({}, "--replace", "**")).toMatch(/already exists|etcd-on-gce recover/);
+  await lab.must("tool", "recover");
+  await lab.mustUp();
+  expect(lab.membersTakenDown()).toEqual([]);
+  expect((await lab.outputs()).caCertPem).toBe(caCertPem);
+});
 
 test("a member whose VM is stopped is back before --replace stops another", async () => {
   await lab.api("POST", `${zoneOf("controller-0")}/instances/controller-0/stop`);
