@@ -31,7 +31,8 @@ import type { Network } from "./network";
 import { lookUpController } from "./observe";
 import type { OsLogin } from "./osLogin";
 import { waitForOsLogin } from "./osLoginCheck";
-import { createSshKey } from "./privateKey";
+import { createSshKey, publicSshKey } from "./privateKey";
+import { requireCreated } from "./requireCreated";
 import { ownStackLabel } from "./stackName";
 import { settled, waitingFor } from "./turn";
 
@@ -82,13 +83,13 @@ export class ControllerVm extends pulumi.ComponentResource {
   ) {
     super("etcd-on-gce:index:ControllerVm", name, {}, opts);
     const hostKey = createSshKey(`${name}-host-key`, this);
-    this.hostKey = hostKey.publicKeyOpenssh.apply((key) => key.trim());
+    this.hostKey = publicSshKey(hostKey);
     const address = this.createAddress();
     this.project = address.project;
     this.externalIp = args.sshReach === "external" ? this.createExternalAddress().address : undefined;
     const disk = this.createDataDisk();
     this.dataDiskCreatedAt = pulumi.output(disk).apply(({ creationTimestamp }) => creationTimestamp);
-    this.instance = this.createInstance(address, disk, hostKey.privateKeyOpenssh);
+    this.instance = this.createInstance(address, disk, requireCreated(hostKey, hostKey.privateKeyOpenssh));
     this.controller = args.controller;
     this.ip = args.controller.ip;
     this.connection = connectionTo(args, {
@@ -308,7 +309,7 @@ export class ControllerVm extends pulumi.ComponentResource {
 /** The metadata that authorizes the deploy key. With OS Login it holds no SSH key, because one would bypass IAM. */
 function loginMetadata({ osLogin, deployKey }: ControllerVmArgs): Record<string, pulumi.Input<string>> {
   if (osLogin) return { "enable-oslogin": "TRUE", [OS_LOGIN_USER_KEY]: osLogin.user };
-  const keys = deployKey.publicKeyOpenssh.apply((key) => `${DEPLOY_USER}:${key.trim()}`);
+  const keys = publicSshKey(deployKey).apply((key) => `${DEPLOY_USER}:${key}`);
   return { "enable-oslogin": "FALSE", "ssh-keys": keys };
 }
 

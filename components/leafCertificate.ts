@@ -3,6 +3,7 @@ import { CertRequest, LocallySignedCert } from "@pulumi/tls";
 import { type LeafRole, leafSubject, type Sans } from "../core/etcd/certificates";
 import type { Settings } from "../core/settings";
 import { createKey } from "./privateKey";
+import { requireCreated } from "./requireCreated";
 
 /** The arguments of {@link LeafCertificate}. */
 export interface LeafCertificateArgs
@@ -49,7 +50,7 @@ export class LeafCertificate extends pulumi.ComponentResource {
       },
       { parent: this },
     );
-    this.certPem = cert.certPem;
+    this.certPem = requireCreated(cert, cert.certPem);
     this.keyPem = key.privateKeyPem;
     this.validityEndTime = cert.validityEndTime;
     this.registerOutputs({ validityEndTime: this.validityEndTime });

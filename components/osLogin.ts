@@ -10,6 +10,7 @@ import { osLoginUser } from "../core/node/login";
 import { REFUSED_TITLE } from "../core/plan/messages";
 import type { Plan } from "../core/plan/plan";
 import { endRun } from "./endRun";
+import { publicSshKey } from "./privateKey";
 
 /** The arguments of {@link OsLogin}. */
 export interface OsLoginArgs {
@@ -51,7 +52,7 @@ export class OsLogin extends pulumi.ComponentResource {
     const key = new SshPublicKey(
       accountScopedName,
       // Given a project, Google also creates the account's POSIX user.
-      { user: email, key: deployKey.publicKeyOpenssh.apply((text) => text.trim()), project },
+      { user: email, key: publicSshKey(deployKey), project },
       { parent: this, provider: impersonating(accountScopedName, email, project, this) },
     );
     this.privateKey = key.fingerprint.apply(() => deployKey.privateKeyOpenssh);

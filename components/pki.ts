@@ -16,6 +16,7 @@ import type { Settings } from "../core/settings";
 import type { DeferredSettings } from "./clusterArgs";
 import { LeafCertificate } from "./leafCertificate";
 import { createKey } from "./privateKey";
+import { requireCreated } from "./requireCreated";
 
 /** The settings that affect the CAs and certificates. */
 export type PkiArgs = Pick<
@@ -138,7 +139,11 @@ export class Pki extends pulumi.ComponentResource {
       },
       { parent: this, ignoreChanges: ["validityPeriodHours"] },
     );
-    return { certPem: cert.certPem, validityEndTime: cert.validityEndTime, keyPem: key.privateKeyPem };
+    return {
+      certPem: requireCreated(cert, cert.certPem),
+      validityEndTime: cert.validityEndTime,
+      keyPem: key.privateKeyPem,
+    };
   }
 
   private createLeaf(

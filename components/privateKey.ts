@@ -1,6 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { PrivateKey } from "@pulumi/tls";
 import type { Settings } from "../core/settings";
+import { requireCreated } from "./requireCreated";
 
 /** Creates a certificate's key. The curve is explicit because Go's TLS rejects the provider's default, P224. */
 export function createKey(
@@ -20,4 +21,9 @@ export function createSshKey(
   dependsOn: pulumi.Input<pulumi.Resource[]> = [],
 ): PrivateKey {
   return new PrivateKey(name, { algorithm: "ED25519" }, { parent, dependsOn });
+}
+
+/** Returns the public half of an SSH key, as a line of authorized_keys. */
+export function publicSshKey(key: PrivateKey): pulumi.Output<string> {
+  return requireCreated(key, key.publicKeyOpenssh).apply((line) => line.trim());
 }

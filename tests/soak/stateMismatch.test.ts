@@ -34,6 +34,20 @@ test("--continue-on-error stops no second VM after a failed one, and keeps the o
   await cluster.expectMembers(3);
 });
 
+test.each([
+  ["a controller", { controllerCount: "5" }, /controller-[34]\S* does not exist yet/],
+  ["a CA", { "caTrusted[0]": "1", "caTrusted[1]": "2" }, /etcd-pki-ca-2 does not exist yet/],
+])("--target cannot leave out %s that the settings add", async (_, added, problem) => {
+  const [settings, outputs] = [lab.settings(), await lab.outputs()];
+  const output = await lab.upRefused(added, "--target", "**:Instance::controller-1");
+  lab.putSettings(settings);
+  expect(output).toMatch(problem);
+  expect(output).toContain("Run `pulumi up` without these flags");
+  expect(await lab.outputs()).toEqual(outputs);
+  await lab.mustUp();
+  expect(lab.membersTakenDown()).toEqual([]);
+});
+
 test("changing gcp:project is refused", async () => {
   const settings = lab.settings();
   await lab.must("pulumi", "config", "set", "gcp:project", "another-project");

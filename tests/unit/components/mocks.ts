@@ -96,11 +96,13 @@ function asRpc<T>(call: () => T): T {
  * Secrets arrive as the mocks see them: wrapped, so {@link reveal} shows the plain value.
  *
  * @param otherStack the outputs of every stack that the program refers to.
+ * @param leftOut the name of a resource that gets no outputs, as when `--target` keeps Pulumi from creating it.
  */
 export async function graphOf(
   program: () => unknown,
   otherStack: Readonly<Record<string, unknown>> = {},
   cloud: Cloud = CLOUD,
+  leftOut?: string,
 ): Promise<Graph> {
   const resources: Registered[] = [];
   const options = new Map<string, RegisteredOptions>();
@@ -108,6 +110,7 @@ export async function graphOf(
     {
       newResource: ({ type, name, inputs }) => {
         resources.push({ type, name, inputs });
+        if (name === leftOut) return { id: "", state: {} };
         const outputs = type === "pulumi:pulumi:StackReference" ? { outputs: otherStack } : {};
         return { id: `${name}-id`, state: { ...computed(type, name, inputs), ...outputs } };
       },
