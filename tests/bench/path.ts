@@ -40,8 +40,10 @@ export async function benchPath(): Promise<string> {
     })),
   );
   const total = lengthOf(chain);
+  const startupMs = Math.min(...chain.flatMap(({ name }) => begun.get(name) ?? [])) - began;
   return [
     ...chain.filter(({ ms }) => ms > 0).map(({ name, ms }) => `${name.split("::").at(-1)}: ${seconds(ms)}`),
+    `before the chain began: ${seconds(startupMs)}; between its steps and after it: ${seconds(upMs - total - startupMs)}`,
     `the longest chain: ${seconds(total)}; the up: ${seconds(upMs)}, ratio ${(upMs / total).toFixed(2)}`,
   ].join("\n");
 }
