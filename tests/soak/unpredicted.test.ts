@@ -112,10 +112,12 @@ test.each([
   ["network", "**:Network::etcd-network"],
   ["subnet", "**:Subnetwork::etcd-network-subnet"],
 ])("--replace of the %s is refused in the preview, and fails harmlessly without one", async (what, urn) => {
+  const { caCertPem } = await lab.outputs();
   await expectPreviewRefused(urn, what);
   expect(await lab.upRefused({}, "--replace", urn)).toContain("already exists");
   await lab.mustUp();
   expect(lab.membersTakenDown()).toEqual([]);
+  expect((await lab.outputs()).caCertPem).toBe(caCertPem);
 });
 
 test("--replace of everything is refused in the preview, and without one keeps the VMs and the CA", async () => {
