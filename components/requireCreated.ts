@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { STOPPED_TITLE } from "../core/plan/messages";
+import { parseUrn } from "../core/urn";
 import { endRun } from "./endRun";
 
 /**
@@ -11,7 +12,7 @@ export function requireCreated(
   output: pulumi.Output<string>,
 ): pulumi.Output<string> {
   return pulumi.all([resource.urn, output]).apply(async ([urn, value]) => {
-    const problem = `${urn.split("::").pop()} does not exist yet, and --target or --exclude keeps Pulumi from creating it`;
+    const problem = `${parseUrn(urn).name} does not exist yet, and --target or --exclude keeps Pulumi from creating it`;
     return value ?? endRun(`${STOPPED_TITLE}\n${problem}. Run \`pulumi up\` without these flags`);
   });
 }

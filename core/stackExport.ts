@@ -1,5 +1,6 @@
 import { findOutputs, type Outputs } from "./contract/findOutputs";
 import { at, record } from "./json";
+import { parseUrn } from "./urn";
 
 /** One resource in Pulumi's state, with its secrets decrypted. */
 export interface StateResource {
@@ -27,15 +28,11 @@ export function readStackExport(text: string, cluster?: string): StateResource[]
     const urn = at(resource, "urn");
     // Skip resources that are pending deletion, because they are no longer declared.
     if (typeof urn !== "string" || at(resource, "delete") === true) return [];
-    const [type = "", name = ""] = urn.split("::").slice(-2);
+    const { type, name } = parseUrn(urn);
     return [
       {
         urn,
-        type:
-          type
-            .split("$")
-            .at(-1)
-            ?.replace(/^(\w+):(\w+)\/\w+:/, "$1:$2:") ?? "",
+        type: type.replace(/^(\w+):(\w+)\/\w+:/, "$1:$2:"),
         name,
         inputs: record(plain(at(resource, "inputs"))),
         outputs: record(plain(at(resource, "outputs"))),
@@ -53,7 +50,7 @@ export function clusterOutputs(state: readonly StateResource[]): Outputs {
 
 /** Drops the other clusters and everything below them, so that their members are not taken for this cluster's. */
 function withOneCluster(resources: readonly unknown[], wanted: string | undefined): unknown[] {
-  const nameOf = (resource: unknown) => String(at(resource, "urn")).split("::").at(-1);
+  const nameOf = (resource: unknown) => parseUrn(String(at(resource, "urn"))).name;
   const clusters = resources.filter((resource) => at(resource, "type") === "etcd-on-gce:index:EtcdCluster");
   const names = clusters.map(nameOf);
   if (wanted === undefined && clusters.length > 1)

@@ -1,5 +1,6 @@
 import { isObject } from "../../core/json";
 import type { Target } from "../../core/toolCommand";
+import { parseUrn } from "../../core/urn";
 import { defineCommand } from "../command";
 import { pulumi } from "../stack";
 import { out } from "../terminal";
@@ -130,6 +131,6 @@ export function runRecover(target: Target): string {
   if (!found) return "The state has no pending operations; run `pulumi up`.\n";
   // `stack import` fails while another run holds the stack's lock.
   pulumi(target, ["stack", "import"], found.state);
-  const list = found.urns.map((urn) => `  ${urn.split("::").pop()}\n`).join("");
+  const list = found.urns.map((urn) => `  ${parseUrn(urn).name}\n`).join("");
   return `Repaired in the state:\n${list || "  nothing\n"}Run \`pulumi up --refresh\`.\n`;
 }

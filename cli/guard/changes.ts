@@ -1,3 +1,4 @@
+import { parseUrn } from "../../core/urn";
 import type { PreviewStep, ResourceState } from "./preview";
 
 /** The overall operation on a resource, however many steps the engine needs for it. */
@@ -24,12 +25,6 @@ export const TYPES = {
   subnet: "gcp:compute/subnetwork:Subnetwork",
   firewall: "gcp:compute/firewall:Firewall",
 } as const;
-
-/** Splits a URN, `urn:pulumi:STACK::PROJECT::PARENTS$TYPE::NAME`; the name may itself contain `::`. */
-export function parseUrn(urn: string): { stack: string; type: string; name: string } {
-  const [stack = "", , types = "", ...name] = urn.replace(/^urn:pulumi:/, "").split("::");
-  return { stack, type: types.split("$").at(-1) ?? "", name: name.join("::") };
-}
 
 /** Merges a preview's steps into one change per resource, in the preview's order. */
 export function changesIn(steps: readonly PreviewStep[]): Change[] {

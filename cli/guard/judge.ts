@@ -1,6 +1,7 @@
 import { exportedClusters } from "../../core/contract/findOutputs";
 import { isObject } from "../../core/json";
-import { type Change, changesIn, parseUrn, TYPES } from "./changes";
+import { parseUrn } from "../../core/urn";
+import { type Change, changesIn, TYPES } from "./changes";
 import type { Finding } from "./finding";
 import { applyOverrides, type OverrideResult, overridesFor } from "./overrides";
 import { readPreview } from "./preview";

@@ -1,5 +1,5 @@
 import { CHANGES_TITLE, REFUSED_TITLE, STOPPED_TITLE } from "../../core/plan/messages";
-import { parseUrn } from "./changes";
+import { parseUrn } from "../../core/urn";
 import type { Preview } from "./preview";
 
 const SETTINGS_TITLE = /^\d+ problems? in the settings; nothing was changed:$/;

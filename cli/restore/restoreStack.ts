@@ -3,6 +3,7 @@ import { at, jsonOf } from "../../core/json";
 import { parseCommandName, parsePhase, restoreName } from "../../core/node/phases";
 import { clusterOutputs, type StateResource } from "../../core/stackExport";
 import type { Target } from "../../core/toolCommand";
+import { parseUrn } from "../../core/urn";
 import { backupBucketIn, type Controller, controllersIn } from "../members/controller";
 import { configValue, openStack, pulumi, pulumiFlags } from "../stack";
 import { err } from "../terminal";
@@ -58,8 +59,7 @@ export function pulumiStack(
     async preview() {
       const { exitCode, stdout, stderr } = await start("preview", "--json");
       const listed = (name: string) => [at(jsonOf(stdout), name) ?? []].flat();
-      if (exitCode === 0)
-        return listed("steps").map((step) => String(at(step, "urn")).split("::").at(-1) ?? "");
+      if (exitCode === 0) return listed("steps").map((step) => parseUrn(String(at(step, "urn"))).name);
       const errors = listed("diagnostics").filter((each) => at(each, "severity") === "error");
       const messages = errors.map((each) =>
         String(at(each, "message"))

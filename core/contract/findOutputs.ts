@@ -1,3 +1,5 @@
+import { parseUrn } from "../urn";
+
 /** A stack's outputs, or one cluster's part of them. */
 export type Outputs = Readonly<Record<string, unknown>>;
 
@@ -18,7 +20,7 @@ export function exportedClusters(stack: Outputs): ExportedCluster[] {
   const isFlat = (stack.vmFingerprints ?? stack.vmMarks ?? stack.contractVersion) !== undefined;
   return [...nested, ...(isFlat ? [["", stack] as const] : [])].map(([exportName, outputs]) => {
     const { clusterUrn } = outputs;
-    const name = typeof clusterUrn === "string" ? clusterUrn.split("::").slice(3).join("::") : "";
+    const name = typeof clusterUrn === "string" ? parseUrn(clusterUrn).name : "";
     return { exportName, name: name || exportName, outputs };
   });
 }

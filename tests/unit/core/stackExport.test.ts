@@ -23,6 +23,17 @@ test("a named cluster is read without the other cluster's resources", () => {
   expect(names).toEqual(["infra-dev", "green", "green-member", "green-install"]);
 });
 
+test("a name that contains :: is read whole", () => {
+  const state = JSON.stringify({
+    deployment: { resources: [...cluster("eu::etcd"), ...cluster("us::etcd")] },
+  });
+  expect(readStackExport(state, "us::etcd").map(({ type, name }) => [type, name])).toEqual([
+    [CLUSTER, "us::etcd"],
+    ["Member", "us::etcd-member"],
+    ["Command", "us::etcd-install"],
+  ]);
+});
+
 test("a stack with several clusters needs the name of one", () => {
   expect(() => readStackExport(TWO_CLUSTERS)).toThrow("2 clusters (blue, green); choose one with --cluster");
   expect(() => readStackExport(TWO_CLUSTERS, "red")).toThrow("--cluster: got red; the stack has blue, green");
