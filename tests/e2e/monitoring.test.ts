@@ -41,9 +41,7 @@ test("a rolling restart fires no alert", async () => {
 test("each panel of the dashboard has data", async () => {
   const panels = prometheus.panels();
   expect(panels.length).toBeGreaterThan(15);
-  const answers = await Promise.all(panels.map(([, expression]) => prometheus.query(expression)));
-  const isEmpty = (index: number) => !answers[index]?.some(({ value }) => value[1] !== "NaN");
-  expect(panels.filter((_, index) => isEmpty(index))).toEqual([]);
+  expect(await prometheus.withoutData(panels)).toEqual([]);
 });
 
 test("a stopped member and a full database fire alerts, which resolve after the repair", async () => {

@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import type execa from "execa";
 import type { Lab } from "./lab";
 import { blocksBelow } from "./page";
@@ -9,6 +10,8 @@ const ROOT = resolve(__dirname, "../../..");
 const PAGE = readFileSync(join(ROOT, "docs/operate/monitoring.md"), "utf8");
 const ADDRESS = "127.0.0.1:9090";
 const LIMIT_MS = 240_000;
+/** etcd records the round-trip time to its peers only every 30 s, and a rate needs two records. */
+const DATA_LIMIT_MS = 90_000;
 
 /** How long each time unit in the rules lasts here, in ms: an hour takes a minute, and a minute takes a second. */
 const LASTS: Readonly<Record<string, number>> = { h: 60_000, m: 1000, s: 1000 / 60 };
@@ -18,6 +21,9 @@ interface Series {
   readonly metric: Readonly<Record<string, string>>;
   readonly value: readonly [time: number, value: string];
 }
+
+/** One query of the dashboard, with its panel's title. */
+type Panel = readonly [title: string, expression: string];
 
 /** A Prometheus that scrapes a lab's members as docs/operate/monitoring.md describes, with time sped up 60 times. */
 export class Prometheus {
@@ -101,8 +107,8 @@ export class Prometheus {
     return groups.flatMap(({ rules }) => rules.map(({ alert }) => alert));
   }
 
-  /** Returns the dashboard's queries, each with its panel's title. */
-  panels(): [title: string, expression: string][] {
+  /** Returns the dashboard's queries. */
+  panels(): Panel[] {
     // The Grafana 7 version needs no libraries, and has all the queries of the newer version.
     const json = execFileSync("jsonnet", [
       ...["-J", join(this.dir, "etcd/contrib/mixin"), "-e"],
@@ -113,12 +119,24 @@ export class Prometheus {
     };
     return rows.flatMap(({ panels }) =>
       panels.flatMap(({ title, targets }) =>
-        targets.map(({ expr }): [string, string] => [
-          title,
-          expr.replaceAll("$cluster", "etcd").replaceAll("$__rate_interval", "1m"),
-        ]),
+        targets.map(
+          ({ expr }): Panel => [
+            title,
+            expr.replaceAll("$cluster", "etcd").replaceAll("$__rate_interval", "1m"),
+          ],
+        ),
       ),
     );
+  }
+
+  /** Waits until each panel has shown data, and returns those that have not in time. */
+  async withoutData(panels: readonly Panel[]): Promise<readonly Panel[]> {
+    const end = Date.now() + DATA_LIMIT_MS;
+    for (let empty = panels; ; await sleep(1000)) {
+      const answers = await Promise.all(empty.map(([, expression]) => this.query(expression)));
+      empty = empty.filter((_, index) => !answers[index]?.some(({ value }) => value[1] !== "NaN"));
+      if (empty.length === 0 || Date.now() > end) return empty;
+    }
   }
 
   private async until(what: string, isSo: () => Promise<boolean>): Promise<void> {
@@ -126,7 +144,7 @@ export class Prometheus {
     while (!(await isSo())) {
       if (Date.now() > end)
         throw new Error(`not in ${LIMIT_MS / 1000} s: ${what}; firing: ${await this.firing()}`);
-      await new Promise((resolve) => setTimeout(resolve, 300));
+      await sleep(300);
     }
   }
 }
