@@ -103,7 +103,7 @@ export class Lab {
     return this.start(...args).ended;
   }
 
-  /** Starts a command and returns while it runs. */
+  /** Starts a command and returns while it runs. Its `ended` is rejected if the command times out. */
   start(...args: string[]): Running {
     const noteEnd = this.watcher.labCommand(args);
     const child = execa(LAB, args, {
@@ -119,10 +119,13 @@ export class Lab {
       text += chunk.toString();
     });
     let over = false;
-    const ended = child.then(({ exitCode, all, stdout }) => {
+    const ended = child.then(({ exitCode, all, stdout, timedOut }) => {
       over = true;
       noteEnd();
       this.printed.push(all ?? "");
+      // A command that hangs must not pass for one that failed or was refused.
+      if (timedOut)
+        throw new Error(`lab ${args.join(" ")} did not end in ${this.runTimeoutMs / 1000} s:\n${all}`);
       return { status: exitCode ?? 1, output: all ?? "", stdout };
     });
     const shows = async <T>(find: (output: string) => T | undefined) => {

@@ -44,7 +44,11 @@ export class Transcript {
     await sleep(seconds * 1000);
   }
 
-  /** Runs `up`, and kills it if it is still running after the given number of seconds. */
+  /**
+   * Runs `up`, and kills it if it is still running after the given number of seconds.
+   *
+   * @throws Error if the program crashes or hangs. A refusal or a failed resource is only recorded.
+   */
   async up(
     flags: readonly string[],
     killAfterSeconds?: number,
@@ -61,6 +65,8 @@ export class Transcript {
       : exitNote(ran);
     this.add(commandLine([...UP, ...flags]) + ending);
     this.lastUp = ran.output;
+    if (!wasKilled && ran.output.includes("failed with an unhandled exception"))
+      throw new Error("The program crashed.");
     return { ...ran, wasKilled };
   }
 

@@ -43,7 +43,7 @@ export class Walker {
     await this.exportState();
   }
 
-  /** Takes one step. Its `up` may fail. @throws Error if stops overlap, or if a repair does not work. */
+  /** Takes one step. Its `up` may fail. @throws Error if it crashes, if stops overlap, or if a repair does not work. */
   async take({ change, failure, refreshes, killAfterSeconds, isRepaired }: Step): Promise<void> {
     // The first data disk of an unpredicted change may go unchecked. If another member has no data at that moment, the
     // majority is lost, which is a documented limit. So these changes begin on a healthy cluster, as does a wipe.
