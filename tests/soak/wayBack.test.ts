@@ -12,6 +12,11 @@ const lab = new Lab();
 const cluster = new Cluster(lab);
 let marked: string[];
 
+/** Installs a release on every node, without restarting any member. */
+async function install(version: string): Promise<void> {
+  await lab.up({ etcdVersion: version }, "--target", "**::member-*-install");
+}
+
 /** Starts etcd on an installed release, as a program without the checks would. */
 async function startOn(host: string, version: string): Promise<void> {
   const links = `for b in /opt/etcd/v${version}/etcd*; do ln -sfn "$b" /usr/local/bin/$(basename "$b"); done`;
@@ -37,8 +42,7 @@ async function until(what: string, test: () => Promise<boolean>): Promise<void> 
 beforeAll(async () => {
   await lab.boot();
   await lab.mustUp({ etcdVersion: "3.4.10" });
-  // Install 3.5 on every node, without restarting any member.
-  await lab.up({ etcdVersion: "3.5.33" }, "--target", "**::member-*-install");
+  await install("3.5.33");
   for (const host of HOSTS) {
     await startOn(host, "3.5.33");
     await until(`${host} is healthy on 3.5.33`, () => healthy(host));
@@ -65,7 +69,7 @@ test("the upgrade to 3.6 is refused without touching any member, and the error n
 
 test("if 3.6 was started anyway and quorum is lost, an up with 3.5 recovers the cluster", async () => {
   lab.allowsOverlappingStops("a failed upgrade is rolled back while other members are down");
-  // The refused upgrade in the previous test has installed this release.
+  await install("3.6.14");
   await startOn("controller-0", "3.6.14");
   const isUp = async (host: string) =>
     (await lab.onHost(host, "sh", "-c", "systemctl is-active etcd || true")).trim() === "active";
