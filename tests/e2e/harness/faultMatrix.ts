@@ -104,7 +104,7 @@ function reasonOf(output: string, victim: string): string | undefined {
   const lines = output.split("\n").filter((line) => line.includes(victim) || line.includes(address));
   return (
     lines
-      .filter((line) => /ERROR|not healthy|dial tcp|does not answer|CA_STILL_USED/.test(line))
+      .filter((line) => /ERROR|not healthy|not running|dial tcp|does not answer|CA_STILL_USED/.test(line))
       // The health summary lists every other member, so it counts only if it reports the victim as unhealthy.
       .filter((line) => !line.includes("other members: ") || line.includes(`${address}:2379 not healthy`))
       .at(-1)
