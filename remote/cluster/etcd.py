@@ -10,7 +10,7 @@ import socket
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Callable, Iterable, NamedTuple, TypeVar
+from typing import Callable, Iterable, NamedTuple, Sequence, TypeVar
 
 from errors import Interrupted, NoMemberList, Unanswered, or_default
 from host.clock import wait_until
@@ -202,22 +202,39 @@ def ask_all(question: Callable[[str], Answer], endpoints: Iterable[str]) -> dict
         return dict(zip(endpoints, pool.map(question, endpoints)))
 
 
+def member_lists(endpoints: Iterable[str]) -> dict[str, list[Member]]:
+    """Returns the list of each member that answers."""
+
+    def ask(endpoint: str) -> list[Member]:
+        return or_default(lambda: members(endpoint), default=[]) if accepts_tcp(endpoint) else []
+
+    return {endpoint: found for endpoint, found in ask_all(ask, endpoints).items() if found}
+
+
+def are_equal(lists: dict[str, list[Member]]) -> bool:
+    return all(one == other for one in lists.values() for other in lists.values())
+
+
 def agreed_members(endpoints: Iterable[str]) -> list[Member]:
     """
     Returns the list that all answering members report, or an empty list if none answers. In 3.4 one member's answer may
     be stale, so any disagreement raises `NoMemberList`.
     """
-
-    def ask(endpoint: str) -> list[Member]:
-        return or_default(lambda: members(endpoint), default=[]) if accepts_tcp(endpoint) else []
-
-    lists = {endpoint: found for endpoint, found in ask_all(ask, endpoints).items() if found}
-    first: list[Member] = next(iter(lists.values()), [])
-    if any(found != first for found in lists.values()):
+    lists = member_lists(endpoints)
+    if not are_equal(lists):
         for endpoint, found in lists.items():
             log(f"members disagree on the member list; {endpoint} says: {'; '.join(map(str, found))}")
         raise NoMemberList("MEMBERS_DISAGREE", "the members do not agree on one member list")
-    return first
+    return next(iter(lists.values()), [])
+
+
+def settled_members(endpoints: Sequence[str]) -> list[Member]:
+    """Like `agreed_members`, but gives a member that has just regained its quorum a moment to catch up."""
+    try:
+        return agreed_members(endpoints)
+    except NoMemberList:
+        wait_until(15, "the members agree on the member list", lambda: are_equal(member_lists(endpoints)))
+        return agreed_members(endpoints)
 
 
 def known_members(endpoints: Iterable[str]) -> list[Member]:

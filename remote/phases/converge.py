@@ -9,7 +9,7 @@ from cluster.blockers import majority_is_down, peer_url_blockers, reachable, ref
 from cluster.blockers import self_is_healthy
 from cluster.certificates import certificate_blockers, serves_declared_leaf
 from cluster.downgrade import end_unwanted_downgrade
-from cluster.etcd import LOCAL, agreed_members
+from cluster.etcd import LOCAL, settled_members
 from cluster.exit_reasons import exited_as_removed, exited_on_unreadable_data
 from cluster.join import MAX_LAG, entries_to_apply, finish_join, healthy_other, join_cluster, own_member
 from cluster.join import progress_from_backlog
@@ -71,7 +71,7 @@ def join_if_needed(declared: Declared) -> None:
     """Joins if this controller has no data, or has the data of a member that the cluster has removed."""
     problem = None
     try:
-        members = agreed_members(declared.others)
+        members = settled_members(declared.others)
     except NoMemberList as error:
         members, problem = [], error
     refuse_on(declared, peer_url_blockers(declared, members))

@@ -179,6 +179,14 @@ class TestInterruptedJoin:
         assert "continuing an interrupted join" in run.stderr
         assert_joined_once(node)
 
+    def test_promotes_the_learner_although_another_member_briefly_has_a_stale_list(self, node, cluster):
+        node.kill_before("member promote")
+        node.converge().killed()
+        cluster[2].stale_members = [cluster[1].member, cluster[2].member]
+        node.clock.on_sleep(lambda: setattr(cluster[2], "stale_members", None))
+        assert node.converge().ok().actions == ["promote controller-0"]
+        assert_joined_once(node)
+
     def test_never_starts_a_removed_members_data_as_the_new_member(self, node, cluster):
         node.write("/var/lib/etcd/member/wal/old.wal", "old")
         cluster.remove(cluster[0].member)
