@@ -1,5 +1,3 @@
-import { parseUrn } from "../urn";
-
 /** A stack's outputs, or one cluster's part of them. */
 export type Outputs = Readonly<Record<string, unknown>>;
 
@@ -20,7 +18,7 @@ export function exportedClusters(stack: Outputs): ExportedCluster[] {
   const isFlat = (stack.vmFingerprints ?? stack.vmMarks ?? stack.contractVersion) !== undefined;
   return [...nested, ...(isFlat ? [["", stack] as const] : [])].map(([exportName, outputs]) => {
     const { clusterUrn } = outputs;
-    const name = typeof clusterUrn === "string" ? parseUrn(clusterUrn).name : "";
+    const name = typeof clusterUrn === "string" ? clusterUrn.split("::").slice(3).join("::") : "";
     return { exportName, name: name || exportName, outputs };
   });
 }
