@@ -70,6 +70,19 @@ test("with bootDiskSizeGb set as the preview advises, a grown boot disk replaces
   expect(lab.membersTakenDown()).toEqual([]);
 });
 
+test("a display that was enabled by hand is named in the preview, and a refresh stops one VM at a time", async () => {
+  for (const host of HOSTS) {
+    const vm = `${zoneOf(host)}/instances/${host}`;
+    await lab.api("POST", `${vm}/stop`);
+    await lab.api("PATCH", `${vm}/updateDisplayDevice`, { enableDisplay: true });
+    await lab.api("POST", `${vm}/start`);
+    await untilWell(lab, host);
+  }
+  const output = await lab.mustUp({}, "--refresh");
+  expect(lab.membersTakenDown()).toEqual(HOSTS);
+  expect(output).toContain("controller-2: enableDisplay changed outside Pulumi");
+});
+
 test.each([
   ["transforms", "e2-standard-4"],
   ["transformations", "e2-standard-8"],
