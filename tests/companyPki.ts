@@ -14,8 +14,8 @@ export interface KeyPair {
 /** How a certificate differs from a P-256 intermediate CA that is valid for ten years. */
 export interface IssueOptions {
   readonly name?: string;
-  /** Negative for a certificate that has expired. */
-  readonly days?: number;
+  /** If set, the certificate expired yesterday. */
+  readonly expired?: boolean;
   readonly keyType?: keyof typeof KEY_TYPES;
   /** Lines of openssl's configuration. */
   readonly extensions?: readonly string[];
@@ -35,37 +35,59 @@ export const CA_EXTENSIONS = ["basicConstraints=critical,CA:TRUE", "keyUsage=cri
 /** For a certificate that works as a client, and as a server on the loopback address. */
 export const LEAF_EXTENSIONS = ["extendedKeyUsage=serverAuth,clientAuth", "subjectAltName=IP:127.0.0.1"];
 
+const DAY_MS = 86_400_000;
+
+// Certificates are signed with `openssl ca`, because `openssl x509` cannot backdate them in OpenSSL 3.0, and refuses
+// a negative `-days` in later versions.
+const CA_CONFIG = `
+[ca]
+default_ca = company
+[company]
+database = index
+new_certs_dir = .
+rand_serial = yes
+default_md = default
+policy = subject
+[subject]
+organizationName = supplied
+commonName = supplied
+`;
+
 export function makeRoot(): KeyPair {
   return issue(undefined, { name: "Example Root" });
 }
 
 /** Makes a key and a certificate for it. Without an issuer, the certificate is self-signed. */
 export function issue(issuer: KeyPair | undefined, options: IssueOptions = {}): KeyPair {
-  const { name = "Example etcd CA", days = 3650, keyType = "P-256", extensions = CA_EXTENSIONS } = options;
+  const {
+    name = "Example etcd CA",
+    expired = false,
+    keyType = "P-256",
+    extensions = CA_EXTENSIONS,
+  } = options;
   const dir = mkdtempSync(join(tmpdir(), "company-pki-"));
   const openssl = (...args: string[]) =>
     execFileSync("openssl", args, { cwd: dir, stdio: "pipe" }).toString();
   try {
+    writeFileSync(join(dir, "config"), CA_CONFIG);
+    writeFileSync(join(dir, "index"), "");
     writeFileSync(join(dir, "extensions"), extensions.join("\n"));
     if (issuer) writeFileSync(join(dir, "issuer"), issuer.cert + issuer.key);
     const subject = ["-subj", `/O=Example/CN=${name}`];
     openssl("req", "-newkey", ...KEY_TYPES[keyType], "-nodes", "-keyout", "key", "-out", "csr", ...subject);
-    const signer = issuer ? ["-CA", "issuer", "-CAkey", "issuer", "-CAcreateserial"] : ["-signkey", "key"];
-    const cert = openssl(
-      "x509",
-      "-req",
-      "-in",
-      "csr",
-      ...signer,
-      "-extfile",
-      "extensions",
-      "-days",
-      `${days}`,
-    );
+    const files = ["-config", "config", "-in", "csr", "-extfile", "extensions"];
+    const signer = issuer ? ["-cert", "issuer", "-keyfile", "issuer"] : ["-selfsign", "-keyfile", "key"];
+    const validity = expired ? ["-startdate", daysAgo(2), "-enddate", daysAgo(1)] : ["-days", "3650"];
+    const cert = openssl("ca", "-batch", "-notext", ...files, ...signer, ...validity);
     return { cert, key: readFileSync(join(dir, "key"), "utf8") };
   } finally {
     rmSync(dir, { recursive: true });
   }
+}
+
+/** A time in the past, in openssl's format: YYYYMMDDHHMMSSZ. */
+function daysAgo(days: number): string {
+  return new Date(Date.now() - days * DAY_MS).toISOString().replace(/[-:T]|\.\d+/g, "");
 }
 
 /** The settings that supply these CAs, as Pulumi passes them to a program. */

@@ -144,7 +144,7 @@ test("the guard finds nothing to change, and reports a different CA under the sa
 test("once the CA has expired, the same change is accepted, and the data survives", async () => {
   lab.allowsOverlappingStops("members whose CA has expired trust no one, so they all restart at once");
   await lab.must("etcdctl", "put", "kept", "value");
-  const expired = issue(root, { days: -1 }).cert;
+  const expired = issue(root, { expired: true }).cert;
   for (const host of HOSTS) {
     await lab.onHost(host, "sh", "-c", `echo ${btoa(expired)} | base64 -d >/etc/etcd/ca.pem`);
     await lab.onHost(host, "systemctl", "kill", "-s", "KILL", "etcd");

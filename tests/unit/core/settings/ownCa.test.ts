@@ -16,7 +16,7 @@ import { problemsOf } from "./problemsOf";
 const root = makeRoot();
 const ca = issue(root);
 const sibling = issue(root, { name: "Example web CA" });
-const expired = issue(root, { days: -1 });
+const expired = issue(root, { expired: true });
 
 const asFirst = (pair: KeyPair) => ownCaSettings({ "ca-1": pair });
 const refusals = (from: Raw | undefined, to: Raw) =>
