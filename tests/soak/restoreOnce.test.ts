@@ -62,21 +62,42 @@ test("after every disk is lost, the backup that is still set is restored again, 
   expect(await backups.revision(HOSTS)).toBeGreaterThan(revision);
 });
 
-test("after a destroy that stopped at the network, up restores, even if its first attempt fails", async () => {
-  const network = "projects/etcd-lab/global/networks/kubernetes-the-hard-way";
-  const allowed = [{ IPProtocol: "tcp", ports: ["22"] }];
-  await lab.api("POST", "global/firewalls", {
-    name: "by-hand",
-    network,
-    allowed,
-    sourceRanges: ["10.0.0.0/8"],
+describe("after a destroy that could not delete the network", () => {
+  beforeAll(() =>
+    lab.api("POST", "global/firewalls", {
+      name: "by-hand",
+      network: "projects/etcd-lab/global/networks/kubernetes-the-hard-way",
+      allowed: [{ IPProtocol: "tcp", ports: ["22"] }],
+      sourceRanges: ["10.0.0.0/8"],
+    }),
+  );
+
+  /** Without `--continue-on-error`, timing decides whether Pulumi deletes the last data disk before it stops. */
+  async function failedDestroy(...flags: string[]): Promise<void> {
+    const destroy = ["destroy", "--yes", "--skip-preview", "--non-interactive", "--continue-on-error"];
+    expect((await lab.run("pulumi", ...destroy, ...flags)).output).toContain("is already being used by");
+    expect((await lab.outputs()).settings).toMatchObject({ restoreFrom: expect.stringMatching(/^gs:/) });
+  }
+
+  test("up restores if no data disk is left, even if its first attempt fails", async () => {
+    await failedDestroy();
+    await backups.without(async () => {
+      expect(await lab.upRefused()).toContain("Cloud Storage rejected the request for");
+    });
+    await lab.mustUp();
+    expect(await backups.valueOf("key")).toBe("in the backup");
+    await lab.mustUp({}, "--expect-no-changes");
   });
-  const destroy = await lab.run("pulumi", "destroy", "--yes", "--skip-preview", "--non-interactive");
-  expect(destroy.output).toContain("is already being used by");
-  await backups.without(async () => {
-    expect(await lab.upRefused()).toContain("Cloud Storage rejected the request for");
+
+  test("up keeps the newer data of a disk that is left, and restore brings it back", async () => {
+    lab.allowsOverlappingStops("a restore stops the survivor");
+    await backups.put("key", "only on the disk");
+    // The read makes every member apply the write.
+    await backups.revision(HOSTS);
+    await failedDestroy("--exclude", "**::controller-0-data");
+    expect(await lab.upRefused()).toContain("NO_QUORUM");
+    await lab.must("tool", "restore", "controller-0", "--yes");
+    expect(await backups.valueOf("key")).toBe("only on the disk");
+    await lab.mustUp({}, "--expect-no-changes");
   });
-  await lab.mustUp();
-  expect(await backups.valueOf("key")).toBe("in the backup");
-  await lab.mustUp({}, "--expect-no-changes");
 });
