@@ -28,6 +28,8 @@ class Stop:
     deletes_data: bool = False
     # The change gives the database more room, so a NOSPACE alarm must not block it.
     relieves_nospace: bool = False
+    # A reboot or a defragmentation. Unlike `pulumi up`, it is never what finishes a change of members.
+    is_maintenance: bool = False
 
 
 @dataclass(frozen=True)
@@ -126,6 +128,10 @@ def blockers(cluster: Cluster, stop: Stop) -> Iterator[Refusal]:
             )
         elif member in unhealthy:
             yield Refusal("MEMBER_UNHEALTHY", f"{member.client_url} is not healthy")
+    # A join removes the lost member before it adds a learner, and may have been killed in between.
+    if stop.is_maintenance and len(members) == 2:
+        what = "etcd lists only two members, and the quorum needs both"
+        yield Refusal("JOIN_UNFINISHED", what, "first let 'pulumi up' finish adding or removing a member")
     yield from alarms
 
 

@@ -26,7 +26,7 @@ def compact(_: Declared) -> None:
 
 
 def defrag(declared: Defrag) -> None:
-    stop = Stop(declared.own_peer_url, declared.holder, relieves_nospace=True)
+    stop = Stop(declared.own_peer_url, declared.holder, relieves_nospace=True, is_maintenance=True)
     print_verdict(defragment(LiveCluster(declared), LiveMember(), stop))
 
 

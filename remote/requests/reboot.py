@@ -20,7 +20,7 @@ def reboot(declared: Reboot) -> None:
         log("another run has already restarted the VM")
         print_verdict(Verdict("yes"))
         return
-    verdict = may_stop(LiveCluster(declared), Stop(declared.own_peer_url, declared.holder))
+    verdict = may_stop(LiveCluster(declared), Stop(declared.own_peer_url, declared.holder, is_maintenance=True))
     if verdict.answer == "yes":
         log("restarting the VM; if its member is the leader, it transfers the leadership first")
         BEGUN.touch()

@@ -144,3 +144,12 @@ class TestReboot:
         [reason] = verdict["reasons"]
         assert verdict["answer"] == "no"
         assert reason.startswith("MEMBER_UNHEALTHY: ") and client_url(2) in reason
+
+
+@pytest.mark.parametrize("request_", ["reboot", "defrag"])
+def test_maintenance_is_refused_between_the_removal_of_a_lost_member_and_its_join(node, cluster, request_):
+    node.write("/run/reboot-required", "")
+    cluster.remove(cluster[2].member)
+    verdict = json.loads(node.run(request_, node.document(holder=request_)).ok().untouched().stdout)
+    assert (verdict["answer"], verdict["reasons"][0].split(":")[0]) == ("no", "JOIN_UNFINISHED")
+    assert cluster.value_of(KEY) is None

@@ -129,6 +129,13 @@ def test_no_member_stops_while_another_is_joining(node, cluster, is_learner):
     assert codes(ask(node, 0)) == ["JOIN_UNFINISHED"]
 
 
+@pytest.mark.parametrize("size, is_maintenance, answer", [(3, True, "no"), (3, False, "yes"), (5, True, "yes")])
+def test_after_a_member_was_removed_maintenance_must_leave_a_quorum(deploy, size, is_maintenance, answer):
+    node = deploy(size=size)
+    node.cluster.remove(node.cluster[2].member)
+    assert ask(node, 0, is_maintenance=is_maintenance).answer == answer
+
+
 def test_the_learner_itself_may_stop(node, cluster):
     cluster[2].member.is_learner = True
     assert ask(node, 2).answer == "yes"
