@@ -46,6 +46,7 @@ async function expectEmptyPreview(): Promise<void> {
 }
 
 beforeAll(async () => {
+  await lab.boot();
   mkdirSync(project);
   // These files are as `pulumi new gcp-typescript` writes them, as far as they affect the program.
   write("package.json", JSON.stringify({ name: "own-program", main: "index.ts" }));
@@ -56,7 +57,6 @@ beforeAll(async () => {
   writeProgram();
   const packages = [...VERSIONS_INSTALL.split("\n"), "typescript@5", "@types/node@20"];
   await execa("npm", ["install", "--save-exact", "--no-audit", "--no-fund", ...packages], { cwd: project });
-  await lab.boot();
 });
 afterAll(() => lab.down());
 
