@@ -6,7 +6,15 @@ import { defineCommand, withRouteOptions, yesOption } from "../command";
 import { formatSize } from "../format";
 import { isDefragDue, isFull } from "../health/database";
 import { alarmsOf } from "../health/service";
-import { PAUSE_S, type Pause, pauseFor, surveyBetweenRestarts, WAIT_LIMIT_S } from "../health/wait";
+import {
+  isCutOff,
+  MAX_RETRIES,
+  PAUSE_S,
+  type Pause,
+  pauseFor,
+  surveyBetweenRestarts,
+  WAIT_LIMIT_S,
+} from "../health/wait";
 import { controllersIn, type StackController } from "../members/stackController";
 import { leaderLast, namesOf, type Reached, requireControllers, serving } from "../members/survey";
 import { openStack } from "../stack";
@@ -14,8 +22,6 @@ import { confirm, out, progress, sayIfInterrupted, withProgress } from "../termi
 
 /** The codes with which a controller refuses while a member is down. Another run may be restarting that member. */
 const MEMBER_DOWN = /^(SELF_UNHEALTHY|MEMBER_UNHEALTHY|NO_QUORUM):/;
-/** How often to ask again after such a refusal or a lost connection, if the member has come back meanwhile. */
-const MAX_RETRIES = 3;
 
 interface DefragOptions extends Target {
   readonly compact?: boolean | undefined;
@@ -158,11 +164,6 @@ async function defragment(
     // The other run may restart this very controller, which would cut off the next request.
     await requireHealthy();
   }
-}
-
-/** Whether the request ended without a result of its own, as it does when another run stops that VM. */
-function isCutOff({ kind, code }: ControllerError): boolean {
-  return kind !== "time-limit" && (code === undefined || code === "CHECK_INTERRUPTED");
 }
 
 function sizeOf(bytes: number | null | undefined): string {

@@ -3,7 +3,15 @@ import type { ControllerError } from "../../client/errors";
 import type { MemberStatus } from "../../client/requests";
 import { type Target, toolCommand } from "../../core/toolCommand";
 import { defineCommand, withRouteOptions } from "../command";
-import { PAUSE_S, type Pause, pauseFor, surveyBetweenRestarts, WAIT_LIMIT_S } from "../health/wait";
+import {
+  isCutOff,
+  MAX_RETRIES,
+  PAUSE_S,
+  type Pause,
+  pauseFor,
+  surveyBetweenRestarts,
+  WAIT_LIMIT_S,
+} from "../health/wait";
 import { controllersIn, type StackController } from "../members/stackController";
 import { leaderLast, reached, requireControllers } from "../members/survey";
 import { openStack } from "../stack";
@@ -62,11 +70,16 @@ export async function runReboot(
  */
 async function restartInTurn(controller: StackController, holder: string, pause: Pause): Promise<void> {
   const { name } = controller;
+  let failures = 0;
   for (let waited = 0; ; waited += PAUSE_S) {
     const verdict = await controller.ask("reboot", { holder }).catch((error: ControllerError) => error);
     const hasFailed = verdict instanceof Error;
     if (!hasFailed && verdict.answer === "yes") return;
-    const isTransient = hasFailed ? verdict.kind !== "failed" : verdict.answer === "wait";
+    if (hasFailed) failures++;
+    // Unlike a defragmentation, this request is short, so a time limit means that the VM went down under it.
+    const isTransient = hasFailed
+      ? failures <= MAX_RETRIES && (isCutOff(verdict) || verdict.kind === "time-limit")
+      : verdict.answer === "wait";
     if (!isTransient || waited >= WAIT_LIMIT_S)
       throw new Error(
         `${name} was not restarted:\n${hasFailed ? verdict.message : verdict.reasons.join("\n")}`,

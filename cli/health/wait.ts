@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import type { ControllerError } from "../../client/errors";
 import type { StackController } from "../members/stackController";
 import { type Surveyed, serving, survey } from "../members/survey";
 import { progress } from "../terminal";
@@ -8,6 +9,14 @@ export const PAUSE_S = 5;
 
 /** How long a command waits for one member to restart. Replacing a VM takes the longest. */
 export const WAIT_LIMIT_S = 900;
+
+/** How often a command repeats a request that another run's restart may have caused to fail. */
+export const MAX_RETRIES = 3;
+
+/** Whether the request ended without a result of its own, as it does when another run stops that VM. */
+export function isCutOff({ kind, code }: ControllerError): boolean {
+  return kind !== "time-limit" && (code === undefined || code === "CHECK_INTERRUPTED");
+}
 
 /** Waits for some seconds. Tests use one that returns at once. */
 export type Pause = (seconds: number) => Promise<unknown>;

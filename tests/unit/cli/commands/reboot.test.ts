@@ -1,5 +1,6 @@
 import { runReboot } from "../../../../cli/commands/reboot";
 import type { StackController } from "../../../../cli/members/stackController";
+import { ControllerError } from "../../../../client/errors";
 import { capturedOutput, changingControllers, type FakeMember, refusing } from "./fakeControllers";
 
 const printed = capturedOutput();
@@ -42,6 +43,23 @@ test("it waits for a controller that another run is rebooting when it starts", a
   const locked = { lockHolder: "reboot-1/controller-1" };
   const { ended, calls } = await run([[locked, locked, locked, DUE, {}], ["lost", "lost", "lost", {}], [{}]]);
   expect([ended, calls]).toEqual(["done", ["reboot 0", "unlock 0"]]);
+});
+
+test.each([
+  [new ControllerError("disconnected", "connection closed"), 4],
+  [new ControllerError("time-limit", "no answer in time"), 4],
+  [new ControllerError("failed", "a check got no answer", "CHECK_INTERRUPTED"), 4],
+  [new ControllerError("failed", "systemd refused", "COMMAND_FAILED"), 1],
+])("a request that keeps failing with %s ends the command after %i attempts", async (error, attempts) => {
+  const calls: string[] = [];
+  const [controller] = changingControllers(calls, [DUE]) as [StackController];
+  const ask: StackController["ask"] = async (request, ...rest) => {
+    const answer = await controller.ask(request, ...rest);
+    if (request === "reboot") throw error;
+    return answer;
+  };
+  await expect(runReboot({}, [{ ...controller, ask }], async () => undefined)).rejects.toThrow(error.message);
+  expect(calls).toEqual(Array(attempts).fill("reboot 0"));
 });
 
 test("no controller reboots when none needs to", async () => {
