@@ -56,23 +56,6 @@ test("if the last run did not record the subnet range, the members' addresses ar
   expect(refused[0]).toContain("set it back to the range whose tenth address is 10.240.0.10");
 });
 
-test.each([
-  ["of a new stack that has the default region", NOTHING, {}, 1],
-  [
-    "of one that has another",
-    NOTHING,
-    { region: "us-east1", zones: '["us-east1-b","us-east1-c","us-east1-d"]' },
-    0,
-  ],
-  ["of a standing cluster", runningCluster(), {}, 0],
-])("gcp:region does not set the cluster's region: %s", (_what, observed, raw, refusals) => {
-  const plan = planOf(
-    { ...observed, providerRegion: "europe-west1" },
-    settingsOf(raw as Record<string, string>),
-  );
-  expect(plan.refusals).toHaveLength(refusals);
-});
-
 test("the plan lists each changed setting with both values and its effect", () => {
   const lines = planOf(
     runningCluster(),

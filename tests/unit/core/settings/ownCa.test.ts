@@ -131,6 +131,23 @@ describe("a CA that etcd cannot use", () => {
     expect(refusals(undefined, constrained(constraints))).toEqual([]);
   });
 
+  test("is refused as soon as a running cluster is to trust it", () => {
+    const running = { caTrusted: "2", caActive: "2" };
+    const trusting = { ...running, caTrusted: "1,2", ...constrained("permitted;DNS:example.com") };
+    expect(planOf(runningCluster(running), settingsOf(trusting))).toMatchObject({
+      refusals: [expect.stringContaining("its name constraints")],
+      warnings: [],
+    });
+  });
+
+  test("gets only a warning if it already signs", () => {
+    const signing = constrained("excluded;DNS:localhost");
+    expect(planOf(runningCluster(signing), settingsOf(signing))).toMatchObject({
+      refusals: [],
+      warnings: [expect.stringContaining("its name constraints")],
+    });
+  });
+
   test("gets only a warning while it is already trusted, but may not begin to sign", () => {
     const trusted = { caTrusted: "1,2", caActive: "2", ...constrained("permitted;DNS:example.com") };
     const problem = [expect.stringContaining("its name constraints")];
