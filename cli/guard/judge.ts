@@ -30,7 +30,7 @@ export interface GuardReport extends OverrideResult {
 
 /** The overrides, and the stack's name in case the preview failed before naming it. */
 export interface GuardInputs {
-  /** Each has the form `RULE:SUBJECT`, and allows one finding. */
+  /** Each has the form `RULE:SUBJECT`, and allows one violation. */
   readonly overrides?: readonly string[];
   /** The overrides in a pull request's description, for any stack. */
   readonly inBody?: readonly string[];
@@ -50,10 +50,10 @@ export function judgePreview(json: unknown, inputs: GuardInputs = {}): GuardRepo
   const changes = changesIn(steps);
   const stack = steps[0] ? parseUrn(steps[0].urn).stack : (inputs.stack ?? "");
   const input = { stack, changes, members: membersBefore(changes), program };
-  const findings: Violation[] = RULES.flatMap((rule) => rule(input));
+  const violations: Violation[] = RULES.flatMap((rule) => rule(input));
   const isRefused = program.refusals.length > 0;
   const inBody = overridesFor(stack, inputs.inBody ?? []);
-  const judged = applyOverrides(findings, inputs.overrides ?? [], inBody, isRefused);
+  const judged = applyOverrides(violations, inputs.overrides ?? [], inBody, isRefused);
   const isUnsafe = isRefused || judged.refused.length > 0 || judged.overrideProblems.length > 0;
   const isIncomplete = errors.length > 0 || program.settingsProblems.length > 0;
   const verdict = isUnsafe ? "unsafe" : isIncomplete ? "incomplete" : "safe";

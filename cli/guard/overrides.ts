@@ -25,7 +25,7 @@ export function overridesFor(stack: string, inBody: readonly string[]): string[]
   });
 }
 
-/** The findings split into refused and allowed, and the overrides that matched none. */
+/** The violations split into refused and allowed, and the overrides that matched none. */
 export interface OverrideResult {
   readonly refused: readonly Violation[];
   readonly allowed: readonly Violation[];
@@ -35,35 +35,35 @@ export interface OverrideResult {
   readonly overrideProblems: readonly string[];
 }
 
-/** The text that allows a finding. */
+/** The text that allows a violation. */
 export function overrideOf({ rule, subject }: Violation): string {
   return `${rule}:${subject}`;
 }
 
-/** True if the override names the finding, or a larger set of resources that an interrupted run has partly changed. */
-function allows(override: string, finding: Violation): boolean {
-  if (override === overrideOf(finding)) return true;
-  const prefix = `${finding.rule}:`;
+/** True if the override names the violation, or a larger set of resources that an interrupted run has partly changed. */
+function allows(override: string, violation: Violation): boolean {
+  if (override === overrideOf(violation)) return true;
+  const prefix = `${violation.rule}:`;
   const subjects = new Set(override.startsWith(prefix) ? override.slice(prefix.length).split("+") : []);
-  return subjects.size > 1 && finding.subject.split("+").every((part) => subjects.has(part));
+  return subjects.size > 1 && violation.subject.split("+").every((part) => subjects.has(part));
 }
 
 /**
- * Applies overrides. Each of `overrides` must name a finding of this run, or a check that the program makes. Those from a
+ * Applies overrides. Each of `overrides` must name a violation of this run, or a check that the program makes. Those from a
  * pull request, `inBody`, may match nothing, because the change may already have been applied to this stack.
  *
  * @param isRefused whether the program itself refuses the run, which no override can change.
  */
 export function applyOverrides(
-  findings: readonly Violation[],
+  violations: readonly Violation[],
   overrides: readonly string[],
   inBody: readonly string[],
   isRefused: boolean,
 ): OverrideResult {
   const given = [...new Set([...overrides, ...inBody])];
-  const isAllowed = (finding: Violation) => given.some((text) => allows(text, finding));
+  const isAllowed = (violation: Violation) => given.some((text) => allows(text, violation));
   const [overrideProblems, withoutEffect]: [string[], string[]] = [[], []];
-  for (const text of given.filter((one) => !findings.some((finding) => allows(one, finding)))) {
+  for (const text of given.filter((one) => !violations.some((violation) => allows(one, violation)))) {
     const [, rule = ""] = /^([a-z-]+):\S+$/.exec(text) ?? [];
     const isIgnored = isOneOf(IGNORED_RULES, rule);
     if (!isIgnored && !isOneOf(RULES, rule))
@@ -75,8 +75,8 @@ export function applyOverrides(
       overrideProblems.push(`the override ${quote(text)} matches nothing in this run; remove it`);
   }
   return {
-    refused: findings.filter((finding) => !isAllowed(finding)),
-    allowed: findings.filter(isAllowed),
+    refused: violations.filter((violation) => !isAllowed(violation)),
+    allowed: violations.filter(isAllowed),
     withoutEffect,
     overrideProblems,
   };

@@ -19,12 +19,12 @@ export interface Wording {
 const text = (...texts: string[]): Line[] => texts.map((one) => ({ kind: "text", text: one }));
 const items = (texts: readonly string[]): Line[] => texts.map((one) => ({ kind: "item", text: one }));
 
-/** Orders the report for a reader: the verdict, the program's messages, the guard's findings, then warnings. */
+/** Orders the report for a reader: the verdict, the program's messages, the guard's violations, then warnings. */
 export function summaryOf(report: GuardReport, wording: Wording): Line[] {
   const { program, refused, allowed, withoutEffect, overrideProblems, previewErrors } = report;
-  const overrides = refused.map((finding) => ({
+  const overrides = refused.map((violation) => ({
     kind: "code" as const,
-    text: wording.allow(overrideOf(finding)),
+    text: wording.allow(overrideOf(violation)),
   }));
   const unused = withoutEffect.map((one) => `\`${one}\``).join(", ");
   return [
@@ -33,7 +33,7 @@ export function summaryOf(report: GuardReport, wording: Wording): Line[] {
     ...(program.changes.length > 0 ? [...text(CHANGES_TITLE), ...asPrinted(program.changes)] : []),
     ...items(refused.map(({ rule, reason, safeWay }) => `\`${rule}\`: ${reason}. Fix: ${safeWay}.`)),
     ...(overrides.length > 0 ? [...text(wording.toAllow), ...overrides] : []),
-    ...items(allowed.map((finding) => `Allowed by \`${overrideOf(finding)}\`: ${finding.reason}.`)),
+    ...items(allowed.map((violation) => `Allowed by \`${overrideOf(violation)}\`: ${violation.reason}.`)),
     ...items(overrideProblems),
     ...(unused
       ? text(`These overrides have no effect, because no guard rule applies to them: ${unused}.`)

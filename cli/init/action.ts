@@ -20,7 +20,7 @@ export interface Action {
 /** The result of looking at one part of the setup, such as the state bucket. */
 export interface Part {
   readonly actions?: readonly Action[];
-  readonly findings?: readonly CheckResult[];
+  readonly results?: readonly CheckResult[];
   /** Permissions to check besides those of the actions. */
   readonly needs?: readonly Need[];
 }

@@ -32,12 +32,12 @@ interface InitOptions extends Flags {
 export async function runInit(options: InitOptions): Promise<0 | 1> {
   const local = readLocalProject(options.cwd ?? ".", options.stack ?? "dev");
   const goal = goalOf(local, options, await findOwnStack(local, options));
-  const report = ({ findings }: Inventory, actions: readonly Action[], text: string) => {
+  const report = ({ results }: Inventory, actions: readonly Action[], text: string) => {
     const commands = actions.map(({ title, command }) => ({ title, command }));
-    printReport(options.format, { findings, commands }, () => text);
+    printReport(options.format, { findings: results, commands }, () => text);
   };
-  const allowedActions = ({ findings, actions }: Inventory) =>
-    problemsIn(findings).length === 0 || options.force ? actions : undefined;
+  const allowedActions = ({ results, actions }: Inventory) =>
+    problemsIn(results).length === 0 || options.force ? actions : undefined;
   const stop = (found: Inventory, done: readonly Action[]): 1 => {
     const changed = done.length === 0 ? "Nothing was changed." : "Only the APIs were enabled.";
     const force = found.actions ? " If a check is wrong, add --force." : "";
@@ -47,14 +47,14 @@ export async function runInit(options: InitOptions): Promise<0 | 1> {
 
   progress(`Checking the tools and the project ${goal.project}…`);
   const first = await takeInventory(goal);
-  err(`${renderCheckResults(first.findings)}\n`);
+  err(`${renderCheckResults(first.results)}\n`);
   if (options.dryRun) {
-    const { actions = [], enables, findings } = first;
+    const { actions = [], enables, results } = first;
     const lines = actions.map(({ command }) => `${command}\n`);
     if (enables.length > 0)
       progress("After the first command, run init again: it can then choose the zones.\n");
     report(first, actions, lines.length > 0 ? `cd ${shellQuote(local.dir)}\n${lines.join("")}` : "");
-    return problemsIn(findings).length > 0 ? 1 : 0;
+    return problemsIn(results).length > 0 ? 1 : 0;
   }
   const planned = allowedActions(first);
   if (!planned) return stop(first, []);
@@ -81,12 +81,12 @@ async function repeatInventory(goal: Goal, first: Inventory): Promise<Inventory>
   progress("Checking again, now that the APIs are enabled…");
   const found = await retry(PROPAGATION, async () => {
     const again = await takeInventory(goal);
-    const off = again.findings.find(({ disabledApi }) => isPropagating(disabledApi, goal, first));
+    const off = again.results.find(({ disabledApi }) => isPropagating(disabledApi, goal, first));
     if (off) throw new Error(`${off.detail}\nFix: ${off.fix}\nThen run init again.`);
     return again;
   });
-  const before = new Set(first.findings.map(({ detail }) => detail));
-  err(renderCheckResults(found.findings.filter(({ detail }) => !before.has(detail))));
+  const before = new Set(first.results.map(({ detail }) => detail));
+  err(renderCheckResults(found.results.filter(({ detail }) => !before.has(detail))));
   return found;
 }
 
@@ -113,7 +113,7 @@ async function run({ title, command, retryOn }: Action, goal: Goal, first: Inven
   });
 }
 
-function nextSteps(goal: Goal, { findings, zones, hasResources }: Inventory): string {
+function nextSteps(goal: Goal, { results, zones, hasResources }: Inventory): string {
   const { local, settings, newSettings } = goal;
   const { stack, dir, readsStackFile } = local;
   const { region, osLoginServiceAccount: account } = settings;
@@ -121,7 +121,7 @@ function nextSteps(goal: Goal, { findings, zones, hasResources }: Inventory): st
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}: ${JSON.stringify(value)}`);
   const notes = [
-    findings.some(({ status }) => status === "warning") && "Read the warnings above before you go on.",
+    results.some(({ status }) => status === "warning") && "Read the warnings above before you go on.",
     !readsStackFile && `Give EtcdCluster these arguments in your program: ${args.join(", ")}`,
     readsStackFile &&
       !zones &&

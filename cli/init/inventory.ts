@@ -16,7 +16,7 @@ import { inspectBucket, type StateBucket } from "./stateBucket";
 import { inspectKey, KMS_API } from "./stateKey";
 
 export interface Inventory {
-  readonly findings: readonly CheckResult[];
+  readonly results: readonly CheckResult[];
   /** Undefined if a problem, such as a missing login, prevents finding out what to do. */
   readonly actions?: readonly Action[];
   /** The APIs that the first action enables. Without them, some things could not be looked up. */
@@ -32,7 +32,7 @@ export async function takeInventory(goal: Goal): Promise<Inventory> {
   const apis = [...apisFor(settings), ...("bucket" in backend ? [KMS_API] : [])];
   const access = await checkAccess(project, apis, "bucket" in backend);
   const { login, disabledApis: enables = apis } = access;
-  if (!login) return { findings: access.findings, enables: [] };
+  if (!login) return { results: access.results, enables: [] };
 
   const hasApi = (api: string) => !access.disabledApis?.includes(api);
   const [state, key, osLogin] = await Promise.all([
@@ -72,25 +72,25 @@ export async function takeInventory(goal: Goal): Promise<Inventory> {
     checkPermissions(login, needs),
     checkOrganisation(project, access, uses),
   ]);
-  const findings = [
-    ...access.findings,
+  const results = [
+    ...access.results,
     ...checked.flat(),
-    ...capacity.findings,
-    ...parts.flatMap((part) => part.findings ?? []),
+    ...capacity.results,
+    ...parts.flatMap((part) => part.results ?? []),
     ...uncheckedSettings(goal),
   ];
-  return { findings, actions, enables, projectNumber: access.project?.projectNumber, zones, hasResources };
+  return { results, actions, enables, projectNumber: access.project?.projectNumber, zones, hasResources };
 }
 
 async function inspectState(goal: Goal, login: Login): Promise<StateBucket> {
   const { backend } = goal;
   if ("bucket" in backend) return inspectBucket(goal, backend, login);
   const where = backend.isInPulumiCloud ? "Pulumi Cloud" : "its backend";
-  const finding = ok(
+  const result = ok(
     "State",
     `the stack ${backend.name} stays in ${where}, so it needs no bucket and no KMS key`,
   );
-  return { resources: backend.resources, findings: [finding] };
+  return { resources: backend.resources, results: [result] };
 }
 
 async function inspectCapacity(
@@ -98,7 +98,7 @@ async function inspectCapacity(
   hasResources: boolean,
   hasComputeApi: boolean,
 ): ReturnType<typeof checkCapacity> {
-  const skipped = (why: string) => ({ findings: [notChecked("Zones and quotas", why)] });
+  const skipped = (why: string) => ({ results: [notChecked("Zones and quotas", why)] });
   if (hasResources) return skipped("the stack already has resources, which count against the quotas");
   if (!hasComputeApi) return skipped("init does this once it has enabled the Compute Engine API");
   return checkCapacity({

@@ -25,9 +25,9 @@ export async function inspectOsLogin(goal: Goal, login: Login, hasIamApi: boolea
   if (!setsUpOsLogin) {
     const fix = `unless it has the role from a group or a folder, add --os-login, or ask an administrator to run:\n${grantLogin}`;
     if (exists === false)
-      return { findings: [problem(CHECK, `${email} does not exist`, "add --os-login to create it")] };
-    if (mayLogIn instanceof Error) return { findings: [callFailed(CHECK, mayLogIn)] };
-    return mayLogIn ? {} : { findings: [warning(CHECK, `${email} lacks ${LOGIN_ROLE} on the project`, fix)] };
+      return { results: [problem(CHECK, `${email} does not exist`, "add --os-login to create it")] };
+    if (mayLogIn instanceof Error) return { results: [callFailed(CHECK, mayLogIn)] };
+    return mayLogIn ? {} : { results: [warning(CHECK, `${email} lacks ${LOGIN_ROLE} on the project`, fix)] };
   }
 
   const isNew = !exists && projectOfAccount(email) === project;

@@ -52,13 +52,13 @@ export async function inspectBucket(goal: Goal, backend: BucketBackend, login: L
       const found = await existingBucket(goal, bucket, login);
       const fix =
         "go on only if it belongs to your organisation, because its owner can read and change the state";
-      return { ...found, findings: [warning(CHECK, detail, fix), ...(found.findings ?? [])] };
+      return { ...found, results: [warning(CHECK, detail, fix), ...(found.results ?? [])] };
     }
     const fix = `give --bucket with another name, or with ${bucket} if it belongs to your organisation`;
     // With --force, creating the bucket fails, so no state is ever written to it.
-    return { ...newBucket(goal, bucket, login), findings: [problem(CHECK, detail, fix)] };
+    return { ...newBucket(goal, bucket, login), results: [problem(CHECK, detail, fix)] };
   } catch (error) {
-    return { ...newBucket(goal, bucket, login), findings: [lookUpFailed(CHECK, error as Error, ADMIN_ROLE)] };
+    return { ...newBucket(goal, bucket, login), results: [lookUpFailed(CHECK, error as Error, ADMIN_ROLE)] };
   }
 }
 
@@ -88,7 +88,7 @@ function newBucket({ project, settings }: Goal, bucket: string, { member }: Logi
   return {
     actions: [create, keepVersions(bucket, project), ...grantAccess(bucket, member)],
     // The project cannot be asked instead: Owners and Editors get these permissions from each new bucket's own policy.
-    findings: [notChecked("Permissions", `on gs://${bucket}, which does not exist yet`)],
+    results: [notChecked("Permissions", `on gs://${bucket}, which does not exist yet`)],
   };
 }
 
@@ -109,17 +109,17 @@ async function existingBucket(
   const lacksVersions = own !== undefined && !own.versioning_enabled;
   const updates = lacksVersions && granted.includes(UPDATE) ? [keepVersions(bucket, goal.project)] : [];
 
-  const findings: CheckResult[] = [];
+  const results: CheckResult[] = [];
   if (lacksVersions && updates.length === 0) {
     const fix = `ask an administrator to run:\ngcloud storage buckets update gs://${bucket} --versioning`;
-    findings.push(warning(CHECK, `gs://${bucket} keeps no old versions of the state`, fix));
+    results.push(warning(CHECK, `gs://${bucket} keeps no old versions of the state`, fix));
   }
   // Without the role, the state is expected to be unreadable.
   if (stack instanceof Error && mayUse)
-    findings.push(lookUpFailed(CHECK, stack, `${STATE_ROLE} for Pulumi's login`));
+    results.push(lookUpFailed(CHECK, stack, `${STATE_ROLE} for Pulumi's login`));
   return {
     actions: [...updates, ...grants],
-    findings,
+    results,
     needs: grants.length > 0 ? [] : [{ ...use, isCertain: stack instanceof Error }],
     resources: stack instanceof Error ? undefined : stack?.resources,
   };

@@ -33,12 +33,12 @@ export async function inspectKey(
 
   if (isNotFound(found) && isKeyGiven)
     return {
-      findings: [problem(CHECK, `${key} does not exist`, "check the name with `gcloud kms keys list`")],
+      results: [problem(CHECK, `${key} does not exist`, "check the name with `gcloud kms keys list`")],
     };
   if (isNotFound(found)) return ifMissing(await hasKeyRing(key));
   // The role for using a key does not include reading its description.
   if (isDenied(found)) return isKeyGiven ? existingKey(key, login) : ifMissing(false);
-  return { ...(await ifMissing(false)), findings: [lookUpFailed(CHECK, found, ADMIN_ROLE)] };
+  return { ...(await ifMissing(false)), results: [lookUpFailed(CHECK, found, ADMIN_ROLE)] };
 }
 
 function partsOf(key: string) {
@@ -98,7 +98,7 @@ async function existingKey(key: string, login: Login, described?: KeyDescription
   const isDisabled = described !== undefined && described.primary?.state !== "ENABLED";
   return {
     actions,
-    findings: isDisabled ? [problem(CHECK, `${id} has no enabled primary version`, fix)] : [],
+    results: isDisabled ? [problem(CHECK, `${id} has no enabled primary version`, fix)] : [],
     needs: actions.length > 0 ? [] : [use],
   };
 }

@@ -49,25 +49,25 @@ export function chooseZones(
   region: Region,
   machineTypes: readonly string[],
   chosen: readonly string[] | undefined,
-): { finding: CheckResult; zones?: readonly string[] } {
+): { result: CheckResult; zones?: readonly string[] } {
   const usable = region.zones.filter((zone) => machineTypes.every((type) => offers(region, zone, type)));
   const types = machineTypes.join(" and ");
   if (usable.length === 0)
     return {
-      finding: problem("Zones", `no zone of ${region.name} offers ${types}`, "set another machineType"),
+      result: problem("Zones", `no zone of ${region.name} offers ${types}`, "set another machineType"),
     };
   const unusable = chosen?.filter((zone) => !usable.includes(zone)) ?? [];
   if (unusable.length > 0) {
     const detail = `${types} is not offered in ${unusable.join(", ")}`;
-    return { finding: problem("Zones", detail, `set zones to some of ${usable.join(", ")}`) };
+    return { result: problem("Zones", detail, `set zones to some of ${usable.join(", ")}`) };
   }
   if (!chosen && usable.length < ZONES_WANTED) {
     const detail = `only ${usable.join(" and ")} offer ${types}, so one zone's outage could stop the cluster`;
     const fix = `choose another region or machineType, or accept that by setting zones to ${usable.join(",")}`;
-    return { finding: problem("Zones", detail, fix) };
+    return { result: problem("Zones", detail, fix) };
   }
   const zones = chosen ?? usable.slice(0, ZONES_WANTED);
-  return { finding: ok("Zones", zones.join(", ")), zones };
+  return { result: ok("Zones", zones.join(", ")), zones };
 }
 
 /**

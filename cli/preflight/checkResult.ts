@@ -34,8 +34,8 @@ export function notChecked(check: string, detail: string, fix?: string): CheckRe
 }
 
 /** Turns a problem into a warning, where the caller knows that the check rests on a guess. */
-export function asWarning(finding: CheckResult): CheckResult {
-  return finding.status === "problem" ? { ...finding, status: "warning" } : finding;
+export function asWarning(result: CheckResult): CheckResult {
+  return result.status === "problem" ? { ...result, status: "warning" } : result;
 }
 
 /** Reports a check whose API call failed. If the API is disabled, the fix is the command that enables it. */
@@ -52,13 +52,13 @@ export function attempt(check: string, run: () => Promise<CheckResult[]>): Promi
   return run().catch((error: Error) => [callFailed(check, error)]);
 }
 
-export function problemsIn(findings: readonly CheckResult[]): CheckResult[] {
-  return findings.filter(({ status }) => status === "problem");
+export function problemsIn(results: readonly CheckResult[]): CheckResult[] {
+  return results.filter(({ status }) => status === "problem");
 }
 
-/** One line for each finding, followed by its fix. */
-export function renderCheckResults(findings: readonly CheckResult[]): string {
-  const sorted = findings.toSorted((a, b) => STATUSES.indexOf(a.status) - STATUSES.indexOf(b.status));
+/** One line for each result, followed by its fix. */
+export function renderCheckResults(results: readonly CheckResult[]): string {
+  const sorted = results.toSorted((a, b) => STATUSES.indexOf(a.status) - STATUSES.indexOf(b.status));
   const indent = " ".repeat(15);
   return sorted
     .map(({ check, status, detail, fix }) => {

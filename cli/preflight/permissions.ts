@@ -36,7 +36,7 @@ async function checkResource(login: Login, needs: readonly [Need, ...Need[]]): P
   }
 
   const isMissing = (permission: string) => !granted.includes(permission);
-  const findings = byRole.flatMap((group) => {
+  const results = byRole.flatMap((group) => {
     const missing = permissionsIn(group).filter(isMissing);
     if (missing.length === 0) return [];
     const more = missing.length > MAX_NAMED ? ` and ${missing.length - MAX_NAMED} more` : "";
@@ -46,8 +46,8 @@ async function checkResource(login: Login, needs: readonly [Need, ...Need[]]): P
       ? problem(CHECK, detail, fix)
       : warning(CHECK, detail, `unless you have a narrower or conditional grant, ${fix}`);
   });
-  return findings.length > 0
-    ? findings
+  return results.length > 0
+    ? results
     : [ok(CHECK, `you have all ${wanted.length} that were tested on ${on.label}`)];
 }
 

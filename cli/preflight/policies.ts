@@ -29,7 +29,7 @@ export interface Use {
 export async function checkPolicies(project: string, uses: readonly Use[]): Promise<CheckResult[]> {
   // Several uses can fall under one constraint, and each call to gcloud takes a second.
   const constraints = new Set(uses.map(({ constraint }) => constraint));
-  const results = await Promise.all(
+  const byPolicy = await Promise.all(
     [...constraints].map((constraint) =>
       attempt(CHECK, async () => {
         const describe = ["resource-manager", "org-policies", "describe", constraint, "--effective"];
@@ -39,10 +39,10 @@ export async function checkPolicies(project: string, uses: readonly Use[]): Prom
     ),
   );
   // Without permission to read policies, every call fails with the same message.
-  const findings = [...new Map(results.flat().map((finding) => [finding.detail, finding])).values()];
+  const results = [...new Map(byPolicy.flat().map((result) => [result.detail, result])).values()];
   return [
-    ...(findings.length > 0
-      ? findings
+    ...(results.length > 0
+      ? results
       : [ok(CHECK, `none of the ${constraints.size} constraints that were checked forbids the setup`)]),
     notChecked(CHECK, "managed and custom constraints, and iam.allowedPolicyMemberDomains"),
   ];

@@ -8,7 +8,7 @@ import { checkDefaultCredentials, checkLogin, checkPulumi, checkSsh, type Login 
 
 /** What the first checks found out. */
 export interface ProjectAccess {
-  readonly findings: readonly CheckResult[];
+  readonly results: readonly CheckResult[];
   /** Undefined if nothing else can be checked, because the user is not logged in or cannot see the project. */
   readonly login?: Login;
   readonly project?: Project;
@@ -26,33 +26,33 @@ export async function checkAccess(
   apis: readonly string[],
   needsDefaultCredentials = true,
 ): Promise<ProjectAccess> {
-  const [pulumi, ssh, { finding, login }] = await Promise.all([checkPulumi(), checkSsh(), checkLogin()]);
+  const [pulumi, ssh, { result, login }] = await Promise.all([checkPulumi(), checkSsh(), checkLogin()]);
   const skipped = notChecked(
     "Google Cloud",
     "billing, permissions, quotas and policies: fix the problems first",
   );
-  if (!login) return { findings: [pulumi, ssh, finding, skipped] };
+  if (!login) return { results: [pulumi, ssh, result, skipped] };
   const [credentials, seen, disabled] = await Promise.all([
     checkDefaultCredentials(),
     checkProject(projectId).catch((error: Error) => error),
     disabledApis(projectId, apis).catch((error: Error) => error),
   ]);
-  const tools = [pulumi, ssh, finding, needsDefaultCredentials ? credentials : asWarning(credentials)];
+  const tools = [pulumi, ssh, result, needsDefaultCredentials ? credentials : asWarning(credentials)];
   // Google does not reveal whether a project that you cannot see exists. One refused call may only mean a narrow role.
   if ([seen, disabled].every((one) => one instanceof Error && (isDenied(one) || isNotFound(one)))) {
     const fix = "check the ID with `gcloud projects list`, or ask the project's owner for access";
     const unseen = problem("Project", `${projectId} does not exist, or you have no access to it`, fix);
-    return { findings: [...tools, unseen, skipped] };
+    return { results: [...tools, unseen, skipped] };
   }
-  const project = seen instanceof Error ? callFailed("Project", seen) : seen.finding;
-  if (project.status === "problem") return { findings: [...tools, project, skipped] };
+  const project = seen instanceof Error ? callFailed("Project", seen) : seen.result;
+  if (project.status === "problem") return { results: [...tools, project, skipped] };
 
   const more = await Promise.all([
     attempt("Billing", () => checkBilling(projectId)),
     checkAccountProject(projectId, login),
   ]);
   return {
-    findings: [
+    results: [
       ...tools,
       project,
       ...more.flat(),
@@ -79,16 +79,16 @@ export interface NewCluster {
 /** Checks the region, its zones and the quotas. This needs the Compute Engine API. */
 export async function checkCapacity(
   cluster: NewCluster,
-): Promise<{ findings: CheckResult[]; zones?: readonly string[] }> {
+): Promise<{ results: CheckResult[]; zones?: readonly string[] }> {
   const { projectId, settings, machineTypes } = cluster;
   const region = await findRegion(projectId, settings.region).catch((error: Error) =>
     callFailed("Zones and quotas", error),
   );
-  if ("status" in region) return { findings: [region] };
-  const { finding, zones } = chooseZones(region, machineTypes, cluster.zones);
+  if ("status" in region) return { results: [region] };
+  const { result, zones } = chooseZones(region, machineTypes, cluster.zones);
   const quotas = await attempt("Quotas", () => checkQuotas(projectId, region, settings, machineTypes));
   return {
-    findings: [cluster.isGuess ? asWarning(finding) : finding, ...quotas],
+    results: [cluster.isGuess ? asWarning(result) : result, ...quotas],
     ...(zones ? { zones } : {}),
   };
 }

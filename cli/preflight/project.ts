@@ -28,10 +28,10 @@ export function projectId(text: string): string {
 }
 
 /** @throws Error if the project cannot be read. */
-export async function checkProject(id: string): Promise<{ finding: CheckResult; project: Project }> {
+export async function checkProject(id: string): Promise<{ result: CheckResult; project: Project }> {
   const project = await gcloudJson<Project>("projects", "describe", id);
   const deleted = problem("Project", `${id} is being deleted`, `gcloud projects undelete ${id}`);
-  return { finding: project.lifecycleState === "ACTIVE" ? ok("Project", id) : deleted, project };
+  return { result: project.lifecycleState === "ACTIVE" ? ok("Project", id) : deleted, project };
 }
 
 export async function checkBilling(id: string): Promise<CheckResult[]> {

@@ -55,14 +55,14 @@ export async function checkSsh(): Promise<CheckResult> {
 }
 
 /** Run this before any other gcloud command: parallel first runs lock each other out of a new configuration folder. */
-export async function checkLogin(): Promise<{ finding: CheckResult; login?: Login }> {
+export async function checkLogin(): Promise<{ result: CheckResult; login?: Login }> {
   try {
     const config = await gcloudJson<GcloudConfig>("config", "list");
     const accessToken = (await gcloud("auth", "print-access-token")).trim();
     // In an impersonation chain, API calls are made as the last account.
     const account = config.auth?.impersonate_service_account?.split(",").at(-1) ?? config.core?.account;
     return {
-      finding: ok("gcloud", account ? `logged in as ${account}` : "logged in with an access token"),
+      result: ok("gcloud", account ? `logged in as ${account}` : "logged in with an access token"),
       login: {
         member: account && memberOf(account),
         accessToken,
@@ -72,8 +72,8 @@ export async function checkLogin(): Promise<{ finding: CheckResult; login?: Logi
   } catch (error) {
     const { message, isMissing } = error as GcloudError;
     return isMissing
-      ? { finding: problem("gcloud", message, "install it: https://cloud.google.com/sdk/docs/install") }
-      : { finding: problem("gcloud", `not logged in: ${firstSentence(message)}`, LOG_IN) };
+      ? { result: problem("gcloud", message, "install it: https://cloud.google.com/sdk/docs/install") }
+      : { result: problem("gcloud", `not logged in: ${firstSentence(message)}`, LOG_IN) };
   }
 }
 

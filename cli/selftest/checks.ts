@@ -12,7 +12,7 @@ import { findLeftovers } from "./leftovers";
 import type { Scenario } from "./scenario";
 
 export interface CheckedScenario {
-  readonly findings: readonly CheckResult[];
+  readonly results: readonly CheckResult[];
   /** The scenario with its zones. Undefined if it is not safe to start, even with `--force`. */
   readonly scenario?: Scenario;
   readonly projectNumber?: string | undefined;
@@ -38,7 +38,7 @@ export async function checkScenario(scenario: Scenario): Promise<CheckedScenario
   const { project: projectId, settings, raw, resizeTo } = scenario;
   const access = await checkAccess(projectId, apisFor(settings));
   const { login, disabledApis } = access;
-  if (!login) return { findings: access.findings };
+  if (!login) return { results: access.results };
 
   const hasCompute = !disabledApis?.includes(COMPUTE_API);
   const given = raw.zones === undefined ? undefined : settings.zones;
@@ -57,25 +57,25 @@ export async function checkScenario(scenario: Scenario): Promise<CheckedScenario
   ]);
   const names = hasCompute ? await checkNames(scenario) : undefined;
   const isolation = await checkIsolation(scenario, login.member);
-  const findings = [
-    ...access.findings,
+  const results = [
+    ...access.results,
     ...(disabledApis ? [apisResult(projectId, disabledApis)] : []),
     ...permissions,
     notChecked("Permissions", "on the selftest's bucket, which does not exist yet"),
     ...policies,
-    ...(capacity?.findings ?? []),
+    ...(capacity?.results ?? []),
     ...(names ? [names] : []),
-    ...isolation.findings,
-    ...reachFindings(settings),
+    ...isolation.results,
+    ...checkReach(settings),
   ];
-  if (!zones && findings.every(({ status }) => status !== "problem"))
-    findings.push(problem("Zones", "they could not be looked up", "set zones in the file for --settings"));
+  if (!zones && results.every(({ status }) => status !== "problem"))
+    results.push(problem("Zones", "they could not be looked up", "set zones in the file for --settings"));
   const isSafe = placed && names && names.status !== "problem" && !isolation.isShared;
-  return { findings, projectNumber: access.project?.projectNumber, ...(isSafe ? { scenario: placed } : {}) };
+  return { results, projectNumber: access.project?.projectNumber, ...(isSafe ? { scenario: placed } : {}) };
 }
 
 /** A real cluster with `sshReach: internal` has a machine or a route in its network. The selftest's network has neither. */
-function reachFindings({ sshReach, subnetwork }: Settings): CheckResult[] {
+function checkReach({ sshReach, subnetwork }: Settings): CheckResult[] {
   if (sshReach !== "internal" || subnetwork) return [];
   const detail = "internal works only from inside the network, and the selftest creates a new one";
   return [problem("sshReach", detail, "set sshReach to iap in a copy of the file for --settings")];

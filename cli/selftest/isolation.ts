@@ -8,7 +8,7 @@ import type { Scenario } from "./scenario";
 
 /** Whether the settings from `--settings` keep the throwaway cluster apart from real ones. */
 export interface Isolation {
-  readonly findings: readonly CheckResult[];
+  readonly results: readonly CheckResult[];
   /** True if a real cluster is known to be affected, which `--force` cannot override. */
   readonly isShared: boolean;
 }
@@ -24,7 +24,7 @@ export async function checkIsolation(scenario: Scenario, user?: string): Promise
     attempt("Addresses", () => checkAddresses(scenario)),
   ]);
   return {
-    findings: [...login.findings, ...addresses],
+    results: [...login.results, ...addresses],
     isShared: login.isShared || addresses.some(({ status }) => status === "problem"),
   };
 }
@@ -35,19 +35,19 @@ export async function checkIsolation(scenario: Scenario, user?: string): Promise
  */
 async function checkLoginAccount(scenario: Scenario, user: string | undefined): Promise<Isolation> {
   const { loginAccount } = scenario;
-  if (!loginAccount) return { findings: [], isShared: false };
+  if (!loginAccount) return { results: [], isShared: false };
   const fix = useOwnAccount(scenario.project, user);
   const check = "osLoginServiceAccount";
   try {
     const isShared = (await loginKeys(scenario)).length > 0;
     const inUse = `${loginAccount} already has an SSH key, so a cluster uses it. The selftest's key would be root on that cluster`;
-    const finding = isShared ? problem(check, inUse, fix) : ok(check, `no cluster uses ${loginAccount}`);
-    return { findings: [finding], isShared };
+    const result = isShared ? problem(check, inUse, fix) : ok(check, `no cluster uses ${loginAccount}`);
+    return { results: [result], isShared };
   } catch (error) {
     // Starting anyway could give the selftest's key root on a real cluster, so that takes `--force`.
     const unknown = `cannot tell whether a cluster uses ${loginAccount}: ${(error as Error).message}`;
     const grant = `get ${TOKEN_CREATOR_ROLE} on the account. If a cluster uses it, ${fix}`;
-    return { findings: [problem(check, unknown, grant)], isShared: false };
+    return { results: [problem(check, unknown, grant)], isShared: false };
   }
 }
 

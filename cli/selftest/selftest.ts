@@ -28,9 +28,9 @@ interface SelftestOptions {
 export async function runSelftest(request: ScenarioFlags & SelftestOptions): Promise<number> {
   const draft = scenarioOf(request);
   progress(`Checking the tools and the project ${request.project}…`);
-  const { findings, scenario, projectNumber } = await checkScenario(draft);
-  err(`${renderCheckResults(findings)}\n`);
-  if (!scenario || (problemsIn(findings).length > 0 && !request.force)) {
+  const { results, scenario, projectNumber } = await checkScenario(draft);
+  err(`${renderCheckResults(results)}\n`);
+  if (!scenario || (problemsIn(results).length > 0 && !request.force)) {
     const force = scenario ? " If a check is wrong, add --force." : "";
     progress(`Nothing was created. Fix the problems, and run the selftest again.${force}`);
     return EXIT.notStarted;
@@ -58,7 +58,7 @@ export async function runSelftest(request: ScenarioFlags & SelftestOptions): Pro
   if (isClean) workspace.removeState();
   interruption.end();
 
-  const unchecked = [...new Set(findings.filter(({ status }) => status !== "ok").map(({ check }) => check))];
+  const unchecked = [...new Set(results.filter(({ status }) => status !== "ok").map(({ check }) => check))];
   const full: SelftestReport = {
     result: resultOf(runner.results),
     startedAt,

@@ -9,7 +9,7 @@ import { metadataDifferences } from "./metadata";
 
 /** The changes that were made in Google Cloud outside Pulumi. */
 export interface CloudResult {
-  readonly findings: readonly LocatedDifference[];
+  readonly differences: readonly LocatedDifference[];
   /** The checks that could not run, each with the reason. */
   readonly unchecked: Readonly<Record<string, string>>;
 }
@@ -40,7 +40,7 @@ export async function checkCloud(
   const resources = state.filter(
     ({ type, urn, isExternal }) => type.startsWith("gcp:") && urn.includes(":EtcdCluster$") && !isExternal,
   );
-  const results = await Promise.all(
+  const compared = await Promise.all(
     Object.entries(COMPUTE_KINDS).flatMap(([type, kind]) =>
       resources
         .filter((one) => one.type === type)
@@ -48,8 +48,8 @@ export async function checkCloud(
     ),
   );
   return {
-    findings: results.flatMap(({ findings }) => findings),
-    unchecked: Object.assign(notCompared(resources), ...results.map(({ unchecked }) => unchecked)),
+    differences: compared.flatMap(({ differences }) => differences),
+    unchecked: Object.assign(notCompared(resources), ...compared.map(({ unchecked }) => unchecked)),
   };
 }
 
@@ -79,7 +79,7 @@ async function checkResource(
 ): Promise<CloudResult> {
   const subject = `${kind.noun} ${resource.inputs.name}`;
   const checks = checksOf(resource.type);
-  const finding = (check: string, difference: Difference): LocatedDifference => ({
+  const located = (check: string, difference: Difference): LocatedDifference => ({
     where: controllerOf(resource) ?? "cluster",
     check,
     fix: refresh,
@@ -91,21 +91,21 @@ async function checkResource(
     live = await readLive(resource, kind, read);
   } catch (error) {
     return {
-      findings: [],
+      differences: [],
       unchecked: Object.fromEntries(checks.map((check) => [check, (error as Error).message])),
     };
   }
   if (!live) {
     const what = (check: string): string => (check === METADATA ? `metadata of ${subject}` : subject);
-    const findings = checks.map((check) =>
-      finding(check, {
+    const differences = checks.map((check) =>
+      located(check, {
         id: "cloud-resource-deleted",
         what: what(check),
         declared: "exists",
         found: "deleted",
       }),
     );
-    return { findings, unchecked: {} };
+    return { differences, unchecked: {} };
   }
 
   // The other inputs that are left out here tell the provider what to do, and are not properties of the resource.
@@ -114,11 +114,11 @@ async function checkResource(
   const { differences, unanswered } = compareInputs(inputs, live, kind.unset);
   const ofMetadata = checks.includes(METADATA) ? metadataDifferences(subject, metadata, live.metadata) : [];
   return {
-    findings: [
+    differences: [
       ...differences.map((difference) =>
-        finding(kind.check, explain(difference, subject, resource.type, refresh)),
+        located(kind.check, explain(difference, subject, resource.type, refresh)),
       ),
-      ...ofMetadata.map((difference) => finding(METADATA, difference)),
+      ...ofMetadata.map((difference) => located(METADATA, difference)),
     ],
     unchecked: unanswered.length > 0 ? { [subject]: `Google's answer has no ${unanswered.join(", ")}` } : {},
   };

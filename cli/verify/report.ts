@@ -59,10 +59,10 @@ export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 
   // Causes come before their symptoms, because the operator starts with the first fix.
   const isCause = ({ check }: LocatedDifference) => check === REACHED || check === BROUGHT_UP;
   const findings = [
-    ...cloud.findings,
+    ...cloud.differences,
     ...health.filter(isCause),
     ...failures,
-    ...nodeFindings(cluster, nodes, evidence),
+    ...reportedDifferences(cluster, nodes, evidence),
     ...health.filter((finding) => !isCause(finding)),
     ...ofCluster(ONE_CLUSTER, clusterDifferences(nodes)),
     ...ofCluster(EXPIRY, missingExpiry(evidence.recordedExpiry)),
@@ -100,7 +100,7 @@ function reportsIn({ members }: DeclaredCluster, { evidence, answers }: LiveStat
   return { nodes, failures };
 }
 
-function nodeFindings(
+function reportedDifferences(
   cluster: DeclaredCluster,
   nodes: ReadonlyMap<string, CheckReport>,
   { target }: Evidence,
@@ -139,7 +139,7 @@ function fixFor(
   { evidence, cloud }: LiveState,
 ): string {
   // Running a member's phases again cannot help while a firewall rule is missing or wrong.
-  const rule = cloud.findings.find(({ check }) => check === "firewall");
+  const rule = cloud.differences.find(({ check }) => check === "firewall");
   const isSymptom = [REACHED, "version", "health", MEMBER_LIST, ONE_CLUSTER].includes(finding.check);
   if (rule && isSymptom) return `first restore the ${rule.what}: ${rule.fix}`;
   if (finding.fix) return finding.fix;

@@ -14,10 +14,10 @@ const SHORTEST_PREFIX = { ipv4: 8, ipv6: 32 };
 export function exposureRules({ changes }: RuleInput): Violation[] {
   const rules = changes.filter(({ type, op }) => type === TYPES.firewall && op !== "same" && op !== "delete");
   return rules.flatMap(({ name, new: now }) =>
-    exposuresOf(now?.inputs ?? {}).map(({ ports, range, ...finding }) => ({
+    exposuresOf(now?.inputs ?? {}).map(({ ports, range, ...violation }) => ({
       rule: "open-to-world",
       subject: subjectOf(`${name}:${ports.join("-")}@${range.replace(/[()]/g, "")}`),
-      ...finding,
+      ...violation,
     })),
   );
 }

@@ -67,7 +67,7 @@ test("zones that lack the machine type are skipped, or named if the user chose t
   const machineTypes = zones.slice(1).map((zone) => ({ name: "c3-standard-4", zone, guestCpus: 4 }));
   const region = { name: "us-central1", zones, quotas: [], machineTypes };
   expect(chooseZones(region, ["c3-standard-4"], undefined).zones).toEqual(zones.slice(1));
-  expect(chooseZones(region, ["c3-standard-4"], zones).finding.detail).toMatch(
+  expect(chooseZones(region, ["c3-standard-4"], zones).result.detail).toMatch(
     /not offered in us-central1-a$/,
   );
 });

@@ -57,7 +57,7 @@ describe("an OS Login account", () => {
     jest.mocked(gcloudJson).mockResolvedValue(withKey);
     expect(await checkIsolation(scenario())).toMatchObject({
       isShared: true,
-      findings: [
+      results: [
         {
           status: "problem",
           detail: expect.stringContaining("root on that cluster"),
@@ -71,14 +71,14 @@ describe("an OS Login account", () => {
 
   test("without keys is accepted", async () => {
     jest.mocked(gcloudJson).mockResolvedValue({ posixAccounts });
-    expect(await checkIsolation(scenario())).toMatchObject({ isShared: false, findings: [{ status: "ok" }] });
+    expect(await checkIsolation(scenario())).toMatchObject({ isShared: false, results: [{ status: "ok" }] });
   });
 
   test("whose keys cannot be read needs --force", async () => {
     jest.mocked(gcloudJson).mockRejectedValue(new Error("PERMISSION_DENIED"));
     expect(await checkIsolation(scenario())).toMatchObject({
       isShared: false,
-      findings: [{ status: "problem" }],
+      results: [{ status: "problem" }],
     });
   });
 
@@ -102,7 +102,7 @@ describe("in an existing subnet where a cluster of another project has reserved 
   test("the same subnetCidr is refused, even with --force", async () => {
     expect(await checkIsolation(planWith({ subnetwork: SUBNET, subnetCidr: "10.10.3.0/24" }))).toMatchObject({
       isShared: true,
-      findings: [{ status: "problem", fix: expect.stringContaining("set subnetCidr") }],
+      results: [{ status: "problem", fix: expect.stringContaining("set subnetCidr") }],
     });
   });
 
@@ -112,7 +112,7 @@ describe("in an existing subnet where a cluster of another project has reserved 
   ])("%s is accepted", async (_, settings) => {
     expect(await checkIsolation(planWith(settings))).toMatchObject({
       isShared: false,
-      findings: [{ status: "ok" }],
+      results: [{ status: "ok" }],
     });
   });
 });

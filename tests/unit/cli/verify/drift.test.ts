@@ -13,7 +13,7 @@ const metadata = (values: Record<string, string>) => {
 
 test("Google's defaults and its spelling of links, numbers and keys are not drift", async () => {
   expect(STATE.map(({ type }) => type).sort()).toEqual(Object.keys(COMPUTE_KINDS).sort());
-  expect(await check()).toEqual({ findings: [], unchecked: {} });
+  expect(await check()).toEqual({ differences: [], unchecked: {} });
 });
 
 test.each<[string, Changes, string]>([
@@ -54,7 +54,7 @@ test.each<[string, Changes, string]>([
   ["metadata shutdown-script of VM controller-1", metadata({ "shutdown-script": "true" }), "a value"],
   ["address controller-1", { address: null }, "deleted"],
 ])("%s is drift on its controller after %j", async (what, changes, found) => {
-  expect((await check(changes)).findings).toMatchObject([
+  expect((await check(changes)).differences).toMatchObject([
     { where: "controller-1", what, found: expect.stringContaining(found), fix: "pulumi up --refresh" },
   ]);
 });
@@ -75,7 +75,7 @@ test.each<[string, Changes, string]>([
     "40",
   ],
 ])("%s is drift of the cluster after %j", async (what, changes, found) => {
-  expect((await check(changes)).findings).toMatchObject([
+  expect((await check(changes)).differences).toMatchObject([
     { where: "cluster", what, found, fix: "pulumi up --refresh" },
   ]);
 });
@@ -84,17 +84,17 @@ test.each<[Changes, string]>([
   [{ subnet: { ipCidrRange: "10.240.0.0/20" } }, "set subnetCidr to 10.240.0.0/20"],
   [{ disk: { sizeGb: "80" } }, "set dataDiskSizeGb to 80"],
 ])("what cannot be shrunk is fixed by adopting the new value: %j", async (changes, fix) => {
-  expect((await check(changes)).findings).toMatchObject([{ fix: expect.stringContaining(fix) }]);
+  expect((await check(changes)).differences).toMatchObject([{ fix: expect.stringContaining(fix) }]);
 });
 
 test("the fix names the stack that was verified, which may not be the selected one", async () => {
-  const { findings } = await checkCloud(STATE, readerOf({ rule: null }), { stack: "prod" });
-  expect(findings).toMatchObject([{ fix: "pulumi up --refresh --stack prod" }]);
+  const { differences } = await checkCloud(STATE, readerOf({ rule: null }), { stack: "prod" });
+  expect(differences).toMatchObject([{ fix: "pulumi up --refresh --stack prod" }]);
 });
 
 test("neither row of a deleted VM is ok", async () => {
-  const { findings } = await check({ vm: null });
-  expect(findings.map(({ check, found }) => `${check}: ${found}`)).toEqual([
+  const { differences } = await check({ vm: null });
+  expect(differences.map(({ check, found }) => `${check}: ${found}`)).toEqual([
     "VM properties: deleted",
     "metadata: deleted",
   ]);
@@ -102,33 +102,33 @@ test("neither row of a deleted VM is ok", async () => {
 
 test("an input that only a transform sets is compared too", async () => {
   const state = withVmInputs({ scheduling: { onHostMaintenance: "TERMINATE" } });
-  expect((await check({}, state)).findings).toMatchObject([
+  expect((await check({}, state)).differences).toMatchObject([
     { what: "VM controller-1 (scheduling.onHostMaintenance)", declared: "TERMINATE", found: "MIGRATE" },
   ]);
 });
 
 test("an input that Google's answer does not have is reported as not checked, without its value", async () => {
   expect(await check({}, withVmInputs({ metadataStartupScript: "SECRET" }))).toEqual({
-    findings: [],
+    differences: [],
     unchecked: { "VM controller-1": "Google's answer has no metadataStartupScript" },
   });
 });
 
 test("a changed startup script is reported without its text, which has the private host key", async () => {
   const result = await check(metadata({ "startup-script": "PRIVATE HOST KEY and more" }));
-  expect(result.findings).toHaveLength(1);
+  expect(result.differences).toHaveLength(1);
   expect(JSON.stringify(result)).not.toContain("PRIVATE");
 });
 
 test("resources outside Compute Engine are reported as not checked, and are not read", async () => {
   const account = resource("gcp:serviceaccount:Account", "etcd-account", {});
   expect(await check({}, [...STATE, account])).toEqual({
-    findings: [],
+    differences: [],
     unchecked: { IAM: expect.stringContaining("etcd-account") },
   });
 });
 
 test("an existing subnet is not the stack's to compare", async () => {
   const state = STATE.map((one) => ({ ...one, isExternal: one.type === "gcp:compute:Subnetwork" }));
-  expect((await check({ subnet: null }, state)).findings).toEqual([]);
+  expect((await check({ subnet: null }, state)).differences).toEqual([]);
 });

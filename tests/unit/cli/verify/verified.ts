@@ -24,7 +24,7 @@ export function verified(situation: Verified = {}) {
   const live = {
     evidence: evidenceOf({ recordedExpiry: EXPIRY, ...situation }),
     answers: reports.map((each) => (typeof each === "string" ? { error: each } : { report: each })),
-    cloud: situation.cloud ?? { findings: [], unchecked: {} },
+    cloud: situation.cloud ?? { differences: [], unchecked: {} },
   };
   const result = compare(state ? declaredIn(state) : DEFAULT_CLUSTER, live, expiryDays);
   return { ...result, text: renderText(result) };
