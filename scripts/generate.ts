@@ -3,13 +3,14 @@ import { join } from "node:path";
 import { Document, visit } from "yaml";
 import { floorsInPython } from "../core/etcd/upgrades";
 import { SETTING_GROUPS, SETTINGS } from "../core/settings";
-import { EFFECTS } from "../core/settings/effects";
+import { EFFECTS, type Effect } from "../core/settings/effects";
 import type { Setting } from "../core/settings/kinds";
 import { OUTPUT_RULES } from "../core/settings/outputRules";
 import { renderDefects, renderVersions } from "./versionsTable";
 
 const ROOT = join(__dirname, "..");
 const TABLE = Object.entries(SETTINGS as Record<string, Setting>);
+const LONG_EFFECT_CHARS = 80;
 
 /** In each of these files, the part between the two markers is generated from a table in core/. */
 const GENERATED: readonly {
@@ -74,7 +75,15 @@ function renderTables(): string {
 
 function renderRow([name, { default: value, description, effect }]: [string, Setting]): string {
   const shown = value === "" ? "none" : `\`${typeof value === "string" ? value : JSON.stringify(value)}\``;
-  return `| \`${name}\` | ${shown} | ${description} | ${EFFECTS[effect]} |`;
+  return `| \`${name}\` | ${shown} | ${description} | ${renderEffect(name, effect)} |`;
+}
+
+/** A long effect is written out for the first setting that has it. The others refer to that one. */
+function renderEffect(name: string, effect: Effect): string {
+  const [first] = TABLE.find(([, setting]) => setting.effect === effect) ?? [];
+  return first === name || EFFECTS[effect].length <= LONG_EFFECT_CHARS
+    ? EFFECTS[effect]
+    : `as for \`${first}\``;
 }
 
 function renderOutputRules(): string {
