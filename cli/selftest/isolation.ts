@@ -51,11 +51,14 @@ async function checkLoginAccount(scenario: Scenario, user: string | undefined): 
   }
 }
 
-function useOwnAccount(project: string, user: string | undefined): string {
+/** A sentence, followed by the commands that give the selftest an OS Login account of its own. */
+export function useOwnAccount(project: string, user: string | undefined): string {
   const email = `etcd-selftest@${project}.iam.gserviceaccount.com`;
   return [
     `create an account for the selftest, and set osLoginServiceAccount to ${email} in a copy of the file for --settings:`,
     `gcloud iam service-accounts create etcd-selftest --project=${project}`,
+    // IAM takes up to a minute to learn of a new account.
+    "sleep 60",
     grantCommand(onProject(project), `serviceAccount:${email}`, LOGIN_ROLE),
     grantCommand(onServiceAccount(email, project), user, TOKEN_CREATOR_ROLE),
   ].join("\n");

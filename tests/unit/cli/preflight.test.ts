@@ -1,5 +1,6 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { useOwnAccount } from "../../../cli/selftest/isolation";
 import { memberOf } from "../../cannedGoogle/cloud";
 import { PULUMI_CLOUD } from "../../cannedGoogle/quickPulumi";
 import { ADMIN, INIT, PROJECT, World, YOU } from "../../cannedGoogle/world";
@@ -179,9 +180,11 @@ describe("as an Owner", () => {
     expect(report).not.toMatch(/warning|It will/);
   });
 
-  test("the documented commands create an account for OS Login that passes the checks", async () => {
-    const [, block = ""] = blocksBelow("networks-and-ssh.md", "OS Login");
-    await world.laptop.must(block.replace("my-prod-project", PROJECT));
+  test("the commands that the selftest prints create an account for OS Login that passes the checks", async () => {
+    await asAdmin("services enable iamcredentials.googleapis.com oslogin.googleapis.com");
+    const [, ...commands] = useOwnAccount(PROJECT, memberOf(YOU)).split("\n");
+    expect(commands[1]).toBe("sleep 60");
+    await world.laptop.must(commands.join("\n"));
     world.laptop.editStackFile({ osLoginServiceAccount: `etcd-selftest@${PROJECT}.iam.gserviceaccount.com` });
     expect(await ready("--dry-run")).not.toMatch(/warning|services enable/);
   });
