@@ -3,10 +3,12 @@ import { join } from "node:path";
 import { Document, visit } from "yaml";
 import { floorsInPython } from "../core/etcd/upgrades";
 import { SETTING_GROUPS, SETTINGS } from "../core/settings";
-import { EFFECTS, type Effect } from "../core/settings/effects";
+import { EFFECTS } from "../core/settings/effects";
 import type { Setting } from "../core/settings/kinds";
 import { OUTPUT_RULES } from "../core/settings/outputRules";
 import { renderDefects, renderVersions } from "./versionsTable";
+
+type Row = readonly [name: string, setting: Setting];
 
 const ROOT = join(__dirname, "..");
 const TABLE = Object.entries(SETTINGS as Record<string, Setting>);
@@ -73,17 +75,17 @@ function renderTables(): string {
   return tables.join("\n\n");
 }
 
-function renderRow([name, { default: value, description, effect }]: [string, Setting]): string {
+/** A long effect is written out once in each table. Later rows refer to the first setting that has it. */
+function renderRow(
+  [name, { default: value, description, effect }]: Row,
+  index: number,
+  rows: readonly Row[],
+): string {
   const shown = value === "" ? "none" : `\`${typeof value === "string" ? value : JSON.stringify(value)}\``;
-  return `| \`${name}\` | ${shown} | ${description} | ${renderEffect(name, effect)} |`;
-}
-
-/** A long effect is written out for the first setting that has it. The others refer to that one. */
-function renderEffect(name: string, effect: Effect): string {
-  const [first] = TABLE.find(([, setting]) => setting.effect === effect) ?? [];
-  return first === name || EFFECTS[effect].length <= LONG_EFFECT_CHARS
-    ? EFFECTS[effect]
-    : `as for \`${first}\``;
+  const [earlier] = rows.slice(0, index).find(([, setting]) => setting.effect === effect) ?? [];
+  const text =
+    earlier && EFFECTS[effect].length > LONG_EFFECT_CHARS ? `as for \`${earlier}\`` : EFFECTS[effect];
+  return `| \`${name}\` | ${shown} | ${description} | ${text} |`;
 }
 
 function renderOutputRules(): string {
