@@ -8,7 +8,7 @@ import { read } from "../unit/repository";
 // A new TypeScript project that installs the package with npm, beside the versions of Pulumi's packages that
 // scripts/testPulumiVersions.sh chooses. With `subnetwork`, its program is the one in docs/operate/library.md.
 
-const { VERSIONS_INSTALL, VERSIONS_NETWORK } = process.env;
+const { ETCD_LAB_ENGINE_DIR = "", VERSIONS_INSTALL, VERSIONS_NETWORK } = process.env;
 if (!VERSIONS_INSTALL) throw new Error("run this test with `npm run test:versions`");
 const usesSubnetwork = VERSIONS_NETWORK === "subnetwork";
 
@@ -59,6 +59,11 @@ beforeAll(async () => {
   await execa("npm", ["install", "--save-exact", "--no-audit", "--no-fund", ...packages], { cwd: project });
 });
 afterAll(() => lab.down());
+
+test("the lab runs the CLI that was asked for", async () => {
+  const { stdout: version } = await execa(join(ETCD_LAB_ENGINE_DIR, "pulumi"), ["version"]);
+  expect((await pulumi("version")).stdout).toBe(version);
+});
 
 test("npm has installed one copy of the SDK, in the version that was asked for", async () => {
   const { stdout } = await execa("npm", ["ls", "--all", "--parseable", "@pulumi/pulumi"], { cwd: project });
