@@ -5,12 +5,13 @@ import { keyLines, leaks } from "../e2e/harness/secrets";
 // Tests docs/operate/command-line.md and full-database.md.
 
 const HOSTS = controllers(3);
+const QUOTA_BYTES = 64 * 2 ** 20;
 const lab = new Lab();
 const cluster = new Cluster(lab);
 
 beforeAll(async () => {
   await lab.boot();
-  await lab.mustUp({ etcdVersion: "3.5.33", quotaBackendBytes: "67108864" });
+  await lab.mustUp({ etcdVersion: "3.5.33", quotaBackendBytes: String(QUOTA_BYTES) });
 });
 afterAll(() => lab.down());
 
@@ -48,7 +49,7 @@ test("the logs of all controllers are merged in time order, with private keys re
 
 test("verify and the preview warn of a database that is nearly full", async () => {
   expect((await lab.must("preview")).stdout).not.toContain("full-database.md");
-  await cluster.writeMegabytes(56);
+  await cluster.growDatabaseTo(0.82 * QUOTA_BYTES);
   for (const tool of ["verify", "preview"])
     expect((await lab.run(tool)).stdout).toContain("full-database.md");
 });
