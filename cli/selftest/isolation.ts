@@ -3,6 +3,7 @@ import { gcloudJson } from "../gcloud";
 import { attempt, type CheckResult, ok, problem } from "../preflight/checkResult";
 import { grantCommand, onProject, onServiceAccount } from "../preflight/iam";
 import { LOGIN_ROLE, TOKEN_CREATOR_ROLE } from "../preflight/needs";
+import { IAM_API, OS_LOGIN_APIS } from "../preflight/project";
 import { loginKeys } from "./leftovers";
 import type { Scenario } from "./scenario";
 
@@ -56,6 +57,7 @@ export function useOwnAccount(project: string, user: string | undefined): string
   const email = `etcd-selftest@${project}.iam.gserviceaccount.com`;
   return [
     `create an account for the selftest, and set osLoginServiceAccount to ${email} in a copy of the file for --settings:`,
+    `gcloud services enable ${[IAM_API, ...OS_LOGIN_APIS].join(" ")} --project=${project}`,
     `gcloud iam service-accounts create etcd-selftest --project=${project}`,
     // IAM takes up to a minute to learn of a new account.
     "sleep 60",

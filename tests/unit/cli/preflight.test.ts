@@ -181,12 +181,21 @@ describe("as an Owner", () => {
   });
 
   test("the commands that the selftest prints create an account for OS Login that passes the checks", async () => {
-    await asAdmin("services enable iamcredentials.googleapis.com oslogin.googleapis.com");
     const [, ...commands] = useOwnAccount(PROJECT, memberOf(YOU)).split("\n");
-    expect(commands[1]).toBe("sleep 60");
+    expect(commands[2]).toBe("sleep 60");
     await world.laptop.must(commands.join("\n"));
     world.laptop.editStackFile({ osLoginServiceAccount: `etcd-selftest@${PROJECT}.iam.gserviceaccount.com` });
     expect(await ready("--dry-run")).not.toMatch(/warning|services enable/);
+  });
+
+  test("the JSON report has the released fields", async () => {
+    const { stdout } = await init("--dry-run --format json");
+    expect(JSON.parse(stdout)).toEqual({
+      findings: expect.arrayContaining([expect.objectContaining({ check: "Project", status: "ok" })]),
+      commands: expect.arrayContaining([
+        { title: "Create the stack dev", command: expect.stringContaining("pulumi stack init dev") },
+      ]),
+    });
   });
 
   test("the user's default credentials are left as they are", async () => {
