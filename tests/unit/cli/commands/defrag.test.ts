@@ -5,6 +5,7 @@ import {
   capturedOutput,
   changingControllers,
   type FakeMember,
+  failing,
   fakeControllers,
   refusing,
 } from "./fakeControllers";
@@ -80,14 +81,9 @@ describe("beside another run that restarts a member", () => {
 });
 
 describe("a request that fails", () => {
-  function failing(error: ControllerError, times: number): StackController[] {
+  function firstFails(error: ControllerError, times: number): StackController[] {
     const [first, ...others] = fakeControllers(calls, {}, {}, {}) as [StackController];
-    const ask: StackController["ask"] = async (request, ...rest) => {
-      const answer = await first.ask(request, ...rest);
-      if (request === "defrag" && calls.length <= times) throw error;
-      return answer;
-    };
-    return [{ ...first, ask }, ...others];
+    return [failing(first, error, times), ...others];
   }
 
   test.each([
@@ -96,7 +92,7 @@ describe("a request that fails", () => {
     new ControllerError("failed", "a check got no answer", "CHECK_INTERRUPTED"),
     new ControllerError("failed", "it was killed"),
   ])("is repeated if another run may have stopped that VM: %s", async (error) => {
-    await run(failing(error, 1));
+    await run(firstFails(error, 1));
     expect(calls).toEqual(["defrag 0", ...ALL]);
   });
 
@@ -105,7 +101,7 @@ describe("a request that fails", () => {
     [new ControllerError("failed", "the defragmentation failed", "COMMAND_FAILED"), 1],
     [new ControllerError("time-limit", "no answer in time"), 1],
   ])("with %s ends the command after %i attempts", async (error, attempts) => {
-    await expect(run(failing(error, 9))).rejects.toThrow(`${error.message}. No other member was stopped.`);
+    await expect(run(firstFails(error, 9))).rejects.toThrow(`${error.message}. No other member was stopped.`);
     expect(calls).toEqual(Array(attempts).fill("defrag 0"));
   });
 });

@@ -84,6 +84,23 @@ export function refusing(
   };
 }
 
+/** Makes the controller's first `times` requests to defragment or reboot end with this error. */
+export function failing(
+  controller: StackController,
+  error: ControllerError,
+  times = Infinity,
+): StackController {
+  let failures = 0;
+  return {
+    ...controller,
+    async ask(request, ...rest) {
+      const answer = await controller.ask(request, ...rest);
+      if (["defrag", "reboot"].includes(request) && failures++ < times) throw error;
+      return answer;
+    },
+  };
+}
+
 /** Returns a function that gives what the current test has printed to stdout. */
 export function capturedOutput(): () => string {
   let printed = "";

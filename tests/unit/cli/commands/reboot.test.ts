@@ -1,7 +1,7 @@
 import { runReboot } from "../../../../cli/commands/reboot";
 import type { StackController } from "../../../../cli/members/stackController";
 import { ControllerError } from "../../../../client/errors";
-import { capturedOutput, changingControllers, type FakeMember, refusing } from "./fakeControllers";
+import { capturedOutput, changingControllers, type FakeMember, failing, refusing } from "./fakeControllers";
 
 const printed = capturedOutput();
 const DUE = { rebootReasons: ["a new kernel"] };
@@ -53,12 +53,9 @@ test.each([
 ])("a request that keeps failing with %s ends the command after %i attempts", async (error, attempts) => {
   const calls: string[] = [];
   const [controller] = changingControllers(calls, [DUE]) as [StackController];
-  const ask: StackController["ask"] = async (request, ...rest) => {
-    const answer = await controller.ask(request, ...rest);
-    if (request === "reboot") throw error;
-    return answer;
-  };
-  await expect(runReboot({}, [{ ...controller, ask }], async () => undefined)).rejects.toThrow(error.message);
+  await expect(runReboot({}, [failing(controller, error)], async () => undefined)).rejects.toThrow(
+    error.message,
+  );
   expect(calls).toEqual(Array(attempts).fill("reboot 0"));
 });
 

@@ -10,7 +10,7 @@ const { last, ...withoutOutputs } = runningCluster();
 function messagesOf(observed: Observed, raw: Raw = {}) {
   const { refusals, warnings } = planOf(observed, settingsOf(raw));
   const isAboutRegion = (message: string) => /gcp:region|provider's region/.test(message);
-  return { refusals: refusals.filter(isAboutRegion), warnings: warnings.filter(isAboutRegion) };
+  return { refusals, warnings: warnings.filter(isAboutRegion) };
 }
 
 test.each([
@@ -35,6 +35,7 @@ test.each<[string, Observed]>([
 });
 
 test.each<[string, Observed, Raw]>([
+  ["gcp:region if a new cluster's region is set", { ...NOTHING, ...CONFIGURED }, US_EAST],
   ["a new cluster whose region is set", { ...NOTHING, ...EXPLICIT }, US_EAST],
   ["a new cluster in the provider's region", { ...NOTHING, providerRegion: "us-west1" }, {}],
   ["a running cluster and gcp:region", { ...runningCluster(), ...CONFIGURED }, {}],
