@@ -28,7 +28,8 @@ class Stop:
     deletes_data: bool = False
     # The change gives the database more room, so a NOSPACE alarm must not block it.
     relieves_nospace: bool = False
-    # A reboot or a defragmentation. Unlike `pulumi up`, it is never what finishes a change of members.
+    # A reboot or a defragmentation. These are refused while etcd lists only two members. `pulumi up` is not, because
+    # it may have to restart one of the two before it can finish adding or removing a member.
     is_maintenance: bool = False
 
 
@@ -128,7 +129,8 @@ def blockers(cluster: Cluster, stop: Stop) -> Iterator[Refusal]:
             )
         elif member in unhealthy:
             yield Refusal("MEMBER_UNHEALTHY", f"{member.client_url} is not healthy")
-    # A join removes the lost member before it adds a learner, and may have been killed in between.
+    # A join removes the lost member before it adds a learner. In between, the two remaining members pass every check
+    # above, but stopping either would lose the quorum.
     if stop.is_maintenance and len(members) == 2:
         what = "etcd lists only two members, and the quorum needs both"
         yield Refusal("JOIN_UNFINISHED", what, "first let 'pulumi up' finish adding or removing a member")
