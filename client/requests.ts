@@ -6,7 +6,10 @@ const Nothing = z.object({});
 const Holder = z.object({ holder: z.string() });
 const Count = z.number().nonnegative().nullable();
 /** In seconds since 1970. */
-const Time = z.number().min(0).max(1e12).nullable();
+const Time = z.number().min(0).max(1e12);
+const HexId = z.string().regex(/^[\da-f]{1,16}$/);
+/** How much of a file system is in use. */
+const DiskUse = z.object({ spacePercent: z.number().nonnegative(), inodesPercent: z.number().nonnegative() });
 const State = z.enum(["serving", "stopped", "no-quorum", "unhealthy"]);
 
 /** The answer of remote/cluster/stop_rule.py. Each reason has the form `CODE: message`. */
@@ -52,7 +55,8 @@ const MemberStatus = z.object({
   state: State,
   version: z.string().regex(/^[\d.]{0,14}$/),
   /** The IDs of all members that this one lists, by controller name. */
-  memberIds: z.record(z.string(), z.string().regex(/^[\da-f]{1,16}$/)).nullable(),
+  memberIds: z.record(z.string(), HexId).nullable(),
+  clusterId: HexId.nullable(),
   role: z.enum(["leader", "follower", "learner"]).nullable(),
   revision: Count,
   sizeBytes: Count,
@@ -63,9 +67,20 @@ const MemberStatus = z.object({
   lockHolder: z.string().nullable(),
   /** How long it took to sync the write-ahead log, since etcd started. */
   walFsync: z.object({ p99Ms: z.number().nonnegative(), samples: z.number().nonnegative() }).nullable(),
-  certificateExpiry: Time,
+  /** etcd's crashes in the last `windowHours`. remote/host/crashes.py explains each part. */
+  crashes: z
+    .object({
+      windowHours: z.number().positive(),
+      count: z.number().nonnegative(),
+      last: z.object({ time: Time.int(), result: z.string() }).nullable(),
+      areAcknowledged: z.boolean(),
+    })
+    .nullable(),
+  bootDisk: DiskUse.nullable(),
+  dataDisk: DiskUse.nullable(),
+  certificateExpiry: Time.nullable(),
   /** When the CA that issued its certificate expires. */
-  caExpiry: Time,
+  caExpiry: Time.nullable(),
   /** `ageSeconds` is the time since its last good backup or, before the first one, since it was given the bucket. */
   backups: z
     .object({

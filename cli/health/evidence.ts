@@ -36,3 +36,8 @@ export interface Evidence {
   /** What could not be checked, each with the reason. */
   readonly unchecked: Readonly<Record<string, string>>;
 }
+
+/** Names one controller's check in {@link Evidence.unchecked}. */
+export function checkOf(check: string, controller: string): string {
+  return `${check} of ${controller}`;
+}

@@ -1,5 +1,6 @@
 /** Scripts match on these IDs, so they never change. docs/operate/command-line.md#finding-ids lists them. */
 export const FINDING_IDS = [
+  "cluster-split",
   "no-quorum",
   "majority-data-lost",
   "restore-unfinished",
@@ -15,6 +16,9 @@ export const FINDING_IDS = [
   "member-unhealthy",
   "member-isolated",
   "member-no-data",
+  "member-crashed",
+  "boot-disk-full",
+  "data-disk-full",
   "alarm-nospace",
   "alarm-raised",
   "alarms-unknown",
@@ -39,7 +43,7 @@ export type FindingId = (typeof FINDING_IDS)[number];
 /**
  * From the most to the least urgent:
  *
- * - `critical`: the cluster does not accept writes.
+ * - `critical`: the cluster does not accept writes, or is split.
  * - `warning`: something is wrong, and `verify` fails.
  * - `reminder`: it can wait for a convenient time, and no command fails.
  */

@@ -4,10 +4,11 @@ import type { StateResource } from "../../core/stackExport";
 import { BucketNotFound, gcloudStorage, type Storage } from "../backups/storage";
 import { type ClusterState, clusterIn } from "../clusterState";
 import type { StackController } from "../members/stackController";
-import { survey } from "../members/survey";
+import { reached, type Surveyed, survey } from "../members/survey";
 import { computeApi, type ReadResource } from "../verify/computeApi";
-import type { Bucket, Evidence, Machine } from "./evidence";
+import { type Bucket, checkOf, type Evidence, type Machine } from "./evidence";
 import { pendingPhases } from "./pendingPhases";
+import { isSplit } from "./split";
 
 /** The APIs of Google Cloud that are asked. Tests use fakes. */
 export interface Google {
@@ -38,7 +39,7 @@ export async function gatherEvidence(
     unchecked["backup bucket"] = error.message;
     return "not checked" as const;
   });
-  const members = await survey(controllers);
+  const members = await confirmedSurvey(controllers);
   const silent = members.filter(({ status }) => !status).map(({ controller }) => controller.name);
   await Promise.all(
     silent.map(async (name) => {
@@ -63,8 +64,28 @@ export async function gatherEvidence(
     },
     recordedExpiry: record(cluster.outputs.certificateExpiry) as Record<string, string>,
     pendingPhases: pendingPhases(cluster),
-    unchecked,
+    unchecked: { ...unchecked, ...unreadFacts(members) },
   };
+}
+
+/** The controllers answer at different moments, so a change of leader or members can look like a split once. */
+async function confirmedSurvey(controllers: readonly StackController[]): Promise<Surveyed[]> {
+  const members = await survey(controllers);
+  return isSplit(members) ? survey(controllers) : members;
+}
+
+/** These facts are only shown when something is wrong, so a missing one would pass for a good one. */
+function unreadFacts(members: readonly Surveyed[]): Evidence["unchecked"] {
+  const unread: Record<string, string> = {};
+  for (const {
+    controller: { name },
+    status,
+  } of reached(members)) {
+    if (!status.crashes) unread[checkOf("crashes", name)] = "its journal could not be read";
+    if (!status.bootDisk) unread[checkOf("boot disk", name)] = "its free space could not be read";
+    if (!status.dataDisk) unread[checkOf("data disk", name)] = "it is not mounted, or could not be read";
+  }
+  return unread;
 }
 
 async function contentsOf(bucket: string, { storage }: Google): Promise<Bucket["contents"] | undefined> {

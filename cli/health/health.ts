@@ -4,14 +4,17 @@ import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { type Reached, reached, serving } from "../members/survey";
 import { backupFindings } from "./backups";
 import { certificateFindings } from "./certificates";
+import { crashFindings } from "./crashes";
 import { databaseFindings, isFull, slowDiskFindings } from "./database";
+import { diskSpaceFindings } from "./diskSpace";
 import type { Evidence } from "./evidence";
 import { type Finding, SEVERITIES } from "./finding";
 import { memberFindings } from "./members";
 import { alarmsOf, hasQuorum, quorumFindings, restoreFindings } from "./service";
+import { isSplit, splitFindings } from "./split";
 
 export interface Health {
-  /** Null if the controllers that answered cannot tell. */
+  /** Null if the controllers that answered cannot tell, or belong to different clusters. */
   readonly acceptsWrites: boolean | null;
   /** Every member is healthy, and the cluster accepts writes. */
   readonly isHealthy: boolean;
@@ -27,13 +30,16 @@ export function assess(evidence: Evidence, expiryDays = 0): Health {
   const allServe = serving(members).length === members.length;
   const repairs = [
     ...restoreFindings(evidence),
+    ...splitFindings(evidence),
     ...quorumFindings(evidence),
     ...memberFindings(evidence),
+    ...reached(members).flatMap((member) => diskSpaceFindings(member, evidence)),
     ...unfinishedUpFindings(evidence),
   ];
   const rank = ({ severity }: Finding) => SEVERITIES.indexOf(severity);
   const findings = [
     ...repairs,
+    ...reached(members).flatMap((member) => crashFindings(member, evidence)),
     ...databaseFindings(evidence),
     ...backupFindings(evidence),
     ...certificateFindings(evidence, expiryDays),
@@ -60,6 +66,7 @@ function explainsOutage({ id, severity }: Finding): boolean {
 
 /** Concluded without writing anything: etcd rejects writes only without a quorum, during an alarm, or when it is full. */
 function isWritable(evidence: Evidence): boolean | null {
+  if (isSplit(evidence.members)) return null;
   const quorum = hasQuorum(evidence);
   if (!quorum) return quorum;
   if (isFull(evidence.members)) return false;

@@ -10,6 +10,13 @@ export const NEARLY_FULL_PERCENT = 80;
 export const DEFRAG_UNUSED_PERCENT = 45;
 export const DEFRAG_SIZE_BYTES = 100 * 2 ** 20;
 
+/** A disk is nearly full when less than this share of its space, or of its inodes, is free. */
+export const BOOT_DISK_MIN_FREE_PERCENT = 10;
+export const DATA_DISK_MIN_FREE_PERCENT = 5;
+
+/** From this many recent crashes on, a member is expected to crash again. */
+export const REPEATED_CRASHES = 2;
+
 /** etcd's own advice for the 99th percentile of WAL fsync times: https://etcd.io/docs/v3.5/faq/ */
 export const SLOW_FSYNC_MS = 10;
 

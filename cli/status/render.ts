@@ -21,7 +21,9 @@ export function renderStatus(report: StatusReport, now: Date, isWide = false): s
   return `${paragraphs.join("\n\n")}\n`;
 }
 
-function verdictOf({ acceptsWrites, hasQuorum, alarms, members }: StatusReport): string {
+function verdictOf({ acceptsWrites, hasQuorum, alarms, members, notices }: StatusReport): string {
+  if (notices.some(({ id }) => id === "cluster-split"))
+    return "The cluster is split: clients see different data, depending on the member that they ask.";
   const healthy = members.filter(({ health }) => health === "healthy").length;
   const count = `${healthy} of ${members.length} ${members.length === 1 ? "member is" : "members are"} healthy.`;
   if (acceptsWrites) return `The cluster accepts writes. ${count}`;

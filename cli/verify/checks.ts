@@ -60,8 +60,6 @@ function fixOf(id: string, { controller, install }: DeclaredMember, target: Targ
   switch (id) {
     case "unit-drop-in":
       return "remove the drop-in and run `systemctl daemon-reload`; `pulumi up` does not remove drop-ins";
-    case "data-disk-full":
-      return `remove old snapshots and \`archive-TIME\` folders in ${data}, or raise dataDiskSizeGb`;
     case "marked-as-removed":
       return "before you upgrade to 3.6, see docs/operate/upgrade.md#members-marked-as-removed";
     case "exited-as-removed":

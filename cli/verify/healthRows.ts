@@ -1,8 +1,10 @@
 import { type Finding, type FindingId, fixOf } from "../health/finding";
+import { BOOT_DISK_MIN_FREE_PERCENT, DATA_DISK_MIN_FREE_PERCENT } from "../health/limits";
 import type { LocatedDifference } from "./checks";
 
 export const REACHED = "reached by SSH";
 export const BROUGHT_UP = "brought up";
+export const ONE_CLUSTER = "one cluster";
 export const EXPIRY = "expiry";
 export const CLUSTER = "cluster";
 
@@ -19,6 +21,7 @@ const CERTIFICATE: Row = [EXPIRY, "certificate", "not about to expire"];
 
 /** Where each finding of the health model goes in the table. */
 const ROWS: Readonly<Record<FindingId, Row | undefined>> = {
+  "cluster-split": [ONE_CLUSTER, "membership", "one cluster, with one leader"],
   "no-quorum": QUORUM,
   "majority-data-lost": QUORUM,
   "restore-unfinished": QUORUM,
@@ -34,6 +37,9 @@ const ROWS: Readonly<Record<FindingId, Row | undefined>> = {
   "member-unhealthy": MEMBER,
   "member-isolated": MEMBER,
   "member-no-data": MEMBER,
+  "member-crashed": ["crashes", "recent crashes", "none"],
+  "boot-disk-full": ["boot disk", "space on the boot disk", `${BOOT_DISK_MIN_FREE_PERCENT} % free or more`],
+  "data-disk-full": ["data disk", "space on the data disk", `${DATA_DISK_MIN_FREE_PERCENT} % free or more`],
   "alarm-nospace": ALARMS,
   "alarm-raised": ALARMS,
   "alarms-unknown": ALARMS,

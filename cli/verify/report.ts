@@ -1,7 +1,9 @@
 import type { CheckReport } from "../../client/requests";
 import { pulumiCommand } from "../../core/toolCommand";
-import type { Evidence } from "../health/evidence";
+import { checkOf, type Evidence } from "../health/evidence";
+import { fixOf } from "../health/finding";
 import { assess } from "../health/health";
+import { splitFindings } from "../health/split";
 import { reached } from "../members/survey";
 import {
   clusterDifferences,
@@ -15,7 +17,7 @@ import {
 } from "./checks";
 import { CLOUD_CHECKS, type CloudResult } from "./cloud";
 import type { DeclaredCluster } from "./declared";
-import { asDifference, BROUGHT_UP, CLUSTER, EXPIRY, REACHED } from "./healthRows";
+import { asDifference, BROUGHT_UP, CLUSTER, EXPIRY, ONE_CLUSTER, REACHED } from "./healthRows";
 import { memberDifferences } from "./memberList";
 import type { Answer } from "./runChecks";
 
@@ -42,8 +44,10 @@ export interface VerifyReport {
 export type Cell = "ok" | "DRIFT" | "due" | "-";
 
 const MEMBER_LIST = "member list";
-const ONE_CLUSTER = "one cluster";
 const API_SERVERS = "API servers";
+
+/** The rows whose health findings are listed before their symptoms, because the operator starts with the first fix. */
+const CAUSES = [ONE_CLUSTER, REACHED, "data disk", "boot disk", BROUGHT_UP];
 
 /**
  * Compares the running cluster with what is declared.
@@ -56,8 +60,7 @@ export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 
   const health = assess(evidence, expiryDays).findings.flatMap(asDifference);
   const ofCluster = (check: string, differences: readonly Difference[]) =>
     differences.map((difference) => ({ where: CLUSTER, check, ...difference }));
-  // Causes come before their symptoms, because the operator starts with the first fix.
-  const isCause = ({ check }: LocatedDifference) => check === REACHED || check === BROUGHT_UP;
+  const isCause = ({ check }: LocatedDifference) => CAUSES.includes(check);
   const findings = [
     ...cloud.differences,
     ...health.filter(isCause),
@@ -138,6 +141,9 @@ function fixFor(
   cluster: DeclaredCluster,
   { evidence, cloud }: LiveState,
 ): string {
+  // Any other fix could discard the writes that only one part of a split cluster has.
+  const [split] = splitFindings(evidence);
+  if (split && [MEMBER_LIST, ONE_CLUSTER].includes(finding.check)) return fixOf(split);
   // Running a member's phases again cannot help while a firewall rule is missing or wrong.
   const rule = cloud.differences.find(({ check }) => check === "firewall");
   const isSymptom = [REACHED, "version", "health", MEMBER_LIST, ONE_CLUSTER].includes(finding.check);
@@ -160,11 +166,13 @@ function rowsOf(
     const found = findings.filter((f) => f.check === check && [controller, CLUSTER].includes(f.where));
     if (found.length > 0) return found.every(({ isReminder }) => isReminder) ? "due" : "DRIFT";
     if (CLOUD_CHECKS.includes(check)) return cloud.unchecked[check] === undefined ? "ok" : "-";
-    return nodes.has(controller) ? "ok" : "-";
+    return nodes.has(controller) && !(checkOf(check, controller) in evidence.unchecked) ? "ok" : "-";
   };
   const checks = [
     REACHED,
     ...NODE_CHECKS.flatMap((check) => (check === "data disk" ? [check, "database"] : [check])),
+    "crashes",
+    "boot disk",
     ...(evidence.bucket ? ["backups"] : []),
     "reboot",
     MEMBER_LIST,

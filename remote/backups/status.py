@@ -2,8 +2,10 @@
 
 import re
 
-from cluster.snapshot import NEWEST_BACKUP
-from host.files import clear, write_file
+from cluster.snapshot import NEWEST_BACKUP, SPARE_MIB
+from errors import Refusal
+from host.files import clear, free_mib, write_file
+from host.paths import SCRATCH
 from host.process import output_of, run
 from host.systemd import variables
 
@@ -80,11 +82,20 @@ def last_failure() -> str:
     try:
         reason = LAST_FAILURE.read_text()
     except FileNotFoundError:
-        # A backup that could not even write its record has still failed in systemd.
-        result = unit_state(SERVICE_NAME).get("Result", "success")
-        return "" if result == "success" else f"systemd reports {result}"
+        return unrecorded_failure()
     # The second look at the file covers a backup that succeeded between the first one and the call to systemd.
     return "" if reason == UNFINISHED and (is_running() or not LAST_FAILURE.exists()) else reason
+
+
+def unrecorded_failure() -> str:
+    """A backup that could not even write its record has still failed in systemd."""
+    result = unit_state(SERVICE_NAME).get("Result", "success")
+    if result == "success":
+        return ""
+    if free_mib(SCRATCH) < SPARE_MIB:
+        what = "the boot disk is out of space or inodes"
+        return str(Refusal("BOOT_DISK_FULL", what, "free some space or raise bootDiskSizeGb"))
+    return f"systemd reports {result}"
 
 
 def unit_state(unit: str) -> dict[str, str]:

@@ -23,6 +23,7 @@ RECOVERY_TIMEOUT_S = 300
 class OwnStatus(NamedTuple):
     """What a member says about itself. It answers even without a quorum."""
 
+    cluster_id: str
     role: str
     revision: int
     usage: Usage
@@ -35,7 +36,8 @@ def own_status() -> OwnStatus:
         header = status["header"]
         is_leader = status.get("leader") == header["member_id"]
         role = "learner" if status.get("isLearner") else "leader" if is_leader else "follower"
-        return OwnStatus(role, int(header["revision"]), Usage(int(status["dbSize"]), int(status["dbSizeInUse"])))
+        usage = Usage(int(status["dbSize"]), int(status["dbSizeInUse"]))
+        return OwnStatus(f"{header['cluster_id']:x}", role, int(header["revision"]), usage)
     except (ValueError, LookupError, TypeError, AttributeError) as error:
         raise Unanswered("the member did not report its status") from error
 

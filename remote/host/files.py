@@ -6,6 +6,7 @@ import os
 import pwd
 import shutil
 from pathlib import Path
+from typing import NamedTuple
 
 from errors import Refusal, Unanswered
 from host import clock
@@ -90,6 +91,17 @@ def free_mib(path: Path) -> int:
     """Returns the free space of the path's file system, or 0 if it has no free inodes."""
     space, *inodes = output_of("df", "--output=avail,iavail", "--block-size=1M", str(path)).splitlines()[-1].split()
     return 0 if inodes == ["0"] else int(space)
+
+
+class DiskUse(NamedTuple):
+    space_percent: int
+    inodes_percent: int
+
+
+def disk_use(path: Path) -> DiskUse:
+    """Returns how full the path's file system is. df prints `-` for one that has no fixed number of inodes."""
+    space, inodes = output_of("df", "--output=pcent,ipcent", str(path)).splitlines()[-1].replace("%", "").split()
+    return DiskUse(int(space), 0 if inodes == "-" else int(inodes))
 
 
 def has_wal() -> bool:

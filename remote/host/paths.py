@@ -31,6 +31,7 @@ DROP_IN = UNITS / "etcd.service.d/comeBack.conf"
 # Backups are staged on the boot disk, because etcd exits when the data disk is full.
 SCRATCH = Path("/var/tmp")
 
+BOOT_MOUNT = Path("/")
 DISKS = Path("/dev/disk/by-id")
 PROCESSES = Path("/proc")
 SSHD_SETTINGS = Path("/etc/ssh/sshd_config.d/10-etcd-node.conf")

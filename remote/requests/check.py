@@ -6,7 +6,6 @@ takes it from status.py, like every other command.
 
 import hashlib
 import json
-import re
 import socket
 from contextlib import suppress
 from pathlib import Path
@@ -42,7 +41,6 @@ UNIT_PROPERTIES = {
 # Where each delivered file is installed, except for the program's own files.
 LIVE = {"etcd.service": UNIT, "comeBack.conf": DROP_IN, "etcd.env": ETC / "etcd.env"}
 LIVE.update({name: ETC / name for name in ("ca.pem", "kubernetes.pem")})
-MIN_FREE_PERCENT = 5
 
 
 def check(declared: Check) -> None:
@@ -121,11 +119,6 @@ def data_disk(_: Check) -> Differences:
     yield "data-disk-unmounted", f"{DATA_DIR} on the data disk", "mounted", mount
     yield "file-changed", str(DATA_DIR), "0700 etcd:etcd", access_to(DATA_DIR)
     yield "wal-missing", "write-ahead log", "present", "present" if has_wal() else "missing"
-    # Use free space or free inodes, whichever is lower. etcd exits when its disk is full, and snapshots need space too.
-    used = re.findall(r"([0-9]+)%", output_of("df", "--output=pcent,ipcent", str(DATA_DIR)))
-    free = 100 - max(map(int, used))
-    if free < MIN_FREE_PERCENT:
-        yield "data-disk-full", "space on the data disk", f"{MIN_FREE_PERCENT} % free or more", f"{free} % free"
 
 
 def version(declared: Check) -> Differences:

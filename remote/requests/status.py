@@ -6,6 +6,7 @@ reports the rest.
 
 import json
 import re
+from pathlib import Path
 from typing import Any, Callable, Optional, TypeVar
 
 from backups.restore_records import restore_state
@@ -21,9 +22,11 @@ from cluster.stop_rule import LockUnavailable
 from errors import Unknown
 from host import clock
 from host.config import linked_version
-from host.files import has_wal
+from host.crashes import WINDOW_HOURS, are_crashes_acknowledged, recent_crashes
+from host.disk import is_mounted
+from host.files import disk_use, has_wal
 from host.openssl import expiry_of, issuer_expiry
-from host.paths import ETC
+from host.paths import BOOT_MOUNT, DATA_DIR, ETC
 from host.systemd import is_down
 from inputs import Declared
 from requests.reboot import BEGUN, reasons_to_reboot
@@ -35,7 +38,7 @@ Value = TypeVar("Value")
 def or_null(read: Callable[[], Value]) -> Optional[Value]:
     try:
         return read()
-    except (Unknown, LockUnavailable, OSError, ValueError, IndexError):
+    except (Unknown, LockUnavailable, OSError, ValueError, LookupError):
         return None
 
 
@@ -48,6 +51,7 @@ def report_status(declared: Declared) -> None:
         "state": state,
         "version": running or linked_version(),
         "memberIds": None if state == "stopped" else or_null(lambda: ids_by_name(declared)),
+        "clusterId": status and status.cluster_id,
         "role": status and status.role,
         "revision": status and status.revision,
         "sizeBytes": status and status.usage.size,
@@ -56,6 +60,9 @@ def report_status(declared: Declared) -> None:
         "alarms": or_null(alarms) if running and state != "no-quorum" else None,
         "lockHolder": or_null(lambda: stop_lock.read(LOCAL).holder) if state == "serving" else None,
         "walFsync": or_null(wal_fsync) if running else None,
+        "crashes": or_null(crashes),
+        "bootDisk": or_null(lambda: disk(BOOT_MOUNT)),
+        "dataDisk": or_null(lambda: disk(DATA_DIR) if is_mounted() else None),
         "certificateExpiry": or_null(lambda: expiry_of(ETC / "kubernetes.pem")),
         "caExpiry": or_null(lambda: issuer_expiry(ETC)),
         "backups": or_null(backups),
@@ -76,6 +83,21 @@ def ids_by_name(declared: Declared) -> dict[str, str]:
 def wal_fsync() -> dict[str, float]:
     times = wal_fsync_times()
     return {"p99Ms": times.p99_ms, "samples": times.samples}
+
+
+def crashes() -> dict[str, Any]:
+    found = recent_crashes()
+    return {
+        "windowHours": WINDOW_HOURS,
+        "count": len(found),
+        "last": {"time": found[-1].unix_time, "result": found[-1].result} if found else None,
+        "areAcknowledged": are_crashes_acknowledged(),
+    }
+
+
+def disk(path: Path) -> dict[str, int]:
+    used = disk_use(path)
+    return {"spacePercent": used.space_percent, "inodesPercent": used.inodes_percent}
 
 
 def alarms() -> list[str]:

@@ -156,7 +156,11 @@ class Controller:
         self.set_scopes("logging.write", "devstorage.read_write")
         self.mirror, self.missing_tools, self.is_arm = {}, set(), False
         self.system_state = "running"
-        self.is_mounted, self.free_mib, self.free_inodes, self.used_inodes_percent = True, 10_000, 1000, 1
+        self.is_mounted, self.free_mib, self.free_inodes = True, 10_000, 1000
+        # The space and the inodes in use, as df prints them.
+        self.boot_disk_use, self.data_disk_use = " 15%    6%", "  1%    1%"
+        # What systemd has logged about its units, as the fields of journal entries.
+        self.systemd_journal = []
         self.blkid, self.disk_is_blank, self.disk_gib = (2, ""), True, 20
         # A broken unit fails to start, and a skipped one has a condition that is not met.
         self.active_units, self.broken_units, self.skipped_units = set(), set(), set()

@@ -136,7 +136,8 @@ class Etcdctl:
         if self.flags["write-out"] == "json":
             is_shown = cluster.downgrade and min(minor(self.version), minor(server.version)) >= 6
             info = {"enabled": True, "targetVersion": f"3.{cluster.downgrade}.0"} if is_shown else {}
-            status = {"header": {"member_id": server.member_id, "revision": cluster.revision}, "leader": cluster.leader}
+            header = {"cluster_id": CLUSTER_ID, "member_id": server.member_id, "revision": cluster.revision}
+            status = {"header": header, "leader": cluster.leader}
             status.update(dbSize=server.database_size, dbSizeInUse=server.database_size, downgradeInfo=info)
             return json.dumps([{"Status": status}], separators=(",", ":"))
         fields = {

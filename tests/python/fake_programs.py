@@ -4,6 +4,7 @@ The programs that a phase starts on a fake controller. Each is a method that ret
 """
 
 import io
+import json
 import re
 import shlex
 import shutil
@@ -15,7 +16,7 @@ from pathlib import Path
 import main
 import pki
 import pytest
-from fake_etcdctl import Etcdctl, Failure, http_get, server_at
+from fake_etcdctl import Etcdctl, Failure, http_get, parse, server_at
 from host import paths
 from host.systemd import variables
 
@@ -184,6 +185,7 @@ class Programs:
                 ActiveState=self.etcd.state,
                 SubState="auto-restart" if self.etcd.crash_loops else "running" if self.etcd.listens else "dead",
                 MainPID=PID if self.etcd.listens else "0",
+                NRestarts="0",
                 FragmentPath=paths.UNIT,
                 DropInPaths=" ".join(map(str, paths.DROP_IN.parent.glob("*"))),
             )
@@ -219,9 +221,24 @@ class Programs:
         self.node.actions.append("reboot")
 
     def journalctl(self, *argv):
+        if "--output=json" in argv:
+            return self.matching_entries(argv)
         lines = self.etcd.journal if value_after("--unit", argv) == "etcd" else self.node.backup_journal
         lines = lines[-int(value_after("--lines", argv)) :] if "--lines" in argv else lines
         return "".join(f"{line}\n" for line in (lines[::-1] if "--reverse" in argv else lines))
+
+    def matching_entries(self, argv):
+        """Matches on the same field are alternatives, and every field has to match."""
+        flags, matches = parse(argv)
+        since = self.node.clock.time() - 3600 * int(re.fullmatch(r"-(\d+)h", flags["since"])[1])
+        fields = {match.partition("=")[0] for match in matches}
+        shown = ["__REALTIME_TIMESTAMP", *flags["output-fields"].split(",")]
+        return "".join(
+            json.dumps({name: entry[name] for name in shown if name in entry}) + "\n"
+            for entry in self.node.systemd_journal
+            if int(entry["__REALTIME_TIMESTAMP"]) >= since * 1_000_000
+            and all(f"{field}={entry.get(field)}" in matches for field in fields)
+        )
 
     def ip(self, _rule, verb, *_):
         was_closed, self.node.client_port_is_closed = self.node.client_port_is_closed, verb == "add"
@@ -232,11 +249,12 @@ class Programs:
         if not self.node.is_mounted:
             raise Exit(32)
 
-    def df(self, columns, *_):
+    def df(self, columns, *argv):
         node = self.node
-        return "Header\n" + (
-            f"10% {node.used_inodes_percent}%" if "pcent" in columns else f"{node.free_mib} {node.free_inodes}"
-        )
+        if "pcent" not in columns:
+            return f"Avail IFree\n{node.free_mib} {node.free_inodes}\n"
+        is_data_disk = node.is_mounted and Path(argv[-1]).resolve().is_relative_to(paths.DISK_MOUNT)
+        return f"Use% IUse%\n{node.data_disk_use if is_data_disk else node.boot_disk_use}\n"
 
     def du(self, *argv):
         return f"1\t{argv[-1]}\n"

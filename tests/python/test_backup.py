@@ -186,6 +186,12 @@ class TestStatusReports:
         node.unit_properties[unit] = properties
         assert (reported(node, "isTimerOn"), reported(node, "failure")) == expected
 
+    @pytest.mark.parametrize("exhausted", ["free_mib", "free_inodes"])
+    def test_a_boot_disk_that_is_too_full_for_the_record_is_named(self, node, exhausted):
+        node.unit_properties["etcd-backup.service"] = {"Result": "exit-code"}
+        setattr(node, exhausted, 0)
+        assert reported(node, "failure").startswith("BOOT_DISK_FULL: ")
+
     @pytest.mark.parametrize("hours", [9, -48])
     def test_the_age_of_the_last_backup_and_one_from_the_future_as_just_as_old(self, node, hours):
         back_up(node).ok()

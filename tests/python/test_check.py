@@ -27,7 +27,6 @@ CHANGES = {
     "process: configuration of the running process": lambda node: node.write("/run/etcd-node/started-with", "other\n"),
     "certificates: /etc/etcd/kubernetes-key.pem": lambda node: node.path("/etc/etcd/kubernetes-key.pem").chmod(0o644),
     "data disk: /var/lib/etcd": lambda node: node.path("/var/lib/etcd").chmod(0o755),
-    "data disk: space on the data disk": lambda node: setattr(node, "used_inodes_percent", 96),
     "version: etcd server": lambda node: setattr(node.etcd, "version", "3.4.9"),
     "health: members marked as removed in its data": lambda node: node.write(
         DATABASE, f"page{node.cluster[1].member_id:x}removedpage"

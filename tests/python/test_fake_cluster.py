@@ -109,6 +109,7 @@ class Scenario:
         assert status["DBSize"] > 0 and status["RaftIndex"] >= status["RaftAppliedIndex"] > 0
         as_json = json.loads(etcd.etcdctl("endpoint", "status", "-w", "json", at=self.urls[0]))[0]["Status"]
         assert (as_json["header"]["member_id"], as_json["leader"]) == (status["MemberID"], status["Leader"])
+        assert as_json["header"]["cluster_id"] == status["ClusterID"]
         assert as_json["dbSize"] >= as_json["dbSizeInUse"] > 0
         assert etcd.alarms(self.urls[0]) == [] and not etcd.has_authentication(self.urls[0])
         assert not etcd.is_listed_as_unstarted(self.driver.peer_urls[1], self.driver.peer_urls[0])

@@ -2,6 +2,7 @@
 
 import pki
 import pytest
+from fake_cluster import CLUSTER_ID
 
 
 def ids_of(cluster):
@@ -76,3 +77,19 @@ def test_a_member_that_still_serves_reports_that_its_reboot_has_begun(node):
     node.run("reboot", node.document(holder="reboot")).ok()
     report = node.status()
     assert (report["state"], report["isRebooting"]) == ("serving", True)
+
+
+def test_a_member_reports_the_id_of_its_cluster(node):
+    assert node.status()["clusterId"] == f"{CLUSTER_ID:x}"
+
+
+def test_each_disk_reports_its_space_and_its_inodes_if_it_counts_them(node):
+    node.boot_disk_use, node.data_disk_use = " 12%  100%", " 97%     -"
+    report = node.status()
+    assert report["bootDisk"] == {"spacePercent": 12, "inodesPercent": 100}
+    assert report["dataDisk"] == {"spacePercent": 97, "inodesPercent": 0}
+
+
+def test_the_boot_disk_is_not_mistaken_for_a_data_disk_that_is_not_mounted(node):
+    node.is_mounted = False
+    assert node.status()["dataDisk"] is None

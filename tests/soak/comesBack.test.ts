@@ -36,6 +36,8 @@ async function untilStartedInVain(times: number): Promise<void> {
 
 async function expectWhole(): Promise<void> {
   await untilWell(lab, VICTIM);
+  // `verify` fails for repeated crashes until they are acknowledged.
+  await lab.onHost(VICTIM, "systemctl", "reset-failed", "etcd");
   await cluster.expectMembers(3);
   expect(await cluster.clusterId()).toBe(clusterId);
   await cluster.expectAsDeclared();

@@ -39,8 +39,9 @@ async function expectSurvivedAndTold(fault: Fault, victim: string): Promise<void
   const { status, output } = await lab.run("verify");
   process.stderr.write(`${fault.name}, ${victim}:\n${output}\n`);
   expect(status).toBe(1);
-  expect(output).toMatch(new RegExp(`^${victim}: `, "m"));
-  expect(output).not.toMatch(new RegExp(`^(${others.join("|")}): `, "m"));
+  // The crashes that earlier tests have caused are still listed.
+  expect(output).toMatch(new RegExp(`^${victim}: (?!recent crashes)`, "m"));
+  expect(output).not.toMatch(new RegExp(`^(${others.join("|")}): (?!recent crashes)`, "m"));
 }
 
 // Each fault hits the leader, which is the worst case.

@@ -67,6 +67,7 @@ export function evidenceOf(situation: Situation = {}): Evidence {
 }
 
 const NO_ANSWER = {
+  clusterId: null,
   role: null,
   revision: null,
   sizeBytes: null,

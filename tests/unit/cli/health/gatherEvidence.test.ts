@@ -2,18 +2,19 @@ import { BucketNotFound } from "../../../../cli/backups/storage";
 import { clusterIn } from "../../../../cli/clusterState";
 import { type Google, gatherEvidence } from "../../../../cli/health/gatherEvidence";
 import { pendingPhases } from "../../../../cli/health/pendingPhases";
+import { isSplit } from "../../../../cli/health/split";
 import { readStackExport, type StateResource } from "../../../../core/stackExport";
-import { fakeControllers } from "../commands/fakeControllers";
+import { changingControllers, fakeControllers } from "../commands/fakeControllers";
 import { EXPIRY, stackExport } from "../verify/cluster";
 import { resource } from "../verify/computeResources";
 
 const STATE = readStackExport(JSON.stringify(stackExport(3, "backups")));
 const ZONE = "projects/p/zones/us-west1-b";
 const DISK = resource("gcp:compute:Disk", "controller-1-data", {}, { project: "p", zone: "us-west1-b" });
+const QUIET: Google = { read: async () => undefined, storage: { list: async () => [] } };
 
 function evidence(google: Partial<Google>, state: readonly StateResource[] = [...STATE, DISK]) {
-  const quiet = { read: async () => undefined, storage: { list: async () => [] } };
-  return gatherEvidence({}, state, fakeControllers([], {}, "lost", {}), { ...quiet, ...google });
+  return gatherEvidence({}, state, fakeControllers([], {}, "lost", {}), { ...QUIET, ...google });
 }
 
 const withOutputs = (outputs: Record<string, unknown>) =>
@@ -63,6 +64,27 @@ test("the certificates' dates are found in nested outputs", async () => {
   const state = withOutputs({ etcd: { vmFingerprints: {}, certificateExpiry: EXPIRY } });
   expect((await evidence({}, state)).recordedExpiry).toEqual(EXPIRY);
 });
+
+test("what a controller could not read is reported as not checked", async () => {
+  const controllers = fakeControllers([], { crashes: null }, { bootDisk: null }, { dataDisk: null });
+  const { unchecked } = await gatherEvidence({}, STATE, controllers, QUIET);
+  expect(Object.keys(unchecked)).toEqual([
+    "crashes of controller-0",
+    "boot disk of controller-1",
+    "data disk of controller-2",
+  ]);
+});
+
+test.each([
+  ["follower", false],
+  ["leader", true],
+] as const)(
+  "if one of two leaders is a %s when asked again, the cluster is split: %s",
+  async (role, expected) => {
+    const controllers = changingControllers([], [{ role: "leader" }, { role }], [{ role: "leader" }], [{}]);
+    expect(isSplit((await gatherEvidence({}, STATE, controllers, QUIET)).members)).toBe(expected);
+  },
+);
 
 describe("the phases that the last up left undone", () => {
   const run = (name: string) => `run ${Buffer.from(name).toString("hex").padEnd(36, "0").slice(0, 36)}`;

@@ -1,0 +1,54 @@
+"""
+Finds etcd's crashes in what systemd has logged about its unit.
+
+A crash is a failure of a process that was ready, and that nobody had asked to stop. A start that fails is not another
+crash, and neither is a stop that ends badly. systemd's own counter, NRestarts, cannot tell these apart. It also has no
+times, and a reboot resets it.
+"""
+
+import json
+from typing import NamedTuple
+
+from host.process import output_of
+from host.systemd import etcd_property
+
+# Long enough for a nightly check to see every crash.
+WINDOW_HOURS = 24
+
+# IDs from `journalctl --list-catalog`. Unlike the messages' wording, they are the same in every version of systemd.
+STARTING = "7d4958e842da4a758f6c1cdc7b36dcc5"
+STARTED = "39f53479d3a045ac8e11786248231fbf"
+STOPPING = "de5b426a63be47a7b6ac3eaac82e2f6f"
+FAILED = "d9b373ed55a64feb8242e02dbe79a49c"
+
+
+class Crash(NamedTuple):
+    """`result` is systemd's word for the cause, such as `exit-code`, `signal` or `oom-kill`."""
+
+    unix_time: int
+    result: str
+
+
+def recent_crashes() -> list[Crash]:
+    """Returns the oldest first."""
+    crashes = []
+    # etcd has usually been running since before the first entry.
+    is_ready = True
+    for entry in unit_events():
+        if is_ready and entry["MESSAGE_ID"] == FAILED:
+            crashes.append(Crash(int(entry["__REALTIME_TIMESTAMP"]) // 1_000_000, entry["UNIT_RESULT"]))
+        is_ready = entry["MESSAGE_ID"] == STARTED
+    return crashes
+
+
+def unit_events() -> list[dict[str, str]]:
+    """A whole day of failed starts takes about 15 MB."""
+    matches = ["_PID=1", "UNIT=etcd.service", *(f"MESSAGE_ID={each}" for each in (STARTING, STARTED, STOPPING, FAILED))]
+    flags = ["--quiet", f"--since=-{WINDOW_HOURS}h", "--output=json", "--output-fields=MESSAGE_ID,UNIT_RESULT"]
+    text = output_of("journalctl", *flags, *matches, timeout_s=10, max_bytes=1 << 25)
+    return [json.loads(line) for line in text.splitlines()]
+
+
+def are_crashes_acknowledged() -> bool:
+    """True if someone has restarted etcd or the VM, or run `systemctl reset-failed`, since systemd last restarted etcd."""
+    return etcd_property("NRestarts") == "0"
