@@ -4,7 +4,7 @@ import { namesOf, type Reached, reached, serving, survey } from "../members/surv
 import { confirm, out, progress, withProgress } from "../terminal";
 import { hasStartedOn, type RestoreContext, unfinishedRestore } from "./context";
 import { ReadAccess } from "./readAccess";
-import { isPartOfRestore } from "./restoreStack";
+import { isPartOfRestore } from "./stateRecords";
 import { cleanUpControllers, longStep, onEach } from "./steps";
 
 const POLL_S = 3;

@@ -97,7 +97,6 @@ export function unfinishedRestore({ marker, configured, facts }: RestoreContext)
 export function hasStartedOn(address: string, { facts, members }: RestoreContext): boolean {
   const known = [
     facts.lastRestoreFrom,
-    ...facts.startedOn,
     ...reached(members).flatMap(({ status }) => status.restore.history),
     // The outputs outlive the disks, and an earlier backup may be restored again once all of those are lost.
     ...(reached(members).some(({ status }) => status.hasData) ? facts.restoredBackups : []),

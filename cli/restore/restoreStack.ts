@@ -1,13 +1,6 @@
 import { z } from "zod";
-import {
-  parseCommandName,
-  parsePhase,
-  type RestoreLimits,
-  restoreName,
-  restoreStashName,
-} from "../../core/controller/phases";
+import type { RestoreLimits } from "../../core/controller/phases";
 import { at, jsonOf, record } from "../../core/json";
-import { restoredBackupsIn } from "../../core/plan/lastRun";
 import type { StateResource } from "../../core/stackExport";
 import type { Route, Target } from "../../core/toolCommand";
 import { parseUrn } from "../../core/urn";
@@ -17,9 +10,10 @@ import { pulumi, runPulumi } from "../pulumi";
 import { pulumiConnectsInside } from "../ssh/access";
 import { configValue, openStack } from "../stack";
 import { err, progress } from "../terminal";
+import { type StateRecords, stateRecordsIn } from "./stateRecords";
 
 /** What a restore needs to know from the stack's state. */
-export interface StackFacts {
+export interface StackFacts extends StateRecords {
   /** The name of the `EtcdCluster`, unless the state has none yet. */
   readonly cluster: string | undefined;
   readonly controllers: readonly StackController[];
@@ -30,15 +24,8 @@ export interface StackFacts {
   readonly releaseUrl: string;
   /** The service accounts of the VMs. */
   readonly accounts: readonly string[];
-  /** `restoreFrom` as of the last `pulumi up` that succeeded. */
-  readonly lastRestoreFrom: string;
-  /** Every backup that had been restored by then, including that one. */
-  readonly restoredBackups: readonly string[];
-  /** The settings of that run, if there was one. */
+  /** The settings of the last `pulumi up` that succeeded, if there was one. */
   readonly limits: RestoreLimits | undefined;
-  /** The backups that a member has been started on. */
-  readonly startedOn: readonly string[];
-  readonly resources: readonly Pick<StateResource, "name" | "urn">[];
 }
 
 /** What a restore does with Pulumi. Each method throws an Error with Pulumi's reason. Tests use a fake. */
@@ -118,19 +105,6 @@ export function pulumiStack(
   };
 }
 
-/** Whether a resource is one of these parts of the restore of this backup: a member's Command, or one of the two Stashes. */
-export function isPartOfRestore(
-  name: string,
-  address: string,
-  ...parts: ("command" | "began" | "limits")[]
-): boolean {
-  return parts.some((part) =>
-    part === "command"
-      ? parseCommandName(name)?.phase === "restore" && name.endsWith(restoreName("", address))
-      : name.endsWith(restoreStashName("", address, part)),
-  );
-}
-
 /** The errors and warnings at the end of Pulumi's output, without the list of resources before them. */
 function diagnosticsIn(output: string): string {
   return (output.split(/^Diagnostics:\n/m)[1] ?? "").replace(/^Resources:\n.*/ms, "").trimEnd();
@@ -149,12 +123,7 @@ function factsIn(state: readonly StateResource[], route: Route): StackFacts {
     backupBucket,
     releaseUrl: String(at(outputs, "settings", "etcdDownloadBaseUrl") ?? ""),
     accounts: serviceAccounts,
-    lastRestoreFrom: String(at(outputs, "settings", "restoreFrom") ?? ""),
-    restoredBackups: restoredBackupsIn(outputs),
     limits: Limits.safeParse(outputs.settings).data,
-    startedOn: controllers.flatMap(
-      ({ phases }) => parsePhase("bootstrap", String(phases.bootstrap?.inputs.create))?.backup || [],
-    ),
-    resources: state,
+    ...stateRecordsIn(state),
   };
 }

@@ -9,8 +9,8 @@ import { hasStartedOn, type RestoreContext, unfinishedRestore } from "./context"
 import { describeRestore } from "./describe";
 import { finishRestore, reportRestored } from "./finish";
 import { ReadAccess } from "./readAccess";
-import { isPartOfRestore } from "./restoreStack";
 import { requireBestSource, resolveSource, type Source } from "./source";
+import { isPartOfRestore } from "./stateRecords";
 import { cleanUpControllers, longStep, onEach } from "./steps";
 import { requireNewestSurvivor } from "./survivors";
 

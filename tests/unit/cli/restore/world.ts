@@ -157,7 +157,6 @@ export class World {
           lastRestoreFrom: this.last,
           restoredBackups: this.restoredBackups,
           limits: this.deployed,
-          startedOn: [],
           resources: [...this.resources].map((name) => ({ name, urn: name })),
         }),
         config: (key) =>

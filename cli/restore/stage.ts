@@ -1,0 +1,165 @@
+// Where a restore stands. Its records are on the data disks, in the stack file and in Pulumi's state, and this is the only
+// file of the tool that interprets them. It is pure.
+
+import type { RestoreState } from "../../client/requests";
+import { includesBackup } from "../../core/etcd/backup";
+import { type Reached, reached, type Surveyed, serving } from "../members/survey";
+import { isPartOfRestore, type StateRecords } from "./stateRecords";
+
+interface StageRules {
+  /** Completes the sentence "The restore of BACKUP ...". */
+  readonly summary: string;
+  /** `restore` runs the checks, stops etcd and replaces the data. `finish` stops nothing and replaces no data. */
+  readonly onContinue: "restore" | "finish" | "refuse";
+  /** `undo` puts back whatever the restore has changed so far. */
+  readonly onAbort: "undo" | "nothing" | "refuse";
+  /** Whether the restore has stopped etcd. From then on, refusing its other changes would only prolong the outage. */
+  readonly isPastStop: boolean;
+}
+
+/** What `--continue` and `--abort` do at each stage. `status` offers the commands that are not refused. */
+export const STAGES = {
+  none: { summary: "is not in progress", onContinue: "refuse", onAbort: "nothing", isPastStop: false },
+  requested: {
+    summary: "is requested in this checkout's stack file, but no controller records it",
+    onContinue: "restore",
+    onAbort: "undo",
+    isPastStop: false,
+  },
+  begun: {
+    summary: "has begun, and the cluster is serving its old data",
+    onContinue: "restore",
+    onAbort: "undo",
+    isPastStop: false,
+  },
+  calledOff: {
+    summary: "is recorded on only some controllers, and the cluster is serving its old data",
+    onContinue: "refuse",
+    onAbort: "undo",
+    isPastStop: false,
+  },
+  stopped: {
+    summary: "is unfinished: etcd is down, and no member has started on the restored data",
+    onContinue: "restore",
+    onAbort: "undo",
+    isPastStop: true,
+  },
+  started: {
+    summary: "is unfinished, and it is too late to abort it: members have started on the restored data",
+    onContinue: "finish",
+    onAbort: "refuse",
+    isPastStop: true,
+  },
+  // It is either `stopped` or `started`. Continuing is safe in both, because a disk accepts each backup only once.
+  unknown: {
+    summary: "is unfinished, and a controller that did not answer may have started on the restored data",
+    onContinue: "restore",
+    onAbort: "refuse",
+    isPastStop: true,
+  },
+} as const satisfies Record<string, StageRules>;
+
+export type Stage = keyof typeof STAGES;
+
+/** What the `restore` command has recorded on a data disk. Restored data that is waiting to start counts as one too. */
+export type Marker = NonNullable<RestoreState["inProgress"]>;
+
+export interface RestoreEvidence {
+  readonly members: readonly Surveyed[];
+  readonly facts: StateRecords;
+  /** `restoreFrom` in this checkout's stack file. */
+  readonly configured: string;
+}
+
+export interface RestoreProgress {
+  readonly stage: Stage;
+  /** The address of the backup. It is empty at the stage `none`. */
+  readonly backup: string;
+  /** The argument that continues the restore: a survivor's name, or the address. */
+  readonly source: string;
+  readonly marker: Marker | undefined;
+  /** Whether the restore has to revoke the controllers' read access to the backup's bucket when it ends. */
+  readonly ownsAccess: boolean;
+}
+
+export function restoreProgress(evidence: RestoreEvidence): RestoreProgress {
+  const marker = newestMarker(evidence.members);
+  const backup = marker?.backup ?? (isSettingPending(evidence) ? evidence.configured : "");
+  const stage = stageOf(backup, marker, evidence);
+  // Nothing records who granted the access if a restore had no controller to write to, or an earlier release began it.
+  const mayBeRecordedElsewhere = marker !== undefined && evidence.members.some(({ status }) => !status);
+  const ownsAccess = marker?.grant ?? (STAGES[stage].isPastStop && !mayBeRecordedElsewhere);
+  return { stage, backup, source: marker?.source ?? backup, marker, ownsAccess };
+}
+
+function stageOf(backup: string, marker: Marker | undefined, evidence: RestoreEvidence): Stage {
+  const { members } = evidence;
+  if (!backup) return "none";
+  if (hasStartedOn(backup, evidence)) return "started";
+  if (mayHaveStartedOn(backup, evidence)) return "unknown";
+  if (!marker)
+    return survivorsIn(members).every(({ status }) => status.state === "stopped") ? "stopped" : "requested";
+  if (serving(members).length === 0) return "stopped";
+  return serving(members).every(({ status }) => status.restore.inProgress) ? "begun" : "calledOff";
+}
+
+/** The newest marker wins, because a controller may have missed a later restore. */
+export function newestMarker(members: readonly Surveyed[]): Marker | undefined {
+  return reached(members)
+    .flatMap(({ status }) => status.restore.inProgress ?? [])
+    .sort((a, b) => (a.beganMs ?? 0) - (b.beganMs ?? 0))
+    .at(-1);
+}
+
+/** Whether the stack file asks for a restore. `restoreFrom` normally stays set after one has finished. */
+export function isSettingPending(evidence: RestoreEvidence): boolean {
+  const { configured, facts } = evidence;
+  if (configured === "" || includesBackup(facts.restoredBackups, configured)) return false;
+  return restoredAfter(configured, evidence) === undefined;
+}
+
+/** Whether members have started on this backup. From then on, stopping them or restoring it again would lose writes. */
+export function hasStartedOn(backup: string, { facts, members }: RestoreEvidence): boolean {
+  const known = [
+    facts.lastRestoreFrom,
+    ...reached(members).flatMap(({ status }) => status.restore.history),
+    // The outputs outlive the disks, and an earlier backup may be restored again once all of those are lost.
+    ...(reached(members).some(({ status }) => status.hasData) ? facts.restoredBackups : []),
+  ];
+  return includesBackup(known, backup);
+}
+
+/** No member starts until every controller's restore Command has replaced its old data. */
+function mayHaveStartedOn(backup: string, { facts, members }: RestoreEvidence): boolean {
+  if (members.every(({ status }) => status) || survivorsIn(members).length > 0) return false;
+  const finished = facts.resources.filter(({ name }) => isPartOfRestore(name, backup, "command"));
+  return finished.length >= members.length;
+}
+
+/** Whether `pulumi up` has nothing left to do for the restore of this backup. */
+export function isApplied(backup: string, { facts, members }: RestoreEvidence): boolean {
+  return facts.lastRestoreFrom === backup && serving(members).length === members.length;
+}
+
+/** The last backup that was restored, if that has replaced this one. */
+export function restoredAfter(backup: string, { facts, members }: RestoreEvidence): string | undefined {
+  // The outputs lack a restore whose `pulumi up` has not finished, so the members are asked first.
+  const histories = [...reached(members).map(({ status }) => status.restore.history), facts.restoredBackups];
+  const newest = histories.find((history) => includesBackup(history, backup))?.at(-1);
+  return newest && !includesBackup([newest], backup) ? newest : undefined;
+}
+
+/** The backup that this member last started on, or an empty string. */
+export function lastRestoredOn({ status }: Reached): string {
+  return status.restore.history.at(-1) ?? "";
+}
+
+/** Whether a restore has replaced this member's data, and etcd has not started on it yet. */
+export function isWaitingToStart({ status }: Surveyed): boolean {
+  return Boolean(status?.restore.unstarted);
+}
+
+/** The members that have data on which etcd has run. */
+export function survivorsIn(members: readonly Surveyed[]): Reached[] {
+  return reached(members).filter((member) => member.status.hasData && !isWaitingToStart(member));
+}
