@@ -92,10 +92,8 @@ test_with_mocks() {
 # package_from tarball|git: prints what a user would pass to `npm install`.
 package_from() {
   if [[ $1 == tarball ]]; then
-    # Other tests may be building dist/ at the same time.
-    [[ -f $work/package.tgz ]] ||
-      mv "$work/$(flock package.json npm pack --silent --pack-destination "$work" | tail -n1)" "$work/package.tgz"
-    printf '%s\n' "$work/package.tgz"
+    lab/toolchain/steps/tarball.sh make
+    lab/toolchain/steps/tarball.sh path
     return
   fi
   if [[ ! -d $work/repository ]]; then

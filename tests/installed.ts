@@ -1,28 +1,28 @@
 import { execFileSync } from "node:child_process";
-import { mkdirSync, rmSync, symlinkSync } from "node:fs";
+import { mkdirSync, statSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { bin, dependencies, peerDependencies } from "../package.json";
 
 const ROOT = join(__dirname, "..");
 
+/** Returns the path of the package's tarball. All tests share it, and it is rebuilt only when a source has changed. */
+function packedTarball(): string {
+  const step = join(ROOT, "lab/toolchain/steps/tarball.sh");
+  execFileSync(step, ["make"], { stdio: "pipe" });
+  return execFileSync(step, ["path"], { encoding: "utf8" }).trim();
+}
+
 /**
- * Packs the package and lays it into a project outside the checkout, as `npm install` does. What it depends on is the
+ * Unpacks the package into a project outside the checkout, as `npm install` does. Its dependencies are links to the
  * checkout's, so that nothing is downloaded.
  *
  * @returns the tarball's size in bytes.
  */
 export function installInto(project: string): number {
-  const pack = ["npm", "pack", "--silent", "--json", "--pack-destination", project];
-  // One at a time: each builds dist/ anew, and unit and end-to-end tests run side by side.
-  const packed = execFileSync("flock", ["package.json", ...pack], { cwd: ROOT, encoding: "utf8" });
-  // What `prepare` prints comes first.
-  const [{ filename, size }] = JSON.parse(packed.slice(packed.indexOf("\n[") + 1)) as [
-    { filename: string; size: number },
-  ];
+  const tarball = packedTarball();
   const own = join(project, "node_modules/etcd-on-gce");
   mkdirSync(own, { recursive: true });
-  execFileSync("tar", ["-xzf", join(project, filename), "-C", own, "--strip-components=1"]);
-  rmSync(join(project, filename));
+  execFileSync("tar", ["-xzf", tarball, "-C", own, "--strip-components=1"]);
   const link = (target: string, name: string) => {
     const path = join(project, "node_modules", name);
     mkdirSync(dirname(path), { recursive: true });
@@ -32,5 +32,5 @@ export function installInto(project: string): number {
   for (const name of [...Object.keys({ ...dependencies, ...peerDependencies }), "@types/node"])
     link(join(ROOT, "node_modules", name), name);
   for (const [name, file] of Object.entries(bin)) link(join(own, file), `.bin/${name}`);
-  return size;
+  return statSync(tarball).size;
 }
