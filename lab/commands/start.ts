@@ -1,6 +1,7 @@
 import { boot } from "./boot";
 import type { Command } from "./command";
 import { capturePulumi, runPulumi } from "./shared/pulumi";
+import { pluginKinds } from "./shared/toolchain";
 
 const NEXT_STEPS = `
 Look around:
@@ -14,6 +15,11 @@ Change a setting, and watch the rolling restart:
 
 \`npm run lab -- help\` lists ways to break the cluster, and \`npm run lab -- down\` removes the lab.`;
 
+const RETRY_WITH_STAND_INS = `
+This run used Pulumi's official plugins, but the lab has only been tested with its own stand-ins for them.
+To remove this lab and try again with the stand-ins, run:
+  npm run lab -- down && ETCD_LAB_PLUGINS=stand-in npm start`;
+
 /** Starts the simulated cloud and deploys the etcd stack on it. */
 export const start: Command = {
   name: "start",
@@ -26,7 +32,10 @@ export const start: Command = {
     const started = Date.now();
     // The stack's outputs are over a hundred lines, mostly certificates, and would bury the result.
     const status = await runPulumi(["up", "--yes", "--skip-preview", "--suppress-outputs", ...flags]);
-    if (status !== 0) return status;
+    if (status !== 0) {
+      if (pluginKinds().some(({ kind }) => kind === "official")) console.error(RETRY_WITH_STAND_INS);
+      return status;
+    }
     const seconds = Math.round((Date.now() - started) / 1000);
     const memberList = await capturePulumi(["stack", "output", "memberList"]);
     console.log(`✓ The cluster is deployed (${seconds} s). Its members:\n\n${memberList.trim()}`);

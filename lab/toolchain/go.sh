@@ -5,6 +5,9 @@ GO_WANTED=1.26
 GO_TOOLCHAIN=go1.26.8
 # From this version on, Go fetches a newer toolchain through the module proxy by itself.
 GO_OLDEST=1.21
+# All builds and tests use the same flags, so that they share compiled packages in Go's cache. Generating debug
+# information would take a quarter of the compile time.
+GO_COMMON_FLAGS='-buildvcs=false -trimpath -gcflags=all=-dwarf=false'
 
 go_version() {
   GOTOOLCHAIN=local "$1" env GOVERSION 2>/dev/null | sed -nE 's/^go([0-9.]+).*/\1/p'
@@ -40,7 +43,7 @@ ensure_go() {
     GO=$(find_go) || die "Go $GO_OLDEST or later is not installed, and could not be installed from this system's packages.
 Install it (on Debian 12, golang-go from bookworm-backports; otherwise from https://go.dev/dl) and try again."
   fi
-  export GOFLAGS='-mod=readonly -buildvcs=false' GOWORK=off CGO_ENABLED=0
+  export GOFLAGS="-mod=readonly $GO_COMMON_FLAGS" GOWORK=off CGO_ENABLED=0
   if at_least "$(go_version "$GO")" "$GO_WANTED"; then
     export GOTOOLCHAIN=local
   else
@@ -57,7 +60,7 @@ make_module() {
   mkdir -p "$dir"
   printf 'module lab/toolchain\n\ngo %s\n' "$GO_WANTED" >"$dir/go.mod"
   (cd "$dir" && "$GO" mod edit "${@/#/-require=}")
-  GOFLAGS='-mod=mod -buildvcs=false'
+  GOFLAGS="-mod=mod $GO_COMMON_FLAGS"
 }
 
 # go_build MODULE_DIR PACKAGE OUT [GO_BUILD_FLAG…], where a relative MODULE_DIR is under lab/toolchain
@@ -66,7 +69,7 @@ go_build() {
   shift 3
   [[ $module == /* ]] || module=${TOOLCHAIN:?}/$module
   log "go build $package"
-  (cd "$module" && fetch "$GO" build -v -trimpath "$@" -o "$out" "$package")
+  (cd "$module" && fetch "$GO" build -v "$@" -o "$out" "$package")
 }
 
 # build_tool MODULE_DIR PACKAGE OUT [LINKER_FLAGS]: builds one program into a directory of its own in the cache. Instead of

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# The Pulumi engine and its Node language host: uses the installed ones, or builds them from pinned Go modules.
-# `path` prints the directory that holds both. `ready|make|path VERSION` builds that version of the engine instead, and
-# `newest` prints the newest one that the Go module proxy has.
+# The Pulumi engine and its Node language host. It uses the installed ones, or else Pulumi's installer, or else builds
+# them from pinned Go modules. `path` prints the directory that holds both. `ready|make|path VERSION` gets that version
+# of the engine instead, and `newest` prints the newest one that the Go module proxy has.
 set -euo pipefail
 # shellcheck source=../common.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../common.sh"
@@ -10,6 +10,7 @@ source "$TOOLCHAIN/go.sh"
 
 VERSION=${2:+v$2}
 PKG=github.com/pulumi/pulumi/pkg/v3
+INSTALLER=https://get.pulumi.com
 
 # Prints the directory of the installed Pulumi, if it is new enough and has its language host beside it.
 installed() {
@@ -26,12 +27,12 @@ version() {
   printf '%s\n' "${VERSION:-$(pinned_version pulumi "$PKG")}"
 }
 
-built() {
+cached() {
   printf '%s/engine/%s-%s\n' "$CACHE" "$(version)" "$(content_key "$TOOLCHAIN"/{pulumi,language-nodejs}/go.{mod,sum})"
 }
 
 path() {
-  if [[ -n $VERSION ]] || ! installed; then built; fi
+  if [[ -n $VERSION ]] || ! installed; then cached; fi
 }
 
 newest() {
@@ -52,27 +53,51 @@ ready() {
   [[ -x $dir/pulumi && -x $dir/pulumi-language-nodejs ]]
 }
 
-make_step() {
-  ensure_go
-  local version work target module=pulumi
+# is_complete DIR: succeeds if the directory has the wanted version of the engine, and its language host.
+is_complete() {
+  [[ -x $1/pulumi-language-nodejs && $("$1/pulumi" version) == "$(version)" ]]
+}
+
+# download WORK: leaves the official release in WORK/bin. It tries only once, so that a machine without internet access
+# soon goes on to the build.
+download() {
+  local version
   version=$(version)
-  target=$(built)
+  log "trying Pulumi's installer"
+  curl -fsSL --connect-timeout 5 --max-time 20 -o "$1/install.sh" "$INSTALLER" &&
+    timeout 180 sh "$1/install.sh" --version "${version#v}" --install-root "$1" --no-edit-path &&
+    is_complete "$1/bin" &&
+    touch "$1/bin/OFFICIAL"
+}
+
+# build WORK: leaves a build from source in WORK/bin.
+build() {
+  ensure_go
+  local version module=pulumi
+  version=$(version)
+  local flags=(-tags 'osusergo,grpcnotrace' -ldflags "-s -w -X github.com/pulumi/pulumi/sdk/v3/go/common/version.Version=$version")
+  # A failed download may have left files behind.
+  rm -rf "${1:?}/bin"
+  mkdir "$1/bin"
+  go_build language-nodejs github.com/pulumi/pulumi/sdk/v3/nodejs/cmd/pulumi-language-nodejs \
+    "$1/bin/pulumi-language-nodejs" "${flags[@]}"
+  if [[ $version != "$(pinned_version pulumi "$PKG")" ]]; then
+    module=$1/module
+    unpinned_module "$module"
+  fi
+  go_build "$module" "$PKG/cmd/pulumi" "$1/bin/pulumi" "${flags[@]}"
+  is_complete "$1/bin" || die "the engine was built, but does not report version $version"
+}
+
+make_step() {
+  local work
   mkdir -p "$CACHE"
   work=$(mktemp -d "$CACHE/.engine.XXXXXX")
   # shellcheck disable=SC2064 # the path is expanded now
   trap "rm -rf '$work'" EXIT
-  # Generating debug information takes a quarter of the compile time, and -w would drop it anyway.
-  local flags=(-tags 'osusergo,grpcnotrace' -gcflags=all=-dwarf=false -ldflags "-s -w -X github.com/pulumi/pulumi/sdk/v3/go/common/version.Version=$version")
-  go_build language-nodejs github.com/pulumi/pulumi/sdk/v3/nodejs/cmd/pulumi-language-nodejs \
-    "$work/pulumi-language-nodejs" "${flags[@]}"
-  if [[ $version != "$(pinned_version pulumi "$PKG")" ]]; then
-    module=$work/module
-    unpinned_module "$module"
-  fi
-  go_build "$module" "$PKG/cmd/pulumi" "$work/pulumi" "${flags[@]}"
-  [[ $("$work/pulumi" version) == "$version" ]] || die "the engine was built, but does not report version $version"
-  chmod 0755 "$work"
-  publish "$work" "$target"
+  download "$work" || build "$work"
+  chmod 0755 "$work/bin"
+  publish "$work/bin" "$(cached)"
 }
 
 if [[ ${1:-} == newest ]]; then newest; else run_step_script "$@"; fi

@@ -1,16 +1,13 @@
 #!/usr/bin/env bash
 # The system packages that the lab and its checks need, installed only where a command is missing.
-# `packages.sh ready|make --without-tests` leaves out what only tests and checks use.
+# `packages.sh ready|make --without-tests` leaves out what only tests and checks use, and `--without-hosts` what only a
+# lab uses.
 set -euo pipefail
 # shellcheck source=../common.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../common.sh"
 
 # Each package is followed by a file or command that shows that it is installed.
 NEEDED=(
-  mmdebstrap mmdebstrap
-  debian-archive-keyring /usr/share/keyrings/debian-archive-keyring.gpg
-  systemd-container systemd-nspawn
-  nftables nft
   iproute2 ip
   e2fsprogs mkfs.ext4
   util-linux losetup
@@ -19,8 +16,33 @@ NEEDED=(
   ca-certificates /etc/ssl/certs/ca-certificates.crt
   jq jq
 )
-[[ ${2:-} == --without-tests ]] ||
-  NEEDED+=(openssh-server /usr/sbin/sshd shellcheck shellcheck shfmt shfmt zsh zsh python3 python3 mypy mypy black black flake8 flake8 python3-pytest pytest python3-coverage python3-coverage prometheus prometheus jsonnet jsonnet)
+FOR_HOSTS=(
+  mmdebstrap mmdebstrap
+  debian-archive-keyring /usr/share/keyrings/debian-archive-keyring.gpg
+  systemd-container systemd-nspawn
+  nftables nft
+)
+FOR_TESTS=(
+  openssh-server /usr/sbin/sshd
+  shellcheck shellcheck
+  shfmt shfmt
+  zsh zsh
+  python3 python3
+  mypy mypy
+  black black
+  flake8 flake8
+  python3-pytest pytest
+  python3-coverage python3-coverage
+)
+FOR_TESTS_WITH_HOSTS=(
+  prometheus prometheus
+  jsonnet jsonnet
+)
+case ${2:-} in
+  --without-tests) NEEDED+=("${FOR_HOSTS[@]}") ;;
+  --without-hosts) NEEDED+=("${FOR_TESTS[@]}") ;;
+  *) NEEDED+=("${FOR_HOSTS[@]}" "${FOR_TESTS[@]}" "${FOR_TESTS_WITH_HOSTS[@]}") ;;
+esac
 
 missing() {
   local i sign

@@ -1,0 +1,25 @@
+import { runPulumi } from "../../../commands/shared/pulumi";
+import { pluginKinds } from "../../../commands/shared/toolchain";
+import { start } from "../../../commands/start";
+
+jest.mock("../../../commands/boot", () => ({ boot: { run: jest.fn() } }));
+jest.mock("../../../commands/shared/pulumi", () => ({ runPulumi: jest.fn(), capturePulumi: () => "" }));
+jest.mock("../../../commands/shared/toolchain", () => ({ pluginKinds: jest.fn() }));
+
+afterEach(() => jest.restoreAllMocks());
+
+test.each([
+  ["suggests the stand-ins if it fails with an official plugin", "official", 255, true],
+  ["does not suggest them if they are already in use", "stand-in", 255, false],
+  ["does not suggest them if it succeeds", "official", 0, false],
+] as const)("npm start %s", async (_, kind, exitCode, suggests) => {
+  jest.spyOn(console, "log").mockImplementation();
+  const printed = jest.spyOn(console, "error").mockImplementation();
+  jest.mocked(runPulumi).mockResolvedValue(exitCode);
+  jest.mocked(pluginKinds).mockReturnValue([
+    { name: "tls", version: "5.5.1", kind: "stand-in" },
+    { name: "gcp", version: "9.35.0", kind },
+  ]);
+  expect(await start.run([])).toBe(exitCode);
+  expect(printed.mock.calls.join().includes("ETCD_LAB_PLUGINS=stand-in npm start")).toBe(suggests);
+});
