@@ -1,4 +1,4 @@
-# Runs all checks and tests on main and on every pull request, including those from forks.
+# Runs the checks and tests on main and on every pull request, including those from forks.
 name: test
 on:
   pull_request:
@@ -28,9 +28,17 @@ jobs:
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
         with:
           node-version: 22
-      # Without an installed Pulumi, the lab's setup would spend 8 minutes building the engine.
-      - uses: pulumi/actions@8e5e406f4007fca908480587cb9893c07090f58d # v7.0.0
+      # Decide here and not with a `paths` filter, because a required check whose workflow is skipped never reports.
+      - id: changes
+        run: echo "needs-lab=$(.github/scripts/needs-lab.sh)" >>"$GITHUB_OUTPUT"
+      # As root, `npm test` installs the linters that the runner lacks.
+      - if: steps.changes.outputs.needs-lab == 'false'
+        run: sudo env "PATH=$PATH" npm test
+      # The lab would otherwise use whichever Pulumi the runner comes with.
+      - if: steps.changes.outputs.needs-lab != 'false'
+        uses: pulumi/actions@8e5e406f4007fca908480587cb9893c07090f58d # v7.0.0
         with:
           pulumi-version: 3.248.0
       # The lab's hosts need root for mounts and namespaces.
-      - run: sudo env "PATH=$PATH" .ci/run
+      - if: steps.changes.outputs.needs-lab != 'false'
+        run: sudo env "PATH=$PATH" .ci/run

@@ -8,10 +8,11 @@ import {
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import execa from "execa";
 import { parse, stringify } from "yaml";
 import { main } from "../../cli/main";
+import { SHIPPED_STACKS } from "../stacks";
 import type { Json } from "./cloud";
 import type { CannedGoogle } from "./google";
 import { type Ended, type Invocation, installPrograms } from "./programs";
@@ -20,12 +21,8 @@ import { QuickPulumi } from "./quickPulumi";
 
 const ROOT = resolve(__dirname, "../..");
 const FORK = [
-  "index.ts",
-  "Pulumi.yaml",
-  "Pulumi.dev.yaml",
-  "Pulumi.dev.env",
-  "Pulumi.prod.yaml",
-  "Pulumi.prod.env",
+  ...["index.ts", "Pulumi.yaml"].map((name) => join(ROOT, name)),
+  ...["dev.yaml", "dev.env", "prod.yaml", "prod.env"].map((name) => join(SHIPPED_STACKS, `Pulumi.${name}`)),
 ];
 
 /** `real` uses the gcloud on the PATH, and starts the command-line tool as a process of its own. */
@@ -51,7 +48,7 @@ export class Laptop {
     const [cache, tomorrow] = [join(this.gcloudDir, "gce"), new Date(Date.now() + 86_400_000)];
     writeFileSync(cache, "False");
     utimesSync(cache, tomorrow, tomorrow);
-    for (const file of FORK) copyFileSync(join(ROOT, file), join(this.fork, file));
+    for (const file of FORK) copyFileSync(file, join(this.fork, basename(file)));
     writeFileSync(join(bin, "npx"), `#!/bin/sh\nshift 2\nexec node ${ROOT}/cli/bin.js "$@"\n`, {
       mode: 0o755,
     });

@@ -10,7 +10,7 @@ source "$TOOLCHAIN/go.sh"
 
 VERSION=${2:+v$2}
 PKG=github.com/pulumi/pulumi/pkg/v3
-INSTALLER=https://get.pulumi.com
+INSTALLER=https://get.pulumi.com/install.sh
 
 # Prints the directory of the installed Pulumi, if it is new enough and has its language host beside it.
 installed() {

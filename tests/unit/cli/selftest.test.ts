@@ -5,12 +5,12 @@ import { scenarioOf } from "../../../cli/selftest/scenario";
 import { writesBetween } from "../../../cli/selftest/writer";
 import type { StatusReport } from "../../../cli/status/report";
 import { PROJECT, World } from "../../cannedGoogle/world";
-import { ROOT } from "../repository";
+import { SHIPPED_STACKS } from "../../stacks";
 
 const project = "my-project";
 
 test("a production stack's settings do not protect the throwaway cluster from its clean-up", () => {
-  const { settings } = scenarioOf({ project, settings: join(ROOT, "Pulumi.prod.yaml") });
+  const { settings } = scenarioOf({ project, settings: join(SHIPPED_STACKS, "Pulumi.prod.yaml") });
   expect(settings).toMatchObject({ machineType: "n2-standard-4", deletionProtection: false });
   expect(settings.namePrefix).toMatch(/^st-[0-9a-f]{10}$/);
 });

@@ -1,4 +1,5 @@
 import { spawnSync } from "node:child_process";
+import { SHIPPED_STACKS } from "../../stacks";
 import { FILES, ROOT, read } from "../repository";
 
 /** A `sh` block of a page: what a person pastes into bash or zsh, on Linux or macOS. */
@@ -88,7 +89,7 @@ test.each(SHELLS.flatMap((shell) => ["dev", "prod"].map((stack) => [shell, stack
   (shell, stack) => {
     const shown = [...OF_A_STACK, "SSH_AUTH_SOCK"].map((name) => `"\${${name}-none}"`).join(" ");
     const { stdout, stderr } = spawnSync(shell, ["-ec", `source Pulumi.${stack}.env; echo ${shown}`], {
-      cwd: ROOT,
+      cwd: SHIPPED_STACKS,
       encoding: "utf8",
       env: { PATH: process.env.PATH, HOME: "/nowhere", SSH_AUTH_SOCK: "/nowhere" },
     });

@@ -1,4 +1,4 @@
-import { parse } from "yaml";
+import { shippedSettings } from "../../stacks";
 import { build } from "../components/build";
 import { read } from "../repository";
 
@@ -11,11 +11,10 @@ jest.mock("../../../components/resources/iapTunnel", () => ({
 const page = read("docs/operate/first-cluster.md");
 
 test("the resource count in the page matches Pulumi.dev.yaml", async () => {
-  const { config } = parse(read("Pulumi.dev.yaml")) as { config: Record<string, unknown> };
-  const settings = Object.entries(config).flatMap(([name, value]) => {
-    const [, ours] = /^etcd-on-gce:(.*)$/.exec(name) ?? [];
-    return ours ? [[ours, typeof value === "object" ? JSON.stringify(value) : String(value)]] : [];
-  });
+  const settings = Object.entries(shippedSettings("dev")).map(([name, value]) => [
+    name,
+    typeof value === "string" ? value : JSON.stringify(value),
+  ]);
   const { resources } = await build(Object.fromEntries(settings));
   const made = resources.filter(({ type }) => type !== "pulumi:pulumi:StackReference");
   // The stack itself counts as a resource.

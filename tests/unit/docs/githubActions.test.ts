@@ -1,6 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { SHIPPED_STACKS } from "../../stacks";
 
 const read = (file: string) => readFileSync(join(__dirname, "../../..", file), "utf8");
 const page = read("docs/operate/github-actions.md");
@@ -53,7 +54,7 @@ describe("the set-up for prod, typed as the page says", () => {
     gcloud() { if [[ $2 == describe ]]; then echo "number-of-$3"; else echo "$*"; fi; }`;
   const script = [fakes, `{ ${pool}${accounts} } >/dev/null`, ...repeated].join("\n");
   const { stdout } = spawnSync("bash", ["-ec", script], {
-    cwd: join(__dirname, "../../.."),
+    cwd: SHIPPED_STACKS,
     encoding: "utf8",
   });
   const calls = stdout.split("\n");

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { PHASES } from "../../../core/controller/phases";
+import { SHIPPED_STACKS } from "../../stacks";
 
 const ROOT = join(__dirname, "../../..");
 const WORKFLOWS = join(ROOT, ".github/workflows");
@@ -18,6 +19,7 @@ interface Step {
 interface Job {
   readonly if?: string;
   readonly uses?: string;
+  readonly needs?: string | readonly string[];
   readonly environment?: string;
   readonly "runs-on"?: unknown;
   readonly "timeout-minutes"?: number;
@@ -133,7 +135,7 @@ test("each stack has its own state bucket, so write access to one cannot affect 
 });
 
 test.each(["dev", "prod"])("every job stores the state as Pulumi.%s.env does on a laptop", (stack) => {
-  const exported = readFileSync(join(ROOT, `Pulumi.${stack}.env`), "utf8").matchAll(
+  const exported = readFileSync(join(SHIPPED_STACKS, `Pulumi.${stack}.env`), "utf8").matchAll(
     /^export (PULUMI_DIY_\w+)=(.*)$/gm,
   );
   const settings = Object.fromEntries([...exported].map(([, name, value]) => [name, value]));
@@ -207,22 +209,28 @@ test.each([
   expect(ran).toMatchObject({ status: 0, stdout: `${said}\n`, stderr: "" });
 });
 
-test("a merge cancels an earlier run that is waiting for prod's reviewer, and takes its place", () => {
-  const { supersede, prod } = workflow("up.yml").jobs;
-  expect(prod).toMatchObject({ needs: ["dev", "supersede"] });
-  const [step] = supersede?.steps ?? [];
-  // A weekly run has no overrides, so it must not displace a merge that has some.
-  expect(step?.if).toBe("github.event_name == 'push'");
-  const stand = `gh() {
+// A fork may have no prod stack.
+const testWithProd = workflow("up.yml").jobs.prod ? test : test.skip;
+
+testWithProd(
+  "a merge cancels an earlier run that is waiting for prod's reviewer, and takes its place",
+  () => {
+    const { supersede, prod } = workflow("up.yml").jobs;
+    expect(prod).toMatchObject({ needs: expect.arrayContaining([supersede?.needs, "supersede"].flat()) });
+    const [step] = supersede?.steps ?? [];
+    // A weekly run has no overrides, so it must not displace a merge that has some.
+    expect(step?.if).toBe("github.event_name == 'push'");
+    const stand = `gh() {
     case "$*" in
       "run list --workflow up.yml --status waiting "*) printf '1\\n2\\n' ;;
       "run cancel 1") return 1 ;;
       *) echo "$*" ;;
     esac
   }`;
-  const ran = spawnSync("bash", ["-eo", "pipefail", "-c", `${stand}\n${step?.run}`], { encoding: "utf8" });
-  expect(ran).toMatchObject({ status: 0, stdout: "run cancel 2\n", stderr: "" });
-});
+    const ran = spawnSync("bash", ["-eo", "pipefail", "-c", `${stand}\n${step?.run}`], { encoding: "utf8" });
+    expect(ran).toMatchObject({ status: 0, stdout: "run cancel 2\n", stderr: "" });
+  },
+);
 
 test.each([
   ["failure", "", "issue create --title The nightly check is red --body"],

@@ -32,14 +32,8 @@ test("the defaults in Pulumi.yaml match the settings of an empty stack", () => {
   expect(parseSettings(asRaw(Object.fromEntries(defaults)))).toEqual(parseSettings({}));
 });
 
-test.each(["Pulumi.dev.yaml", "Pulumi.prod.yaml", "Pulumi.lab.yaml"])("%s is valid", (file) => {
-  const raw = asRaw(configOf(file));
-  expect(Object.keys(raw).length).toBeGreaterThan(1);
-  expect(() => parseSettings(raw)).not.toThrow();
-});
-
 test("dev is small, and reachable from anywhere", () => {
-  const { settings } = parseSettings(asRaw(configOf("Pulumi.dev.yaml")));
+  const { settings } = parseSettings(asRaw(configOf("tests/stacks/Pulumi.dev.yaml")));
   expect(settings).toMatchObject({
     sshReach: "iap",
     machineType: "e2-medium",
@@ -48,7 +42,7 @@ test("dev is small, and reachable from anywhere", () => {
 });
 
 test("prod has three zones, protection, no public addresses, and the recommended release", () => {
-  const { settings, warnings } = parseSettings(asRaw(configOf("Pulumi.prod.yaml")));
+  const { settings, warnings } = parseSettings(asRaw(configOf("tests/stacks/Pulumi.prod.yaml")));
   expect(settings).toMatchObject({ sshReach: "iap", deletionProtection: true });
   expect(new Set(settings.zones).size).toBe(3);
   expect(settings.etcdVersion).toBe(recommendedRelease());
