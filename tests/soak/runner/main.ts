@@ -1,0 +1,77 @@
+// `npm run test:soak`. npm starts it in the root of the checkout.
+
+import { readdirSync } from "node:fs";
+import { Command } from "@commander-js/extra-typings";
+import execa from "execa";
+import { Results } from "./results";
+import { JEST, JEST_FLAGS, runSuite } from "./runSuite";
+import { schedule } from "./schedule";
+
+const MAX_LABS = 2;
+const SUITES = readdirSync("tests/soak").flatMap((file) => /^(.+)\.test\.ts$/.exec(file)?.[1] ?? []);
+
+const command = new Command("npm run test:soak --")
+  .description(
+    `Runs the soak suites that have not passed yet, two at a time. Stop it with Ctrl-C, and run it again to continue. The results and logs are in .soak/.
+
+With any of Jest's own options, such as -t, it runs Jest directly and records nothing.`,
+  )
+  .argument("[suites...]", "names of suites, or patterns for their paths (default: all)")
+  .option("--rerun", "run these suites even if they have passed")
+  .option("--start-over", "forget all results first")
+  .allowUnknownOption();
+
+/** A suite's exact name selects only that suite, so that `restore` does not also run `restoreFrom`. */
+function suitesMatching(pattern: string): string[] {
+  if (SUITES.includes(pattern)) return [pattern];
+  const found = SUITES.filter((suite) => new RegExp(pattern, "i").test(`./tests/soak/${suite}.test.ts`));
+  if (found.length === 0) throw new Error(`no suite matches "${pattern}"; use one of ${SUITES.join(", ")}`);
+  return found;
+}
+
+async function runPending(suites: readonly string[], results: Results, stop: AbortSignal): Promise<void> {
+  const pending = suites.filter((suite) => results.get(suite)?.outcome !== "passed");
+  const passed = suites.length - pending.length;
+  if (passed > 0) console.log(`Already passed: ${passed} of ${suites.length}. To repeat them, add --rerun.`);
+  const labs = Math.min(MAX_LABS, Number(execa.sync("lab/toolchain/machine.sh", ["labs"]).stdout));
+  await schedule(pending, labs, async (suite) => {
+    if (stop.aborted) return;
+    console.log(`${suite}: started, logging to ${results.logOf(suite)}`);
+    const result = await runSuite(suite, results.logOf(suite), stop);
+    if (!result) return;
+    results.set(suite, result);
+    console.log(`${suite}: ${result.outcome} after ${result.minutes.toFixed(1)} min`);
+  });
+}
+
+async function main(): Promise<number> {
+  const { args } = command.parse();
+  if (args.some((arg) => arg.startsWith("-")))
+    return (await execa(JEST, [...JEST_FLAGS, ...args], { stdio: "inherit", reject: false })).exitCode ?? 1;
+
+  const suites = args.length > 0 ? [...new Set(args.flatMap(suitesMatching))] : SUITES;
+  const results = new Results(".soak");
+  if (command.opts().startOver) results.forget(SUITES);
+  if (command.opts().rerun) results.forget(suites);
+
+  const stop = new AbortController();
+  for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(name, () => stop.abort());
+  await runPending(suites, results, stop.signal);
+
+  console.log(`\n${results.table(suites)}`);
+  if (stop.signal.aborted) {
+    console.log("\nStopped. To continue, repeat the command, without --rerun or --start-over.");
+    return 130;
+  }
+  return suites.some((suite) => results.get(suite)?.outcome === "failed") ? 1 : 0;
+}
+
+main().then(
+  (exitCode) => {
+    process.exitCode = exitCode;
+  },
+  (error: Error) => {
+    console.error(`error: ${error.message}`);
+    process.exitCode = 1;
+  },
+);

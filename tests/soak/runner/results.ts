@@ -1,0 +1,59 @@
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+/** How a suite's last complete run ended. */
+export interface Result {
+  /** `skipped` means that none of its tests could run on this machine. */
+  readonly outcome: "passed" | "failed" | "skipped";
+  /** Ends in `-dirty` if the checkout had uncommitted changes. */
+  readonly commit: string;
+  readonly minutes: number;
+  readonly passedTests: number;
+  readonly totalTests: number;
+}
+
+/** The results and logs of a soak run, with files for each suite. They outlive the process, so that it can continue. */
+export class Results {
+  constructor(private readonly dir: string) {
+    mkdirSync(dir, { recursive: true });
+  }
+
+  get(suite: string): Result | undefined {
+    const file = this.fileOf(suite);
+    return existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as Result) : undefined;
+  }
+
+  set(suite: string, result: Result): void {
+    const file = this.fileOf(suite);
+    // A run that is killed must not leave half a file.
+    writeFileSync(`${file}.new`, JSON.stringify(result));
+    renameSync(`${file}.new`, file);
+  }
+
+  forget(suites: readonly string[]): void {
+    for (const suite of suites) rmSync(this.fileOf(suite), { force: true });
+  }
+
+  logOf(suite: string): string {
+    return join(this.dir, `${suite}.log`);
+  }
+
+  table(suites: readonly string[]): string {
+    const width = Math.max("suite".length, ...suites.map((suite) => suite.length));
+    const row = (suite: string, result: string, tests = "", minutes = "", commit = "") =>
+      [suite.padEnd(width), result.padEnd(7), tests.padStart(7), minutes.padStart(7), commit]
+        .join("  ")
+        .trimEnd();
+    const rows = suites.map((suite) => {
+      const result = this.get(suite);
+      if (!result) return row(suite, "not run");
+      const { outcome, passedTests, totalTests, minutes, commit } = result;
+      return row(suite, outcome, `${passedTests}/${totalTests}`, minutes.toFixed(1), commit);
+    });
+    return [row("suite", "result", "tests", "minutes", "commit"), ...rows].join("\n");
+  }
+
+  private fileOf(suite: string): string {
+    return join(this.dir, `${suite}.json`);
+  }
+}

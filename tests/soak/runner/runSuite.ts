@@ -1,0 +1,71 @@
+import {
+  closeSync,
+  existsSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmdirSync,
+  rmSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import execa from "execa";
+import { signal } from "../../../lab/hosts/signal";
+import type { Result } from "./results";
+
+export const JEST = "node_modules/.bin/jest";
+export const JEST_FLAGS = ["--selectProjects", "soak", "--runInBand", "--verbose"] as const;
+
+/**
+ * Runs one suite in a Jest process of its own, and removes any lab that it leaves behind.
+ *
+ * @returns undefined if it was stopped.
+ */
+export async function runSuite(
+  suite: string,
+  logFile: string,
+  stop: AbortSignal,
+): Promise<Result | undefined> {
+  const commit = execa.sync("git", ["describe", "--always", "--dirty", "--exclude=*"]).stdout;
+  const labsDir = mkdtempSync(join(tmpdir(), "soak-"));
+  const report = join(labsDir, "jest.json");
+  const log = openSync(logFile, "w");
+  const began = Date.now();
+  const flags = ["--json", "--outputFile", report, "--runTestsByPath", `tests/soak/${suite}.test.ts`];
+  const jest = execa(JEST, [...JEST_FLAGS, ...flags], {
+    env: { ETCD_LAB_TESTS: labsDir },
+    stdio: ["ignore", log, log],
+    // With a process group of its own, one signal stops everything that the suite has started.
+    detached: true,
+    reject: false,
+  });
+  const kill = () => signal(-Number(jest.pid), "SIGTERM");
+  stop.addEventListener("abort", kill);
+  const { failed } = await jest;
+  stop.removeEventListener("abort", kill);
+  closeSync(log);
+  const wasStopped = failed && stop.aborted;
+  const minutes = (Date.now() - began) / 60_000;
+  // Jest writes no report if it crashes.
+  const { numPassedTests: passedTests = 0, numTotalTests: totalTests = 0 }: Record<string, number> =
+    existsSync(report) && !wasStopped ? JSON.parse(readFileSync(report, "utf8")) : {};
+  rmSync(report, { force: true });
+  await removeLabs(labsDir);
+  if (wasStopped) return undefined;
+  const outcome = failed ? "failed" : passedTests > 0 ? "passed" : "skipped";
+  return { outcome, commit, minutes, passedTests, totalTests };
+}
+
+async function removeLabs(labsDir: string): Promise<void> {
+  try {
+    for (const lab of readdirSync(labsDir).map((name) => join(labsDir, name))) {
+      // `lab down` refuses the empty directory of a lab that never booted.
+      if (readdirSync(lab).length === 0) rmdirSync(lab);
+      else await execa("lab/bin/lab", ["down"], { env: { ETCD_LAB_DIR: lab }, detached: true });
+    }
+    rmdirSync(labsDir);
+  } catch (error) {
+    console.error(`warning: could not remove the labs in ${labsDir}: ${(error as Error).message}`);
+  }
+}

@@ -1,0 +1,116 @@
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { setImmediate, setTimeout } from "node:timers/promises";
+import execa from "execa";
+import { LONGEST, NEED_THE_MACHINE_ALONE, schedule } from "../../soak/runner/schedule";
+import { FILES, ROOT } from "../repository";
+
+test("two suites run at a time, the longest first, and nothing runs beside one that needs the machine alone", async () => {
+  const running = new Set<string>();
+  const together: string[] = [];
+  await schedule(["a", "sideBySide", "b", "killed"], 2, async (suite) => {
+    together.push([...running.add(suite)].join());
+    await setImmediate();
+    running.delete(suite);
+  });
+  expect(together).toEqual(["killed", "killed,a", "a,b", "sideBySide"]);
+});
+
+test("the schedule names only suites that exist", () => {
+  const named = [...LONGEST, ...NEED_THE_MACHINE_ALONE];
+  expect(named.filter((suite) => !FILES.includes(`tests/soak/${suite}.test.ts`))).toEqual([]);
+});
+
+describe("in a checkout whose suites are shell scripts", () => {
+  const reports = (passed: number) => `echo '{"numPassedTests": ${passed}, "numTotalTests": 2}' >"$report"`;
+  let dir: string;
+
+  function script(path: string, text: string): void {
+    mkdirSync(dirname(join(dir, path)), { recursive: true });
+    writeFileSync(join(dir, path), `#!/bin/bash\n${text}\n`, { mode: 0o755 });
+  }
+  const suite = (name: string, text: string) =>
+    script(`tests/soak/${name}.test.ts`, `echo ${name} >>ran; ${text}`);
+
+  function start(...args: string[]) {
+    writeFileSync(join(dir, "ran"), "");
+    const program = ["-r", require.resolve("tsx/cjs"), join(ROOT, "tests/soak/runner/main.ts")];
+    return execa("node", [...program, ...args], {
+      cwd: dir,
+      env: { PATH: `${dir}/bin:${process.env.PATH}` },
+      reject: false,
+    });
+  }
+
+  async function soak(...args: string[]) {
+    const { exitCode, stdout, stderr } = await start(...args);
+    return { exitCode, stdout, stderr, ran: readFileSync(join(dir, "ran"), "utf8").match(/.+/g) ?? [] };
+  }
+
+  beforeEach(() => {
+    dir = mkdtempSync(join(tmpdir(), "soak-runner-"));
+    script("bin/git", "echo abc1234");
+    script("lab/toolchain/machine.sh", "echo 1");
+    script("lab/bin/lab", 'rm -r "$ETCD_LAB_DIR"; touch "$1"');
+    script("node_modules/.bin/jest", `report=\${@: -3:1} "\${@: -1}"`);
+    for (const name of ["a", "ab"]) suite(name, reports(2));
+  });
+  afterEach(() => rmSync(dir, { recursive: true }));
+
+  test("a second run repeats only what has not passed, and the table keeps each suite's commit", async () => {
+    suite("crashes", "kill -9 $$");
+    suite("fails", `${reports(1)}; exit 1`);
+    suite("skips", reports(0));
+    expect(await soak()).toMatchObject({ exitCode: 1, ran: ["a", "ab", "crashes", "fails", "skips"] });
+    script("bin/git", "echo def5678");
+    const { exitCode, ran, stdout } = await soak();
+    expect([exitCode, ran]).toEqual([1, ["crashes", "fails", "skips"]]);
+    expect(
+      stdout
+        .replace(/\d+\.\d/g, "N")
+        .replace(/ +/g, " ")
+        .split("\n")
+        .slice(-6),
+    ).toEqual([
+      "suite result tests minutes commit",
+      "a passed 2/2 N abc1234",
+      "ab passed 2/2 N abc1234",
+      "crashes failed 0/0 N def5678",
+      "fails failed 1/2 N def5678",
+      "skips skipped 0/2 N def5678",
+    ]);
+  });
+
+  test("--rerun forgets the named suites, --start-over all of them, and a mistyped name none", async () => {
+    await soak();
+    expect(await soak("--rerun", "a")).toMatchObject({ exitCode: 0, ran: ["a"] });
+    expect(await soak("--start-over", "typo")).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining('"typo"'),
+    });
+    expect(await soak()).toMatchObject({ exitCode: 0, ran: [] });
+    expect((await soak("--start-over", "a")).ran).toEqual(["a"]);
+    expect((await soak("tests/soak/a")).ran).toEqual(["ab"]);
+  });
+
+  test("Ctrl-C removes the running suite's lab, and the next run continues with that suite", async () => {
+    suite("aa", 'mkdir -p "$ETCD_LAB_TESTS/lab/hosts"; touch booted; sleep 600');
+    const running = start();
+    while (!existsSync(join(dir, "booted")) && running.exitCode === null) await setTimeout(20);
+    running.kill("SIGINT");
+    expect(await running).toMatchObject({ exitCode: 130, stdout: expect.stringMatching(/^aa +not run$/m) });
+    expect(existsSync(join(dir, "down"))).toBe(true);
+    suite("aa", reports(2));
+    expect(await soak()).toMatchObject({ exitCode: 0, ran: ["aa", "ab"] });
+  });
+
+  test("Jest's own options go to Jest, and such a partial run is not recorded", async () => {
+    script("node_modules/.bin/jest", 'echo "$*"; exit 3');
+    expect(await soak("ab", "-t", "one case")).toMatchObject({
+      exitCode: 3,
+      stdout: expect.stringMatching(/ ab -t one case$/),
+    });
+    expect(existsSync(join(dir, ".soak"))).toBe(false);
+  });
+});
