@@ -157,7 +157,7 @@ explain() {
   printf '%s\n' "this machine cannot run the lab. It is missing:
   - ${1//$'\n'/$'\n'  - }
 For missing privileges, try: $(remedy "$2")
-'npm test' works here too, and skips the tests that need a lab."
+'npm test' works here, because it needs no lab."
 }
 
 main() {

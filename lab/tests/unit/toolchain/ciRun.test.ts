@@ -3,14 +3,17 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 
-// How .ci/run summarises the output of a fake `npm test`.
+// How .ci/run summarises the output of a fake `npm run test:all`.
 
 const RUN = resolve(__dirname, "../../../../.ci/run");
 
 function ci(output: string, status: number) {
   const directory = mkdtempSync(join(tmpdir(), "ci-run-"));
   const npm = join(directory, "npm");
-  writeFileSync(npm, `#!/bin/bash\ncat <<'OUTPUT'\n${output}\nOUTPUT\nexit ${status}\n`);
+  writeFileSync(
+    npm,
+    `#!/bin/bash\n[[ $* == "run test:all" ]] || exit 9\ncat <<'OUTPUT'\n${output}\nOUTPUT\nexit ${status}\n`,
+  );
   chmodSync(npm, 0o755);
   const ran = spawnSync(RUN, [], { encoding: "utf8", env: { PATH: `${directory}:${process.env.PATH}` } });
   rmSync(directory, { recursive: true });

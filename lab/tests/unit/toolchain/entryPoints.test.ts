@@ -16,8 +16,8 @@ import { ROOT } from "../../../checkout";
 // The scripts behind `npm start` and `npm test`, in a copy of the checkout where everything that they call is a fake.
 
 /** The only real programs on the PATH. */
-const SYSTEM_TOOLS = ["bash", "cat", "dirname", "uname"];
-const OPTIONAL_TOOLS = ["jq", "zsh", "ssh-add", "pytest"];
+const SYSTEM_TOOLS = "awk bash cat dirname env mktemp nice rm rmdir sed tail tee touch uname".split(" ");
+const OPTIONAL_TOOLS = ["jq", "zsh", "ssh-add", "pytest", "python3"];
 
 let checkout: string;
 
@@ -94,18 +94,66 @@ test("outside Linux, test:unit runs, and npm test says what to run instead", () 
   expect(run("test", "--unit")).toMatchObject({ status: 0, calls: expect.stringContaining("npx jest") });
 });
 
-test("without root, npm test runs the rest and says what it left out", () => {
-  const { status, stdout, calls } = run("test");
+const WITHOUT_LAB = [
+  "setup --without-hosts",
+  "check:types",
+  "check:style",
+  "check-scripts --skip-missing",
+  "npx jest --selectProjects unit conformance --testPathIgnorePatterns tests/unit/remote/",
+  "test:python",
+  "test.sh",
+];
+
+test.each([
+  ["npm test", []],
+  ["test:all", ["--all"]],
+])("without root, %s runs the rest and says what it left out", (_, flags) => {
+  const { status, stdout, calls } = run("test", ...flags);
   expect(status).toBe(0);
-  for (const call of ["setup --without-hosts", "check:types", "npx jest", "test:python", "test.sh"])
-    expect(calls).toContain(call);
+  for (const call of WITHOUT_LAB) expect(calls).toContain(call);
   expect(calls).not.toContain("test:e2e");
-  expect(stdout).toMatch(/\nnot run: the end-to-end tests .* root: needed\. To run them: sudo npm test\n$/);
+  expect(stdout).toMatch(
+    /^not run: the end-to-end tests .* root: needed\. To run them: sudo npm run test:all$/m,
+  );
 });
 
-test("a failing part fails npm test, and the later parts still run", () => {
-  fake("bin/npm", "[[ $2 != check:types ]]");
-  expect(run("test")).toMatchObject({ status: 1, calls: expect.stringContaining("test:python") });
+describe("on a machine that can run the lab", () => {
+  beforeEach(() => fake("lab/toolchain/machine.sh"));
+
+  test("npm test sets up no lab, and ends with a summary that names the command for the lab's tests", () => {
+    fake("bin/npx", "echo 'Tests:       1 skipped, 3 passed, 4 total' >&2");
+    fake("bin/npm", "[[ $2 != test:python ]] || echo '=== 2 passed in 1s ==='");
+    const { status, stdout, calls } = run("test");
+    expect(status).toBe(0);
+    for (const call of WITHOUT_LAB) expect(calls).toContain(call);
+    expect(calls).not.toMatch(/test:e2e|^setup $/m);
+    expect(stdout).not.toContain("not run: the end-to-end tests");
+    expect(stdout).toMatch(
+      /\nPassed in \d+ min \d+ s: 5 passed, 0 failed, 1 skipped\. .*npm run test:all\n$/,
+    );
+  });
+
+  const PARTS = [
+    ["npm test", "npm test"],
+    ["end-to-end tests", "npm run test:e2e"],
+    ["sandbox tests", "npx jest --selectProjects unit -- tests/unit/remote/"],
+  ];
+
+  test.each(PARTS)("test:all runs every part, and fails with the part `%s`", (name, command) => {
+    for (const program of ["npm", "npx"]) fake(`bin/${program}`, `[[ "${program} $*" != "${command}" ]]`);
+    const { status, stdout, calls } = run("test", "--all");
+    expect([status, stdout]).toEqual([1, expect.stringContaining(`FAILED (${name}) in `)]);
+    expect(calls.split("\n")).toEqual(expect.arrayContaining(["setup ", ...PARTS.map(([, call]) => call)]));
+  });
+});
+
+test("a failing part fails npm test with its exit code and its name, and the later parts still run", () => {
+  fake("bin/npm", "[[ $2 != check:types ]] || exit 2");
+  expect(run("test")).toMatchObject({
+    status: 2,
+    stdout: expect.stringMatching(/\nFAILED \(types\) in .*\n$/),
+    calls: expect.stringContaining("test:python"),
+  });
 });
 
 test.each(["bin/npx", "bin/npm", "tests/workload/test.sh"])(

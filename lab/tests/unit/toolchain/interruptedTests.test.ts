@@ -13,7 +13,7 @@ const SCRIPTS = {
   "lab/bin/setup": "",
   "lab/toolchain/machine.sh": "",
   "lab/bin/lab": 'rmdir "$ETCD_LAB_DIR"; touch "$1"',
-  npm: `[[ $2 != test:e2e ]] || { mkdir "$ETCD_LAB_TESTS/lab"; trap 'touch ended' TERM; }; sleep 600 & touch "$2"; wait`,
+  npm: `[[ $2 != test:e2e ]] || { mkdir "$ETCD_LAB_TESTS/lab"; trap 'touch ended' TERM; }; sleep 600 & touch "\${2:-$1}"; wait`,
 };
 
 async function expectFiles(...names: string[]): Promise<void> {
@@ -22,15 +22,15 @@ async function expectFiles(...names: string[]): Promise<void> {
   expect(missing()).toEqual([]);
 }
 
-test("SIGTERM to `npm test` and to the reader of its output stops the tests and removes their labs", async () => {
+test("SIGTERM to `npm run test:all` and to the reader of its output stops the tests and removes their labs", async () => {
   for (const [name, text] of Object.entries(SCRIPTS)) {
     mkdirSync(dirname(join(checkout, name)), { recursive: true });
     writeFileSync(join(checkout, name), `#!/bin/bash\n${text}`, { mode: 0o755 });
   }
   const env = { PATH: `${checkout}:${process.env.PATH}`, TMPDIR: checkout };
-  const run = spawn("lab/bin/test", { cwd: checkout, env, detached: true });
+  const run = spawn("lab/bin/test", ["--all"], { cwd: checkout, env, detached: true });
   const ended = new Promise((resolve) => run.once("exit", resolve));
-  await expectFiles("check", "test:e2e");
+  await expectFiles("test", "test:e2e");
   run.stdout.destroy();
   run.stderr.destroy();
   process.kill(-Number(run.pid), "SIGTERM");
