@@ -49,10 +49,10 @@ async function main(): Promise<void> {
   // Built by `lab build storage`.
   const storage = join(cacheDir, "storage/fake-gcs-server");
   if (existsSync(storage)) createStorage(labDir, storage).listen(STORAGE_PORT, GATEWAY);
+  await enforceFirewall(context);
   // Start the hosts that should be running: this machine may have rebooted, or they were killed while the daemon was
   // down.
   for (const host of runningHosts(store)) await backend.start(host);
-  await enforceFirewall(context);
   await api.listen({ host: "0.0.0.0", port: API_PORT });
   const ready = join(labDir, "daemon.ready");
   writeFileSync(ready, `${process.pid}\n`);

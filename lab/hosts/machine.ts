@@ -9,7 +9,7 @@ import { createCgroups, killProcesses, removeCgroups } from "./cgroups";
 import type { Disks } from "./disks";
 import { checkInotify } from "./inotify";
 import { machineName } from "./names";
-import { inHost } from "./namespaces";
+import { inHost, nft } from "./namespaces";
 import { createHostNetwork, removeHostNetwork } from "./network";
 import { RootFs } from "./rootFs";
 import { run } from "./run";
@@ -40,8 +40,12 @@ export class Machine {
     return JSON.parse(readFileSync(file, "utf8")) as HostSpec;
   }
 
-  /** @returns the systemd-nspawn process, or undefined if the host was already running. */
-  async start(spec: HostSpec): Promise<ChildProcess | undefined> {
+  /**
+   * @param firewall the nft script with the VPC's rules. Each boot gets a new network namespace, and rules that were
+   *   added to it later would drop the connections that they have not tracked.
+   * @returns the systemd-nspawn process, or undefined if the host was already running.
+   */
+  async start(spec: HostSpec, firewall: string): Promise<ChildProcess | undefined> {
     if (this.isRunning()) return undefined;
     await killProcesses(machineName(this.name));
     checkInotify();
@@ -50,6 +54,7 @@ export class Machine {
     await this.rootFs.mount(spec);
     const disks = await Promise.all(spec.attachedDisks.map((disk) => this.bindArguments(disk)));
     await createHostNetwork(this.name, spec.ip);
+    await nft(machineName(this.name), firewall);
     const watch = installWatch(this.rootFs.root, this.labDir);
     const diskIds = spec.attachedDisks.map(({ id }) => id);
     recordEvent(this.labDir, { type: "booted", host: this.name, ip: spec.ip, disks: diskIds });

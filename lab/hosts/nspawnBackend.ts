@@ -41,6 +41,8 @@ export class NspawnBackend implements HostBackend {
   /** Operations on a host are queued, because the API's clients do not wait for each other. */
   private readonly queues = new Map<string, Promise<unknown>>();
   private readonly booting = new Set<string>();
+  /** What {@link applyFirewall} was last given, for the hosts that boot afterwards. */
+  private vpc: { rules: readonly FirewallRule[]; hosts: readonly HostSpec[] } = { rules: [], hosts: [] };
   private networkReady: Promise<void> | undefined;
 
   constructor(private readonly options: NspawnOptions) {
@@ -94,6 +96,7 @@ export class NspawnBackend implements HostBackend {
   }
 
   async applyFirewall(rules: readonly FirewallRule[], hosts: readonly HostSpec[]): Promise<void> {
+    this.vpc = { rules, hosts };
     this.networkReady ??= createLabNetwork();
     await this.networkReady;
     // Queue this call: each one replaces all addresses, so the last one must win.
@@ -103,9 +106,9 @@ export class NspawnBackend implements HostBackend {
         const applied = this.enqueue(host.name, async () => {
           const netns = machineName(host.name);
           if (!existsSync(`/run/netns/${netns}`)) return;
-          await nft(netns, renderFirewall(rules, host, hosts));
+          await nft(netns, this.firewallOf(host));
         });
-        // Do not wait for a host that is still booting. It gets the rules afterwards.
+        // Do not wait for a host that is still booting. It gets the rules before it starts.
         return this.booting.has(host.name) ? undefined : applied;
       }),
     );
@@ -114,7 +117,7 @@ export class NspawnBackend implements HostBackend {
   private async boot(host: HostSpec): Promise<void> {
     this.networkReady ??= createLabNetwork();
     await this.networkReady;
-    const init = await this.machine(host.name).start(host);
+    const init = await this.machine(host.name).start(host, this.firewallOf(host));
     // Queue the handler behind any operation that stopped the host on purpose.
     init?.once("exit", (status) =>
       this.enqueue(host.name, async () => {
@@ -125,6 +128,12 @@ export class NspawnBackend implements HostBackend {
         await this.boot(host);
       }),
     );
+  }
+
+  private firewallOf(host: HostSpec): string {
+    const { rules, hosts } = this.vpc;
+    // A host that reboots keeps the spec that it was started with, but its network tags may have changed since.
+    return renderFirewall(rules, hosts.find(({ name }) => name === host.name) ?? host, hosts);
   }
 
   private machine(name: string): Machine {

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { validateOutputs } from "../../core/contract/outputs";
 import { Cluster, SEED_IDS } from "./harness/cluster";
+import { untilWell } from "./harness/faults";
 import { Lab } from "./harness/lab";
 import { keyLines, leaks, ProcessWatch } from "./harness/secrets";
 
@@ -260,6 +261,24 @@ test("a member restarts from its own data without Pulumi", async () => {
   await lab.onHost("controller-2", "systemctl", "restart", "etcd");
   const { stdout } = await lab.must("etcdctl", "member", "list");
   expect(stdout.trim()).toBe(SEED_MEMBER_LIST);
+});
+
+test("a host that reboots itself comes back behind the VPC's firewall", async () => {
+  const bootId = () => lab.onHost("controller-2", "cat", "/proc/sys/kernel/random/boot_id");
+  const connects = async (port: number, seconds: number) => {
+    const dial = ["timeout", String(seconds), "bash", "--norc", "-c", `</dev/tcp/10.240.0.12/${port}`];
+    return !(await lab.inNetwork(dial, { reject: false })).failed;
+  };
+  const before = await bootId();
+  await lab.onHost(
+    "controller-2",
+    "sh",
+    "-c",
+    "systemctl stop etcd && systemd-run --on-active=1 --timer-property=AccuracySec=1s systemctl reboot",
+  );
+  await untilWell(lab, "controller-2");
+  expect(await bootId()).not.toBe(before);
+  expect({ ssh: await connects(22, 60), peer: await connects(2380, 2) }).toEqual({ ssh: true, peer: false });
 });
 
 describe("no private key", () => {
