@@ -63,7 +63,7 @@ config:
     description: Confirms one change that deletes data disks. The error that refuses the change prints the value to set.
   labels:
     default: {}
-    description: Labels for the VMs, disks and addresses. Quote numbers in the stack file, or 0815 becomes 815.
+    description: Labels for the VMs, disks and addresses. Keys and values have up to 63 lowercase letters, digits, `_` and `-`. Quote numbers in the stack file, or 0815 becomes 815.
   networkTags:
     default: []
     description: Extra network tags for the VMs, to select them in your own firewall rules and routes.

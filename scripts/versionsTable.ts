@@ -1,4 +1,4 @@
-import { DEFECTS, SINGLE_MEMBER_OLDEST } from "../core/etcd/defects";
+import { DEFECTS, REMAINING_DEFECTS, SINGLE_MEMBER_OLDEST } from "../core/etcd/defects";
 import { KNOWN_VERSIONS } from "../core/etcd/releases";
 import { MINORS, refuseVersion } from "../core/etcd/upgrades";
 import { parseVersion } from "../core/etcd/version";
@@ -32,7 +32,7 @@ export function renderVersions(): string {
   ].join("\n");
 }
 
-/** Renders the known defects, with the first fixed release of each minor version. */
+/** Renders the known defects, with the first fixed release of each minor version, and those that remain. */
 export function renderDefects(): string {
   const minors = Object.keys(MINORS).map(Number);
   const row = (cells: readonly string[]) => `| ${cells.join(" | ")} |`;
@@ -40,5 +40,9 @@ export function renderDefects(): string {
     row(["known defect", ...minors.map((minor) => `3.${minor}`)]),
     `|---|${"---|".repeat(minors.length)}`,
     ...DEFECTS.map(({ problem, fixedIn }) => row([problem, ...minors.map((minor) => fixedIn[minor] ?? "–")])),
+    "",
+    "The recommended releases still have these defects:",
+    "",
+    ...REMAINING_DEFECTS.map(({ problem }) => `- ${problem}`),
   ].join("\n");
 }

@@ -1,4 +1,5 @@
-import { isOlderThan, type Version } from "./version";
+import { MINORS } from "./upgrades";
+import { isOlderThan, parseVersion, type Version } from "./version";
 
 /** A known defect in some etcd releases. */
 interface Defect {
@@ -88,21 +89,40 @@ export const DEFECTS: readonly Defect[] = [
   },
 ];
 
+/** The defects that a recommended release still has. docs/operate/upgrade.md lists them. */
+export const REMAINING_DEFECTS: readonly Defect[] = DEFECTS.filter((defect) =>
+  Object.values(MINORS).some(({ recommended = "" }) => {
+    const version = parseVersion(recommended);
+    return version && hasDefect(version, defect);
+  }),
+);
+
+function hasDefect(version: Version, { fixedIn }: Defect): boolean {
+  const release = fixedIn[version.minor];
+  return release !== undefined && isOlderThan(version, release);
+}
+
+function defectsInCluster(version: Version, members: number): Defect[] {
+  return DEFECTS.filter(
+    (defect) => hasDefect(version, defect) && (!defect.singleMemberOnly || members === 1),
+  );
+}
+
 /** Returns the known defects of a release in a cluster of this size, each with the release that fixes it. */
 export function defectsOf(version: Version, members: number): string[] {
-  return DEFECTS.flatMap(({ problem, fixedIn, singleMemberOnly }) => {
-    const release = fixedIn[version.minor];
-    const isAffected = release && isOlderThan(version, release) && (!singleMemberOnly || members === 1);
-    return isAffected ? [`${problem} (fixed in ${release})`] : [];
-  });
+  return defectsInCluster(version, members).map(
+    ({ problem, fixedIn }) => `${problem} (fixed in ${fixedIn[version.minor]})`,
+  );
+}
+
+/** Whether a release has a defect that the recommended releases do not. Only then does a warning leave something to do. */
+export function needsUpgrade(version: Version, members: number): boolean {
+  return defectsInCluster(version, members).some((defect) => !REMAINING_DEFECTS.includes(defect));
 }
 
 /** Whether this release has a defect that makes defragmentation too risky to do at every start. */
 export function breaksDefrag(version: Version): boolean {
-  return DEFECTS.some((defect) => {
-    const release = defect.fixedIn[version.minor];
-    return defect.breaksDefrag && release && isOlderThan(version, release);
-  });
+  return DEFECTS.some((defect) => defect.breaksDefrag && hasDefect(version, defect));
 }
 
 /** If this release can lose a single member's writes, returns the first fixed release of the same minor version. */

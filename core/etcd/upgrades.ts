@@ -58,12 +58,19 @@ export function supportedMinorsText(): string {
 export function refuseVersion(text: string): string | undefined {
   const version = parseVersion(text);
   // The setting must not have a leading `v`, because paths and URLs add their own.
-  if (!version || formatVersion(version) !== text) return "write MAJOR.MINOR.PATCH, such as 3.4.10";
+  if (!version || formatVersion(version) !== text)
+    return `write MAJOR.MINOR.PATCH, such as ${releaseLike(text)}`;
   const minor = version.major === 3 ? MINORS[version.minor] : undefined;
   if (!minor) return `use a release of ${supportedMinorsText()}`;
   const { oldest, problem, recommended } = minor;
   if (!oldest || !isOlderThan(version, oldest)) return undefined;
   return problem ? `${problem}; use ${recommended}` : `use ${oldest} or later`;
+}
+
+/** The release to suggest for an incomplete version such as `3.6`. */
+function releaseLike(text: string): string | undefined {
+  const [, minor = "0"] = /^v?3\.(\d+)/.exec(text) ?? [];
+  return recommendedRelease(Number(minor)) ?? recommendedRelease();
 }
 
 /** Why etcd cannot go from one version to another. */

@@ -1,5 +1,6 @@
 import { DEFAULT_BACKUP_INTERVAL_MINUTES, parseBackup } from "../etcd/backup";
 import { integer, text } from "./kinds";
+import { MINUTES } from "./units";
 
 /** Backup and restore settings. */
 export const BACKUPS = {
@@ -18,6 +19,7 @@ export const BACKUPS = {
     default: DEFAULT_BACKUP_INTERVAL_MINUTES,
     description: "Minutes between two backups to backupBucket: 15, 30 or 60.",
     effect: "schedule",
+    unit: MINUTES,
     check: (minutes, report) => {
       if (![15, 30, 60].includes(minutes)) report(minutes, "use 15, 30 or 60");
     },

@@ -3,7 +3,7 @@ import { isObject } from "../json";
 import type { Settings } from ".";
 import { parseJson, type ReportProblem, type Setting, texts } from "./kinds";
 import { NOT_SHOWN } from "./problems";
-import { BYTES, parseQuantity } from "./units";
+import { BYTES, HOURS, MILLISECONDS, parseQuantity } from "./units";
 
 /** etcd flags by name, without the leading dashes. */
 export type EtcdFlags = Readonly<Record<string, string>>;
@@ -94,11 +94,23 @@ function normalized(flags: EtcdFlags): EtcdFlags {
 }
 
 function normalizedValue(name: string, value: string): string {
-  if (name === "max-request-bytes") return String(parseQuantity(value, BYTES) ?? value);
-  // Older etcd versions know the ChaCha20 suites only by their short names, which every version accepts.
-  if (name === "cipher-suites")
-    return value.replace(/\s*,\s*|\s+/g, ",").replace(/(?<=POLY1305)_SHA256/g, "");
-  return value;
+  switch (name) {
+    case "max-request-bytes":
+      return String(parseQuantity(value, BYTES) ?? value);
+    case "election-timeout":
+    case "heartbeat-interval":
+      return String(parseQuantity(value, MILLISECONDS) ?? value);
+    // etcd knows no unit longer than an hour.
+    case "auto-compaction-retention": {
+      const hours = parseQuantity(value, HOURS);
+      return hours === undefined ? value : `${hours}h`;
+    }
+    // Older etcd versions know the ChaCha20 suites only by their short names, which every version accepts.
+    case "cipher-suites":
+      return value.replace(/\s*,\s*|\s+/g, ",").replace(/(?<=POLY1305)_SHA256/g, "");
+    default:
+      return value;
+  }
 }
 
 function wholeNumber(min: number, max: number, unit: string): Validator {

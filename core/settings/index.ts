@@ -1,7 +1,7 @@
-import { defectsOf } from "../etcd/defects";
+import { defectsOf, needsUpgrade } from "../etcd/defects";
 import type { Architecture } from "../etcd/releases";
 import { recommendedRelease } from "../etcd/upgrades";
-import { isOlderThan, parseVersion } from "../etcd/version";
+import { parseVersion } from "../etcd/version";
 import { ACCESS } from "./access";
 import { BACKUPS } from "./backups";
 import type { BastionSetting } from "./bastion";
@@ -100,7 +100,7 @@ export function resolveSettings(
 function valuesOf(args: SettingsArgs, problems: Problems): SettingValues {
   const given = new Map(Object.entries(args).filter(([, value]) => value !== undefined));
   for (const name of given.keys()) {
-    if (!settingNamed(name)) problems.add(name, NOT_SHOWN, `there is no such setting; ${suggestion(name)}`);
+    if (!settingNamed(name)) problems.add(name, NOT_SHOWN, noSuchSetting(name));
   }
   const values = Object.entries(SETTINGS as Record<string, Setting>).map(([name, setting]) => {
     const value = given.has(name) ? setting.read(given.get(name)) : setting.default;
@@ -111,9 +111,12 @@ function valuesOf(args: SettingsArgs, problems: Problems): SettingValues {
   return Object.fromEntries(values) as SettingValues;
 }
 
-function suggestion(unknown: string): string {
+/** Says that a name is not a setting, and which one may have been meant. */
+export function noSuchSetting(unknown: string): string {
   const names = closestNames(unknown, SETTING_NAMES);
-  return names.length > 0 ? `did you mean ${names.join(" or ")}?` : "docs/operate/settings.md lists them all";
+  const suggestion =
+    names.length > 0 ? `did you mean ${names.join(" or ")}?` : "docs/operate/settings.md lists them all";
+  return `there is no such setting; ${suggestion}`;
 }
 
 /** Looks up a setting in the table. */
@@ -125,14 +128,13 @@ function warningsOf(settings: Settings): string[] {
   const { controllerCount, etcdVersion, quotaBackendBytes, dataDiskSizeGb } = settings;
   const warnings: string[] = [];
   const version = parseVersion(etcdVersion);
-  const [worst, ...others] = version ? defectsOf(version, controllerCount) : [];
-  if (version && worst) {
+  if (version && needsUpgrade(version, controllerCount)) {
+    const [worst, ...others] = defectsOf(version, controllerCount);
     const more = others.length > 0 ? `, and ${others.length} more in docs/operate/upgrade.md` : "";
     const to = recommendedRelease(version.minor);
-    const fix =
-      to && isOlderThan(version, to)
-        ? `Plan the upgrade to ${to}`
-        : "This program has no checksum for a fixed release yet; to use one, set etcdSha256 from its official SHA256SUMS";
+    const fix = to
+      ? `Plan the upgrade to ${to}`
+      : "This program has no checksum for a fixed release yet; to use one, set etcdSha256 from its official SHA256SUMS";
     warnings.push(`etcdVersion ${etcdVersion} has known defects: ${worst}${more}. ${fix}.`);
   }
   // Four copies must fit: the database, the two snapshots that are kept, and the one being written.

@@ -1,17 +1,7 @@
 import { parseCidr } from "../cidr";
 import { prefixed, SUBNET_CIDR } from "../etcd/topology";
 import { checkRange } from "./access";
-import {
-  choice,
-  flag,
-  integer,
-  list,
-  lowerCase,
-  type ReportProblem,
-  relativeLink,
-  text,
-  texts,
-} from "./kinds";
+import { choice, flag, integer, list, lowerCase, type ReportProblem, relativeLink, text } from "./kinds";
 import { type DiskType, MACHINE_SERIES, seriesName, seriesOf } from "./machineSeries";
 import { DISK_GB } from "./units";
 import { VM_ATTRIBUTES } from "./vmAttributes";
@@ -249,13 +239,6 @@ export const MACHINES = {
       "Confirms one change that deletes data disks. The error that refuses the change prints the value to set.",
     effect: "consent",
     pattern: [/^([0-9a-f]{16})?$/, "write the 16 hex digits that the error message printed"],
-  }),
-  labels: texts({
-    default: {},
-    description:
-      "Labels for the VMs, disks and addresses. Quote numbers in the stack file, or 0815 becomes 815.",
-    effect: "inPlace",
-    output: "late",
   }),
   ...VM_ATTRIBUTES,
   deletionProtection: flag({

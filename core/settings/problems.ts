@@ -1,3 +1,6 @@
+/** Follows the number of problems in the error's first line. The preview guard finds the message by it. */
+export const PROBLEMS_TITLE_END = "in the settings; nothing was changed:";
+
 /** Everything that is wrong with a stack's settings, found in one pass. */
 export class SettingsError extends Error {
   constructor(
@@ -5,9 +8,7 @@ export class SettingsError extends Error {
     readonly problems: readonly string[],
   ) {
     const count = problems.length === 1 ? "1 problem" : `${problems.length} problems`;
-    super(
-      `${count} in the settings; nothing was changed:\n${problems.map((line) => `  - ${line}`).join("\n")}`,
-    );
+    super(`${count} ${PROBLEMS_TITLE_END}\n${problems.map((line) => `  - ${line}`).join("\n")}`);
     this.name = "SettingsError";
   }
 }

@@ -35,6 +35,16 @@ export const HOURS = unit("write a whole number of hours, or a duration such as 
   "y year years": 365 * 24,
 });
 
+export const MINUTES = unit("write a whole number of minutes, or a duration such as 15m", {
+  "m min mins minute minutes": 1,
+  "h hour hours": 60,
+});
+
+export const MILLISECONDS = unit("write a whole number of milliseconds, or a duration such as 250ms", {
+  "ms millisecond milliseconds": 1,
+  "s sec second seconds": 1000,
+});
+
 /** Converts text such as `1.5 GiB`. Returns undefined unless the result is a whole number of the unit. */
 export function parseQuantity(text: string, { suffixes }: Unit): number | undefined {
   const [, whole, fraction = "", suffix = ""] =

@@ -1,14 +1,20 @@
 import { OS_LOGIN_USER_KEY } from "../controller/login";
 import { controllerTags } from "../etcd/topology";
-import { FINGERPRINT_KEY } from "../plan/vmShape";
+import { FINGERPRINT_KEY, STACK_LABEL } from "../plan/vmShape";
 import type { Settings } from ".";
 import { list, type ReportProblem, texts } from "./kinds";
 import { NOT_SHOWN } from "./problems";
 
 // Compute Engine's limits. The total leaves room within its 512 KB for the program's own entries.
+const MAX_LABELS = 64;
 const MAX_TAGS = 64;
 const MAX_VALUE_BYTES = 256 * 1024;
 const MAX_TOTAL_BYTES = 500 * 1024;
+
+// Compute Engine allows "international characters" in labels, without saying which. These patterns accept everything that
+// a script needs for words in lower case, so that they never refuse a label that a running cluster has.
+const LABEL_TEXT = /^[\p{Ll}\p{Lo}\p{Lm}\p{M}\p{N}_-]{0,63}$/u;
+const LABEL_KEY_START = /^\p{L}/u;
 
 /** The metadata keys that the program sets, and the other names under which the guest agent reads two of them. */
 export const RESERVED_METADATA_KEYS: readonly string[] = [
@@ -24,8 +30,16 @@ export const RESERVED_METADATA_KEYS: readonly string[] = [
   "startup-script-url",
 ];
 
-/** What an organization's own firewall rules, routes and agents look for on a VM. */
+/** What an organization's own billing reports, firewall rules, routes and agents look for on a VM. */
 export const VM_ATTRIBUTES = {
+  labels: texts({
+    default: {},
+    description:
+      "Labels for the VMs, disks and addresses. Keys and values have up to 63 lowercase letters, digits, `_` and `-`. Quote numbers in the stack file, or 0815 becomes 815.",
+    effect: "inPlace",
+    output: "late",
+    check: checkLabels,
+  }),
   networkTags: list("string", {
     default: [],
     description: "Extra network tags for the VMs, to select them in your own firewall rules and routes.",
@@ -42,6 +56,18 @@ export const VM_ATTRIBUTES = {
     check: checkMetadata,
   }),
 };
+
+function checkLabels(labels: Readonly<Record<string, string>>, report: ReportProblem): void {
+  const allowed = "up to 63 lowercase letters, digits, `_` and `-`";
+  for (const [key, value] of Object.entries(labels)) {
+    if (!LABEL_KEY_START.test(key) || !LABEL_TEXT.test(key))
+      report(key, `write keys of ${allowed}, starting with a letter`);
+    if (!LABEL_TEXT.test(value)) report(value, `write ${allowed}`, key);
+  }
+  const keys = Object.keys(labels);
+  if (new Set([...keys, STACK_LABEL]).size > MAX_LABELS)
+    report(keys, `use at most ${MAX_LABELS - 1} labels, because the program adds one of its own`);
+}
 
 function checkTags(tags: readonly string[], report: ReportProblem, all: Settings): void {
   const own = controllerTags(all.namePrefix);

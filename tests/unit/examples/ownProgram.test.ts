@@ -28,5 +28,5 @@ test("the example creates a cluster from its own settings, and exports what its 
     "replacedCertificateExpiry",
     "externalAddresses",
   ]);
-  expect(graph.warnings).toEqual([expect.stringContaining("no checksum for a fixed release yet")]);
+  expect(graph.warnings).toEqual([]);
 });

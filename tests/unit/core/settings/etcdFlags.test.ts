@@ -42,7 +42,7 @@ test.each([
   [{ "snapshot-count": "" }, 'snapshot-count: got ""'],
   [{ "election-timeout": "50000", "heartbeat-interval": "500" }, "milliseconds from 1000 to 5000"],
   [{ "heartbeat-interval": "250" }, "set etcdFlags.election-timeout to 1250 or more"],
-  [{ "auto-compaction-retention": "1d" }, "write a duration such as 30m or 8h"],
+  [{ "auto-compaction-retention": "daily" }, "write a duration such as 30m or 8h"],
   [{ "tls-min-version": "1.3" }, "use one of TLS1.2, TLS1.3"],
   [{ "cipher-suites": `${ECDSA},TLS_AES_128_GCM_SHA256` }, '"TLS_AES_128_GCM_SHA256" is not supported'],
   [{ "cipher-suites": RSA }, `add ${ECDSA}: HTTP/2 requires it for ECDSA certificates`],

@@ -1,5 +1,7 @@
 import { defectsOf } from "../../../../core/etcd/defects";
-import { parseVersion, type Version } from "../../../../core/etcd/version";
+import { KNOWN_VERSIONS } from "../../../../core/etcd/releases";
+import { refuseVersion } from "../../../../core/etcd/upgrades";
+import { isOlderThan, parseVersion, type Version } from "../../../../core/etcd/version";
 import { parseSettings } from "./parsed";
 
 const warningsAt = (etcdVersion: string, controllerCount = "3") =>
@@ -66,13 +68,13 @@ test.each([
   ]);
 });
 
-test.each([
-  ["3.5.33", "3.5.37"],
-  ["3.6.14", "3.6.18"],
-])("the recommended release %s gets a warning that says how to use %s", (version, fix) => {
-  expect(warningsAt(version)).toEqual([
-    expect.stringContaining(`(fixed in ${fix}), and 1 more in docs/operate/upgrade.md. ${NO_CHECKSUM}.`),
-  ]);
+test("every supported release that is older than the recommended one gets a warning", () => {
+  const older = KNOWN_VERSIONS.filter((text) => {
+    const version = parseVersion(text) as Version;
+    return !refuseVersion(text) && isOlderThan(version, version.minor < 6 ? "3.5.33" : "3.6.14");
+  });
+  expect(older).toContain("3.6.13");
+  expect(older.filter((version) => warningsAt(version).length === 0)).toEqual([]);
 });
 
 test.each([
@@ -86,10 +88,13 @@ test.each([
   );
 });
 
-test.each(["3.5.37", "3.5.38", "3.6.18", "3.7.5"])("%s gets no warning", (version) => {
-  expect(warningsAt(version)).toEqual([]);
-  expect(warningsAt(version, "1")).toEqual([]);
-});
+test.each(["3.5.33", "3.5.34", "3.5.37", "3.6.14", "3.6.18", "3.7.1", "3.7.5"])(
+  "%s gets no warning",
+  (version) => {
+    expect(warningsAt(version)).toEqual([]);
+    expect(warningsAt(version, "1")).toEqual([]);
+  },
+);
 
 test.each([
   ["2147483648", "10", false],
