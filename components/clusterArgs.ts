@@ -79,7 +79,10 @@ type Values = Readonly<Record<string, unknown>>;
  */
 export function splitArgs(args: EtcdClusterArgs): SplitArgs {
   const entries = Object.entries(args);
-  const outputs = Object.fromEntries(entries.filter(([, value]) => containsOutput(value)));
+  // An unknown name stays with the plain values, whose validation suggests the right one.
+  const outputs = Object.fromEntries(
+    entries.filter(([name, value]) => settingNamed(name) && containsOutput(value)),
+  );
   const plain: SettingsArgs = Object.fromEntries(entries.filter(([name]) => !(name in outputs)));
   requireOutputsAllowed(outputs);
   const names = Object.keys(outputs);

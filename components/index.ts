@@ -8,4 +8,4 @@ export { renderNodeBundle } from "../core/controller/nodeBundle";
 export { shellCommand } from "../core/controller/shell";
 export { EtcdCluster, type EtcdClusterArgs, type EtcdClusterOutputs } from "./etcdCluster";
 export { type EtcdStack, readEtcdStack } from "./etcdStack";
-export { stackSettings } from "./stackSettings";
+export { type StackSettingsOptions, stackSettings } from "./stackSettings";

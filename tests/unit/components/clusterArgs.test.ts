@@ -162,3 +162,10 @@ describe("in a preview, with a resource that does not exist yet", () => {
     expect(error).toContain("image: its value is unknown");
   });
 });
+
+test("a misspelled argument that is a secret gets a suggestion, and no advice to pass a plain value", () => {
+  const args = { caPrivateKey: pulumi.secret("key") } as EtcdClusterArgs;
+  expect(() => new EtcdCluster("etcd", args)).toThrow(
+    "there is no such setting; did you mean caPrivateKeys?",
+  );
+});

@@ -6,11 +6,16 @@ let project = "";
 jest.mock("@pulumi/pulumi/metadata", () => ({ getProject: () => project, getStack: () => "dev" }));
 
 /** Returns the error that this project reports for the stack's configuration, if there is one. */
-function refusalOf(name: string, config: Record<string, string>, secrets: string[] = []): string {
+function refusalOf(
+  name: string,
+  config: Record<string, string>,
+  secrets: string[] = [],
+  ownKeys: string[] = [],
+): string {
   project = name;
   setAllConfig(config, secrets);
   try {
-    stackSettings();
+    stackSettings({ ownKeys });
     return "";
   } catch (error) {
     return (error as Error).message;
@@ -87,4 +92,40 @@ test("a CA's private key is only accepted as a secret", () => {
   expect(refusalOf("etcd-on-gce", config, [key])).toBe("");
   expect(refusalOf("etcd-on-gce", config)).toMatch(/^caPrivateKeys is not encrypted/);
   expect(refusalOf("etcd-on-gce", { [key]: "{}" })).toBe("");
+});
+
+describe("a program's own keys", () => {
+  const config = { "app:controllerCount": "5", "app:domain": "example.com", "app:dbPassword": "hunter2" };
+  const secrets = ["app:dbPassword"];
+
+  test("are not passed to the cluster, whether they are declared with the namespace or without", () => {
+    project = "app";
+    setAllConfig(config, secrets);
+    expect(stackSettings({ ownKeys: ["domain", "app:dbPassword", "notSet"] })).toEqual({
+      controllerCount: 5,
+    });
+  });
+
+  test("do not hide a misspelled setting", () => {
+    expect(refusalOf("app", { ...config, "app:zoned": "a" }, secrets, ["domain", "dbPassword"])).toBe(
+      "1 problem in the settings; nothing was changed:\n" +
+        "  - zoned: got a value; there is no such setting; did you mean zones? " +
+        '(if this key is your program\'s own, declare it: stackSettings({ ownKeys: ["zoned"] }))',
+    );
+  });
+
+  test.each(["app:dbPassword", "app:caPrivateKey", "etcd-on-gce:dbPassword"])(
+    "the undeclared secret %s is refused without advice to expose it",
+    (key) => {
+      const refusal = refusalOf("app", { [key]: "hunter2" }, [key]);
+      expect(refusal).toContain(`ownKeys: ["${key.split(":")[1]}"]`);
+      expect(refusal).not.toMatch(/without --secret|hunter2/);
+    },
+  );
+
+  test("cannot be one of the cluster's settings, which would silently fall back to its default", () => {
+    expect(refusalOf("app", { "app:image": "hunter2" }, ["app:image"], ["image"])).toMatch(
+      /^1 problem.*\n {2}- ownKeys: got "image"; the cluster has a setting with this name/,
+    );
+  });
 });
