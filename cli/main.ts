@@ -15,6 +15,7 @@ import { selftest } from "./commands/selftest";
 import { ssh } from "./commands/ssh";
 import { status } from "./commands/status";
 import { verify } from "./commands/verify";
+import { packageVersion } from "./ownPackage";
 import { err } from "./terminal";
 
 /** Every command, in the order in which the help lists them. */
@@ -63,6 +64,7 @@ function overview(): Command {
   const program = new Command(TOOL)
     .usage("COMMAND [options]")
     .description("Operates an etcd cluster that Pulumi runs on Google Compute Engine.")
+    .version(packageVersion(), "-V, --version", "show the version")
     .helpCommand("help [command]", "show a command's options")
     .helpOption("-h, --help", "show this help")
     .addHelpText("after", `\nExample:\n  ${toolCommand("verify", { stack: "dev" })}`)

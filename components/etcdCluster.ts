@@ -14,6 +14,7 @@ import { ownAccountId } from "../core/plan/vmShape";
 import type { Settings } from "../core/settings";
 import { type EtcdClusterArgs, type SettingInputs, splitArgs } from "./clusterArgs";
 import { type ArgsWithLastRun, settingsIn } from "./compatibility";
+import { requireNodeVersion } from "./engine/nodeVersion";
 import { requirePulumiPackages } from "./engine/pulumiVersions";
 import { dependenciesExist, readableSubnet, warnAboutOptions } from "./engine/resourceOptions";
 import { waitingFor } from "./engine/turn";
@@ -84,6 +85,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
     args: EtcdClusterArgs | ArgsWithLastRun = {},
     opts?: pulumi.ComponentResourceOptions,
   ) {
+    requireNodeVersion();
     requirePulumiPackages();
     const { settings, warnings, inputs, late, resolved, sources } = splitArgs(settingsIn(args));
     declareCluster(name, settings.namePrefix);

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import execa from "execa";
 import { COMMANDS, main } from "../../../cli/main";
 import { confirm } from "../../../cli/terminal";
+import { version } from "../../../package.json";
 import { ROOT } from "../repository";
 
 // The only `pulumi` on the PATH leaves a file behind, prints its arguments and fails.
@@ -42,6 +43,10 @@ test("every file in cli/commands is a listed command, which the lab relies on", 
 test.each(["help", "--help", "-h"])("%s lists the commands", async (word) => {
   const { exitCode, stdout } = await run(word);
   expect([exitCode, NAMES.filter((name) => !stdout.includes(`\n  ${name} `))]).toEqual([0, []]);
+});
+
+test.each(["--version", "-V"])("%s prints the package's version", async (flag) => {
+  expect(await run(flag)).toEqual({ exitCode: 0, stdout: `${version}\n`, stderr: "", ranPulumi: false });
 });
 
 describe.each(COMMANDS)("$name", ({ name }) => {

@@ -1,0 +1,14 @@
+import { EtcdCluster } from "../../../../components";
+import { engines } from "../../../../package.json";
+
+const { node } = process.versions;
+afterEach(() => {
+  Object.defineProperty(process.versions, "node", { value: node });
+});
+
+test("the cluster refuses a Node.js that is older than package.json allows", () => {
+  Object.defineProperty(process.versions, "node", { value: "18.20.8" });
+  expect(() => new EtcdCluster("etcd")).toThrow(
+    `needs Node.js ${engines.node.replace(">=", "")} or later, but this is 18.20.8`,
+  );
+});
