@@ -10,7 +10,7 @@ import ssl
 from pathlib import Path
 from typing import Optional
 
-from cluster.blockers import Blockers
+from cluster.blockers import Blockers, self_is_healthy
 from cluster.etcd import accepts_tcp, ask_all, client_error
 from errors import Refusal
 from host import clock
@@ -44,8 +44,26 @@ def ca_changes() -> bool:
 
 
 def certificate_blockers(declared: Declared) -> Blockers:
-    reasons = ask_all(certificate_blocker_at, declared.endpoints) if ca_changes() else {}
-    return (reason for reason in reasons.values() if reason)
+    if not ca_changes():
+        return
+    endpoints = declared.endpoints
+    if not self_is_healthy():
+        # The installed certificates may be what has broken this member, so a rollback cannot wait for its answer.
+        yield from installed_certificate_blockers(declared.name)
+        endpoints = declared.others
+    yield from filter(None, ask_all(certificate_blocker_at, endpoints).values())
+
+
+def installed_certificate_blockers(name: str) -> Blockers:
+    """Checks this member's files instead of its process. In a cluster of one, nothing else prevents a skipped step."""
+    if not trusts(DECLARED_PKI, certificate_of=CURRENT_PKI):
+        yield missing_ca_refusal(name)
+    elif not trusts(CURRENT_PKI, certificate_of=DECLARED_PKI):
+        yield untrusted_ca_refusal(name, "it is not in the installed ca.pem")
+
+
+def trusts(pki: Path, certificate_of: Path) -> bool:
+    return is_issued_by((pki / "ca.pem").read_text(), (certificate_of / "kubernetes.pem").read_text())
 
 
 def certificate_blocker_at(endpoint: str) -> Optional[Refusal]:
@@ -56,11 +74,7 @@ def certificate_blocker_at(endpoint: str) -> Optional[Refusal]:
     if served and not error:
         return None
     if served and not client_error(endpoint, CURRENT_PKI):
-        return Refusal(
-            "CA_NOT_TRUSTED",
-            f"{endpoint} does not trust the CA that signs the new certificate (etcdctl says: {error})",
-            "revert caActive, add the new CA to caTrusted, run 'pulumi up', and then set caActive. If you have done that, etcd cannot use this CA: docs/operate/certificates.md",
-        )
+        return untrusted_ca_refusal(endpoint, f"etcdctl says: {error}")
     return Refusal(
         "MEMBER_UNHEALTHY",
         f"{endpoint} does not answer, so it is unknown which CAs it trusts",
@@ -68,20 +82,28 @@ def certificate_blocker_at(endpoint: str) -> Optional[Refusal]:
     )
 
 
-def missing_ca_refusal(endpoint: str) -> Refusal:
+def untrusted_ca_refusal(member: str, evidence: str) -> Refusal:
+    return Refusal(
+        "CA_NOT_TRUSTED",
+        f"{member} does not trust the CA that signs the new certificate ({evidence})",
+        "revert caActive, add the new CA to caTrusted, run 'pulumi up', and then set caActive. If you have done that, etcd cannot use this CA: docs/operate/certificates.md",
+    )
+
+
+def missing_ca_refusal(member: str) -> Refusal:
     """
     In a rotation, this member already trusts the CA that signs its new certificate. If it does not, the CA was swapped
     in one step. The plan refuses settings that do that, so Pulumi has lost the CA's key and generated another.
     """
-    if is_issued_by((CURRENT_PKI / "ca.pem").read_text(), (DECLARED_PKI / "kubernetes.pem").read_text()):
+    if trusts(CURRENT_PKI, certificate_of=DECLARED_PKI):
         return Refusal(
             "CA_STILL_USED",
-            f"{endpoint} still uses a certificate from the CA that is being removed from caTrusted",
+            f"{member} still uses a certificate from the CA that is being removed from caTrusted",
             "put that CA back into caTrusted until every member has a certificate signed by caActive",
         )
     return Refusal(
         "CA_STILL_USED",
-        f"the CA that signed the certificate of {endpoint} is gone from the stack, and the members do not trust the new one",
+        f"the CA that signed the certificate of {member} is gone from the stack, and the members do not trust the new one",
         "Go back to an older state that has the CA, or move to the new CA with 'restore controller-N': docs/operate/certificates.md#if-the-ca-is-lost",
     )
 

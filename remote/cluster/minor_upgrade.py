@@ -12,6 +12,7 @@ from cluster.downgrade import start_downgrade
 from cluster.etcd import LOCAL, Member, delete_key, is_healthy, put_key, running_version
 from cluster.exit_reasons import marked_as_removed
 from cluster.snapshot import disk_space_blockers, save_snapshot
+from cluster.undo_upgrade import last_healthy_version
 from cluster.versions import cannot_read_old_log, minor_of, series_of
 from errors import Refusal
 from host import clock
@@ -28,7 +29,13 @@ WATCH_S = 20
 
 
 def changes_minor(declared: Declared) -> bool:
-    return raises_minor(declared) or lowers_minor(declared)
+    """True if the restart needs the steps in this file."""
+    return lowers_minor(declared) or (raises_minor(declared) and not reverts_failed_downgrade(declared))
+
+
+def reverts_failed_downgrade(declared: Declared) -> bool:
+    """The member has not become healthy on the older version, and returns to the one that last served its data."""
+    return series_of(last_healthy_version()) == series_of(declared.version) and not self_is_healthy()
 
 
 def prepare_minor(declared: Declared) -> list[str]:

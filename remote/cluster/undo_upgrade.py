@@ -6,7 +6,7 @@ from cluster.blockers import not_healthy, self_is_healthy
 from cluster.etcd import members
 from cluster.exit_reasons import marked_as_removed
 from cluster.snapshot import new_archive
-from cluster.versions import minor_of
+from cluster.versions import minor_of, series_of
 from host.config import apply_declared, linked_version, start_declared
 from host.files import put_file, sync
 from host.log import log, log_output
@@ -26,7 +26,15 @@ def has_to_undo_upgrade(declared: Declared) -> bool:
         return False
     # The last cluster version that this member logged is the oldest version that can read its data.
     cluster = re.search(r'cluster version.*"(?:cluster-version|to)":"([0-9.]+)"', journal("--reverse"))
-    return cluster is not None and minor_of(cluster[1]) <= wanted
+    if cluster:
+        return minor_of(cluster[1]) <= wanted
+    # The newer release has failed before it logged one. `converge` asks the other members instead, if there are any.
+    return not declared.others and series_of(last_healthy_version()) == series_of(declared.version)
+
+
+def last_healthy_version() -> str:
+    """Returns an empty string if the data disk has no record of it."""
+    return MEMBER_WAS_HERE.read_text().strip() if MEMBER_WAS_HERE.exists() else ""
 
 
 def upgrade_broke_a_member(declared: Declared) -> bool:

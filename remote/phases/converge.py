@@ -61,8 +61,9 @@ def bring_up_to_date(declared: Declared) -> None:
     if is_down() or not was_started_with(declared.version):
         watched = restart_member(declared)
     else:
-        wait_for_self(declared)
-    hot_reload(declared)
+        hot_reload(declared)
+    if not wait_until(30, "both ports serve the declared certificate", lambda: serves_declared_leaf(declared)):
+        raise Refusal("CERTIFICATE_NOT_SERVED", "the listeners do not serve the declared certificate")
     watch(declared, watched)
     log("the member is up to date")
 
@@ -130,11 +131,10 @@ def unreadable_data(declared: Declared) -> Refusal:
 def hot_reload(declared: Declared) -> None:
     """
     Applies what needs no restart: the certificate, which etcd reads at every handshake, and files that it reads only at
-    startup.
+    startup. The health check comes afterwards, because either the old files or the new ones may break the member.
     """
     apply_declared(declared)
-    if not wait_until(30, "both ports serve the declared certificate", lambda: serves_declared_leaf(declared)):
-        raise Refusal("CERTIFICATE_NOT_SERVED", "the listeners do not serve the declared certificate")
+    wait_for_self(declared)
 
 
 def wait_for_quorum(declared: Declared) -> None:

@@ -2,6 +2,7 @@
 
 from backups.first_backup import make_first_backup
 from cluster.blockers import agreed_or_refuse, not_healthy, reachable, refuse_persistent_alarm
+from cluster.downgrade import end_unwanted_downgrade
 from cluster.etcd import LOCAL, Member, ask_all, members, move_leader, running_version, status
 from cluster.join import remove_member
 from cluster.quota import DatabaseFull, clear_nospace_alarm
@@ -21,6 +22,8 @@ def membership(declared: Declared) -> None:
             fix = "bring them back, or have them rejoin by running 'pulumi up --replace' on their converge commands (docs/operate/replace-member.md)"
             raise Refusal("MEMBER_UNHEALTHY", f"not healthy: {unhealthy_as_seen_here(declared)}", fix)
     refuse_other_versions(declared)
+    # `converge` could not cancel a failed downgrade if no member was running at the time.
+    end_unwanted_downgrade(declared)
     try:
         clear_nospace_alarm(declared)
     except DatabaseFull as full:

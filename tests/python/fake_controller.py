@@ -161,6 +161,8 @@ class Controller:
         self.boot_disk_use, self.data_disk_use = " 15%    6%", "  1%    1%"
         # What systemd has logged about its units, as the fields of journal entries.
         self.systemd_journal = []
+        # etcd's journal has no times, so this marks the only one that is asked for: when its release was linked.
+        self.lines_before_release = 0
         self.blkid, self.disk_is_blank, self.disk_gib = (2, ""), True, 20
         # A broken unit fails to start, and a skipped one has a condition that is not met.
         self.active_units, self.broken_units, self.skipped_units = set(), set(), set()
@@ -295,6 +297,8 @@ class Controller:
         started_with = config.fingerprint(paths.BIN / "etcd", paths.UNIT, env, paths.ETC / "ca.pem")
         self.write("/run/etcd-node/started-with", started_with)
         self.write(f"/proc/{PID}/environ", env.replace("\n", "\0"))
+        if self.etcd.version != self.linked_version():
+            self.lines_before_release = len(self.etcd.journal)
         self.etcd.version, self.etcd.trusted = self.linked_version(), self.read("/etc/etcd/ca.pem")
         self.etcd.certificate = lambda: (self.root / "etc/etcd/kubernetes.pem").read_text()
 

@@ -224,6 +224,9 @@ class Programs:
         if "--output=json" in argv:
             return self.matching_entries(argv)
         lines = self.etcd.journal if value_after("--unit", argv) == "etcd" else self.node.backup_journal
+        if "--since" in argv:
+            assert value_after("--since", argv) == f"@{int((paths.BIN / 'etcd').lstat().st_mtime)}"
+            lines = lines[self.node.lines_before_release :]
         lines = lines[-int(value_after("--lines", argv)) :] if "--lines" in argv else lines
         return "".join(f"{line}\n" for line in (lines[::-1] if "--reverse" in argv else lines))
 

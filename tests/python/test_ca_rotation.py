@@ -103,7 +103,26 @@ class TestRefused:
     def test_any_change_while_the_members_answer_no_client(self, node, cluster):
         cluster.refuse("endpoint health")
         cluster.refuse("member list")
-        take(node, BOTH).blocked_by(*on("MEMBER_UNHEALTHY"))
+        take(node, BOTH).blocked_by(*on("MEMBER_UNHEALTHY", 1, 2))
+
+
+class TestOnAMemberThatIsDown:
+    """test_rollback.py shows that it can take a step. It still cannot take an unsafe one."""
+
+    @pytest.mark.parametrize("step, code", [(NEW, "CA_STILL_USED"), (SIGNED, "CA_NOT_TRUSTED")])
+    def test_no_step_is_skipped_even_without_another_member_to_object(self, at, step, code):
+        node = at(OLD, size=1)
+        node.bootstrap(certificates(step)).ok()
+        node.etcd.crash_loop()
+        node.converge().blocked_by((code, node.name))
+
+    def test_every_other_member_has_to_answer_and_to_accept_the_step(self, at):
+        node = at(BOTH)
+        node.bootstrap(certificates(OLD)).ok()
+        node.etcd.crash_loop()
+        node.cluster[1].use(certificates(SIGNED))
+        node.cluster[2].stop()
+        node.converge().blocked_by(*on("CA_STILL_USED", 1), *on("MEMBER_UNHEALTHY", 2))
 
 
 class TestInterrupted:
