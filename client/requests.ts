@@ -1,4 +1,7 @@
 import { z } from "zod";
+import { RESTORE_REQUESTS, RestoreState } from "./restoreRequests";
+
+export type { BackupCheck, RestoreState } from "./restoreRequests";
 
 // Every text in an answer is shortened and sanitised before these schemas see it.
 
@@ -19,36 +22,6 @@ const Verdict = z.object({
   warning: z.string(),
 });
 export type Verdict = z.infer<typeof Verdict>;
-
-/** What a data disk records about restores. remote/backups/restore_records.py explains each part. */
-const RestoreState = z.object({
-  /** A restore that has not finished. The fields after `source` have values only if the `restore` command has recorded them. */
-  inProgress: z
-    .object({
-      backup: z.string(),
-      source: z.string(),
-      beganMs: z.number().int().positive().max(1e15).nullable(),
-      configKey: z.string().nullable(),
-      grant: z.boolean().nullable(),
-      bucketProject: z.string().nullish(),
-      ignoreSurvivors: z.boolean().nullish(),
-    })
-    .nullable(),
-  /** The backup that has replaced its data, if etcd has not started on that yet. */
-  unstarted: z.string(),
-  /** The backups that its cluster has started on, oldest first. */
-  history: z.array(z.string()),
-});
-export type RestoreState = z.infer<typeof RestoreState>;
-
-const Backup = z.object({ backup: z.string(), sizeBytes: z.number() });
-
-/** What a controller has found in a backup that it could restore, or else why it could not try. */
-const BackupCheck = z.object({
-  found: z.object({ revision: z.number(), sizeBytes: z.number(), keys: z.number() }).nullable(),
-  skipped: z.string(),
-});
-export type BackupCheck = z.infer<typeof BackupCheck>;
 
 /** What remote/requests/status.py reports. Null means that the controller could not find out. */
 const MemberStatus = z.object({
@@ -163,36 +136,7 @@ export const REQUESTS = {
   },
   "may-restore": { limitS: 120, input: Nothing, answer: Verdict },
   "stored-revision": { limitS: 660, input: Nothing, answer: z.object({ revision: Count }) },
-  "restore-state": { limitS: 120, input: Nothing, answer: RestoreState },
-  "test-restore": { limitS: 3600, input: Backup, answer: BackupCheck },
-  "check-room": { limitS: 120, input: Backup, answer: z.object({ sizeBytes: z.number() }) },
-  "prepare-restore": {
-    limitS: 3600,
-    input: Backup.extend({ version: z.string(), quotaBytes: z.number(), revision: z.string() }),
-    answer: BackupCheck,
-  },
-  "begin-restore": {
-    limitS: 240,
-    input: z.object({
-      backup: z.string(),
-      source: z.string(),
-      beganMs: z.number(),
-      configKey: z.string(),
-      grant: z.boolean(),
-      bucketProject: z.string(),
-      ignoreSurvivors: z.boolean(),
-      silent: z.array(z.string()),
-    }),
-    answer: Nothing,
-  },
-  "disable-etcd": { limitS: 720, input: Nothing, answer: Nothing },
-  "check-access": {
-    limitS: 180,
-    input: Nothing,
-    answer: z.object({ failure: z.string(), hasAuthentication: z.boolean().nullable() }),
-  },
-  "abort-restore": { limitS: 720, input: Nothing, answer: z.object({ isStarted: z.boolean() }) },
-  "end-restore": { limitS: 240, input: Nothing, answer: Nothing },
+  ...RESTORE_REQUESTS,
 
   // Defragmentation.
   compact: { limitS: 660, input: Nothing, answer: Nothing },

@@ -1,8 +1,9 @@
+import type { Target } from "../../core/toolCommand";
 import { defineCommand, formatOption, withRouteOptions } from "../command";
 import { gatherEvidence, googleFor } from "../health/gatherEvidence";
 import { controllersIn } from "../members/stackController";
 import { requireControllers } from "../members/survey";
-import { openStack } from "../stack";
+import { configValue, openStack } from "../stack";
 import { renderStatus } from "../status/render";
 import { statusReport } from "../status/report";
 import { printReport, withProgress } from "../terminal";
@@ -25,10 +26,21 @@ Exit code: 0 if all members are healthy and the cluster accepts writes, 1 if not
     const controllers = requireControllers(controllersIn(state, options));
     const evidence = await withProgress(
       "Asking the controllers",
-      gatherEvidence(options, state, controllers, googleFor(state)),
+      gatherEvidence(options, state, controllers, googleFor(state), configuredBackup(options)),
     );
     const report = statusReport(evidence);
     printReport(options.format, report, () => renderStatus(report, evidence.now, options.wide));
     return report.isHealthy ? 0 : 1;
   },
 });
+
+/** The stack file's `restoreFrom`. A file that cannot be read must not hide the cluster's health during an incident. */
+function configuredBackup(target: Target): string {
+  // With several clusters in one stack, the setting may be another cluster's.
+  if (target.cluster) return "";
+  try {
+    return configValue(target, "restoreFrom");
+  } catch {
+    return "";
+  }
+}

@@ -1,6 +1,7 @@
 import type { Route, Target } from "../../core/toolCommand";
 import type { StoredBackup } from "../backups/storage";
 import type { Surveyed } from "../members/survey";
+import type { RestoreProgress } from "../restore/stage";
 
 /** What Google Cloud says about a controller. */
 export interface Machine {
@@ -33,6 +34,7 @@ export interface Evidence {
   readonly recordedExpiry: Readonly<Record<string, string>>;
   /** The phases that the last `pulumi up` did not complete. */
   readonly pendingPhases: readonly string[];
+  readonly restore: RestoreProgress;
   /** What could not be checked, each with the reason. */
   readonly unchecked: Readonly<Record<string, string>>;
 }

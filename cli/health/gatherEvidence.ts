@@ -5,6 +5,8 @@ import { BucketNotFound, gcloudStorage, type Storage } from "../backups/storage"
 import { type ClusterState, clusterIn } from "../clusterState";
 import type { StackController } from "../members/stackController";
 import { reached, type Surveyed, survey } from "../members/survey";
+import { restoreProgress } from "../restore/stage";
+import { stateRecordsIn } from "../restore/stateRecords";
 import { computeApi, type ReadResource } from "../verify/computeApi";
 import { type Bucket, checkOf, type Evidence, type Machine } from "./evidence";
 import { pendingPhases } from "./pendingPhases";
@@ -24,12 +26,17 @@ export function googleFor(state: readonly StateResource[]): Google {
   return { read: computeApi(state), storage: gcloudStorage };
 }
 
-/** Asks the controllers, the bucket and Compute Engine. Changes nothing, and never rejects. */
+/**
+ * Asks the controllers, the bucket and Compute Engine. Changes nothing, and never rejects.
+ *
+ * @param restoreFrom that setting in this checkout's stack file.
+ */
 export async function gatherEvidence(
   target: Evidence["target"],
   state: readonly StateResource[],
   controllers: readonly StackController[],
   google: Google,
+  restoreFrom = "",
 ): Promise<Evidence> {
   const cluster = clusterIn(state);
   const unchecked: Record<string, string> = {};
@@ -64,6 +71,7 @@ export async function gatherEvidence(
     },
     recordedExpiry: record(cluster.outputs.certificateExpiry) as Record<string, string>,
     pendingPhases: pendingPhases(cluster),
+    restore: restoreProgress({ members, facts: stateRecordsIn(state), configured: restoreFrom }),
     unchecked: { ...unchecked, ...unreadFacts(members) },
   };
 }

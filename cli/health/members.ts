@@ -42,7 +42,7 @@ function diagnose(member: Surveyed, evidence: Evidence): Diagnosis | undefined {
 function diagnoseEtcd({ controller: { name }, status }: Reached, evidence: Evidence): Diagnosis | undefined {
   const { target } = evidence;
   const readLog = toolCommand(`ssh ${name} sudo journalctl -u etcd -n 100 --no-pager`, target);
-  if (status.restore.inProgress && hasQuorum(evidence) === false) return undefined;
+  if (evidence.restore.marker && hasQuorum(evidence) === false) return undefined;
   if (status.hasData === false) return isNeverStarted(evidence) ? undefined : withoutData(name, evidence);
   // A member that cannot reach a majority is only at fault if a majority is running.
   const running = reached(evidence.members).filter((other) => other.status.state !== "stopped");

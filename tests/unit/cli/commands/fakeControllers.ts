@@ -29,7 +29,7 @@ export const HEALTHY: MemberStatus = {
   rebootReasons: [],
   isRebooting: false,
   hasData: true,
-  restore: { inProgress: null, unstarted: "", history: [] },
+  restore: { inProgress: null, unstarted: "", history: [], fingerprint: "" },
 };
 
 export type FakeMember = Partial<MemberStatus> | "lost" | ControllerError;

@@ -1,6 +1,8 @@
 import type { Evidence, Machine } from "../../../../cli/health/evidence";
 import type { StackController } from "../../../../cli/members/stackController";
 import type { Surveyed } from "../../../../cli/members/survey";
+import { restoreProgress } from "../../../../cli/restore/stage";
+import { stateRecordsIn } from "../../../../cli/restore/stateRecords";
 import { ControllerError } from "../../../../client/errors";
 import { backupName, backupTime } from "../../../../core/etcd/backup";
 import { type FakeMember, fakeControllers, HEALTHY } from "../commands/fakeControllers";
@@ -62,6 +64,7 @@ export function evidenceOf(situation: Situation = {}): Evidence {
     },
     recordedExpiry: situation.recordedExpiry ?? {},
     pendingPhases: situation.pendingPhases ?? [],
+    restore: restoreProgress({ members: surveyed, facts: stateRecordsIn([]), configured: "" }),
     unchecked: situation.unchecked ?? {},
   };
 }

@@ -331,7 +331,7 @@ describe("a restore in progress", () => {
     configKey: "restoreFrom",
     grant: true,
   };
-  const restore = { inProgress, unstarted: "", history: [] };
+  const restore = { inProgress, unstarted: "", history: [], fingerprint: "" };
 
   test("explains the stopped members, and the next command continues it", () => {
     const { ids, text, next } = judged({ members: Array(3).fill({ ...STOPPED, restore }) });

@@ -1,0 +1,69 @@
+import { z } from "zod";
+
+const Nothing = z.object({});
+
+/** What a data disk records about restores. remote/backups/restore_records.py explains each part. */
+export const RestoreState = z.object({
+  /** A restore that has not finished. The fields after `source` have values only if the `restore` command has recorded them. */
+  inProgress: z
+    .object({
+      backup: z.string(),
+      source: z.string(),
+      beganMs: z.number().int().positive().max(1e15).nullable(),
+      configKey: z.string().nullable(),
+      grant: z.boolean().nullable(),
+      bucketProject: z.string().nullish(),
+      ignoreSurvivors: z.boolean().nullish(),
+    })
+    .nullable(),
+  /** The backup that has replaced its data, if etcd has not started on that yet. */
+  unstarted: z.string(),
+  /** The backups that its cluster has started on, oldest first. */
+  history: z.array(z.string()),
+  /** Changes whenever these records do, or another run of the `restore` command claims the controller. */
+  fingerprint: z.string().optional(),
+});
+export type RestoreState = z.infer<typeof RestoreState>;
+
+const Backup = z.object({ backup: z.string(), sizeBytes: z.number() });
+
+/** What a controller has found in a backup that it could restore, or else why it could not try. */
+const BackupCheck = z.object({
+  found: z.object({ revision: z.number(), sizeBytes: z.number(), keys: z.number() }).nullable(),
+  skipped: z.string(),
+});
+export type BackupCheck = z.infer<typeof BackupCheck>;
+
+/** The requests that remote/requests/restore.py answers. requests.ts explains the fields. */
+export const RESTORE_REQUESTS = {
+  "restore-state": { limitS: 120, input: Nothing, answer: RestoreState },
+  "test-restore": { limitS: 3600, input: Backup, answer: BackupCheck },
+  "check-room": { limitS: 120, input: Backup, answer: z.object({ sizeBytes: z.number() }) },
+  "prepare-restore": {
+    limitS: 3600,
+    input: Backup.extend({ version: z.string(), quotaBytes: z.number(), revision: z.string() }),
+    answer: BackupCheck,
+  },
+  "begin-restore": {
+    limitS: 240,
+    input: z.object({
+      backup: z.string(),
+      source: z.string(),
+      beganMs: z.number(),
+      configKey: z.string(),
+      grant: z.boolean(),
+      bucketProject: z.string(),
+      ignoreSurvivors: z.boolean(),
+      silent: z.array(z.string()),
+    }),
+    answer: Nothing,
+  },
+  "disable-etcd": { limitS: 720, input: Nothing, answer: Nothing },
+  "check-access": {
+    limitS: 180,
+    input: Nothing,
+    answer: z.object({ failure: z.string(), hasAuthentication: z.boolean().nullable() }),
+  },
+  "abort-restore": { limitS: 720, input: Nothing, answer: z.object({ isStarted: z.boolean() }) },
+  "end-restore": { limitS: 240, input: Nothing, answer: Nothing },
+} as const;
