@@ -8,7 +8,7 @@ import {
   settingNamed,
 } from "../core/settings";
 import { type OutputRule, placeholderLike } from "../core/settings/outputRules";
-import { endRun, runError } from "./engine/endRun";
+import { applyCheck, endRun, runError } from "./engine/endRun";
 import { settled } from "./engine/settled";
 import { checkedSettings } from "./stackSettings";
 
@@ -97,7 +97,7 @@ export function splitArgs(args: EtcdClusterArgs): SplitArgs {
   const awaited = Object.entries(outputs).filter(([name]) => !late.includes(name));
   const resolved = resolveOutputs(awaited, (known) => check(known).settings);
   const lateInput = (name: string) =>
-    asOutput(outputs[name]).apply((value) => check({ [name]: value }).settings[name as Name]);
+    applyCheck(asOutput(outputs[name]), (value) => check({ [name]: value }).settings[name as Name]);
   const inputs = {
     ...settings,
     ...Object.fromEntries(late.map((name) => [name, lateInput(name)])),

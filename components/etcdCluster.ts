@@ -17,6 +17,7 @@ import { type ArgsWithLastRun, settingsIn } from "./compatibility";
 import { requireNodeVersion } from "./engine/nodeVersion";
 import { requirePulumiPackages } from "./engine/pulumiVersions";
 import { dependenciesExist, readableSubnet, warnAboutOptions } from "./engine/resourceOptions";
+import { requireStackName } from "./engine/stackName";
 import { waitingFor } from "./engine/turn";
 import { noteRenewals } from "./outputs/renewalNotice";
 import {
@@ -88,6 +89,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
     requireNodeVersion();
     requirePulumiPackages();
     const { settings, warnings, inputs, late, resolved, sources } = splitArgs(settingsIn(args));
+    requireStackName();
     declareCluster(name, settings.namePrefix);
     let resolvePlan: (plan: Promise<Plan>) => void = () => undefined;
     const plan = new Promise<Plan>((resolve) => {

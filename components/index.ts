@@ -9,3 +9,9 @@ export { shellCommand } from "../core/controller/shell";
 export { EtcdCluster, type EtcdClusterArgs, type EtcdClusterOutputs } from "./etcdCluster";
 export { type EtcdStack, readEtcdStack } from "./etcdStack";
 export { type StackSettingsOptions, stackSettings } from "./stackSettings";
+export {
+  type MockedResource,
+  type MockedStack,
+  type MockOptions,
+  runWithMocks,
+} from "./testing/runWithMocks";

@@ -1,20 +1,48 @@
 import * as pulumi from "@pulumi/pulumi";
+import { isMocked, mockRun, USE_TEST_HELPER } from "./mockRun";
 
 /** The exit code that tells Pulumi that the program has already reported its error, so the engine adds no message. */
 const ERROR_ALREADY_REPORTED = 32;
 
 /**
- * Fails the run with a message and no stack trace. It exits the process, because pending work would otherwise keep
- * the program, and so the engine, running for another minute.
+ * Fails the run with a message and no stack trace. Under mocks, it fails the test instead.
  *
  * @returns a promise that never resolves, so that nothing that waits for it gets registered.
  */
 export function endRun(message: string): Promise<never> {
+  if (isMocked()) failTest(message);
+  else exitProgram(message);
+  return new Promise(() => {});
+}
+
+/** Pending work would otherwise keep the program, and so the engine, running for another minute. */
+function exitProgram(message: string): void {
   // Set the exit code first, in case logging never finishes. After a successful exit, Pulumi would delete every
   // resource that has not been registered.
   process.exitCode = ERROR_ALREADY_REPORTED;
   void pulumi.log.error(message).finally(() => process.exit(ERROR_ALREADY_REPORTED));
-  return new Promise(() => {});
+}
+
+function failTest(message: string): void {
+  const run = mockRun();
+  if (run) run.fail(new Error(message));
+  // Nothing waits for the result of a run under plain mocks, but test runners report an unhandled rejection.
+  else void pulumi.log.error(message).then(() => Promise.reject(new Error(`${message}\n${USE_TEST_HELPER}`)));
+}
+
+/**
+ * Like `output.apply(check)`, for a check that throws. Pulumi reports such an error as uncaught and fails the run, but a
+ * test could not catch it.
+ */
+export function applyCheck<T, U>(output: pulumi.OutputInstance<T>, check: (value: T) => U): pulumi.Output<U> {
+  return output.apply(async (value) => {
+    try {
+      return check(value);
+    } catch (error) {
+      if (mockRun()) return endRun((error as Error).message);
+      throw error;
+    }
+  });
 }
 
 /** Like {@link endRun}, but returns an error to throw. Use it before any resource has been registered. */

@@ -3,7 +3,7 @@ import { exportedClusters, findOutputs } from "../../core/contract/findOutputs";
 import type { ClusterOutputs, OtherOutputs } from "../../core/contract/outputs";
 import { record } from "../../core/json";
 import type { Plan } from "../../core/plan/plan";
-import { endRun, runError } from "../engine/endRun";
+import { applyCheck, endRun, runError } from "../engine/endRun";
 
 type Exports = Readonly<Record<string, unknown>>;
 
@@ -57,7 +57,7 @@ export function declareCluster(cluster: string, namePrefix: string): void {
 export function requireExport(cluster: string, namePrefix: string, plan: Promise<Plan>): void {
   const outputs = pulumi.runtime.getStackResource()?.outputs;
   if (!outputs) return;
-  outputs.apply((exported) => {
+  applyCheck(outputs, (exported: Exports) => {
     const problem = missingExport(cluster, namePrefix, exported);
     // Pulumi prints an uncaught error and fails the run. Only logging the error would not fail it.
     if (problem) throw runError(problem);

@@ -3,6 +3,7 @@ import { CHANGES_TITLE, listed, REFUSED_TITLE, STOPPED_TITLE } from "../../core/
 import { type Plan, planOf } from "../../core/plan/plan";
 import type { Settings } from "../../core/settings";
 import { endRun } from "../engine/endRun";
+import { mockRun, reachesControllers } from "../engine/mockRun";
 import { requirePulumiCli } from "../engine/pulumiVersions";
 import { requireGcloud } from "../resources/iapTunnel";
 import { requireOsLoginAccount } from "../resources/osLogin";
@@ -24,6 +25,7 @@ export async function acceptedPlan(
   name: string,
 ): Promise<Plan> {
   await requirePulumiCli();
+  mockRun()?.addCluster(settings);
   const seen = await observe(settings, component, name, dependenciesExist).catch((error: Error) =>
     endRun(
       `${STOPPED_TITLE}\nCould not read the cluster's state from Google Cloud; nothing was touched: ${error.message}`,
@@ -33,7 +35,7 @@ export async function acceptedPlan(
   if (plan.refusals.length > 0) await endRun([REFUSED_TITLE, ...plan.refusals].join("\n"));
   if (settings.osLoginServiceAccount) await requireOsLoginAccount(settings.osLoginServiceAccount, component);
   const createsVm = Object.values(seen.controllers).some(({ vm }) => !vm);
-  if (settings.sshReach === "iap" && createsVm && !pulumi.runtime.isDryRun()) await requireGcloud();
+  if (settings.sshReach === "iap" && createsVm && reachesControllers()) await requireGcloud();
   for (const warning of plan.warnings) void pulumi.log.warn(warning);
   if (plan.changes.length > 0) void pulumi.log.info(listed(CHANGES_TITLE, plan.changes));
   return plan;

@@ -12,6 +12,7 @@ import {
 } from "../../core/controller/iapTunnel";
 import { prefixed } from "../../core/etcd/topology";
 import { endRun } from "../engine/endRun";
+import { reachesControllers } from "../engine/mockRun";
 import { ownStack } from "../engine/stackName";
 
 const LIMITS = {
@@ -38,7 +39,7 @@ process.once("exit", () => {
 
 /**
  * Returns the local host and port through which Pulumi reaches a VM over IAP. This program listens there, and starts
- * one gcloud process per connection. It does not listen during a preview.
+ * one gcloud process per connection. It does not listen during a preview or a unit test.
  *
  * @param slot the controller's index, which selects one of the cluster's ports. One Command at a time may use it.
  * @param namePrefix distinguishes the clusters of one stack.
@@ -50,7 +51,7 @@ export function throughIap(
   limits = LIMITS,
 ): { host: pulumi.Input<string>; port: number } {
   const port = tunnelPort(prefixed(namePrefix, ownStack()), slot);
-  const host = pulumi.runtime.isDryRun() ? LOOPBACK : listen(port, target, limits).then(() => LOOPBACK);
+  const host = reachesControllers() ? listen(port, target, limits).then(() => LOOPBACK) : LOOPBACK;
   return { host, port };
 }
 

@@ -7,6 +7,7 @@ import { runOnNode } from "../../client/ssh/runOnNode";
 import { STOPPED_TITLE } from "../../core/plan/messages";
 import type { ObservedVm } from "../../core/plan/observed";
 import { endRun } from "../engine/endRun";
+import { reachesControllers } from "../engine/mockRun";
 import { settled } from "../engine/settled";
 import { lookUpVm } from "../planning/observe";
 import { PER_DIAL_S } from "./connection";
@@ -29,7 +30,7 @@ export async function waitForOsLogin(
   instanceId: string,
 ): Promise<void> {
   const { osLogin, controller, network, sshDialErrorLimit } = args;
-  if (!osLogin || pulumi.runtime.isDryRun()) return;
+  if (!osLogin || !reachesControllers()) return;
   const { value: login } = await settled({
     user: osLogin.user,
     privateKey: osLogin.privateKey,

@@ -11,6 +11,8 @@ const cluster = new EtcdCluster("etcd", {
   etcdVersion: config.get("etcdVersion") ?? "3.5.33",
   etcdDownloadBaseUrl: config.get("mirror"),
   etcdSha256: config.get("sha256"),
+  // The `restore` command sets this key, and refuses a program that ignores it.
+  restoreFrom: config.get("restoreFrom"),
 });
 
 export = cluster.outputs();

@@ -1,21 +1,15 @@
-import * as pulumi from "@pulumi/pulumi";
+import { runWithMocks } from "../../../components";
 import { CONTRACT_OUTPUTS } from "../../../core/contract/outputs";
-import { graphOf } from "../components/mocks";
 
-jest.mock("../../../components/resources/iapTunnel", () => ({
-  requireGcloud: () => undefined,
-  throughIap: (slot: number) => ({ host: "127.0.0.1", port: 20_000 + slot }),
-}));
-
-test("the example creates a cluster from its own settings, and exports what its next run reads", async () => {
-  const graph = await graphOf(() => {
-    pulumi.runtime.setAllConfig({ "etcd-on-gce:team": "platform" });
-    return require("../../../examples/own-program/index");
+test("the example runs the recommended release without a warning, and exports what its next run reads", async () => {
+  // The SDK takes a stack trace for each promise, which is slow under Jest.
+  jest.replaceProperty(Error, "stackTraceLimit", 0);
+  const warn = jest.spyOn(console, "warn");
+  const { outputs } = await runWithMocks(() => import("../../../examples/own-program/index"), {
+    config: { team: "platform" },
   });
-  expect(graph.byType(":Instance")).toHaveLength(3);
-  expect(graph.one("controller-2").inputs.labels).toMatchObject({ team: "platform" });
-  expect(graph.one("member-0-converge").inputs.create).toContain('"version": "3.5.33"');
-  expect(Object.keys(graph.exported as object)).toEqual([
+  expect(outputs.etcdVersion).toBe("3.5.33");
+  expect(Object.keys(outputs)).toEqual([
     ...CONTRACT_OUTPUTS,
     "settings",
     "vmFingerprints",
@@ -28,5 +22,5 @@ test("the example creates a cluster from its own settings, and exports what its 
     "replacedCertificateExpiry",
     "externalAddresses",
   ]);
-  expect(graph.warnings).toEqual([]);
+  expect(warn.mock.calls).toEqual([]);
 });

@@ -1,0 +1,81 @@
+import * as pulumi from "@pulumi/pulumi";
+import type { Settings } from "../../core/settings";
+import { MOCK_RUN, type MockRun } from "../engine/mockRun";
+import { defaultAnswer, isOfNewCluster } from "./lookups";
+import { defaultOutputs, idOf, requiredOutputs } from "./resourceOutputs";
+
+/** A resource as the program has declared it. */
+export interface MockedResource {
+  /** Its type token, such as `gcp:compute/instance:Instance`. */
+  readonly type: string;
+  /** Its name in Pulumi. */
+  readonly name: string;
+  readonly inputs: Readonly<pulumi.runtime.MockResourceResult["state"]>;
+}
+
+/** Wraps a test's own mocks, and adds what a cluster needs in order to be created in a new project. */
+export class NewProjectMocks implements pulumi.runtime.Mocks, MockRun {
+  readonly [MOCK_RUN]: MockRun = this;
+  readonly resources: MockedResource[] = [];
+  private readonly clusters: Settings[] = [];
+  /** By ID, so that the cluster reads back a subnet as the program has created it. */
+  private readonly states = new Map<string, object>();
+  private reject: (error: unknown) => void = () => undefined;
+  /** Rejects with the run's first error. */
+  readonly failure = new Promise<never>((_, reject) => {
+    this.reject = reject;
+  });
+
+  constructor(private readonly own: Partial<pulumi.runtime.Mocks>) {}
+
+  addCluster(settings: Settings): void {
+    this.clusters.push(settings);
+  }
+
+  /** The result never settles, because the SDK would turn an error into an unhandled rejection for every output. */
+  readonly fail = (error: unknown): Promise<never> => {
+    this.reject(error);
+    return new Promise(() => {});
+  };
+
+  async newResource(args: pulumi.runtime.MockResourceArgs): Promise<pulumi.runtime.MockResourceResult> {
+    const plain = { ...args, inputs: revealed(args.inputs) };
+    this.resources.push({ type: args.type, name: args.name, inputs: plain.inputs });
+    try {
+      // Mocks that were written for `setMocks` have never seen the stack itself.
+      const isStack = args.type === pulumi.runtime.rootPulumiStackTypeName;
+      const own = isStack ? undefined : await this.own.newResource?.(args);
+      const id = idOf(plain, own?.id);
+      const known = (args.id && this.states.get(args.id)) || defaultOutputs(plain);
+      const state = { ...known, ...args.inputs, ...own?.state, ...requiredOutputs(plain) };
+      this.states.set(id, state);
+      return { id, state };
+    } catch (error) {
+      return this.fail(error);
+    }
+  }
+
+  async call(args: pulumi.runtime.MockCallArgs): Promise<pulumi.runtime.MockCallResult> {
+    if (isOfNewCluster(args, this.clusters)) throw providerError(`${args.inputs.name} not found`);
+    const answer = defaultAnswer(args);
+    try {
+      return { ...args.inputs, ...answer, ...(await this.own.call?.(args)) };
+    } catch (error) {
+      // Strict mocks throw for every call that they do not know, which includes the cluster's.
+      if (answer) return { ...args.inputs, ...answer };
+      throw providerError((error as Error).message);
+    }
+  }
+}
+
+/** The SDK reads a failed call's message from the field that gRPC uses. */
+function providerError(message: string): Error {
+  return Object.assign(new Error(message), { details: message });
+}
+
+/** Removes the wrappers in which the mocks receive secrets. The SDK has moved them up to the top-level inputs. */
+function revealed(inputs: object): MockedResource["inputs"] {
+  return Object.fromEntries(
+    Object.entries(inputs).map(([name, value]) => [name, pulumi.runtime.unwrapRpcSecret(value)]),
+  );
+}

@@ -1,0 +1,146 @@
+import childProcess from "node:child_process";
+import { Server, Socket } from "node:net";
+import { getNetwork, Network, Subnetwork } from "@pulumi/gcp/compute";
+import { CryptoKey, KeyRing } from "@pulumi/gcp/kms";
+import * as pulumi from "@pulumi/pulumi";
+import { EtcdCluster, type EtcdClusterArgs, runWithMocks, stackSettings } from "../../../../components";
+import { validateOutputs } from "../../../../core/contract/outputs";
+
+const SMALL = { etcdVersion: "3.5.33", controllerCount: 1, sshReach: "iap" } as const;
+const SUBNET = "projects/host-project/regions/us-west1/subnetworks/shared";
+const cluster = (args: EtcdClusterArgs = {}, opts: pulumi.ComponentResourceOptions = {}) =>
+  new EtcdCluster("etcd", { ...SMALL, ...args }, opts).outputs();
+
+/** The mocks of Pulumi's guide to unit testing. */
+const GUIDE: pulumi.runtime.Mocks = {
+  newResource: ({ name, inputs }) => ({ id: `${name}_id`, state: inputs }),
+  call: ({ inputs }) => inputs,
+};
+
+function throwing(message: string) {
+  return (): never => {
+    throw new Error(message);
+  };
+}
+
+let forbidden: jest.SpyInstance[];
+beforeEach(() => {
+  // The SDK takes a stack trace for each promise, which is slow under Jest.
+  jest.replaceProperty(Error, "stackTraceLimit", 0);
+  forbidden = [
+    jest.spyOn(childProcess, "spawn"),
+    jest.spyOn(Server.prototype, "listen"),
+    jest.spyOn(Socket.prototype, "connect"),
+    jest.spyOn(globalThis, "fetch"),
+    jest.spyOn(process, "exit"),
+    jest.spyOn(console, "warn"),
+  ];
+  for (const spy of forbidden) spy.mockImplementation(throwing("forbidden in a unit test"));
+});
+afterEach(() => {
+  const calls = forbidden.flatMap((spy) => spy.mock.calls);
+  jest.restoreAllMocks();
+  expect(calls).toEqual([]);
+  expect(process.exitCode).toBeUndefined();
+});
+
+test("a test can read the VMs, the firewall rules and the outputs", async () => {
+  const { vms, firewallRules, outputs } = await runWithMocks(() => cluster({ controllerCount: 3 }), {
+    mocks: GUIDE,
+  });
+  expect(vms.map(({ inputs }) => inputs.zone)).toEqual(["us-west1-a", "us-west1-b", "us-west1-c"]);
+  // The metadata is a secret, because it has the host key.
+  expect(vms[0]?.inputs.metadata["serial-port-enable"]).toBe("FALSE");
+  expect(firewallRules.flatMap(({ inputs }) => inputs.allows[0].ports)).toEqual([
+    "6443",
+    "2379",
+    "2380",
+    "22",
+  ]);
+  expect(validateOutputs(outputs).members.map(({ name }) => name)).toEqual(vms.map(({ name }) => name));
+});
+
+test.each<[string, EtcdClusterArgs]>([
+  [
+    "OS Login",
+    { osLoginServiceAccount: "etcd-ssh@my-project.iam.gserviceaccount.com", exportSshAccess: true },
+  ],
+  ["public addresses", { sshReach: "external", sshSourceRanges: ["198.51.100.7/32"] }],
+  ["an existing subnet", { sshReach: "internal", subnetwork: SUBNET }],
+])("a cluster with %s needs nothing from outside, even if the test's mocks know no call", async (_, args) => {
+  const { vms } = await runWithMocks(() => cluster(args), { mocks: { call: throwing("unexpected call") } });
+  expect(vms).toHaveLength(1);
+});
+
+test("the IDs of the program's own resources work as settings", async () => {
+  const program = () => {
+    const subnet = new Subnetwork("own", { network: new Network("own").id, ipCidrRange: "10.240.0.0/24" });
+    const key = new CryptoKey("disks", { keyRing: new KeyRing("ring", { location: "us-west1" }).id });
+    return { etcd: cluster({ subnetwork: subnet.id, diskKmsKey: key.id }, { dependsOn: [subnet] }) };
+  };
+  const { outputs } = await runWithMocks(program, { mocks: GUIDE, config: { "gcp:project": "my-project" } });
+  expect(outputs.etcd.subnetSelfLink).toMatch(/projects\/my-project\/regions\/us-west1\/subnetworks\/own$/);
+  expect(outputs.etcd.networkSelfLink).toMatch(/projects\/my-project\/global\/networks\/own$/);
+});
+
+test("the test's mocks answer for the rest of the program, without disturbing the cluster", async () => {
+  const mocks: pulumi.runtime.Mocks = {
+    newResource: ({ name }) => ({ id: name, state: { stdout: "done", outputs: { domain: "example.com" } } }),
+    call: () => ({ description: "the company's network" }),
+  };
+  const program = async () => ({
+    etcd: cluster(),
+    domain: new pulumi.StackReference("organization/dns/prod").getOutput("domain"),
+    network: (await getNetwork({ name: "shared" })).description,
+  });
+  expect((await runWithMocks(program, { mocks })).outputs).toMatchObject({
+    etcd: { members: [{ name: "controller-0" }] },
+    domain: "example.com",
+    network: "the company's network",
+  });
+});
+
+test("runs at the same time each have their own configuration and resources", async () => {
+  const program = () => ({ default: () => cluster(stackSettings({ ownKeys: ["password"] })) });
+  const run = (namePrefix: string) =>
+    runWithMocks(program, { config: { namePrefix, labels: { a: "b" } }, secrets: { password: "hunter2" } });
+  const stacks = await Promise.all([run("blue"), run("green")]);
+  expect(stacks.map(({ vms }) => vms.map(({ name }) => name))).toEqual([
+    ["blue-controller-0"],
+    ["green-controller-0"],
+  ]);
+});
+
+test("configuration that the test has set through the SDK applies too, and stays secret", async () => {
+  pulumi.runtime.setAllConfig({ "project:region": "us-east1" }, ["project:region"]);
+  const run = runWithMocks(() => cluster(stackSettings()));
+  pulumi.runtime.setAllConfig({});
+  await expect(run).rejects.toThrow("region is a secret");
+});
+
+test.each<[string, Parameters<typeof runWithMocks>, string]>([
+  ["an invalid setting", [() => cluster({ controllerCount: 2 })], "controllerCount: got 2"],
+  ["an invalid output", [() => cluster({ image: pulumi.output("?") })], 'image: got "?"'],
+  [
+    "an invalid output that the plan does not wait for",
+    [() => cluster({ labels: { team: pulumi.output("Ops") } })],
+    'labels.team: got "Ops"',
+  ],
+  [
+    "a refused plan",
+    [() => cluster({ subnetwork: SUBNET }), { mocks: { call: () => ({ ipCidrRange: "10.1.0.0/24" }) } }],
+    "its range is 10.1.0.0/24",
+  ],
+  ["a missing export", [() => ({ endpoints: cluster().endpoints })], "does not export the output"],
+  ["an error in the test's mocks", [cluster, { mocks: { newResource: throwing("oops") } }], "oops"],
+  ["a failed call", [() => getNetwork({ name: "a" }), { mocks: { call: throwing("oops") } }], "oops"],
+  ["a module that has already run", [() => ({})], "the program created no resources"],
+])("%s reaches the test as an error", async (_, args, message) => {
+  await expect(runWithMocks(...args)).rejects.toThrow(message);
+});
+
+test("a program may load its own copy of the package", async () => {
+  jest.resetModules();
+  const program = () => new (require("../../../../components").EtcdCluster)("etcd", SMALL).outputs();
+  expect((await runWithMocks(program)).vms).toHaveLength(1);
+});
