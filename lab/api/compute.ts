@@ -21,6 +21,7 @@ import { machineTypes } from "./machineTypes";
 import { networks, routers, subnetworks } from "./networks";
 import { mustBeReady, Operations } from "./operations";
 import { baseName } from "./paths";
+import { snapshots } from "./snapshots";
 import { stopEventOf } from "./stopEvents";
 import { newResource, type Resource, withoutUnset } from "./store";
 
@@ -31,6 +32,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
   routers,
   addresses,
   disks,
+  snapshots,
   images,
   instances,
 };

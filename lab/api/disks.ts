@@ -20,25 +20,31 @@ const TYPES: Readonly<Record<string, number>> = {
 
 export const disks: Kind = {
   scope: "zones",
-  fields: "name description sizeGb type zone labels sourceImage diskEncryptionKey physicalBlockSizeBytes",
+  fields:
+    "name description sizeGb type zone labels sourceImage sourceSnapshot diskEncryptionKey physicalBlockSizeBytes",
   required: "name",
   complete(body, at, context) {
     const image = body.sourceImage ? imageOf(body.sourceImage, at.project, context) : undefined;
+    const snapshot = body.sourceSnapshot
+      ? mustExist(toPath(body.sourceSnapshot, at.project, "resource.sourceSnapshot"), context)
+      : undefined;
+    const source = image ?? snapshot;
     const type = baseName(String(body.type ?? "pd-standard"));
     if (!Object.hasOwn(TYPES, type))
       throw invalid("resource.type", body.type, `The disk type '${type}' was not found.`);
-    const sizeGb = Number(body.sizeGb ?? image?.diskSizeGb ?? TYPES[type]);
+    const sizeGb = Number(body.sizeGb ?? source?.diskSizeGb ?? TYPES[type]);
     if (!Number.isInteger(sizeGb) || sizeGb < 1)
       throw invalid("resource.sizeGb", body.sizeGb, "Disk size must be at least 1 GB.");
-    const imageGb = Number(image?.diskSizeGb ?? 0);
-    if (sizeGb < imageGb) {
-      const why = `Requested disk size cannot be smaller than the image size (${imageGb} GB)`;
+    const sourceGb = Number(source?.diskSizeGb ?? 0);
+    if (sizeGb < sourceGb) {
+      const why = `Requested disk size cannot be smaller than the ${image ? "image" : "snapshot"} size (${sourceGb} GB)`;
       throw invalid("resource.sizeGb", sizeGb, why);
     }
     const key = body.diskEncryptionKey as { kmsKeyName: string } | undefined;
     return {
       ...body,
       ...(image ? { ...inherited(image), sourceImage: image.selfLink, sourceImageId: image.id } : {}),
+      ...(snapshot ? { sourceSnapshot: snapshot.selfLink, sourceSnapshotId: snapshot.id } : {}),
       // Google answers with the key's primary version. The lab encrypts nothing.
       ...(key ? { diskEncryptionKey: { kmsKeyName: `${key.kmsKeyName}/cryptoKeyVersions/1` } } : {}),
       type: selfLink(`projects/${at.project}/${at.scope}/diskTypes/${type}`),
@@ -49,7 +55,11 @@ export const disks: Kind = {
     };
   },
   provision: (disk, _at, { backend }) =>
-    backend.createDisk({ id: diskId(disk), sizeGb: Number(disk.sizeGb) }),
+    backend.createDisk({
+      id: diskId(disk),
+      sizeGb: Number(disk.sizeGb),
+      copyOf: disk.sourceSnapshotId ? diskId({ id: disk.sourceSnapshotId }) : undefined,
+    }),
   deprovision: (disk, _at, { backend }) => backend.deleteDisk(diskId(disk)),
   actions: {
     setLabels,

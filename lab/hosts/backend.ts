@@ -6,6 +6,8 @@ export interface DiskSpec {
   /** Unique and safe as a file name. */
   readonly id: string;
   readonly sizeGb: number;
+  /** The ID of the disk whose contents a new disk starts with. */
+  readonly copyOf?: string | undefined;
 }
 
 /** A data disk in a host. */

@@ -1,9 +1,11 @@
+import { execFileSync } from "node:child_process";
 import { closeSync, existsSync, ftruncateSync, mkdirSync, openSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { DiskSpec } from "./backend";
 import { attempt, run } from "./run";
 
 const BYTES_PER_GB = 1024 ** 3;
+const COPY_LIMIT_MS = 120_000;
 
 /** Disks as sparse files on loop devices, so that a full disk is really full. */
 export class Disks {
@@ -15,7 +17,11 @@ export class Disks {
 
   create(disk: DiskSpec): void {
     mkdirSync(this.dir, { recursive: true });
-    this.setSize(disk, "wx");
+    if (disk.copyOf)
+      execFileSync("cp", ["--sparse=always", this.path(disk.copyOf), this.path(disk.id)], {
+        timeout: COPY_LIMIT_MS,
+      });
+    this.setSize(disk, disk.copyOf ? "r+" : "wx");
   }
 
   /** Grows a disk; a host sees the new size at once. */

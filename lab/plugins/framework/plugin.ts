@@ -43,7 +43,8 @@ export interface ResourceHandler {
   readonly type: string;
   /** Validates the inputs and fills in defaults. Each failure is a reason to reject them. */
   check(news: PropertyMap): { readonly inputs: PropertyMap; readonly failures: readonly string[] };
-  diff(old: Saved, news: PropertyMap): Difference;
+  /** @param ignored the resource's `ignoreChanges`. The engine has applied them only to the inputs. */
+  diff(old: Saved, news: PropertyMap, ignored?: readonly string[]): Difference;
   create(news: PropertyMap, context: Context): Promise<Omit<Saved, "inputs">>;
   /** Reads the live resource, or returns undefined if it is gone. Without this, a refresh returns the saved state. */
   read?(old: Saved): Promise<Saved | undefined>;

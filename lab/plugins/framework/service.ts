@@ -75,6 +75,7 @@ export function providerService(
       const { diffs, replaces, deleteBeforeReplace, detailed } = handlerOf(request.getUrn()).diff(
         old,
         mapOf(request.getNews()),
+        request.getIgnorechangesList(),
       );
       const response = new pb.DiffResponse();
       const { DIFF_NONE, DIFF_SOME } = pb.DiffResponse.DiffChanges;

@@ -53,7 +53,7 @@ function mapChanges(live: Props, wanted: Props, path: string): Changes {
 }
 
 /** The state cannot distinguish a zero value from an unset one. */
-function isZeroValue(value: Plain): boolean {
+export function isZeroValue(value: Plain): boolean {
   if (typeof value === "object" && value !== null) return Object.keys(value).length === 0;
   return !value;
 }

@@ -42,7 +42,11 @@ export function handlerOf(type: string, kind: Kind, provider: () => Provider): R
     const { config } = provider();
     // Like the official plugin, leave an existing resource in its project when `gcp:project` changes.
     const defaults = { ...config, project: state.project ?? config.project };
-    const wanted = { ...inputs, ...pick(places, (place) => inputs[place] ?? defaults[place]) };
+    const wanted = {
+      ...inputs,
+      ...kind.kept?.(state, inputs),
+      ...pick(places, (place) => inputs[place] ?? defaults[place]),
+    };
     if (!kind.labels) return wanted;
     const labels = labelsOf(inputs.labels);
     const before = labelsOf(state.pulumiLabels);
@@ -74,11 +78,11 @@ export function handlerOf(type: string, kind: Kind, provider: () => Provider): R
       return { inputs: news, failures };
     },
 
-    diff(old, news) {
+    diff(old, news, ignored = []) {
       const state = plain<Props>(old.outputs);
       const wanted = planned(plain<Props>(news), state);
       const changes = differences(plain<Props>(inputsOf(old)), state, wanted);
-      const paths = Object.keys(changes);
+      const paths = Object.keys(changes).filter((path) => !ignored.includes(topLevel(path)));
       if (paths.length === 0) return NO_DIFFERENCE;
       const replaces = paths.filter((path) => kind.replaces.test(path));
       const detailed = paths.map((path) => [

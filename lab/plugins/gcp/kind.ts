@@ -60,6 +60,8 @@ export interface Kind {
   readonly replaces: RegExp;
   /** A custom rule that forces a replacement for a change that would otherwise happen in place. */
   readonly forcesReplacement?: (live: Props, wanted: Props, changes: Changes) => boolean;
+  /** Live values whose difference from the inputs the official plugin suppresses. An update sends them again. */
+  readonly kept?: (live: Props, inputs: Props) => Props;
   /** Outputs that follow from the inputs, so that a preview knows them. */
   readonly derived?: (wanted: Props) => Props;
   readonly labels?: "at once" | "afterwards";

@@ -1,6 +1,7 @@
 import { containsRange } from "../../../core/cidr";
 import { account } from "./account";
 import { accountMember } from "./accountMember";
+import { isZeroValue } from "./diff";
 import {
   type Field,
   type Fields,
@@ -88,12 +89,15 @@ const KINDS: Readonly<Record<string, Kind>> = {
       description: {},
       direction: { computed: true },
       allows: { rest: "allowed", fields: RULES },
-      sourceRanges: texts,
-      sourceTags: texts,
+      sourceRanges: { ...texts, enforced: true },
+      sourceTags: { ...texts, enforced: true },
       targetTags: texts,
     },
     always: { logConfig: { enable: false }, priority: 1000 },
     replaces: /^(name|project|direction)/,
+    // The official plugin takes this range for Google's default, even on a rule with source tags.
+    kept: ({ sourceRanges }, inputs) =>
+      String(sourceRanges) === "0.0.0.0/0" && isZeroValue(inputs.sourceRanges) ? { sourceRanges } : {},
     steps: [
       {
         properties: ["network", "description", "allows", "sourceRanges", "sourceTags", "targetTags"],
@@ -139,6 +143,8 @@ const KINDS: Readonly<Record<string, Kind>> = {
       zone,
       type: named("zones/{zone}/diskTypes"),
       size: { rest: "sizeGb", from: Number },
+      description: { enforced: true },
+      snapshot: link("global/snapshots", { rest: "sourceSnapshot", enforced: true }),
       diskEncryptionKey: { fields: { kmsKeySelfLink: kmsKey } },
       labels,
     },

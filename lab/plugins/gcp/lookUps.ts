@@ -73,7 +73,8 @@ const LOOK_UPS: Readonly<Record<string, LookUp>> = {
   ),
   "compute/getDisk": inZone(
     "disks",
-    ({ type, sizeGb, labels = {}, diskEncryptionKey: key, creationTimestamp }) => ({
+    ({ type, sizeGb, labels = {}, diskEncryptionKey: key, creationTimestamp, sourceSnapshot = "" }) => ({
+      snapshot: sourceSnapshot as string,
       creationTimestamp: String(creationTimestamp),
       labels: labels as Props,
       type: baseName(type),

@@ -54,6 +54,13 @@ test("after gcp:project changes, a disk stays in the old project and look-ups go
   expect(moved.diff(DISK, made, { ...disk, project: "p2" }).replaces).toEqual(["project"]);
 });
 
+/** Returns the HTTP status. */
+async function callApi(method: string, path: string, body = {}): Promise<number> {
+  const headers = { authorization: "Bearer lab", "content-type": "application/json" };
+  return (await fetch(`${api.url}/compute/v1/${path}`, { method, headers, body: JSON.stringify(body) }))
+    .status;
+}
+
 /** Makes a VM, changes it through the API while it is stopped, and returns its state after a refresh. */
 async function changedByHand(
   name: string,
@@ -69,11 +76,7 @@ async function changedByHand(
     networkInterfaces: [{ subnetwork: "s" }],
   };
   const made = await gcp.make(INSTANCE, inputs);
-  const call = async (verb: string, how = "POST", sent = {}): Promise<number> => {
-    const url = `${api.url}/compute/v1/${made.id}/${verb}`;
-    const headers = { authorization: "Bearer lab", "content-type": "application/json" };
-    return (await fetch(url, { method: how, headers, body: JSON.stringify(sent) })).status;
-  };
+  const call = (verb: string, how = "POST", sent = {}) => callApi(how, `${made.id}/${verb}`, sent);
   expect(await call(action, method, body)).toBe(400);
   expect([await call("stop"), await call(action, method, body), await call("start")]).toEqual([
     200, 200, 200,
@@ -130,3 +133,36 @@ test("flow logs are turned on, changed and turned off in place, each time with t
     expect(gcp.diff(SUBNET, refreshed, wanted).changes).toBe("NONE");
   }
 });
+
+test("a disk that was recreated from a snapshot is replaced, unless that property is ignored", async () => {
+  const inputs = { name: "copied", size: 20 };
+  const made = await gcp.make(DISK, inputs);
+  const sourceSnapshot = "projects/p1/global/snapshots/nightly";
+  await callApi("POST", "projects/p1/global/snapshots", { name: "nightly", sourceDisk: made.id });
+  await callApi("DELETE", made.id);
+  await callApi("POST", "projects/p1/zones/us-west1-c/disks", { name: "copied", sourceSnapshot });
+  const refreshed = (await gcp.read(DISK, made)) as Resource;
+  expect(gcp.diff(DISK, refreshed, inputs).replaces).toEqual(["snapshot"]);
+  expect(gcp.diff(DISK, refreshed, inputs, ["snapshot"]).changes).toBe("NONE");
+  expect(await gcp.invoke("gcp:compute/getDisk:getDisk", { name: "copied" })).toMatchObject({
+    snapshot: expect.stringContaining(sourceSnapshot),
+  });
+});
+
+test.each([
+  ["world", ["0.0.0.0/0"], true],
+  ["office", ["192.0.2.0/24"], false],
+  ["both", ["0.0.0.0/0", "192.0.2.0/24"], false],
+])(
+  "source ranges that were added to a rule with source tags: %s, %j, are kept: %s",
+  async (name, sourceRanges, areKept) => {
+    const RULE = "gcp:compute/firewall:Firewall";
+    const inputs = { name, network: "n", allows: [{ protocol: "tcp" }], sourceTags: ["controller"] };
+    const made = await gcp.make(RULE, inputs);
+    await callApi("PATCH", made.id, { sourceRanges });
+    const refreshed = (await gcp.read(RULE, made)) as Resource;
+    expect(gcp.diff(RULE, refreshed, inputs).changes).toBe(areKept ? "NONE" : "SOME");
+    const updated = await gcp.update(RULE, refreshed, { ...inputs, description: "another change" });
+    expect(updated.outputs.sourceRanges).toEqual(areKept ? sourceRanges : undefined);
+  },
+);

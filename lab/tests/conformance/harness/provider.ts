@@ -67,8 +67,8 @@ export class Provider {
     return { inputs: wire(inputs), failures };
   }
 
-  diff(type: string, old: Resource, news: WireMap): Difference {
-    const difference = this.handler(type).diff(saved(old), decodeMap(news));
+  diff(type: string, old: Resource, news: WireMap, ignoreChanges: string[] = []): Difference {
+    const difference = this.handler(type).diff(saved(old), decodeMap(news), ignoreChanges);
     return { ...difference, changes: difference.diffs.length === 0 ? "NONE" : "SOME" };
   }
 
