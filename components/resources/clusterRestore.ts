@@ -7,6 +7,7 @@ import type { Plan } from "../../core/plan/plan";
 import { restoreLine } from "../../core/plan/restore";
 import { toolCommand } from "../../core/toolCommand";
 import { endRun } from "../engine/endRun";
+import { reachesControllers } from "../engine/mockRun";
 import { settled } from "../engine/settled";
 import type { Schedule } from "../rollout/schedule";
 import type { ControllerVm } from "./controllerVm";
@@ -111,8 +112,7 @@ export class ClusterRestore {
       const mismatch = printed.isKnown && revisionMismatch(backup, printed.value);
       // etcd would start with different revisions, and its members would silently disagree.
       if (mismatch) await endRun(mismatch);
-      if (backup && printed.isKnown && !pulumi.runtime.isDryRun())
-        await this.requireData(backup, printed.value);
+      if (backup && printed.isKnown && reachesControllers()) await this.requireData(backup, printed.value);
     });
     return pulumi.all([restore?.stdout ?? "", this.agreement]).apply(([stdout]) => stdout);
   }
