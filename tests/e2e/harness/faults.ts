@@ -70,6 +70,8 @@ export async function repair(
     }
   }
   await untilWell(lab, host);
+  // Some faults crash etcd, and `verify` fails for repeated crashes until they are acknowledged.
+  await lab.onHost(host, "systemctl", "reset-failed", "etcd");
 }
 
 /** Follows docs/operate/replace-member.md: if a change is refused while the member is down, revert it first. */
