@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { enginesOf } from "../../lab/commands/shared/engine";
 import { ROOT } from "../../lab/commands/shared/paths";
 import { processesWith, signal } from "../../lab/commands/shared/processes";
+import { PROMETHEUS_MAY_REACH, testMonitoring } from "./cases/monitoring";
 import { Cluster, controllers, SEED_IDS } from "./harness/cluster";
 import { recoverCloud } from "./harness/killMatrix";
 import { Lab, UP } from "./harness/lab";
@@ -45,7 +46,7 @@ async function untilGone(): Promise<void> {
 }
 
 test("a first up works through IAP, and a second one changes nothing", async () => {
-  await lab.mustUp({ sshReach: "iap", exportSshAccess: "true" });
+  await lab.mustUp({ sshReach: "iap", exportSshAccess: "true", ...PROMETHEUS_MAY_REACH });
   expect(tunnels()).toEqual([]);
   await cluster.expectMembers(3);
   await cluster.expectAsDeclared();
@@ -112,6 +113,8 @@ test("killing the engine leaves no tunnel behind, and the next up finishes the c
   await lab.mustUp({}, ...(await recoverCloud(lab)));
   await cluster.expectAsDeclared();
 });
+
+describe("monitoring", () => testMonitoring(lab));
 
 test("the tool says why a tunnel cannot be opened", async () => {
   await setTunnels({ startMs: 0, isRefused: true });

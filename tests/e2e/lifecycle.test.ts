@@ -1,6 +1,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { parse, stringify } from "yaml";
 import { validateOutputs } from "../../core/contract/outputs";
+import { SHIPPED_STACKS } from "../stacks";
+import { testOutdatedState, testRefusedChanges } from "./cases/plan";
 import { Cluster, SEED_IDS } from "./harness/cluster";
 import { untilWell } from "./harness/faults";
 import { Lab } from "./harness/lab";
@@ -17,17 +20,27 @@ const CONTROLLERS = ["controller-0", "controller-1", "controller-2"];
 
 const lab = new Lab();
 const cluster = new Cluster(lab);
+let refusedUp = "";
+let firstUp = "";
 let processArguments = "";
 
 beforeAll(async () => {
   await lab.boot();
+  refusedUp = await lab.upRefused({ machineType: "e2-standard-3" });
+  await lab.unset("machineType");
   const watch = new ProcessWatch();
   const { status, output } = await lab.up();
   processArguments = watch.stop();
   if (status !== 0) throw new Error(output);
+  firstUp = output;
 });
 
 afterAll(() => lab.down());
+
+test("a refused first up says why, and creates nothing", () => {
+  expect(refusedUp).toContain('machineType: got "e2-standard-3"; us-west1-a has no such type');
+  expect(firstUp).toContain("gcp:compute:Network etcd-network created");
+});
 
 test("the member list matches Kubernetes The Hard Way", async () => {
   const outputs = validateOutputs(await lab.outputs());
@@ -152,7 +165,9 @@ test("the initial cluster state is existing, and the one-time bootstrap permit i
   }
 });
 
-test("a second up changes nothing and opens no SSH connection, and a preview needs no SSH", async () => {
+describe("the plan", () => testRefusedChanges(lab));
+
+test("with the first settings again, up changes nothing and opens no SSH connection, and a preview needs no SSH", async () => {
   const logins = () =>
     Promise.all(
       CONTROLLERS.map((host) =>
@@ -164,7 +179,7 @@ test("a second up changes nothing and opens no SSH connection, and a preview nee
         ),
       ),
     );
-  const before = await logins();
+  const [before, pids] = [await logins(), await cluster.pids(CONTROLLERS)];
   expect(before.every((count) => Number(count) > 0)).toBe(true);
   const { status, output } = await lab.up();
   expect(status).toBe(0);
@@ -174,7 +189,7 @@ test("a second up changes nothing and opens no SSH connection, and a preview nee
   for (const host of CONTROLLERS) await lab.onHost(host, "systemctl", "start", "ssh");
   expect(preview.status).toBe(0);
   expect(preview.output).toMatch(/Resources:\n +\d+ unchanged(\n|$)/);
-  expect(await logins()).toEqual(before);
+  expect([await logins(), await cluster.pids(CONTROLLERS)]).toEqual([before, pids]);
 });
 
 describe("verify", () => {
@@ -328,6 +343,8 @@ describe("no private key", () => {
   });
 });
 
+describe("with an outdated state", () => testOutdatedState(lab));
+
 test("destroy leaves none of the stack's resources in the cloud", async () => {
   const { status, output } = await lab.run("pulumi", "destroy", "--yes", "--non-interactive");
   expect([status, output]).toEqual([0, expect.stringMatching(/\d+ deleted/)]);
@@ -346,13 +363,11 @@ test.each([
   ["dev", ["RouterNat", "e2-medium"]],
   ["prod", ["deletionProtection", "n2-standard-4"]],
 ])("the preview of stack %s succeeds", async (stack, expected) => {
-  const lines = readFileSync(join(__dirname, "../../Pulumi.lab.yaml"), "utf8").matchAll(
-    /^ {2}(gcp:\w+): (.*)$/gm,
-  );
-  for (const [, name = "", value = ""] of lines) {
-    await lab.must("pulumi", "-s", stack, "config", "set", "--plaintext", name, "--", value);
-  }
-  const { status, output } = await lab.run("pulumi", "-s", stack, "preview", "--non-interactive", "--diff");
+  const file = parse(lab.settings());
+  const provider = Object.entries(file.config).filter(([name]) => name.startsWith("gcp:"));
+  const { config } = parse(readFileSync(join(SHIPPED_STACKS, `Pulumi.${stack}.yaml`), "utf8"));
+  lab.putSettings(stringify({ ...file, config: { ...config, ...Object.fromEntries(provider) } }));
+  const { status, output } = await lab.run("pulumi", "preview", "--non-interactive", "--diff");
   expect([status, output]).toEqual([0, expect.stringMatching(/\+ \d+ to create/)]);
   for (const text of expected) expect(output).toContain(text);
 });

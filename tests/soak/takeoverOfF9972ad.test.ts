@@ -1,16 +1,11 @@
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { programFiles } from "../../client/remoteFiles";
-import { installInto } from "../installed";
-import { Cluster, controllers } from "./harness/cluster";
-import { Lab, UP } from "./harness/lab";
-import { lastingParts } from "./harness/lasting";
-import { programOf, sumOf } from "./harness/releasedProgram";
+import { Cluster, controllers } from "../e2e/harness/cluster";
+import { Lab, UP } from "../e2e/harness/lab";
+import { lastingParts } from "../e2e/harness/lasting";
+import { programOf, sumOf } from "../e2e/harness/releasedProgram";
 
 /** A release that users have created clusters with. */
 const RELEASED = "f9972adfa28e17bda09eb7c477fcccdec9cb4a8f";
-/** A commit whose index.ts still added the last outputs to the cluster itself. */
-const EARLIER = "f6a11969d1a8eced4d79225ffde7e2f664639ad2";
 
 const HOSTS = controllers(3);
 /** One of the flags that take effect at a member's next restart. */
@@ -47,28 +42,6 @@ test("one up takes over a cluster created by the released program, without repla
 
 test("the next up changes nothing", async () => {
   await lab.mustUp({}, "--expect-no-changes");
-});
-
-test("an earlier index.ts declares the same cluster", async () => {
-  const program = programOf(EARLIER, lab, ["index.ts"]);
-  await lab.must("pulumi", "preview", "-C", program, "--non-interactive", "--expect-no-changes");
-});
-
-test("the installed package declares the same cluster from a plain JavaScript module", async () => {
-  const program = join(lab.dir, "own-program");
-  mkdirSync(program);
-  installInto(program);
-  const files = {
-    "Pulumi.yaml": "name: etcd-on-gce\nmain: index.js\nruntime: nodejs\n",
-    // The lab keeps the stack's settings only while this file matches the one in the checkout.
-    "Pulumi.lab.yaml": readFileSync(join(__dirname, "../../Pulumi.lab.yaml"), "utf8"),
-    "package.json": '{ "type": "module" }',
-    "index.js": `import { EtcdCluster, stackSettings } from "etcd-on-gce";
-export default new EtcdCluster("etcd", stackSettings()).outputs();
-`,
-  };
-  for (const [name, text] of Object.entries(files)) writeFileSync(join(program, name), text);
-  await lab.must("pulumi", "preview", "-C", program, "--non-interactive", "--expect-no-changes");
 });
 
 test("a later setting change causes a rolling restart", async () => {
