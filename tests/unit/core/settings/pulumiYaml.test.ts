@@ -46,5 +46,5 @@ test("prod has three zones, protection, no public addresses, and the recommended
   expect(settings).toMatchObject({ sshReach: "iap", deletionProtection: true });
   expect(new Set(settings.zones).size).toBe(3);
   expect(settings.etcdVersion).toBe(recommendedRelease());
-  expect(warnings).toEqual([expect.stringContaining("no checksum for a fixed release yet")]);
+  expect(warnings).toEqual([]);
 });
