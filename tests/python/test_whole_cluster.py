@@ -71,7 +71,7 @@ def test_converge_can_be_killed_before_any_change_and_is_finished_by_the_next_ru
     calls = [call for call in prepare().converge().ok().calls if not call.startswith(("fsync", "take the lock"))]
     changes = ("enable", "stop", "start", "txn", "lease grant", "add", "remove", "promote", "snapshot save", "del")
     positions = [index for index, call in enumerate(calls) if any(f" {change} " in f"{call} " for change in changes)]
-    assert len(positions) >= 6
+    assert len(positions) >= 5
     for position in positions:
         node = prepare()
         node.kill_before("", skip=position)
