@@ -50,7 +50,7 @@ export function runSsh(
 
 /** Makes ssh notice within 15 s that a VM has been deleted or has lost power. Such a VM does not close its connections. */
 export function withKeepalive(access: Access): Access {
-  return { ...access, options: { ...access.options, ServerAliveInterval: "5", ServerAliveCountMax: "3" } };
+  return { ...access, options: { ServerAliveInterval: "3", ServerAliveCountMax: "4", ...access.options } };
 }
 
 function sshArgv(access: Access, { socket, directory }: Agent): string[] {

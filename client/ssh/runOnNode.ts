@@ -4,7 +4,7 @@ import { ifInterrupted } from "../interruption";
 import { runProgram } from "../runProgram";
 import type { Access } from "./access";
 import { localFailure } from "./agent";
-import { withSsh } from "./client";
+import { withKeepalive, withSsh } from "./client";
 import { SSH_FAILED, sshFailure } from "./failure";
 
 /** Limits how much output is read from a node. A normal report is a few kilobytes. */
@@ -25,7 +25,7 @@ export async function runOnNode(
 ): Promise<{ stdout: string; stderr: string; status: number }> {
   let ssh: ChildProcess | undefined;
   const onStart = (child: ChildProcess) => (ssh = child);
-  const { stdout, stderr, exitCode, problem } = await withSsh(access, [ROOT_SHELL], (argv) =>
+  const { stdout, stderr, exitCode, problem } = await withSsh(withKeepalive(access), [ROOT_SHELL], (argv) =>
     ifInterrupted(
       () => ssh?.kill(),
       () => runProgram(argv, { input: script, limitMs, maxOutputChars: MAX_OUTPUT_CHARS, onStart }),

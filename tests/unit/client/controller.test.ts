@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
-import { type AddressInfo, connect } from "node:net";
+import { type AddressInfo, connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Server, type ServerChannel } from "ssh2";
@@ -111,6 +111,23 @@ test("a request ends at its time limit", async () => {
     message: "no answer after 0.3 s",
   });
 });
+
+test("a request does not wait for its time limit if the VM loses power", async () => {
+  const relay = createServer((near) => {
+    const far = connect(port, LOOPBACK);
+    near.on("error", () => undefined).on("close", () => far.destroy());
+    near.pipe(far).pipe(near);
+    // From then on the VM sends nothing, not even the end of the connection.
+    respond = () => far.unpipe(near);
+  });
+  await once(relay.listen(0, LOOPBACK), "listening");
+  // Fewer missed keepalives shorten the test. The option does nothing unless the client sends them.
+  const options = { Port: String((relay.address() as AddressInfo).port), ServerAliveCountMax: "1" };
+  const request = controller({}, options)
+    .ask("status")
+    .finally(() => relay.close());
+  await expect(request).rejects.toMatchObject({ kind: "disconnected" });
+}, 90_000);
 
 test.each<[string, () => SshController, string]>([
   ["another host key", () => controller({ hostKey: OTHER_KEY.public }), "host-key"],
