@@ -34,9 +34,10 @@ export async function takeInventory(goal: Goal): Promise<Inventory> {
   const { login, disabledApis: enables = apis } = access;
   if (!login) return { results: access.results, enables: [] };
 
+  const projectNumber = access.project?.projectNumber;
   const hasApi = (api: string) => !access.disabledApis?.includes(api);
   const [state, key, osLogin] = await Promise.all([
-    inspectState(goal, login),
+    inspectState(goal, login, projectNumber),
     "bucket" in backend ? inspectKey(backend, login, hasApi(KMS_API)) : undefined,
     inspectOsLogin(goal, login, hasApi(IAM_API)),
   ]);
@@ -79,12 +80,16 @@ export async function takeInventory(goal: Goal): Promise<Inventory> {
     ...parts.flatMap((part) => part.results ?? []),
     ...uncheckedSettings(goal),
   ];
-  return { results, actions, enables, projectNumber: access.project?.projectNumber, zones, hasResources };
+  return { results, actions, enables, projectNumber, zones, hasResources };
 }
 
-async function inspectState(goal: Goal, login: Login): Promise<StateBucket> {
+async function inspectState(
+  goal: Goal,
+  login: Login,
+  projectNumber: string | undefined,
+): Promise<StateBucket> {
   const { backend } = goal;
-  if ("bucket" in backend) return inspectBucket(goal, backend, login);
+  if ("bucket" in backend) return inspectBucket(goal, backend, login, projectNumber);
   const where = backend.isInPulumiCloud ? "Pulumi Cloud" : "its backend";
   const result = ok(
     "State",

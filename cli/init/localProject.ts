@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { settingNamed } from "../../core/settings";
 import { inNamespace, isEncrypted, type RawSettings, readYaml } from "../preflight/stackFile";
 
 /** What the Pulumi project's files say about a stack. */
@@ -37,7 +38,10 @@ export function readLocalProject(from: string, stack: string): LocalProject {
   const { name, main = "." } = readYaml(join(dir, "Pulumi.yaml"));
   const [stackPath, envPath] = [join(dir, `Pulumi.${stack}.yaml`), join(dir, `Pulumi.${stack}.env`)];
   const file = existsSync(stackPath) ? readYaml(stackPath) : {};
-  const readsStackFile = callsStackSettings(resolve(dir, String(main)));
+  const source = programSource(resolve(dir, String(main)));
+  const readsStackFile = /[sS]tackSettings\(/.test(source);
+  // Only the program knows which keys are its own. It refuses a misspelled setting at its first preview.
+  const isProgramKey = (key: string) => /\bownKeys\b/.test(source) && !settingNamed(key);
   const own = readsStackFile ? Object.entries(inNamespace(file.config, String(name))) : [];
   const other =
     "encryptionsalt" in file ? "a passphrase" : isEncrypted(file.config) ? "Pulumi Cloud" : undefined;
@@ -46,16 +50,16 @@ export function readLocalProject(from: string, stack: string): LocalProject {
     name: String(name),
     stack,
     readsStackFile,
-    settings: Object.fromEntries(own.filter(([, value]) => !isEncrypted(value))),
+    settings: Object.fromEntries(own.filter(([key, value]) => !isProgramKey(key) && !isEncrypted(value))),
     provider: inNamespace(file.config, "gcp"),
     secretsProvider: (file.secretsprovider as string | undefined) ?? other,
     envFile: existsSync(envPath) ? readFileSync(envPath, "utf8") : "",
   };
 }
 
-/** Searches the program's entry point and the files beside it. */
-function callsStackSettings(main: string): boolean {
+/** The text of the program's entry point and the files beside it. */
+function programSource(main: string): string {
   const dir = /\.[cm]?[jt]s$/.test(main) ? dirname(main) : main;
   const sources = existsSync(dir) ? readdirSync(dir).filter((name) => /\.[cm]?[jt]s$/.test(name)) : [];
-  return sources.some((name) => /[sS]tackSettings\(/.test(readFileSync(join(dir, name), "utf8")));
+  return sources.map((name) => readFileSync(join(dir, name), "utf8")).join("\n");
 }

@@ -1,11 +1,10 @@
-import { gcloudJson } from "../gcloud";
 import { type CheckResult, notChecked, problem, warning } from "../preflight/checkResult";
-import { isDenied, isNotFound } from "../preflight/googleErrors";
 import { grantCommand, onBucket, onProject } from "../preflight/iam";
 import type { Login } from "../preflight/tools";
 import { bucketUses } from "../preflight/uses";
 import { type Action, lookUpFailed, type Part, permissionsOn } from "./action";
 import type { BucketBackend } from "./backend";
+import { type BucketDescription, findBucket } from "./findBucket";
 import type { Goal } from "./goal";
 import { findStack } from "./stacks";
 
@@ -19,40 +18,34 @@ const KEEP_OLD_STATES = {
   rule: [{ action: { type: "Delete" }, condition: { daysSinceNoncurrentTime: 90, numNewerVersions: 200 } }],
 };
 
-interface BucketDescription {
-  readonly name: string;
-  readonly versioning_enabled?: boolean;
-}
-
 export interface StateBucket extends Part {
   /** The number of resources in the stack. Undefined if there is no stack. */
   readonly resources?: number | undefined;
 }
 
 /** Finds out what the bucket for Pulumi's state lacks, and whether the stack is in it. */
-export async function inspectBucket(goal: Goal, backend: BucketBackend, login: Login): Promise<StateBucket> {
+export async function inspectBucket(
+  goal: Goal,
+  backend: BucketBackend,
+  login: Login,
+  projectNumber: string | undefined,
+): Promise<StateBucket> {
   const { project, local } = goal;
   const { bucket, isBucketChosen } = backend;
   try {
-    // Only the project's own list proves that the bucket is not a stranger's, who could then read and change the state.
-    const listed = await gcloudJson<BucketDescription[]>(
-      "storage",
-      "buckets",
-      "list",
-      `--project=${project}`,
-    ).catch((error: Error) => (isDenied(error) ? undefined : Promise.reject(error)));
-    const own = listed?.find(({ name }) => name === bucket);
-    if (own) return await existingBucket(goal, bucket, login, own);
-    if (!(await exists(bucket, project))) return newBucket(goal, bucket, login);
+    // A stranger who owns the bucket could read and change the state.
+    const found = await findBucket(bucket, project, projectNumber);
+    if (!found) return newBucket(goal, bucket, login);
+    if (found.owner === "this project") return await existingBucket(goal, bucket, login, found.description);
 
-    const detail = `gs://${bucket} ${listed ? "is" : "may be"} in another project`;
+    const detail = `gs://${bucket} ${found.owner === "unknown" ? "may be" : "is"} in another project`;
     // A colleague without roles on the project works with the bucket that the stack already uses.
-    if (!listed && local.secretsProvider) return await existingBucket(goal, bucket, login);
+    if (found.owner === "unknown" && local.secretsProvider) return await existingBucket(goal, bucket, login);
     if (isBucketChosen) {
-      const found = await existingBucket(goal, bucket, login);
+      const existing = await existingBucket(goal, bucket, login);
       const fix =
         "go on only if it belongs to your organisation, because its owner can read and change the state";
-      return { ...found, results: [warning(CHECK, detail, fix), ...(found.results ?? [])] };
+      return { ...existing, results: [warning(CHECK, detail, fix), ...(existing.results ?? [])] };
     }
     const fix = `give --bucket with another name, or with ${bucket} if it belongs to your organisation`;
     // With --force, creating the bucket fails, so no state is ever written to it.
@@ -60,14 +53,6 @@ export async function inspectBucket(goal: Goal, backend: BucketBackend, login: L
   } catch (error) {
     return { ...newBucket(goal, bucket, login), results: [lookUpFailed(CHECK, error as Error, ADMIN_ROLE)] };
   }
-}
-
-/** Google refuses a call for someone else's bucket, and answers 404 only if the name is free. */
-function exists(bucket: string, project: string): Promise<boolean> {
-  return gcloudJson("storage", "buckets", "describe", `gs://${bucket}`, `--project=${project}`).then(
-    () => true,
-    (error: Error) => (isDenied(error) ? true : isNotFound(error) ? false : Promise.reject(error)),
-  );
 }
 
 function newBucket({ project, settings }: Goal, bucket: string, { member }: Login): Part {
@@ -106,7 +91,7 @@ async function existingBucket(
     findStack(goal.local, `gs://${bucket}`).catch((error: Error) => error),
   ]);
   const grants = !mayUse && granted.includes(SET_POLICY) ? grantAccess(bucket, login.member) : [];
-  const lacksVersions = own !== undefined && !own.versioning_enabled;
+  const lacksVersions = own !== undefined && !own.versioning?.enabled;
   const updates = lacksVersions && granted.includes(UPDATE) ? [keepVersions(bucket, goal.project)] : [];
 
   const results: CheckResult[] = [];

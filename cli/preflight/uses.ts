@@ -2,7 +2,7 @@ import { controllersOf, prefixed } from "../../core/etcd/topology";
 import type { Settings } from "../../core/settings";
 import type { Use } from "./policies";
 
-/** The values of `compute.requireVpcFlowLogs`. Each one also satisfies those before it. */
+/** The values of `compute.requireVpcFlowLogs`. Each allows one band of sampling rates, and no higher ones. */
 const FLOW_LOG_LEVELS = ["ESSENTIAL", "LIGHT", "COMPREHENSIVE"];
 
 /** What a cluster with these settings does. */
@@ -44,7 +44,7 @@ export function clusterUses(project: string, settings: Settings): Use[] {
       forbids: `a subnet with subnetFlowLogs ${subnetFlowLogs}`,
       fix: (allowed) =>
         `set subnetFlowLogs to ${(FLOW_LOG_LEVELS.find((level) => allowed.includes(level)) ?? "comprehensive").toLowerCase()}`,
-      values: [FLOW_LOG_LEVELS.slice(0, FLOW_LOG_LEVELS.indexOf(subnetFlowLogs.toUpperCase()) + 1)],
+      values: [[subnetFlowLogs.toUpperCase()]],
     },
     {
       constraint: "compute.trustedImageProjects",

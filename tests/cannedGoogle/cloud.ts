@@ -39,6 +39,7 @@ const STATUS: Record<number, string> = {
   404: "NOT_FOUND",
   409: "ALREADY_EXISTS",
   412: "FAILED_PRECONDITION",
+  503: "UNAVAILABLE",
 };
 
 /** An error response. */
@@ -62,6 +63,8 @@ export class Cloud {
   readonly changes: string[] = [];
   /** New service accounts. IAM is eventually consistent, so the first policy that names one is refused. */
   readonly unpropagated = new Set<string>();
+  /** Whether some location cannot be reached. */
+  hasOutage = false;
 
   /** Adds a project as the console creates it: with billing, and with most APIs disabled. */
   addProject(id: string): Project {

@@ -189,4 +189,16 @@ export function testLogins(gcloud: Gcloud): void {
     expectMayDeploy(YOU);
     await expectBackups(YOU, "roles/owner");
   });
+
+  test("while a region is down, init still tells the project's bucket from a stranger's", async () => {
+    const { google } = world;
+    world.logIn(["roles/owner"]);
+    world.enableApis();
+    google.hasOutage = true;
+    const { name } = google.add(`buckets/${PROJECT}-pulumi`, world.addProject("a-strangers-project"));
+    google.add("buckets/ours", world.project, { versioning: { enabled: true } });
+    for (const bucket of [name, "buckets/ours"]) google.grant(bucket, memberOf(YOU), "roles/storage.admin");
+    expect(await expectRefused()).toContain("is in another project");
+    expect(await expectReady("--bucket ours")).not.toContain("Keep old versions");
+  });
 }

@@ -24,7 +24,8 @@ const key = (context: Context, name = "") =>
   name.includes("/") ? `/cloudkms/v1/${name}` : `${keys(context)}/${name}`;
 const compute = ({ flags }: Context) => `/compute/v1/projects/${flags.project}`;
 const accounts = ({ flags }: Context) => `/iam/v1/projects/${flags.project}/serviceAccounts`;
-const described = ({ name, versioning }: Json) => ({ name, versioning_enabled: versioning?.enabled });
+const described = (json: Json, flags: Context["flags"]) =>
+  "raw" in flags ? json : { name: json.name, versioning_enabled: json.versioning?.enabled };
 
 /** The requests that read and write an IAM policy, by gcloud's group of commands. */
 const POLICIES: Record<string, (context: Context, name: string) => [get: string, set: string]> = {
@@ -132,9 +133,13 @@ const COMMANDS: readonly (readonly [RegExp, (context: Context, ...groups: string
   ],
   [
     /^storage buckets list$/,
-    ({ api, flags }) => api(`GET /storage/v1/b?project=${flags.project}`).items.map(described),
+    ({ api, flags }) =>
+      api(`GET /storage/v1/b?project=${flags.project}`).items.map((one: Json) => described(one, flags)),
   ],
-  [/^storage buckets describe gs:..(\S+)$/, ({ api }, name) => described(api(`GET ${bucket(name)}`))],
+  [
+    /^storage buckets describe gs:..(\S+)$/,
+    ({ api, flags }, name) => described(api(`GET ${bucket(name)}`), flags),
+  ],
   [
     /^storage buckets create gs:..(\S+)$/,
     ({ api, flags }, name) =>

@@ -31,6 +31,18 @@ function createBucket(call: Call): Json {
   return created.json;
 }
 
+/** The API leaves out unreachable locations only with `returnPartialSuccess`, so it presumably fails without that. */
+function listBuckets(call: Call): Json {
+  const project = call.require("storage.buckets.list", projectOf(call));
+  if (call.cloud.hasOutage) throw new Refusal(503, "The service is currently unavailable.");
+  return { items: call.cloud.list(project, "buckets") };
+}
+
+function getBucket(call: Call, name: string): Json {
+  const { json, parent } = call.require("storage.buckets.get", bucket(call, name));
+  return { ...json, name, projectNumber: parent?.json.projectNumber };
+}
+
 function testBucket(call: Call, name: string): Json {
   const asked = call.query.getAll("permissions");
   const invalid = asked.find((one) => !one.startsWith("storage.") || /buckets\.(create|list)$/.test(one));
@@ -40,15 +52,9 @@ function testBucket(call: Call, name: string): Json {
 
 /** Cloud Storage's JSON API. Every object contains the one byte `x`. */
 export const STORAGE_ROUTES: readonly Route[] = [
-  [
-    /^GET \/storage\/v1\/b$/,
-    (call) => ({ items: call.cloud.list(call.require("storage.buckets.list", projectOf(call)), "buckets") }),
-  ],
+  [/^GET \/storage\/v1\/b$/, listBuckets],
   [/^POST \/storage\/v1\/b$/, createBucket],
-  [
-    /^GET \/storage\/v1\/b\/([^/]+)$/,
-    (call, name) => call.require("storage.buckets.get", bucket(call, name)).json,
-  ],
+  [/^GET \/storage\/v1\/b\/([^/]+)$/, getBucket],
   [
     /^PATCH \/storage\/v1\/b\/([^/]+)$/,
     (call, name) => Object.assign(call.require("storage.buckets.update", bucket(call, name)).json, call.body),

@@ -74,6 +74,12 @@ describe("as an Owner", () => {
     expect(await ready()).toMatch(/warning +Organisation policies: compute.vmCanIpForward/);
   });
 
+  test("a higher level of flow logs than the policy lists is refused too", async () => {
+    world.project.policies = { "compute.requireVpcFlowLogs": allow("ESSENTIAL") };
+    world.laptop.editStackFile({ subnetFlowLogs: "light" });
+    expect(await refused()).toContain("set subnetFlowLogs to essential");
+  });
+
   test("required flow logs name the lowest level that the policy accepts", async () => {
     world.project.policies = { "compute.requireVpcFlowLogs": allow("COMPREHENSIVE", "LIGHT") };
     world.laptop.editStackFile({ subnetFlowLogs: "essential" });
@@ -145,6 +151,13 @@ describe("as an Owner", () => {
       /warning +State bucket: .* is in another project/,
     );
     expect(world.google.get(name).json).toEqual({});
+  });
+
+  test("a key that is not a setting is accepted only if the program has keys of its own", async () => {
+    world.laptop.editStackFile({ domain: "example.com" });
+    expect((await init()).stderr).toContain("there is no such setting");
+    writeFileSync(join(world.laptop.fork, "index.ts"), "stackSettings({ ownKeys: ['domain'] })");
+    await ready();
   });
 
   test("the region of a stack that has resources is not changed", async () => {

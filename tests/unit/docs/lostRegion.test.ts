@@ -49,6 +49,7 @@ test("an Owner gets to a new stack and its backup without anything in the lost r
     );
   expect(inOldRegion()).not.toEqual([]);
   for (const { name } of inOldRegion()) google.resources.delete(name);
+  google.hasOutage = true;
 
   // The canned Google has two regions, and a test cannot answer init's question.
   const prepare = newStack
