@@ -48,14 +48,20 @@ export class Backups {
   /** Returns the new backup's address. @throws Error unless `backup list` shows it too. */
   async take(): Promise<string> {
     const { workspace, signal } = this;
-    const made = await retry({ ...IAM_PROPAGATION, signal, when: printed(/\b403\b/) }, () =>
-      workspace.tool(["backup", "--format=json"], { signal }),
-    );
+    const made = await this.backUp();
     const address = String(at(jsonOf(made), "address"));
     const listing = await workspace.tool(["backup", "list", "--format=json"], { signal });
     if (!listIn(listing, "backups").some((backup) => at(backup, "address") === address))
       throw new Error(`\`backup\` saved ${address}, but \`backup list\` does not show it`);
     return address;
+  }
+
+  /** Runs `backup` until the controllers' permission has propagated, and returns its JSON. */
+  backUp(...flags: string[]): Promise<string> {
+    const { workspace, signal } = this;
+    return retry({ ...IAM_PROPAGATION, signal, when: printed(/\b403\b/) }, () =>
+      workspace.tool(["backup", "--format=json", ...flags], { signal }),
+    );
   }
 
   /** `restore` only warns if it cannot revoke the controllers' read access, so this checks the bucket's policy. */

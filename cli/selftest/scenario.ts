@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { MINORS, refuseUpgrade } from "../../core/etcd/upgrades";
 import { parseVersion } from "../../core/etcd/version";
-import type { Settings } from "../../core/settings";
+import { noSuchSetting, type Settings, settingNamed } from "../../core/settings";
 import {
   inNamespace,
   isEncrypted,
@@ -121,6 +121,14 @@ function readSettings(path: string | undefined): { given: RawSettings; provider:
   if (own.length === 0)
     throw new Error(
       `--settings: ${path} has no settings; write them under \`config:\` as ${PULUMI_PROJECT}:NAME`,
+    );
+  const unknown = Object.keys(given).filter((name) => !settingNamed(name));
+  if (unknown.length > 0)
+    throw new Error(
+      [
+        ...unknown.map((name) => `--settings: ${name}: ${noSuchSetting(name)}`),
+        `If your program has keys of its own, use a copy of ${path} without them.`,
+      ].join("\n"),
     );
   const encrypted = Object.entries({ ...given, ...provider }).filter(([, value]) => isEncrypted(value));
   if (encrypted.length > 0)

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { runProgram } from "../../client/runProgram";
 import { at, jsonOf, record } from "../../core/json";
 import { gcloudJson } from "../gcloud";
+import { packageRoot, packageVersion } from "../ownPackage";
 import { pulumiVersion } from "../preflight/tools";
 import type { Scenario } from "./scenario";
-import { packageRoot } from "./workspace";
 
 const SDKS = ["@pulumi/pulumi", "@pulumi/gcp", "@pulumi/command", "@pulumi/tls"];
 
@@ -66,7 +66,7 @@ export function privateNames(
 /** A fork's version number does not change between releases, so this adds the commit. */
 async function ownVersion(): Promise<string> {
   const root = packageRoot();
-  const version = versionIn(join(root, "package.json"));
+  const version = packageVersion();
   if (!existsSync(join(root, ".git"))) return version;
   const describe = ["git", "describe", "--always", "--dirty", "--exclude=*"];
   const { stdout, exitCode } = await runProgram(describe, { cwd: root });

@@ -13,12 +13,14 @@ import { WRITER_PREFIX, type Writer } from "./writer";
 
 const KEY_COUNT = 100;
 
+/** What a step adds to its line in the report, if anything. */
+type Remark = string | undefined;
+
 export interface Step {
   readonly title: string;
   /** Set if the cluster is meant to stop serving during this step. */
   readonly hasDowntime?: boolean;
-  /** Returns a remark for the report, if there is one. */
-  readonly run: () => Promise<string | undefined>;
+  readonly run: () => Promise<Remark>;
 }
 
 /** What the selftest does to its cluster, from creating it to reading the keys back. */
@@ -72,9 +74,9 @@ export class ScenarioRun {
     return `${state.length} resources`;
   }
 
-  private async inspect(): Promise<undefined> {
+  private async inspect(): Promise<Remark> {
     this.disks = diskLatencies(await this.status());
-    await this.verify();
+    return this.verify();
   }
 
   private async writeKeys(): Promise<undefined> {
@@ -84,25 +86,26 @@ export class ScenarioRun {
     );
   }
 
-  private async turnOnBackups(): Promise<undefined> {
+  private async turnOnBackups(): Promise<Remark> {
     await this.backups.createBucket();
     await this.set({ backupBucket: this.scenario.bucket });
     await this.up();
     await this.backups.take();
-    await this.verify();
+    return this.verify();
   }
 
-  private async resize(): Promise<undefined> {
+  private async resize(): Promise<Remark> {
     const { resizeTo } = this.scenario;
-    await this.change({ machineType: resizeTo });
+    const remark = await this.change({ machineType: resizeTo });
     const vms = await this.vms();
     const isResized = ({ name }: Controller) => baseName(vms.get(name)?.machineType ?? "") === resizeTo;
     const unchanged = this.controllers.find((controller) => !isResized(controller));
     if (unchanged) throw new Error(`Google does not list ${unchanged.name} as ${resizeTo}`);
+    return remark;
   }
 
   /** The steps of docs/operate/replace-member.md. */
-  private async replaceVm(): Promise<undefined> {
+  private async replaceVm(): Promise<Remark> {
     const { name, zone } = this.controllers[1] as Controller;
     const before = (await this.vms()).get(name);
     await this.workspace.gcloud(["compute", "instances", "delete", name, `--zone=${zone}`], {
@@ -112,7 +115,7 @@ export class ScenarioRun {
     await this.up("--refresh");
     const after = (await this.vms()).get(name);
     if (!after || after.id === before?.id) throw new Error(`Google does not list a new VM ${name}`);
-    await this.inspect();
+    return this.inspect();
   }
 
   private async expectReportedDown(lost: string): Promise<void> {
@@ -127,7 +130,7 @@ export class ScenarioRun {
   }
 
   /** The first backup is from the previous minor version, so this takes another. */
-  private async restore(): Promise<undefined> {
+  private async restore(): Promise<Remark> {
     this.backedUp = this.acknowledged();
     const backup = await this.backups.take();
     await etcdctl(this.firstController(), [
@@ -135,7 +138,7 @@ export class ScenarioRun {
       ["put", `${KEY_PREFIX}after-the-backup`, "x"],
     ]);
     await this.backups.restore(backup);
-    await this.verify();
+    return this.verify();
   }
 
   private async checkData(acknowledged: readonly string[]): Promise<string> {
@@ -161,10 +164,10 @@ export class ScenarioRun {
     return new Map(vms.map((vm) => [vm.name, vm]));
   }
 
-  private async change(settings: Readonly<Record<string, string>>): Promise<undefined> {
+  private async change(settings: Readonly<Record<string, string>>): Promise<Remark> {
     await this.set(settings);
     await this.up();
-    await this.verify();
+    return this.verify();
   }
 
   private async set(settings: Readonly<Record<string, string>>): Promise<void> {
@@ -182,7 +185,23 @@ export class ScenarioRun {
     return JSON.parse(await this.workspace.tool(["status", "--format=json"], limits)) as StatusReport;
   }
 
-  private async verify(): Promise<undefined> {
-    await this.workspace.tool(["verify"], { signal: this.signal });
+  /**
+   * A backup fails without any fault if it runs before its permission has propagated, or if the timer fires while a step
+   * has etcd stopped. `verify` reports that until the same member has made another one.
+   */
+  private async verify(): Promise<Remark> {
+    const verify = () => this.workspace.tool(["verify"], { signal: this.signal });
+    try {
+      await verify();
+      return undefined;
+    } catch (drift) {
+      // If the cluster is unhealthy, `status` fails too, and `verify` has said more about it.
+      const { members } = await this.status().catch(() => Promise.reject(drift));
+      const failed = members.filter(({ backups }) => backups === "failed").map(({ name }) => name);
+      if (failed.length === 0) throw drift;
+      for (const name of failed) await this.backups.backUp(`--on=${name}`);
+      await verify();
+      return `repeated a failed backup on ${failed.join(", ")}`;
+    }
   }
 }

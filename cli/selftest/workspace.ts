@@ -8,11 +8,12 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { dirname, extname, join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { stringify } from "yaml";
 import { type Finished, type RunOptions, runProgram } from "../../client/runProgram";
 import { jsonOf, record } from "../../core/json";
 import { runGcloud } from "../gcloud";
+import { isCheckout, packageRoot } from "../ownPackage";
 import { runPulumi } from "../pulumi";
 import { type Limits, runChild } from "./runChild";
 import { type Footprint, PULUMI_PROJECT, type Scenario } from "./scenario";
@@ -149,13 +150,6 @@ export class Workspace {
     const modules = resolve(dirname(require.resolve("@pulumi/pulumi/package.json")), "../..");
     symlinkSync(modules, join(this.stackDir, "node_modules"));
   }
-}
-
-/** A checkout runs the TypeScript sources, and an installed package the compiled files in dist/. */
-const isCheckout = () => extname(__filename) === ".ts";
-
-export function packageRoot(): string {
-  return resolve(__dirname, isCheckout() ? "../.." : "../../..");
 }
 
 function programSource(): string {

@@ -1,7 +1,13 @@
 import { backup } from "../../../cli/commands/backup";
 import { restore } from "../../../cli/commands/restore";
 import { Backups } from "../../../cli/selftest/backups";
+import { CommandError } from "../../../cli/selftest/runChild";
 import { scenarioOf } from "../../../cli/selftest/scenario";
+import { ScenarioRun } from "../../../cli/selftest/steps";
+import type { Workspace } from "../../../cli/selftest/workspace";
+import type { Writer } from "../../../cli/selftest/writer";
+import { statusReport } from "../../../cli/status/report";
+import { backupAt, evidenceOf, OWN_BACKUPS } from "./health/evidence";
 
 const scenario = scenarioOf({ project: "my-project" });
 const MEMBER = `serviceAccount:${scenario.prefix}-etcd-controller@my-project.iam.gserviceaccount.com`;
@@ -41,4 +47,29 @@ test("a backup that `backup list` does not show fails the step", async () => {
 test("a restore that leaves the controllers able to read the backups fails the step", async () => {
   const { backups } = backupsWith({ roles: ["objectCreator", "objectViewer"] });
   await expect(backups.restore(ADDRESS)).rejects.toThrow("roles/storage.objectViewer on the bucket");
+});
+
+describe("verify, after a backup has failed on controller-0,", () => {
+  /** Runs the selftest's second step, on a cluster where only a new backup on that member clears the failure. */
+  function inspect({ canBackUp = true, hasOtherDrift = false }) {
+    let failure = "SELF_UNHEALTHY";
+    const tool = async ([name, ...args]: readonly string[]) => {
+      if (name === "verify" && (failure || hasOtherDrift)) throw new CommandError("verify failed", "");
+      if (name === "backup" && !canBackUp) throw new CommandError("backup failed", "");
+      if (name === "backup" && backup.parse(args)[0].on === "controller-0") failure = "";
+      const members = [{ backups: { ...OWN_BACKUPS, failure } }, {}, {}];
+      return JSON.stringify(statusReport(evidenceOf({ members, bucket: [backupAt(1)] })));
+    };
+    const run = new ScenarioRun(scenario, { tool } as Workspace, {} as Writer, new AbortController().signal);
+    return run.steps()[1]?.run();
+  }
+
+  test("passes if that member can back up now, and the report says so", () =>
+    expect(inspect({})).resolves.toBe("repeated a failed backup on controller-0"));
+
+  test("fails if it still cannot", () =>
+    expect(inspect({ canBackUp: false })).rejects.toThrow("backup failed"));
+
+  test("fails for any other drift", () =>
+    expect(inspect({ hasOtherDrift: true })).rejects.toThrow("verify failed"));
 });

@@ -30,6 +30,12 @@ test("the real cluster's CA is not used, because its certificates would open the
   expect([settings.caCertificates, settings.caPrivateKeys]).toEqual([{}, {}]);
 });
 
+test("a key that is not a setting is refused, with the way out for a program's own key", () => {
+  expect(() => planWith({ domain: "example.com" })).toThrow(
+    /^--settings: domain: .*use a copy of .* without/s,
+  );
+});
+
 test("a release in a bucket is refused unless an existing service account can read it", () => {
   const etcdDownloadBaseUrl = "gs://releases/etcd";
   expect(() => planWith({ etcdDownloadBaseUrl })).toThrow(/^etcdDownloadBaseUrl: .* set serviceAccountEmail/);
