@@ -27,6 +27,8 @@ export interface LocatedDifference extends Difference {
 
 /** What remote/requests/check.py checks on each member. */
 export const NODE_CHECKS = [
+  // This comes first, because the next check fails if a missing routing rule keeps root from the metadata server.
+  "hardening",
   "VM",
   "files",
   "unit",
@@ -60,6 +62,9 @@ function fixOf(id: string, { controller, install }: DeclaredMember, target: Targ
   switch (id) {
     case "unit-drop-in":
       return "remove the drop-in and run `systemctl daemon-reload`; `pulumi up` does not remove drop-ins";
+    // `install` restores the rules too, but only while root can still reach the metadata server.
+    case "metadata-rule-missing":
+      return toolCommand(`ssh ${controller} sudo systemctl restart etcd-node-metadata`, target);
     case "marked-as-removed":
       return "before you upgrade to 3.6, see docs/operate/upgrade.md#members-marked-as-removed";
     case "exited-as-removed":

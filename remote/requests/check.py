@@ -19,9 +19,10 @@ from errors import Unknown
 from host.config import node_env, was_started_with
 from host.disk import is_mounted
 from host.files import access_to, has_wal
+from host.harden import METADATA_UNIT, SSHD_TEXT, missing_metadata_rules
 from host.metadata import metadata
 from host.openssl import has_matching_key, is_valid_now
-from host.paths import BIN, DATABASE, DATA_DIR, DROP_IN, ETC, LIB, RELEASES, UNIT
+from host.paths import BIN, DATABASE, DATA_DIR, DROP_IN, ETC, LIB, RELEASES, SSHD_SETTINGS, UNIT
 from host.process import output_of
 from host.systemd import variables
 from inputs import Check
@@ -60,6 +61,16 @@ def run_check(name: str, run: Callable[[Check], Differences], declared: Check) -
         return [(kind, what, want, found[:1500]) for kind, what, want, found in run(declared) if want != found]
     except (Unknown, OSError, ValueError, KeyError) as error:
         return [("check-failed", name, "an answer", str(error)[:1500])]
+
+
+def hardening(_: Check) -> Differences:
+    # Without the unit, the rules are gone after the next reboot.
+    state = output_of("systemctl", "show", METADATA_UNIT, "--property", "UnitFileState", "--value").strip()
+    yield "unit-state", METADATA_UNIT, "enabled", state
+    for priority in missing_metadata_rules():
+        yield "metadata-rule-missing", f"routing rule {priority} for the metadata server", "present", "missing"
+    want = hashlib.sha256(SSHD_TEXT.encode()).hexdigest()
+    yield "file-changed", str(SSHD_SETTINGS), want, content_and_access(SSHD_SETTINGS, "")
 
 
 def machine(declared: Check) -> Differences:
@@ -137,6 +148,7 @@ def own_data(_: Check) -> Differences:
 
 
 CHECKS: dict[str, Callable[[Check], Differences]] = {
+    "hardening": hardening,
     "VM": machine,
     "files": files,
     "unit": unit,

@@ -28,7 +28,7 @@ from fake_cluster import FakeCluster, initial_cluster, minor, peer_url
 from fake_etcdctl import server_at
 from fake_programs import PID, FakeProcess, Programs
 from fake_storage import TOKEN, FakeStorage
-from host import clock, config, files, paths, storage
+from host import clock, config, files, harden, paths, storage
 from host.systemd import variables
 from phase_run import KILLED, Run
 from phases import bootstrap
@@ -167,7 +167,9 @@ class Controller:
         # A broken unit fails to start, and a skipped one has a condition that is not met.
         self.active_units, self.broken_units, self.skipped_units = set(), set(), set()
         self.unit_properties, self.needs_daemon_reload, self.backup_journal = {}, False, []
-        self.client_port_is_closed, self.is_enabled = False, True
+        self.is_enabled = True
+        # The rules of `ip rule`, by priority.
+        self.routing_rules = {}
         # Whether a write reaches the database file.
         self.stores_writes = True
         # Is called instead of `Etcd.start`, when etcd has passed the start guard.
@@ -175,6 +177,10 @@ class Controller:
         # The initial cluster state and the initial cluster of every start.
         self.starts = []
         self.calls, self.actions, self.hooks, self.hanging, self.is_killed = [], [], {}, [], False
+
+    @property
+    def client_port_is_closed(self):
+        return any("sport 2379" in rule for rule in self.routing_rules.values())
 
     # Files
 
@@ -233,6 +239,9 @@ class Controller:
         self.path(f"{DISK}/data").mkdir(0o700, parents=True)
         shutil.chown(self.path(f"{DISK}/data"), "etcd", "etcd")
         paths.DATA_DIR.symlink_to(self.path(f"{DISK}/data"))
+        harden.put_metadata_unit()
+        harden.close_metadata(self.name, has_changed=True)
+        harden.harden_sshd(self.name)
         self.declare(self.deployment.env)
         for name in ("etcd.service", "comeBack.conf"):
             shutil.copyfile(REMOTE / name, paths.DECLARED / name)

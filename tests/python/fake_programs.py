@@ -174,7 +174,7 @@ class Programs:
             raise Exit(3)
         if verb == "daemon-reload":
             self.node.needs_daemon_reload = False
-        elif verb in ("start", "restart"):
+        elif verb in ("start", "restart") and units[0] not in self.node.skipped_units:
             self.start_unit(units[0])
 
     def properties_of(self, unit):
@@ -210,8 +210,10 @@ class Programs:
             *_, phase, document = shlex.split(variables((paths.UNITS / unit).read_text())["ExecStart"])
             with redirect_stderr(io.StringIO()):
                 main.main(phase, document)
-        if unit not in self.node.skipped_units:
-            self.node.active_units.add(unit)
+        elif unit == "etcd-node-metadata.service":
+            for command in re.findall(r"^ExecStart=(.*)", (paths.UNITS / unit).read_text(), re.M):
+                self.run(*command.split())
+        self.node.active_units.add(unit)
 
     def systemd_run(self, *argv):
         assert argv[-2:] == ("systemctl", "reboot")
@@ -243,9 +245,13 @@ class Programs:
             and all(f"{field}={entry.get(field)}" in matches for field in fields)
         )
 
-    def ip(self, _rule, verb, *_):
-        was_closed, self.node.client_port_is_closed = self.node.client_port_is_closed, verb == "add"
-        if verb == "del" and not was_closed:
+    def ip(self, _rule, verb, _pref, priority, *rule):
+        rules = self.node.routing_rules
+        if verb == "show":
+            return f"{priority}:\tfrom all {rules[priority]}\n" if priority in rules else ""
+        if verb == "add":
+            rules[priority] = " ".join(rule)
+        elif rules.pop(priority, None) is None:
             raise Exit(2)
 
     def mountpoint(self, *_):

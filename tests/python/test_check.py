@@ -4,6 +4,8 @@ import pytest
 from fake_controller import DATABASE
 
 LIB = "/usr/local/lib/etcd-node"
+METADATA_UNIT = "etcd-node-metadata.service"
+SSHD_SETTINGS = "/etc/ssh/sshd_config.d/10-etcd-node.conf"
 
 
 def differences(node):
@@ -27,6 +29,12 @@ CHANGES = {
     "process: configuration of the running process": lambda node: node.write("/run/etcd-node/started-with", "other\n"),
     "certificates: /etc/etcd/kubernetes-key.pem": lambda node: node.path("/etc/etcd/kubernetes-key.pem").chmod(0o644),
     "data disk: /var/lib/etcd": lambda node: node.path("/var/lib/etcd").chmod(0o755),
+    "hardening: routing rule 90 for the metadata server": lambda node: node.routing_rules.pop("90"),
+    "hardening: routing rule 91 for the metadata server": lambda node: node.routing_rules.pop("91"),
+    f"hardening: {METADATA_UNIT}": lambda node: node.unit_properties.update(
+        {METADATA_UNIT: {"UnitFileState": "disabled"}}
+    ),
+    f"hardening: {SSHD_SETTINGS}": lambda node: node.write(SSHD_SETTINGS, "PermitRootLogin yes\n"),
     "version: etcd server": lambda node: setattr(node.etcd, "version", "3.4.9"),
     "health: members marked as removed in its data": lambda node: node.write(
         DATABASE, f"page{node.cluster[1].member_id:x}removedpage"

@@ -158,8 +158,9 @@ class TestSecondRun:
         assert install(node).ok().order(*steps) == steps
 
     def test_closes_the_metadata_server_again_if_somebody_has_opened_it(self, node):
-        node.active_units.remove(METADATA_UNIT)
+        node.routing_rules.clear()
         assert install(node).ok().calls_with("systemctl restart") == [f"systemctl restart {METADATA_UNIT}"]
+        assert sorted(node.routing_rules) == ["90", "91"]
 
     def test_installs_another_version_beside_the_first(self, node):
         install(node, **offer(node, "3.4.27")).ok()

@@ -1,6 +1,7 @@
 import { checkInput } from "../../../cli/verify/runChecks";
 import { readAnswer, requestScript } from "../../../client/controller";
 import { sentFiles } from "../../../components/resources/sentFiles";
+import { NODE_LIB_DIR } from "../../../core/controller/layout";
 import { declaredMembers } from "./harness/cluster";
 import { asTemplate, ETCD_ENV, type TestNode } from "./harness/node";
 import { LISTENING, runningNode, VERSION } from "./harness/phases";
@@ -25,8 +26,14 @@ beforeEach(() => {
   node = running.copy();
 });
 
-/** Each difference, by its check. */
-function differences(): string[] {
+/** The part of `install` that the template lacks. Routing rules do not outlast a run. */
+const HARDEN = `cd ${NODE_LIB_DIR} && python3 -Bc 'from host.harden import *
+put_metadata_unit()
+close_metadata("", True)
+harden_sshd("")'`;
+
+/** Each difference, by its check, after a shell command has changed the node. */
+function differences(change = "true"): string[] {
   const input = checkInput({
     controller: node.name,
     ip: node.ip,
@@ -38,7 +45,7 @@ function differences(): string[] {
     certificates,
     install: "member-0-install",
   });
-  const { stdout, stderr } = node.run(["bash", "-s"], {
+  const { stdout, stderr } = node.run(["bash", "-c", `${HARDEN} && ${change} && bash -s`], {
     stdin: requestScript("check", input),
     listening: LISTENING,
   });
@@ -50,4 +57,8 @@ function differences(): string[] {
 
 test("a node that matches its settings has no differences", () => {
   expect(differences()).toEqual([]);
+});
+
+test("a routing rule that was deleted from the kernel is a difference", () => {
+  expect(differences("ip rule del pref 91")).toEqual(["hardening: routing rule 91 for the metadata server"]);
 });
