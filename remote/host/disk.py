@@ -1,10 +1,10 @@
 """Formats, mounts and grows the data disk. The disk outlives the VM, so an existing file system is always kept."""
 
-import shutil
 from pathlib import Path
 
 from errors import Refusal
 from host.clock import wait_until
+from host.etcd_user import give_data_to_etcd
 from host.files import put_file
 from host.log import log
 from host.paths import DATA_DIR, DISKS, DISK_MOUNT, UNITS
@@ -12,6 +12,11 @@ from host.process import output_of, run, run_or_refuse, succeeds
 from inputs import Install
 
 GIB = 1 << 30
+# A newer image would add features, such as orphan_file, with which an older image cannot grow the file system.
+EXT4_FEATURES = (
+    "none,has_journal,ext_attr,resize_inode,dir_index,filetype,extent,64bit,flex_bg,"
+    "sparse_super,large_file,huge_file,dir_nlink,extra_isize,metadata_csum"
+)
 DISK_UNIT, DATA_UNIT = MOUNTS = ("mnt-disks-etcd.mount", "var-lib-etcd.mount")
 
 
@@ -67,7 +72,7 @@ def mount_data_disk(node: Install) -> None:
     data = DISK_MOUNT / "data"
     data.mkdir(exist_ok=True)
     data.chmod(0o700)
-    shutil.chown(data, "etcd", "etcd")
+    give_data_to_etcd()
     if not succeeds("systemctl", "start", DATA_UNIT):
         raise Refusal("DISK_NOT_MOUNTED", f"{DATA_DIR} could not be mounted", f"see 'journalctl -u {DATA_UNIT}'")
     if not is_mounted():
@@ -86,7 +91,7 @@ def format_empty_disk(device: Path) -> None:
             raise Refusal("DISK_NOT_EMPTY", f"{what}; it was not formatted", "See 'dmesg' on the controller")
         log("formatting the empty data disk")
         lazy = "lazy_itable_init=0,lazy_journal_init=0,discard"
-        if not succeeds("mkfs.ext4", "-q", "-m", "0", "-L", "etcd-data", "-E", lazy, str(device)):
+        if not succeeds("mkfs.ext4", "-q", "-m", "0", "-L", "etcd-data", "-O", EXT4_FEATURES, "-E", lazy, str(device)):
             raise Refusal("DISK_FORMAT_FAILED", f"mkfs.ext4 failed on {device}")
     elif status != 0 or kind.strip() != "ext4":
         content = f"{kind.strip() or 'something unreadable'} (blkid exit code {status})"
@@ -104,7 +109,15 @@ def grow_file_system(device: Path, gib: int) -> None:
     if not wait_until(60, f"the VM sees a disk of {gib} GiB", lambda: size() >= gib * GIB):
         what = f"the data disk is still {size() // GIB} GiB after 60 s, instead of {gib} GiB"
         raise Refusal("DISK_NOT_GROWN", what, "compare dataDiskSizeGb with the disk")
-    # Does nothing unless the disk has grown.
-    if not succeeds("resize2fs", str(device.resolve())):
+    # resize2fs rejects a file system with features that it does not know, even if there is nothing to grow.
+    if not succeeds("resize2fs", str(device.resolve())) and file_system_bytes(device) < gib * GIB:
         what = "the file system on the data disk could not be grown; see the output of resize2fs above, and 'dmesg' on the controller"
         raise Refusal("DISK_NOT_GROWN", what)
+
+
+def file_system_bytes(device: Path) -> int:
+    """Reads the superblock: https://docs.kernel.org/filesystems/ext4/super.html"""
+    with device.open("rb") as disk:
+        superblock = disk.read(2048)[1024:]
+    blocks = int.from_bytes(superblock[0x4:0x8] + superblock[0x150:0x154], "little")
+    return blocks * (1024 << int.from_bytes(superblock[0x18:0x1C], "little"))

@@ -13,6 +13,7 @@ from errors import Refusal
 from host import clock, storage
 from host.clock import wait_until
 from host.disk import MOUNTS, mount_data_disk, put_mount_units
+from host.etcd_user import create_etcd_user
 from host.files import clear, free_mib, put_file, sync
 from host.harden import METADATA_UNIT, close_metadata, harden_sshd, put_metadata_unit
 from host.log import log
@@ -36,9 +37,7 @@ def install(node: Install) -> None:
     put_mount_units(node)
     load_units(node, has_changed=put_metadata_unit())
     harden_sshd(node.name)
-    if run("getent", "passwd", "etcd").status != 0:
-        home = ("--no-create-home", "--home-dir", "/var/lib/etcd", "--shell", "/usr/sbin/nologin")
-        run_or_refuse("useradd", "--system", "--user-group", *home, "etcd")
+    create_etcd_user()
     mount_data_disk(node)
     download_release(node, mirror)
     install_sent_files()

@@ -78,6 +78,33 @@ describe("on a fresh node", () => {
   });
 });
 
+describe("on a disk that another image has used", () => {
+  const DISK = "/mnt/disks/etcd";
+
+  test("etcd's files go to this VM's etcd user, and no link is followed", () => {
+    const files = ["data/member/wal/0.wal", "archive-1/member/snap/db", "restored/member/db", "only-copy/db"];
+    for (const file of [...files, "snapshots/1.db"]) node.write(`${DISK}/${file}`, "");
+    node.write("/srv/other/file", "");
+    const handOver = "chown -Rh 876:877 data archive-1/member restored/member only-copy /srv/other";
+    expectSuccess(node.run(["sh", "-ec", `cd ${DISK}; ln -s /srv/other /srv/other/file data; ${handOver}`]));
+    expectSuccess(install());
+    const owners = (...paths: string[]) =>
+      paths.map((path) => node.permissions(`${DISK}/${path}`).split(" ")[1]);
+    expect(owners(...files, "data/member", "only-copy")).toEqual(Array(6).fill("etcd:etcd"));
+    expect(owners("archive-1", "snapshots/1.db")).toEqual(["root:root", "root:root"]);
+    expect(node.run(["stat", "-c", "%u", "/srv/other", "/srv/other/file"]).stdout).toBe("876\n876\n");
+  });
+
+  test.each(["groupadd --system etcd", "useradd --system --gid 0 etcd"])(
+    "this image may have run `%s`",
+    (command) => {
+      expectSuccess(node.run(command.split(" ")));
+      expectSuccess(install());
+      expect(node.permissions(`${DISK}/data`)).toBe("0700 etcd:etcd");
+    },
+  );
+});
+
 describe("the release is refused", () => {
   test("when there is no space for it, before it is downloaded", () => {
     const { code, stderr } = install({}, { roomMib: 20 });
