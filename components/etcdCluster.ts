@@ -302,6 +302,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
           bundle,
           connection: vm.connection,
           reachable: reachable(this.settings, reach, this.deployKey.privateKeyOpenssh),
+          dataDiskCopiedAt: vm.dataDiskCopiedAt,
           instanceId: vm.instanceId,
           vmFingerprint: vm.fingerprint,
           convergeTurn: schedule.convergeTurn(index),

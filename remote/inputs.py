@@ -47,9 +47,12 @@ class Declared:
 
 @dataclass(frozen=True)
 class Install:
+    """`copied` is when the data disk was created from a snapshot or another copy. It is empty for any other disk."""
+
     name: str
     disk: str
     size: str
+    copied: str
     version: str
     url: str
     sha256: str

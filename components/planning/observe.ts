@@ -4,7 +4,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { fingerprintOn } from "../../core/compatibility";
 import { loginUserOf } from "../../core/controller/login";
 import { controllersOf, prefixed } from "../../core/etcd/topology";
-import { GENERATION_LABEL } from "../../core/plan/generation";
+import { DISK_SOURCES } from "../../core/plan/dataDisks";
+import { GENERATION_LABEL, generationOfDisk } from "../../core/plan/generation";
 import { type LastRun, lastRunOf, READ_OUTPUTS } from "../../core/plan/lastRun";
 import type { Observed, ObservedController } from "../../core/plan/observed";
 import { hardwareOf } from "../../core/plan/vmHardware";
@@ -62,7 +63,7 @@ export async function observe(
     controllers: Object.fromEntries(
       controllers.map(({ name }, index) => [name, found[index] as ObservedController]),
     ),
-    diskGenerations: disks.flatMap((disk) => (disk ? [disk.generation ?? 0] : [])),
+    diskGenerations: disks.flatMap((disk) => (disk ? [generationOfDisk(disk, last)] : [])),
     lookupProblems,
     isNetworkTaken,
     subnetRange,
@@ -168,7 +169,16 @@ async function lookUpDisk(
   const { type, size: sizeGb, diskEncryptionKeys, creationTimestamp: createdAt } = disk;
   // Google appends the key version, which is not part of the setting.
   const kmsKey = (diskEncryptionKeys[0]?.kmsKeySelfLink ?? "").replace(/\/cryptoKeyVersions\/.*/, "");
-  return { zone, type, sizeGb, kmsKey, createdAt, generation: Number(disk.labels?.[GENERATION_LABEL]) || 0 };
+  const isCopy = DISK_SOURCES.some((source) => disk[source]);
+  return {
+    zone,
+    type,
+    sizeGb,
+    kmsKey,
+    createdAt,
+    isCopy,
+    generation: Number(disk.labels?.[GENERATION_LABEL]) || 0,
+  };
 }
 
 /** Returns undefined for "not found". Any other error fails the run, so that it is never mistaken for absence. */

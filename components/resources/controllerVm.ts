@@ -7,7 +7,7 @@ import { OS_LOGIN_USER_KEY } from "../../core/controller/login";
 import { renderStartupScript } from "../../core/controller/startupScript";
 import { type Controller, controllerTags } from "../../core/etcd/topology";
 import type { ControllerPlan } from "../../core/plan/controllerPlan";
-import { type DataDisk, lastCopyProblem } from "../../core/plan/dataDisks";
+import { type DataDisk, DISK_SOURCES, lastCopyProblem } from "../../core/plan/dataDisks";
 import { GENERATION_LABEL } from "../../core/plan/generation";
 import type { AppliedVm } from "../../core/plan/lastRun";
 import { REFUSED_TITLE, STOPPED_TITLE } from "../../core/plan/messages";
@@ -127,6 +127,13 @@ export class ControllerVm extends pulumi.ComponentResource {
     return this.fromSettings(declaredDisk);
   }
 
+  /** When its data disk was created from a snapshot or another copy, in RFC 3339. Empty if it was created blank. */
+  get dataDiskCopiedAt(): Promise<string> {
+    return this.args.plan.then(({ disk, losesData }) =>
+      disk?.isCopy && !losesData ? (disk.createdAt ?? "") : "",
+    );
+  }
+
   /** A hash of the declared properties of the VM and its data disk. It resolves without waiting for either. */
   get fingerprint(): pulumi.Output<string> {
     return this.fromSettings(vmFingerprint);
@@ -232,6 +239,14 @@ export class ControllerVm extends pulumi.ComponentResource {
         deleteBeforeReplace: mayReplaceDisk,
         // Version 10 of the provider would change the key in place, but the plan and the VM expect a new disk.
         replaceOnChanges: ["diskEncryptionKey.kmsKeySelfLink"],
+        // The provider would replace a disk that was recreated from a snapshot, which may be the last copy of the data.
+        // remote/cluster/rolled_back.py decides what becomes of its contents.
+        ignoreChanges: [
+          ...DISK_SOURCES,
+          "sourceSnapshotEncryptionKey",
+          "sourceImageEncryptionKey",
+          "description",
+        ],
         protect: deletionProtection,
         dependsOn: [turn.then(() => founders)],
       },

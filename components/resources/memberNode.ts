@@ -30,6 +30,8 @@ export interface MemberNodeArgs {
   readonly isFounded: pulumi.Input<boolean>;
   readonly release: Release;
   readonly dataDiskSizeGb: number;
+  /** When the data disk was created, if it is a copy of another. etcd must not start on the data that it came with. */
+  readonly dataDiskCopiedAt?: pulumi.Input<string>;
   readonly backupBucket: pulumi.Input<string>;
   readonly backupIntervalMinutes?: number;
   readonly restoreFrom: string;
@@ -96,7 +98,7 @@ export class MemberNode extends pulumi.ComponentResource {
   private createInstall(): PhaseCommand {
     const { args } = this;
     const { curlConfig } = args.release;
-    const bundle = pulumi.output(args.instanceId).apply((instance) =>
+    const bundle = pulumi.all([args.instanceId, args.dataDiskCopiedAt ?? ""]).apply(([instance, copied]) =>
       args.bundle(
         withStdin(
           curlConfig,
@@ -107,6 +109,7 @@ export class MemberNode extends pulumi.ComponentResource {
               ip: args.controller.ip,
               disk: DATA_DISK_DEVICE,
               size: String(args.dataDiskSizeGb),
+              copied,
               version: args.release.version,
               url: args.release.url,
               sha256: args.release.sha256,

@@ -13,7 +13,7 @@ export const COMMAND_TYPE = "command:remote:Command";
 export const PHASES = {
   install: {
     limitS: 600,
-    options: ["name", "disk", "size", "version", "url", "sha256"],
+    options: ["name", "disk", "size", "copied", "version", "url", "sha256"],
     triggers: ["ip", "instance"],
   },
   restore: {

@@ -13,6 +13,9 @@ export interface DataDisk {
 /** Data disks by controller name. */
 export type DataDisks = Readonly<Record<string, DataDisk>>;
 
+/** The provider's properties that name what a disk was copied from. The program creates only blank disks. */
+export const DISK_SOURCES = ["snapshot", "sourceInstantSnapshot", "sourceDisk", "image"] as const;
+
 /** Whether this change cannot be made in place, and so needs a new, empty disk. */
 export function isReplaced(was: DataDisk, now: DataDisk): boolean {
   return (

@@ -1,4 +1,4 @@
-import type { Observed } from "./observed";
+import type { Observed, ObservedDisk } from "./observed";
 
 /**
  * A stack's outputs can outlive its cluster: they survive a `destroy` that fails, and the loss of every disk. The cluster
@@ -6,6 +6,11 @@ import type { Observed } from "./observed";
  * succeeds. The first generation, 0, has no label.
  */
 export const GENERATION_LABEL = "etcd-generation";
+
+/** A disk that was recreated from a snapshot has lost its labels, but still belongs to the last run's cluster. */
+export function generationOfDisk({ generation, isCopy }: ObservedDisk, last: Observed["last"]): number {
+  return generation || (isCopy && last ? last.generation : 0);
+}
 
 /** Whether Google Cloud has any of the cluster's data disks. If not, no data exists, whatever the outputs say. */
 export function hasDisks({ diskGenerations }: Observed): boolean {

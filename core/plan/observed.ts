@@ -13,6 +13,8 @@ export interface ObservedDisk extends DataDisk {
   readonly generation?: number;
   /** In RFC 3339. It tells the disk from an earlier one with the same name. */
   readonly createdAt?: string;
+  /** Someone has created it from a snapshot, an image or another disk. */
+  readonly isCopy?: boolean;
 }
 
 /** A controller's VM. */

@@ -15,6 +15,7 @@ from backups.restored_data import WORK
 from cluster.blockers import reachable
 from cluster.certificates import replace_unusable_certificate, wait_for_validity
 from cluster.etcd import ask_all, cluster_version, is_listed_as_unstarted
+from cluster.rolled_back import is_rolled_back
 from cluster.undo_upgrade import has_to_undo_upgrade, undo_upgrade
 from cluster.versions import minor_of, series_of
 from errors import Refusal
@@ -25,7 +26,7 @@ from host.files import clear, has_wal, switch_link, sync
 from host.log import log
 from host.openssl import certificates_in, has_matching_key
 from host.paths import DECLARED_PKI, ETC, MEMBER_WAS_HERE, PERMIT, UNIT
-from host.systemd import etcd_state, show_journal, start_etcd
+from host.systemd import etcd_state, show_journal, start_etcd, stop_etcd
 from inputs import Bootstrap, Declared
 from phases.restore import accept_restored_data
 
@@ -46,8 +47,13 @@ def bootstrap(declared: Bootstrap) -> None:
     record_restore_from(declared.backup)
     # A `restore` command that was killed during its checks has left a copy of the backup here.
     clear(WORK)
+    if is_rolled_back():
+        # On a VM that was kept, etcd may be waiting for a quorum. A new VM needs the configuration for `restore`.
+        stop_etcd(timeout_s=60)
+        apply_declared(declared)
+        log("the data disk is a copy, so etcd is not started on it")
     # All members roll back at once, because one on the newer version would shut the others down as they return.
-    if has_wal() and has_to_undo_upgrade(declared):
+    elif has_wal() and has_to_undo_upgrade(declared):
         undo_upgrade(declared)
     elif etcd_state() == "active":
         log("etcd is running; converge will apply any changes")

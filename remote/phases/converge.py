@@ -15,6 +15,7 @@ from cluster.join import progress_from_backlog
 from cluster.live_cluster import LiveCluster
 from cluster.minor_upgrade import changes_minor, prepare_minor, watch
 from cluster.quota import quota_blockers, raises_quota
+from cluster.rolled_back import is_rolled_back, require_quorum_to_rejoin
 from cluster.snapshot import stamp
 from cluster.stop_rule import blockers
 from cluster.stopping import own_stop, permission_to_stop
@@ -69,7 +70,7 @@ def bring_up_to_date(declared: Declared) -> None:
 
 
 def join_if_needed(declared: Declared) -> None:
-    """Joins if this controller has no data, or has the data of a member that the cluster has removed."""
+    """Joins if this controller has no data, rolled-back data, or the data of a member that the cluster has removed."""
     problem = None
     try:
         members = settled_members(declared.others)
@@ -78,7 +79,9 @@ def join_if_needed(declared: Declared) -> None:
     refuse_on(declared, peer_url_blockers(declared, members))
     own = own_member(declared, members)
     wait_until(10, "etcd has a WAL, or is down", lambda: has_wal() or is_down())
-    if not has_wal():
+    if is_rolled_back():
+        require_quorum_to_rejoin(declared)
+    if not has_wal() or is_rolled_back():
         refuse_on(declared, [problem.refusal] if problem else [])
         join_cluster(declared, members)
     elif members and not own:

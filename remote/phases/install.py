@@ -9,6 +9,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+from cluster.rolled_back import mark_if_rolled_back
 from errors import Refusal
 from host import clock, storage
 from host.clock import wait_until
@@ -39,6 +40,7 @@ def install(node: Install) -> None:
     harden_sshd(node.name)
     create_etcd_user()
     mount_data_disk(node)
+    mark_if_rolled_back(node.copied)
     download_release(node, mirror)
     install_sent_files()
     log(f"etcd {node.version} is in {RELEASES}/v{node.version}")

@@ -12,6 +12,7 @@ from cluster import stop_lock
 from cluster.blockers import majority_is_down, reachable, restore_blockers, self_is_healthy
 from cluster.join import MAX_LAG, entries_to_apply
 from cluster.live_cluster import LiveCluster
+from cluster.rolled_back import is_rolled_back
 from cluster.stop_rule import LockUnavailable, Stop, Verdict, may_stop
 from errors import or_default
 from host.files import has_wal
@@ -48,7 +49,8 @@ def print_verdict(verdict: Verdict) -> None:
 def answer_member_state(declared: Declared) -> None:
     # converge writes the release into this file once the member has been healthy.
     has_served = MEMBER_WAS_HERE.exists() and MEMBER_WAS_HERE.read_text().strip() != ""
-    print(json.dumps({"state": member_state(declared), "hasData": has_wal(), "hasServed": has_served}))
+    has_data = has_wal() and not is_rolled_back()
+    print(json.dumps({"state": member_state(declared), "hasData": has_data, "hasServed": has_served}))
 
 
 def member_state(declared: Declared) -> str:

@@ -39,7 +39,8 @@ def offer(node, version="3.4.10", contains=None):
 
 
 def install(node, **changes):
-    return node.run("install", {"name": node.name, "disk": "etcd-data", "size": "20", **offer(node), **changes})
+    disk = {"disk": "etcd-data", "size": "20", "copied": ""}
+    return node.run("install", {"name": node.name, **disk, **offer(node), **changes})
 
 
 class TestFreshController:

@@ -19,7 +19,17 @@ beforeEach(() => {
 
 function options(changed: Record<string, string> = {}): PhaseValues<"install"> {
   const { name, ip } = node;
-  return { name, ip, disk: "etcd-data", size: "20", version: VERSION, ...release, instance: "1", ...changed };
+  return {
+    name,
+    ip,
+    disk: "etcd-data",
+    size: "20",
+    copied: "",
+    version: VERSION,
+    ...release,
+    instance: "1",
+    ...changed,
+  };
 }
 
 function install(changed: Record<string, string> = {}, run: RunOptions = {}): RunResult {

@@ -23,6 +23,11 @@ beforeEach(() => {
 const guard = (): RunResult => node.run([GUARD]);
 
 describe("with a WAL", () => {
+  test("refuses data that came with a disk snapshot", () => {
+    node.run(["mkdir", "/var/lib/etcd/member/rolled-back"]);
+    expect(guard()).toMatchObject({ code: 1, stderr: expect.stringContaining("DATA_ROLLED_BACK") });
+  });
+
   test("lets etcd start without any bootstrap settings", () => {
     expectSuccess(guard());
     expect(node.exists(START_ENV)).toBe(false);

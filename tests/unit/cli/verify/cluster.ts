@@ -39,6 +39,7 @@ function commandsOf(index: number, bucket: string) {
     name,
     ip,
     disk: "etcd-data",
+    copied: "",
     size: "50",
     version: "3.4.10",
     url: "https://mirror.example/etcd.tar.gz",

@@ -1,10 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
 import { endRun } from "../../../../components/engine/endRun";
+import { EtcdCluster } from "../../../../components/etcdCluster";
 import { acceptedPlan } from "../../../../components/planning/acceptedPlan";
 import { REFUSED_TITLE, STOPPED_TITLE } from "../../../../core/plan/messages";
 import { parseSettings } from "../../core/settings/parsed";
 import { build, cloudOf, outputsOf } from "../build";
-import { CLOUD, type Cloud, graphOf } from "../mocks";
+import { CLOUD, type Cloud, DISK_CREATED_AT, graphOf } from "../mocks";
 
 jest.mock("../../../../components/engine/endRun", () => ({ endRun: jest.fn() }));
 const ended = () => (endRun as jest.Mock).mock.calls.map(([message]) => message as string);
@@ -205,4 +206,13 @@ test("a VM that the run recreates does not fail the run", async () => {
     return (isFirst ? gone("controller-1") : cloudOf())(token, args);
   });
   expect([ended(), asked]).toEqual([[], 2]);
+});
+
+test("disks that were recreated from snapshots are kept, get their label back, and are announced to `install`", async () => {
+  const copied: Cloud = (token, asked) =>
+    cloudOf()(token, token.endsWith(":getDisk") ? { ...asked, snapshot: "nightly" } : asked);
+  const graph = await graphOf(() => new EtcdCluster("etcd"), { ...outputsOf(), generation: 2 }, copied);
+  expect(graph.optionsOf("controller-0-data").ignoreChanges).toContain("snapshot");
+  expect(graph.one("controller-0-data").inputs.labels).toEqual({ "etcd-generation": "2" });
+  expect(graph.one("member-0-install").inputs.stdin).toContain(`"copied": "${DISK_CREATED_AT}"`);
 });

@@ -1,0 +1,68 @@
+"""A data disk that another VM has written, or that was recreated from a snapshot."""
+
+import json
+
+import pytest
+from fake_controller import DATABASE, DISK
+from phases import install as install_phase
+from test_install import install
+
+MONDAY, FRIDAY = "2026-01-05T00:00:00Z", "2026-01-09T00:00:00Z"
+DEVICE = "/dev/disk/by-id/google-etcd-data"
+
+
+@pytest.fixture(autouse=True)
+def attached_disk(node, monkeypatch):
+    monkeypatch.setattr(install_phase, "install_sent_files", lambda: None)
+    node.write(DEVICE, "")
+    node.blkid = (0, "ext4")
+
+
+def set_up_new_vm(node, copied):
+    node.replace_vm()
+    install(node, copied=copied).ok()
+    node.bootstrap(mode="update").ok()
+
+
+def test_a_member_rejoins_once_for_each_copy_of_its_disk(node):
+    for copied, rejoins in [("", False), (MONDAY, True), (MONDAY, False), (FRIDAY, True)]:
+        old_id = node.etcd.member_id
+        set_up_new_vm(node, copied)
+        assert node.etcd.serves != rejoins
+        node.converge().ok()
+        assert node.etcd.serves
+        assert (node.etcd.member_id != old_id) == rejoins
+
+
+def test_without_a_quorum_the_copy_is_kept_for_a_restore(node, cluster):
+    cluster[1].stop()
+    set_up_new_vm(node, MONDAY)
+    assert node.converge().refused("DATA_ROLLED_BACK").actions == []
+    assert node.starts == [] and node.exists(DATABASE)
+
+
+def test_the_rollout_does_not_wait_for_the_member_to_start_by_itself(node):
+    set_up_new_vm(node, MONDAY)
+    assert json.loads(node.run("member-state", node.document()).ok().stdout)["hasData"] is False
+
+
+def test_the_copy_is_marked_before_it_is_recorded_as_examined(node):
+    node.replace_vm()
+    steps = ["fsync /var/lib/etcd/member", f"fsync {DISK}/examined-copy"]
+    assert install(node, copied=MONDAY).ok().order(*steps) == steps
+
+
+def test_a_member_that_already_serves_from_a_copy_is_left_running(node):
+    install(node, copied=MONDAY).ok()
+    assert node.bootstrap(mode="update").ok().actions == []
+
+
+@pytest.mark.parametrize("gib", [10, 20])
+def test_a_resize2fs_that_is_too_old_matters_only_if_the_disk_has_grown(node, gib):
+    blocks_of_4_kib = (gib << 18).to_bytes(4, "little") + bytes(16) + b"\2"
+    node.path(DEVICE).write_bytes(bytes(1028) + blocks_of_4_kib + bytes(1000))
+    node.before_call("resize2fs", lambda: (1, "", "resize2fs: Filesystem has unsupported feature(s)"))
+    if gib == 20:
+        install(node).ok()
+    else:
+        install(node).refused("DISK_NOT_GROWN")
