@@ -70,6 +70,8 @@ const MemberStatus = z.object({
   /** A reboot has been ordered, and the VM has not gone down yet. */
   isRebooting: z.boolean(),
   hasData: z.boolean().nullable(),
+  /** Its data disk was made from a snapshot or another copy, so etcd does not start on that data. */
+  isRolledBack: z.boolean().nullable(),
   restore: RestoreState,
 });
 export type MemberStatus = z.infer<typeof MemberStatus>;

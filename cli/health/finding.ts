@@ -16,6 +16,7 @@ export const FINDING_IDS = [
   "member-unhealthy",
   "member-isolated",
   "member-no-data",
+  "data-rolled-back",
   "member-crashed",
   "boot-disk-full",
   "data-disk-full",

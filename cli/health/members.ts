@@ -44,6 +44,7 @@ function diagnoseEtcd({ controller: { name }, status }: Reached, evidence: Evide
   const readLog = toolCommand(`ssh ${name} sudo journalctl -u etcd -n 100 --no-pager`, target);
   if (evidence.restore.marker && hasQuorum(evidence) === false) return undefined;
   if (status.hasData === false) return isNeverStarted(evidence) ? undefined : withoutData(name, evidence);
+  if (status.isRolledBack) return rolledBack(name, evidence);
   // A member that cannot reach a majority is only at fault if a majority is running.
   const running = reached(evidence.members).filter((other) => other.status.state !== "stopped");
   if (status.state === "no-quorum")
@@ -71,6 +72,16 @@ function withoutData(name: string, evidence: Evidence): Diagnosis {
   const advice = "It can rejoin while all other members are healthy: docs/operate/incidents.md#lost-data";
   if (!hasQuorum(evidence)) return { ...finding, advice };
   return { ...finding, advice, command: convergeAgain(name, evidence) };
+}
+
+function rolledBack(name: string, evidence: Evidence): Diagnosis {
+  return {
+    id: "data-rolled-back",
+    problem: `The data disk of ${name} is a snapshot or another copy, so etcd does not start on it.`,
+    advice:
+      "It can rejoin once the other members have a quorum. If too few of them have their original disks, restore the cluster: docs/operate/incidents.md#recover-from-disk-snapshots",
+    command: hasQuorum(evidence) ? convergeAgain(name, evidence) : undefined,
+  };
 }
 
 /** The command that runs a member's converge phase again. Pulumi needs no flag for a phase that has not finished. */

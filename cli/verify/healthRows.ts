@@ -37,6 +37,7 @@ const ROWS: Readonly<Record<FindingId, Row | undefined>> = {
   "member-unhealthy": MEMBER,
   "member-isolated": MEMBER,
   "member-no-data": MEMBER,
+  "data-rolled-back": ["data disk", "origin of the data", "not a copy"],
   "member-crashed": ["crashes", "recent crashes", "none"],
   "boot-disk-full": ["boot disk", "space on the boot disk", `${BOOT_DISK_MIN_FREE_PERCENT} % free or more`],
   "data-disk-full": ["data disk", "space on the data disk", `${DATA_DISK_MIN_FREE_PERCENT} % free or more`],

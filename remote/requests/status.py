@@ -17,6 +17,7 @@ from cluster.etcd import LOCAL, etcdctl, member_ids, versions
 from cluster.fsync import wal_fsync_times
 from cluster.live_member import own_status
 from cluster.quota import quota_in_use
+from cluster.rolled_back import is_rolled_back
 from cluster.snapshot import NEWEST_BACKUP
 from cluster.stop_rule import LockUnavailable
 from errors import Unknown
@@ -69,6 +70,7 @@ def report_status(declared: Declared) -> None:
         "rebootReasons": reasons_to_reboot(),
         "isRebooting": BEGUN.exists(),
         "hasData": or_null(has_wal),
+        "isRolledBack": or_null(is_rolled_back),
         "restore": restore_state(),
     }
     print(json.dumps(report))

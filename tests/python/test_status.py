@@ -2,6 +2,7 @@
 
 import pki
 import pytest
+from cluster.rolled_back import mark_if_rolled_back
 from fake_cluster import CLUSTER_ID
 
 
@@ -93,3 +94,11 @@ def test_each_disk_reports_its_space_and_its_inodes_if_it_counts_them(node):
 def test_the_boot_disk_is_not_mistaken_for_a_data_disk_that_is_not_mounted(node):
     node.is_mounted = False
     assert node.status()["dataDisk"] is None
+
+
+def test_data_from_a_disk_snapshot_is_reported_and_still_counts_as_data(node):
+    node.etcd.stop()
+    assert node.status()["isRolledBack"] is False
+    mark_if_rolled_back("2030-01-01T00:00:00Z")
+    report = node.status()
+    assert (report["isRolledBack"], report["hasData"]) == (True, True)

@@ -29,6 +29,7 @@ export const HEALTHY: MemberStatus = {
   rebootReasons: [],
   isRebooting: false,
   hasData: true,
+  isRolledBack: false,
   restore: { inProgress: null, unstarted: "", history: [], fingerprint: "" },
 };
 

@@ -1,0 +1,11 @@
+import { assess } from "../../../../cli/health/health";
+import { evidenceOf, STOPPED } from "./evidence";
+
+const FROM_SNAPSHOT = { ...STOPPED, isRolledBack: true };
+
+test("a member whose disk was made from a snapshot is told to rejoin", () => {
+  expect(assess(evidenceOf({ members: [{}, FROM_SNAPSHOT, {}] }))).toMatchObject({
+    findings: [{ id: "data-rolled-back", member: "controller-1" }],
+    nextCommand: "pulumi up --replace '**::member-1-converge' --stack prod",
+  });
+});
