@@ -7,6 +7,7 @@ import { openStack } from "../stack";
 import { printReport } from "../terminal";
 import { checkCloud } from "../verify/cloud";
 import { declaredCluster } from "../verify/declared";
+import { type ReadHistory, stackHistory, withRefreshes } from "../verify/refreshes";
 import { renderText } from "../verify/render";
 import { compare } from "../verify/report";
 import { runChecks } from "../verify/runChecks";
@@ -23,7 +24,7 @@ Exit code: 0 no drift, 1 drift, 2 if nothing could be compared.`,
       .option("--expiry-days <n>", "report certificates that expire within this many days as drift", days, 0),
   run(options) {
     const state = openStack(options);
-    return runVerify(options, state, controllersIn(state, options), googleFor(state));
+    return runVerify(options, state, controllersIn(state, options), googleFor(state), stackHistory(options));
   },
 });
 
@@ -38,12 +39,13 @@ export async function runVerify(
   state: readonly StateResource[],
   controllers: readonly StackController[],
   google: Google,
+  history: ReadHistory,
 ): Promise<0 | 1> {
   const cluster = declaredCluster(state);
   const [evidence, answers, cloud] = await Promise.all([
     gatherEvidence(options, state, controllers, google),
     Promise.all(cluster.members.map((member) => runChecks(member, controllers))),
-    checkCloud(state, google.read, options),
+    checkCloud(state, google.read, options).then((compared) => withRefreshes(compared, history, options)),
   ]);
   const report = compare(cluster, { evidence, answers, cloud }, options.expiryDays);
   printReport(options.format, report, renderText);

@@ -2,8 +2,9 @@ import { record } from "../../core/json";
 import type { StateResource } from "../../core/stackExport";
 import { pulumiCommand, type Target } from "../../core/toolCommand";
 import type { Difference, LocatedDifference } from "./checks";
+import { cloudFix } from "./cloudFixes";
 import type { ReadResource } from "./computeApi";
-import { COMPUTE_KINDS, type ComputeKind, pathOf } from "./computeKinds";
+import { apiPathOf, COMPUTE_KINDS, type ComputeKind } from "./computeKinds";
 import { compareInputs, describeValue, type PropertyDifference } from "./differences";
 import { metadataDifferences } from "./metadata";
 
@@ -22,12 +23,6 @@ export const CLOUD_CHECKS: readonly string[] = [
   ...new Set(Object.values(COMPUTE_KINDS).map(({ check }) => check)),
   METADATA,
 ];
-
-/** Google can only grow these properties, so a change by hand has to be adopted into the setting that declares them. */
-const GROWING_PROPERTIES: Readonly<Record<string, string>> = {
-  "gcp:compute:Subnetwork ipCidrRange": "subnetCidr",
-  "gcp:compute:Disk size": "dataDiskSizeGb",
-};
 
 /** Compares the inputs that the state records for the cluster's Compute resources with Google's answers. */
 export async function checkCloud(
@@ -112,12 +107,11 @@ async function checkResource(
   const { metadata, project, allowStoppingForUpdate, desiredStatus, deletionPolicy, ...inputs } =
     kind.declared?.(resource) ?? resource.inputs;
   const { differences, unanswered } = compareInputs(inputs, live, kind.unset);
+  const fix = cloudFix(resource, differences, refresh);
   const ofMetadata = checks.includes(METADATA) ? metadataDifferences(subject, metadata, live.metadata) : [];
   return {
     differences: [
-      ...differences.map((difference) =>
-        located(kind.check, explain(difference, subject, resource.type, refresh)),
-      ),
+      ...differences.map((difference) => located(kind.check, explain(difference, subject, fix))),
       ...ofMetadata.map((difference) => located(METADATA, difference)),
     ],
     unchecked: unanswered.length > 0 ? { [subject]: `Google's answer has no ${unanswered.join(", ")}` } : {},
@@ -129,24 +123,18 @@ async function readLive(
   kind: ComputeKind,
   read: ReadResource,
 ): Promise<Readonly<Record<string, unknown>> | undefined> {
-  const answer = await read(kind.path?.(resource) ?? pathOf(resource.outputs.selfLink));
+  const answer = await read(apiPathOf(resource));
   if (answer === undefined) return undefined;
   return kind.live ? kind.live(record(answer), resource, read) : record(answer);
 }
 
-function explain(
-  { path, declared, found }: PropertyDifference,
-  subject: string,
-  type: string,
-  refresh: string,
-): Difference {
-  const setting = GROWING_PROPERTIES[`${type} ${path}`];
+function explain({ path, declared, found }: PropertyDifference, subject: string, fix: string): Difference {
   return {
     id: "cloud-property-differs",
     what: `${subject} (${path})`,
     declared: describeValue(declared),
     found: describeValue(found),
-    ...(setting ? { fix: `it cannot be shrunk, so set ${setting} to ${found}, and run \`${refresh}\`` } : {}),
+    fix,
   };
 }
 

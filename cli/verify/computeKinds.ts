@@ -13,7 +13,7 @@ export interface ComputeKind {
   readonly noun: string;
   /** The row of the table. */
   readonly check: string;
-  /** The value that a property has when it is left out: see `compareInputs`. */
+  /** The value that a property has when it is left out: see `compareInputs`. cloudFixes.ts has those that Pulumi does not revert. */
   readonly unset: Properties;
   /** The inputs, with any aliases resolved. By default, they are compared as they are. */
   readonly declared?: (resource: StateResource) => Properties;
@@ -57,7 +57,12 @@ const firewall: ComputeKind = {
     destinationRanges: [],
     logConfig: null,
   },
-  declared: ({ inputs }) => ({ ...inputs, allows: portsOf(inputs.allows), denies: portsOf(inputs.denies) }),
+  declared: ({ inputs: { enableLogging, ...inputs } }) => ({
+    ...(enableLogging ? { logConfig: { enable: true } } : {}),
+    ...inputs,
+    allows: portsOf(inputs.allows),
+    denies: portsOf(inputs.denies),
+  }),
   live: (answer) => ({
     ...answer,
     allows: portsOf(answer.allowed),
@@ -127,6 +132,7 @@ const nat: ComputeKind = {
   noun: "NAT",
   check: "network",
   unset: { subnetworks: [], natIps: [], logConfig: null },
+  declared: ({ inputs }) => ({ ...inputs, logConfig: enabledLogging(inputs) }),
   // In the API, a NAT is a part of its router.
   path: ({ outputs }) =>
     `projects/${outputs.project}/regions/${nameOf(outputs.region)}/routers/${nameOf(outputs.router)}`,
@@ -166,12 +172,17 @@ export const COMPUTE_KINDS: Readonly<Record<string, ComputeKind>> = {
   "gcp:compute:Instance": instance,
 };
 
+/** Where the API has this resource: `projects/…`. */
+export function apiPathOf(resource: StateResource): string {
+  return COMPUTE_KINDS[resource.type]?.path?.(resource) ?? pathOf(resource.outputs.selfLink);
+}
+
 /** The path in the API, `projects/…`, that a link stands for. */
-export function pathOf(link: unknown): string {
+function pathOf(link: unknown): string {
   return String(link).replace(/^.*?(?=projects\/)/, "");
 }
 
-function nameOf(link: unknown): string {
+export function nameOf(link: unknown): string {
   return String(link).replace(/^.*\//, "");
 }
 

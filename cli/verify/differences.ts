@@ -1,4 +1,5 @@
 import { isObject, record } from "../../core/json";
+import { isShorthandFor } from "./shorthands";
 
 /** One property whose value in Google Cloud is not the declared one. `null` means that it is not set. */
 export interface PropertyDifference {
@@ -82,13 +83,15 @@ function isBlockList(value: unknown): value is Record<string, unknown>[] {
   return Array.isArray(value) && value.length > 0 && value.every(isObject);
 }
 
-function isEmpty(value: unknown): boolean {
+export function isEmpty(value: unknown): boolean {
   return !value || (typeof value === "object" && Object.keys(value).length === 0);
 }
 
 /** Lists of plain values are sets in Compute Engine, and it returns large numbers as strings. */
 function isSame(declared: unknown, found: unknown): boolean {
   if (isEmpty(declared) && isEmpty(found)) return true;
+  // Pulumi turns a list with at most one item, such as a VM's `resourcePolicies`, into that item.
+  if (typeof declared === "string" && Array.isArray(found)) return isSame([declared], found);
   if (Array.isArray(declared) && Array.isArray(found))
     return (
       declared.every((one) => found.some((other) => isSame(one, other))) &&
@@ -96,7 +99,7 @@ function isSame(declared: unknown, found: unknown): boolean {
     );
   if (typeof declared === "object" || typeof found === "object") return false;
   const [one, other] = [canonical(declared), canonical(found)];
-  return one === other || isLinkTo(one, other) || isLinkTo(other, one);
+  return one === other || isLinkTo(one, other) || isLinkTo(other, one) || isShorthandFor(one, other);
 }
 
 /** Google answers with the version of a KMS key that it used. */

@@ -13,7 +13,7 @@ async function run(args: string[], answer = report(), state = JSON.stringify(sta
       request === "check" ? answer : controller.ask("status")) as StackController["ask"],
   }));
   const google = { read: async () => undefined, storage: { list: async () => [] } };
-  return runVerify(verify.parse(args)[0], readStackExport(state), controllers, google);
+  return runVerify(verify.parse(args)[0], readStackExport(state), controllers, google, async () => []);
 }
 
 const OLD_VERSION = differing("version", "wrong-version", "etcd server", "3.4.10", "3.4.9");

@@ -3,8 +3,10 @@ import { COMPUTE_KINDS } from "../../../../cli/verify/computeKinds";
 import { ANSWERS, type Changes, readerOf, resource, STATE } from "./computeResources";
 
 const check = (changes: Changes = {}, state = STATE) => checkCloud(state, readerOf(changes));
-const withVmInputs = (inputs: object) =>
-  STATE.map((one) => (one.name === "controller-1" ? { ...one, inputs: { ...one.inputs, ...inputs } } : one));
+const withInputs = (name: string, inputs: object) =>
+  STATE.map((one) => (one.name === name ? { ...one, inputs: { ...one.inputs, ...inputs } } : one));
+const withVmInputs = (inputs: object) => withInputs("controller-1", inputs);
+const nat = (changed: object) => ({ router: { nats: [{ ...ANSWERS.router.nats[0], ...changed }] } });
 const [bootDisk, dataDisk] = ANSWERS.vm.disks;
 const metadata = (values: Record<string, string>) => {
   const all = { ...Object.fromEntries(ANSWERS.vm.metadata.items.map((i) => [i.key, i.value])), ...values };
@@ -52,6 +54,7 @@ test.each<[string, Changes, string]>([
     "extra keys for ann",
   ],
   ["metadata shutdown-script of VM controller-1", metadata({ "shutdown-script": "true" }), "a value"],
+  ["disk controller-1-etcd-data (size)", { disk: { sizeGb: "20" } }, "20"],
   ["address controller-1", { address: null }, "deleted"],
 ])("%s is drift on its controller after %j", async (what, changes, found) => {
   expect((await check(changes)).differences).toMatchObject([
@@ -63,17 +66,12 @@ test.each<[string, Changes, string]>([
   ["firewall rule vpc-etcd", { rule: null }, "deleted"],
   ["firewall rule vpc-etcd (disabled)", { rule: { disabled: true } }, "true"],
   ["firewall rule vpc-etcd (priority)", { rule: { priority: 65535 } }, "65535"],
-  ["firewall rule vpc-etcd (sourceRanges)", { rule: { sourceRanges: ["0.0.0.0/0"] } }, "0.0.0.0/0"],
   ["firewall rule vpc-etcd (targetTags)", { rule: { targetTags: undefined } }, "not set"],
   ["firewall rule vpc-etcd (allows)", { rule: { allowed: [{ IPProtocol: "tcp" }] } }, "tcp:all"],
   ["subnet kubernetes (privateIpGoogleAccess)", { subnet: { privateIpGoogleAccess: false } }, "false"],
   ["subnet kubernetes (logConfig)", { subnet: { logConfig: { enable: true } } }, "set"],
   ["NAT vpc-nat", { router: { nats: undefined } }, "deleted"],
-  [
-    "NAT vpc-nat (icmpIdleTimeoutSec)",
-    { router: { nats: [{ ...ANSWERS.router.nats[0], icmpIdleTimeoutSec: 40 }] } },
-    "40",
-  ],
+  ["NAT vpc-nat (icmpIdleTimeoutSec)", nat({ icmpIdleTimeoutSec: 40 }), "40"],
 ])("%s is drift of the cluster after %j", async (what, changes, found) => {
   expect((await check(changes)).differences).toMatchObject([
     { where: "cluster", what, found, fix: "pulumi up --refresh" },
@@ -83,8 +81,88 @@ test.each<[string, Changes, string]>([
 test.each<[Changes, string]>([
   [{ subnet: { ipCidrRange: "10.240.0.0/20" } }, "set subnetCidr to 10.240.0.0/20"],
   [{ disk: { sizeGb: "80" } }, "set dataDiskSizeGb to 80"],
-])("what cannot be shrunk is fixed by adopting the new value: %j", async (changes, fix) => {
+  [{ disk: { type: "pd-standard" } }, "acceptDataLoss"],
+  [{ disk: { diskEncryptionKey: undefined } }, "acceptDataLoss"],
+])("the fix for what cannot be changed back in place names a setting: %j", async (changes, fix) => {
   expect((await check(changes)).differences).toMatchObject([{ fix: expect.stringContaining(fix) }]);
+});
+
+test.each<[Changes, string]>([
+  [
+    { rule: { sourceRanges: ["0.0.0.0/0"] } },
+    "firewall-rules update vpc-etcd --source-ranges= --source-tags=controller",
+  ],
+  [
+    { rule: { sourceRanges: ["0.0.0.0/0"], sourceTags: undefined } },
+    "firewall-rules update vpc-etcd --source-ranges= --source-tags=controller",
+  ],
+  [{ rule: { destinationRanges: ["10.0.0.0/8"] } }, "firewall-rules update vpc-etcd --destination-ranges="],
+  [{ rule: { allowed: undefined, denied: [{ IPProtocol: "tcp" }] } }, "firewall-rules delete vpc-etcd"],
+  [
+    nat({ natIpAllocateOption: "MANUAL_ONLY", natIps: ["fixed"] }),
+    "routers nats update vpc-nat --router=vpc-router --auto-allocate-nat-external-ips --region=us-west1",
+  ],
+])("what the provider leaves in place is reverted with gcloud: %j", async (changes, command) => {
+  const fixes = new Set((await check(changes)).differences.map(({ fix }) => fix));
+  expect([...fixes]).toEqual([`gcloud compute ${command} --project=p && pulumi up --refresh`]);
+});
+
+test("the provider reverts the ranges of a rule that declares some", async () => {
+  const state = withInputs("etcd-network-etcd", { sourceRanges: ["10.240.0.0/24"] });
+  const { differences } = await check({ rule: { sourceRanges: ["0.0.0.0/0"] } }, state);
+  expect(differences).toMatchObject([{ found: "0.0.0.0/0", fix: "pulumi up --refresh" }]);
+});
+
+test("Private Google Access needs gcloud if a transform has removed it from the inputs", async () => {
+  const { differences } = await check(
+    {},
+    withInputs("etcd-network-subnet", { privateIpGoogleAccess: undefined }),
+  );
+  expect(differences[0]?.fix).toContain(
+    "subnets update kubernetes --no-enable-private-ip-google-access --region=us-west1",
+  );
+});
+
+describe("a value that Google spells differently", () => {
+  const policies = (...names: string[]) => ({
+    resourcePolicies: names.map((name) => `projects/p/regions/r/resourcePolicies/${name}`),
+  });
+  const scope = (name: string) => ({
+    serviceAccounts: [{ scopes: [`https://www.googleapis.com/auth/${name}`] }],
+  });
+  const account = (email: string) => ({ serviceAccounts: [{ email }] });
+  const alias = (ipCidrRange: string) => ({ networkInterfaces: [{ aliasIpRanges: [{ ipCidrRange }] }] });
+
+  test.each<[object, object, object]>([
+    [{ resourcePolicies: "spread" }, policies("spread"), policies("spread", "nightly")],
+    [{ serviceAccount: { scopes: ["cloud-platform"] } }, scope("cloud-platform"), scope("compute")],
+    [
+      { serviceAccount: { scopes: ["storage-ro"] } },
+      scope("devstorage.read_only"),
+      scope("devstorage.read_write"),
+    ],
+    [
+      { serviceAccount: { email: "default" } },
+      account("12-compute@developer.gserviceaccount.com"),
+      account("a@p.iam.gserviceaccount.com"),
+    ],
+    [alias("/24"), alias("10.200.1.0/24"), alias("10.200.0.0/23")],
+    [alias("10.200.1.1"), alias("10.200.1.1/32"), alias("10.200.1.2/32")],
+  ])("is not drift, but another value is: %j", async (inputs, same, other) => {
+    expect(await check({ vm: same }, withVmInputs(inputs))).toEqual({ differences: [], unchecked: {} });
+    expect((await check({ vm: other }, withVmInputs(inputs))).differences).toHaveLength(1);
+  });
+
+  test.each<[string, object, Changes]>([
+    [
+      "etcd-network-nat",
+      { logConfig: { enable: false, filter: "ALL" } },
+      nat({ logConfig: { enable: false, filter: "ALL" } }),
+    ],
+    ["etcd-network-etcd", { enableLogging: true }, { rule: { logConfig: { enable: true } } }],
+  ])("is not drift in the logging of %s", async (name, inputs, changes) => {
+    expect(await check(changes, withInputs(name, inputs))).toEqual({ differences: [], unchecked: {} });
+  });
 });
 
 test("the fix names the stack that was verified, which may not be the selected one", async () => {

@@ -1,0 +1,96 @@
+import { z } from "zod";
+import { jsonOf } from "../../core/json";
+import { pulumiCommand, type Target } from "../../core/toolCommand";
+import { runPulumi } from "../pulumi";
+import type { LocatedDifference } from "./checks";
+import { CLOUD_CHECKS, type CloudResult } from "./cloud";
+import { BROUGHT_UP, CLUSTER } from "./healthRows";
+
+// A refresh overwrites the inputs in the state with Google's values, and drops deleted resources. Until the next complete
+// `up`, comparing the state with Google proves nothing. Only the stack's history shows that this has happened.
+
+const Run = z.object({
+  kind: z.string(),
+  result: z.string(),
+  startTime: z.string(),
+  /** Includes the command's flags. */
+  environment: z.record(z.string(), z.string()).nullish(),
+  /** The number of resources by operation, such as `same` or `update`. */
+  resourceChanges: z.record(z.string(), z.number()).nullish(),
+});
+export type Run = z.infer<typeof Run>;
+
+/** Returns one page of the stack's runs, newest first. The first page is 1. */
+export type ReadHistory = (page: number) => Promise<readonly Run[]>;
+
+/** Reads page by page, because each run is a file of its own in the state's bucket. */
+export function stackHistory(target: Target): ReadHistory {
+  return async (page) => {
+    const words = ["stack", "history", "--json", "--page-size=20", `--page=${page}`];
+    const { exitCode, stdout, stderr } = await runPulumi(target, words);
+    const runs = z.array(Run).safeParse(jsonOf(stdout));
+    if (exitCode === 0 && runs.success) return runs.data;
+    throw new Error(
+      `\`pulumi stack history\` failed: ${stderr.trim() || "its output is not a list of runs"}`,
+    );
+  };
+}
+
+/** Adds to the result of the comparison what a refresh may have hidden from it. */
+export async function withRefreshes(
+  cloud: CloudResult,
+  history: ReadHistory,
+  target: Target,
+): Promise<CloudResult> {
+  const inDoubt = (reason: string, ...differences: LocatedDifference[]): CloudResult => {
+    const why = `${reason}; run \`${pulumiCommand("preview", target)}\``;
+    return {
+      differences: [...cloud.differences, ...differences],
+      unchecked: { ...Object.fromEntries(CLOUD_CHECKS.map((check) => [check, why])), ...cloud.unchecked },
+    };
+  };
+  let runs: Run[];
+  try {
+    runs = await sinceCompleteUp(history);
+  } catch (error) {
+    return inDoubt((error as Error).message);
+  }
+  const rewrite = runs.find((run) => run.kind === "refresh" && hasChanges(run));
+  if (rewrite) return inDoubt("a refresh has rewritten the state", refreshFinding(rewrite, target));
+  // The history does not say what these refreshes found.
+  const isUnclear = (run: Run) =>
+    run.kind === "refresh" ? run.result !== "succeeded" : hasFlag(run, "refresh");
+  return runs.some(isUnclear) ? inDoubt("an incomplete run has refreshed the state") : cloud;
+}
+
+async function sinceCompleteUp(history: ReadHistory, page = 1): Promise<Run[]> {
+  const runs = await history(page);
+  const end = runs.findIndex(isCompleteUp);
+  if (end >= 0) return runs.slice(0, end);
+  return runs.length === 0 ? [] : [...runs, ...(await sinceCompleteUp(history, page + 1))];
+}
+
+function isCompleteUp(run: Run): boolean {
+  const isPartial = ["target", "target-replace", "exclude"].some((flag) => hasFlag(run, flag));
+  return run.kind === "update" && run.result === "succeeded" && !isPartial;
+}
+
+function hasFlag({ environment }: Run, flag: string): boolean {
+  return environment?.[`pulumi.flag.${flag}`] !== undefined;
+}
+
+function hasChanges({ resourceChanges }: Run): boolean {
+  return Boolean(resourceChanges?.update || resourceChanges?.delete);
+}
+
+function refreshFinding({ startTime }: Run, target: Target): LocatedDifference {
+  return {
+    id: "state-refreshed",
+    where: CLUSTER,
+    check: BROUGHT_UP,
+    what: "Pulumi's state",
+    declared: "as the last `pulumi up` left it",
+    found: `a refresh at ${startTime} recorded changes that were made outside Pulumi`,
+    fix: `\`${pulumiCommand("preview --diff", target)}\` shows them, and \`${pulumiCommand("up --refresh", target)}\` reverts them`,
+  };
+}

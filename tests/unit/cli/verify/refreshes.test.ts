@@ -1,0 +1,41 @@
+import { type Run, withRefreshes } from "../../../../cli/verify/refreshes";
+import { verified } from "./verified";
+
+const CLEAN = { differences: [], unchecked: {} };
+const UP: Run = { kind: "update", result: "succeeded", startTime: "2026-01-05T00:00:00.000Z" };
+const up = (flag: string, result = "succeeded"): Run => ({
+  ...UP,
+  result,
+  environment: { [`pulumi.flag.${flag}`]: "set" },
+});
+const refresh = (changes = {}): Run => ({
+  ...UP,
+  kind: "refresh",
+  resourceChanges: { same: 60, ...changes },
+});
+const REWRITE = refresh({ update: 1 });
+
+test.each<[string, Run[], string, boolean]>([
+  ["no recorded run", [], "ok", false],
+  ["a refresh that found nothing", [UP, refresh()], "ok", false],
+  ["a refresh that found a change", [UP, REWRITE], "-", true],
+  ["a refresh that dropped a deleted resource", [UP, refresh({ delete: 1 })], "-", true],
+  ["a second refresh, which finds nothing new", [UP, REWRITE, refresh()], "-", true],
+  ["a refresh and a complete up", [REWRITE, up("refresh")], "ok", false],
+  ["a refresh and a targeted up", [REWRITE, up("target")], "-", true],
+  ["a refresh and a failed up", [REWRITE, up("yes", "failed")], "-", true],
+  ["a failed up", [UP, up("yes", "failed")], "ok", false],
+  ["a failed up --refresh", [UP, up("refresh", "failed")], "-", false],
+  ["a failed refresh", [UP, { ...refresh(), result: "failed" }], "-", false],
+])("what verify says after %s", async (_, runs, cell, hasDrift) => {
+  const history = async (page: number) => runs.toReversed().slice(page - 1, page);
+  const report = verified({ cloud: await withRefreshes(CLEAN, history, { stack: "prod" }) });
+  expect(report.rows).toContainEqual({ check: "firewall", cells: [cell, cell, cell] });
+  expect(report.hasDrift).toBe(hasDrift);
+  expect(report.text.includes("pulumi preview --stack prod")).toBe(cell === "-");
+});
+
+test("without the history, the comparison counts as not checked", async () => {
+  const { unchecked } = await withRefreshes(CLEAN, () => Promise.reject(new Error("access denied")), {});
+  expect(unchecked.firewall).toBe("access denied; run `pulumi preview`");
+});
