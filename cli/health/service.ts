@@ -42,7 +42,8 @@ export function hasQuorum({ members, machines }: Members): boolean | null {
 
 /** True only on evidence. The cluster then cannot regain its quorum, and has to be restored. */
 export function isMajorityDataLost(evidence: Members): boolean {
-  return hasQuorum(evidence) === false && mayHaveData(evidence).length <= evidence.members.length / 2;
+  const mayStart = mayHaveData(evidence).filter(({ status }) => !status?.isRolledBack);
+  return hasQuorum(evidence) === false && mayStart.length <= evidence.members.length / 2;
 }
 
 /** Until the first `up` has started etcd, no member has data, and none has lost any. Only a finished `up` records outputs. */
@@ -152,5 +153,6 @@ function whereTheDataIs(evidence: Members): string {
 
 /** A member whose etcd does not answer has no known revision. `restore` compares the database files themselves. */
 function newestFirst(members: readonly Reached[]): Reached[] {
-  return members.toSorted((a, b) => (b.status.revision ?? 0) - (a.status.revision ?? 0));
+  const rank = ({ status }: Reached) => (status.isRolledBack ? -1 : (status.revision ?? 0));
+  return members.toSorted((a, b) => rank(b) - rank(a));
 }

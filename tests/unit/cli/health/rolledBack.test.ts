@@ -9,3 +9,9 @@ test("a member whose disk was made from a snapshot is told to rejoin", () => {
     nextCommand: "pulumi up --replace '**::member-1-converge' --stack prod",
   });
 });
+
+test("a majority of such disks needs a restore, preferably from an original one", () => {
+  const { findings, nextCommand } = assess(evidenceOf({ members: [FROM_SNAPSHOT, FROM_SNAPSHOT, STOPPED] }));
+  expect(findings[0]?.id).toBe("majority-data-lost");
+  expect(nextCommand).toBe("npx --no etcd-on-gce restore --stack prod controller-2");
+});
