@@ -1,6 +1,8 @@
 import { z } from "zod";
 
 const Nothing = z.object({});
+/** A controller refuses a request with this input unless that run was the last one to claim it. */
+const Claimed = z.object({ run: z.string() });
 
 /** What a data disk records about restores. remote/backups/restore_records.py explains each part. */
 export const RestoreState = z.object({
@@ -21,7 +23,7 @@ export const RestoreState = z.object({
   /** The backups that its cluster has started on, oldest first. */
   history: z.array(z.string()),
   /** Changes whenever these records do, or another run of the `restore` command claims the controller. */
-  fingerprint: z.string().optional(),
+  fingerprint: z.string(),
 });
 export type RestoreState = z.infer<typeof RestoreState>;
 
@@ -39,14 +41,20 @@ export const RESTORE_REQUESTS = {
   "restore-state": { limitS: 120, input: Nothing, answer: RestoreState },
   "test-restore": { limitS: 3600, input: Backup, answer: BackupCheck },
   "check-room": { limitS: 120, input: Backup, answer: z.object({ sizeBytes: z.number() }) },
+  "claim-restore": { limitS: 240, input: Claimed.extend({ fingerprint: z.string() }), answer: Nothing },
   "prepare-restore": {
     limitS: 3600,
-    input: Backup.extend({ version: z.string(), quotaBytes: z.number(), revision: z.string() }),
+    input: Claimed.extend({
+      ...Backup.shape,
+      version: z.string(),
+      quotaBytes: z.number(),
+      revision: z.string(),
+    }),
     answer: BackupCheck,
   },
   "begin-restore": {
     limitS: 240,
-    input: z.object({
+    input: Claimed.extend({
       backup: z.string(),
       source: z.string(),
       beganMs: z.number(),
@@ -58,12 +66,12 @@ export const RESTORE_REQUESTS = {
     }),
     answer: Nothing,
   },
-  "disable-etcd": { limitS: 720, input: Nothing, answer: Nothing },
+  "disable-etcd": { limitS: 720, input: Claimed, answer: Nothing },
   "check-access": {
     limitS: 180,
     input: Nothing,
     answer: z.object({ failure: z.string(), hasAuthentication: z.boolean().nullable() }),
   },
-  "abort-restore": { limitS: 720, input: Nothing, answer: z.object({ isStarted: z.boolean() }) },
-  "end-restore": { limitS: 240, input: Nothing, answer: Nothing },
+  "abort-restore": { limitS: 720, input: Claimed, answer: z.object({ isStarted: z.boolean() }) },
+  "end-restore": { limitS: 240, input: Claimed, answer: Nothing },
 } as const;

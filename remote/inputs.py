@@ -80,7 +80,19 @@ class SizedRestore(Restore):
 
 
 @dataclass(frozen=True)
-class PrepareRestore(RestoreRun):
+class Claimed(Declared):
+    """`run` identifies a run of the `restore` command: see backups/restore_claim.py."""
+
+    run: str
+
+
+@dataclass(frozen=True)
+class ClaimRestore(Claimed):
+    fingerprint: str
+
+
+@dataclass(frozen=True)
+class PrepareRestore(RestoreRun, Claimed):
     """`version` and `quotaBytes` are those of the coming `pulumi up`, which may differ from the running member's."""
 
     sizeBytes: int
@@ -88,7 +100,7 @@ class PrepareRestore(RestoreRun):
 
 
 @dataclass(frozen=True)
-class BeginRestore(Restore):
+class BeginRestore(Restore, Claimed):
     """`silent` names the controllers that the command could not reach. restore_records.Marker explains the rest."""
 
     silent: list[str]

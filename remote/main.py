@@ -22,7 +22,7 @@ from requests.backup import back_up_now, send_data
 from requests.check import check
 from requests.defrag import clear_nospace, compact, defrag
 from requests.reboot import reboot
-from requests.restore import abort_restore, begin_restore, check_access, check_room
+from requests.restore import abort_restore, begin_restore, check_access, check_room, claim_restore
 from requests.restore import disable_etcd, end_restore, prepare_restore, report_restore_state, try_restore
 from requests.rollout import answer_may_restore, answer_may_stop, answer_member_state, renew_lock, unlock
 from requests.status import report_status, report_stored_revision
@@ -40,11 +40,12 @@ PHASES: EntryPoints = {
 EXCLUSIVE_REQUESTS: EntryPoints = {
     "reboot": (inputs.Reboot, reboot),
     "defrag": (inputs.Defrag, defrag),
+    "claim-restore": (inputs.ClaimRestore, claim_restore),
     "prepare-restore": (inputs.PrepareRestore, prepare_restore),
     "begin-restore": (inputs.BeginRestore, begin_restore),
-    "disable-etcd": (inputs.Declared, disable_etcd),
-    "abort-restore": (inputs.Declared, abort_restore),
-    "end-restore": (inputs.Declared, end_restore),
+    "disable-etcd": (inputs.Claimed, disable_etcd),
+    "abort-restore": (inputs.Claimed, abort_restore),
+    "end-restore": (inputs.Claimed, end_restore),
 }
 # These change nothing that a phase works on, so they do not wait for that lock.
 CONCURRENT_REQUESTS: EntryPoints = {
@@ -112,4 +113,4 @@ def refusal_for(error: Exception) -> Refusal:
     if not isinstance(error, (Unknown, OSError)):
         log_output(traceback.format_exc())
     what = f"the phase stopped because a check could not be completed: {error}"
-    return Refusal("CHECK_INTERRUPTED", what, "Run 'pulumi up' again")
+    return Refusal("CHECK_INTERRUPTED", what, "Run the command again")

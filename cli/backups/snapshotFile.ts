@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
+import { shellQuote } from "../../core/controller/shell";
 
 /** What can be told about a snapshot, or a copy of a member's database, without etcd's own tools. */
 export interface SnapshotFile {
@@ -24,6 +25,14 @@ const HEADER = { magic: 16, pageBytes: 24, pageCount: 56, end: 64 } as const;
 /** bbolt stores a key and its value side by side. Freed pages can still hold the version from before an upgrade. */
 const CLUSTER_VERSION = /clusterVersion(3\.\d{1,2}\.0)/g;
 const OVERLAP_CHARS = 32;
+/** The formats in which other tools, such as k3s and RKE, save snapshots. `magic` is in hex. */
+const PACKED_FORMATS = [
+  { format: "gzip", offset: 0, magic: "1f8b", unpack: "gzip -dc FILE >unpacked.db" },
+  { format: "zip", offset: 0, magic: "504b0304", unpack: "unzip FILE" },
+  { format: "zstd", offset: 0, magic: "28b52ffd", unpack: "zstd -dc FILE >unpacked.db" },
+  { format: "xz", offset: 0, magic: "fd377a585a00", unpack: "xz -dc FILE >unpacked.db" },
+  { format: "tar", offset: 257, magic: "7573746172", unpack: "tar -xf FILE" },
+];
 
 /**
  * Checks everything about a file except its structure, which needs etcd's tools.
@@ -36,10 +45,7 @@ export async function inspectSnapshotFile(path: string, name = path): Promise<Sn
   const checksumBytes = size % PAGE_BYTES;
   const contentBytes = size - checksumBytes;
   const databaseBytes = await sizeInHeader(path);
-  if (databaseBytes === undefined)
-    throw new Error(
-      `${name} is not an etcd snapshot or database file. Create one with \`etcdctl snapshot save\``,
-    );
+  if (databaseBytes === undefined) throw new Error(await whyNotDatabase(path, name));
   if (contentBytes === 0 || ![0, CHECKSUM_BYTES].includes(checksumBytes))
     throw new Error(
       `${name} is incomplete: it ends in the middle of a page, after ${size} bytes. Copy it again`,
@@ -71,6 +77,16 @@ export async function inspectSnapshotFile(path: string, name = path): Promise<Sn
     digest: digest.toString("hex"),
     clusterVersion: versions.size === 1 ? [...versions][0] : undefined,
   };
+}
+
+async function whyNotDatabase(path: string, name: string): Promise<string> {
+  const start = await readRange(path, 0, PAGE_BYTES);
+  const packed = PACKED_FORMATS.find(({ offset, magic }) => start.toString("hex", offset).startsWith(magic));
+  if (!packed)
+    return `${name} is not an etcd snapshot or database file. Create one with \`etcdctl snapshot save\``;
+  // A downloaded file has a temporary path, which is of no use to the operator.
+  const command = name === path ? packed.unpack.replace("FILE", () => shellQuote(path)) : packed.unpack;
+  return `${name} is packed with ${packed.format}. Unpack it with \`${command}\`, and restore the result`;
 }
 
 /**

@@ -1,6 +1,16 @@
+import { z } from "zod";
+import { shellQuote } from "../../core/controller/shell";
 import { backupTime, parseBackup } from "../../core/etcd/backup";
 import { formatVersion } from "../../core/etcd/version";
 import { type GcloudError, gcloudWith } from "../gcloud";
+
+const READER_ROLE = "roles/storage.objectViewer";
+
+const Policy = z.object({
+  bindings: z
+    .array(z.object({ role: z.string(), members: z.array(z.string()), condition: z.unknown().optional() }))
+    .default([]),
+});
 
 /** A backup in a bucket. */
 export interface StoredBackup {
@@ -21,6 +31,8 @@ export interface Storage {
   bucketsOf(project: string): Promise<string[]>;
   /** Each side is a local file or a gs:// address. */
   copy(from: string, to: string): Promise<void>;
+  /** The service accounts that have the binding which {@link grantRead} adds. */
+  readersOf(bucket: string): Promise<string[]>;
   grantRead(bucket: string, account: string): Promise<void>;
   /** Does nothing if the account has no such access. */
   revokeRead(bucket: string, account: string): Promise<void>;
@@ -37,6 +49,9 @@ export const gcloudStorage: Storage = {
   },
   async copy(from, to) {
     await storage(["cp", from, to]);
+  },
+  async readersOf(bucket) {
+    return readersIn(await storage(["buckets", "get-iam-policy", `gs://${bucket}`, "--format=json"]));
   },
   async grantRead(bucket, account) {
     await storage(["buckets", "add-iam-policy-binding", ...readBinding(bucket, account)]);
@@ -66,11 +81,22 @@ export function backupsIn(listing: string): StoredBackup[] {
     .sort((a, b) => a.time.getTime() - b.time.getTime());
 }
 
+/** Reads the output of `gcloud storage buckets get-iam-policy`. A binding with a condition is a different binding. */
+export function readersIn(policy: string): string[] {
+  return Policy.parse(JSON.parse(policy))
+    .bindings.filter(({ role, condition }) => role === READER_ROLE && !condition)
+    .flatMap(({ members }) => members.flatMap((member) => /^serviceAccount:(.*)/.exec(member)?.[1] ?? []));
+}
+
+export function revokeCommand(bucket: string, account: string): string {
+  return `gcloud storage buckets remove-iam-policy-binding ${readBinding(bucket, account).map(shellQuote).join(" ")}`;
+}
+
 /** Without `--condition`, gcloud refuses to change a policy that has a conditional binding. */
 function readBinding(bucket: string, account: string): string[] {
   return [
     `gs://${bucket}`,
-    "--role=roles/storage.objectViewer",
+    `--role=${READER_ROLE}`,
     `--member=serviceAccount:${account}`,
     "--condition=None",
   ];

@@ -15,7 +15,7 @@ import { err } from "../terminal";
 export const restore = defineCommand({
   name: "restore",
   summary: "replace the cluster's data with a backup, a survivor's data or a file",
-  description: `Replaces the data of all members. It says what will be lost and asks first. Then it sets restoreFrom in the stack's configuration, and checks the backup while etcd still serves. Only then does it stop etcd and run \`pulumi up --refresh\`. It ends by reading and writing a key. If it is interrupted, run the same command again, or use --continue or --abort.
+  description: `Replaces the data of all members. It says what will be lost and what else would change, and asks first. Then it checks the backup while etcd still serves, and sets restoreFrom in the stack's configuration. Only then does it stop etcd and run \`pulumi up --refresh\`. It ends by reading and writing a key. If it is interrupted, run the same command again, or use --continue or --abort.
 
 The source is one of these, best first:
   controller-N  a surviving member, after the quorum is lost
@@ -43,6 +43,10 @@ Exit code: 0 if the cluster was restored and can be used, or the dry run or the 
       )
       .option("--verbose", "show Pulumi's output")
       .option("--ignore-survivors", "restore even though a member has newer data")
+      .option(
+        "--allow-deletions",
+        "also apply undeployed changes that delete a VM, a disk or a resource outside the cluster",
+      )
       .option("--again", "restore a backup that has already been restored")
       .addOption(bucketOption("where to look for `latest`, or to upload a survivor's data or a file"))
       .option("--bucket-project <project>", "the project that must own --bucket before anything is uploaded")

@@ -7,6 +7,7 @@ type ChangeOp = "same" | "create" | "update" | "replace" | "delete";
 /** Everything that a preview says about one resource. */
 export interface Change {
   readonly op: ChangeOp;
+  readonly urn: string;
   readonly type: string;
   /** Logical name. */
   readonly name: string;
@@ -18,6 +19,7 @@ export interface Change {
 
 export const TYPES = {
   stack: "pulumi:pulumi:Stack",
+  cluster: "etcd-on-gce:index:EtcdCluster",
   vm: "gcp:compute/instance:Instance",
   disk: "gcp:compute/disk:Disk",
   address: "gcp:compute/address:Address",
@@ -40,6 +42,7 @@ export function changesIn(steps: readonly PreviewStep[]): Change[] {
     const belongsToMember = [TYPES.vm, TYPES.disk, TYPES.address].some((one) => one === type);
     return {
       op: overallOp(own.map(({ op }) => op)),
+      urn,
       type,
       name,
       member: belongsToMember ? /^((?:.*-)?controller-\d+)(-data|-address)?$/.exec(name)?.[1] : undefined,

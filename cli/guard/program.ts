@@ -1,8 +1,7 @@
 import { CHANGES_TITLE, REFUSED_TITLE, STOPPED_TITLE } from "../../core/plan/messages";
+import { PROBLEMS_TITLE_END } from "../../core/settings/problems";
 import { parseUrn } from "../../core/urn";
 import type { Preview } from "./preview";
-
-const SETTINGS_TITLE = /^\d+ problems? in the settings; nothing was changed:$/;
 
 /** The program's own messages about a run, line by line. None of them is secret. */
 export interface ProgramMessages {
@@ -35,7 +34,7 @@ export function messagesIn(diagnostics: Preview["diagnostics"]): {
     const title = first.replace(/^\w+: /, "");
     if (title === CHANGES_TITLE) program.changes.push(...lines);
     else if (title === REFUSED_TITLE || title === STOPPED_TITLE) program.refusals.push(...lines);
-    else if (SETTINGS_TITLE.test(title)) program.settingsProblems.push(...lines);
+    else if (title.endsWith(PROBLEMS_TITLE_END)) program.settingsProblems.push(...lines);
     else if (severity === "error") errors.push(message);
     else if (severity === "warning" && isFromProgram(urn)) program.warnings.push([title, ...lines].join(" "));
     else if (severity === "warning") program.providerWarnings++;

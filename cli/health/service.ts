@@ -2,15 +2,8 @@
 
 import { toolCommand } from "../../core/toolCommand";
 import { formatTime } from "../format";
-import {
-  isRestoreCalledOff,
-  namesOf,
-  type Reached,
-  reached,
-  restoreInProgress,
-  type Surveyed,
-  serving,
-} from "../members/survey";
+import { namesOf, type Reached, reached, type Surveyed, serving } from "../members/survey";
+import { describeProgress, STAGES } from "../restore/stage";
 import type { Evidence } from "./evidence";
 import type { Finding } from "./finding";
 
@@ -60,32 +53,23 @@ function mayHaveData({ members, machines }: Members): Surveyed[] {
 
 /** A restore in progress explains stopped members, and starting them by hand would interfere with it. */
 export function restoreFindings(evidence: Evidence): Finding[] {
-  const { members, target } = evidence;
-  const restore = restoreInProgress(members);
-  if (!restore) return [];
-  if (isRestoreCalledOff(members))
-    return [
-      {
-        id: "restore-unfinished",
-        severity: "warning",
-        problem: `The cluster is serving its old data, but a restore of ${restore.source} is still recorded on ${namesOf(reached(members).filter(({ status }) => status.restore.inProgress))}.`,
-        advice:
-          "Abort it there too, which leaves the serving members alone: docs/operate/restore.md#abort-a-restore",
-        command: toolCommand("restore --abort", target),
-      },
-    ];
-  const hasStarted = reached(members).some(({ status }) => status.restore.history.includes(restore.backup));
-  const began = restore.beganMs ? ` It began at ${formatTime(new Date(restore.beganMs))}.` : "";
-  const abort = hasStarted
-    ? "The members have started on the restored data, so it is too late to abort it"
-    : `To go back to the old data instead, run \`${toolCommand("restore --abort", target)}\``;
+  const { restore, target } = evidence;
+  if (restore.stage === "none") return [];
+  const { onContinue, onAbort, isPastStop } = STAGES[restore.stage];
+  const abort = toolCommand("restore --abort", target);
+  const orAbort = onAbort === "undo" ? `. To keep the old data instead, run \`${abort}\`` : "";
+  const [action, command] =
+    onContinue === "refuse"
+      ? ["abort it, which leaves the serving members alone", abort]
+      : [`continue it${orAbort}`, toolCommand("restore --continue", target)];
+  const beganMs = restore.marker?.beganMs;
   return [
     {
       id: "restore-unfinished",
-      severity: hasQuorum(evidence) === false ? "critical" : "warning",
-      problem: `A restore of ${restore.source} is in progress, or was interrupted.${began}`,
-      advice: `Unless someone is still running it, continue it. ${abort}: docs/operate/restore.md#abort-a-restore`,
-      command: toolCommand("restore --continue", target),
+      severity: isPastStop && hasQuorum(evidence) === false ? "critical" : "warning",
+      problem: describeProgress(restore) + (beganMs ? ` It began at ${formatTime(new Date(beganMs))}.` : ""),
+      advice: `Unless someone is still running it, ${action}: docs/operate/restore.md#abort-a-restore`,
+      command,
     },
   ];
 }
@@ -93,7 +77,7 @@ export function restoreFindings(evidence: Evidence): Finding[] {
 /** Says why the cluster has no quorum. The members' own findings say how to bring each of them back. */
 export function quorumFindings(evidence: Evidence): Finding[] {
   const { members } = evidence;
-  if (hasQuorum(evidence) !== false || restoreInProgress(members)) return [];
+  if (hasQuorum(evidence) !== false || evidence.restore.marker) return [];
   if (isNeverStarted(evidence)) return [];
   if (isMajorityDataLost(evidence)) return [majorityLost(evidence)];
   const needed = Math.floor(members.length / 2) + 1;

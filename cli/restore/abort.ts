@@ -1,40 +1,45 @@
-import { includesBackup } from "../../core/etcd/backup";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
-import { namesOf, type Reached, reached, serving, survey } from "../members/survey";
+import { namesOf, reached, serving, survey } from "../members/survey";
 import { confirm, out, progress, withProgress } from "../terminal";
-import { hasStartedOn, type RestoreContext, unfinishedRestore } from "./context";
+import { type Claim, claimControllers, endRestore } from "./claim";
+import type { RestoreContext } from "./context";
 import { ReadAccess } from "./readAccess";
+import { describeProgress, isSettingPending, STAGES } from "./stage";
 import { isPartOfRestore } from "./stateRecords";
-import { cleanUpControllers, longStep, onEach } from "./steps";
+import { longStep, onEach, requireUnlocked } from "./steps";
 
 const POLL_S = 3;
 const POLLS = 60;
 
 /** Undoes a restore on which no member has started. The marker goes last, so an interrupted abort stays visible. */
 export async function abortRestore(context: RestoreContext): Promise<void> {
-  const { options, stack, facts, configured } = context;
-  const address = unfinishedRestore(context);
-  const members = reached(context.members);
+  const { options, stack, facts, restore } = context;
+  const address = restore.backup;
   const silent = context.members.filter(({ status }) => !status);
-  if (!address && silent.length > 0)
+  const { onAbort } = STAGES[restore.stage];
+  if (onAbort === "nothing" && silent.length > 0)
     throw new Error(`no restore in progress was found, but ${namesOf(silent)} did not answer`);
-  if (!address) return out("No restore is in progress, so nothing was changed.\n");
-  requireNotStarted(address, context);
-  out(`This aborts the restore of ${address}, and starts the members on the data that they had before it.\n`);
+  if (onAbort === "nothing") return out("No restore is in progress, so nothing was changed.\n");
+  if (onAbort === "refuse")
+    throw new Error(
+      `nothing was changed. ${describeProgress(restore)}\n` +
+        (silent.length > 0 ? `Bring ${namesOf(silent)} back, or finish` : "Finish") +
+        ` the restore: ${toolCommand("restore --continue", options)}\n` +
+        "The old data is in /mnt/disks/etcd/archive-* on each controller: docs/operate/restore.md#abort-a-restore",
+    );
+  out(
+    `${describeProgress(restore)}\nAborting puts back any data that it has replaced, and starts the members.\n`,
+  );
   await confirm("Abort the restore?", options);
   context.beginChanges();
 
-  if (members.length > 0) {
-    // The restore's own `pulumi up` may still be running elsewhere, and be about to start the members.
-    await withProgress("Checking that no other run has locked the stack", stack.requireUnlocked());
-    // It may also have ended since the controllers were asked, for example while the confirmation was waiting.
-    requireNotStarted(address, { ...context, members: await survey(facts.controllers) });
-    await putOldDataBack(members, context);
-  }
-  await new ReadAccess(address, context).revokeAll();
-  if (configured && !includesBackup(facts.restoredBackups, configured))
-    stack.setConfig(options.configKey, facts.lastRestoreFrom);
-  await cleanUpControllers(members);
+  // The restore's own `pulumi up` may still be running elsewhere, and be about to start the members.
+  await requireUnlocked(context);
+  const claim = await claimControllers(reached(context.members));
+  if (claim.members.length > 0) await putOldDataBack(claim, context);
+  await new ReadAccess(address, context).release();
+  if (isSettingPending(context)) stack.setConfig(options.configKey, facts.lastRestoreFrom);
+  await endRestore(claim);
 
   if (silent.length > 0)
     progress(
@@ -44,31 +49,18 @@ export async function abortRestore(context: RestoreContext): Promise<void> {
   const next = hasRunUp
     ? `The restore had begun its \`pulumi up\`. Revert any other setting that you changed for it, then run: ${pulumiCommand("up --refresh", options)}`
     : `Check the cluster: ${toolCommand("status", options)}`;
-  out(`\nAborted the restore of ${address}\n\n${next}\n`);
+  // A stack file can be out of date, and the members may have another backup's data by now.
+  const result =
+    restore.stage === "requested"
+      ? `Reset ${options.configKey}. No data was changed.`
+      : `Aborted the restore of ${address}`;
+  out(`\n${result}\n\n${next}\n`);
 }
 
-function requireNotStarted(address: string, context: RestoreContext): void {
-  const { members, facts, options } = context;
-  const finish = `Finish the restore instead: ${toolCommand("restore --continue", options)}`;
-  if (hasStartedOn(address, context))
-    throw new Error(
-      `nothing was changed: it is too late to abort, because members have started on ${address} and may have taken writes. ` +
-        `${finish}\nThe old data is in /mnt/disks/etcd/archive-* on each controller: docs/operate/restore.md#abort-a-restore`,
-    );
-  const silent = members.filter(({ status }) => !status);
-  // Members start only after every restore Command has succeeded, and only a majority of them can take writes.
-  const finished = facts.resources.filter(({ name }) => isPartOfRestore(name, address, "command"));
-  if (finished.length >= members.length && silent.length > members.length / 2)
-    throw new Error(
-      `nothing was changed: ${namesOf(silent)} did not answer, and may have started on ${address}. ` +
-        `Try again when they are back. ${finish}`,
-    );
-}
-
-async function putOldDataBack(members: readonly Reached[], context: RestoreContext): Promise<void> {
+async function putOldDataBack({ run, members }: Claim, context: RestoreContext): Promise<void> {
   const answers = await withProgress(
     "Putting the old data back, and starting etcd",
-    onEach(members, (controller) => controller.ask("abort-restore")),
+    onEach(members, (controller) => controller.ask("abort-restore", { run })),
   ).catch((error: Error) => {
     throw new Error(`${error.message}\nThe abort has not finished. Run the same command again.`);
   });

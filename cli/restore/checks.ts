@@ -9,7 +9,9 @@ import { parseVersion } from "../../core/etcd/version";
 import { withTemporaryFile } from "../backups/download";
 import { inspectSnapshotFile, type SnapshotFile } from "../backups/snapshotFile";
 import { formatSize } from "../format";
+import { NEARLY_FULL_PERCENT } from "../health/limits";
 import { namesOf, type Reached, reached } from "../members/survey";
+import { progress } from "../terminal";
 import type { RestoreContext } from "./context";
 import type { ReadAccess } from "./readAccess";
 import type { Source } from "./source";
@@ -33,11 +35,17 @@ export interface CheckedSource {
  */
 export async function prepareControllers(
   source: Source,
-  { limits, beganMs, access }: { limits: RestoreLimits; beganMs: number; access: ReadAccess },
+  {
+    limits,
+    beganMs,
+    access,
+    run,
+  }: { limits: RestoreLimits; beganMs: number; access: ReadAccess; run: string },
   context: RestoreContext,
 ): Promise<CheckedSource> {
   const members = reached(context.members);
   const request = {
+    run,
     backup: source.address,
     sizeBytes: source.sizeBytes ?? 0,
     version: limits.etcdVersion,
@@ -96,6 +104,9 @@ export async function checkSurvivor(
   const others = reached(context.members).filter((member) => member !== survivor);
   if (sizeBytes) {
     requireWithinQuota(sizeBytes, limits);
+    // A stopped member reports no size, so the operator has not been warned yet.
+    const warning = survivor.status.sizeBytes === null && quotaWarning(sizeBytes, limits);
+    if (warning) progress(`warning: ${warning}`);
     await room(others, sizeBytes);
   }
   const rest = `The data of ${survivor.controller.name} can be checked only after etcd has stopped.`;
@@ -120,8 +131,21 @@ export function requireWithinQuota(sizeBytes: number, { quotaBackendBytes }: Res
   if (sizeBytes < quotaBackendBytes) return;
   throw new Error(
     `QUOTA_TOO_SMALL: the database is ${formatSize(sizeBytes)}, but quotaBackendBytes is only ${formatSize(quotaBackendBytes)}, ` +
-      `so etcd would reject all writes; set quotaBackendBytes to at least ${Math.floor(sizeBytes * 1.25)}`,
+      `so etcd would reject all writes; set quotaBackendBytes to at least ${quotaFor(sizeBytes)}`,
   );
+}
+
+/** Returns an empty string unless the restored database would be nearly full. */
+export function quotaWarning(sizeBytes: number, { quotaBackendBytes }: RestoreLimits): string {
+  if (quotaBackendBytes >= quotaFor(sizeBytes)) return "";
+  return (
+    `The data takes ${Math.round((100 * sizeBytes) / quotaBackendBytes)}% of the quota, and etcd rejects all writes at 100%. ` +
+    `Set quotaBackendBytes to at least ${quotaFor(sizeBytes)}.`
+  );
+}
+
+function quotaFor(sizeBytes: number): number {
+  return Math.floor((100 * sizeBytes) / NEARLY_FULL_PERCENT);
 }
 
 /** A larger `dataDiskSizeGb` is the usual fix for a full disk, and it takes effect only in the restore's `pulumi up`. */

@@ -1,10 +1,15 @@
-import type { RestoreState } from "../../client/requests";
-import { includesBackup } from "../../core/etcd/backup";
 import type { Route, Target } from "../../core/toolCommand";
 import { bucketOf, type Storage } from "../backups/storage";
-import { reached, restoreInProgress, type Surveyed, survey } from "../members/survey";
+import { survey } from "../members/survey";
 import { withProgress } from "../terminal";
 import type { RestoreStack, StackFacts } from "./restoreStack";
+import {
+  type Marker,
+  newestMarker,
+  type RestoreEvidence,
+  type RestoreProgress,
+  restoreProgress,
+} from "./stage";
 
 export interface RestoreOptions extends Target, Route {
   readonly bucket?: string | undefined;
@@ -12,6 +17,7 @@ export interface RestoreOptions extends Target, Route {
   readonly etcdVersion?: string | undefined;
   readonly again?: boolean | undefined;
   readonly ignoreSurvivors?: boolean | undefined;
+  readonly allowDeletions?: boolean | undefined;
   /** Whether the command may grant the controllers read access to the bucket. */
   readonly grant: boolean;
   /** The configuration key from which the program reads `restoreFrom`. */
@@ -32,18 +38,11 @@ export interface RestoreIo {
   readonly signal: AbortSignal;
 }
 
-/**
- * What was found before anything was changed. Every run works out what is left to do from the stack's configuration, its
- * state and the controllers' disks.
- */
-export interface RestoreContext extends RestoreIo {
+/** What was found before anything was changed. */
+export interface RestoreContext extends RestoreIo, RestoreEvidence {
   readonly options: RestoreOptions & { readonly configKey: string };
   readonly facts: StackFacts;
-  readonly members: readonly Surveyed[];
-  /** The restore in progress, as the controllers record it. */
-  readonly marker: RestoreState["inProgress"] | undefined;
-  /** `restoreFrom` in the stack's configuration. */
-  readonly configured: string;
+  readonly restore: RestoreProgress;
   readonly now: Date;
 }
 
@@ -53,24 +52,16 @@ const PLAIN_KEY = /^\w[\w.:-]*$/;
 export async function readContext(given: RestoreOptions, io: RestoreIo): Promise<RestoreContext> {
   const facts = io.stack.facts();
   const members = await withProgress("Asking the controllers", survey(facts.controllers));
-  const marker = restoreInProgress(members);
-  const options = withRecordedOptions(given, given.continue || given.abort ? marker : undefined);
-  return {
-    ...io,
-    options,
-    facts,
-    members,
-    marker,
-    configured: io.stack.config(options.configKey),
-    now: new Date(),
-  };
+  const options = withRecordedOptions(
+    given,
+    given.continue || given.abort ? newestMarker(members) : undefined,
+  );
+  const evidence = { facts, members, configured: io.stack.config(options.configKey) };
+  return { ...io, ...evidence, options, restore: restoreProgress(evidence), now: new Date() };
 }
 
 /** Adds the options that a restore was begun with to those that were given now. */
-function withRecordedOptions(
-  given: RestoreOptions,
-  marker: RestoreContext["marker"],
-): RestoreContext["options"] {
+function withRecordedOptions(given: RestoreOptions, marker: Marker | undefined): RestoreContext["options"] {
   // The project is needed only for a bucket that is not the stack's own.
   const upload =
     marker?.bucketProject && !given.bucket
@@ -83,23 +74,4 @@ function withRecordedOptions(
     grant: given.grant && marker?.grant !== false,
     ignoreSurvivors: given.ignoreSurvivors || marker?.ignoreSurvivors === true,
   };
-}
-
-/**
- * The backup of a restore that was begun and has not finished, or an empty string. Until etcd is about to be stopped,
- * only the configuration shows it.
- */
-export function unfinishedRestore({ marker, configured, facts }: RestoreContext): string {
-  return marker?.backup ?? (includesBackup(facts.restoredBackups, configured) ? "" : configured);
-}
-
-/** Whether members have started on this backup. From then on, stopping them or restoring it again would lose writes. */
-export function hasStartedOn(address: string, { facts, members }: RestoreContext): boolean {
-  const known = [
-    facts.lastRestoreFrom,
-    ...reached(members).flatMap(({ status }) => status.restore.history),
-    // The outputs outlive the disks, and an earlier backup may be restored again once all of those are lost.
-    ...(reached(members).some(({ status }) => status.hasData) ? facts.restoredBackups : []),
-  ];
-  return includesBackup(known, address);
 }

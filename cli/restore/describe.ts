@@ -1,17 +1,19 @@
+import type { RestoreLimits } from "../../core/controller/phases";
 import { backupTime, revisionWarning } from "../../core/etcd/backup";
 import { toolCommand } from "../../core/toolCommand";
 import { bucketOf } from "../backups/storage";
 import { formatRelative, formatTime } from "../format";
 import { namesOf, type Reached, reached, serving } from "../members/survey";
+import { quotaWarning } from "./checks";
 import type { RestoreContext } from "./context";
-import type { Source } from "./source";
-import { survivorsIn } from "./survivors";
+import type { PendingChanges } from "./pendingChanges";
+import { isResumed, type Source } from "./source";
+import { survivorsIn } from "./stage";
 
-/** What the operator reads before confirming: the source, what will be lost, and the steps. */
-export function describeRestore(source: Source, context: RestoreContext): string {
+/** What the operator reads before confirming: the source, what will be lost, what else changes, and the steps. */
+export function describeRestore(source: Source, pending: PendingChanges, context: RestoreContext): string {
   const { address, survivor, copyFrom } = source;
   const steps = [
-    `Set ${context.options.configKey} in the stack's configuration, and check it with a preview.`,
     copyFrom && `Copy the source to ${address}.`,
     context.options.grant && `Let the controllers read gs://${bucketOf(address)} until the restore is done.`,
     survivor
@@ -20,13 +22,15 @@ export function describeRestore(source: Source, context: RestoreContext): string
     reached(context.members).length > 0 &&
       `If all is well and the stack is not locked, stop etcd on ${namesOf(reached(context.members))}.`,
     survivor && `Copy the database of ${survivor.controller.name} through this machine to ${address}.`,
-    "Run `pulumi up --refresh`. It also creates missing VMs and disks, and applies any other pending change.",
+    `Run \`pulumi up --refresh\`, with ${context.options.configKey} set in the stack's configuration.`,
     "Read and write a key.",
   ].filter(Boolean);
   return `${[
     `Source: ${survivor ? `the data of ${survivor.controller.name}` : (copyFrom ?? address)}`,
     "",
-    ...describeLosses(source, context),
+    ...describeLosses(source, pending.limits, context),
+    "",
+    pending.description,
     "",
     "Steps:",
     ...steps.map((step, index) => `  ${index + 1}. ${step}`),
@@ -35,27 +39,26 @@ export function describeRestore(source: Source, context: RestoreContext): string
   ].join("\n")}\n`;
 }
 
-export function describeLosses(
-  { address, survivor }: Source,
-  { members, stack, now, marker }: RestoreContext,
-): string[] {
+export function describeLosses(source: Source, limits: RestoreLimits, context: RestoreContext): string[] {
+  const { address, survivor, file } = source;
+  const { members, now, restore } = context;
   const time = backupTime(address) ?? now;
   const silent = members.filter(({ status }) => !status);
-  const version = stack.config("etcdVersion") || reached(members)[0]?.status.version;
   const lost = survivor
     ? `Writes that never reached ${survivor.controller.name} will be lost.`
     : `Every write since ${formatTime(time)} (${formatRelative(time, now)}) will be lost.`;
   const warnings = [
-    marker &&
-      marker.backup !== address &&
-      `This takes the place of the unfinished restore of ${marker.backup}.`,
+    restore.backup &&
+      !isResumed(source, context) &&
+      `This takes the place of the unfinished restore of ${restore.source}.`,
     serving(members).length > 0 && "The cluster is serving now, and will be down until the restore is done.",
     survivor &&
       survivorsIn(members).length > members.length / 2 &&
-      "A majority of the members still has data. Starting them again loses nothing, and needs no restore.",
+      "A majority of the members still has data. If they can be started again, that loses nothing and needs no restore.",
     silent.length > 0 &&
       `${namesOf(silent)} did not answer. A data disk that still exists there may have newer data.`,
-    version && revisionWarning(version),
+    revisionWarning(limits.etcdVersion),
+    quotaWarning(file?.databaseBytes ?? source.sizeBytes ?? survivor?.status.sizeBytes ?? 0, limits),
   ].filter(Boolean);
   return [
     members.length === 0

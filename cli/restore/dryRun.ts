@@ -5,18 +5,19 @@ import { formatRelative, formatSize, formatTable, formatTime } from "../format";
 import { leaderLast, reached, serving } from "../members/survey";
 import { out, progress } from "../terminal";
 import { type CheckedSource, checkHere, checkSurvivor, requireFileFits, requireWithinQuota } from "./checks";
-import { hasStartedOn, type RestoreContext } from "./context";
+import type { RestoreContext } from "./context";
 import { describeLosses } from "./describe";
 import { ReadAccess } from "./readAccess";
 import { requireBestSource, resolveSource, type Source } from "./source";
+import { hasStartedOn } from "./stage";
 import { longStep, onEach } from "./steps";
 
 /** A restore makes the revision jump by at least this much, so a larger difference is not a number of writes. */
 const SMALLEST_BUMP = 1_000_000_000;
 
 /**
- * A restore drill that is safe on production. It runs no Pulumi command that writes or takes the lock, so it cannot run
- * a preview with the new setting, and compares the backup with the settings that are deployed.
+ * A restore drill that is safe on production. It does not run the program, and compares the backup with the settings that
+ * are deployed, so that its result does not depend on the checkout.
  */
 export async function dryRunRestore(argument: string, context: RestoreContext): Promise<void> {
   const { limits } = context.facts;
@@ -33,7 +34,7 @@ export async function dryRunRestore(argument: string, context: RestoreContext): 
   const problem = restoreProblem(source.address, limits);
   if (problem) throw new Error(problem);
   const checked = await check(source, limits, context);
-  out(describeDrill(source, checked, context));
+  out(describeDrill(source, checked, limits, context));
   if (hasStartedOn(resolved.address, context))
     out("It has been restored before, so a real restore needs --again.\n");
   out("\nThis was a dry run. The cluster, its settings and its state were not changed.\n");
@@ -77,6 +78,7 @@ async function check(source: Source, limits: RestoreLimits, context: RestoreCont
 function describeDrill(
   source: Source,
   { sizeBytes, found, notChecked }: CheckedSource,
+  limits: RestoreLimits,
   context: RestoreContext,
 ): string {
   const { address, survivor, file, copyFrom } = source;
@@ -91,6 +93,14 @@ function describeDrill(
       found ? `${found.keys}, as etcd counts them: before 3.6 that includes old revisions` : "not checked",
     ],
     ["Test restore:", found ? "succeeded" : `not checked. ${notChecked.join(" ")}`],
+    [
+      "Settings:",
+      `as deployed: etcdVersion ${limits.etcdVersion}, quotaBackendBytes ${formatSize(limits.quotaBackendBytes)}. A real restore uses this checkout's.`,
+    ],
+    [
+      "Authentication:",
+      "not checked. If it is on in this data, see docs/operate/troubleshooting.md#authentication",
+    ],
   ];
   const current = Math.max(0, ...reached(context.members).map(({ status }) => status.revision ?? 0));
   const writes = found && current - found.revision;
@@ -100,5 +110,5 @@ function describeDrill(
           `The cluster is at revision ${current}, which is ${writes} ${writes === 1 ? "write" : "writes"} later.`,
         ]
       : [];
-  return `${formatTable(rows)}\nIn a real restore:\n${[...describeLosses(source, context), ...lost].join("\n")}\n`;
+  return `${formatTable(rows)}\nIn a real restore:\n${[...describeLosses(source, limits, context), ...lost].join("\n")}\n`;
 }

@@ -2,10 +2,11 @@ import { includesBackup } from "../../core/etcd/backup";
 import { toolCommand } from "../../core/toolCommand";
 import { type Reached, reached, serving, survey } from "../members/survey";
 import { out, progress, withProgress } from "../terminal";
+import { claimControllers, endRestore } from "./claim";
 import type { RestoreContext } from "./context";
 import { describeNextSteps } from "./describe";
 import { ReadAccess } from "./readAccess";
-import { cleanUpControllers } from "./steps";
+import { lastRestoredOn, newestMarker, restoredAfter } from "./stage";
 
 const AUTHENTICATION =
   "etcd's authentication is on in the restored data. Check that the user etcd-member has the role root, and that the " +
@@ -17,16 +18,22 @@ export async function finishRestore(
   access: ReadAccess,
   context: RestoreContext,
 ): Promise<void> {
-  await access.revokeAll();
   // The run may have created VMs.
   const members = reached(await survey(context.stack.facts().controllers));
-  if (members.some(({ status }) => !includesBackup(status.restore.history.slice(-1), address)))
+  const marker = newestMarker(members);
+  if (marker && marker.backup !== address)
+    throw new Error(
+      `someone has begun to restore ${marker.source} in the meantime: see \`${toolCommand("status", context.options)}\``,
+    );
+  await access.release();
+  if (members.some((member) => !includesBackup([lastRestoredOn(member)], address)))
     throw new Error(
       `${address} was not restored, because it had been restored onto these disks before. ` +
         "The members run on their own data. To restore it once more, add --again.",
     );
+  const claim = await claimControllers(members);
   await requireUsable(address, members, context);
-  await cleanUpControllers(members);
+  await endRestore(claim);
   out(describeNextSteps(address, members, context));
 }
 
@@ -42,17 +49,9 @@ export async function reportRestored(address: string, context: RestoreContext): 
   if (serving(context.members).length === 0)
     throw new Error(`no member is healthy: see \`${toolCommand("status", context.options)}\`.\n${text}`);
   // A restore onto new controllers leaves no marker, so it may have been interrupted just before these last steps.
-  if (!context.marker) await new ReadAccess(address, context).revokeAll();
+  if (context.restore.stage === "none") await new ReadAccess(address, context).release();
   await requireUsable(address, reached(context.members), context);
   out(`${text}\n`);
-}
-
-/** The last backup that was restored, if that is another one than this. */
-function restoredAfter(address: string, { facts, members }: RestoreContext): string | undefined {
-  // The outputs lack a restore whose `pulumi up` has not finished, so the members are asked first.
-  const histories = [...reached(members).map(({ status }) => status.restore.history), facts.restoredBackups];
-  const newest = histories.find((history) => includesBackup(history, address))?.at(-1);
-  return newest && !includesBackup([newest], address) ? newest : undefined;
 }
 
 async function requireUsable(

@@ -1,4 +1,4 @@
-import { bucketOf } from "../backups/storage";
+import { bucketOf, revokeCommand } from "../backups/storage";
 import { progress, withProgress } from "../terminal";
 import type { RestoreContext } from "./context";
 import { longStep } from "./steps";
@@ -6,24 +6,39 @@ import { longStep } from "./steps";
 const IAM_PAUSE_S = 30;
 /** Google says that an IAM change can take 7 minutes to propagate. */
 const IAM_RETRIES = 14;
+/** remote/host/storage.py puts this field into its error, which reaches the tool only as text if a phase has failed. */
+const DENIED_BUCKET = /\[denied-bucket=([^\]]+)\]/g;
 
 /** The controllers' read access to a backup's bucket. They normally have none, so that one controller cannot read old secrets. */
 export class ReadAccess {
-  private readonly bucket: string;
+  readonly bucket: string;
   private readonly granted = new Set<string>();
+  /** Whether the access comes from the unfinished restore that this run continues, aborts or replaces. */
+  private readonly isInherited: boolean;
 
   constructor(
     address: string,
     private readonly context: RestoreContext,
   ) {
+    const { ownsAccess, backup } = context.restore;
     this.bucket = bucketOf(address);
+    this.isInherited = ownsAccess && bucketOf(backup) === this.bucket;
+  }
+
+  /** Whether the restore may revoke the access when it ends. Ask before anything is granted, and record the answer. */
+  async isOwnedByRestore(): Promise<boolean> {
+    if (!this.context.options.grant) return false;
+    // An operator who may not read the bucket's policy cannot grant anything either.
+    return this.isInherited || (await this.currentReaders())?.length === 0;
   }
 
   /** Returns whether there was any account left to grant it to. */
   async grant(): Promise<boolean> {
     const { options, stack, storage } = this.context;
+    if (!options.grant) return false;
+    const readers = await storage.readersOf(this.bucket);
     // On a new stack, the service account exists only after the first `pulumi up`.
-    const accounts = options.grant ? stack.facts().accounts.filter((each) => !this.granted.has(each)) : [];
+    const accounts = stack.facts().accounts.filter((account) => !readers.includes(account));
     for (const account of accounts) {
       await withProgress(
         `Letting ${account} read gs://${this.bucket}`,
@@ -34,10 +49,7 @@ export class ReadAccess {
     return accounts.length > 0;
   }
 
-  /**
-   * Runs `work`. If the bucket turns a controller away, grants the access and repeats it until that has propagated. Trying
-   * first keeps a refusal or a dry run from revoking access that the controllers had before.
-   */
+  /** Runs `work`. If the bucket turns a controller away, grants the access and repeats it until that has propagated. */
   async grantIfDenied<T>(work: () => Promise<T>): Promise<T> {
     for (let retries = 0; ; retries++) {
       try {
@@ -54,24 +66,35 @@ export class ReadAccess {
 
   /** Leaves the bucket's policy as this run found it. */
   revokeGranted(): Promise<void> {
-    return this.revoke([...this.granted]);
+    return this.revoke(this.granted);
   }
 
-  /** Also revokes what an interrupted run has granted. */
-  async revokeAll(): Promise<void> {
+  /** Revokes what the restore has granted, in this run or an earlier one, and points out any access that remains. */
+  async release(): Promise<void> {
     const { facts, options } = this.context;
     // A replaced VM would be unable to download etcd.
     if (!options.grant || `${facts.releaseUrl}/`.startsWith(`gs://${this.bucket}/`)) return;
-    await this.revoke([...new Set([...this.granted, ...facts.accounts])]);
+    await this.revoke(new Set([...this.granted, ...(this.isInherited ? facts.accounts : [])]));
+    for (const account of (await this.currentReaders()) ?? [])
+      progress(
+        `note: the controllers can still read gs://${this.bucket}. To revoke that: ${revokeCommand(this.bucket, account)}`,
+      );
+  }
+
+  /** The controllers' accounts that the bucket's policy lets read, or undefined if the policy cannot be read. */
+  private async currentReaders(): Promise<string[] | undefined> {
+    const { facts, storage } = this.context;
+    const readers = await storage.readersOf(this.bucket).catch(() => undefined);
+    return readers?.filter((account) => facts.accounts.includes(account));
   }
 
   /** A 403 from another bucket, such as the one with etcd's release, does not go away by waiting. */
   private isDenial({ message }: Error): boolean {
-    const denials = [...message.matchAll(/STORAGE_REFUSED.*?(gs:\/\/.*?): 403 /g)];
-    return denials.length > 0 && denials.every(([, address = ""]) => bucketOf(address) === this.bucket);
+    const denials = [...message.matchAll(DENIED_BUCKET)];
+    return denials.length > 0 && denials.every(([, bucket]) => bucket === this.bucket);
   }
 
-  private async revoke(accounts: readonly string[]): Promise<void> {
+  private async revoke(accounts: Iterable<string>): Promise<void> {
     for (const account of accounts)
       await withProgress(
         `Revoking the controllers' read access to gs://${this.bucket}`,

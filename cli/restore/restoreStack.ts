@@ -1,15 +1,17 @@
+import { basename } from "node:path";
 import { z } from "zod";
 import type { RestoreLimits } from "../../core/controller/phases";
-import { at, jsonOf, record } from "../../core/json";
+import { at, jsonOf } from "../../core/json";
 import type { StateResource } from "../../core/stackExport";
 import type { Route, Target } from "../../core/toolCommand";
-import { parseUrn } from "../../core/urn";
 import { clusterIn } from "../clusterState";
+import { type Preview, readPreview } from "../guard/preview";
 import { controllersIn, type StackController } from "../members/stackController";
 import { pulumi, runPulumi } from "../pulumi";
 import { pulumiConnectsInside } from "../ssh/access";
 import { configValue, openStack } from "../stack";
 import { err, progress } from "../terminal";
+import { withStackFileCopy } from "./stackFileCopy";
 import { type StateRecords, stateRecordsIn } from "./stateRecords";
 
 /** What a restore needs to know from the stack's state. */
@@ -34,8 +36,8 @@ export interface RestoreStack {
   config(key: string): string;
   /** An empty value removes the key. */
   setConfig(key: string, value: string): void;
-  /** Returns the resources that the program declares. */
-  preview(): Promise<(Pick<StateResource, "name" | "inputs"> & { readonly isUnchanged: boolean })[]>;
+  /** Previews `up` as if this key had this value, including the resources that stay the same. Changes nothing. */
+  preview(key: string, value: string): Promise<Preview>;
   /** Takes the state's lock and releases it, which a preview does not. */
   requireUnlocked(): Promise<void>;
   /** @param replaced the URNs of resources to replace. */
@@ -65,18 +67,17 @@ export function pulumiStack(
       if (value) pulumi(target, ["config", "set", key, value, "--plaintext"]);
       else pulumi(target, ["config", "rm", key]);
     },
-    async preview() {
-      const { exitCode, stdout, stderr } = await run(["preview", "--refresh", "--json", "--show-sames"]);
-      const listed = (name: string) => [at(jsonOf(stdout), name) ?? []].flat();
-      if (exitCode === 0)
-        return listed("steps")
-          .filter((step) => ["same", "create", "update", "replace"].includes(String(at(step, "op"))))
-          .map((step) => ({
-            name: parseUrn(String(at(step, "urn"))).name,
-            inputs: record(at(step, "newState", "inputs")),
-            isUnchanged: at(step, "op") === "same",
-          }));
-      const errors = listed("diagnostics").filter((each) => at(each, "severity") === "error");
+    async preview(key, value) {
+      // Pulumi Cloud puts the organization in front of the name.
+      const name = basename(pulumi(target, ["stack", "--show-name"]).trim());
+      const words = ["preview", "--refresh", "--json", "--show-sames", `--config=${key}=${value}`];
+      // `--config` saves its value in the file.
+      const { exitCode, stdout, stderr } = await withStackFileCopy(target.cwd ?? ".", name, (copy) =>
+        run([...words, `--config-file=${copy}`]),
+      );
+      if (exitCode === 0) return readPreview(jsonOf(stdout));
+      const diagnostics = [at(jsonOf(stdout), "diagnostics") ?? []].flat();
+      const errors = diagnostics.filter((each) => at(each, "severity") === "error");
       const messages = errors.map((each) => withoutPrefix(String(at(each, "message"))));
       throw new Error(messages.join("\n") || withoutPrefix(stderr));
     },

@@ -7,8 +7,9 @@ import { inspectSnapshotFile, type SnapshotFile } from "../backups/snapshotFile"
 import { bucketOf, type StoredBackup } from "../backups/storage";
 import { type Reached, type Surveyed, serving } from "../members/survey";
 import { withProgress } from "../terminal";
-import { hasStartedOn, type RestoreContext, unfinishedRestore } from "./context";
+import type { RestoreContext } from "./context";
 import { latestBackup, requireRecordedBackup } from "./latest";
+import { hasStartedOn, isWaitingToStart, lastRestoredOn, needsOnlyFinishing } from "./stage";
 import { requireNoSurvivor } from "./survivors";
 
 /** Folders of the bucket for what this command puts there. `latest` looks only at the top level. */
@@ -48,17 +49,23 @@ export async function resolveSource(argument: string, context: RestoreContext): 
   );
 }
 
-/** Refuses a source if better data may exist. A restore that is continued has passed these checks. */
+/** Whether this source takes up the unfinished restore. A survivor's data can get a new address in each attempt. */
+export function isResumed({ address, survivor }: Source, { restore }: RestoreContext): boolean {
+  return address === restore.backup || survivor?.controller.name === restore.source;
+}
+
+/** Refuses a source if better data may exist. */
 export function requireBestSource(argument: string, source: Source, context: RestoreContext): void {
-  requireNoSurvivor(source, context);
-  if (argument === "latest" && source.address !== context.configured)
-    requireRecordedBackup(source.copyFrom ?? source.address, context);
+  // A restore that has begun has passed these checks, and may have stopped the members itself.
+  if (isResumed(source, context) && context.restore.stage !== "requested") return;
+  if (!source.survivor) requireNoSurvivor(context);
+  if (argument === "latest") requireRecordedBackup(source.copyFrom ?? source.address, context);
 }
 
 async function latestSource(context: RestoreContext): Promise<Source> {
   // Members that have started on the restored data make backups again, so the latest one is no longer the same.
-  const unfinished = unfinishedRestore(context);
-  if (hasStartedOn(unfinished, context)) return { address: unfinished };
+  const unfinished = context.restore.backup;
+  if (needsOnlyFinishing(unfinished, context.restore)) return { address: unfinished };
   const bucket = context.options.bucket ?? ownBucket(context);
   if (!bucket) throw new Error("the stack has no backupBucket; name a bucket with --bucket");
   const { address, sizeBytes } = await latestBackup(bucket, context);
@@ -72,7 +79,7 @@ async function latestSource(context: RestoreContext): Promise<Source> {
  */
 function restoredInto(backup: string, { members }: RestoreContext): string | undefined {
   const maker = serving(members).find(({ status }) => status.backups?.afterRestore === backup);
-  return maker?.status.restore.history.at(-1);
+  return maker && lastRestoredOn(maker);
 }
 
 async function addressSource(address: string, context: RestoreContext): Promise<Source> {
@@ -82,7 +89,7 @@ async function addressSource(address: string, context: RestoreContext): Promise<
         "For a snapshot with another name, download it and restore the file",
     );
   // Finishing a restore must not depend on the bucket, and the backup may have expired since.
-  if (hasStartedOn(address, context) && address === unfinishedRestore(context)) return { address };
+  if (needsOnlyFinishing(address, context.restore)) return { address };
   const stored = await findStored(address, context);
   if (stored || hasStartedOn(address, context)) return { address, sizeBytes: stored?.sizeBytes };
   const list = toolCommand(`backup list --bucket ${bucketOf(address)}`, context.options);
@@ -116,11 +123,15 @@ async function fileSource(path: string, context: RestoreContext): Promise<Source
 async function survivorSource(member: Surveyed, context: RestoreContext): Promise<Source> {
   const { configured, options } = context;
   const { name } = member.controller;
-  const unfinished = unfinishedRestore(context);
+  const unfinished = context.restore.backup;
   const last = unfinished || configured;
   const isItsData = last.includes(`/${SURVIVORS}/`) && basename(last).includes(`Z-${name}-`);
   const hasQuorum = serving(context.members).length > 0;
-  if (isItsData && unfinished && (member.status?.restore.unstarted || hasStartedOn(unfinished, context)))
+  if (
+    isItsData &&
+    unfinished &&
+    (isWaitingToStart(member) || needsOnlyFinishing(unfinished, context.restore))
+  )
     return addressSource(unfinished, context);
   if (isItsData && !unfinished && hasQuorum && !options.again) return { address: configured };
   if (hasQuorum)
@@ -133,7 +144,7 @@ async function survivorSource(member: Surveyed, context: RestoreContext): Promis
       `${name} did not answer: ${member.error}. If its data disk still exists, run \`pulumi up --refresh\` first. ` +
         "That starts or recreates the VM, and then fails because there is no quorum",
     );
-  if (member.status.restore.unstarted)
+  if (isWaitingToStart(member))
     throw new Error(
       `an unfinished restore has replaced the data of ${name}. ` +
         `Finish that restore, or abort it: ${toolCommand("restore --abort", options)}`,
@@ -148,7 +159,7 @@ async function survivorSource(member: Surveyed, context: RestoreContext): Promis
 /** A backup that has been restored before needs a new address. An unfinished restore of such a copy keeps its own. */
 async function orCopy(source: Source, context: RestoreContext): Promise<Source> {
   const { address } = source;
-  const unfinished = unfinishedRestore(context);
+  const unfinished = context.restore.backup;
   const copyFrom = source.copyFrom ?? address;
   if (address === unfinished) return source;
   if (isCopyOf(address, unfinished))

@@ -9,7 +9,7 @@ import { isPartOfRestore, type StateRecords } from "./stateRecords";
 interface StageRules {
   /** Completes the sentence "The restore of BACKUP ...". */
   readonly summary: string;
-  /** `restore` runs the checks, stops etcd and replaces the data. `finish` stops nothing and replaces no data. */
+  /** `restore` runs the checks, stops etcd and replaces the data. `finish` begins at `pulumi up`, and stops nothing. */
   readonly onContinue: "restore" | "finish" | "refuse";
   /** `undo` puts back whatever the restore has changed so far. */
   readonly onAbort: "undo" | "nothing" | "refuse";
@@ -39,7 +39,7 @@ export const STAGES = {
     isPastStop: false,
   },
   stopped: {
-    summary: "is unfinished: etcd is down, and no member has started on the restored data",
+    summary: "is unfinished: no member is known to be serving, and none has started on the restored data",
     onContinue: "restore",
     onAbort: "undo",
     isPastStop: true,
@@ -50,10 +50,10 @@ export const STAGES = {
     onAbort: "refuse",
     isPastStop: true,
   },
-  // It is either `stopped` or `started`. Continuing is safe in both, because a disk accepts each backup only once.
+  // It is either `stopped` with the backup on every disk, or `started`. Only finishing is safe in both.
   unknown: {
     summary: "is unfinished, and a controller that did not answer may have started on the restored data",
-    onContinue: "restore",
+    onContinue: "finish",
     onAbort: "refuse",
     isPastStop: true,
   },
@@ -90,6 +90,15 @@ export function restoreProgress(evidence: RestoreEvidence): RestoreProgress {
   const mayBeRecordedElsewhere = marker !== undefined && evidence.members.some(({ status }) => !status);
   const ownsAccess = marker?.grant ?? (STAGES[stage].isPastStop && !mayBeRecordedElsewhere);
   return { stage, backup, source: marker?.source ?? backup, marker, ownsAccess };
+}
+
+/** Whether this backup's restore is unfinished, and every controller already has its data. */
+export function needsOnlyFinishing(backup: string, restore: RestoreProgress): boolean {
+  return backup === restore.backup && STAGES[restore.stage].onContinue === "finish";
+}
+
+export function describeProgress({ source, stage }: RestoreProgress): string {
+  return `The restore of ${source} ${STAGES[stage].summary}.`;
 }
 
 function stageOf(backup: string, marker: Marker | undefined, evidence: RestoreEvidence): Stage {

@@ -1,7 +1,7 @@
 import type { StackController } from "../members/stackController";
-import type { Surveyed } from "../members/survey";
-import { progress, withProgress } from "../terminal";
-import type { RestoreIo } from "./context";
+import { reached, type Surveyed } from "../members/survey";
+import { withProgress } from "../terminal";
+import type { RestoreContext, RestoreIo } from "./context";
 
 /** Names a step that can take long. An interrupt ends the wait, but not the work that a controller has begun. */
 export async function longStep<T>(name: string, work: () => Promise<T>, { signal }: RestoreIo): Promise<T> {
@@ -36,11 +36,8 @@ export async function onEach<T>(
   return answers as T[];
 }
 
-/** Removes the marker, and any copy of the backup that was not used. The data is safe by now, so a failure only warns. */
-export async function cleanUpControllers(members: readonly Surveyed[]): Promise<void> {
-  await onEach(members, (controller) => controller.ask("end-restore")).catch((error: Error) =>
-    progress(
-      `warning: the restore's marker or its copy of the backup is still on a data disk: ${error.message}`,
-    ),
-  );
+/** Another `pulumi up` may be changing the members. If no controller answered, there is nothing to interfere with. */
+export async function requireUnlocked({ members, stack }: RestoreContext): Promise<void> {
+  if (reached(members).length > 0)
+    await withProgress("Checking that no other run has locked the stack", stack.requireUnlocked());
 }

@@ -1,28 +1,20 @@
 import { toolCommand } from "../../core/toolCommand";
-import { namesOf, type Reached, reached, type Surveyed, serving } from "../members/survey";
+import { namesOf, type Reached, type Surveyed, serving } from "../members/survey";
 import type { RestoreContext, RestoreOptions } from "./context";
-import type { Source } from "./source";
+import { survivorsIn } from "./stage";
 
 // The newest data wins. These checks refuse a source while a member is known to have newer data.
 
-/** The members that still have the old cluster's data. */
-export function survivorsIn(members: readonly Surveyed[]): Reached[] {
-  return reached(members).filter(({ status }) => status.hasData && !status.restore.unstarted);
-}
-
 /**
  * Refuses a backup or file after the loss of the quorum if a member has survived. With a quorum, the operator is rolling
- * back on purpose. An interrupted restore has passed this check, and may have stopped the members itself.
+ * back on purpose.
  */
-export function requireNoSurvivor({ address, survivor }: Source, context: RestoreContext): void {
-  const { members, options, configured, marker } = context;
+export function requireNoSurvivor({ members, options }: RestoreContext): void {
   const survivors = survivorsIn(members).toSorted(
     (a, b) => (b.status.revision ?? 0) - (a.status.revision ?? 0),
   );
   const [best] = survivors;
-  const isStopped = survivors.every(({ status }) => status.state === "stopped");
-  const isResumed = address === marker?.backup || (address === configured && isStopped);
-  if (!best || survivor || options.ignoreSurvivors || isResumed || serving(members).length > 0) return;
+  if (!best || options.ignoreSurvivors || serving(members).length > 0) return;
   const instead =
     survivors.length > members.length / 2
       ? "That is a majority, so start those members instead, which loses nothing: docs/operate/incidents.md#a-majority-is-down"

@@ -63,7 +63,7 @@ const COMMANDS: readonly (readonly [RegExp, (...groups: string[]) => unknown])[]
     /^storage buckets add-iam-policy-binding gs:\/\/([\w.-]+) --member=serviceAccount:(\S+) --role=roles\/storage\.(\w+) --project=\S+$/,
     grant,
   ],
-  [/^storage buckets get-iam-policy gs:\/\/([\w.-]+) --format=json --project=\S+$/, policyOf],
+  [/^storage buckets get-iam-policy gs:\/\/([\w.-]+) --format=json (?:--project=\S+|--quiet)$/, policyOf],
   [/^storage rm --recursive gs:\/\/([\w.-]+) --project=\S+$/, deleteBucket],
 ];
 

@@ -3,6 +3,7 @@ What a data disk records about restores. These files outlive the VM, and are tru
 date or the person who began the restore is gone.
 """
 
+import hashlib
 import json
 import re
 from typing import Any, NamedTuple, Optional
@@ -14,18 +15,23 @@ from host.paths import DISK_MOUNT, RUN_DIR
 DATA = DISK_MOUNT / "data"
 # Marks restored data that `bootstrap` has not accepted yet. While it exists, start-guard.sh does not let etcd start.
 RESTORED_FOR = DATA / "member/restored-for"
-# Names the backup in `restoreFrom`, once it has been restored. Earlier releases kept no other record.
+# Earlier releases named the last restored backup here. The next `bootstrap` moves it into the history.
 RESTORED_FROM = DISK_MOUNT / "restored-from"
 # Lists every backup that this disk's cluster has started on, oldest first.
 HISTORY = DISK_MOUNT / "restore-history"
-# The `restore` command writes this before it stops etcd, and removes it as its last step.
+# The `restore` command writes this as its first step, and removes it as its last step.
 MARKER = DISK_MOUNT / "restore-in-progress"
+# Names the run of that command which this controller obeys: see restore_claim.py.
+CLAIM = RUN_DIR / "restore-claim"
 # Tells the last phase of this run that clients are waiting for it.
 JUST_RESTORED = RUN_DIR / "just-restored"
 
 
 class Marker(NamedTuple):
-    """A restore in progress. The fields after `backup` let anyone continue it the way it was begun."""
+    """
+    A restore in progress. The fields after `backup` let anyone continue it the way it was begun. An earlier release in a
+    colleague's checkout reads this too, and fails on a field that it does not know.
+    """
 
     backup: str
     # The command's argument: the name of a survivor, or the backup's address.
@@ -33,6 +39,7 @@ class Marker(NamedTuple):
     # When it began, in milliseconds since 1970. This determines the revision at which the cluster starts.
     beganMs: Optional[int] = None
     configKey: Optional[str] = None
+    # Whether the read access to the bucket is the restore's to grant and revoke. It is not if the user had granted it.
     grant: Optional[bool] = None
     bucketProject: Optional[str] = None
     ignoreSurvivors: Optional[bool] = None
@@ -65,10 +72,15 @@ def restore_history() -> list[str]:
     return list(dict.fromkeys(listed + current))
 
 
+def claimed_by() -> str:
+    return CLAIM.read_text() if CLAIM.exists() else ""
+
+
 def restore_state() -> dict[str, Any]:
-    """Everything that this disk records, as `RestoreState` in client/requests.ts."""
+    """Everything that this disk records, as `RestoreState` in client/restoreRequests.ts."""
     marker = restore_in_progress()
-    return {"inProgress": marker and marker._asdict(), "unstarted": unstarted_backup(), "history": restore_history()}
+    records = {"inProgress": marker and marker._asdict(), "unstarted": unstarted_backup(), "history": restore_history()}
+    return {**records, "fingerprint": hashlib.sha256(json.dumps([records, claimed_by()]).encode()).hexdigest()}
 
 
 def record_restore_from(backup: str) -> None:
@@ -78,10 +90,7 @@ def record_restore_from(backup: str) -> None:
         history.append(backup)
     if history and put_file(HISTORY, "".join(f"{each}\n" for each in history)):
         sync(DISK_MOUNT)
-    if backup:
-        put_file(RESTORED_FROM, backup)
-    else:
-        clear(RESTORED_FROM)
+    clear(RESTORED_FROM)
 
 
 def pending_restore() -> Optional[Refusal]:

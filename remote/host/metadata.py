@@ -17,5 +17,5 @@ def required_metadata(path: str, what: str) -> str:
         return metadata(path)
     except Unanswered as error:
         message = f"the metadata server did not return this VM's {what}, so nothing was changed"
-        fix = "Does a firewall or a route on the VM block it? Fix it and run 'pulumi up' again"
+        fix = "Does a firewall or a route on the VM block it? Fix it and run the command again"
         raise Refusal("NO_METADATA", message, fix) from error

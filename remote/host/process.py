@@ -81,5 +81,5 @@ def succeeds(*command: str, timeout_s: float = 600) -> bool:
 def run_or_refuse(*command: str, timeout_s: float = 600) -> None:
     """Like `succeeds`, but a failure ends the phase."""
     if not succeeds(*command, timeout_s=timeout_s):
-        what = f"'{' '.join(command)}' failed, for the reason above; fix it and run 'pulumi up' again"
+        what = f"'{' '.join(command)}' failed, for the reason above; fix it and run the command again"
         raise Refusal("COMMAND_FAILED", what)

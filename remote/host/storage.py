@@ -27,6 +27,8 @@ ACCOUNT = "instance/service-accounts/default"
 BLOCK = 1 << 20
 # The pauses double from one second, so this many attempts outlast about a minute of errors.
 ATTEMPTS = 7
+# cli/restore/readAccess.ts looks for this field in an error, and then grants read access to the bucket.
+DENIED_FIELD = "[denied-bucket={}]"
 
 
 class TransientError(Refusal):
@@ -88,12 +90,12 @@ def download(address: str, file: Path, if_missing: str) -> None:
                     target.write(block)
             if response.length:
                 raise TransientError(
-                    "STORAGE_UNREACHABLE", f"the download of {address} was cut short", "run 'pulumi up' again"
+                    "STORAGE_UNREACHABLE", f"the download of {address} was cut short", "run the command again"
                 )
             # An object that gcloud uploaded in parallel parts has no MD5.
             stored = re.search(r"md5=([^,\s]+)", response.getheader("X-Goog-Hash", ""))
         if stored and stored[1] != base64.b64encode(received.digest()).decode():
-            raise TransientError("STORAGE_UNREACHABLE", f"{address} was damaged in transit", "run 'pulumi up' again")
+            raise TransientError("STORAGE_UNREACHABLE", f"{address} was damaged in transit", "run the command again")
 
     try:
         with_retries(fetch, ATTEMPTS)
@@ -178,6 +180,8 @@ def refusal_for(response: HTTPResponse, address: str, role: str) -> Refusal:
     if status == 403:
         member = f"serviceAccount:{required_metadata(f'{ACCOUNT}/email', 'service account')[:200]}"
         fix = f"To grant access: gcloud storage buckets add-iam-policy-binding gs://{parts_of(address)[0]} --role=roles/storage.{role} --member={member}"
+    if status == 403 and role == "objectViewer":
+        what = f"{DENIED_FIELD.format(parts_of(address)[0])} {what}"
     if status == 404:
         return NotFound("STORAGE_REFUSED", what)
     return Refusal("STORAGE_REFUSED", what, fix)

@@ -4,8 +4,8 @@ No member starts until every controller has finished.
 """
 
 from backups.old_data import MEMBER, OLD_DATA_IS_IN, move_old_data_aside
-from backups.restore_records import DATA, JUST_RESTORED, MARKER, RESTORED_FOR, read_marker, record_restore_from
-from backups.restore_records import restore_history
+from backups.restore_records import CLAIM, DATA, JUST_RESTORED, MARKER, RESTORED_FOR, read_marker
+from backups.restore_records import record_restore_from, restore_history
 from backups.restored_data import BUILT_FROM, NEW_MEMBER, WORK, Built, build, built_in, settings_of
 from backups.revision import served_revision
 from cluster.blockers import refuse_on, restore_blockers
@@ -60,6 +60,8 @@ def accept_restored_data(declared: Restore) -> None:
     apply_declared(declared)
     # From here on the restore cannot be aborted, so this has to be recorded before etcd can start.
     record_restore_from(declared.backup)
+    # Whoever has claimed this controller has not agreed to lose the writes that the member is about to take.
+    clear(CLAIM)
     marker = read_marker()
     if marker and marker.backup != declared.backup:
         # This restore has taken the place of an unfinished one.

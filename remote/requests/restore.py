@@ -1,6 +1,5 @@
 """
-What the `restore` command asks of a controller before and after the restore phase, in the order in which it does so.
-Each answer is JSON on stdout.
+What the `restore` command asks of a controller before and after the restore phase. Each answer is JSON on stdout.
 """
 
 import json
@@ -11,6 +10,7 @@ from pathlib import Path
 from typing import Optional
 
 from backups.old_data import MEMBER, put_old_data_back
+from backups.restore_claim import claim, require_claim
 from backups.restore_records import MARKER, Marker, restore_history, restore_in_progress, restore_state
 from backups.restore_records import write_marker
 from backups.restored_data import NEW_MEMBER, WORK, build, built_in, checked_status, require_room, restore_file
@@ -31,7 +31,7 @@ from host.paths import DISK_MOUNT, RELEASES, SCRATCH, UNIT
 from host.process import run, run_or_refuse
 from host.storage import download, has_storage_scope
 from host.systemd import enable_etcd, is_down
-from inputs import BeginRestore, Declared, PrepareRestore, Restore, SizedRestore
+from inputs import BeginRestore, Claimed, ClaimRestore, Declared, PrepareRestore, Restore, SizedRestore
 from urls import client_url
 
 # Every restore uses the same name, so that one that was killed does not lock out the command that continues it.
@@ -65,8 +65,14 @@ def check_room(request: SizedRestore) -> None:
     print(json.dumps({"sizeBytes": size}))
 
 
+def claim_restore(request: ClaimRestore) -> None:
+    claim(request.run, request.fingerprint)
+    print("{}")
+
+
 def prepare_restore(request: PrepareRestore) -> None:
     """Builds the new data beside the old, so that the restore phase only has to swap the two."""
+    require_claim(request.run)
     if not is_mounted():
         return print_check(skipped="its data disk is not mounted")
     built = built_in(MEMBER, request) or built_in(NEW_MEMBER, request)
@@ -99,6 +105,7 @@ def print_check(status: Optional[SnapshotStatus] = None, skipped: str = "") -> N
 
 def begin_restore(request: BeginRestore) -> None:
     """Takes the stop lock, and writes the marker. A cluster that is too broken to give the lock needs the restore most."""
+    require_claim(request.run)
     silent = {client_url(request.peer_urls[name]): name for name in request.silent}
     for endpoint in reachable(silent):
         what = f"etcd is running on {silent[endpoint]}, which does not answer over SSH, so it could not be stopped"
@@ -113,8 +120,9 @@ def begin_restore(request: BeginRestore) -> None:
     print("{}")
 
 
-def disable_etcd(_: Declared) -> None:
+def disable_etcd(request: Claimed) -> None:
     """Also disables etcd, so that it stays stopped if the restore restarts the VM. A new VM has no unit yet."""
+    require_claim(request.run)
     if UNIT.exists():
         run_or_refuse("systemctl", "disable", "--quiet", "--now", "etcd")
     print("{}")
@@ -143,8 +151,9 @@ def check_access(_: Declared) -> None:
     print(json.dumps({"failure": failure, "hasAuthentication": authentication}))
 
 
-def abort_restore(_: Declared) -> None:
+def abort_restore(request: Claimed) -> None:
     """Keeps the marker, which `end_restore` removes when the command has done its other steps."""
+    require_claim(request.run)
     marker = restore_in_progress()
     if marker and marker.backup in restore_history():
         what = f"this member has already started on {marker.backup}, so it is too late to abort"
@@ -163,8 +172,9 @@ def abort_restore(_: Declared) -> None:
     print(json.dumps({"isStarted": can_start}))
 
 
-def end_restore(_: Declared) -> None:
+def end_restore(request: Claimed) -> None:
     """Removes what the command has left here, whether the restore has finished, was aborted or was refused."""
+    require_claim(request.run)
     if not is_down():
         stop_lock.release(LOCK_HOLDER, LOCAL)
     clear(WORK)

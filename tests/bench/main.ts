@@ -17,6 +17,7 @@ async function main(): Promise<void> {
     change: async () => (await import("./change")).benchChange(),
     scale: async () => (await import("./change")).benchScale(),
     restore: async () => (await import("./restore")).benchRestore(),
+    outage: async () => (await import("./restore")).benchOutage(),
   };
   const { describePlugins } = await import("../../lab/commands/plugins");
   // The terminal signals the running lab command too. Stay alive until it has failed, so that the lab is removed.
@@ -25,7 +26,7 @@ async function main(): Promise<void> {
   console.log(
     `${cpus().length} CPUs, load ${load} before the start; plugins: ${describePlugins().join(", ")}`,
   );
-  if (benchmark === "restore") await lab("build", "storage");
+  if (benchmark === "restore" || benchmark === "outage") await lab("build", "storage");
   for (let run = 1; run <= runs; run++) {
     console.log(`\nrun ${run} of ${runs}`);
     try {

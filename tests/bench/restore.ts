@@ -17,11 +17,22 @@ const lab = new Lab(undefined, process.env.ETCD_LAB_DIR);
 const cluster = new Cluster(lab);
 const backups = new Backups(lab);
 
-/** What a backup costs clients, and how long they wait for a restore. Each round is printed when it ends. */
-export async function benchRestore(): Promise<string> {
+async function createCluster(): Promise<void> {
   await lab.must("build", "etcd", ETCD_VERSION);
   backups.makeBucket("objectCreator", "objectViewer");
   await lab.mustUp({ ...CLIENTS_MAY_REACH, ...SETTINGS.backups, backupBucket: backups.bucket });
+}
+
+/** Only the last part of {@link benchRestore}. */
+export async function benchOutage(): Promise<string> {
+  await createCluster();
+  await cluster.writeMegabytes(1000);
+  return compareOutages(lab, backups);
+}
+
+/** What a backup costs clients, and how long they wait for a restore. Each round is printed when it ends. */
+export async function benchRestore(): Promise<string> {
+  await createCluster();
   await backups.put("before", "the backup");
   for (const megabytes of [1, 1000]) {
     await cluster.writeMegabytes(megabytes);

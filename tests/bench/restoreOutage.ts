@@ -9,8 +9,8 @@ import { PROGRAM, programOf, sumOf } from "../e2e/harness/releasedProgram";
 import { compared } from "./lab";
 import { ETCD_VERSION } from "./settings";
 
-/** The last release whose `restore` downloaded the backup after it had stopped etcd. */
-const BASELINE = "9ceef1f";
+/** The release whose outage must not be exceeded. */
+const BASELINE = "8b7490b2";
 const HOSTS = controllers(3);
 const POLL_MS = 250;
 /** It succeeds only on the restored data, which lacks the key that is written after the backup. */
@@ -65,7 +65,7 @@ async function timeOutage(lab: Lab, backups: Backups, ...flags: string[]) {
 
 /** Extracts a commit as a project with its own copy of the tool, which `lab tool -C` then runs. */
 function projectOf(commit: string, lab: Lab): string {
-  const project = programOf(commit, lab, [...PROGRAM, "cli"]);
+  const project = programOf(commit, lab, [...PROGRAM, "client", "cli"]);
   const modules = join(project, "node_modules");
   unlinkSync(modules);
   mkdirSync(join(modules, ".bin"), { recursive: true });

@@ -193,9 +193,10 @@ class TestDataIsLeftAlone:
         "fault, code, text",
         [
             (403, "STORAGE_REFUSED", "--role=roles/storage.objectViewer --member=serviceAccount:etcd@"),
+            (403, "STORAGE_REFUSED", "[denied-bucket=my-backups]"),
             (404, "STORAGE_REFUSED", "restoreFrom"),
             (503, "STORAGE_REFUSED", "503"),
-            ("cut", "STORAGE_UNREACHABLE", "run 'pulumi up' again"),
+            ("cut", "STORAGE_UNREACHABLE", "run the command again"),
         ],
     )
     def test_if_the_download_fails(self, node, fault, code, text):

@@ -12,6 +12,7 @@ from test_restore import BACKUP, NAME, NOW_US, SNAPSHOT, database_of, restore, s
 OTHER_NAME = "20260131T130000Z-controller-2-3.5.33.db"
 OTHER = f"gs://my-backups/{OTHER_NAME}"
 MIB = 1 << 20
+CLAIM = "/run/etcd-node/restore-claim"
 MARKER = {"backup": BACKUP, "source": BACKUP, "beganMs": NOW_US // 1000, "configKey": "restoreFrom", "grant": True}
 MARKER.update(bucketProject="backups", ignoreSurvivors=False)
 
@@ -36,13 +37,23 @@ def ask(node, request, **inputs):
     return node.run(request, node.document(**inputs))
 
 
+def claim(node, run):
+    return ask(node, "claim-restore", run=run, fingerprint=state(node)["fingerprint"])
+
+
+def order(node, request, **inputs):
+    """Sends a request as the run that has claimed the controller."""
+    node.write(CLAIM, "mine")
+    return ask(node, request, run="mine", **inputs)
+
+
 def prepare(node, **changes):
     inputs = {"backup": BACKUP, "revision": str(NOW_US), "sizeBytes": len(SNAPSHOT), "quotaBytes": 64 * MIB}
-    return ask(node, "prepare-restore", **{**inputs, **changes})
+    return order(node, "prepare-restore", **{**inputs, **changes})
 
 
 def begin(node, *silent):
-    return ask(node, "begin-restore", **MARKER, silent=silent)
+    return order(node, "begin-restore", **MARKER, silent=silent)
 
 
 def stop_all(node):
@@ -129,7 +140,7 @@ class TestWhileEtcdServes:
         prepare(node).ok()
         begin(node).ok()
         assert cluster.lock_holder == "restore"
-        ask(node, "end-restore").ok()
+        order(node, "end-restore").ok()
         assert (node.list(DISK), cluster.lock_holder) == (before, "")
 
 
@@ -166,7 +177,7 @@ class TestMarker:
         assert state(node)["inProgress"] == ask(node, "status").answer()["restore"]["inProgress"] == MARKER
         restore_and_start(node, BACKUP)
         assert state(node)["inProgress"] == MARKER
-        ask(node, "end-restore").ok()
+        order(node, "end-restore").ok()
         assert state(node)["inProgress"] is None
 
     def test_turns_away_a_run_that_restores_nothing(self, node):
@@ -185,6 +196,40 @@ class TestMarker:
     def test_is_removed_by_another_restore(self, node):
         restore_and_start(node, OTHER)
         assert state(node)["inProgress"] is None
+
+
+class TestClaim:
+    @pytest.mark.parametrize(
+        "request_name, inputs",
+        [
+            ("prepare-restore", {"backup": BACKUP, "revision": str(NOW_US), "sizeBytes": 1, "quotaBytes": MIB}),
+            ("begin-restore", {**MARKER, "silent": []}),
+            ("disable-etcd", {}),
+            ("abort-restore", {}),
+            ("end-restore", {}),
+        ],
+    )
+    def test_only_the_last_run_to_claim_the_controller_is_obeyed(self, node, request_name, inputs):
+        begin(node).ok()
+        claim(node, "theirs").ok()
+        ask(node, request_name, run="mine", **inputs).refused("RESTORE_IN_PROGRESS").untouched()
+        assert state(node)["inProgress"] == MARKER
+        ask(node, request_name, run="theirs", **inputs).ok()
+
+    @pytest.mark.parametrize(
+        "change",
+        [lambda node: claim(node, "theirs"), lambda node: restore_and_start(node, OTHER)],
+        ids=["another claim", "a whole restore"],
+    )
+    def test_is_refused_after_a_change_that_the_run_has_not_seen(self, node, change):
+        seen = state(node)["fingerprint"]
+        change(node)
+        ask(node, "claim-restore", run="mine", fingerprint=seen).refused("RESTORE_IN_PROGRESS")
+
+    def test_ends_when_the_member_starts_on_restored_data(self, node):
+        claim(node, "mine").ok()
+        restore_and_start(node, OTHER)
+        ask(node, "disable-etcd", run="mine").refused("RESTORE_IN_PROGRESS").untouched()
 
 
 class TestHistory:
@@ -209,7 +254,7 @@ class TestAbort:
         stop_all(node)
         restore(node).ok()
         assert state(node)["unstarted"] == BACKUP
-        run = ask(node, "abort-restore")
+        run = order(node, "abort-restore")
         assert (run.answer(), run.actions) == ({"isStarted": True}, STARTED)
         assert run.calls_with("systemctl start") == ["systemctl start --no-block etcd"]
         assert (node.read(DATABASE), node.archives(), state(node)["unstarted"]) == ("today's data", [], "")
@@ -217,14 +262,14 @@ class TestAbort:
     def test_is_refused_once_the_member_has_started_on_the_backup(self, node):
         begin(node).ok()
         restore_and_start(node, BACKUP)
-        ask(node, "abort-restore").refused("RESTORE_UNFINISHED", "too late").untouched()
+        order(node, "abort-restore").refused("RESTORE_UNFINISHED", "too late").untouched()
         assert node.path(DATABASE).read_bytes() == SNAPSHOT
 
     def test_finds_the_old_data_after_attempts_with_two_backups(self, node):
         stop_all(node)
         restore(node).ok()
         restore(node, OTHER).ok()
-        ask(node, "abort-restore").ok()
+        order(node, "abort-restore").ok()
         assert (node.read(DATABASE), node.archives()) == ("today's data", [])
 
     def test_does_not_start_a_member_that_had_no_data_on_an_older_archive(self, node):
@@ -232,7 +277,7 @@ class TestAbort:
         node.lose_data()
         node.write(f"{DISK}/archive-20250101T000000Z/member/wal/0.wal", "")
         restore(node).ok()
-        assert ask(node, "abort-restore").answer() == {"isStarted": False}
+        assert order(node, "abort-restore").answer() == {"isStarted": False}
         assert node.list(f"{DISK}/data") == []
 
 
@@ -269,12 +314,12 @@ class TestLeftUnfinishedByAnEarlierRelease:
         self.leave(node, *archived)
         if is_retried:
             restore(node).ok()
-        ask(node, "abort-restore").ok()
+        order(node, "abort-restore").ok()
         assert node.read(DATABASE) == "today's data"
 
     def test_is_not_aborted_onto_data_that_was_archived_before_it(self, node):
         self.leave(node, "ancient data")
-        assert ask(node, "abort-restore").answer() == {"isStarted": False}
+        assert order(node, "abort-restore").answer() == {"isStarted": False}
 
 
 class TestAccess:
@@ -321,7 +366,7 @@ class TestKilledAtEveryStep:
     STEPS = [
         prepare,
         begin,
-        lambda node: ask(node, "disable-etcd"),
+        lambda node: order(node, "disable-etcd"),
         restore,
         lambda node: node.bootstrap(mode="update", backup=BACKUP),
     ]
@@ -355,14 +400,14 @@ class TestKilledAtEveryStep:
     def assert_continues(self, node, steps):
         for step in steps:
             step(node).ok()
-        ask(node, "end-restore").ok()
+        order(node, "end-restore").ok()
         assert (node.path(DATABASE).read_bytes(), node.etcd.serves, node.is_enabled) == (SNAPSHOT, True, True)
         assert [path.read_text() for path in node.path(DISK).glob("archive-*/member/snap/db")] == ["today's data"]
-        assert self.leftovers(node) == ["restore-history", "restored-from"]
+        assert self.leftovers(node) == ["restore-history"]
 
     def assert_aborts(self, node):
-        ask(node, "abort-restore").ok()
-        ask(node, "end-restore").ok()
+        order(node, "abort-restore").ok()
+        order(node, "end-restore").ok()
         assert (node.read(DATABASE), node.etcd.serves, node.is_enabled) == ("today's data", True, True)
         assert self.leftovers(node) == []
 
@@ -382,14 +427,14 @@ class TestKilledAtEveryStep:
     def test_a_restore_can_be_aborted_unless_it_says_that_it_is_too_late(self, killed, index):
         for node in killed(self.STEPS[:index], self.STEPS[index]):
             if BACKUP in state(node)["history"]:
-                ask(node, "abort-restore").refused("RESTORE_UNFINISHED", "too late")
+                order(node, "abort-restore").refused("RESTORE_UNFINISHED", "too late")
             else:
                 self.assert_aborts(node)
 
     def test_an_abort_can_be_repeated(self, killed):
-        for node in killed(self.STEPS[:4], lambda node: ask(node, "abort-restore")):
+        for node in killed(self.STEPS[:4], lambda node: order(node, "abort-restore")):
             self.assert_aborts(node)
 
     def test_a_restore_can_be_continued_after_an_abort(self, killed):
-        for node in killed(self.STEPS[:4], lambda node: ask(node, "abort-restore")):
+        for node in killed(self.STEPS[:4], lambda node: order(node, "abort-restore")):
             self.assert_continues(node, self.STEPS)

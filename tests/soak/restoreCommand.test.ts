@@ -43,6 +43,18 @@ async function surroundings() {
   return { pids: await cluster.pids(HOSTS), settings, roles: roles(), files };
 }
 
+// This comes first, because it counts the writes, and a restore that gets further writes the stop lock.
+test("a locked state refuses a restore while etcd still serves, but not a dry run", async () => {
+  const lock = join(lab.dir, "state/.pulumi/locks/organization/etcd-on-gce/lab/other.json");
+  mkdirSync(dirname(lock), { recursive: true });
+  writeFileSync(lock, JSON.stringify({ pid: 2 ** 22, username: "a", hostname: "b", timestamp: new Date() }));
+  const before = { ...(await surroundings()), state: lab.stateFiles() };
+  expect(await tool(0, "restore", address, "--dry-run")).toMatch(/Test restore: +succeeded.*1 write later/s);
+  expect(await tool(1, "restore", address, "--yes")).toMatch(/currently locked.*did not stop etcd/s);
+  expect({ ...(await surroundings()), state: lab.stateFiles() }).toEqual(before);
+  rmSync(lock);
+});
+
 test("a snapshot that was cut off is refused while etcd still serves", async () => {
   const file = join(lab.dir, basename(address));
   writeFileSync(file, readFileSync(backups.fileOf(address)).subarray(0, 3 * 4096));
@@ -54,15 +66,20 @@ test("a snapshot that was cut off is refused while etcd still serves", async () 
   expect(await surroundings()).toEqual(before);
 });
 
-test("a locked state refuses a restore while etcd still serves, but not a dry run", async () => {
-  const lock = join(lab.dir, "state/.pulumi/locks/organization/etcd-on-gce/lab/other.json");
-  mkdirSync(dirname(lock), { recursive: true });
-  writeFileSync(lock, JSON.stringify({ pid: 2 ** 22, username: "a", hostname: "b", timestamp: new Date() }));
-  const before = { ...(await surroundings()), state: lab.stateFiles() };
-  expect(await tool(0, "restore", address, "--dry-run")).toMatch(/Test restore: +succeeded.*1 write later/s);
-  expect(await tool(1, "restore", address, "--yes")).toMatch(/currently locked.*did not stop etcd/s);
-  expect({ ...(await surroundings()), state: lab.stateFiles() }).toEqual(before);
-  rmSync(lock);
+test("undeployed changes are listed, and those that delete controllers are refused", async () => {
+  const deployed = lab.settings();
+  await lab.set({ controllerCount: "1" });
+  const [before, checkout] = [await surroundings(), lab.settings()];
+  const output = await tool(1, "restore", address, "--yes");
+  expect(output).toMatch(/controllerCount 3 → 1.*delete controller-2-data \(Disk\).*--allow-deletions/s);
+  expect([await surroundings(), lab.settings()]).toEqual([before, checkout]);
+  lab.putSettings(deployed);
+});
+
+test("status mentions a restore that only the stack file names", async () => {
+  await lab.set({ restoreFrom: address });
+  expect(await tool(0, "status")).toContain("restore --continue");
+  await lab.unset("restoreFrom");
 });
 
 test("a restore that was killed after the stop is visible from another checkout, and can be aborted there", async () => {
@@ -109,6 +126,7 @@ test("that restore is finished from a checkout without restoreFrom, and a backup
   await lab.unset("restoreFrom");
   const earlier = backups.objects().length;
   const output = await tool(0, "restore", "--continue", "--yes");
+  expect(output).toContain("will change no other setting or cloud resource");
   expect(output.split("\n").length).toBeLessThan(60);
   expect(await backups.valueOf("key")).toBe("in the backup");
   await backups.revision(HOSTS);
@@ -130,11 +148,16 @@ ${etcdctlFor()} auth enable; ${asRoot} snapshot save /root/auth.db; ${asRoot} au
   const file = join(lab.dir, "auth.db");
   writeFileSync(file, readFileSync(await lab.pathOn("controller-0", "/root/auth.db")));
 
+  backups.grant("objectCreator", "objectViewer");
   const output = await tool(1, "restore", file, "--yes");
   expect(output).toMatch(/could not read a key.*authentication is on.*etcd-member/s);
   expect(await tool(1, "restore", "--abort", "--yes")).toContain("too late");
   await onFirst(`${asRoot} auth disable`);
   expect(await tool(0, "restore", file, "--yes")).toContain("Restored");
+});
+
+test("that restore has kept the read access that the user had granted", () => {
+  expect(roles()).toContain("objectViewer");
 });
 
 test("the first backup is an old setting by now, and is not restored again", async () => {

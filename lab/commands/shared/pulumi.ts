@@ -10,7 +10,13 @@ import { inNetns } from "./netns";
 import { ROOT } from "./paths";
 import { withRunnablePacks } from "./policyPack";
 import { addPluginsOf } from "./projectPlugins";
-import { refreshFromTracked, type StackConfig, setMirrorChecksum, stackConfig } from "./stackConfig";
+import {
+  refreshFromTracked,
+  refreshTemporaryCopy,
+  type StackConfig,
+  setMirrorChecksum,
+  stackConfig,
+} from "./stackConfig";
 import { readToolchain } from "./toolchain";
 
 /** Runs the engine on this terminal, inside the lab's network, and returns its exit code. */
@@ -20,6 +26,7 @@ export async function runPulumi(argv: readonly string[]): Promise<number> {
   if (runsProgram(invocation) && invocation.projectDir === ROOT)
     setMirrorChecksum(config, SETTINGS.etcdVersion.default);
   if (runsProgram(invocation)) addPluginsOf(invocation.projectDir, readToolchain().pulumiHome);
+  refreshTemporaryCopy(config, invocation);
   await clearStaleLock(invocation);
   const args = withRunnablePacks(engineArguments(invocation, config.file));
   return foreground(inNetns(["pulumi", ...args]), {

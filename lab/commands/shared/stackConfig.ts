@@ -1,7 +1,9 @@
 import { createHash } from "node:crypto";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { SETTINGS } from "../../../core/settings";
+import type { Invocation } from "./invocation";
 import { LabError } from "./labError";
 import { mirrorSums } from "./mirrorSums";
 import { labDirectory } from "./paths";
@@ -38,6 +40,17 @@ export function refreshFromTracked(config: StackConfig, projectDir: string, stac
   writeFileSync(config.file, `${salt ? `${salt[0]}\n` : ""}${text}`, { mode: 0o600 });
   writeFileSync(hashFile, hash, { mode: 0o600 });
   return known !== undefined;
+}
+
+/**
+ * The lab's settings stand in for the tracked file, so they also stand in for an exact copy of it that a command passes
+ * as `--config-file=PATH`, as `restore` does for its preview. Only a copy in the temporary directory is overwritten.
+ */
+export function refreshTemporaryCopy(config: StackConfig, { args, projectDir, stack }: Invocation): void {
+  const copy = args.find((arg) => arg.startsWith(`--config-file=${tmpdir()}/`))?.replace(/^.*?=/, "");
+  const tracked = join(projectDir, `Pulumi.${stack}.yaml`);
+  const textOf = (file: string) => (existsSync(file) ? readFileSync(file, "utf8") : "");
+  if (copy && copy !== tracked && textOf(copy) === textOf(tracked)) copyFileSync(config.file, copy);
 }
 
 /** A stack file's settings, except lists and maps. All are read as strings, since a checksum can look like a number. */

@@ -239,7 +239,7 @@ function answerQuestions(scenario: Scenario, resources: readonly Registered[]): 
   const restoreStateOf = (controller: string) => {
     const phases = resources.map(({ inputs }) => parsePhase("restore", String(inputs.create)));
     const unstarted = phases.find((phase) => phase?.revision && phase.name === controller)?.backup ?? "";
-    return { inProgress: null, unstarted, history: [] };
+    return { inProgress: null, unstarted, history: [], fingerprint: "" };
   };
   jest.spyOn(SshController.prototype, "ask").mockImplementation(async function (
     this: SshController,

@@ -1,7 +1,12 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { refreshFromTracked, scalarSettings, setMirrorChecksum } from "../../../commands/shared/stackConfig";
+import {
+  refreshFromTracked,
+  refreshTemporaryCopy,
+  scalarSettings,
+  setMirrorChecksum,
+} from "../../../commands/shared/stackConfig";
 
 const SUMS = new Map([
   ["3.4.10", "a".repeat(64)],
@@ -30,6 +35,20 @@ describe("the copy of the tracked settings", () => {
     writeFileSync(join(directory, "Pulumi.lab.yaml"), "config:\n  gcp:zone: two\n");
     expect(refreshFromTracked(copy(), directory, "lab")).toBe(true);
     expect(readFileSync(copy().file, "utf8")).toBe("encryptionsalt: v1:salt=\nconfig:\n  gcp:zone: two\n");
+  });
+
+  it.each([
+    ["temporary.yaml", "tracked", "the lab's"],
+    ["temporary.yaml", "edited", "edited"],
+    ["Pulumi.lab.yaml", "tracked", "tracked"],
+  ])("replaces only an exact copy that is given as --config-file: %s, %s", (name, text, expected) => {
+    const given = join(directory, name);
+    writeFileSync(join(directory, "Pulumi.lab.yaml"), "tracked");
+    writeFileSync(copy().file, "the lab's");
+    writeFileSync(given, text);
+    const invocation = { projectDir: directory, projectName: "p", stack: "lab", subcommand: "preview" };
+    refreshTemporaryCopy(copy(), { ...invocation, args: [`--config-file=${given}`] });
+    expect(readFileSync(given, "utf8")).toBe(expected);
   });
 
   it("keeps its own changes as long as the tracked file is unchanged", () => {

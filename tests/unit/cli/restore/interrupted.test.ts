@@ -1,5 +1,8 @@
+import { restoreFindings } from "../../../../cli/health/service";
 import { capturedOutput } from "../commands/fakeControllers";
-import { NEW, OLD, OWN_DATA, World } from "./world";
+import { evidenceOf } from "../health/evidence";
+import { OWN_DATA } from "./member";
+import { NEW, OLD, World } from "./world";
 
 // Kills the command before each thing that it or `pulumi up` does, and then continues the restore or aborts it.
 
@@ -12,15 +15,12 @@ async function* killed(create: () => World | Promise<World>, command: (world: Wo
   for (let point = 0; ; point++) {
     const world = await create();
     const end = world.calls.length + point;
-    let isKilled = false;
-    // A killed process does not handle errors either, so nothing that it attempts afterwards has any effect.
-    world.before = () => {
-      isKilled ||= world.calls.length >= end;
-      if (isKilled) throw new Error("killed");
-    };
-    await command(world).catch((error: Error) => isKilled || Promise.reject(error));
-    if (!isKilled) return expect(point).toBeGreaterThan(5);
-    yield Object.assign(world, { before: () => undefined, isLocked: false });
+    const { operator } = world;
+    operator.before = () => (operator.isKilled ||= world.calls.length >= end);
+    await command(world).catch((error: Error) => operator.isKilled || Promise.reject(error));
+    if (!operator.isKilled) return expect(point).toBeGreaterThan(5);
+    Object.assign(operator, { before: () => undefined, isKilled: false });
+    yield world;
   }
 }
 
@@ -36,12 +36,10 @@ function expectServing(world: World, data: string): void {
   ]);
 }
 
+const killedBefore = (step: string) => serving().killRestoreBefore(step);
+
 /** Its restore phase has succeeded on every controller, and no member has started. */
-async function killedBeforeBootstrap(): Promise<World> {
-  for await (const world of killed(serving, (each) => each.restore(OLD)))
-    if (world.calls.at(-1) === "restore phase 2") return world;
-  throw new Error("the restore never got that far");
-}
+const killedBeforeBootstrap = () => killedBefore("bootstrap phase 0");
 
 describe("a restore that is killed at any step", () => {
   test("is finished by the same command, which stops no member that has started on the backup", async () => {
@@ -62,7 +60,7 @@ describe("a restore that is killed at any step", () => {
       for await (const world of killed(create, (each) => each.restore(source))) {
         if (!world.calls.some((call) => call.startsWith("disable-etcd"))) continue;
         expect(isMarked(world)).toBe(true);
-        world.configured = "";
+        world.operator.configured = "";
         await world.restore();
         expectServing(world, source === OLD ? OLD : (world.objects.at(-1) ?? ""));
       }
@@ -103,8 +101,8 @@ test("a survivor's restore is continued with the bucket and the --ignore-survivo
 
 describe("an abort", () => {
   test("that is killed at any step can be repeated from another checkout", async () => {
-    const elsewhere = async () => Object.assign(await killedBeforeBootstrap(), { configured: "" });
-    for await (const world of killed(elsewhere, (each) => each.abort())) {
+    for await (const world of killed(killedBeforeBootstrap, (each) => each.abort())) {
+      world.operator.configured = "";
       await world.abort();
       expectServing(world, OWN_DATA);
     }
@@ -125,29 +123,27 @@ describe("an abort", () => {
 
   test("is refused if the restore has finished elsewhere while it waited for the confirmation", async () => {
     const world = await killedBeforeBootstrap();
-    world.before = (call) => {
+    world.operator.before = (call) => {
       if (call !== "lock") return;
       for (const member of world.members)
         Object.assign(member, { isRunning: true, unstarted: "", history: [OLD], marker: null });
     };
-    await expect(world.abort()).rejects.toThrow("too late to abort");
-    expect(world.configured).toBe(OLD);
+    await expect(world.abort()).rejects.toThrow("RESTORE_IN_PROGRESS");
+    expect(world.operator.configured).toBe(OLD);
   });
 
-  test("is refused if a majority does not answer, and may have started on the backup", async () => {
+  test("is refused if a controller does not answer, and may have started on the backup", async () => {
     const world = await killedBeforeBootstrap();
-    for (const member of world.members.slice(1)) member.isLost = true;
-    await expect(world.abort()).rejects.toThrow(
-      "controller-1 and controller-2 did not answer, and may have started",
-    );
+    Object.assign(world.members[2] ?? {}, { isSilent: true });
+    await expect(world.abort()).rejects.toThrow(/may have started.*Bring controller-2 back/s);
   });
 
   test("that missed a controller has to be repeated, and the restore cannot be continued", async () => {
-    const world = await killedBeforeBootstrap();
+    const world = await killedBefore("restore phase 2");
     Object.assign(world.members[2] ?? {}, { isLost: true });
     await world.abort();
     Object.assign(world.members[2] ?? {}, { isLost: false });
-    await expect(world.restore()).rejects.toThrow(/serving its old data.*restore --abort/);
+    await expect(world.restore()).rejects.toThrow(/serving its old data.*restore --abort/s);
     await world.abort();
     expectServing(world, OWN_DATA);
   });
@@ -176,3 +172,41 @@ test.each([
     expectServing(world, data);
   },
 );
+
+test("a restore that only the stack file names is shown by status, and aborting it revokes nothing", async () => {
+  const world = Object.assign(serving(), { canRead: true });
+  world.operator.configured = OLD;
+  const { restore } = await world.operator.context({});
+  expect(restoreFindings({ ...evidenceOf(), restore })).toMatchObject([
+    { problem: expect.stringContaining("stack file"), advice: expect.stringContaining("--abort") },
+  ]);
+  await world.abort();
+  expect(world.surroundings()).toMatchObject({ configured: "", canRead: true });
+});
+
+describe("a restore of another source", () => {
+  test("names the unfinished one, and takes its place", async () => {
+    const world = await killedBeforeBootstrap();
+    await world.restore(NEW);
+    expect(printed()).toContain(`takes the place of the unfinished restore of ${OLD}`);
+    expectServing(world, NEW);
+  });
+
+  test("that is refused leaves the unfinished one its marker and its access", async () => {
+    const world = await killedBefore("up");
+    for (const member of world.members) member.refusals["prepare-restore"] = "BACKUP_DAMAGED: it is";
+    const before = world.surroundings();
+    await expect(world.restore(NEW, { ignoreSurvivors: true })).rejects.toThrow(
+      "An earlier restore is still unfinished",
+    );
+    expect(world.surroundings()).toEqual(before);
+  });
+
+  test("has to wait while only some members have started on the unfinished one", async () => {
+    const world = await killedBefore("bootstrap phase 1");
+    await expect(world.restore(NEW)).rejects.toThrow("restore --continue");
+    await world.restore();
+    await world.restore(NEW);
+    expectServing(world, NEW);
+  });
+});

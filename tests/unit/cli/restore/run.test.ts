@@ -1,6 +1,7 @@
-import { restoreName, restoreStashName } from "../../../../core/controller/phases";
+import { readersIn } from "../../../../cli/backups/storage";
+import { COMMAND_TYPE, restoreName, restoreStashName } from "../../../../core/controller/phases";
 import { capturedOutput } from "../commands/fakeControllers";
-import { OLD, snapshot, World } from "./world";
+import { denialBy, OLD, snapshot, urnOf, World } from "./world";
 
 const printed = capturedOutput();
 const notes = () => jest.mocked(process.stderr.write).mock.calls.join("");
@@ -14,9 +15,10 @@ test("everything is checked and recorded before the stop, and a key is read and 
   const world = new World({});
   await world.restore(OLD);
   expect(world.calls).toEqual([
-    ...["config", "preview", "prepare-restore 0", "grant", "prepare-restore 0", "lock", "begin-restore 0"],
+    ...["lock", "claim-restore 0", "begin-restore 0", "prepare-restore 0", "grant", "prepare-restore 0"],
+    ...["lock", "begin-restore 0", "config"],
     ...["disable-etcd 0", "up", "restore phase 0", "bootstrap phase 0", "outputs"],
-    ...["revoke", "check-access 0", "end-restore 0"],
+    ...["revoke", "claim-restore 0", "check-access 0", "end-restore 0"],
   ]);
 });
 
@@ -43,7 +45,6 @@ test("nothing is changed without a confirmation", async () => {
 
 describe.each([false, true])("with read access from before: %s", (canRead) => {
   test.each<[string, string, (world: World) => unknown]>([
-    ["the program ignores the key", "does not restore anything", (world) => (world.readsKey = false)],
     [
       "one controller cannot restore the backup",
       "controller-2: BACKUP_DAMAGED",
@@ -76,11 +77,13 @@ describe.each([false, true])("with read access from before: %s", (canRead) => {
       "STOP_IN_PROGRESS",
       (world) => refuses(world, { "begin-restore": "STOP_IN_PROGRESS: another run is stopping a member" }),
     ],
-    ...["preview", "prepare-restore 1", "lock", "begin-restore 2"].map(
+    ...["prepare-restore 1", "lock", "begin-restore 2"].map(
       (step): [string, string, (world: World) => unknown] => [
         `the command is interrupted during "${step}"`,
         "Ctrl-C",
-        (world) => (world.before = (call) => call === step && world.interrupt.abort(new Error("Ctrl-C"))),
+        (world) =>
+          (world.operator.before = (call) =>
+            call === step && world.operator.interrupt.abort(new Error("Ctrl-C"))),
       ],
     ),
   ])("etcd is not stopped, and everything stays as it was, if %s", async (_, message, arrange) => {
@@ -92,13 +95,31 @@ describe.each([false, true])("with read access from before: %s", (canRead) => {
   });
 });
 
+test("a program that ignores the key is refused before any change", async () => {
+  const world = Object.assign(new World({}), { readsKey: false });
+  await expect(world.restore(OLD)).rejects.toThrow("does not restore anything");
+  expect(world.calls).toEqual([]);
+});
+
+test.each([
+  ["a backup", OLD, () => new World({})],
+  ["a stopped survivor", "controller-0", () => new World({ state: "stopped", sizeBytes: null })],
+])("%s that nearly fills the quota causes a warning before the stop", async (_, source, create) => {
+  const world = Object.assign(create(), { backupBytes: 980_000 });
+  world.declared.quotaBackendBytes = 1_000_000;
+  refuses(world, { "disable-etcd": "UNREACHED: the test ends here" });
+  await expect(world.restore(source)).rejects.toThrow("UNREACHED");
+  expect(printed() + notes()).toMatch(/warning: .*98% of the quota.*quotaBackendBytes to at least 1225000/);
+});
+
 describe("with a second cluster in the stack", () => {
   const beside = (isUnchanged: boolean) => {
-    const otherClusters = [
-      { name: restoreName("green-member-0", OLD), isUnchanged },
-      { name: restoreStashName("green", OLD, "limits"), isUnchanged: false },
+    const command = urnOf(COMMAND_TYPE, restoreName("green-member-0", OLD));
+    const pending = [
+      isUnchanged ? { urn: command, op: "same", oldState: {} } : { urn: command, op: "create" },
+      { urn: urnOf("pulumi:index:Stash", restoreStashName("green", OLD, "limits")), op: "update" },
     ];
-    return Object.assign(new World({}), { otherClusters });
+    return Object.assign(new World({}), { pending });
   };
 
   test("a backup that the other one restored earlier can be restored", async () => {
@@ -159,10 +180,8 @@ describe("the read access", () => {
 
   test("is not waited for if another bucket turns the controllers away", async () => {
     const world = new World("lost");
-    world.failures = [
-      "STORAGE_REFUSED: Cloud Storage rejected the request for gs://releases/etcd.tar.gz: 403 denied",
-    ];
-    await expect(world.restore(OLD)).rejects.toThrow("gs://releases/");
+    world.failures = [denialBy("releases")];
+    await expect(world.restore(OLD)).rejects.toThrow("releases");
     expect(world.calls.filter((call) => /pause|^up/.test(call))).toEqual(["up"]);
   });
 
@@ -173,6 +192,28 @@ describe("the read access", () => {
     const world = Object.assign(new World({}), { releaseUrl });
     await world.restore(OLD);
     expect(world.canRead).toBe(isKept);
+  });
+
+  test.each([{}, "lost"] as const)(
+    "is kept and pointed out if the user had granted it: %j",
+    async (member) => {
+      const world = Object.assign(new World(member), { canRead: true });
+      await world.restore(OLD);
+      expect([world.canRead, notes()]).toEqual([
+        true,
+        expect.stringContaining("remove-iam-policy-binding gs://bucket"),
+      ]);
+    },
+  );
+
+  test("counts as granted only through the binding that a restore would remove", () => {
+    const role = "roles/storage.objectViewer";
+    const bindings = [
+      { role, members: ["serviceAccount:a", "user:b", "deleted:serviceAccount:c?uid=1"] },
+      { role, members: ["serviceAccount:d"], condition: { title: "until May" } },
+      { role: "roles/storage.objectCreator", members: ["serviceAccount:e"] },
+    ];
+    expect([readersIn(JSON.stringify({ bindings })), readersIn('{"etag": "CAE="}')]).toEqual([["a"], []]);
   });
 
   test("is left alone with --no-grant, also by whoever continues the restore", async () => {
@@ -220,7 +261,7 @@ describe("a dry run", () => {
 
   test.each([false, true])("fails on a damaged backup, and leaves the read access at %s", async (canRead) => {
     const world = Object.assign(new World({}), { canRead });
-    world.before = () =>
+    world.operator.before = () =>
       world.canRead && refuses(world, { "test-restore": "BACKUP_DAMAGED: it cannot be restored" });
     await expect(world.dryRun(OLD)).rejects.toThrow("BACKUP_DAMAGED");
     expect(world.canRead).toBe(canRead);
@@ -233,6 +274,14 @@ describe("a dry run", () => {
     const world = new World({});
     Object.assign(world.deployed, settings);
     await expect(world.dryRun(OLD)).rejects.toThrow(message);
+  });
+
+  test("says which settings it has used, and that it has not checked authentication", async () => {
+    const world = new World({});
+    world.declared.etcdVersion = "3.6.14";
+    await world.dryRun(OLD);
+    expect(printed()).toMatch(/Settings: +as deployed: etcdVersion 3.5.33, quotaBackendBytes 2 GiB/);
+    expect(printed()).toMatch(/Authentication: +not checked/);
   });
 
   test("reports the test restore as not checked if no controller can make it", async () => {

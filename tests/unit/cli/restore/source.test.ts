@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { gzipSync } from "node:zlib";
 import { capturedOutput } from "../commands/fakeControllers";
 import { NEW, OLD, snapshot, World } from "./world";
 
@@ -14,7 +15,7 @@ test("the latest backup is restored once, and again only with --again and a new 
   expect(world.last).toBe(NEW);
   world.calls.length = 0;
   await world.restore("latest");
-  expect(world.calls).toEqual(["revoke", "check-access 0"]);
+  expect(world.calls).toEqual(["check-access 0"]);
   await world.restore(NEW, { again: true });
   expect([world.last, world.objects.at(-1)]).toEqual(
     Array(2).fill(expect.stringContaining("/restored-again/")),
@@ -38,7 +39,7 @@ test("a backup is not restored again after another one, even from a checkout tha
   const world = new World({}, {}, {});
   await world.restore(OLD);
   await world.restore(NEW);
-  world.configured = OLD;
+  world.operator.configured = OLD;
   await expect(world.restore(OLD)).rejects.toThrow(`${NEW} has replaced it since`);
   expect(world.members.map(({ data }) => data)).toEqual([NEW, NEW, NEW]);
   await world.restore(OLD, { again: true });
@@ -56,7 +57,8 @@ test("an earlier backup is restored again after every disk is lost, but not onto
   const afterTwoRestores = (history: string[]) => {
     const world = new World("lost", "lost", "lost");
     for (const member of world.members) member.history = history;
-    return Object.assign(world, { configured: NEW, last: NEW, restoredBackups: [OLD, NEW] });
+    world.operator.configured = NEW;
+    return Object.assign(world, { last: NEW, restoredBackups: [OLD, NEW] });
   };
   await afterTwoRestores([]).restore(OLD);
   expect(printed()).toContain(`Restored ${OLD}`);
@@ -81,7 +83,7 @@ describe("`latest` in a bucket that several clusters share", () => {
     const world = new World({}, {}, {});
     world.objects = [BLUE];
     await expect(world.restore("latest")).rejects.toThrow(/no backups of this cluster.*blue-controller-4/s);
-    expect([world.configured, world.calls]).toEqual(["", []]);
+    expect([world.operator.configured, world.calls]).toEqual(["", []]);
     await world.restore(BLUE);
     expect(world.last).toBe(BLUE);
   });
@@ -90,7 +92,7 @@ describe("`latest` in a bucket that several clusters share", () => {
     const world = new World();
     world.objects = [OLD, BLUE, NEW];
     await expect(world.restore("latest")).rejects.toThrow(`several clusters`);
-    expect([world.configured, world.calls]).toEqual(["", []]);
+    expect([world.operator.configured, world.calls]).toEqual(["", []]);
     world.configuredPrefix = "Blue-";
     await world.restore("latest");
     expect(world.last).toBe(BLUE);
@@ -112,7 +114,7 @@ describe("`latest` in a bucket that several clusters share", () => {
       const foreign = `gs://bucket/20260131T130000Z-${name}-3.5.33.db`;
       world.objects.push(foreign);
       await expect(world.restore("latest")).rejects.toThrow(`this cluster has recorded: ${NEW}`);
-      expect([world.configured, world.calls]).toEqual(["", []]);
+      expect([world.operator.configured, world.calls]).toEqual(["", []]);
       world.objects.pop();
       await world.restore("latest");
       expect(world.last).toBe(NEW);
@@ -123,7 +125,7 @@ describe("`latest` in a bucket that several clusters share", () => {
 test("a rerun after members have started stops no member, even if a newer backup exists", async () => {
   const world = new World({}, {}, {});
   Object.assign(world.members[0] ?? {}, { history: [OLD] });
-  world.configured = OLD;
+  world.operator.configured = OLD;
   await world.restore("latest");
   expect(world.last).toBe(OLD);
   expect(world.calls.join()).not.toMatch(/disable-etcd|restore phase/);
@@ -132,7 +134,7 @@ test("a rerun after members have started stops no member, even if a newer backup
 test("a backup is refused while a survivor has data, unless the restore has already begun", async () => {
   const world = new World("lost", "lost", STOPPED);
   await expect(world.restore("latest")).rejects.toThrow("etcd-on-gce restore controller-2");
-  expect([world.configured, world.calls]).toEqual(["", []]);
+  expect([world.operator.configured, world.calls]).toEqual(["", []]);
   world.failures = ["it failed"];
   await expect(world.restore("latest", { ignoreSurvivors: true })).rejects.toThrow(
     "Run the same command again",
@@ -143,7 +145,7 @@ test("a backup is refused while a survivor has data, unless the restore has alre
 
 test("setting restoreFrom by hand does not skip the check for a running survivor", async () => {
   const world = new World("lost", "lost", {});
-  world.configured = OLD;
+  world.operator.configured = OLD;
   await expect(world.restore(OLD)).rejects.toThrow("etcd-on-gce restore controller-2");
   expect(world.calls).toEqual([]);
 });
@@ -176,6 +178,8 @@ describe("a file", () => {
 
   test.each([
     ["its checksum does not match", Buffer.concat([snapshot().subarray(0, -32), Buffer.alloc(32)])],
+    ["packed with gzip. Unpack it with `gzip -dc /", gzipSync(snapshot())],
+    ["packed with zip. Unpack it with `unzip /", Buffer.from("PK\x03\x04 and so on")],
     ["it ends in the middle of a page", snapshot().subarray(0, 5000)],
     ["it has only 8192 of the database's 12288 bytes", snapshot().subarray(0, 8192)],
   ])("is refused before anything is changed if %s", async (message, content) => {

@@ -1,21 +1,19 @@
 import { createHash } from "node:crypto";
-import { writeFileSync } from "node:fs";
-import { backupsIn } from "../../../../cli/backups/storage";
-import type { StackController } from "../../../../cli/members/stackController";
-import { abortRestore } from "../../../../cli/restore/abort";
-import { type RestoreIo, type RestoreOptions, readContext } from "../../../../cli/restore/context";
-import { dryRunRestore } from "../../../../cli/restore/dryRun";
-import { argumentToContinue, runRestore } from "../../../../cli/restore/run";
-import { readAnswer } from "../../../../client/controller";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Preview, PreviewStep } from "../../../../cli/guard/preview";
+import type { StackFacts } from "../../../../cli/restore/restoreStack";
 import { ControllerError } from "../../../../client/errors";
-import type { InputOf, MemberStatus, Request, RestoreState } from "../../../../client/requests";
-import { restoreName, restoreStashName } from "../../../../core/controller/phases";
+import type { AnswerTo, InputOf, MemberStatus, Request } from "../../../../client/requests";
+import { COMMAND_TYPE, restoreName, restoreStashName } from "../../../../core/controller/phases";
 import { withBackup } from "../../../../core/etcd/backup";
+import { parseUrn } from "../../../../core/urn";
 import { HEALTHY } from "../commands/fakeControllers";
+import { Member, refuse } from "./member";
+import { Operator, type Step } from "./operator";
 
 export const OLD = "gs://bucket/20260131T110000Z-controller-0-3.5.33.db";
 export const NEW = "gs://bucket/20260131T120000Z-controller-1-3.5.33.db";
-export const OWN_DATA = "the data from before";
 
 /** A database of three pages with bbolt's two headers, followed by its checksum as in a snapshot. */
 export function snapshot(clusterVersion = "3.5.0"): Buffer {
@@ -29,78 +27,75 @@ export function snapshot(clusterVersion = "3.5.0"): Buffer {
   return Buffer.concat([database, createHash("sha256").update(database).digest()]);
 }
 
-/** One controller. tests/python/test_restore_requests.py shows that the real requests do what they do here. */
-export class Member {
-  isRunning: boolean;
-  data = OWN_DATA;
-  /** The backup of which it has built a copy beside its data. */
-  prepared = "";
-  marker: RestoreState["inProgress"] = null;
-  unstarted = "";
-  history: string[] = [];
-  /** Why it cannot check a backup. */
-  skipped = "";
-  readonly refusals: Partial<Record<Request, string>> = {};
+const STORAGE_CLIENT = readFileSync(join(__dirname, "../../../../remote/host/storage.py"), "utf8");
 
-  constructor(
-    readonly status: Partial<MemberStatus>,
-    public isLost: boolean,
-  ) {
-    this.isRunning = !isLost && status.state !== "stopped";
-  }
+/** A controller's error for a 403. The field comes from its source, so that the two sides cannot drift apart. */
+export function denialBy(bucket: string): string {
+  return `STORAGE_REFUSED: ${/^DENIED_FIELD = "(.*)"$/m.exec(STORAGE_CLIENT)?.[1]?.replace("{}", bucket)}`;
 }
 
+const SNAPSHOT = snapshot();
+
+/** The URN of a resource that belongs to a cluster. */
+export function urnOf(type: string, name: string): string {
+  return `urn:pulumi:prod::project::etcd-on-gce:index:EtcdCluster$${type}::${name}`;
+}
+
+const stashOf = (backup: string, kind: "began" | "limits") =>
+  urnOf("pulumi:index:Stash", restoreStashName("etcd", backup, kind));
+
 /**
- * A stack, a bucket and controllers in memory. Like the real ones, Pulumi skips a Command that has succeeded, a killed `up`
- * leaves its lock, and the bucket turns away a controller without read access.
+ * A stack, a bucket and controllers in memory. Like the real ones, Pulumi skips a Command that has succeeded and locks the
+ * state during an `up`, and the bucket turns away a controller without read access.
  */
 export class World {
+  /** Runs the commands of a test that needs only one operator. */
+  readonly operator = new Operator(this);
   readonly members: Member[];
   /** Everything that changed something or was meant to, in order. */
   readonly calls: string[] = [];
-  configured = "";
   /** The prefix of the controllers' names, and `namePrefix` in the stack's configuration. */
   prefix = "";
   configuredPrefix = "";
   sshReach = "";
   releaseUrl = "";
   readsKey = true;
-  /** What a preview lists of other clusters in the stack. */
-  otherClusters: { name: string; isUnchanged: boolean }[] = [];
+  /** What a preview lists besides this restore. */
+  pending: PreviewStep[] = [];
+  diagnostics: Preview["diagnostics"] = [];
   backupBucket = "bucket";
   deployed = { etcdVersion: "3.5.33", quotaBackendBytes: 2 ** 31, dataDiskSizeGb: 20 };
   declared = { ...this.deployed };
   last = "";
   restoredBackups: readonly string[] = [];
+  /** The URNs in the state. */
   resources = new Set<string>();
   isLocked = false;
   objects = [OLD, NEW];
-  content = snapshot();
+  content = SNAPSHOT;
+  backupBytes = 1;
   canRead = false;
   /** How many pauses it takes until a grant has propagated. */
   propagation = 0;
   /** The errors of the next runs of `pulumi up`. */
   failures: string[] = [];
   access = { failure: "", hasAuthentication: false };
-  /** Is called before each entry of {@link calls} takes effect. */
-  before: (call: string) => void = () => undefined;
-  interrupt = new AbortController();
 
   constructor(...members: (Partial<MemberStatus> | "lost")[]) {
     this.members = members.map((each) => new Member(each === "lost" ? {} : each, each === "lost"));
   }
 
-  async restore(source?: string, options: Partial<RestoreOptions> = {}): Promise<void> {
-    const context = await this.context({ continue: !source, ...options });
-    await runRestore(source ?? argumentToContinue(context), context);
-  }
+  readonly restore = this.operator.restore.bind(this.operator);
+  readonly dryRun = this.operator.dryRun.bind(this.operator);
+  readonly abort = this.operator.abort.bind(this.operator);
 
-  async dryRun(source: string): Promise<void> {
-    await dryRunRestore(source, await this.context({}));
-  }
-
-  async abort(): Promise<void> {
-    await abortRestore(await this.context({ abort: true }));
+  /** Leaves a restore of {@link OLD} unfinished. */
+  async killRestoreBefore(step: string): Promise<this> {
+    const { operator } = this;
+    operator.before = (call) => (operator.isKilled ||= call === step);
+    await expect(this.restore(OLD)).rejects.toThrow("killed");
+    Object.assign(operator, { before: () => undefined, isKilled: false });
+    return this;
   }
 
   /** What a refusal, a dry run and an abort have to leave as it was. */
@@ -111,196 +106,153 @@ export class World {
       prepared,
       marker,
     }));
-    return { members, configured: this.configured, canRead: this.canRead };
+    return { members, configured: this.operator.configured, canRead: this.canRead };
   }
 
-  private context(options: Partial<RestoreOptions>) {
-    return readContext({ yes: true, grant: true, ...options }, this.io());
+  hasQuorum(): boolean {
+    return this.members.filter(({ isRunning }) => isRunning).length > this.members.length / 2;
   }
 
-  private act(call: string): void {
-    this.before(call);
-    this.calls.push(call);
-  }
-
-  private io(): RestoreIo {
-    const setAccess = (call: string, canRead: boolean) => async () => {
-      this.act(call);
-      this.canRead = canRead;
-    };
+  facts(): Omit<StackFacts, "controllers"> {
     return {
-      signal: this.interrupt.signal,
-      beginChanges: () => undefined,
-      pause: async () => {
-        this.act("pause");
-        this.propagation--;
-      },
-      storage: {
-        list: async () => backupsIn(this.objects.map((address) => `1  time  ${address}`).join("\n")),
-        bucketsOf: async () => ["bucket"],
-        copy: async (_from, to) => {
-          if (!to.startsWith("gs://")) return writeFileSync(to, this.content);
-          this.act("copy");
-          this.objects.push(to);
-        },
-        grantRead: setAccess("grant", true),
-        revokeRead: setAccess("revoke", false),
-      },
-      stack: {
-        facts: () => ({
-          controllers: this.members.map((member, index) => this.controller(member, index)),
-          pulumiConnectsInside: true,
-          cluster: "etcd",
-          backupBucket: this.backupBucket,
-          releaseUrl: this.releaseUrl,
-          accounts: ["account"],
-          lastRestoreFrom: this.last,
-          restoredBackups: this.restoredBackups,
-          limits: this.deployed,
-          resources: [...this.resources].map((name) => ({ name, urn: name })),
-        }),
-        config: (key) =>
-          ({ restoreFrom: this.configured, namePrefix: this.configuredPrefix, sshReach: this.sshReach })[
-            key
-          ] ?? "",
-        setConfig: (_key, value) => {
-          this.act("config");
-          this.configured = value;
-        },
-        preview: async () => {
-          this.act("preview");
-          const names = [this.commandOf(0), restoreStashName("etcd", this.configured, "limits")];
-          const own = names.map((name) => ({
-            name,
-            inputs: { input: this.declared },
-            isUnchanged: this.resources.has(name),
-          }));
-          return [
-            ...this.otherClusters.map((other) => ({ ...other, inputs: {} })),
-            ...(this.readsKey ? own : []),
-          ];
-        },
-        requireUnlocked: async () => this.takeLock("lock"),
-        up: async (replaced) => this.up(replaced),
-      },
+      pulumiConnectsInside: true,
+      cluster: "etcd",
+      backupBucket: this.backupBucket,
+      releaseUrl: this.releaseUrl,
+      accounts: ["account"],
+      lastRestoreFrom: this.last,
+      restoredBackups: this.restoredBackups,
+      limits: this.deployed,
+      resources: [...this.resources].map((urn) => ({ name: parseUrn(urn).name, urn })),
     };
   }
 
-  private takeLock(call: string): void {
-    this.act(call);
+  preview(backup: string): Preview {
+    const own = [this.commandOf(0, backup), stashOf(backup, "limits")].map((urn) => ({
+      urn,
+      op: this.resources.has(urn) ? "same" : "create",
+      newState: { inputs: { input: this.declared } },
+    }));
+    return { steps: [...this.pending, ...(this.readsKey ? own : [])], diagnostics: this.diagnostics };
+  }
+
+  requireUnlocked(): void {
     if (this.isLocked) throw new Error("the stack is currently locked");
   }
 
-  private commandOf(index: number): string {
-    return restoreName(`${this.prefix}member-${index}`, this.configured);
-  }
-
-  private up(replaced: readonly string[]): void {
-    this.takeLock("up");
+  /** After a kill, the lock is released as by `pulumi cancel`. */
+  async up(backup: string, replaced: readonly string[], step: Step): Promise<void> {
+    await step("up", () => this.requireUnlocked());
+    if (this.failures.length > 0) throw new Error(this.failures.shift());
     this.isLocked = true;
-    const failure = this.failures.shift() ?? this.runProgram(replaced);
-    this.isLocked = false;
-    if (failure) throw new Error(failure);
+    try {
+      for (const urn of replaced) this.resources.delete(urn);
+      await this.runProgram(backup, step);
+    } finally {
+      this.isLocked = false;
+    }
   }
 
-  /** Returns the error, if the run fails. */
-  private runProgram(replaced: readonly string[]): string | undefined {
-    const { configured: backup, members } = this;
-    for (const urn of replaced) this.resources.delete(urn);
-    this.resources.add(restoreStashName("etcd", backup, "began"));
+  private async runProgram(backup: string, step: Step): Promise<void> {
+    const { members } = this;
+    this.resources.add(stashOf(backup, "began"));
     if (members.length === 0) members.push(new Member({}, true));
     for (const member of members) member.isLost = false;
-    if (!members.some(({ history }) => history.includes(backup))) {
-      if (members.some(({ isRunning }) => isRunning)) return "ETCD_RUNS";
-      for (const [index, member] of members.entries()) {
-        if (this.resources.has(this.commandOf(index))) continue;
-        if (![member.prepared, member.unstarted].includes(backup) && this.denial(backup))
-          return this.denial(backup);
-        this.act(`restore phase ${index}`);
-        Object.assign(member, { data: backup, unstarted: backup, prepared: "" });
-        this.resources.add(this.commandOf(index));
-      }
-      if (members.some(({ unstarted }) => unstarted !== backup)) return "not every controller has the data";
+    if (!members.some(({ history, isSilent }) => !isSilent && history.includes(backup)))
+      await this.restorePhases(backup, step);
+    for (const [index, member] of members.entries())
+      await step(`bootstrap phase ${index}`, () => reach(member).bootstrap(backup));
+    await step("outputs", () => {
+      this.last = backup;
+      this.restoredBackups = withBackup(this.restoredBackups, backup);
+    });
+  }
+
+  private async restorePhases(backup: string, step: Step): Promise<void> {
+    for (const [index, member] of this.members.entries()) {
+      const command = this.commandOf(index, backup);
+      if (this.resources.has(command)) continue;
+      await step(`restore phase ${index}`, () => {
+        if (this.members.some(({ isRunning }) => isRunning)) refuse("ETCD_RUNS: it runs");
+        if (![member.prepared, member.unstarted].includes(backup)) this.download();
+        reach(member).replaceData(backup);
+        this.resources.add(command);
+      });
     }
-    for (const [index, member] of members.entries()) {
-      this.act(`bootstrap phase ${index}`);
-      Object.assign(member, { isRunning: true, unstarted: "", history: withBackup(member.history, backup) });
-    }
-    this.act("outputs");
-    this.last = backup;
-    this.restoredBackups = withBackup(this.restoredBackups, backup);
-    return undefined;
+    if (this.members.some((member) => reach(member).unstarted !== backup))
+      throw new Error("not every controller has the data");
   }
 
-  private denial(backup: string): string {
-    const isAllowed = this.canRead && this.propagation <= 0;
-    return isAllowed ? "" : `STORAGE_REFUSED: Cloud Storage rejected the request for ${backup}: 403 denied`;
+  private commandOf(index: number, backup: string): string {
+    return urnOf(COMMAND_TYPE, restoreName(`${this.prefix}member-${index}`, backup));
   }
 
-  private controller(member: Member, index: number): StackController {
-    return {
-      name: `${this.prefix}controller-${index}`,
-      zone: "us-west1-a",
-      ask: async (request, ...[input]) => {
-        if (member.isLost) throw new ControllerError("timeout", "connection timed out");
-        if (request !== "status") this.act(`${request} ${index}`);
-        return readAnswer(request, JSON.stringify(this.answer(member, request, input as never)));
-      },
-      download: async (path) => writeFileSync(path, this.content),
-    };
+  private download(): void {
+    if (!this.canRead || this.propagation > 0) refuse(denialBy("bucket"));
   }
 
-  private answer(member: Member, request: Request, input: InputOf<"begin-restore">): object {
-    const refuse = (message: string | undefined) => {
-      if (message) throw new ControllerError("failed", message, message.split(":")[0]);
-    };
-    refuse(member.refusals[request]);
+  answer(
+    member: Member,
+    request: Request,
+    input: InputOf<"begin-restore"> & InputOf<"claim-restore">,
+  ): AnswerTo<Request> {
+    const refusal = reach(member).refusals[request];
+    if (refusal) refuse(refusal);
+    if (input?.run && request !== "claim-restore") member.requireClaim(input.run);
     switch (request) {
       case "status":
         return this.statusOf(member);
       case "prepare-restore":
       case "test-restore":
         if (member.skipped) return { found: null, skipped: member.skipped };
-        refuse(this.denial(input.backup));
+        this.download();
         if (request === "prepare-restore" && member.unstarted !== input.backup)
           member.prepared = input.backup;
         return { found: { revision: 4, sizeBytes: 2 ** 20, keys: 7 }, skipped: "" };
       case "check-room":
-        return { sizeBytes: this.statusOf(member).sizeBytes };
+        return { sizeBytes: this.statusOf(member).sizeBytes ?? this.backupBytes };
       case "stored-revision":
         return { revision: this.statusOf(member).revision };
       case "check-access":
         return member.isRunning ? this.access : { ...this.access, failure: "etcd is stopped" };
+      case "claim-restore":
+        member.claim(input.run, input.fingerprint);
+        return {};
       case "begin-restore":
-        refuse(
-          input.silent.some((name) => this.members[Number(name.at(-1))]?.isRunning)
-            ? "ETCD_RUNS: it runs"
-            : "",
-        );
-        return Object.assign(member, { marker: input });
+        if (input.silent.some((name) => this.members[Number(name.at(-1))]?.isRunning))
+          refuse("ETCD_RUNS: it runs");
+        member.marker = input;
+        return {};
       case "disable-etcd":
-        return Object.assign(member, { isRunning: false });
+        member.isRunning = false;
+        return {};
       case "abort-restore":
-        refuse(
-          member.marker && member.history.includes(member.marker.backup)
-            ? "RESTORE_UNFINISHED: too late"
-            : "",
-        );
-        if (member.unstarted) member.data = OWN_DATA;
-        Object.assign(member, { isRunning: true, unstarted: "", prepared: "" });
-        return { isStarted: true };
+        member.abort();
+        return { isStarted: member.isRunning };
       case "end-restore":
-        return Object.assign(member, { marker: null, prepared: "" });
+        Object.assign(member, { marker: null, prepared: "" });
+        return {};
       default:
         throw new Error(`a restore is not expected to ask ${request}`);
     }
   }
 
-  private statusOf({ status, isRunning, marker, unstarted, history }: Member): MemberStatus {
-    const hasQuorum = this.members.filter((each) => each.isRunning).length > this.members.length / 2;
-    const state = !isRunning ? "stopped" : hasQuorum ? "serving" : "no-quorum";
-    const unmarked = { backup: unstarted, source: unstarted, beganMs: null, configKey: null, grant: null };
-    const inProgress = marker ?? (unstarted ? unmarked : null);
-    return { ...HEALTHY, ...status, state, restore: { inProgress, unstarted, history } };
+  private statusOf(member: Member): MemberStatus {
+    const state = !member.isRunning ? "stopped" : this.hasQuorum() ? "serving" : "no-quorum";
+    // Listing the alarms needs a quorum.
+    const alarms = state === "serving" ? [] : null;
+    return {
+      ...HEALTHY,
+      alarms,
+      hasData: member.data !== "",
+      ...member.status,
+      state,
+      restore: member.records(),
+    };
   }
+}
+
+function reach(member: Member): Member {
+  if (member.isLost || member.isSilent) throw new ControllerError("timeout", "connection timed out");
+  return member;
 }

@@ -12,7 +12,7 @@ const restore = (scenario: Scenario) => build({ restoreFrom }, {}, cloudOf(), sc
 const diskOf = (name: string, state: Partial<RestoreState>): Scenario => ({
   answer: (controller, request) =>
     controller === name && request === "restore-state"
-      ? { inProgress: null, unstarted: "", history: [], ...state }
+      ? { inProgress: null, unstarted: "", history: [], fingerprint: "", ...state }
       : undefined,
 });
 

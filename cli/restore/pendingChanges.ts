@@ -1,0 +1,118 @@
+// A restore's `pulumi up` applies everything that is pending in the checkout. This finds out what that is.
+
+import {
+  COMMAND_TYPE,
+  parseCommandName,
+  type RestoreLimits,
+  restoreStashName,
+} from "../../core/controller/phases";
+import { listed } from "../../core/plan/messages";
+import { restoreLine } from "../../core/plan/restore";
+import { printableLines } from "../../core/printable";
+import { type Change, changesIn, TYPES } from "../guard/changes";
+import { judgePreview } from "../guard/judge";
+import { UNKNOWN_VALUE } from "../guard/preview";
+import { withProgress } from "../terminal";
+import type { RestoreContext } from "./context";
+import { isPartOfRestore } from "./stateRecords";
+
+export interface PendingChanges {
+  /** The settings that the restored cluster will have. */
+  readonly limits: RestoreLimits;
+  /** What changes besides the data, for the operator to read. */
+  readonly description: string;
+  /** The changes that need `--allow-deletions`. */
+  readonly deletions: readonly string[];
+}
+
+/** Previews the restore of this backup, and changes nothing. @throws Error if the program would not restore it. */
+export async function previewRestore(address: string, context: RestoreContext): Promise<PendingChanges> {
+  const { options, stack } = context;
+  const preview = await withProgress(
+    "Checking the restore with `pulumi preview`",
+    stack.preview(options.configKey, address),
+  );
+  const changes = changesIn(preview.steps ?? []);
+  const others = changes.filter((change) => change.op !== "same" && !isRoutine(change, context));
+  const { program, refused } = judgePreview(preview);
+  const effects = program.changes
+    .map((line) => line.replace(/^ *- /, ""))
+    .filter((line) => !line.startsWith("restoreFrom ") && line !== restoreLine(address));
+  const lines = [
+    listed("`pulumi up` will also make these changes:", [...effects, ...others.map(describeChange).sort()]) ||
+      "`pulumi up` will change no other setting or cloud resource.",
+    ...refused.map(({ reason }) => `warning: ${reason}.`),
+  ];
+  return {
+    limits: limitsIn(changes, address, context),
+    description: printableLines(lines.join("\n")),
+    deletions: others
+      .filter((change) => isDeletion(change, context))
+      .map(describeChange)
+      .sort(),
+  };
+}
+
+export function requireNoDeletions({ deletions }: PendingChanges): void {
+  const refusal = listed(
+    "nothing was changed: this checkout has undeployed changes that would delete resources during the restore:",
+    deletions,
+    "Revert them, or check out the deployed commit. If you want them, add --allow-deletions.",
+  );
+  if (refusal) throw new Error(printableLines(refusal));
+}
+
+function describeChange({ op, name, type }: Change): string {
+  return `${op} ${name} (${type.split(":").at(-1)})`;
+}
+
+/** Every restore runs the cluster's phases. Components, providers and Stashes exist only in the state. */
+function isRoutine(change: Change, context: RestoreContext): boolean {
+  const { type, name } = change;
+  if (type.startsWith("pulumi:") || (change.new ?? change.old)?.custom === false) return true;
+  return type === COMMAND_TYPE && parseCommandName(name) !== undefined && isInCluster(change, context);
+}
+
+function isDeletion(change: Change, context: RestoreContext): boolean {
+  const { op, type } = change;
+  if (op !== "delete" && op !== "replace") return false;
+  if (type === TYPES.disk) return true;
+  // A controller's VM keeps its data disk when it is replaced.
+  if (isInCluster(change, context)) return type === TYPES.vm && op === "delete";
+  // A preview shows a replacement if an input is not known yet, such as a member's new ID or a recreated VM's address.
+  const followsCluster = op === "replace" && JSON.stringify(change.new?.inputs ?? {}).includes(UNKNOWN_VALUE);
+  return type === TYPES.vm || !followsCluster;
+}
+
+/** The facts leave out the resources of the stack's other clusters. */
+function isInCluster({ urn, old }: Change, { facts }: RestoreContext): boolean {
+  return urn.includes(`${TYPES.cluster}$`) && (!old || facts.resources.some((each) => each.urn === urn));
+}
+
+/** A program of the user's own may not read the key at all, or may pass it to several clusters. */
+function limitsIn(changes: readonly Change[], address: string, context: RestoreContext): RestoreLimits {
+  const { facts, options } = context;
+  // Another cluster in the stack may have restored the same backup earlier. Its resources stay unchanged.
+  const relevant = changes.filter(
+    (change) => change.op !== "delete" && (change.op !== "same" || isInCluster(change, context)),
+  );
+  const commands = relevant.filter(({ name }) => isPartOfRestore(name, address, "command"));
+  const limits = relevant.find(({ name }) =>
+    facts.cluster
+      ? name === restoreStashName(facts.cluster, address, "limits")
+      : isPartOfRestore(name, address, "limits"),
+  );
+  const prefixes = new Set(commands.map(({ name }) => name.replace(/member-\d+-restore-.*/, "")));
+  const own = facts.controllers[0]?.name.replace(/controller-\d+$/, "");
+  const { configKey } = options;
+  if (prefixes.size > 1 || (prefixes.size === 1 && own !== undefined && !prefixes.has(own)))
+    throw new Error(
+      `the program passes ${configKey} to another cluster. Give each cluster its own key, and name it with --config-key`,
+    );
+  if (!limits)
+    throw new Error(
+      `the program does not restore anything when ${configKey} is set. ` +
+        `Pass it to EtcdCluster: \`restoreFrom: new pulumi.Config().get("${configKey}")\``,
+    );
+  return limits.new?.inputs?.input as RestoreLimits;
+}

@@ -1,0 +1,77 @@
+import { ControllerError } from "../../../../client/errors";
+import type { MemberStatus, Request, RestoreState } from "../../../../client/requests";
+import { withBackup } from "../../../../core/etcd/backup";
+
+export const OWN_DATA = "the data from before";
+
+/** Fails as a controller does. @param message begins with the error's code. */
+export function refuse(message: string): never {
+  throw new ControllerError("failed", message, message.split(":")[0]);
+}
+
+/** One controller. tests/python/test_restore_requests.py shows that the real requests do what they do here. */
+export class Member {
+  isRunning: boolean;
+  /** It does not answer over SSH, and `pulumi up` cannot repair that. */
+  isSilent = false;
+  data: string;
+  /** The backup of which it has built a copy beside its data. */
+  prepared = "";
+  marker: RestoreState["inProgress"] = null;
+  unstarted = "";
+  history: string[] = [];
+  /** Why it cannot check a backup. */
+  skipped = "";
+  readonly refusals: Partial<Record<Request, string>> = {};
+  private archive = "";
+  private claimedBy = "";
+
+  /** @param isLost its VM and data disk are gone until `pulumi up` recreates them. */
+  constructor(
+    readonly status: Partial<MemberStatus>,
+    public isLost: boolean,
+  ) {
+    this.isRunning = !isLost && status.state !== "stopped";
+    this.data = isLost ? "" : OWN_DATA;
+  }
+
+  records(): RestoreState {
+    const { marker, unstarted, history } = this;
+    const unmarked = { backup: unstarted, source: unstarted, beganMs: null, configKey: null, grant: null };
+    const inProgress = marker ?? (unstarted ? unmarked : null);
+    const fingerprint = JSON.stringify([inProgress, unstarted, history, this.claimedBy]);
+    return { inProgress, unstarted, history, fingerprint };
+  }
+
+  claim(run: string, fingerprint: string): void {
+    if (fingerprint !== this.records().fingerprint) refuse("RESTORE_IN_PROGRESS: the records have changed");
+    this.claimedBy = run;
+  }
+
+  requireClaim(run: string): void {
+    if (run !== this.claimedBy) refuse("RESTORE_IN_PROGRESS: another run has taken over");
+  }
+
+  replaceData(backup: string): void {
+    if (!this.unstarted) this.archive = this.data;
+    Object.assign(this, { data: backup, unstarted: backup, prepared: "" });
+  }
+
+  /** Like the real phase, it records the backup as restored without looking at the data. */
+  bootstrap(backup: string): void {
+    if (this.unstarted) {
+      if (this.unstarted !== backup) refuse("RESTORE_UNFINISHED: it has another backup's data");
+      if (this.marker?.backup !== backup) this.marker = null;
+      this.claimedBy = "";
+    } else if (this.marker && !this.history.includes(this.marker.backup))
+      refuse("RESTORE_IN_PROGRESS: nothing was changed");
+    Object.assign(this, { isRunning: true, unstarted: "", history: withBackup(this.history, backup) });
+  }
+
+  abort(): void {
+    this.marker = this.records().inProgress;
+    if (this.marker && this.history.includes(this.marker.backup)) refuse("RESTORE_UNFINISHED: too late");
+    if (this.unstarted) this.data = this.archive;
+    Object.assign(this, { isRunning: this.data !== "", unstarted: "", prepared: "" });
+  }
+}

@@ -1,0 +1,117 @@
+import { writeFileSync } from "node:fs";
+import { backupsIn } from "../../../../cli/backups/storage";
+import type { StackController } from "../../../../cli/members/stackController";
+import { abortRestore } from "../../../../cli/restore/abort";
+import { type RestoreIo, type RestoreOptions, readContext } from "../../../../cli/restore/context";
+import { dryRunRestore } from "../../../../cli/restore/dryRun";
+import { argumentToContinue, runRestore } from "../../../../cli/restore/run";
+import type { Member } from "./member";
+import type { World } from "./world";
+
+/** Takes one step that changes something, or is meant to. */
+export type Step = <T>(call: string, effect: () => T) => Promise<T>;
+
+const KILLED = new Error("killed");
+
+/** Someone who runs the command in a checkout of their own. */
+export class Operator {
+  /** `restoreFrom` in their stack file. */
+  configured = "";
+  /** A killed process does not handle errors either, so nothing that it attempts afterwards has any effect. */
+  isKilled = false;
+  /** Is called before each step, which waits for it. */
+  before: (call: string) => unknown = () => undefined;
+  /** Is called after each step that has succeeded. */
+  after: (call: string) => void = () => undefined;
+  readonly interrupt = new AbortController();
+  private lastStep: Promise<unknown> = Promise.resolve();
+
+  constructor(private readonly world: World) {}
+
+  async restore(source?: string, options: Partial<RestoreOptions> = {}): Promise<void> {
+    const context = await this.context({ continue: !source, ...options });
+    await runRestore(source ?? argumentToContinue(context), context);
+  }
+
+  async dryRun(source: string): Promise<void> {
+    await dryRunRestore(source, await this.context({}));
+  }
+
+  async abort(): Promise<void> {
+    await abortRestore(await this.context({ abort: true }));
+  }
+
+  context(options: Partial<RestoreOptions>) {
+    return readContext({ yes: true, grant: true, ...options }, this.io());
+  }
+
+  /** Requests that are sent together take effect one at a time, so that something can happen between any two. */
+  private readonly step: Step = (call, effect) => {
+    const result = this.lastStep.then(async () => {
+      await this.before(call);
+      return this.takeEffect(call, effect);
+    });
+    this.lastStep = result.catch(() => undefined);
+    return result;
+  };
+
+  private takeEffect<T>(call: string, effect: () => T): T {
+    if (this.isKilled) throw KILLED;
+    this.world.calls.push(call);
+    const result = effect();
+    this.after(call);
+    return result;
+  }
+
+  private io(): RestoreIo {
+    const { world, step } = this;
+    const setAccess = (call: string, canRead: boolean) => () =>
+      step(call, () => {
+        world.canRead = canRead;
+      });
+    return {
+      signal: this.interrupt.signal,
+      beginChanges: () => undefined,
+      pause: () => step("pause", () => world.propagation--),
+      storage: {
+        list: async () =>
+          backupsIn(world.objects.map((address) => `${world.backupBytes}  time  ${address}`).join("\n")),
+        bucketsOf: async () => ["bucket"],
+        copy: async (_from, to) => {
+          if (to.startsWith("gs://")) await step("copy", () => world.objects.push(to));
+          else writeFileSync(to, world.content);
+        },
+        readersOf: async () => (world.canRead ? ["account"] : []),
+        grantRead: setAccess("grant", true),
+        revokeRead: setAccess("revoke", false),
+      },
+      stack: {
+        facts: () => ({
+          ...world.facts(),
+          controllers: world.members.map((member, index) => this.controller(member, index)),
+        }),
+        config: (key) =>
+          ({ restoreFrom: this.configured, namePrefix: world.configuredPrefix, sshReach: world.sshReach })[
+            key
+          ] ?? "",
+        setConfig: (_key, value) => this.takeEffect("config", () => (this.configured = value)),
+        preview: async (_key, value) => world.preview(value),
+        requireUnlocked: () => step("lock", () => world.requireUnlocked()),
+        up: (replaced) => world.up(this.configured, replaced, step),
+      },
+    };
+  }
+
+  private controller(member: Member, index: number): StackController {
+    const { world, step } = this;
+    return {
+      name: `${world.prefix}controller-${index}`,
+      zone: "us-west1-a",
+      ask: async (request, ...[input]) => {
+        const answer = () => world.answer(member, request, input as never) as never;
+        return request === "status" ? answer() : step(`${request} ${index}`, answer);
+      },
+      download: async (path) => writeFileSync(path, world.content),
+    };
+  }
+}

@@ -1,0 +1,179 @@
+import { assess } from "../../../../cli/health/health";
+import { evidenceOf } from "../health/evidence";
+import { OWN_DATA } from "./member";
+import { Operator } from "./operator";
+import { NEW, OLD, World } from "./world";
+
+// At every step of a command, its process is killed or merely slow, a controller may fall silent, and a second operator
+// runs a command from another checkout. Afterwards, a third operator does what `status` says.
+
+type Command = (operator: Operator) => Promise<void>;
+
+/** Runs the command only up to a step, so that the other operator meets a restore that is under way. */
+function until(step: string, command: Command): Command {
+  return async (operator) => {
+    operator.before = (call) => (operator.isKilled ||= call === step);
+    await command(operator).catch(() => undefined);
+  };
+}
+
+const restore: Command = (operator) => operator.restore(OLD);
+const restoreOther: Command = (operator) => operator.restore(NEW, { ignoreSurvivors: true });
+const resume: Command = (operator) => operator.restore();
+const abort: Command = (operator) => operator.abort();
+const nothing: Command = async () => undefined;
+
+const SECOND_COMMANDS = Object.entries({
+  nothing,
+  "the same restore": restore,
+  "another restore": restoreOther,
+  "another restore, up to the stop": until("up", restoreOther),
+  "--continue": resume,
+  "--continue, up to the stop": until("up", resume),
+  "--abort": abort,
+});
+
+interface Scenario {
+  /** What has happened before the first operator's command. */
+  readonly earlier: Command;
+  readonly first: Command;
+  readonly hasOwnGrant: boolean;
+}
+
+interface Disturbance {
+  readonly step: number;
+  readonly isKilled: boolean;
+  readonly silent: number | undefined;
+  readonly second: Command;
+}
+
+/** One run of a scenario, and the promises that it has broken. */
+class Trial {
+  readonly world = new World({}, {}, {});
+  readonly broken = new Set<string>();
+  /** How many steps the first operator's command has taken. */
+  steps = 0;
+  /** Clients write as soon as the members have started. This counts those writes. */
+  private writes = 0;
+  private wasServing = true;
+  private hasServedBackup = false;
+
+  constructor(private readonly scenario: Scenario) {
+    this.world.canRead = scenario.hasOwnGrant;
+  }
+
+  async run(disturbance?: Disturbance): Promise<this> {
+    const { world, scenario } = this;
+    onOutput = (text) => this.checkOutput(text);
+    await this.type(scenario.earlier);
+    const first = new Operator(world);
+    first.before = async () => {
+      if (this.steps++ !== disturbance?.step) return;
+      for (const [index, member] of world.members.entries()) member.isSilent = index === disturbance.silent;
+      first.isKilled = disturbance.isKilled;
+      if (!first.isKilled) await this.type(disturbance.second);
+    };
+    await this.type(scenario.first, first);
+    if (disturbance?.isKilled) await this.type(disturbance.second);
+
+    for (const member of world.members) member.isSilent = false;
+    await this.followStatus();
+    // The first operator's stack file may still name the backup.
+    if (first.configured !== world.last)
+      await this.type(abort, Object.assign(new Operator(world), { configured: first.configured }));
+    if (!world.members.every(({ isRunning, marker }) => isRunning && !marker))
+      this.broken.add("status did not lead to a serving cluster");
+    if (scenario.hasOwnGrant && world.calls.includes("revoke"))
+      this.broken.add("the user's grant was revoked");
+    if (!scenario.hasOwnGrant && world.canRead) this.broken.add("the restore's grant was left behind");
+    return this;
+  }
+
+  /** An operator confirms the loss of the writes up to the start of the command, and of no later ones. */
+  private async type(command: Command, operator = new Operator(this.world)): Promise<void> {
+    const confirmedWrites = this.writes;
+    operator.after = (call) => {
+      if (call.startsWith("restore phase") && this.writes > confirmedWrites)
+        this.broken.add("a write was lost without a new confirmation");
+      this.watchClients();
+    };
+    await command(operator).catch((error: Error) => {
+      if (error instanceof TypeError) throw error;
+    });
+  }
+
+  private watchClients(): void {
+    const isServing = this.world.hasQuorum();
+    if (isServing && !this.wasServing) this.writes++;
+    this.wasServing = isServing;
+    const served = new Set(this.world.members.filter(({ isRunning }) => isRunning).map(({ data }) => data));
+    if (served.size > 1) this.broken.add("the members ran on different data");
+    if (served.has(OWN_DATA) && this.hasServedBackup)
+      this.broken.add("the old data came back after a restore");
+    this.hasServedBackup ||= isServing && !served.has(OWN_DATA);
+  }
+
+  private checkOutput(text: string): void {
+    const [, verdict, backup] = /^(Restored|Aborted the restore of) (\S+)/m.exec(text) ?? [];
+    if (!verdict) return;
+    const expected = verdict === "Restored" ? backup : OWN_DATA;
+    // An abort warns about a controller that it has missed.
+    const members = this.world.members.filter(({ isSilent, isRunning }) => isRunning || !isSilent);
+    if (members.some(({ data }) => data !== expected))
+      this.broken.add(`"${verdict}" was printed on other data`);
+  }
+
+  private async followStatus(): Promise<void> {
+    const { members, restore } = await new Operator(this.world).context({});
+    const { nextCommand = "" } = assess({ ...HEALTHY_CLUSTER, members, restore });
+    if (nextCommand.endsWith("--continue")) await this.type(resume);
+    if (nextCommand.endsWith("--abort")) await this.type(abort);
+  }
+}
+
+const HEALTHY_CLUSTER = evidenceOf();
+let onOutput: (text: string) => void;
+
+// A spy on the real streams would record every line of thousands of commands.
+jest.mock("../../../../cli/terminal", () => ({
+  ...jest.requireActual("../../../../cli/terminal"),
+  out: (text: string) => onOutput(text),
+  progress: () => undefined,
+  withProgress: (_step: string, work: Promise<unknown>) => work,
+}));
+
+// Most commands end in a refusal, and Jest would map the stack of each one to its sources.
+beforeEach(() => {
+  jest.replaceProperty(Error, "stackTraceLimit", 0);
+});
+afterEach(() => jest.restoreAllMocks());
+
+/** Returns the first example of each broken promise. */
+async function search(scenario: Scenario): Promise<Record<string, string>> {
+  const { steps } = await new Trial(scenario).run();
+  expect(steps).toBeGreaterThan(8);
+  const examples: Record<string, string> = {};
+  for (let step = 0; step < steps; step++)
+    for (const isKilled of [true, false])
+      for (const silent of [undefined, 0, 1, 2])
+        for (const [name, second] of SECOND_COMMANDS) {
+          const { broken, world } = await new Trial(scenario).run({ step, isKilled, silent, second });
+          for (const promise of broken)
+            examples[promise] ??=
+              `${JSON.stringify({ step, isKilled, silent, name })}: ${world.calls.join(", ")}`;
+        }
+  return examples;
+}
+
+describe.each([false, true])("with a grant of the user's own: %s", (hasOwnGrant) => {
+  test.each([
+    ["a restore", nothing, restore],
+    ["an abort", until("bootstrap phase 0", restore), abort],
+  ])(
+    "%s keeps its promises, whatever happens at any of its steps",
+    async (_, earlier, first) => {
+      expect(await search({ earlier, first, hasOwnGrant })).toEqual({});
+    },
+    300_000,
+  );
+});
