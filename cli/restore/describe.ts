@@ -8,7 +8,7 @@ import { quotaWarning } from "./checks";
 import type { RestoreContext } from "./context";
 import type { PendingChanges } from "./pendingChanges";
 import { isResumed, type Source } from "./source";
-import { survivorsIn } from "./stage";
+import { canRegainQuorum } from "./survivors";
 
 /** What the operator reads before confirming: the source, what will be lost, what else changes, and the steps. */
 export function describeRestore(source: Source, pending: PendingChanges, context: RestoreContext): string {
@@ -53,8 +53,8 @@ export function describeLosses(source: Source, limits: RestoreLimits, context: R
       `This takes the place of the unfinished restore of ${restore.source}.`,
     serving(members).length > 0 && "The cluster is serving now, and will be down until the restore is done.",
     survivor &&
-      survivorsIn(members).length > members.length / 2 &&
-      "A majority of the members still has data. If they can be started again, that loses nothing and needs no restore.",
+      canRegainQuorum(members) &&
+      "A majority of the members still has data. Starting them again loses nothing, and needs no restore.",
     silent.length > 0 &&
       `${namesOf(silent)} did not answer. A data disk that still exists there may have newer data.`,
     revisionWarning(limits.etcdVersion),

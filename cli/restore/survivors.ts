@@ -5,6 +5,11 @@ import { survivorsIn } from "./stage";
 
 // The newest data wins. These checks refuse a source while a member is known to have newer data.
 
+/** etcd never starts on a data disk that was recreated from a snapshot, although its data can be restored. */
+export function canRegainQuorum(members: readonly Surveyed[]): boolean {
+  return survivorsIn(members).filter(({ status }) => !status.isRolledBack).length > members.length / 2;
+}
+
 /**
  * Refuses a backup or file after the loss of the quorum if a member has survived. With a quorum, the operator is rolling
  * back on purpose.
@@ -15,10 +20,9 @@ export function requireNoSurvivor({ members, options }: RestoreContext): void {
   );
   const [best] = survivors;
   if (!best || options.ignoreSurvivors || serving(members).length > 0) return;
-  const instead =
-    survivors.length > members.length / 2
-      ? "That is a majority, so start those members instead, which loses nothing: docs/operate/incidents.md#a-majority-is-down"
-      : `To keep it, run: ${toolCommand(`restore ${best.controller.name}`, options)}`;
+  const instead = canRegainQuorum(members)
+    ? "That is a majority, so start those members instead, which loses nothing: docs/operate/incidents.md#a-majority-is-down"
+    : `To keep it, run: ${toolCommand(`restore ${best.controller.name}`, options)}`;
   throw new Error(
     `nothing was changed: the cluster's data still exists on ${namesOf(survivors)}, and is probably newer than this source.\n` +
       `${instead}\nIf that data is wrong or damaged, add --ignore-survivors.`,

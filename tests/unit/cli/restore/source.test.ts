@@ -163,6 +163,13 @@ test("a survivor is refused if another has newer data", async () => {
   expect(world.last).toMatch(/\/survivors\/\w+-controller-1-3\.5\.33\.db$/);
 });
 
+test("disks that were recreated from snapshots are restored from, and nothing advises starting them", async () => {
+  const world = new World(...Array(3).fill({ ...STOPPED, isRolledBack: true }));
+  await expect(world.restore(OLD)).rejects.toThrow("restore controller-0");
+  await world.restore("controller-0");
+  expect(printed()).not.toContain("Starting them again");
+});
+
 test("a controller's marker cannot name a file on this machine", async () => {
   const world = new World({});
   const marker = { backup: OLD, source: __filename, beganMs: 1, configKey: "--help", grant: true };
