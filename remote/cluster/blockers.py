@@ -13,6 +13,12 @@ from urls import client_url
 
 Blockers = Iterator[Refusal]
 
+# A controller cannot see why another member is down, whether it still has its data, or what the run plans for it.
+MEMBER_DOWN_ADVICE = (
+    "For a member that is down, 'npx --no etcd-on-gce status' prints the fix. If this run removes that member or "
+    "replaces its data disk, first go back to the settings that keep it, and run 'pulumi up --refresh'"
+)
+
 
 def not_healthy(endpoints: Iterable[str]) -> list[str]:
     return [endpoint for endpoint, healthy in ask_all(is_healthy, endpoints).items() if not healthy]
@@ -106,9 +112,10 @@ def refuse_on(declared: Declared, reasons: Iterable[Refusal], unchanged: str = "
     if found:
         log_output("".join(f"  - {reason}\n" for reason in found))
         unchanged = unchanged or f"nothing was changed on {declared.name}"
-        raise Refusal(
-            found[0].code, f"refused for the reasons above; {unchanged}", "fix them and run 'pulumi up' again"
-        )
+        fix = "fix them and run 'pulumi up' again"
+        if any(reason.code in ("MEMBER_UNHEALTHY", "NO_QUORUM") for reason in found):
+            fix += f". {MEMBER_DOWN_ADVICE}"
+        raise Refusal(found[0].code, f"refused for the reasons above; {unchanged}", fix)
 
 
 def agreed_or_refuse(declared: Declared, endpoints: Iterable[str], unchanged: str = "") -> list[Member]:

@@ -6,8 +6,8 @@ as a learner and promoted once it has caught up. Every step can be killed and ru
 from contextlib import suppress
 from typing import Optional, Sequence
 
-from cluster.blockers import Blockers, agreed_or_refuse, alarm_blockers_except_nospace, health_blockers, others_in
-from cluster.blockers import peer_url_blockers, refuse_on, refuse_persistent_alarm
+from cluster.blockers import MEMBER_DOWN_ADVICE, Blockers, agreed_or_refuse, alarm_blockers_except_nospace
+from cluster.blockers import health_blockers, others_in, peer_url_blockers, refuse_on, refuse_persistent_alarm
 from cluster.etcd import LOCAL, Member, change, is_healthy, known_members, running_version, status
 from cluster.quota import quota_blockers
 from cluster.snapshot import disk_space_blockers, drop_old_archives, new_archive, save_snapshot
@@ -85,13 +85,12 @@ def join_cluster(declared: Declared, members: Sequence[Member]) -> None:
     """`members` is empty if no other member answered."""
     if not members or not or_default(lambda: healthy_other(declared), default=""):
         refuse_persistent_alarm(declared)
-        what = f"no data on {declared.name} and no healthy quorum to join; nothing was changed"
-        fix = "Bring the other members back, or restore a snapshot on all (docs/operate/restore.md); a new empty cluster is never started"
-        raise Refusal("NO_QUORUM", what, fix)
+        what = f"no data on {declared.name} and no healthy quorum to join; nothing was changed, and a new empty cluster is never started"
+        raise Refusal("NO_QUORUM", what, MEMBER_DOWN_ADVICE)
     for other in others_in(members, declared):
         if other.is_learner and not is_interrupted_join(declared, other):
             what = f"{other.name} is still joining; run 'pulumi up' again when it is a full member"
-            fix = f"If it has lost its data too, first run 'etcdctl member remove {other.id:x}'"
+            fix = f"If it has lost its data too, or if this run removes it or replaces its data disk, first run 'etcdctl member remove {other.id:x}'"
             raise Refusal("JOIN_UNFINISHED", what, fix)
     refuse_on(declared, version_blockers(declared))
     refuse_on(declared, join_version_blockers(declared))
@@ -134,7 +133,7 @@ def enter_cluster(declared: Declared, members: Sequence[Member], own: Optional[M
 
     # etcd accepts a new member only after every voting member has been connected for 5 s.
     if not wait_until(60, "the cluster accepts the new learner", add_learner):
-        raise Refusal("MEMBER_CHANGE_REFUSED", "the cluster did not accept a new learner")
+        raise Refusal("MEMBER_CHANGE_REFUSED", "the cluster did not accept a new learner", MEMBER_DOWN_ADVICE)
     return agreed_or_refuse(declared, declared.others, "the new member was not started")
 
 
@@ -218,7 +217,7 @@ def catch_up(declared: Declared) -> None:
     if not wait_until(300, "the learner has caught up", lambda: entries_behind(declared) < MAX_LAG, progress):
         show_journal()
         what = "the learner did not catch up; it stays a learner, and the quorum is not affected. Run 'pulumi up' again"
-        raise Refusal("NOT_CAUGHT_UP", what)
+        raise Refusal("NOT_CAUGHT_UP", what, MEMBER_DOWN_ADVICE)
 
     # etcd syncs the files that it receives, but not their directories, and could not start after a power loss.
     sync(DATA_DIR / "member")
@@ -231,4 +230,5 @@ def promote(declared: Declared) -> None:
         return change("member", "promote", own, at=healthy_other(declared)) or own_role_is(declared, learner=False)
 
     if not wait_until(60, "the learner is promoted", try_to_promote):
-        raise Refusal("MEMBER_CHANGE_REFUSED", "the cluster refused to promote the learner", "run 'pulumi up' again")
+        fix = f"run 'pulumi up' again. {MEMBER_DOWN_ADVICE}"
+        raise Refusal("MEMBER_CHANGE_REFUSED", "the cluster refused to promote the learner", fix)

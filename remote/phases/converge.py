@@ -4,8 +4,8 @@ does the least that is needed. That is nothing, a reload of the certificate, a r
 """
 
 from backups.backup import schedule_backups
-from cluster.blockers import majority_is_down, peer_url_blockers, reachable, refuse_on, refuse_persistent_alarm
-from cluster.blockers import self_is_healthy
+from cluster.blockers import MEMBER_DOWN_ADVICE, majority_is_down, peer_url_blockers, reachable, refuse_on
+from cluster.blockers import refuse_persistent_alarm, self_is_healthy
 from cluster.certificates import certificate_blockers, serves_declared_leaf
 from cluster.downgrade import end_unwanted_downgrade
 from cluster.etcd import LOCAL, settled_members
@@ -115,6 +115,9 @@ def unhealthy_refusal(declared: Declared) -> Refusal:
     if or_default(exited_on_unreadable_data, default=False):
         return unreadable_data(declared)
     fix = f"See 'journalctl -u etcd' on {declared.name}, fix it and run 'pulumi up' again"
+    if not or_default(lambda: healthy_other(declared), default=""):
+        # This member may only lack a quorum.
+        fix += f". {MEMBER_DOWN_ADVICE}"
     return Refusal("SELF_UNHEALTHY", "the member is not healthy; the rollout stopped here", fix)
 
 

@@ -1,7 +1,7 @@
 """The last phase, on one controller. It removes undeclared members one at a time, and prints the member list."""
 
 from backups.first_backup import make_first_backup
-from cluster.blockers import agreed_or_refuse, not_healthy, reachable, refuse_persistent_alarm
+from cluster.blockers import MEMBER_DOWN_ADVICE, agreed_or_refuse, not_healthy, reachable, refuse_persistent_alarm
 from cluster.downgrade import end_unwanted_downgrade
 from cluster.etcd import LOCAL, Member, ask_all, members, move_leader, running_version, status
 from cluster.join import remove_member
@@ -19,7 +19,7 @@ def membership(declared: Declared) -> None:
     if not_healthy(declared.endpoints):
         refuse_persistent_alarm(declared)
         if not all_become_healthy(declared):
-            fix = "bring them back, or have them rejoin by running 'pulumi up --replace' on their converge commands (docs/operate/replace-member.md)"
+            fix = f"bring them back, or have them rejoin by running 'pulumi up --replace' on their converge commands (docs/operate/replace-member.md). {MEMBER_DOWN_ADVICE}"
             raise Refusal("MEMBER_UNHEALTHY", f"not healthy: {unhealthy_as_seen_here(declared)}", fix)
     refuse_other_versions(declared)
     # `converge` could not cancel a failed downgrade if no member was running at the time.

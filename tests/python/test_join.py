@@ -213,7 +213,7 @@ class TestJoinIsRefused:
     def test_while_no_other_member_runs(self, node, cluster):
         cluster[1].stop()
         cluster[2].stop()
-        run = node.converge().refused("NO_QUORUM", "docs/operate/restore.md", "empty cluster").untouched()
+        run = node.converge().refused("NO_QUORUM", "etcd-on-gce status", "empty cluster").untouched()
         assert f"{client_url(1)} not healthy; {client_url(2)} not healthy" in run.stderr
 
     def test_for_the_only_member(self, lost):
@@ -221,7 +221,9 @@ class TestJoinIsRefused:
 
     def test_while_a_member_answers_but_has_no_quorum(self, node, cluster):
         cluster[2].stop()
-        node.converge().refused("NO_QUORUM", "docs/operate/restore.md").untouched()
+        run = node.converge().refused("NO_QUORUM", "etcd-on-gce status").untouched()
+        # The stopped member still has its data, so a restore would lose writes for no reason.
+        assert "restore" not in run.error
 
     def test_while_the_members_disagree_on_the_member_list(self, node, cluster):
         cluster[2].stale_members = [cluster[2].member]
