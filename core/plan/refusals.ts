@@ -1,7 +1,8 @@
 import { singleMemberNeeds } from "../etcd/defects";
+import { controllersOf } from "../etcd/topology";
 import { parseVersion } from "../etcd/version";
 import { type Settings, settingNamed } from "../settings";
-import { type DataDisks, dataLossProblem, replacedDisks } from "./dataDisks";
+import { type DataDisks, dataLossProblem, isReplaced, replacedDisks } from "./dataDisks";
 import {
   immutableSettingsProblem,
   leftoverProblem,
@@ -71,6 +72,7 @@ function runningClusterProblems(
     ...stepProblems(last, settings, isRestoring),
     // An existing single-member cluster is not refused, because it takes an `up` to repair or upgrade it.
     last.addresses.length > 1 ? singleMemberProblem(settings) : "",
+    isRestoring ? "" : soleDiskProblem(last, settings, { present, declared }),
   ];
   return [
     listed("a running cluster cannot make this change in one step:", steps.filter(Boolean)),
@@ -78,6 +80,27 @@ function runningClusterProblems(
       ? restoreOverDisksProblem(replacedDisks(present, declared))
       : dataLossProblem(present, declared, settings.acceptDataLoss, last.disks),
   ];
+}
+
+/**
+ * New members join after the disks have been replaced, and a member never copies the data from those that are leaving.
+ * So while a cluster grows from one member or shrinks to one, that member could not refill a new disk.
+ */
+function soleDiskProblem(
+  { addresses }: LastRun,
+  settings: Settings,
+  { present, declared }: { present: DataDisks; declared: DataDisks },
+): string {
+  const [was, now] = [addresses.length, settings.controllerCount];
+  if (was === now || Math.min(was, now) > 1) return "";
+  const name = controllersOf(settings)[0]?.name ?? "";
+  const [disk, next] = [present[name], declared[name]];
+  if (!disk || !next || !isReplaced(disk, next)) return "";
+  const step =
+    now > was
+      ? "add the members with the settings that match that disk"
+      : `replace the disks with controllerCount ${was}`;
+  return `controllerCount: got ${now}, but this run also replaces the data disk of ${name}, which would have no member to copy the data from; first ${step}`;
 }
 
 function singleMemberProblem({ controllerCount, etcdVersion }: Settings): string {

@@ -241,6 +241,30 @@ describe("in a stack without outputs, replacing the only member's data disk", ()
   });
 });
 
+describe("changing controllerCount while data disks are replaced", () => {
+  const refusals = (was: string, controllerCount: string) => {
+    const observed = runningCluster({ etcdVersion: "3.5.33", controllerCount: was });
+    const settings = settingsOf({ etcdVersion: "3.5.33", controllerCount, dataDiskType: "pd-balanced" });
+    return planOf(observed, settings).refusals.join();
+  };
+
+  test.each([
+    ["1", "3", "first add the members"],
+    ["3", "1", "first replace the disks with controllerCount 3"],
+  ])("is refused from %s to %s", (was, now, step) => {
+    expect(refusals(was, now)).toContain(
+      `controller-0, which would have no member to copy the data from; ${step}`,
+    );
+  });
+
+  test.each([
+    ["3", "5"],
+    ["5", "3"],
+  ])("only needs consent from %s to %s", (was, now) => {
+    expect(refusals(was, now)).toMatch(/^this change replaces data disks/);
+  });
+});
+
 test("an image that is gone blocks only a run that creates or changes a VM", () => {
   const observed = { ...runningCluster(), lookupProblems: ['image: got "x"; there is none'] };
   const refused = [expect.stringContaining("there is none")];
