@@ -1,6 +1,7 @@
 import type { ControllerClient } from "../../client/controller";
 import type { RestoreState, Verdict } from "../../client/requests";
 import { listed } from "../../core/plan/messages";
+import { toolCommand } from "../../core/toolCommand";
 import type { ClusterSteps, ControllerSteps, MemberState, PlannedController, RolloutPlan } from "./rollout";
 
 // The steps of components/rollout/rollout.ts: whom they ask, how long they wait, and when they fail the run. They reach Pulumi,
@@ -16,6 +17,10 @@ const UNKNOWN: MemberState = { state: "unknown", hasData: false, hasServed: fals
 
 const UNPREDICTED_ADVICE =
   "The settings do not call for a stop, but a flag, a transform or Pulumi's state may, and the program cannot see those.";
+/** The phases give the same advice: see remote/cluster/blockers.py. */
+const MEMBER_DOWN_ADVICE =
+  `For a member that is down, \`${toolCommand("status")}\` prints the fix. If this run removes that member or ` +
+  "replaces its data disk, first go back to the settings that keep it, and run `pulumi up --refresh`.";
 const UNFOUNDED_ADVICE =
   "If this cluster has never served clients, delete its VMs in Google Cloud, which keeps their data disks, and run `pulumi up --refresh`.";
 
@@ -91,6 +96,7 @@ class DrivenController implements ControllerSteps {
   readonly name: string;
   /** Whether its VM is running, as far as this run knows. */
   isRunning: boolean;
+  private applied: Promise<boolean> | undefined;
   private stopRenewing: (() => Promise<void>) | undefined;
 
   constructor(
@@ -107,12 +113,25 @@ class DrivenController implements ControllerSteps {
     return `pulumi-up/${this.name}/${this.cluster.driver.runId}`;
   }
 
-  async applyVm(): Promise<boolean> {
+  applyVm(): Promise<boolean> {
+    this.applied ??= this.apply();
+    return this.applied;
+  }
+
+  private async apply(): Promise<boolean> {
+    const { name, status, vm } = this.plan;
+    // If the state still has what is gone, the provider can end the run with a bare 404, so the advice comes first.
+    if (this.cluster.plan.hasDisks && (status === "missing" || status === "new")) {
+      const advice = "If Pulumi does not create it, run `pulumi up --refresh`";
+      this.driver.log("info", `${name}: its ${vm ? "data disk" : "VM"} has to be created. ${advice}`);
+    }
     const outcome = await this.driver.applyVm();
-    if (outcome === "not-running" && this.isRunning)
-      await this.fail(
-        `${this.name}: its VM is not running any more, so no further VM was touched. Run \`pulumi up\` again`,
-      );
+    if (outcome === "not-running") {
+      const advice = "run `pulumi up --refresh` to start it";
+      if (this.isRunning)
+        await this.fail(`${name}: its VM is not running any more, so no further VM was touched; ${advice}`);
+      this.driver.log("warn", `${name}: its VM is still stopped; ${advice}`);
+    }
     this.isRunning = outcome === "untouched" || outcome === "restarted";
     return outcome === "restarted";
   }
@@ -192,6 +211,7 @@ class DrivenController implements ControllerSteps {
     const advice = [
       this.plan.expectsStop ? "" : UNPREDICTED_ADVICE,
       "Fix this, and run `pulumi up` again: docs/operate/troubleshooting.md#codes",
+      MEMBER_DOWN_ADVICE,
       this.cluster.plan.isFounded ? "" : UNFOUNDED_ADVICE,
     ];
     const title = `${this.name} cannot be stopped safely now, so no further VM was touched:`;

@@ -31,7 +31,7 @@ export interface MemberState {
 
 /** What the rollout can do with one controller. A step that cannot continue fails the run and never returns. */
 export interface ControllerSteps {
-  /** Hands its addresses, data disk and VM to Pulumi. Returns whether the VM was stopped or replaced. */
+  /** Hands its addresses, data disk and VM to Pulumi, once. Returns whether the VM was stopped or replaced. */
   applyVm(): Promise<boolean>;
   /**
    * Waits until `install` and `bootstrap` have finished. They follow the VM by themselves. Returns whether they have
@@ -68,7 +68,7 @@ export async function rollOut(plan: RolloutPlan, cluster: ClusterSteps): Promise
     ...one,
     steps: cluster.controllers[index] as ControllerSteps,
   }));
-  const isRolling = plan.hasDisks && !plan.backupToRestore && (plan.isFounded || (await mayHaveServed(all)));
+  const isRolling = plan.hasDisks && !plan.backupToRestore && (plan.isFounded || (await looksFounded(all)));
   if (isRolling) await applyOneAtATime(all, plan);
   else if (plan.hasDisks && plan.backupToRestore) await applyForRestore(all, cluster);
   else await applyWhileNoneServes(all);
@@ -82,14 +82,25 @@ export async function rollOut(plan: RolloutPlan, cluster: ClusterSteps): Promise
 
 /**
  * False if a first `up` failed before any member served clients, so that there is no availability to protect. The
- * outputs cannot tell, because a stack may have lost them. A running VM that does not answer may be serving, and a
- * stopped one may have data.
+ * outputs cannot tell, because a stack may have lost them.
  */
-async function mayHaveServed(all: readonly RolloutTarget[]): Promise<boolean> {
-  return (await withMemberStates(all)).some(
-    ({ vm, member, losesData }) =>
-      member?.hasServed || member?.state === "unknown" || (vm?.isStopped && losesData),
-  );
+async function looksFounded(all: readonly RolloutTarget[]): Promise<boolean> {
+  if ((await withMemberStates(all)).some(mayHaveServed)) return true;
+  // Before a disk is deleted as a leftover, the controllers that keep theirs are started, so that they can be asked too.
+  const unasked = all.filter(startsFirst);
+  if (unasked.length === 0 || !all.some(({ losesData }) => losesData)) return false;
+  await applyTogether(unasked);
+  return (await afterBoot(unasked)).some(mayHaveServed);
+}
+
+/** A running VM that does not answer may be serving, and a stopped one may have data. */
+function mayHaveServed({ vm, member, losesData }: TargetWithState): boolean {
+  return member?.hasServed || member?.state === "unknown" || (losesData && vm?.isStopped === true);
+}
+
+/** Its VM does not run and its disk stays, so applying it cannot take anything away. */
+function startsFirst({ status, losesData }: RolloutTarget): boolean {
+  return status !== "running" && !losesData;
 }
 
 async function applyWhileNoneServes(all: readonly RolloutTarget[]): Promise<void> {
@@ -100,7 +111,7 @@ async function applyWhileNoneServes(all: readonly RolloutTarget[]): Promise<void
 
 async function applyOneAtATime(all: readonly RolloutTarget[], plan: RolloutPlan): Promise<void> {
   // VMs that do not run start together, because their members may need each other for a quorum.
-  const notRunning = all.filter(({ status, losesData }) => status !== "running" && !losesData);
+  const notRunning = all.filter(startsFirst);
   // Once Pulumi has stopped one VM unexpectedly, it may do the same to each of the others. And once a member has failed
   // to come back, no other may stop unchecked.
   let mustAsk = await applyTogether(notRunning);

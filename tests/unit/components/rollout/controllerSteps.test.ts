@@ -83,7 +83,9 @@ test.each(["not-running", "left-out"] as const)(
 
 test("a VM that was running and is not any more ends the run", async () => {
   const { steps } = firstController({ outcome: "not-running" });
-  await expect(steps.applyVm()).rejects.toThrow("controller-0: its VM is not running any more");
+  await expect(steps.applyVm()).rejects.toThrow(
+    /controller-0: its VM is not running any more.*pulumi up --refresh/,
+  );
 });
 
 test("only in a stack without outputs does a refusal name the way out of a first up that never worked", async () => {

@@ -20,6 +20,8 @@ interface World {
   /** The controllers whose VM Pulumi stops when it gets them, whatever the plan says. */
   readonly stops?: readonly number[];
   readonly states?: Readonly<Record<number, MemberState>>;
+  /** What a controller says once its VM has started, if that differs. */
+  readonly afterBoot?: Readonly<Record<number, MemberState>>;
   /** The controllers whose member does not come back. */
   readonly staysDown?: readonly number[];
   /** Whether `bootstrap` has run since the last successful `up`. */
@@ -54,7 +56,7 @@ async function stepsOf(observed: Observed, raw: Raw = {}, world: World = {}): Pr
       bootstrapped: () => step(`bootstrap-${index}`).then(() => world.bootstraps ?? false),
       converge: () => step(`converge-${index}`).then(() => void converged.add(index)),
       memberState: () => step(`state-${index}`).then(() => stateOf(index)),
-      settledState: () => step(`boot-${index}`).then(() => stateOf(index)),
+      settledState: () => step(`boot-${index}`).then(() => world.afterBoot?.[index] ?? stateOf(index)),
       requirePermissionToStop: () => step(`ask-${index}`),
       releaseLock: () => step(`unlock-${index}`),
       waitUntilServing: (required) =>
@@ -259,6 +261,20 @@ describe("disks without the outputs of a successful run", () => {
     expect(await stepsOf(oneStopped, { dataDiskType: "pd-balanced" }, world)).toBe(
       `${STATES} ${STATES} ask-0 END`,
     );
+  });
+
+  test.each([
+    ["the stop rule is asked if that member has served", STOPPED, /ask-\d END$/],
+    ["the run finishes if it has not", unused, /vm-1\+vm-2 .*converge-2$/],
+  ])("are not deleted before a VM that keeps its disk has started: %s", async (_, member, end) => {
+    const lost = withControllers(observed, {
+      "controller-0": { vm: undefined },
+      "controller-2": { vm: undefined },
+    });
+    const world = { states: { 0: unused, 1: unused, 2: unused }, afterBoot: { 0: member }, fails: "ask-2" };
+    const steps = await stepsOf(lost, { zones: "us-west1-a,us-west1-b" }, world);
+    expect(steps).toContain(`${STATES} vm-0 bootstrap-0 boot-0`);
+    expect(steps).toMatch(end);
   });
 
   test("converge only once the stopped VMs have booted, because those may hold the quorum", async () => {
