@@ -1,7 +1,7 @@
 """
 Checks that the tests notice a broken safety condition: `python3 scripts/break_safety_conditions.py [PATH...]`. It
 breaks one condition at a time in a temporary copy of the repository, and expects the named test file to fail. With
-paths, it breaks only the conditions in those files or folders. It needs neither root nor a lab.
+paths, it breaks only the conditions whose source or test is in those files or folders. It needs neither root nor a lab.
 """
 
 import re
@@ -22,17 +22,70 @@ class Break(NamedTuple):
     replacement: str
     # The test file that should notice.
     tests: str
+    # Runs only the Jest tests whose name contains this text.
+    test_name: str = ""
 
+
+SIMULATION = "tests/unit/simulation/promise.test.ts"
+ROLLOUT = "components/rollout/rollout.ts"
+STEPS = "components/rollout/controllerSteps.ts"
+STOP_RULE = "remote/cluster/stop_rule.py"
+VM_CHANGE = "a fault and a kill at any moment of a machine type, with 3"
+RESTART = "a fault and a kill at any moment of a setting that restarts etcd, with 3"
+TWO_FAULTS = "two faults before a machine type, with 3"
+
+# The part of the simulation that `npm test` runs has to catch these by itself.
+SIMULATED_BREAKS = [
+    Break(file, condition, replacement, SIMULATION, test_name)
+    for file, condition, replacement, test_name in [
+        # Ignoring a "no" from the stop rule.
+        (STEPS, 'if (verdict.answer !== "yes")', "if (false)", VM_CHANGE),
+        ("remote/cluster/stopping.py", "refuse_on(declared, verdict.reasons)", "pass", RESTART),
+        # Not taking the lock.
+        (STOP_RULE, "holder = cluster.lock(stop.holder)", "holder = stop.holder", VM_CHANGE),
+        # Releasing it early.
+        (
+            ROLLOUT,
+            "requirePermissionToStop();",
+            "requirePermissionToStop().then(() => steps.releaseLock());",
+            VM_CHANGE,
+        ),
+        ("remote/cluster/stopping.py", "yield", "yield cluster.unlock(stop.holder)", RESTART),
+        # Counting no answer as healthy: from a controller, and from a member.
+        (STEPS, 'return { answer: "no", reasons,', 'return { answer: "yes", reasons,', TWO_FAULTS),
+        ("remote/cluster/blockers.py", "if not healthy]", "if not healthy and accepts_tcp(endpoint)]", VM_CHANGE),
+        # Not waiting for the member. The stop rule still refuses the next stop, so it is the recovery that fails.
+        (ROLLOUT, "await recover([...earlier, controller], controller);", "", VM_CHANGE),
+        # Putting a healthy member before one that is down. The same goes for this one.
+        (ROLLOUT, "serving: 5", "serving: -1", VM_CHANGE),
+        # Deleting a disk without the majority check: in the plan, and in the stop rule.
+        (
+            "core/plan/controllerPlan.ts",
+            "holders.length > last.addresses.length / 2",
+            "true",
+            "--replace of one data disk, with 3",
+        ),
+        (STEPS, "deletesData: this.plan.losesData", "deletesData: false", "a data disk type, with 3"),
+        # Not asking for consent.
+        ("core/plan/dataDisks.ts", "acceptDataLoss === consent", "true", "a data disk type, with 1"),
+        # Not naming the command that a plain `up` needs, or the way out of a run that cannot finish.
+        (STEPS, 'status === "missing" || status === "new"', "false", VM_CHANGE),
+        (STEPS, "first go back to the settings that keep it, and ", "", "a data disk type, with 3"),
+    ]
+]
 
 BREAKS = [
-    Break("remote/cluster/stop_rule.py", "elif member in unhealthy:", "elif False:", "tests/python/test_converge.py"),
+    *SIMULATED_BREAKS,
+    # A restart that does not wait for its member cannot break the promise, because the stop rule refuses the next one.
     Break(
-        "remote/cluster/stop_rule.py",
-        'if not f"{holder}/".startswith(f"{stop.holder}/"):',
-        "if False:",
-        "tests/python/test_rollout.py",
+        "remote/phases/converge.py",
+        "wait_for_self(declared)\n    return watched",
+        "pass\n    return watched",
+        "tests/python/test_converge.py",
     ),
-    Break("remote/cluster/stop_rule.py", "and len(serving) > len(voters) // 2", "", "tests/python/test_stop_rule.py"),
+    Break(STOP_RULE, "elif member in unhealthy:", "elif False:", "tests/python/test_converge.py"),
+    Break(STOP_RULE, 'if not f"{holder}/".startswith(f"{stop.holder}/"):', "if False:", "tests/python/test_rollout.py"),
+    Break(STOP_RULE, "and len(serving) > len(voters) // 2", "", "tests/python/test_stop_rule.py"),
     Break("remote/phases/bootstrap.py", "if MEMBER_WAS_HERE.exists():", "if False:", "tests/python/test_bootstrap.py"),
     Break("remote/cluster/join.py", "entries_behind(declared) < MAX_LAG", "True", "tests/python/test_join.py"),
     Break("remote/phases/membership.py", "member.id == leader))", "False))", "tests/python/test_membership.py"),
@@ -50,24 +103,11 @@ BREAKS = [
         "elif False:",
         "tests/python/test_install.py",
     ),
+    Break(STEPS, 'if (verdict.answer !== "yes")', "if (false)", "tests/unit/components/rollout/rollingChange.test.ts"),
     Break(
-        "components/rollout/controllerSteps.ts",
-        'if (verdict.answer !== "yes")',
-        "if (false)",
-        "tests/unit/components/rollout/rollingChange.test.ts",
+        STEPS, 'return outcome === "restarted";', "return false;", "tests/unit/components/rollout/rollingChange.test.ts"
     ),
-    Break(
-        "components/rollout/controllerSteps.ts",
-        'return outcome === "restarted";',
-        "return false;",
-        "tests/unit/components/rollout/rollingChange.test.ts",
-    ),
-    Break(
-        "components/rollout/rollout.ts",
-        '!== "running" && !losesData',
-        '!== "running"',
-        "tests/unit/components/rollout/rollout.test.ts",
-    ),
+    Break(ROLLOUT, '!== "running" && !losesData', '!== "running"', "tests/unit/components/rollout/rollout.test.ts"),
     Break(
         "core/plan/controllerPlan.ts",
         "losesData || drift.length > 0",
@@ -105,7 +145,7 @@ BREAKS = [
         "tests/unit/core/plan/controllerPlan.test.ts",
     ),
     *(
-        Break("components/rollout/rollout.ts", condition, replacement, "tests/unit/components/rollout/rollout.test.ts")
+        Break(ROLLOUT, condition, replacement, "tests/unit/components/rollout/rollout.test.ts")
         for condition, replacement in [
             ("isRolling && haveRun.includes(true)", "false"),
             ("splice(0)))) mustAsk = true;", "splice(0))));"),
@@ -127,7 +167,7 @@ def copy_repository(copy: Path) -> None:
     (copy / "node_modules").symlink_to(REPOSITORY / "node_modules")
 
 
-def first_failure(copy: Path, tests: str) -> str:
+def first_failure(copy: Path, tests: str, test_name: str = "") -> str:
     """Returns the name of the first test that fails, or an empty string."""
     if tests.endswith(".py"):
         # Python could otherwise reuse the bytecode of a file that has been rewritten within the same second.
@@ -135,11 +175,18 @@ def first_failure(copy: Path, tests: str) -> str:
         pattern = r"^FAILED (\S+)"
     else:
         command = ["npx", "--no", "--", "jest", "--runInBand", "--verbose", "--no-colors", "--runTestsByPath", tests]
+        command.append(f"--testNamePattern={re.escape(test_name)}")
         pattern = r"^ +✕ (.*?)(?: \(\d+ m?s\))?$"
     ran = subprocess.run(command, cwd=copy, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     failed = re.search(pattern, ran.stdout, re.M)
     if ran.returncode != 0 and not failed:
         sys.exit(f"{tests} did not run:\n{ran.stdout}")
+    if tests == SIMULATION and failed:
+        # A crash of the simulation would fail the test too, without having found anything.
+        violation = re.search(r", with \d members?: (.*)", ran.stdout)
+        if not violation:
+            sys.exit(f"{tests} failed without a counterexample:\n{ran.stdout}")
+        return f"{failed[1]}: {violation[1]}"
     return failed[1] if failed else ""
 
 
@@ -149,13 +196,13 @@ def failure_with(copy: Path, one: Break) -> str:
     if text.count(one.condition) != 1:
         sys.exit(f"{one.file} does not contain this exactly once: {one.condition}")
     source.write_text(text.replace(one.condition, one.replacement))
-    failure = first_failure(copy, one.tests)
+    failure = first_failure(copy, one.tests, one.test_name)
     source.write_text(text)
     return failure
 
 
 def main(paths: list[str]) -> int:
-    breaks = [one for one in BREAKS if one.file.startswith(tuple(paths) or "")]
+    breaks = [one for one in BREAKS if any(path.startswith(tuple(paths) or "") for path in (one.file, one.tests))]
     if not breaks:
         sys.exit(f"no condition is listed for {', '.join(paths)}")
     unnoticed = 0

@@ -186,6 +186,8 @@ SIMULATED = {
     "cluster.stop_lock": {"take": take_lock, "release": release_lock},
     "cluster.stop_rule": {"may_stop": ask_stop_rule},
     "cluster.join": {"archive_data": lambda: phase.act("archive")},
+    # A refusal logs its reasons, each with its advice.
+    "host.log": {"log_output": lambda text: print(text, end="")},
     "host.client_port": {"closed_client_port": nullcontext},
 }
 
@@ -207,7 +209,7 @@ LEFT_OUT = {
     "host.config": "require_declared",
     "host.disk": "require_data_disk",
     "host.files": "clear sync take_lock",
-    "host.log": "log log_output",
+    "host.log": "log",
     "host.systemd": "reset_failed_etcd show_journal",
     "phases.bootstrap": "refuse_new_minor stage_certificates",
 }
@@ -250,7 +252,7 @@ def next_action(name, document, views):
     except NextAction:
         return phase.next_action
     except (Refusal, Unknown) as error:
-        return {"kind": "exit", "error": str(main.refusal_for(error))}
+        return {"kind": "exit", "error": f"{stdout.getvalue()}{main.refusal_for(error)}"}
     output = stdout.getvalue()
     return {"kind": "exit", "answer": json.loads(output) if output.startswith("{") else {}}
 

@@ -1,26 +1,35 @@
 import { resolveSettings, type Settings, type SettingsArgs } from "../../core/settings";
 import { cached } from "./decisions";
-import { fingerprintOf } from "./engine";
 import { NO_DISK, NO_VM } from "./google";
-import { type Command, type Controller, configOf, INDEXES, type World } from "./world";
+import { type Command, type Controller, configOf, fingerprintOf, INDEXES, type World } from "./world";
 
 /** What someone sets out to do to a healthy cluster. */
-export interface Change {
+interface Change {
   readonly name: string;
   readonly settings?: SettingsArgs;
   readonly flags?: Omit<Command, "settings">;
   /** How many members are added, or removed if it is negative. */
   readonly growth?: number;
-  /** It has many states, or differs little from another change, so `npm test` searches less of it. */
-  readonly isCostly?: true;
+  /** It is only of interest for a cluster of this size. */
+  readonly onlySize?: number;
   /** What has happened to the cluster before. */
   readonly prepare?: (world: World) => void;
 }
 
 const QUOTA = { quotaBackendBytes: 4 * 2 ** 30 };
 const MACHINE_TYPE = { machineType: "e2-standard-4" };
+const DISK_TYPE = { dataDiskType: "pd-balanced" } as const;
 
-export const CHANGES: readonly Change[] = [
+function loseOutputs(world: World): void {
+  world.recorded = undefined;
+}
+
+/** If the VM is stopped a second time, only `--refresh` starts it. */
+function afterStartingVm({ controllers }: World): void {
+  (controllers.at(-1) as Controller).desiresRunningInState = true;
+}
+
+const CHANGES: readonly Change[] = [
   { name: "no change" },
   { name: "a setting that restarts etcd", settings: QUOTA },
   { name: "a machine type", settings: MACHINE_TYPE },
@@ -28,10 +37,9 @@ export const CHANGES: readonly Change[] = [
   {
     name: "an image",
     settings: { image: "projects/debian-cloud/global/images/family/debian-13" },
-    isCostly: true,
   },
-  { name: "a data disk type", settings: { dataDiskType: "pd-balanced" } },
-  { name: "two more members", growth: 2, isCostly: true },
+  { name: "a data disk type", settings: DISK_TYPE },
+  { name: "two more members", growth: 2 },
   { name: "two members fewer", growth: -2 },
   { name: "a transform that stops the VMs", flags: { transform: MACHINE_TYPE.machineType } },
   { name: "--replace of all VMs", flags: { replace: { vm: INDEXES } } },
@@ -39,18 +47,31 @@ export const CHANGES: readonly Change[] = [
   { name: "--replace of one data disk", flags: { replace: { disk: [0] } } },
   {
     name: "reverting a machine type that was set by hand",
-    isCostly: true,
     prepare({ controllers }) {
       for (const controller of controllers) controller.machineType = "e2-highmem-8";
     },
   },
   {
     name: "a machine type, in a stack without outputs",
-    isCostly: true,
     settings: MACHINE_TYPE,
-    prepare(world) {
-      world.recorded = undefined;
-    },
+    prepare: loseOutputs,
+  },
+  {
+    name: "a data disk type, in a stack without outputs",
+    settings: DISK_TYPE,
+    prepare: loseOutputs,
+  },
+  { name: "a data disk type and two more members", onlySize: 1, settings: DISK_TYPE, growth: 2 },
+  { name: "a data disk type and two members fewer", settings: DISK_TYPE, growth: -2 },
+  {
+    name: "a setting that restarts etcd, after a run that started a VM",
+    settings: QUOTA,
+    prepare: afterStartingVm,
+  },
+  {
+    name: "--replace of one VM, after a run that started a VM",
+    flags: { replace: { vm: [0] } },
+    prepare: afterStartingVm,
   },
 ];
 
@@ -62,10 +83,14 @@ export interface Scenario {
   readonly revert: Command;
 }
 
-/** Returns undefined if a cluster of this size cannot make the change. */
-export function scenarioOf(change: Change, size: number): Scenario | undefined {
+/** Leaves out the changes that a cluster of this size cannot make. */
+export function scenariosOf(size: number): Scenario[] {
+  return CHANGES.flatMap((change) => scenarioOf(change, size) ?? []);
+}
+
+function scenarioOf(change: Change, size: number): Scenario | undefined {
   const newSize = size + (change.growth ?? 0);
-  if (newSize < 1 || newSize > INDEXES.length) return undefined;
+  if (newSize < 1 || newSize > INDEXES.length || size !== (change.onlySize ?? size)) return undefined;
   const original = settingsOf({ controllerCount: size });
   const settings = settingsOf({ ...change.settings, controllerCount: newSize });
   const start = healthyCluster(original, Math.max(size, newSize));
@@ -76,10 +101,15 @@ export function scenarioOf(change: Change, size: number): Scenario | undefined {
 
 const knownSettings = new Map<string, Settings>();
 
-/** The same arguments give the same object, because the simulation compares settings by identity. */
+/** Equal settings are the same object, because the simulation compares them by identity. */
 function settingsOf(args: SettingsArgs): Settings {
-  const resolve = () => resolveSettings({ etcdVersion: "3.5.33", ...args }).settings;
-  return cached(knownSettings, JSON.stringify(args), resolve);
+  const { settings } = resolveSettings({ etcdVersion: "3.5.33", ...args });
+  return settingsWith(settings, {});
+}
+
+export function settingsWith(settings: Settings, changes: Partial<Settings>): Settings {
+  const changed = { ...settings, ...changes };
+  return cached(knownSettings, JSON.stringify(changed), () => changed);
 }
 
 function healthyCluster(settings: Settings, maxSize: number): World {
@@ -110,6 +140,10 @@ function absentController(index: number): Controller {
     role: "none",
     isSshBlocked: false,
     crashesWith: "nothing",
+    machineTypeInState: "",
+    imageInState: "",
+    diskTypeInState: "",
+    desiresRunningInState: false,
     isBootstrapDue: false,
     isConvergeDue: false,
     convergedFingerprint: "",
@@ -140,6 +174,9 @@ function healthyController(index: number, settings: Settings): Controller {
     configInPlace: config,
     startedConfig: config,
     role: "voter",
+    machineTypeInState: machineType,
+    imageInState: image,
+    diskTypeInState: dataDiskType,
     installedConfig: config,
     convergedFingerprint: fingerprint,
     isRecordedVm: true,

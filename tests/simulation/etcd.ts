@@ -6,6 +6,11 @@ export function voters(world: World): Controller[] {
   return world.controllers.filter(({ role }) => role === "voter");
 }
 
+export function isMajority(world: World, counts: (member: Controller) => boolean): boolean {
+  const all = voters(world);
+  return all.filter(counts).length > all.length / 2;
+}
+
 function takesPart({ etcd }: Controller): boolean {
   return etcd === "starting" || etcd === "ready";
 }

@@ -1,10 +1,11 @@
 import type { Scenario } from "./changes";
 import { continueDefrag } from "./defrag";
 import { faultsFor } from "./faults";
+import { isStateOutdated } from "./pulumiState";
 import { Recovery } from "./recovery";
 import { finishBackgroundWork, hasBackgroundWork } from "./time";
 import { continueUp, endUp, startUp } from "./up";
-import type { Command, World } from "./world";
+import { type Command, losesDisk, type RunOptions, type World } from "./world";
 
 /** One thing that can happen next. */
 export interface Event {
@@ -15,27 +16,40 @@ export interface Event {
   happen(world: World): Promise<void> | void;
 }
 
+const RUN_OPTIONS: readonly RunOptions[] = [false, true].flatMap((consents) =>
+  [false, true].map((refreshes) => ({ refreshes, consents })),
+);
+
+/** False if the run would be the same without one of these options. */
+function matter({ refreshes, consents }: RunOptions, world: World, command: Command): boolean {
+  const replacesDisk = world.controllers.some((each) => losesDisk(each, command));
+  return (!refreshes || isStateOutdated(world)) && (!consents || replacesDisk);
+}
+
 /** Everything that can happen in a scenario: what its tools do, what its operator does, and what goes wrong. */
 export function eventsOf({ start, change, revert }: Scenario): Event[] {
   const isIdle = ({ up }: World) => !up;
   const isOver = (world: World) => isIdle(world) && (world.runsLeft === 0 || world.outcome === "succeeded");
   const isUnfinished = ({ outcome }: World) => outcome === "failed" || outcome === "killed";
-  const run = (name: string, command: Command, isWanted: (world: World) => boolean): Event => ({
-    name,
-    kind: "progress",
-    isPossible: (world) => isIdle(world) && world.runsLeft > 0 && isWanted(world),
-    happen(world) {
-      world.runsLeft--;
-      world.earlyFaultsLeft = 0;
-      return startUp(world, command);
-    },
-  });
-  const recovery = (name: string, way: Recovery): Event => ({
-    name,
-    kind: "recovery",
-    isPossible: (world) => isIdle(world) && world.outcome !== "none",
-    happen: (world) => way.check(world),
-  });
+  const runs = (name: string, command: Command, isWanted: (world: World) => boolean) =>
+    RUN_OPTIONS.map(
+      (options): Event => ({
+        name,
+        kind: "progress",
+        isPossible: (world) =>
+          isIdle(world) && world.runsLeft > 0 && isWanted(world) && matter(options, world, command),
+        happen(world) {
+          world.runsLeft--;
+          world.earlyFaultsLeft = 0;
+          return startUp(world, command, options);
+        },
+      }),
+    );
+  const hasRun = (world: World) => isIdle(world) && world.outcome !== "none";
+  const recoveries = (name: string, way: Recovery): Event[] => [
+    { name, kind: "recovery", isPossible: hasRun, happen: (world) => way.check(world) },
+    { name, kind: "recovery", isPossible: hasRun, happen: (world) => way.checkPlainUp(world) },
+  ];
   const faults = faultsFor(start.controllers.length).map(
     (fault): Event => ({
       name: fault.name,
@@ -59,8 +73,8 @@ export function eventsOf({ start, change, revert }: Scenario): Event[] {
       happen: continueDefrag,
     },
     { name: "", kind: "progress", isPossible: hasBackgroundWork, happen: finishBackgroundWork },
-    run("pulumi up", change, ({ outcome }) => outcome !== "succeeded"),
-    ...(canRevert ? [run("pulumi up, with the change reverted", revert, isUnfinished)] : []),
+    ...runs("the operator makes the change", change, ({ outcome }) => outcome !== "succeeded"),
+    ...(canRevert ? runs("the operator reverts the change", revert, isUnfinished) : []),
     {
       name: "Pulumi is killed",
       kind: "kill",
@@ -71,9 +85,9 @@ export function eventsOf({ start, change, revert }: Scenario): Event[] {
       },
     },
     ...faults,
-    recovery("every cause is removed", new Recovery(change, false)),
+    ...recoveries("every cause is removed", new Recovery(change, false)),
     ...(canRevert
-      ? [recovery("the change is reverted, and every other cause is removed", new Recovery(revert, true))]
+      ? recoveries("the change is reverted, and every other cause is removed", new Recovery(revert, true))
       : []),
   ];
 }

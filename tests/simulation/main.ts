@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { CHANGES, scenarioOf } from "./changes";
+import { scenariosOf } from "./changes";
 import { stopPython } from "./phases";
 import { sample, searchAll } from "./search";
 
@@ -8,7 +8,7 @@ import { sample, searchAll } from "./search";
 const { values: options } = parseArgs({
   options: {
     change: { type: "string", default: "" },
-    members: { type: "string", default: "3" },
+    members: { type: "string", default: "1,3" },
     "early-faults": { type: "string", default: "0" },
     faults: { type: "string", default: "2" },
     kills: { type: "string", default: "1" },
@@ -26,9 +26,8 @@ async function main(): Promise<void> {
     runs: Number(options.runs),
   };
   let total = 0;
-  for (const change of CHANGES.filter(({ name }) => name.includes(options.change))) {
-    const scenario = scenarioOf(change, Number(options.members));
-    if (!scenario) continue;
+  const scenarios = options.members.split(",").flatMap((size) => scenariosOf(Number(size)));
+  for (const scenario of scenarios.filter(({ name }) => name.includes(options.change))) {
     const { states, failures } = await (options.sample
       ? sample(scenario, bounds, Number(options.sample), Number(options.seed))
       : searchAll(scenario, bounds));

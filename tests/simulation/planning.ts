@@ -26,15 +26,17 @@ function visiblePart(controller: Controller) {
 
 const programs = new Map<string, Promise<Program>>();
 
-/** Plans a run. If the plan asks for consent to replace data disks, the operator gives it. */
-export function planRun(world: World, settings: Settings): Promise<Program> {
+/** Plans a run. An operator who consents copies `acceptDataLoss` from the refusal, so there is no consent without one. */
+export async function planRun(world: World, settings: Settings, consents: boolean): Promise<Program> {
   const visible = world.controllers.flatMap((controller) => Object.values(visiblePart(controller)));
-  return cached(programs, [settings, world.recorded, ...visible].map(codeOf).join(), () => {
-    const observed = observe(world, settings);
-    const [, acceptDataLoss = ""] =
-      /acceptDataLoss (\w{16})/.exec(planOf(observed, settings).refusals.join()) ?? [];
-    return programFor(planOf(observed, { ...settings, acceptDataLoss }));
-  });
+  const key = [settings, world.recorded, ...visible].map(codeOf).join();
+  const planWith = (acceptDataLoss: string) =>
+    cached(programs, `${key} ${acceptDataLoss}`, () =>
+      programFor(planOf(observe(world, settings), { ...settings, acceptDataLoss }), acceptDataLoss !== ""),
+    );
+  const program = await planWith("");
+  const asked = /acceptDataLoss (\w{16})/.exec(program.plan.refusals.join())?.[1];
+  return consents && asked ? planWith(asked) : program;
 }
 
 function observe(world: World, settings: Settings): Observed {

@@ -19,6 +19,7 @@ export type Call =
   | { readonly kind: "applyVm" | "bootstrapped" | "converge" | "pause"; readonly index: number }
   | { readonly kind: "ask"; readonly index: number; readonly request: Request; readonly input: object }
   | { readonly kind: "renew"; readonly isOn: boolean }
+  | { readonly kind: "log"; readonly message: string }
   | { readonly kind: "fail"; readonly message: string }
   | { readonly kind: "finish" };
 
@@ -30,6 +31,8 @@ export const NO_ANSWER = "no answer";
 
 export interface Program {
   readonly plan: Plan;
+  /** `acceptDataLoss` is set. */
+  readonly hasConsent: boolean;
   readonly start: ProgramDecision;
 }
 
@@ -37,14 +40,14 @@ const FACTS = { reply: (reply: unknown) => (typeof reply === "object" ? JSON.str
 
 const starts = new Map<string, Promise<ProgramDecision>>();
 
-export async function programFor(plan: Plan): Promise<Program> {
+export async function programFor(plan: Plan, hasConsent: boolean): Promise<Program> {
   const part = rolloutPart(plan);
   const replay = async (views: readonly View[]) => ({
     action: await callsAfter(part, views),
     read: ["reply"],
   });
   const start = await cached(starts, JSON.stringify(part), () => Decision.first({ facts: FACTS, replay }));
-  return { plan, start };
+  return { plan, hasConsent, start };
 }
 
 /** Many plans are the same to the rollout, and can share its decisions. */
@@ -114,7 +117,7 @@ function driverOf(plan: RolloutPlan, send: (call: Call) => Promise<never>): Driv
       await send({ kind: "pause", index });
       now += PAUSE_MS;
     },
-    log: () => undefined,
+    log: (_level, message) => void send({ kind: "log", message }),
   });
   return {
     runId: RUN_ID,

@@ -1,5 +1,13 @@
 import { isServing, voters } from "./etcd";
-import type { Controller, Run, Tool, World } from "./world";
+import {
+  type Command,
+  type Controller,
+  fingerprintOf,
+  losesDisk,
+  type Run,
+  type Tool,
+  type World,
+} from "./world";
 
 // The first half of the promise, and its exceptions: docs/operate/how-up-works.md#never-two-members-down.
 
@@ -7,7 +15,7 @@ import type { Controller, Run, Tool, World } from "./world";
 export class Violation extends Error {}
 
 /** The documented limits that the simulation can reach. There are no other exceptions. */
-const LIMITS = {
+export const LIMITS = {
   /**
    * "If the program cannot predict a change, the first VM stops without a health check." The documented way around it
    * has to work: a member whose VM is stopped goes first, and no member that the run has seen serving stops before
@@ -18,20 +26,23 @@ const LIMITS = {
     !run.hasStoppedVm &&
     (controller.hasReportedDown || !down.some(({ wasSeenDown }) => wasSeenDown)),
 
-  /** "Without SSH, the program cannot see that a running VM has lost its data." */
+  /** "`--replace` of a data disk can delete the last copy", if the plan could not see that the others are lost. */
   hiddenDataLoss: (run: Run, controller: Controller, others: readonly Controller[]) =>
     isUnpredicted(run, controller) && others.every(({ isLossHidden }) => isLossHidden),
+
+  /** "In a stack without outputs, data disks whose VMs are gone count as leftovers", unless a member can say otherwise. */
+  leftoverDisks: ({ recorded, controllers }: World, command: Command) =>
+    !recorded &&
+    controllers.every((each) => !each.hasServed || (each.vm === "none" && losesDisk(each, command))),
 };
 
-/** Whether the VM and the disk are as the settings declare, so that only a flag or a transform can change them. */
-function isUnpredicted(
-  { command }: Run,
-  { machineType, recordedMachineType, image, diskType }: Controller,
-): boolean {
-  const { settings } = command;
+/** Whether the VM and the disk already have the settings, so that only a flag, a transform or the state changes them. */
+function isUnpredicted({ command: { settings } }: Run, controller: Controller): boolean {
+  const { index, fingerprint, machineType, recordedMachineType, diskType } = controller;
+  if (diskType !== settings.dataDiskType) return false;
+  if (controller.vm === "none") return true;
   const isKnownType = machineType === settings.machineType || machineType === recordedMachineType;
-  const isFlagged = command.transform !== undefined || command.replace !== undefined;
-  return isFlagged && isKnownType && image === settings.image && diskType === settings.dataDiskType;
+  return isKnownType && fingerprint === fingerprintOf(settings, index);
 }
 
 /** Notes that a member has gone down in a way that a tool which has already asked the stop rule cannot know. */
@@ -82,7 +93,8 @@ export function checkVmStop(world: World, run: Run, controller: Controller): voi
 export function checkDiskDeletion(world: World, run: Run, controller: Controller): void {
   const others = voters(world).filter((other) => other !== controller);
   if (controller.data !== "current" || others.some(({ data }) => data === "current")) return;
-  if (others.length === 0 && controller.diskType !== run.command.settings.dataDiskType) return;
+  if (others.length === 0 && run.program.hasConsent && run.command.settings.controllerCount === 1) return;
+  if (LIMITS.leftoverDisks(world, run.command)) return;
   const haveFailedSince = others.every((other) => hasFailedSinceAsking(run, controller, other));
   if (others.length > 0 && (haveFailedSince || LIMITS.hiddenDataLoss(run, controller, others))) return;
   throw new Violation(`the last copy of the data is deleted, on controller-${controller.index}`);

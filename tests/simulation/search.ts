@@ -72,7 +72,10 @@ class Checker {
     } catch (error) {
       if (!(error instanceof Violation)) throw error;
     }
-    return [`${this.scenario.name}: ${violation.message}`, ...trace].join("\n  ");
+    return [
+      `${this.scenario.name}: ${violation.message}`,
+      ...trace.map((entry) => entry.replaceAll("\n", "\n      ")),
+    ].join("\n  ");
   }
 }
 

@@ -38,8 +38,9 @@ class Hash {
   }
 
   /** Adds the fields that are booleans, small integers or strings. */
-  addFields(fields: object): void {
-    for (const value of Object.values(fields)) {
+  addFields<Fields extends object>(fields: Fields): void {
+    for (const name in fields) {
+      const value = fields[name];
       if (typeof value === "boolean") this.add(value ? 1 : 0);
       else if (typeof value === "number") this.add(value);
       else if (typeof value === "string") this.add(codeOf(value));

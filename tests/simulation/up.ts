@@ -1,41 +1,79 @@
 import {
-  bringVmUp,
   installAndBootstrap,
   isBootstrapPending,
   isConvergeDue,
   recordConverge,
   recordSuccess,
   StepFailed,
-  takeVmDown,
 } from "./engine";
 import { finishBoot, isVmRunning } from "./google";
 import { acceptsSsh, runAtOnce, stepPhase } from "./machine";
 import { type PhaseName, startOfPhase } from "./phases";
 import { idOf, planRun } from "./planning";
 import { type Call, EARLIER_RUN_ID, NO_ANSWER, RUN_ID } from "./program";
+import { refresh } from "./pulumiState";
 import { forgetAnswer } from "./safety";
 import { isBusy, passTime } from "./time";
-import { type Command, type Controller, controllerAt, declaredBy, type Run, type World } from "./world";
+import { bringVmUp, takeVmDown } from "./vms";
+import {
+  type Command,
+  type Controller,
+  controllerAt,
+  declaredBy,
+  type Run,
+  type RunOptions,
+  type World,
+} from "./world";
 
 // One `pulumi up`: passes the program's calls to the engine and the controllers, and their replies back.
 
-export async function startUp(world: World, command: Command): Promise<void> {
+/** Runs a command to its end, with nothing else happening meanwhile, and returns its messages. */
+export async function runUp(world: World, command: Command, options: RunOptions): Promise<string> {
+  const output: string[] = [];
+  await startUp(world, command, options, output);
+  while (world.up) await continueUp(world);
+  return output.join("\n");
+}
+
+export async function startUp(
+  world: World,
+  command: Command,
+  options: RunOptions,
+  output?: string[],
+): Promise<void> {
   const { settings, replace } = command;
-  const program = await planRun(world, settings);
+  if (options.refreshes) world.controllers.forEach(refresh);
+  const program = await planRun(world, settings, options.consents);
+  world.trace?.push(`  ${commandLine(command, options)}${program.hasConsent ? ", with acceptDataLoss" : ""}`);
+  output?.push(...program.plan.warnings, ...program.plan.changes);
   const tool = { phase: undefined, askedAbout: -1, failedSince: 0 };
-  world.up = { ...tool, command, program, at: program.start, isRenewingLock: false, hasStoppedVm: false };
+  world.up = {
+    ...tool,
+    command,
+    program,
+    at: program.start,
+    isRenewingLock: false,
+    hasStoppedVm: false,
+    output,
+  };
   world.outcome = "none";
   if (program.plan.refusals.length > 0) return endUp(world, "failed", program.plan.refusals.join());
   if (settings.controllerCount !== world.recorded?.controllerCount) world.isMembershipDue = true;
   for (const controller of declaredBy(world, settings)) {
-    controller.wasSeenDown = !isVmRunning(controller);
+    controller.wasSeenDown = !isVmRunning(controller) && !controller.desiresRunningInState;
     if (!controller.diskType) controller.isLossHidden = false;
     if (replace?.converge?.includes(controller.index)) controller.isConvergeDue = true;
   }
 }
 
+function commandLine({ replace }: Command, { refreshes }: RunOptions): string {
+  const replaced = (replace?.converge ?? []).map((index) => ` --replace member-${index}-converge`);
+  return `pulumi up${refreshes ? " --refresh" : ""}${replaced.join("")}`;
+}
+
 export function endUp(world: World, outcome: World["outcome"], message = ""): void {
   world.trace?.push(`  the run has ${outcome === "killed" ? "died" : outcome}${message && `: ${message}`}`);
+  world.up?.output?.push(message);
   world.up = undefined;
   world.outcome = outcome;
   if (world.lockOwner === "up") world.lockOwner = "nobody";
@@ -91,6 +129,11 @@ async function stepProgram(world: World, run: Run): Promise<void> {
   if (call.kind === "fail") return endUp(world, "failed", call.message);
   if (call.kind === "finish")
     return world.isMembershipDue ? startCommand(world, run, "membership", 0) : finish(world, run);
+  if (call.kind === "log") {
+    world.trace?.push(`  ${call.message}`);
+    run.output?.push(call.message);
+    return reply(run);
+  }
   if (call.kind === "renew") {
     run.isRenewingLock = call.isOn;
     return reply(run);

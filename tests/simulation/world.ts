@@ -1,4 +1,7 @@
+import { controllersOf } from "../../core/etcd/topology";
+import { vmFingerprint } from "../../core/plan/vmShape";
 import type { Settings } from "../../core/settings";
+import { cached } from "./decisions";
 import type { PhaseDecision, PhaseName } from "./phases";
 import type { Program, ProgramDecision } from "./program";
 
@@ -36,6 +39,13 @@ export interface Controller {
   isSshBlocked: boolean;
   crashesWith: "nothing" | "the new settings" | "any settings";
 
+  // Pulumi's state: the VM and the data disk as it last saw them. The strings are empty if it has no such resource.
+  machineTypeInState: string;
+  imageInState: string;
+  diskTypeInState: string;
+  /** `desiredStatus` is RUNNING, because the last run has started the VM. Setting it again starts nothing. */
+  desiresRunningInState: boolean;
+
   // Pulumi's state: the inputs with which each Command last succeeded, or whether they have changed since.
   installedConfig: number;
   isBootstrapDue: boolean;
@@ -52,7 +62,7 @@ export interface Controller {
   turn: "waiting" | "changing" | "untouched" | "restarted";
 
   // What only the properties know.
-  /** The plan of this run saw that its VM was not running, and the run has not seen its member serve since. */
+  /** This run has found its VM not running, is able to start it, and has not seen its member serve since. */
   wasSeenDown: boolean;
   /** It has told this run that its member does not serve, and nothing else since. */
   hasReportedDown: boolean;
@@ -60,13 +70,21 @@ export interface Controller {
   isLossHidden: boolean;
 }
 
-/** A `pulumi up --refresh`, with its settings and flags. */
+/** What a `pulumi up` is to apply. */
 export interface Command {
   readonly settings: Settings;
   /** A transform sets this machine type on every VM. */
   readonly transform?: string;
   /** `--replace`, by the controllers' indexes. */
   readonly replace?: Partial<Readonly<Record<"vm" | "disk" | "converge", readonly number[]>>>;
+}
+
+/** How the operator runs a command. */
+export interface RunOptions {
+  /** With `--refresh`. */
+  readonly refreshes: boolean;
+  /** If the plan asks for `acceptDataLoss`, the operator sets it. */
+  readonly consents: boolean;
 }
 
 /** Anything that stops members. */
@@ -86,6 +104,8 @@ export interface Run extends Tool {
   at: ProgramDecision;
   isRenewingLock: boolean;
   hasStoppedVm: boolean;
+  /** Collects its messages, if someone is going to read them. */
+  readonly output: string[] | undefined;
 }
 
 /** The `defrag` command, which goes through the controllers in order. */
@@ -135,6 +155,24 @@ export function copyOf(world: World): World {
 /** Stands for all the settings that restart etcd. */
 export function configOf({ quotaBackendBytes }: Settings): number {
   return (quotaBackendBytes / 2 ** 30) | 0;
+}
+
+export function machineTypeOf({ settings, transform }: Command): string {
+  return transform ?? settings.machineType;
+}
+
+/** Whether the settings replace its data disk. */
+export function losesDisk({ diskType }: Controller, { settings }: Command): boolean {
+  return diskType !== "" && diskType !== settings.dataDiskType;
+}
+
+const fingerprints = new Map<Settings, string[]>();
+
+export function fingerprintOf(settings: Settings, index: number): string {
+  const all = cached(fingerprints, settings, () =>
+    controllersOf(settings).map((c) => vmFingerprint(settings, c)),
+  );
+  return all[index] as string;
 }
 
 export function controllerAt(world: World, index: number): Controller {
