@@ -1,4 +1,10 @@
-import { Command, InvalidArgumentError, Option, type OptionValues } from "@commander-js/extra-typings";
+import {
+  Command,
+  type CommandUnknownOpts,
+  InvalidArgumentError,
+  Option,
+  type OptionValues,
+} from "@commander-js/extra-typings";
 import { TOOL, toolCommand } from "../core/toolCommand";
 import { err } from "./terminal";
 
@@ -7,6 +13,8 @@ export interface ToolCommand {
   readonly name: string;
   readonly summary: string;
   readonly failureCode: number;
+  /** Its description, arguments and options. */
+  commandLine(): CommandUnknownOpts;
   /** Parses the arguments, runs the command and returns its exit code. */
   run(args: readonly string[]): Promise<number>;
 }
@@ -35,11 +43,12 @@ export function defineCommand<Args extends unknown[], Options extends OptionValu
   definition: Definition<Args, Options>,
 ): ToolCommand & { parse(args: readonly string[]): [options: Options, args: Args] } {
   const { name, summary, description, failureCode = 2, allowsEmptyStack = false, flags, run } = definition;
+  const commandLine = () => flags(commonLine(name, description, allowsEmptyStack));
   const parse = (args: readonly string[]): [Options, Args] => {
-    const line = flags(commonLine(name, description, allowsEmptyStack)).parse(args, { from: "user" });
+    const line = commandLine().parse(args, { from: "user" });
     return [line.opts(), line.processedArgs];
   };
-  return { name, summary, failureCode, parse, run: async (args) => run(...parse(args)) };
+  return { name, summary, failureCode, commandLine, parse, run: async (args) => run(...parse(args)) };
 }
 
 /** `--format text|json`, for a command that reports. */

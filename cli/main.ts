@@ -60,7 +60,7 @@ export async function main(args: readonly string[]): Promise<number> {
 }
 
 /** Lists the commands, and suggests one for a misspelled name. */
-function overview(): Command {
+export function overview(): Command {
   const program = new Command(TOOL)
     .usage("COMMAND [options]")
     .description("Operates an etcd cluster that Pulumi runs on Google Compute Engine.")

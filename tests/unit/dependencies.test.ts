@@ -4,6 +4,7 @@ import { FILES, read } from "./repository";
 /** Packages that no one imports, and what they are for. */
 const UNIMPORTED = {
   "@biomejs/biome": "npm run check:style",
+  "@microsoft/api-extractor": "tests/api/packageReport.ts",
   "@swc/jest": "jest.config.js",
   "@types/jest": "types of tests",
   "@types/node": "types of Node.js",

@@ -65,6 +65,10 @@ test.each<[string, EtcdClusterArgs]>([
     "OS Login",
     { osLoginServiceAccount: "etcd-ssh@my-project.iam.gserviceaccount.com", exportSshAccess: true },
   ],
+  [
+    "a backup to restore",
+    { backupBucket: "backups", restoreFrom: "gs://backups/20260101T000000Z-controller-0-3.5.33.db" },
+  ],
   ["public addresses", { sshReach: "external", sshSourceRanges: ["198.51.100.7/32"] }],
   ["an existing subnet", { sshReach: "internal", subnetwork: SUBNET }],
 ])("a cluster with %s needs nothing from outside, even if the test's mocks know no call", async (_, args) => {

@@ -1,0 +1,8 @@
+import { packageReport } from "./packageReport";
+import { toolReport } from "./toolReport";
+
+/** The checked-in reports of the public API, by their paths from the repository's root. */
+export const REPORTS: Readonly<Record<string, () => string>> = {
+  "tests/api/package.api.md": packageReport,
+  "tests/api/tool.api.md": toolReport,
+};

@@ -1,0 +1,8 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { ROOT } from "../unit/repository";
+import { REPORTS } from "./reports";
+
+// `npm run api`
+
+for (const [file, render] of Object.entries(REPORTS)) writeFileSync(join(ROOT, file), render());

@@ -1,0 +1,9 @@
+import { REPORTS } from "../api/reports";
+import { read } from "./repository";
+
+test.each(Object.entries(REPORTS))(
+  "%s is up to date; if the change breaks no user's program or script, accept it with `npm run api`",
+  (file, render) => {
+    expect(render()).toBe(read(file));
+  },
+);
