@@ -15,9 +15,9 @@ import type { Settings } from "../core/settings";
 import { type EtcdClusterArgs, type SettingInputs, splitArgs } from "./clusterArgs";
 import { type ArgsWithLastRun, settingsIn } from "./compatibility";
 import { requireNodeVersion } from "./engine/nodeVersion";
+import { requireUsableMocks } from "./engine/plainMocks";
 import { requirePulumiPackages } from "./engine/pulumiVersions";
 import { dependenciesExist, readableSubnet, warnAboutOptions } from "./engine/resourceOptions";
-import { requireStackName } from "./engine/stackName";
 import { waitingFor } from "./engine/turn";
 import { noteRenewals } from "./outputs/renewalNotice";
 import {
@@ -89,7 +89,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
     requireNodeVersion();
     requirePulumiPackages();
     const { settings, warnings, inputs, late, resolved, sources } = splitArgs(settingsIn(args));
-    requireStackName();
+    requireUsableMocks(settings);
     declareCluster(name, settings.namePrefix);
     let resolvePlan: (plan: Promise<Plan>) => void = () => undefined;
     const plan = new Promise<Plan>((resolve) => {

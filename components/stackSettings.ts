@@ -36,9 +36,9 @@ interface Entry {
  * @throws RunError before anything is registered. It lists the secrets that would be exposed or, if there are none,
  *   every invalid setting.
  */
-export function stackSettings({ ownKeys = [] }: StackSettingsOptions = {}): SettingsArgs {
+export function stackSettings(options: StackSettingsOptions = {}): SettingsArgs {
   const config = runtime.allConfig();
-  const ownNames = ownKeys.map(nameOf);
+  const ownNames = (options.ownKeys ?? []).map(nameOf);
   const keys = Object.keys(config).filter((key) => !ownNames.includes(nameOf(key)));
   const stray = strayKeys(keys, getProject());
   // Validate misplaced settings too, as if they already had the right keys.

@@ -1,16 +1,16 @@
 import * as pulumi from "@pulumi/pulumi";
-import { isMocked, mockRun, USE_TEST_HELPER } from "./mockRun";
+import { currentMocks, mockRun, USE_TEST_HELPER } from "./mockRun";
 
 /** The exit code that tells Pulumi that the program has already reported its error, so the engine adds no message. */
 const ERROR_ALREADY_REPORTED = 32;
 
 /**
- * Fails the run with a message and no stack trace. Under mocks, it fails the test instead.
+ * Fails the run with a message and no stack trace. Under mocks, the process is a test runner, and must not exit.
  *
  * @returns a promise that never resolves, so that nothing that waits for it gets registered.
  */
 export function endRun(message: string): Promise<never> {
-  if (isMocked()) failTest(message);
+  if (currentMocks()) failTest(message);
   else exitProgram(message);
   return new Promise(() => {});
 }
@@ -26,8 +26,8 @@ function exitProgram(message: string): void {
 function failTest(message: string): void {
   const run = mockRun();
   if (run) run.fail(new Error(message));
-  // Nothing waits for the result of a run under plain mocks, but test runners report an unhandled rejection.
-  else void pulumi.log.error(message).then(() => Promise.reject(new Error(`${message}\n${USE_TEST_HELPER}`)));
+  // Plain mocks offer no way to reach the test, and an unhandled rejection crashes Jest if the test has already ended.
+  else void pulumi.log.error(message).then(() => pulumi.log.error(USE_TEST_HELPER));
 }
 
 /**

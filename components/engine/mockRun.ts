@@ -20,13 +20,9 @@ export const USE_TEST_HELPER =
   'To unit-test a program that has an EtcdCluster, pass your mocks to runWithMocks() from "etcd-on-gce" instead of ' +
   "calling pulumi.runtime.setMocks(): docs/operate/library.md#unit-test-your-program";
 
-function currentMocks(): { readonly [MOCK_RUN]?: MockRun } | undefined {
-  return (pulumi.runtime.getMonitor() as { mocks?: object } | undefined)?.mocks;
-}
-
-/** Whether Pulumi's mocks have taken the engine's place, with `runWithMocks` or without. */
-export function isMocked(): boolean {
-  return currentMocks() !== undefined;
+/** The mocks that have taken the engine's place, with `runWithMocks` or without. */
+export function currentMocks(): (pulumi.runtime.Mocks & { readonly [MOCK_RUN]?: MockRun }) | undefined {
+  return (pulumi.runtime.getMonitor() as { mocks?: pulumi.runtime.Mocks } | undefined)?.mocks;
 }
 
 /** The current run, if `runWithMocks` has started it. */

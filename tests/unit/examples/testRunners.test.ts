@@ -21,8 +21,6 @@ for (const organization of [undefined, "acme"])
   test("plain mocks, organization " + organization, async () => {
     await pulumi.runtime.setMocks(mocks, "project", "stack", false, organization);
     new EtcdCluster("etcd", { etcdVersion: "3.5.33", controllerCount: 1 });
-    do await new Promise(setImmediate);
-    while (!pulumi.log.hasErrors());
   });
 test("the runner survives", () => {});
 `;
