@@ -102,9 +102,7 @@ export class ControllerVm extends pulumi.ComponentResource {
     });
     this.instanceId = this.instance.instanceId.apply(async (id) => {
       const { status } = await args.plan;
-      // A preview does not start a stopped VM, so there is nothing to check yet.
-      if (id && (status === "missing" || (status === "stopped" && !pulumi.runtime.isDryRun())))
-        await this.checkRecovered();
+      if (id && status === "missing") await this.checkRecovered();
       // Every phase and the next VM wait for this ID.
       if (id) await waitForOsLogin(this, args, id);
       return id;
@@ -182,7 +180,7 @@ export class ControllerVm extends pulumi.ComponentResource {
   }
 
   /**
-   * Checks that a controller that was stopped or missing at the start of the run is back. It may not be: Pulumi
+   * Checks that a controller that was missing at the start of the run is back. It may not be: Pulumi
    * compares against its state, which can be stale, and `--target` can skip the VM.
    */
   private async checkRecovered(): Promise<void> {
@@ -191,8 +189,6 @@ export class ControllerVm extends pulumi.ComponentResource {
     const fix = "but Pulumi's state does not reflect that; run `pulumi up --refresh` to recreate it";
     if (!vm || !disk)
       await endRun(`${STOPPED_TITLE}\n${name}: its ${vm ? "data disk" : "VM"} is gone, ${fix}`);
-    else if (vm.isStopped)
-      void pulumi.log.warn(`${name}: its VM is still stopped; run \`pulumi up --refresh\` to start it`);
   }
 
   private createAddress(): Address {
