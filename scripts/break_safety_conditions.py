@@ -58,14 +58,14 @@ SIMULATED_BREAKS = [
         (ROLLOUT, "await recover([...earlier, controller], controller);", "", VM_CHANGE),
         # Putting a healthy member before one that is down. The same goes for this one.
         (ROLLOUT, "serving: 5", "serving: -1", VM_CHANGE),
-        # Deleting a disk without the majority check: in the plan, and in the stop rule.
+        # Deleting a disk without the majority check: the plan's, and the stop rule's.
         (
             "core/plan/controllerPlan.ts",
             "holders.length > last.addresses.length / 2",
             "true",
             "--replace of one data disk, with 3",
         ),
-        (STEPS, "deletesData: this.plan.losesData", "deletesData: false", "a data disk type, with 3"),
+        (ROLLOUT, '!== "running" && !losesData', '!== "running"', "a data disk type, with 3"),
         # Not asking for consent.
         ("core/plan/dataDisks.ts", "acceptDataLoss === consent", "true", "a data disk type, with 1"),
         # Not naming the command that a plain `up` needs, or the way out of a run that cannot finish.
@@ -76,6 +76,14 @@ SIMULATED_BREAKS = [
 
 BREAKS = [
     *SIMULATED_BREAKS,
+    # A second check hides this from the simulation: the other controllers are asked first, and they only agree while
+    # they have a quorum.
+    Break(
+        STEPS,
+        "deletesData: this.plan.losesData",
+        "deletesData: false",
+        "tests/unit/components/rollout/controllerSteps.test.ts",
+    ),
     # A restart that does not wait for its member cannot break the promise, because the stop rule refuses the next one.
     Break(
         "remote/phases/converge.py",
@@ -153,7 +161,7 @@ BREAKS = [
         ]
     ),
     Break("cli/restore/source.ts", "if (hasQuorum)", "if (false)", "tests/unit/cli/restore/source.test.ts"),
-    Break("cli/restore/run.ts", "await confirm(", "void (", "tests/unit/cli/restore/run.test.ts"),
+    Break("cli/restore/run.ts", 'await confirm("Restore?", options);', "", "tests/unit/cli/restore/run.test.ts"),
 ]
 
 

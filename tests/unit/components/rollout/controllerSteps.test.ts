@@ -6,23 +6,31 @@ import {
 import type { ControllerSteps } from "../../../../components/rollout/rollout";
 import type { Observed } from "../../../../core/plan/observed";
 import { planOf } from "../../../../core/plan/plan";
-import { runningCluster, settingsOf, withVm } from "../../core/plan/cases";
+import { type Raw, runningCluster, settingsOf, withVm } from "../../core/plan/cases";
 
 // What the simulation takes for granted, or cannot see: the renewal of the lock, `--target`, and the messages.
 
 interface Options {
   readonly observed?: Observed;
+  readonly settings?: Raw;
   readonly silent?: readonly number[];
   readonly outcome?: VmOutcome;
 }
 
 /** The steps of controller-0, with a log of the requests and of the background task. */
-function firstController({ observed = runningCluster(), silent = [], outcome = "untouched" }: Options) {
+function firstController({
+  observed = runningCluster(),
+  settings = {},
+  silent = [],
+  outcome = "untouched",
+}: Options) {
   const log: string[] = [];
+  const inputs: unknown[] = [];
   const background: (() => Promise<void>)[] = [];
   const controller = (index: number): ControllerDriver => ({
     client: {
-      async ask(request, ..._rest) {
+      async ask(request, ...[input]) {
+        inputs.push(input);
         log.push(`${request} ${index}`);
         if (silent.includes(index)) throw new Error("timed out");
         return { answer: "yes", reasons: [], warning: "" } as never;
@@ -35,7 +43,7 @@ function firstController({ observed = runningCluster(), silent = [], outcome = "
     pause: async () => undefined,
     log: () => undefined,
   });
-  const cluster = new DrivenCluster(planOf(observed, settingsOf()), {
+  const cluster = new DrivenCluster(planOf(observed, settingsOf(settings)), {
     controllers: [0, 1, 2].map(controller),
     runId: "1",
     bootLimitMs: 0,
@@ -46,7 +54,7 @@ function firstController({ observed = runningCluster(), silent = [], outcome = "
     },
     fail: (message) => Promise.reject(new Error(message)),
   });
-  return { steps: cluster.controllers[0] as ControllerSteps, log, background };
+  return { steps: cluster.controllers[0] as ControllerSteps, log, inputs, background };
 }
 
 test.each([
@@ -62,6 +70,16 @@ test.each([
     expect(log).toEqual(["may-stop 0", ...renewals, "stop repeating", "unlock 0"]);
   },
 );
+
+test("before a data disk is replaced, the others are asked first, and each is told that data is deleted", async () => {
+  const { steps, log, inputs } = firstController({
+    settings: { dataDiskType: "pd-balanced" },
+    silent: [1, 2],
+  });
+  await steps.requirePermissionToStop();
+  expect(log).toEqual(["may-stop 1", "may-stop 2", "may-stop 0"]);
+  expect(inputs).toMatchObject(log.map(() => ({ deletesData: true })));
+});
 
 test("the lock is released through another controller if its own does not answer", async () => {
   const { steps, log } = firstController({ silent: [0] });
