@@ -33,7 +33,7 @@ export class Recovery {
     await this.once(this.recovered, world, () => followManual(world, this.goal));
   }
 
-  /** The operator first tries a plain `up`.  */
+  /** The operator first tries a plain `up`. */
   async checkPlainUp(world: World): Promise<void> {
     const { goal } = this;
     await this.removeCauses(world);
@@ -41,6 +41,7 @@ export class Recovery {
     if (!isStateOutdated(world) && !world.controllers.some(needsConverge)) return;
     await this.once(this.triedPlainUp, world, async () => {
       await tryPlainUp(world, goal);
+      if (!keepsItsData(world, goal)) throw new Violation("a plain up leaves no majority with the data");
       await this.check(world);
     });
   }
@@ -97,11 +98,8 @@ async function followManual(world: World, goal: Command, untried = DETOURS): Pro
     const way = ways.find(({ detour }) => detour.advice.test(output));
     if (!way) throw new Violation(`the run does not name the way out when ${ways[0].detour.name}`);
     const step = { ...goal, settings: settingsWith(goal.settings, way.changes) };
-    await followManual(
-      world,
-      step,
-      untried.filter((other) => other !== way.detour),
-    );
+    const remaining = untried.filter((other) => other !== way.detour);
+    await followManual(world, step, remaining);
     await repair(world, goal);
   }
   if (world.outcome !== "succeeded") throw new Violation("the documented command fails");
