@@ -6,6 +6,9 @@ log has gone backwards. A majority of them would elect a leader, and serve old r
 So the data is only kept as a source for `restore`, or archived when the member rejoins.
 """
 
+from datetime import datetime
+
+from cluster.exit_reasons import exited_on_unreadable_data
 from cluster.join import healthy_other
 from errors import Refusal, or_default
 from host.files import has_wal, put_file, sync
@@ -23,13 +26,24 @@ def mark_if_rolled_back(copied: str) -> None:
     """Marks the data that a copied disk came with, but not the data that it gets later from a restore or a join."""
     if not copied or (EXAMINED_COPY.exists() and EXAMINED_COPY.read_text() == copied):
         return
-    # If the disk was attached to an existing VM, its member may be serving already, and must not be stopped unchecked.
-    if has_wal() and etcd_state() != "active":
+    if has_wal() and not is_in_use(copied):
         # mkdir does not follow a link, which etcd could have put in its own directory.
         ROLLED_BACK.mkdir(exist_ok=True)
         sync(ROLLED_BACK.parent)
     put_file(EXAMINED_COPY, copied)
     sync(DISK_MOUNT)
+
+
+def is_in_use(copied: str) -> bool:
+    """
+    True if etcd already works on this copy, because someone attached it by hand or an earlier release set it up. Its
+    data is then the member's current data, even while etcd is stopped.
+    """
+    if etcd_state() == "active":
+        return True
+    created = datetime.fromisoformat(copied.replace("Z", "+00:00")).timestamp()
+    was_written = any(file.stat().st_mtime > created for file in DATA_DIR.glob("member/wal/*.wal"))
+    return was_written and not exited_on_unreadable_data()
 
 
 def is_rolled_back() -> bool:

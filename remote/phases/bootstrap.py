@@ -48,7 +48,7 @@ def bootstrap(declared: Bootstrap) -> None:
     # A `restore` command that was killed during its checks has left a copy of the backup here.
     clear(WORK)
     if is_rolled_back():
-        # On a VM that was kept, etcd may be waiting for a quorum. A new VM needs the configuration for `restore`.
+        # On a VM that was kept, etcd may be in a crash loop. A new VM needs the configuration for `restore`.
         stop_etcd(timeout_s=60)
         apply_declared(declared)
         log("the data disk is a copy, so etcd is not started on it")

@@ -1,13 +1,15 @@
 """A data disk that another VM has written, or that was recreated from a snapshot."""
 
 import json
+import os
+from datetime import datetime
 
 import pytest
 from fake_controller import DATABASE, DISK
 from phases import install as install_phase
 from test_install import install
 
-MONDAY, FRIDAY = "2026-01-05T00:00:00Z", "2026-01-09T00:00:00Z"
+SUNDAY, MONDAY, FRIDAY = (f"2026-01-0{day}T00:00:00.000-08:00" for day in (4, 5, 9))
 DEVICE = "/dev/disk/by-id/google-etcd-data"
 
 
@@ -16,6 +18,13 @@ def attached_disk(node, monkeypatch):
     monkeypatch.setattr(install_phase, "install_sent_files", lambda: None)
     node.write(DEVICE, "")
     node.blkid = (0, "ext4")
+    set_last_write(node, SUNDAY)
+
+
+def set_last_write(node, time):
+    seconds = datetime.fromisoformat(time).timestamp()
+    for file in node.path(f"{DISK}/data/member/wal").iterdir():
+        os.utime(file, (seconds, seconds))
 
 
 def set_up_new_vm(node, copied):
@@ -27,11 +36,29 @@ def set_up_new_vm(node, copied):
 def test_a_member_rejoins_once_for_each_copy_of_its_disk(node):
     for copied, rejoins in [("", False), (MONDAY, True), (MONDAY, False), (FRIDAY, True)]:
         old_id = node.etcd.member_id
+        set_last_write(node, SUNDAY)
         set_up_new_vm(node, copied)
         assert node.etcd.serves != rejoins
         node.converge().ok()
         assert node.etcd.serves
         assert (node.etcd.member_id != old_id) == rejoins
+
+
+def test_a_copy_that_has_been_in_use_under_an_earlier_release_keeps_its_member(node):
+    set_last_write(node, FRIDAY)
+    set_up_new_vm(node, MONDAY)
+    assert node.etcd.serves
+
+
+def test_a_member_that_panics_on_a_copy_that_was_attached_by_hand_rejoins(node):
+    old_id = node.etcd.member_id
+    set_last_write(node, FRIDAY)
+    node.etcd.stop("failed")
+    node.etcd.journal.append("panic: tocommit(90) is out of range [lastIndex(12)]")
+    install(node, copied=MONDAY).ok()
+    node.bootstrap(mode="update").ok()
+    node.converge().ok()
+    assert node.etcd.serves and node.etcd.member_id != old_id
 
 
 def test_without_a_quorum_the_copy_is_kept_for_a_restore(node, cluster):

@@ -86,7 +86,9 @@ test("a boot disk is reported before it is full, and a backup names it when it i
     shell("controller-1", `fallocate -l $(($(df --output=avail -B1 / | tail -n 1) - ${spareBytes})) ${file}`);
   await fill("/var/tmp/fill-most", 500_000_000);
   const fix = await expectReported("boot-disk-full", "controller-1");
-  expect(await shell("controller-1", /sudo (du [^`]*)/.exec(fix)?.[1] ?? "false")).toContain("/var");
+  // A host's root is an overlay, whose files `du -x` takes for those of another file system.
+  const flags = /sudo du -x (.*) \/`/.exec(fix)?.[1];
+  expect(await shell("controller-1", `du ${flags} /var/tmp`)).toContain("fill-most");
   await fill("/var/tmp/fill-rest", 1_000_000);
   await shell("controller-1", "head -c 50M /dev/zero >/var/tmp/fill-last || true");
   expect((await lab.run("tool", "backup", "--on", "controller-1")).output).toContain("BOOT_DISK_FULL");
@@ -115,7 +117,9 @@ test("a cluster whose disks were all recreated from snapshots stays stopped unti
   expect(await lab.upRefused({}, "--refresh")).toContain("DATA_ROLLED_BACK");
   await shell("controller-0", "systemctl start etcd || true");
   for (const host of HOSTS) expect(await shell(host, "systemctl show etcd -p MainPID --value")).toBe("0");
-  expect((await verify()).unchecked.firewall).toContain("pulumi preview");
+  const { findings, unchecked } = await verify();
+  expect(findings).toContainEqual(expect.objectContaining({ id: "data-rolled-back" }));
+  expect(unchecked.firewall).toContain("pulumi preview");
 
   await lab.must("tool", "restore", "controller-2", "--yes");
   expect(await backups.valueOf("key")).toBe("before the snapshot of controller-2");
