@@ -99,6 +99,6 @@ def test_the_boot_disk_is_not_mistaken_for_a_data_disk_that_is_not_mounted(node)
 def test_data_from_a_disk_snapshot_is_reported_and_still_counts_as_data(node):
     node.etcd.stop()
     assert node.status()["isRolledBack"] is False
-    mark_if_rolled_back("2030-01-01T00:00:00Z")
+    mark_if_rolled_back("2999-01-01T00:00:00Z")
     report = node.status()
     assert (report["isRolledBack"], report["hasData"]) == (True, True)
