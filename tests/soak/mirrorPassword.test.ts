@@ -51,6 +51,14 @@ test("any other secret setting is refused before it reaches the state", async ()
   await secret("nosuch", PASSWORD);
   const output = await lab.upRefused();
   expect(output).toContain("labels is a secret in the stack's settings, and would be readable in");
-  expect(output).toContain("nosuch is a secret");
+  // It may be the program's own secret, which the user must not be told to expose.
+  expect(output).not.toContain("nosuch is a secret");
+  expect(output + lab.stateFiles()).not.toContain(PASSWORD);
+});
+
+test("a secret that is not a setting is refused, with the way to declare it", async () => {
+  await lab.unset("labels");
+  const output = await lab.upRefused();
+  expect(output).toContain('stackSettings({ ownKeys: ["nosuch"] })');
   expect(output + lab.stateFiles()).not.toContain(PASSWORD);
 });
