@@ -14,8 +14,8 @@ export function requireUsableMocks(settings: Settings): void {
   const mocks = currentMocks();
   if (!mocks || mockRun()) return;
   const [first] = controllersOf(settings) as [Controller];
-  if (!hasOrganization() || echoesLookup(mocks, first))
-    throw new Error(`These mocks cannot answer the cluster's lookups. ${USE_TEST_HELPER}`);
+  if (!hasOrganization() || areGeneric(mocks, first))
+    throw new Error(`These mocks lack answers that the cluster needs. ${USE_TEST_HELPER}`);
 }
 
 /** The cluster reads its last outputs under the stack's full name. */
@@ -27,15 +27,31 @@ function hasOrganization(): boolean {
   }
 }
 
-/** Whether the mocks answer the lookup of a data disk with its arguments, instead of a disk or an error. */
-function echoesLookup(mocks: pulumi.runtime.Mocks, { name, zone }: Controller): boolean {
-  const inputs = { name: dataDiskName(name), zone };
+/** Whether the mocks give an unusable answer for a data disk or a key. */
+function areGeneric(mocks: pulumi.runtime.Mocks, { name, zone }: Controller): boolean {
   try {
-    const answer = mocks.call({ token: "gcp:compute/getDisk:getDisk", inputs });
-    // An asynchronous "not found" must not become an unhandled rejection.
-    Promise.resolve(answer).catch(() => undefined);
-    return JSON.stringify(answer) === JSON.stringify(inputs);
+    const inputs = { name: dataDiskName(name), zone };
+    const disk = unlessPending(mocks.call({ token: "gcp:compute/getDisk:getDisk", inputs })) ?? {};
+    if (Object.keys(disk).length > 0) return !("diskEncryptionKeys" in disk);
+    // An empty answer counts as "not found". Ask for a key only now, because mocks may record their resources.
+    const key = unlessPending(
+      mocks.newResource({
+        type: "tls:index/privateKey:PrivateKey",
+        name: `${name}-host-key`,
+        inputs: { algorithm: "ED25519" },
+        custom: true,
+      }),
+    );
+    return key !== undefined && !key.state.publicKeyOpenssh;
   } catch {
+    // This is how the provider says "not found".
     return false;
   }
+}
+
+/** A constructor cannot wait for an asynchronous answer, which must not become an unhandled rejection either. */
+function unlessPending<T>(answer: T | Promise<T>): T | undefined {
+  if (!(answer instanceof Promise)) return answer;
+  answer.catch(() => undefined);
+  return undefined;
 }
