@@ -56,12 +56,13 @@ export function restoreFindings(evidence: Evidence): Finding[] {
   const { restore, target } = evidence;
   if (restore.stage === "none") return [];
   const { onContinue, onAbort, isPastStop } = STAGES[restore.stage];
-  const abort = toolCommand("restore --abort", target);
-  const orAbort = onAbort === "undo" ? `. To keep the old data instead, run \`${abort}\`` : "";
-  const [action, command] =
-    onContinue === "refuse"
-      ? ["abort it, which leaves the serving members alone", abort]
-      : [`continue it${orAbort}`, toolCommand("restore --continue", target)];
+  const choices = [
+    onContinue !== "refuse" && { verb: "continue", command: toolCommand("restore --continue", target) },
+    onAbort !== "refuse" && { verb: "abort", command: toolCommand("restore --abort", target) },
+  ].filter((choice) => choice !== false);
+  const action = choices.map(({ verb, command }) => `${verb} it with \`${command}\``).join(", or ");
+  // A stack file can be out of date, so it takes a data disk's record to make a restore the next command.
+  const command = restore.marker || restore.stage === "started" ? choices[0]?.command : undefined;
   const beganMs = restore.marker?.beganMs;
   return [
     {

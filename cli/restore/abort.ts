@@ -4,8 +4,7 @@ import { confirm, out, progress, withProgress } from "../terminal";
 import { type Claim, claimControllers, endRestore } from "./claim";
 import type { RestoreContext } from "./context";
 import { ReadAccess } from "./readAccess";
-import { describeProgress, isSettingPending, STAGES } from "./stage";
-import { isPartOfRestore } from "./stateRecords";
+import { describeProgress, hasBegunUp, isSettingPending, STAGES } from "./stage";
 import { longStep, onEach, requireUnlocked } from "./steps";
 
 const POLL_S = 3;
@@ -45,13 +44,12 @@ export async function abortRestore(context: RestoreContext): Promise<void> {
     progress(
       `warning: ${namesOf(silent)} did not answer. If a data disk still exists there, abort again when its VM is back.`,
     );
-  const hasRunUp = facts.resources.some(({ name }) => isPartOfRestore(name, address, "limits", "began"));
-  const next = hasRunUp
+  const next = hasBegunUp(address, facts)
     ? `The restore had begun its \`pulumi up\`. Revert any other setting that you changed for it, then run: ${pulumiCommand("up --refresh", options)}`
     : `Check the cluster: ${toolCommand("status", options)}`;
   // A stack file can be out of date, and the members may have another backup's data by now.
   const result =
-    restore.stage === "requested"
+    restore.stage === "requested" || claim.members.length === 0
       ? `Reset ${options.configKey}. No data was changed.`
       : `Aborted the restore of ${address}`;
   out(`\n${result}\n\n${next}\n`);

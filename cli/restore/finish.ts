@@ -48,7 +48,8 @@ export async function reportRestored(address: string, context: RestoreContext): 
   const text = `${address} has already been restored, so no data was changed. To restore it once more, add --again.`;
   if (serving(context.members).length === 0)
     throw new Error(`no member is healthy: see \`${toolCommand("status", context.options)}\`.\n${text}`);
-  // A restore onto new controllers leaves no marker, so it may have been interrupted just before these last steps.
+  // A restore onto new controllers leaves no marker, so it may have been killed before it revoked its access. That cannot
+  // be told from a grant of the user's own, so this only points it out.
   if (context.restore.stage === "none") await new ReadAccess(address, context).release();
   await requireUsable(address, reached(context.members), context);
   out(`${text}\n`);

@@ -51,8 +51,10 @@ async function checkAndRecord(
   const { address, survivor } = source;
   const earlier = context.restore;
   const { configKey, bucketProject = "", ignoreSurvivors = false } = context.options;
-  // A restore that is continued keeps its time, so that the data that the controllers have built stays valid.
-  const beganMs = (earlier.backup === address && earlier.marker?.beganMs) || context.now.getTime();
+  // A restore that is continued keeps its time, so that the data that the controllers have built stays valid. One that
+  // replaces another has to be the newer of the two, even if this machine's clock is behind.
+  const earlierMs = earlier.marker?.beganMs ?? 0;
+  const beganMs = (earlier.backup === address && earlierMs) || Math.max(context.now.getTime(), earlierMs + 1);
   const request = {
     run,
     backup: address,

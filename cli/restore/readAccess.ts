@@ -15,6 +15,8 @@ export class ReadAccess {
   private readonly granted = new Set<string>();
   /** Whether the access comes from the unfinished restore that this run continues, aborts or replaces. */
   private readonly isInherited: boolean;
+  /** Why the policy could not be read. The marker then says that the access is the user's, so none may be granted. */
+  private policyError: unknown;
 
   constructor(
     address: string,
@@ -28,7 +30,6 @@ export class ReadAccess {
   /** Whether the restore may revoke the access when it ends. Ask before anything is granted, and record the answer. */
   async isOwnedByRestore(): Promise<boolean> {
     if (!this.context.options.grant) return false;
-    // An operator who may not read the bucket's policy cannot grant anything either.
     return this.isInherited || (await this.currentReaders())?.length === 0;
   }
 
@@ -36,6 +37,7 @@ export class ReadAccess {
   async grant(): Promise<boolean> {
     const { options, stack, storage } = this.context;
     if (!options.grant) return false;
+    if (this.policyError) throw this.policyError;
     const readers = await storage.readersOf(this.bucket);
     // On a new stack, the service account exists only after the first `pulumi up`.
     const accounts = stack.facts().accounts.filter((account) => !readers.includes(account));
@@ -84,8 +86,12 @@ export class ReadAccess {
   /** The controllers' accounts that the bucket's policy lets read, or undefined if the policy cannot be read. */
   private async currentReaders(): Promise<string[] | undefined> {
     const { facts, storage } = this.context;
-    const readers = await storage.readersOf(this.bucket).catch(() => undefined);
-    return readers?.filter((account) => facts.accounts.includes(account));
+    try {
+      return (await storage.readersOf(this.bucket)).filter((account) => facts.accounts.includes(account));
+    } catch (error) {
+      this.policyError = error;
+      return undefined;
+    }
   }
 
   /** A 403 from another bucket, such as the one with etcd's release, does not go away by waiting. */

@@ -15,7 +15,7 @@ import {
   describeProgress,
   hasStartedOn,
   isApplied,
-  isWaitingToStart,
+  mayBePartlyStarted,
   needsOnlyFinishing,
   STAGES,
 } from "./stage";
@@ -106,8 +106,9 @@ function continuesAfterStop(source: Source, context: RestoreContext): boolean {
 }
 
 /** If only some members have started on a backup, aborting a second restore would put back the data of two clusters. */
-function requireReplaceable({ restore, members, options }: RestoreContext): void {
-  if (STAGES[restore.stage].onAbort !== "refuse" || !members.some(isWaitingToStart)) return;
+function requireReplaceable(context: RestoreContext): void {
+  const { restore, options } = context;
+  if (!mayBePartlyStarted(restore, context)) return;
   throw new Error(
     `nothing was changed. ${describeProgress(restore)}\n` +
       `Start the other members before you restore something else: ${toolCommand("restore --continue", options)}`,

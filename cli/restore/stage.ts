@@ -21,7 +21,7 @@ interface StageRules {
 export const STAGES = {
   none: { summary: "is not in progress", onContinue: "refuse", onAbort: "nothing", isPastStop: false },
   requested: {
-    summary: "is requested in this checkout's stack file, but no controller records it",
+    summary: "is requested in this checkout's stack file, but no controller reports it",
     onContinue: "restore",
     onAbort: "undo",
     isPastStop: false,
@@ -106,10 +106,20 @@ function stageOf(backup: string, marker: Marker | undefined, evidence: RestoreEv
   if (!backup) return "none";
   if (hasStartedOn(backup, evidence)) return "started";
   if (mayHaveStartedOn(backup, evidence)) return "unknown";
-  if (!marker)
-    return survivorsIn(members).every(({ status }) => status.state === "stopped") ? "stopped" : "requested";
+  if (!marker) return isStoppedWithoutMarker(backup, evidence) ? "stopped" : "requested";
   if (serving(members).length === 0) return "stopped";
   return serving(members).every(({ status }) => status.restore.inProgress) ? "begun" : "calledOff";
+}
+
+/** A pull request, an earlier release and a restore onto lost VMs write no marker. Silence alone does not show a stop. */
+function isStoppedWithoutMarker(backup: string, { facts, members }: RestoreEvidence): boolean {
+  if (survivorsIn(members).some(({ status }) => status.state !== "stopped")) return false;
+  return members.every(({ status }) => status) || hasBegunUp(backup, facts);
+}
+
+/** Whether a `pulumi up` has begun to restore this backup. */
+export function hasBegunUp(backup: string, { resources }: StateRecords): boolean {
+  return resources.some(({ name }) => isPartOfRestore(name, backup, "limits", "began", "command"));
 }
 
 /** The newest marker wins, because a controller may have missed a later restore. */
@@ -143,6 +153,16 @@ function mayHaveStartedOn(backup: string, { facts, members }: RestoreEvidence): 
   if (members.every(({ status }) => status) || survivorsIn(members).length > 0) return false;
   const finished = facts.resources.filter(({ name }) => isPartOfRestore(name, backup, "command"));
   return finished.length >= members.length;
+}
+
+/** Whether some members may have started on the unfinished restore's data while others are still waiting to. */
+export function mayBePartlyStarted(
+  { stage, backup }: RestoreProgress,
+  { facts, members }: RestoreEvidence,
+): boolean {
+  if (stage === "unknown") return members.some(isWaitingToStart);
+  if (stage !== "started" || facts.lastRestoreFrom === backup) return false;
+  return members.some((member) => !member.status || isWaitingToStart(member));
 }
 
 /** Whether `pulumi up` has nothing left to do for the restore of this backup. */

@@ -184,6 +184,16 @@ test("a restore that only the stack file names is shown by status, and aborting 
   expect(world.surroundings()).toMatchObject({ configured: "", canRead: true });
 });
 
+test("a stack file that names a backup is no reason to restore a cluster that does not answer", async () => {
+  const world = Object.assign(serving(), { canRead: true });
+  world.operator.configured = OLD;
+  for (const member of world.members) member.isSilent = true;
+  const { members, restore } = await world.operator.context({});
+  expect(restoreFindings({ ...evidenceOf(), members, restore })).toMatchObject([{ command: undefined }]);
+  await world.abort();
+  expect([world.canRead, printed()]).toEqual([true, expect.not.stringContaining("Aborted")]);
+});
+
 describe("a restore of another source", () => {
   test("names the unfinished one, and takes its place", async () => {
     const world = await killedBeforeBootstrap();
@@ -200,6 +210,22 @@ describe("a restore of another source", () => {
       "An earlier restore is still unfinished",
     );
     expect(world.surroundings()).toEqual(before);
+  });
+
+  test("wins over a marker that it has missed, even if the other operator's clock was ahead", async () => {
+    const world = await killedBefore("up");
+    for (const { marker } of world.members) Object.assign(marker ?? {}, { beganMs: Date.now() + 3_600_000 });
+    Object.assign(world.members[2] ?? {}, { isSilent: true });
+    await expect(world.restore(NEW, { ignoreSurvivors: true })).rejects.toThrow("has not finished");
+    Object.assign(world.members[2] ?? {}, { isSilent: false });
+    await world.restore();
+    expectServing(world, NEW);
+  });
+
+  test("has to wait for a silent member that may not have started on the unfinished one", async () => {
+    const world = await killedBefore("bootstrap phase 2");
+    Object.assign(world.members[2] ?? {}, { isSilent: true });
+    await expect(world.restore(NEW)).rejects.toThrow("Start the other members");
   });
 
   test("has to wait while only some members have started on the unfinished one", async () => {

@@ -81,7 +81,10 @@ export class Operator {
           if (to.startsWith("gs://")) await step("copy", () => world.objects.push(to));
           else writeFileSync(to, world.content);
         },
-        readersOf: async () => (world.canRead ? ["account"] : []),
+        readersOf: async () => {
+          if (world.policyFailures-- > 0) throw new Error("the policy could not be read");
+          return world.canRead ? ["account"] : [];
+        },
         grantRead: setAccess("grant", true),
         revokeRead: setAccess("revoke", false),
       },

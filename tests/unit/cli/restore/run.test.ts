@@ -206,6 +206,13 @@ describe("the read access", () => {
     },
   );
 
+  test("is not granted if the policy could not be read, which is no obstacle if it exists already", async () => {
+    const world = Object.assign(new World({}), { policyFailures: 1 });
+    await expect(world.restore(OLD)).rejects.toThrow(/could not be read.*did not stop etcd/s);
+    await Object.assign(world, { policyFailures: Infinity, canRead: true }).restore(OLD);
+    expect(world.calls.join()).not.toMatch(/grant|revoke/);
+  });
+
   test("counts as granted only through the binding that a restore would remove", () => {
     const role = "roles/storage.objectViewer";
     const bindings = [

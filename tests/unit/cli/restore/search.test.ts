@@ -142,6 +142,9 @@ jest.mock("../../../../cli/terminal", () => ({
   withProgress: (_step: string, work: Promise<unknown>) => work,
 }));
 
+// The clock stands still, so that the result does not depend on the machine's speed.
+jest.useFakeTimers();
+
 // Most commands end in a refusal, and Jest would map the stack of each one to its sources.
 beforeEach(() => {
   jest.replaceProperty(Error, "stackTraceLimit", 0);

@@ -75,6 +75,8 @@ export class World {
   content = SNAPSHOT;
   backupBytes = 1;
   canRead = false;
+  /** How many of the next reads of the bucket's policy fail. */
+  policyFailures = 0;
   /** How many pauses it takes until a grant has propagated. */
   propagation = 0;
   /** The errors of the next runs of `pulumi up`. */
