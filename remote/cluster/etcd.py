@@ -236,9 +236,13 @@ def settled_members(endpoints: Sequence[str]) -> list[Member]:
 
 def known_members(endpoints: Iterable[str]) -> list[Member]:
     """Like `agreed_members`, but also raises `NoMemberList` if no member answers."""
-    found = agreed_members(endpoints)
+    asked = list(endpoints)
+    found = agreed_members(asked)
     if not found:
-        raise NoMemberList("MEMBERS_DISAGREE", "the members do not agree on one member list")
+        what = "no member answers a request for the member list"
+        if len(asked) == 1:
+            what += ". If the cluster's only member hangs, run 'sudo systemctl stop etcd' on it, then 'pulumi up' again"
+        raise NoMemberList("MEMBERS_DISAGREE", what)
     return found
 
 

@@ -148,7 +148,8 @@ def test_the_only_member_has_to_be_stopped_first_if_it_hangs(running):
     old, new = RESTARTS["a flag"]
     [node] = running(old, 1)
     break_with(new, [node], 0, Etcd.stay_activating)
-    up([node], old).refused("MEMBERS_DISAGREE")
+    [reason] = up([node], old).refused("MEMBERS_DISAGREE").reasons
+    assert "no member answers" in reason and "sudo systemctl stop etcd" in reason
     node.etcd.stop()
     node.converge().ok()
     assert node.etcd.serves and uses(node, old)
