@@ -29,11 +29,12 @@ export async function repair(world: World, goal: Command): Promise<string> {
 function membersToRemove(world: World, goal: Command): Controller[] {
   const declared = declaredBy(world, goal.settings);
   // The advice for JOIN_UNFINISHED, about a learner that this run cannot promote.
+  const isStuck = (each: Controller) =>
+    declared.includes(each)
+      ? each.role === "learner" && (!hasData(each) || losesDisk(each, goal))
+      : each.role === "learner" || each.role === "added";
   const learners = world.controllers.filter(
-    (each) =>
-      each.role === "learner" &&
-      (!hasData(each) || !declared.includes(each) || losesDisk(each, goal)) &&
-      declared.some((other) => other !== each && !hasData(other)),
+    (each) => isStuck(each) && declared.some((other) => other !== each && !hasData(other)),
   );
   // "Two members without data, of five or seven"
   const isLost = (each: Controller) =>
