@@ -2,13 +2,17 @@ import { CLIENTS_MAY_REACH, Cluster } from "../e2e/harness/cluster";
 import { type Change, meetEveryFault, presentControllers } from "../e2e/harness/faultMatrix";
 import { FAULTS, type Fault } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
+import { Sample } from "../e2e/harness/sample";
 import { expectNothingLost, RATE_OF_A_MATRIX, startClients } from "../e2e/harness/watched";
 import type { Workload } from "../e2e/harness/workload";
 
-// Injects every fault into every kind of change.
+// Injects faults into every kind of change. Even a sample has every fault in at least one of them.
+
+const FAULTS_PER_CHANGE = 3;
 const TIMEOUT_MS = 3_600_000;
 const LADDER = ["3.4.23", "3.5.33", "3.6.14"];
 
+const sample = Sample.forSuite("faultsDuring");
 const lab = new Lab();
 const cluster = new Cluster(lab);
 let clients: Workload;
@@ -76,10 +80,11 @@ const CHANGES: readonly Change[] = [
 ];
 
 test.each(CHANGES.map((change) => [change.name, change] as const))(
-  "%s survives every fault, and ends without drift",
+  "%s survives each fault, and ends without drift",
   async (_name, change) => {
-    const encounters = await meetEveryFault(lab, change, () => presentControllers(lab));
-    expect(encounters.map(({ fault }) => fault)).toEqual(FAULTS.map(({ name }) => name));
+    const faults = sample.take("faults", FAULTS, FAULTS_PER_CHANGE, CHANGES.indexOf(change));
+    const encounters = await meetEveryFault(lab, change, faults, () => presentControllers(lab));
+    expect(encounters.map(({ fault }) => fault)).toEqual(faults.map(({ name }) => name));
     await lab.mustUp({}, ...(change.flags ?? []));
     await cluster.expectMembers((await presentControllers(lab)).length);
     expect(await cluster.clusterId()).toBe(clusterId);

@@ -1,14 +1,16 @@
 import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
-import { killAtEveryPoint, killTable } from "../e2e/harness/killMatrix";
+import { applyWithKills } from "../e2e/harness/killMatrix";
 import { Lab } from "../e2e/harness/lab";
+import { Sample } from "../e2e/harness/sample";
 import { expectNothingLost, RATE_OF_A_MATRIX, startClients } from "../e2e/harness/watched";
 import type { Workload } from "../e2e/harness/workload";
 
-// Each change is killed about thirty times.
+// In the whole matrix, each change is killed about thirty times.
 const TIMEOUT_MS = 3_600_000;
 /** Wherever a change is interrupted, it must not block writes for this long. */
 const GAP_MS = 60_000;
 
+const sample = Sample.forSuite("killed");
 const lab = new Lab();
 const cluster = new Cluster(lab);
 let clients: Workload;
@@ -17,11 +19,10 @@ let clusterId: string;
 beforeAll(() => lab.boot());
 afterAll(() => lab.down());
 
-/** Applies a change with a kill at every point, and expects the same cluster, with `members` members and no drift. */
+/** Applies a change with a kill at each chosen point, and expects the same cluster, with `members` members and no drift. */
 async function survives(change: string, members: number, flags: readonly string[] = []): Promise<void> {
-  const points = await killAtEveryPoint(lab, flags);
-  process.stderr.write(killTable(change, points));
-  // At least the converge commands, which run one at a time, must have been killed at every point.
+  const points = await applyWithKills(lab, sample, change, flags);
+  // At least the converge commands, which run one at a time, must have been killed at each chosen point.
   const chain = points.filter(({ command }) => command.endsWith("-converge"));
   expect(chain.filter(({ isKilled }) => !isKilled)).toEqual([]);
   expect(chain.length).toBeGreaterThanOrEqual(3);
@@ -36,7 +37,7 @@ async function survives(change: string, members: number, flags: readonly string[
 }
 
 test(
-  "the first up survives a kill at every point",
+  "the first up survives being killed",
   async () => {
     await lab.set(CLIENTS_MAY_REACH);
     await survives("first up", 3);
@@ -61,7 +62,7 @@ test.each<[string, number, () => Promise<void>]>([
   ["growing to 5", 5, () => lab.set({ controllerCount: "5" })],
   ["shrinking to 3", 3, () => lab.set({ controllerCount: "3" })],
 ])(
-  "%s survives a kill at every point",
+  "%s survives being killed",
   async (change, members, declare) => {
     await declare();
     await survives(change, members);
@@ -73,7 +74,7 @@ test.each<[string, boolean]>([
   ["a lost VM whose data disk survived", false],
   ["a lost VM and data disk", true],
 ])(
-  "recovery from %s survives a kill at every point",
+  "recovery from %s survives being killed",
   async (change, withDisk) => {
     await cluster.loseVm(await cluster.leader(controllers(3)), withDisk);
     await survives(change, 3, ["--refresh"]);
@@ -82,4 +83,4 @@ test.each<[string, boolean]>([
 );
 
 test("no acknowledged write is lost", () =>
-  expectNothingLost(clients, "killed at every point", { longestGapMs: GAP_MS }));
+  expectNothingLost(clients, "killed runs", { longestGapMs: GAP_MS }));

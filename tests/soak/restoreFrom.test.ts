@@ -1,7 +1,8 @@
 import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers } from "../e2e/harness/cluster";
-import { killAtEveryPoint, killTable } from "../e2e/harness/killMatrix";
+import { applyWithKills } from "../e2e/harness/killMatrix";
 import { Lab } from "../e2e/harness/lab";
+import { Sample } from "../e2e/harness/sample";
 
 const lab = new Lab();
 const cluster = new Cluster(lab);
@@ -123,12 +124,11 @@ test("on 3.7 with three members, none starts until all have the restored data", 
   await expectData({ 3.7: "kept", later: "" }, 3, "3.7.3");
 });
 
-test("a restore survives a kill at every step", async () => {
+test("a restore survives a kill in every phase", async () => {
   await lab.set({ restoreFrom: await backups.save("controller-0") });
   await backups.put("later", "lost");
   await backups.turnOff(controllers(3));
-  const points = await killAtEveryPoint(lab);
-  process.stderr.write(killTable("a restore", points));
+  const points = await applyWithKills(lab, Sample.forSuite("restoreFrom"), "a restore");
   const killed = points.filter(({ isKilled }) => isKilled).map(({ command }) => command);
   for (const phase of ["restore", "bootstrap", "converge"]) expect(killed.join()).toContain(phase);
   await expectData({ 3.7: "kept", later: "" }, 3, "3.7.3");

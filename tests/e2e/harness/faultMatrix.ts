@@ -1,5 +1,5 @@
 import { addressOf, controllers } from "./cluster";
-import { FAULTS, type Fault, repair } from "./faults";
+import { type Fault, repair } from "./faults";
 import type { Lab } from "./lab";
 
 /** A change that can be repeated any number of times. */
@@ -35,6 +35,7 @@ export interface Encounter {
 export async function meetEveryFault(
   lab: Lab,
   change: Change,
+  faults: readonly Fault[],
   hosts: () => Promise<readonly string[]>,
 ): Promise<Encounter[]> {
   const encounters: Encounter[] = [];
@@ -43,7 +44,7 @@ export async function meetEveryFault(
   let isDone = true;
   let declared = "";
   let settingsBefore = lab.settings();
-  for (const fault of FAULTS) {
+  for (const fault of faults) {
     if (!isDone && change.takesData && fault.takesData) {
       await lab.mustUp({}, ...(change.flags ?? []));
       isDone = true;

@@ -1,4 +1,5 @@
 import type { Lab } from "./lab";
+import type { Sample } from "./sample";
 
 /** When to kill the engine during a Command: `afterMs` after the output shows one of the words. */
 const MOMENTS = {
@@ -19,18 +20,23 @@ export interface KillPoint {
 }
 
 /**
- * Applies one change while killing the engine at the start, middle and end of each Command that its preview lists. Each
- * run is killed at the first point it reaches where no earlier run was killed, and the next run resumes from there. The
- * last run is allowed to finish. If a Google Cloud operation was pending too, the steps in docs/operate/troubleshooting.md
- * are run in between.
+ * Applies one change while killing the engine at the start, middle or end of the Commands that its preview lists. Each
+ * run is killed at the first chosen point it reaches where no earlier run was killed, and the next run resumes from
+ * there. The last run is allowed to finish. If a Google Cloud operation was pending too, the steps in
+ * docs/operate/troubleshooting.md are run in between.
  *
  * @throws Error if a run fails without being killed: the next run must be able to finish whatever a kill leaves.
  */
-export async function killAtEveryPoint(lab: Lab, flags: readonly string[] = []): Promise<KillPoint[]> {
-  const commands = await changedCommands(lab, flags);
-  const points = commands.flatMap((command) =>
-    (Object.keys(MOMENTS) as Moment[]).map((moment) => ({ command, moment, isKilled: false })),
-  );
+export async function applyWithKills(
+  lab: Lab,
+  sample: Sample,
+  change: string,
+  flags: readonly string[] = [],
+): Promise<KillPoint[]> {
+  const points = choosePoints(await changedCommands(lab, flags), sample, change).map((point) => ({
+    ...point,
+    isKilled: false,
+  }));
   for (let recovery: readonly string[] = []; ; ) {
     const running = lab.startUp(...flags, ...recovery);
     const point = await running.shows((output) => firstPoint(output, points));
@@ -45,8 +51,24 @@ export async function killAtEveryPoint(lab: Lab, flags: readonly string[] = []):
       continue;
     }
     if (status !== 0) throw new Error(`the run after a kill failed without being killed:\n${output}`);
+    process.stderr.write(killTable(change, points));
     return points;
   }
+}
+
+/** A sample has one point in each phase, and three in `converge`, which is the phase that restarts members. */
+function choosePoints(
+  commands: readonly string[],
+  sample: Sample,
+  change: string,
+): Omit<KillPoint, "isKilled">[] {
+  const phaseOf = (command: string) => command.replace(/.*-/, "");
+  return [...new Set(commands.map(phaseOf))].flatMap((phase) => {
+    const points = commands
+      .filter((command) => phaseOf(command) === phase)
+      .flatMap((command) => (Object.keys(MOMENTS) as Moment[]).map((moment) => ({ command, moment })));
+    return sample.take(`${change} ${phase}`, points, phase === "converge" ? 3 : 1);
+  });
 }
 
 /** Returns the first point in the output at which no run has been killed yet. */
@@ -86,7 +108,7 @@ async function changedCommands(lab: Lab, flags: readonly string[]): Promise<stri
 }
 
 /** A table of the points, for the log of a soak run. */
-export function killTable(change: string, points: readonly KillPoint[]): string {
+function killTable(change: string, points: readonly KillPoint[]): string {
   const killed = points.filter(({ isKilled }) => isKilled).length;
   const rows = [...new Set(points.map(({ command }) => command))].map((command) => {
     const cells = points

@@ -19,6 +19,8 @@ With any of Jest's own options, such as -t, it runs Jest directly and records no
   .argument("[suites...]", "names of suites, or patterns for their paths (default: all)")
   .option("--rerun", "run these suites even if they have passed")
   .option("--start-over", "forget all results first")
+  .option("--sample <seed>", "repeat the cases that killed, faultsDuring or restoreFrom chose with this seed")
+  .option("--whole-matrix", "let those suites run all their cases, which takes hours")
   .allowUnknownOption();
 
 /** A suite's exact name selects only that suite, so that `restore` does not also run `restoreFrom`. */
@@ -46,13 +48,17 @@ async function runPending(suites: readonly string[], results: Results, stop: Abo
 
 async function main(): Promise<number> {
   const { args } = command.parse();
+  const { rerun, startOver, sample, wholeMatrix } = command.opts();
+  // The suites read these in tests/e2e/harness/sample.ts.
+  if (sample) process.env.SOAK_SEED = sample;
+  if (wholeMatrix) process.env.SOAK_WHOLE_MATRIX = "1";
   if (args.some((arg) => arg.startsWith("-")))
     return (await execa(JEST, [...JEST_FLAGS, ...args], { stdio: "inherit", reject: false })).exitCode ?? 1;
 
   const suites = args.length > 0 ? [...new Set(args.flatMap(suitesMatching))] : SUITES;
   const results = new Results(".soak");
-  if (command.opts().startOver) results.forget(SUITES);
-  if (command.opts().rerun) results.forget(suites);
+  if (startOver) results.forget(SUITES);
+  if (rerun) results.forget(suites);
 
   const stop = new AbortController();
   for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(name, () => stop.abort());
