@@ -7,7 +7,8 @@ import { generate } from "../../../scripts/generate";
 import { FILES, ROOT, read } from "../repository";
 import { anchorsOf } from "./pages";
 
-const PAGES = FILES.filter((file) => file.endsWith(".md"));
+// The API reports are generated code listings. What looks like a link in them is a string literal.
+const PAGES = FILES.filter((file) => file.endsWith(".md") && !file.endsWith(".api.md"));
 
 /** Returns the distinct matches of a pattern's first group in a page. */
 function named(page: string, pattern: RegExp): string[] {
