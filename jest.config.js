@@ -28,7 +28,7 @@ module.exports = {
       // Reading a global is slow inside Jest's sandbox, and Pulumi's SDK does it for every Output. Keep this list short:
       // a module that declares one of these names itself fails to parse, as asn1js would with Boolean or Set.
       sandboxInjectedGlobals: ["Array", "Math", "Object", "Promise"],
-      setupFilesAfterEnv: ["<rootDir>/tests/unit/restoreExitCode.ts"],
+      setupFilesAfterEnv: ["<rootDir>/tests/unit/resetWorker.ts"],
     },
     project("conformance", ["lab/tests/conformance"]),
     project("e2e", ["tests/e2e"], "tests/e2e/harness/releases.js"),
