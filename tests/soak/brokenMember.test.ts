@@ -80,15 +80,18 @@ test.each(["restart", "reset-failed"])("another crash is a warning until `system
 
 test("a member that is forced into a cluster of its own is reported, and a restore reunites the cluster", async () => {
   lab.allowsOverlappingStops("a restore stops every member");
+  // If the other members could reach it, it would tell them that they were removed, and they would exit.
+  await lab.must("partition", VICTIM, "peer");
   const env = "/etc/etcd/etcd.env";
   await lab.onHost(VICTIM, "sh", "-c", `echo ETCD_FORCE_NEW_CLUSTER=true >>${env} && systemctl restart etcd`);
-  await untilWell(lab, VICTIM);
+  for (const host of HOSTS) await untilWell(lab, host);
   expect((await status()).notices[0]).toMatchObject({ id: "cluster-split" });
 
   const file = join(lab.dir, "kept.db");
   await lab.must("etcdctl", `@${VICTIM}`, "put", "key", "in one part");
   await lab.must("tool", "backup", "--on", VICTIM, "--output", file);
   await lab.onHost(VICTIM, "sed", "-i", "/FORCE_NEW_CLUSTER/d", env);
+  await lab.must("heal", VICTIM);
   await lab.must("tool", "restore", file, "--yes");
   expect(await backups.valueOf("key")).toBe("in one part");
   expect(await status()).toMatchObject({ isHealthy: true });
