@@ -4,13 +4,16 @@ import { join } from "node:path";
 
 export const ROOT = join(__dirname, "../..");
 
-/** Every file that git knows or would take, by its path from the root. */
+/** A stack's files belong to the user of a fork, so only stackFiles.test.ts reads them. */
+export const isStackFile = (file: string): boolean => /^Pulumi\.[^/]+\.(yaml|env)$/.test(file);
+
+/** Every file that git knows or would take, except the stack files, by its path from the root. */
 export const FILES: readonly string[] = execFileSync("git", ["ls-files", "-co", "--exclude-standard"], {
   cwd: ROOT,
   encoding: "utf8",
 })
   .split("\n")
-  .filter((file) => file !== "" && existsSync(join(ROOT, file)));
+  .filter((file) => file !== "" && !isStackFile(file) && existsSync(join(ROOT, file)));
 
 export const read = (file: string): string => readFileSync(join(ROOT, file), "utf8");
 

@@ -1,14 +1,15 @@
 import { execFileSync } from "node:child_process";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { readLocalProject } from "../../cli/init/localProject";
 import { readYaml, requireValidSettings } from "../../cli/preflight/stackFile";
 import { strayKeys } from "../../core/settings/strayKeys";
-import { FILES, ROOT } from "./repository";
+import { isStackFile, ROOT } from "./repository";
 
 // This is the only test that reads the checkout's own stacks. They belong to the user, so it checks only that they are
 // valid, whichever of them exist. Other tests use the copies in tests/stacks.
 
-test.each(FILES.filter((file) => /^Pulumi\.[^/]+\.(yaml|env)$/.test(file)))("%s is valid", (file) => {
+test.each(readdirSync(ROOT).filter(isStackFile))("%s is valid", (file) => {
   const check = file.endsWith(".env") ? checkSyntax : checkSettings;
   expect(() => check(file)).not.toThrow();
 });
