@@ -4,6 +4,7 @@ import { Lab } from "../e2e/harness/lab";
 const lab = new Lab();
 const cluster = new Cluster(lab);
 const CONSENT = /acceptDataLoss ([0-9a-f]{16})/;
+const NO_CHANGES = /Resources:\n +\d+ unchanged(\n|$)/;
 
 beforeAll(async () => {
   await lab.boot();
@@ -53,7 +54,7 @@ test("moving members to other zones is refused, and the error names each control
     /controller-1: /,
   );
   await lab.set({ "zones[0]": "us-west1-a", "zones[1]": "us-west1-b" });
-  expect(await lab.mustUp()).toMatch(/unchanged/);
+  expect(await lab.mustUp()).toMatch(NO_CHANGES);
 });
 
 test("with acceptDataLoss, the disks are replaced one at a time and the cluster keeps its data", async () => {
@@ -67,5 +68,5 @@ test("with acceptDataLoss, the disks are replaced one at a time and the cluster 
     expect(
       await lab.api("GET", `zones/us-west1-${"abc"[index]}/disks/controller-${index}-etcd-data`),
     ).toMatchObject({ sizeGb: "20" });
-  expect(await lab.mustUp()).toMatch(/unchanged/);
+  expect(await lab.mustUp()).toMatch(NO_CHANGES);
 });
