@@ -13,6 +13,8 @@ const SERVES_WITHIN_MS = 30_000;
 
 const lab = new Lab();
 const cluster = new Cluster(lab);
+/** The controllers that a fault has hit so far. */
+const victims = new Set<string>();
 let clients: Workload;
 
 beforeAll(async () => {
@@ -39,9 +41,12 @@ async function expectSurvivedAndTold(fault: Fault, victim: string): Promise<void
   const { status, output } = await lab.run("verify");
   process.stderr.write(`${fault.name}, ${victim}:\n${output}\n`);
   expect(status).toBe(1);
-  // The crashes that earlier tests have caused are still listed.
   expect(output).toMatch(new RegExp(`^${victim}: (?!recent crashes)`, "m"));
-  expect(output).not.toMatch(new RegExp(`^(${others.join("|")}): (?!recent crashes)`, "m"));
+  for (const host of others) {
+    // The crashes of an earlier test's victim are still listed.
+    const exception = victims.has(host) ? "(?!recent crashes)" : "";
+    expect(output).not.toMatch(new RegExp(`^${host}: ${exception}`, "m"));
+  }
 }
 
 // Each fault hits the leader, which is the worst case.
@@ -50,6 +55,7 @@ describe("a cluster with no change in progress", () => {
     "survives a fault on its leader (%s), reports it, and recovers",
     async (_name, fault: Fault) => {
       const victim = await cluster.leader(HOSTS);
+      victims.add(victim);
       try {
         await fault.strike(lab, victim);
         await expectSurvivedAndTold(fault, victim);
