@@ -14,7 +14,6 @@ async function cutAt(sign: RegExp): Promise<void> {
   expect(await running.shows((output) => sign.exec(output)?.[0])).toBeDefined();
   await lab.must("kill-engine");
   await running.ended;
-  await lab.unlock();
 }
 
 test.each([

@@ -22,7 +22,7 @@ test("variables planted in start.env do not run code as root at the next start",
   ).not.toMatch(/^\/run/m);
 });
 
-test("a member without its data refuses to start, and an unchanged up does not touch it", async () => {
+test("a member without its data refuses to start", async () => {
   await lab.must("etcdctl", "put", "kept", "value");
   await lab.must("wipe", "controller-2");
   await new Promise((resolve) => setTimeout(resolve, 7_000));

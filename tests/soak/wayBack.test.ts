@@ -50,7 +50,6 @@ beforeAll(async () => {
   await lab.mustUp({ etcdVersion: "3.5.33" });
   await lab.must("etcdctl", "put", "kept", "value");
   const ids = await cluster.memberIds();
-  marked = HOSTS.filter((host) => ids[host] !== undefined);
   const seen = new Set((await Promise.all(HOSTS.map((host) => marks(lab, host)))).flat());
   marked = HOSTS.filter((host) => seen.has(ids[host] ?? ""));
 });
