@@ -114,7 +114,8 @@ function stageOf(backup: string, marker: Marker | undefined, evidence: RestoreEv
 /** A pull request, an earlier release and a restore onto lost VMs write no marker. Silence alone does not show a stop. */
 function isStoppedWithoutMarker(backup: string, { facts, members }: RestoreEvidence): boolean {
   if (survivorsIn(members).some(({ status }) => status.state !== "stopped")) return false;
-  return members.every(({ status }) => status) || hasBegunUp(backup, facts);
+  const haveAllAnswered = members.length > 0 && members.every(({ status }) => status);
+  return haveAllAnswered || hasBegunUp(backup, facts);
 }
 
 /** Whether a `pulumi up` has begun to restore this backup. */

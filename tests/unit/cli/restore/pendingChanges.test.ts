@@ -81,6 +81,12 @@ describe("a deletion in the checkout that takes up a restore", () => {
     expect(printed()).toMatch(/delete mine \(Disk\).*Restored/s);
   });
 
+  test("is refused on a stack without a cluster, where nothing has been stopped", async () => {
+    const world = Object.assign(new World(), { pending: [outside("delete", TYPES.disk)] });
+    world.operator.configured = OLD;
+    await expect(world.restore()).rejects.toThrow("--allow-deletions");
+  });
+
   test("is refused for a restore of another source", async () => {
     await expect((await killedBefore("up")).restore(NEW, { ignoreSurvivors: true })).rejects.toThrow(
       "--allow-deletions",
