@@ -60,7 +60,6 @@ export class Transcript {
     const timer = killAfterSeconds === undefined ? undefined : setTimeout(kill, killAfterSeconds * 1000);
     const ran = await this.lab.startUp(...flags).ended;
     clearTimeout(timer);
-    if (wasKilled) await this.lab.unlock();
     const ending = wasKilled
       ? ` & sleep ${killAfterSeconds}; ${commandLine(["kill-engine"])}; wait`
       : exitNote(ran);

@@ -179,7 +179,7 @@ export class Walker {
       throw new Error(["Two members were down at once:", ...overlapping].join("\n"));
     this.needsRefresh = ran.wasKilled;
     if (ran.wasKilled) {
-      await this.transcript.run("pulumi", "cancel", "--yes");
+      await this.transcript.must("pulumi", "cancel", "--yes");
       await this.transcript.must("recover");
     }
     return ran;
