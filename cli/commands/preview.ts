@@ -30,7 +30,7 @@ export interface PreviewIo {
 export const preview = defineCommand({
   name: "preview",
   summary: "show what `pulumi up` would do, and whether it is safe",
-  description: `Runs \`pulumi preview\` and checks it for changes that would endanger the cluster. Changes nothing. Any other option, such as --refresh, is passed to Pulumi.
+  description: `Runs \`pulumi preview\` and checks it for changes that would endanger the cluster. Changes nothing. Any other option, such as --replace, is passed to Pulumi. Leave out --refresh: changes that others have made in Google Cloud would count as this run's.
 
 Exit code: 0 safe, 1 unsafe, 2 if the preview failed or is incomplete.`,
   flags: (line) =>
