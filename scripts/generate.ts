@@ -6,6 +6,7 @@ import { SETTING_GROUPS, SETTINGS } from "../core/settings";
 import { EFFECTS } from "../core/settings/effects";
 import type { Setting } from "../core/settings/kinds";
 import { OUTPUT_RULES } from "../core/settings/outputRules";
+import { EXAMPLES } from "../tests/manual/examples";
 import { renderDefects, renderVersions } from "./versionsTable";
 
 type Row = readonly [name: string, setting: Setting];
@@ -14,35 +15,27 @@ const ROOT = join(__dirname, "..");
 const TABLE = Object.entries(SETTINGS as Record<string, Setting>);
 const LONG_EFFECT_CHARS = 80;
 
-/** In each of these files, the part between the two markers is generated from a table in core/. */
+/** In each of these files, the part between the two markers is generated from a table in core/, or is an example. */
 const GENERATED: readonly {
   readonly file: string;
   readonly marks: readonly [string, string];
-  readonly render: () => string;
+  readonly render: () => string | Promise<string>;
 }[] = [
   { file: "Pulumi.yaml", marks: ["\nconfig:\n", ""], render: renderConfig },
-  {
-    file: "docs/operate/settings.md",
-    marks: ["<!-- settings:begin -->", "<!-- settings:end -->"],
-    render: renderTables,
-  },
-  {
-    file: "docs/operate/settings.md",
-    marks: ["<!-- output-rules:begin -->", "<!-- output-rules:end -->"],
-    render: renderOutputRules,
-  },
-  {
-    file: "docs/operate/upgrade.md",
-    marks: ["<!-- versions:begin -->", "<!-- versions:end -->"],
-    render: renderVersions,
-  },
-  {
-    file: "docs/operate/upgrade.md",
-    marks: ["<!-- defects:begin -->", "<!-- defects:end -->"],
-    render: renderDefects,
-  },
+  { file: "docs/operate/settings.md", marks: htmlMarks("settings"), render: renderTables },
+  { file: "docs/operate/settings.md", marks: htmlMarks("output-rules"), render: renderOutputRules },
+  { file: "docs/operate/upgrade.md", marks: htmlMarks("versions"), render: renderVersions },
+  { file: "docs/operate/upgrade.md", marks: htmlMarks("defects"), render: renderDefects },
   { file: "remote/cluster/versions.py", marks: ["# minors:begin", "# minors:end"], render: floorsInPython },
+  ...EXAMPLES.map(({ file, name, render }) => ({ file, marks: htmlMarks(name), render })),
 ];
+
+/** The files that have a generated part, by their paths from the repository root. */
+export const GENERATED_FILES: readonly string[] = [...new Set(GENERATED.map(({ file }) => file))];
+
+function htmlMarks(name: string): [string, string] {
+  return [`<!-- ${name}:begin -->`, `<!-- ${name}:end -->`];
+}
 
 /**
  * Renders the `config` section of Pulumi.yaml. It declares no types, because Pulumi would check them before the
@@ -96,14 +89,12 @@ function renderOutputRules(): string {
   return ["| settings | rule |", "|---|---|", ...rows].join("\n");
 }
 
-/** Returns the contents of each generated file, keyed by its path from the repository root. */
-export function generate(): Map<string, string> {
-  const made = new Map<string, string>();
-  for (const { file, marks, render } of GENERATED) {
-    const text = made.get(file) ?? readFileSync(join(ROOT, file), "utf8");
-    made.set(file, between(file, text, marks, render()));
-  }
-  return made;
+/** Returns a file's contents, with its generated parts brought up to date. */
+export async function generate(file: string): Promise<string> {
+  let text = readFileSync(join(ROOT, file), "utf8");
+  for (const { marks, render } of GENERATED.filter((part) => part.file === file))
+    text = between(file, text, marks, await render());
+  return text;
 }
 
 function between(file: string, text: string, marks: readonly [string, string], part: string): string {
@@ -116,6 +107,8 @@ function between(file: string, text: string, marks: readonly [string, string], p
   return `${text.slice(0, from)}${end}${part}${end}${text.slice(to)}`;
 }
 
-if (require.main === module) {
-  for (const [file, text] of generate()) writeFileSync(join(ROOT, file), text);
+async function main(): Promise<void> {
+  for (const file of GENERATED_FILES) writeFileSync(join(ROOT, file), await generate(file));
 }
+
+if (require.main === module) void main();

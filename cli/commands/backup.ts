@@ -5,7 +5,7 @@ import { parseBackup } from "../../core/etcd/backup";
 import { type Target, toolCommand } from "../../core/toolCommand";
 import { bucketOption } from "../backups/bucketOption";
 import { withDownload } from "../backups/download";
-import { gcloudStorage, type Storage } from "../backups/storage";
+import { gcloudStorage, type Storage, type StoredBackup } from "../backups/storage";
 import { clusterIn } from "../clusterState";
 import { defineCommand, formatOption, withRouteOptions } from "../command";
 import { formatRelative, formatSize, formatTable, formatTime } from "../format";
@@ -58,18 +58,19 @@ export async function listBackups(options: BackupOptions, bucket: string, storag
       "no backupBucket was found in the stack's state or configuration; name one with --bucket",
     );
   const backups = await withProgress(`Listing gs://${bucket}`, storage.list(bucket));
+  printReport(options.format, { bucket, backups }, () => renderBackups(bucket, backups, new Date()));
+}
+
+export function renderBackups(bucket: string, backups: readonly StoredBackup[], now: Date): string {
+  if (backups.length === 0) return `gs://${bucket} has no backups.\n`;
   const rows = backups.map(({ address, time, etcdVersion, sizeBytes }) => [
     formatTime(time),
-    formatRelative(time, new Date()),
+    formatRelative(time, now),
     etcdVersion,
     formatSize(sizeBytes),
     address,
   ]);
-  printReport(options.format, { bucket, backups }, () =>
-    rows.length > 0
-      ? formatTable([["SAVED", "AGE", "ETCD", "SIZE", "ADDRESS"], ...rows])
-      : `gs://${bucket} has no backups.\n`,
-  );
+  return formatTable([["SAVED", "AGE", "ETCD", "SIZE", "ADDRESS"], ...rows]);
 }
 
 export async function makeBackup(

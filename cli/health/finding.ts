@@ -1,4 +1,4 @@
-/** Scripts match on these IDs, so they never change. docs/operate/command-line.md#finding-ids lists them. */
+/** Scripts match on these IDs, so they never change. docs/operate/findings.md#finding-ids lists them. */
 export const FINDING_IDS = [
   "cluster-split",
   "no-quorum",

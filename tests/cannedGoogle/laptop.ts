@@ -12,6 +12,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import execa from "execa";
 import { parse, stringify } from "yaml";
 import { main } from "../../cli/main";
+import { captureOutput } from "../captureOutput";
 import { SHIPPED_STACKS } from "../stacks";
 import type { Json } from "./cloud";
 import type { CannedGoogle } from "./google";
@@ -145,16 +146,12 @@ export class Laptop {
 
 /** Runs `npx --no etcd-on-gce …` in this process, which saves compiling the tool for each command. */
 async function runTool({ args, cwd, env }: Invocation): Promise<Ended> {
-  const output = { stdout: "", stderr: "" };
-  const replaced = jest.replaceProperty(process, "env", env);
-  const spies = (["stdout", "stderr"] as const).map((stream) =>
-    jest.spyOn(process[stream], "write").mockImplementation((text) => {
-      output[stream] += text;
-      return true;
-    }),
-  );
-  const exitCode = await main([...args.slice(2), "--cwd", cwd]);
-  for (const spy of spies) spy.mockRestore();
-  replaced.restore();
-  return { ...output, exitCode };
+  const ownEnv = process.env;
+  process.env = env;
+  try {
+    const { result: exitCode, ...output } = await captureOutput(() => main([...args.slice(2), "--cwd", cwd]));
+    return { ...output, exitCode };
+  } finally {
+    process.env = ownEnv;
+  }
 }

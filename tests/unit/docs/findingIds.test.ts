@@ -3,9 +3,9 @@ import { FILES, read } from "../repository";
 
 const idsIn = (text: string, pattern: RegExp) => [...text.matchAll(pattern)].map(([, id]) => id);
 
-test("command-line.md lists each finding ID once, and no other", () => {
+test("findings.md lists each finding ID once, and no other", () => {
   const tables =
-    read("docs/operate/command-line.md").split("## Finding IDs")[1]?.match(/^\|.*/gm)?.join("\n") ?? "";
+    read("docs/operate/findings.md").split("## Finding IDs")[1]?.match(/^\|.*/gm)?.join("\n") ?? "";
   const ofVerify = FILES.filter((file) => file.startsWith("cli/verify/"))
     .map(read)
     .join("\n");

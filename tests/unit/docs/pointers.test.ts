@@ -2,13 +2,20 @@ import { FILES, read } from "../repository";
 import { anchorsOf, isPointer } from "./pages";
 
 /**
- * The pages and anchors that the messages, stack files and alerts of f9972ad, b4a7ead and 9ceef1f name. People who run
- * those releases read the current docs. After a release, add what `git grep docs/operate/` and the settings' effects name.
+ * The pages and anchors that the messages, stack files and alerts of f9972ad, b4a7ead, 9ceef1f and 8b7490b2 name. People
+ * who run those releases read the current docs. After a release, add what `git grep docs/operate/` and the settings'
+ * effects name.
  */
 const RELEASED = [
   "backup.md",
+  "backup.md#set-it-up",
   "backup.md#when-a-backup-fails",
   "backup.md#when-it-is-red",
+  "certificates.md",
+  "certificates.md#if-the-ca-is-lost",
+  "command-line.md#finding-ids",
+  "command-line.md#log-in-to-a-controller",
+  "command-line.md#reboot-for-kernel-patches",
   "environments.md",
   "etcd-flags.md",
   "first-cluster.md",
@@ -17,14 +24,24 @@ const RELEASED = [
   "github-actions.md",
   "github-actions.md#if-your-stacks-share-one-pool",
   "grow-and-shrink.md",
+  "how-up-works.md#limits",
   "incidents.md",
   "incidents.md#3-are-the-vms-running",
+  "incidents.md#4-what-does-etcd-say",
+  "incidents.md#a-lost-vm",
   "incidents.md#a-majority-is-down",
   "incidents.md#find-your-alert",
   "incidents.md#lost-data",
+  "incidents.md#slow",
+  "incidents.md#the-login-is-refused",
   "killed-run.md",
   "monitoring.md",
   "networks-and-ssh.md",
+  "networks-and-ssh.md#os-login",
+  "networks-and-ssh.md#run-without-internet-access",
+  "networks-and-ssh.md#ssh-access",
+  "networks-and-ssh.md#ssh-bastion",
+  "networks-and-ssh.md#ssh-iap",
   "night.md",
   "no-internet.md",
   "own-ca.md",
@@ -37,6 +54,8 @@ const RELEASED = [
   "replace-member.md",
   "restore.md",
   "restore.md#abort-a-restore",
+  "restore.md#recover-the-state",
+  "restore.md#save-a-survivors-data",
   "restore.md#the-state-or-its-key-is-lost",
   "rotate-ca.md",
   "settings.md",
@@ -44,6 +63,7 @@ const RELEASED = [
   "troubleshooting.md#alarms",
   "troubleshooting.md#authentication",
   "troubleshooting.md#codes",
+  "troubleshooting.md#recover-from-a-killed-run",
   "upgrade.md",
   "upgrade.md#members-marked-as-removed",
   "upgrade.md#roll-back-a-failed-upgrade",

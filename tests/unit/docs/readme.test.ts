@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { CONTRACT_OUTPUTS } from "../../../core/contract/outputs";
 import { SETTING_NAMES } from "../../../core/settings";
-import { generate } from "../../../scripts/generate";
+import { GENERATED_FILES, generate } from "../../../scripts/generate";
 import { FILES, ROOT, read } from "../repository";
 import { anchorsOf } from "./pages";
 
@@ -28,8 +28,8 @@ beforeAll(() => {
   labCommands = [...help.matchAll(/^ {2}([\w-]+) /gm)].map((match) => match[1] as string);
 });
 
-test.each([...generate()])("%s is what `npm run generate` makes", (file, text) => {
-  expect(read(file)).toBe(text);
+test.each(GENERATED_FILES)("%s is what `npm run generate` makes", async (file) => {
+  expect(read(file)).toBe(await generate(file));
 });
 
 test("every output of the contract is documented", () => {

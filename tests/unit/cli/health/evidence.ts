@@ -24,8 +24,9 @@ export interface Situation
   readonly members?: readonly FakeMember[];
   /** What Google says, by the member's index. */
   readonly machines?: Readonly<Record<number, Partial<Machine>>>;
-  /** The addresses in the bucket `backups`. */
+  /** The addresses in the bucket. */
   readonly bucket?: readonly string[] | "missing" | "not checked";
+  readonly bucketName?: string;
   readonly intervalMinutes?: number;
   readonly namePrefix?: string;
 }
@@ -58,7 +59,7 @@ export function evidenceOf(situation: Situation = {}): Evidence {
       ]),
     ),
     bucket: bucket && {
-      name: "backups",
+      name: situation.bucketName ?? "backups",
       intervalMinutes,
       contents: typeof bucket === "string" ? bucket : bucket.map(stored),
     },

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { bucketOf } from "../../../../cli/backups/storage";
 import type { Preview, PreviewStep } from "../../../../cli/guard/preview";
 import type { StackFacts } from "../../../../cli/restore/restoreStack";
 import { ControllerError } from "../../../../client/errors";
@@ -74,6 +75,8 @@ export class World {
   objects = [OLD, NEW];
   content = SNAPSHOT;
   backupBytes = 1;
+  /** What a controller finds when it restores the backup. */
+  backupContents = { revision: 4, sizeBytes: 2 ** 20, keys: 7 };
   canRead = false;
   /** How many of the next reads of the bucket's policy fail. */
   policyFailures = 0;
@@ -176,7 +179,7 @@ export class World {
       if (this.resources.has(command)) continue;
       await step(`restore phase ${index}`, () => {
         if (this.members.some(({ isRunning }) => isRunning)) refuse("ETCD_RUNS: it runs");
-        if (![member.prepared, member.unstarted].includes(backup)) this.download();
+        if (![member.prepared, member.unstarted].includes(backup)) this.download(backup);
         reach(member).replaceData(backup);
         this.resources.add(command);
       });
@@ -189,8 +192,8 @@ export class World {
     return urnOf(COMMAND_TYPE, restoreName(`${this.prefix}member-${index}`, backup));
   }
 
-  private download(): void {
-    if (!this.canRead || this.propagation > 0) refuse(denialBy("bucket"));
+  private download(backup: string): void {
+    if (!this.canRead || this.propagation > 0) refuse(denialBy(bucketOf(backup)));
   }
 
   answer(
@@ -207,10 +210,10 @@ export class World {
       case "prepare-restore":
       case "test-restore":
         if (member.skipped) return { found: null, skipped: member.skipped };
-        this.download();
+        this.download(input.backup);
         if (request === "prepare-restore" && member.unstarted !== input.backup)
           member.prepared = input.backup;
-        return { found: { revision: 4, sizeBytes: 2 ** 20, keys: 7 }, skipped: "" };
+        return { found: this.backupContents, skipped: "" };
       case "check-room":
         return { sizeBytes: this.statusOf(member).sizeBytes ?? this.backupBytes };
       case "stored-revision":

@@ -1,0 +1,28 @@
+import { renderStatus } from "../../cli/status/render";
+import { statusReport } from "../../cli/status/report";
+import { checkCloud } from "../../cli/verify/cloud";
+import { evidenceOf, NOW, type Situation } from "../unit/cli/health/evidence";
+import { readerOf, resource, STATE } from "../unit/cli/verify/computeResources";
+import { verified } from "../unit/cli/verify/verified";
+import { BACKUPS, BUCKET, MEMBER } from "./cluster";
+
+const WITH_BACKUPS = { bucket: BACKUPS, bucketName: BUCKET };
+const LEADER = { ...MEMBER, role: "leader" } as const;
+
+const status = (situation: Situation) =>
+  renderStatus(statusReport(evidenceOf({ ...WITH_BACKUPS, ...situation })), NOW);
+
+export function healthyStatus(): string {
+  return status({ members: [LEADER, MEMBER, MEMBER] });
+}
+
+export function statusWithStoppedVm(): string {
+  return status({ members: [LEADER, "lost", MEMBER], machines: { 1: { vmStatus: "TERMINATED" } } });
+}
+
+/** Someone has turned off a VM's deletion protection in the console. */
+export async function verifyWithDrift(): Promise<string> {
+  const state = [...STATE, resource("gcp:serviceaccount:Account", "etcd-service-account", {})];
+  const cloud = await checkCloud(state, readerOf({ vm: { deletionProtection: false } }), { stack: "prod" });
+  return verified({ ...WITH_BACKUPS, cloud }).text;
+}

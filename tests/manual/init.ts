@@ -1,0 +1,19 @@
+import { memberOf } from "../cannedGoogle/cloud";
+import { CannedGoogle } from "../cannedGoogle/google";
+import { Laptop } from "../cannedGoogle/laptop";
+import { INIT, PROJECT, YOU } from "../cannedGoogle/world";
+
+/** What the Owner of a new project reads before confirming: the checks, and what will be created. */
+export async function initQuestion(): Promise<string> {
+  const google = await new CannedGoogle().start();
+  const laptop = await new Laptop(google).start("quick");
+  try {
+    google.grant(google.addProject(PROJECT).name, memberOf(YOU), "roles/owner");
+    laptop.logIn(YOU);
+    const [checks, actions] = (await laptop.must(`${INIT} --region us-west1`)).split("\n\n");
+    return `${checks}\n\n${actions}`;
+  } finally {
+    laptop.stop();
+    google.stop();
+  }
+}
