@@ -2,7 +2,7 @@
 
 import { toolCommand } from "../../core/toolCommand";
 import { formatTime } from "../format";
-import { namesOf, type Reached, reached, type Surveyed, serving } from "../members/survey";
+import { namesOf, newestFirst, reached, type Surveyed, serving } from "../members/survey";
 import { describeProgress, STAGES } from "../restore/stage";
 import type { Evidence } from "./evidence";
 import type { Finding } from "./finding";
@@ -61,8 +61,10 @@ export function restoreFindings(evidence: Evidence): Finding[] {
     onAbort !== "refuse" && { verb: "abort", command: toolCommand("restore --abort", target) },
   ].filter((choice) => choice !== false);
   const action = choices.map(({ verb, command }) => `${verb} it with \`${command}\``).join(", or ");
+  // While the old data is served, the operator may have cancelled the restore on purpose, and only aborting loses nothing.
+  const safest = isPastStop ? choices[0] : choices.at(-1);
   // A stack file can be out of date, so it takes a data disk's record to make a restore the next command.
-  const command = restore.marker || restore.stage === "started" ? choices[0]?.command : undefined;
+  const command = restore.marker || restore.stage === "started" ? safest?.command : undefined;
   const beganMs = restore.marker?.beganMs;
   return [
     {
@@ -107,6 +109,13 @@ function majorityLost(evidence: Evidence): Finding {
       ...finding,
       advice: `Bring ${namesOf(silent)} back first, then restore from the newest data: docs/operate/restore.md#save-a-survivors-data`,
     };
+  if (newest?.status.isRolledBack && bucket)
+    return {
+      ...finding,
+      advice:
+        "That data comes from disk snapshots. Stop the API servers, then restore the newest snapshot or the newest backup, whichever is later: docs/operate/incidents.md#recover-from-disk-snapshots",
+      command: toolCommand("backup list", target),
+    };
   if (newest)
     return {
       ...finding,
@@ -134,10 +143,4 @@ function whereTheDataIs(evidence: Members): string {
     sentences.push(`The data still exists on ${new Intl.ListFormat("en-GB").format(withRevisions)}.`);
   if (onDisk.length > 0) sentences.push(`A data disk still exists for ${namesOf(onDisk)}.`);
   return sentences.join(" ");
-}
-
-/** A member whose etcd does not answer has no known revision. `restore` compares the database files themselves. */
-function newestFirst(members: readonly Reached[]): Reached[] {
-  const rank = ({ status }: Reached) => (status.isRolledBack ? -1 : (status.revision ?? 0));
-  return members.toSorted((a, b) => rank(b) - rank(a));
 }

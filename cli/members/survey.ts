@@ -59,3 +59,9 @@ export function requireControllers(controllers: readonly StackController[]): rea
   if (controllers.length === 0) throw new Error(NO_CONTROLLERS);
   return controllers;
 }
+
+/** A member whose etcd does not answer has no known revision. `restore` compares the database files themselves. */
+export function newestFirst(members: readonly Reached[]): Reached[] {
+  const rank = ({ status }: Reached) => (status.isRolledBack ? -1 : (status.revision ?? 0));
+  return members.toSorted((a, b) => rank(b) - rank(a));
+}

@@ -1,5 +1,5 @@
 import { toolCommand } from "../../core/toolCommand";
-import { namesOf, type Reached, type Surveyed, serving } from "../members/survey";
+import { namesOf, newestFirst, type Reached, type Surveyed, serving } from "../members/survey";
 import type { RestoreContext, RestoreOptions } from "./context";
 import { survivorsIn } from "./stage";
 
@@ -15,14 +15,18 @@ export function canRegainQuorum(members: readonly Surveyed[]): boolean {
  * back on purpose.
  */
 export function requireNoSurvivor({ members, options }: RestoreContext): void {
-  const survivors = survivorsIn(members).toSorted(
-    (a, b) => (b.status.revision ?? 0) - (a.status.revision ?? 0),
-  );
+  const survivors = newestFirst(survivorsIn(members));
   const [best] = survivors;
   if (!best || options.ignoreSurvivors || serving(members).length > 0) return;
+  const restoreBest = toolCommand(`restore ${best.controller.name}`, options);
+  if (best.status.isRolledBack)
+    throw new Error(
+      `nothing was changed: the data on ${namesOf(survivors)} comes from disk snapshots, which may be older or newer than this source.\n` +
+        `Compare their times. If this source is newer, add --ignore-survivors. Otherwise run: ${restoreBest}`,
+    );
   const instead = canRegainQuorum(members)
     ? "That is a majority, so start those members instead, which loses nothing: docs/operate/incidents.md#a-majority-is-down"
-    : `To keep it, run: ${toolCommand(`restore ${best.controller.name}`, options)}`;
+    : `To keep it, run: ${restoreBest}`;
   throw new Error(
     `nothing was changed: the cluster's data still exists on ${namesOf(survivors)}, and is probably newer than this source.\n` +
       `${instead}\nIf that data is wrong or damaged, add --ignore-survivors.`,

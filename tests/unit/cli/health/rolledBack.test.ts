@@ -1,5 +1,5 @@
 import { assess } from "../../../../cli/health/health";
-import { evidenceOf, STOPPED } from "./evidence";
+import { backupAt, evidenceOf, STOPPED } from "./evidence";
 
 const FROM_SNAPSHOT = { ...STOPPED, isRolledBack: true };
 
@@ -14,4 +14,10 @@ test("a majority of such disks needs a restore, preferably from an original one"
   const { findings, nextCommand } = assess(evidenceOf({ members: [FROM_SNAPSHOT, FROM_SNAPSHOT, STOPPED] }));
   expect(findings[0]?.id).toBe("majority-data-lost");
   expect(nextCommand).toBe("npx --no etcd-on-gce restore --stack prod controller-2");
+});
+
+test("if only such disks are left, a backup may be newer, so the next command lists the backups", () => {
+  const members = [FROM_SNAPSHOT, FROM_SNAPSHOT, FROM_SNAPSHOT];
+  expect(assess(evidenceOf({ members, bucket: [backupAt(0.5)] })).nextCommand).toMatch(/ backup .*list/);
+  expect(assess(evidenceOf({ members })).nextCommand).toMatch(/ restore .*controller-0$/);
 });

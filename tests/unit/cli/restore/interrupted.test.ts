@@ -173,6 +173,14 @@ test.each([
   },
 );
 
+test.each([
+  ["prepare-restore 0", "--abort"],
+  ["up", "--continue"],
+])("after a restore that ended before %s, the next command is %s", async (step, flag) => {
+  const { members, restore } = await (await killedBefore(step)).operator.context({});
+  expect(restoreFindings({ ...evidenceOf(), members, restore })[0]?.command).toContain(flag);
+});
+
 test("a restore that only the stack file names is shown by status, and aborting it revokes nothing", async () => {
   const world = Object.assign(serving(), { canRead: true });
   world.operator.configured = OLD;
