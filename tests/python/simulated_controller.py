@@ -84,7 +84,8 @@ def require_port(url, *states):
 
 
 def members(at=LOCAL):
-    require_port(at, "answers", "healthy")
+    """From etcd 3.5 on, this needs a quorum. A learner never answers it."""
+    require_port(at, "healthy")
     return [
         Member(index + 1, f"controller-{index}", f"https://10.240.0.1{index}:2380", urls, role != "voter")
         for index, role in enumerate(phase.sees(f"role{index}") for index in range(7))

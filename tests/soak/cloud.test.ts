@@ -57,10 +57,24 @@ test("a plain up starts a VM that powered itself off, and the VM keeps its reser
   await cluster.expectMembers(3);
 });
 
+test("if it powers off again, the state already asks for a running VM, so starting it takes a refresh", async () => {
+  await lab.must("power-off", "controller-0");
+  expect((await lab.up()).output).toContain("its VM is still stopped");
+  expect((await instance()).status).toBe("TERMINATED");
+  await lab.mustUp({}, "--refresh");
+  await untilWell(lab, "controller-0");
+});
+
 test("the cluster goes back to internal addresses, and no member restarts", async () => {
   const [address, before] = [(await natIp()) ?? "", await cluster.pids(controllers(3))];
   await lab.mustUp({ sshReach: "internal" });
   expect(await natIp()).toBeUndefined();
   expect(await answers(address)).toBe(false);
   expect(await cluster.pids(controllers(3))).toEqual(before);
+});
+
+test("destroy needs no refresh for a VM and a disk that are already gone", async () => {
+  await cluster.loseVm("controller-2", true);
+  const { output } = await lab.must("pulumi", "destroy", "--yes", "--skip-preview", "--non-interactive");
+  for (const name of ["controller-2", "controller-2-data"]) expect(output).toContain(` ${name} deleted`);
 });

@@ -67,6 +67,15 @@ test("a VM change waits for a defrag that has stopped a member, although that me
   await lab.onHost(first, "mv", `${tool}.real`, tool);
 });
 
+test("a renewed lock outlives its first lease, and expires once it is abandoned", async () => {
+  const firstLease = await takeLock(600);
+  await takeLock(60);
+  await lab.must("etcdctl", "lease", "revoke", firstLease);
+  await markForReboot(["controller-0"]);
+  expect((await lab.must("reboot")).output).toMatch(/waiting.*another run/);
+  expect(lab.membersTakenDown()).toEqual(["controller-0"]);
+});
+
 test("a lock from before a restore has a different cluster ID, and blocks nothing", async () => {
   await takeLock(600, "abc");
   expect(await lab.mustUp({ quotaBackendBytes: "3221225472" })).not.toContain("another run");
