@@ -1,6 +1,7 @@
 import { renderStatus } from "../../cli/status/render";
 import { statusReport } from "../../cli/status/report";
 import { checkCloud } from "../../cli/verify/cloud";
+import { renderText } from "../../cli/verify/render";
 import { evidenceOf, NOW, type Situation } from "../unit/cli/health/evidence";
 import { readerOf, resource, STATE } from "../unit/cli/verify/computeResources";
 import { verified } from "../unit/cli/verify/verified";
@@ -20,9 +21,11 @@ export function statusWithStoppedVm(): string {
   return status({ members: [LEADER, "lost", MEMBER], machines: { 1: { vmStatus: "TERMINATED" } } });
 }
 
-/** Someone has turned off a VM's deletion protection in the console. */
+/** Someone has turned off a VM's deletion protection in the console. The middle of the table is left out. */
 export async function verifyWithDrift(): Promise<string> {
   const state = [...STATE, resource("gcp:serviceaccount:Account", "etcd-service-account", {})];
   const cloud = await checkCloud(state, readerOf({ vm: { deletionProtection: false } }), { stack: "prod" });
-  return verified({ ...WITH_BACKUPS, cloud }).text;
+  const report = verified({ ...WITH_BACKUPS, cloud });
+  const rows = [...report.rows.slice(0, 5), { check: "…", cells: [] }, ...report.rows.slice(-3)];
+  return renderText({ ...report, rows });
 }

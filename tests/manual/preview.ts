@@ -3,10 +3,10 @@ import { renderMarkdown } from "../../cli/guard/markdown";
 import { renderTerminal } from "../../cli/guard/terminal";
 import { planOf } from "../../core/plan/plan";
 import { changes, preview, stack, step } from "../unit/cli/guard/steps";
-import { runningCluster, settingsOf } from "../unit/core/plan/cases";
+import { type Raw, runningCluster, settingsOf } from "../unit/core/plan/cases";
 
-function newMachineType(): GuardReport {
-  const plan = planOf(runningCluster(), settingsOf({ machineType: "e2-standard-4" }));
+function newMachineType(deployed: Raw = {}): GuardReport {
+  const plan = planOf(runningCluster(deployed), settingsOf({ machineType: "e2-standard-4" }));
   const steps = [
     stack(),
     ...[0, 1, 2].map((index) => step("update", "vm", `controller-${index}`)),
@@ -17,7 +17,7 @@ function newMachineType(): GuardReport {
 }
 
 export function pullRequestComment(): string {
-  return renderMarkdown(newMachineType());
+  return renderMarkdown(newMachineType({ machineType: "e2-medium" }));
 }
 
 export function previewInLab(): string {
