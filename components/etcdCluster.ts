@@ -14,6 +14,7 @@ import { ownAccountId } from "../core/plan/vmShape";
 import type { Settings } from "../core/settings";
 import { type EtcdClusterArgs, type SettingInputs, splitArgs } from "./clusterArgs";
 import { type ArgsWithLastRun, settingsIn } from "./compatibility";
+import { applyCheck } from "./engine/endRun";
 import { requireNodeVersion } from "./engine/nodeVersion";
 import { requireUsableMocks } from "./engine/plainMocks";
 import { requirePulumiPackages } from "./engine/pulumiVersions";
@@ -161,7 +162,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
     return {
       contractVersion: CONTRACT_VERSION,
       memberList: this.memberList,
-      members: this.memberList.apply(memberOutputs),
+      members: applyCheck(this.memberList, memberOutputs),
       endpoints: this.controllers.map((c) => c.clientUrl),
       clusterToken: INITIAL_CLUSTER_TOKEN,
       etcdVersion: this.settings.etcdVersion,

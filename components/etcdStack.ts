@@ -3,9 +3,11 @@ import { findOutputs, type Outputs } from "../core/contract/findOutputs";
 import {
   type ClusterOutputs,
   requireContractVersion,
+  type SshAccess,
   validateOutputs,
   validateSshAccess,
 } from "../core/contract/outputs";
+import { applyCheck, runError } from "./engine/endRun";
 import { settled } from "./engine/settled";
 import type { Connection } from "./resources/connection";
 import { throughIap } from "./resources/iapTunnel";
@@ -36,17 +38,20 @@ export async function readEtcdStack(name: string, cluster?: string): Promise<Etc
   const endpoints = own(exported).endpoints as string[];
   return {
     addresses: endpoints.map((endpoint) => new URL(endpoint).hostname),
-    outputs: pulumi.secret(stack.outputs.apply((all) => validateOutputs(own(all)))),
+    outputs: pulumi.secret(applyCheck(stack.outputs, (all) => validateOutputs(own(all)))),
     connection: (index) =>
       pulumi.secret(
-        stack.outputs.apply((outputs) => {
-          const access = validateSshAccess(own(outputs))[index];
-          if (!access) throw new Error(`the etcd stack's sshAccess has no controller ${index}`);
-          const { connection, iap } = access;
-          return pulumi.output({ ...connection, ...(iap ? throughIap(index, iap) : {}) });
-        }),
+        applyCheck(stack.outputs, (all) => sshAccessOf(own(all), index)).apply(({ connection, iap }) =>
+          pulumi.output({ ...connection, ...(iap ? throughIap(index, iap) : {}) }),
+        ),
       ),
   };
+}
+
+function sshAccessOf(outputs: Outputs, index: number): SshAccess {
+  const access = validateSshAccess(outputs)[index];
+  if (!access) throw new Error(`the etcd stack's sshAccess has no controller ${index}`);
+  return access;
 }
 
 /** Rethrows a failed check as a RunError, which Pulumi prints without a stack trace. */
@@ -54,6 +59,6 @@ function asRunError(stack: string, check: () => void): void {
   try {
     check();
   } catch (error) {
-    throw new pulumi.RunError(`stack ${stack}: ${(error as Error).message}`);
+    throw runError(`stack ${stack}: ${(error as Error).message}`);
   }
 }

@@ -31,16 +31,17 @@ function failTest(message: string): void {
 }
 
 /**
- * Like `output.apply(check)`, for a check that throws. Pulumi reports such an error as uncaught and fails the run, but a
- * test could not catch it.
+ * Like `output.apply(check)`, for a check that throws. The run fails with only the error's message, and a test that uses
+ * `runWithMocks` can catch it.
  */
 export function applyCheck<T, U>(output: pulumi.OutputInstance<T>, check: (value: T) => U): pulumi.Output<U> {
   return output.apply(async (value) => {
     try {
       return check(value);
     } catch (error) {
-      if (mockRun()) return endRun((error as Error).message);
-      throw error;
+      const { message } = error as Error;
+      if (mockRun()) return endRun(message);
+      throw runError(message);
     }
   });
 }
@@ -48,7 +49,7 @@ export function applyCheck<T, U>(output: pulumi.OutputInstance<T>, check: (value
 /** Like {@link endRun}, but returns an error to throw. Use it before any resource has been registered. */
 export function runError(message: string): pulumi.RunError {
   const error = new pulumi.RunError(message);
-  // The SDK prints only the message but still colours the stack trace, which can take 15 s on Node.js 20.
+  // The SDK prints only the message but still colours the stack trace, which can take minutes on Node.js 20.
   error.stack = "";
   return error;
 }

@@ -14,6 +14,7 @@ import {
 import { DEFAULT_BACKUP_INTERVAL_MINUTES } from "../../core/etcd/backup";
 import type { Release } from "../../core/etcd/releases";
 import { type Controller, initialCluster } from "../../core/etcd/topology";
+import { applyCheck } from "../engine/endRun";
 import { waitingFor } from "../engine/turn";
 import type { ClusterRestore } from "./clusterRestore";
 import type { Connection } from "./connection";
@@ -145,17 +146,16 @@ export class MemberNode extends pulumi.ComponentResource {
             instance,
           }),
         );
+    const stdinParts = pulumi.all([
+      pulumi.concat(this.install.stdout, args.restore?.checkedStdout(this) ?? ""),
+      args.caBundlePem,
+      args.certificate.certPem,
+      args.certificate.keyPem,
+    ]);
     const stdin = pulumi.secret(
-      pulumi
-        .all([
-          pulumi.concat(this.install.stdout, args.restore?.checkedStdout(this) ?? ""),
-          args.caBundlePem,
-          args.certificate.certPem,
-          args.certificate.keyPem,
-        ])
-        .apply(([runs, ca, cert, key]) =>
-          renderCertificateFiles(runs, { "ca.pem": ca, "kubernetes.pem": cert, "kubernetes-key.pem": key }),
-        ),
+      applyCheck(stdinParts, ([runs, ca, cert, key]) =>
+        renderCertificateFiles(runs, { "ca.pem": ca, "kubernetes.pem": cert, "kubernetes-key.pem": key }),
+      ),
     );
     // Only the first successful run is a create. Every rerun, even on a replaced VM, is an update, and an update
     // never creates a cluster. A controller that is removed and added again gets a second create, so `create` lists

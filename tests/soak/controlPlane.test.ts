@@ -27,6 +27,7 @@ test("if the etcd stack does not export its SSH access, up says so and creates n
   expect(output).toContain(
     "etcd stack outputs have no sshAccess; set exportSshAccess to true on the etcd stack and run `pulumi up` there",
   );
+  expect(output).not.toContain("unhandled exception");
   expect(output).not.toMatch(/Command kube-apiserver-\d-\w+ creat/);
 });
 

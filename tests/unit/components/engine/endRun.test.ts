@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
-import { endRun } from "../../../../components/engine/endRun";
+import { applyCheck, endRun } from "../../../../components/engine/endRun";
 import { withOwnRuntime } from "../../../../components/engine/ownRuntime";
 
 afterEach(() => {
@@ -27,3 +27,13 @@ test("under plain mocks, it logs the message and names the test helper, and leav
     expect(logError.mock.calls).toEqual([["refused"], [expect.stringContaining("runWithMocks")]]);
     expect([exit.mock.calls, process.exitCode]).toEqual([[], undefined]);
   }));
+
+test("a failed check loses its stack trace, which the SDK would take minutes to format", async () => {
+  // A real output would also reject promises that the test cannot reach.
+  const output = { apply: (callback: () => unknown) => callback() } as unknown as pulumi.Output<string>;
+  const checked = applyCheck(output, () => {
+    throw new Error("no sshAccess");
+  });
+  const error = await Promise.resolve(checked).catch((thrown) => thrown);
+  expect([pulumi.RunError.isInstance(error), error.message, error.stack]).toEqual([true, "no sshAccess", ""]);
+});
