@@ -6,7 +6,7 @@ import { previewInLab, pullRequestComment } from "./preview";
 
 export interface Example {
   readonly file: string;
-  /** The example stands between `<!-- NAME:begin -->` and `<!-- NAME:end -->` in that file. */
+  /** The example goes between `<!-- NAME:begin -->` and `<!-- NAME:end -->` in that file. */
   readonly name: string;
   readonly render: () => Promise<string>;
 }
@@ -29,7 +29,7 @@ function fenced(print: () => string | Promise<string>): Example["render"] {
   return async () => ["```text", stripVTControlCharacters(await print()).trimEnd(), "```"].join("\n");
 }
 
-/** Markdown goes into a block quote, so that the page shows it as GitHub would. */
+/** Puts Markdown in a block quote instead of a code block, so that it renders as it does on a pull request. */
 function quoted(print: () => string): Example["render"] {
   return async () => print().trimEnd().replace(/^/gm, "> ").replace(/ $/gm, "");
 }

@@ -2,9 +2,9 @@ import { FILES, read } from "../repository";
 import { anchorsOf, isPointer } from "./pages";
 
 /**
- * The pages and anchors that the messages, stack files and alerts of f9972ad, b4a7ead, 9ceef1f and 8b7490b2 name. People
- * who run those releases read the current docs. After a release, add what `git grep docs/operate/` and the settings'
- * effects name.
+ * Links to the docs from the messages, stack files and alerts of f9972ad, b4a7ead, 9ceef1f and 8b7490b2. They must keep
+ * working, because users of those releases read the current docs. After a release, add the links that
+ * `git grep docs/operate/` finds, and those in the settings' effects.
  */
 const RELEASED = [
   "backup.md",
