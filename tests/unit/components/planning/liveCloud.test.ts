@@ -7,7 +7,10 @@ import { parseSettings } from "../../core/settings/parsed";
 import { build, cloudOf, outputsOf } from "../build";
 import { CLOUD, type Cloud, DISK_CREATED_AT, graphOf } from "../mocks";
 
-jest.mock("../../../../components/engine/endRun", () => ({ endRun: jest.fn() }));
+jest.mock("../../../../components/engine/endRun", () => ({
+  ...jest.requireActual("../../../../components/engine/endRun"),
+  endRun: jest.fn(),
+}));
 const ended = () => (endRun as jest.Mock).mock.calls.map(([message]) => message as string);
 beforeEach(() => (endRun as jest.Mock).mockReset());
 

@@ -7,7 +7,10 @@ import { parseSettings } from "../../core/settings/parsed";
 import { build, cloudOf, marksOf } from "../build";
 import { CLOUD, type Cloud, type Graph, graphOf } from "../mocks";
 
-jest.mock("../../../../components/engine/endRun", () => ({ endRun: jest.fn() }));
+jest.mock("../../../../components/engine/endRun", () => ({
+  ...jest.requireActual("../../../../components/engine/endRun"),
+  endRun: jest.fn(),
+}));
 jest.mock("../../../../components/resources/osLoginCheck");
 
 const ACCOUNT = "etcd-ssh@p.iam.gserviceaccount.com";

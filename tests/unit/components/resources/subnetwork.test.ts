@@ -7,7 +7,10 @@ import { runningCluster, settingsOf } from "../../core/plan/cases";
 import { build } from "../build";
 import { CLOUD, type Cloud } from "../mocks";
 
-jest.mock("../../../../components/engine/endRun", () => ({ endRun: jest.fn() }));
+jest.mock("../../../../components/engine/endRun", () => ({
+  ...jest.requireActual("../../../../components/engine/endRun"),
+  endRun: jest.fn(),
+}));
 
 const IN_SHARED_VPC = {
   subnetwork: "projects/host/regions/us-west1/subnetworks/shared",
