@@ -1,41 +1,26 @@
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { Document, visit } from "yaml";
 import { floorsInPython } from "../core/etcd/upgrades";
 import { SETTING_GROUPS, SETTINGS } from "../core/settings";
 import { EFFECTS } from "../core/settings/effects";
 import type { Setting } from "../core/settings/kinds";
 import { OUTPUT_RULES } from "../core/settings/outputRules";
-import { EXAMPLES } from "../tests/manual/examples";
+import { type GeneratedPart, htmlMarks, updateFiles } from "./generatedParts";
 import { renderDefects, renderVersions } from "./versionsTable";
 
 type Row = readonly [name: string, setting: Setting];
 
-const ROOT = join(__dirname, "..");
 const TABLE = Object.entries(SETTINGS as Record<string, Setting>);
 const LONG_EFFECT_CHARS = 80;
 
-/** In each of these files, the part between the two markers is generated from a table in core/, or is an example. */
-const GENERATED: readonly {
-  readonly file: string;
-  readonly marks: readonly [string, string];
-  readonly render: () => string | Promise<string>;
-}[] = [
+/** The parts of files that are generated from the tables in core/. */
+export const GENERATED: readonly GeneratedPart[] = [
   { file: "Pulumi.yaml", marks: ["\nconfig:\n", ""], render: renderConfig },
   { file: "docs/operate/settings.md", marks: htmlMarks("settings"), render: renderTables },
   { file: "docs/operate/settings.md", marks: htmlMarks("output-rules"), render: renderOutputRules },
   { file: "docs/operate/upgrade.md", marks: htmlMarks("versions"), render: renderVersions },
   { file: "docs/operate/upgrade.md", marks: htmlMarks("defects"), render: renderDefects },
   { file: "remote/cluster/versions.py", marks: ["# minors:begin", "# minors:end"], render: floorsInPython },
-  ...EXAMPLES.map(({ file, name, render }) => ({ file, marks: htmlMarks(name), render })),
 ];
-
-/** The files that have a generated part, by their paths from the repository root. */
-export const GENERATED_FILES: readonly string[] = [...new Set(GENERATED.map(({ file }) => file))];
-
-function htmlMarks(name: string): [string, string] {
-  return [`<!-- ${name}:begin -->`, `<!-- ${name}:end -->`];
-}
 
 /**
  * Renders the `config` section of Pulumi.yaml. It declares no types, because Pulumi would check them before the
@@ -89,26 +74,4 @@ function renderOutputRules(): string {
   return ["| settings | rule |", "|---|---|", ...rows].join("\n");
 }
 
-/** Returns a file's contents, with its generated parts brought up to date. */
-export async function generate(file: string): Promise<string> {
-  let text = readFileSync(join(ROOT, file), "utf8");
-  for (const { marks, render } of GENERATED.filter((part) => part.file === file))
-    text = between(file, text, marks, await render());
-  return text;
-}
-
-function between(file: string, text: string, marks: readonly [string, string], part: string): string {
-  const [from, to] = [
-    text.indexOf(marks[0]) + marks[0].length,
-    marks[1] ? text.indexOf(marks[1]) : text.length,
-  ];
-  if (!text.includes(marks[0]) || to < from) throw new Error(`${file} has no ${marks.join(" … ")}`);
-  const end = marks[0].endsWith("\n") ? "" : "\n";
-  return `${text.slice(0, from)}${end}${part}${end}${text.slice(to)}`;
-}
-
-async function main(): Promise<void> {
-  for (const file of GENERATED_FILES) writeFileSync(join(ROOT, file), await generate(file));
-}
-
-if (require.main === module) void main();
+if (require.main === module) void updateFiles(GENERATED);

@@ -3,7 +3,9 @@ import { existsSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { CONTRACT_OUTPUTS } from "../../../core/contract/outputs";
 import { SETTING_NAMES } from "../../../core/settings";
-import { GENERATED_FILES, generate } from "../../../scripts/generate";
+import { GENERATED } from "../../../scripts/generate";
+import { updatedText } from "../../../scripts/generatedParts";
+import { EXAMPLES } from "../../manual/examples";
 import { FILES, ROOT, read } from "../repository";
 import { anchorsOf } from "./pages";
 
@@ -28,8 +30,8 @@ beforeAll(() => {
   labCommands = [...help.matchAll(/^ {2}([\w-]+) /gm)].map((match) => match[1] as string);
 });
 
-test.each(GENERATED_FILES)("%s is what `npm run generate` makes", async (file) => {
-  expect(read(file)).toBe(await generate(file));
+test.each([...GENERATED, ...EXAMPLES])("$file is what `npm run generate` makes", async (part) => {
+  expect(read(part.file)).toBe(await updatedText(part));
 });
 
 test("every output of the contract is documented", () => {
