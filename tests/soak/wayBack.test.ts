@@ -70,15 +70,15 @@ test("if 3.6 was started anyway and quorum is lost, an up with 3.5 recovers the 
   lab.allowsOverlappingStops("a failed upgrade is rolled back while other members are down");
   await install("3.6.14");
   await startOn("controller-0", "3.6.14");
-  const isUp = async (host: string) =>
-    (await lab.onHost(host, "sh", "-c", "systemctl is-active etcd || true")).trim() === "active";
+  const hasExited = async (host: string) =>
+    (await lab.onHost(host, "sh", "-c", "systemctl is-active etcd || true")).trim() === "inactive";
   await until(
-    "a member has fallen",
-    async () =>
-      !(await healthy("controller-0")) || !(await isUp("controller-1")) || !(await isUp("controller-2")),
+    "another member has shut down",
+    async () => (await hasExited("controller-1")) || hasExited("controller-2"),
   );
   const verify = await lab.run("verify");
-  expect(verify.status).not.toBe(0);
+  expect(verify.output).toContain("docs/operate/upgrade.md#roll-back-a-failed-upgrade");
+  expect(verify.status).toBe(1);
   // The settings have not changed, so --replace forces the phases to run. This is the rollback in
   // docs/operate/upgrade.md.
   await lab.mustUp({ etcdVersion: "3.5.33" }, "--replace", "**::member-*-install");
