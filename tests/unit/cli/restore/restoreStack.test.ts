@@ -1,0 +1,20 @@
+import { runPulumi } from "../../../../cli/pulumi";
+import { pulumiStack } from "../../../../cli/restore/restoreStack";
+import { ROOT } from "../../repository";
+import { preview, stack } from "../guard/steps";
+import { OLD } from "./world";
+
+jest.mock("../../../../cli/pulumi", () => ({ pulumi: () => "test\n", runPulumi: jest.fn() }));
+
+// Without a refresh, the preview would not show what the `up` is about to do to lost or changed VMs and disks.
+test("a restore's preview refreshes the state, as its `up` does", async () => {
+  const stdout = JSON.stringify(preview([stack()]));
+  const run = jest.mocked(runPulumi).mockResolvedValue({ exitCode: 0, stdout, stderr: "" });
+  const restoreStack = pulumiStack({ cwd: ROOT }, new AbortController().signal);
+  await restoreStack.preview("restoreFrom", OLD);
+  await restoreStack.up([]);
+  expect(run.mock.calls.map(([, words]) => words)).toEqual([
+    expect.arrayContaining(["preview", "--refresh", "--show-sames", `--config=restoreFrom=${OLD}`]),
+    expect.arrayContaining(["up", "--refresh"]),
+  ]);
+});
