@@ -12,6 +12,7 @@ from cluster.blockers import log_health_of_others
 from errors import NoMemberList, Refusal, Unknown
 from host.client_port import open_client_port
 from host.files import take_lock
+from host.flush import flush_directories
 from host.log import log, log_output
 from phases.bootstrap import bootstrap
 from phases.converge import converge
@@ -73,7 +74,8 @@ ENTRY_POINTS: EntryPoints = {**PHASES, **EXCLUSIVE_REQUESTS, **CONCURRENT_REQUES
 def run_entry_point(name: str, document: str) -> None:
     kind, run = ENTRY_POINTS[name]
     given = inputs.read(kind, document)
-    if name in PHASES or name in EXCLUSIVE_REQUESTS:
+    is_exclusive = name in PHASES or name in EXCLUSIVE_REQUESTS
+    if is_exclusive:
         take_lock()
         # A join that was killed leaves the client port closed.
         open_client_port()
@@ -86,6 +88,9 @@ def run_entry_point(name: str, document: str) -> None:
         if name in ("converge", "membership"):
             log_health_of_others(given)
         raise
+    # A reboot flushes everything itself, and leaves only a second to send the answer.
+    if is_exclusive and name != "reboot":
+        flush_directories()
     if name in ("install", "restore", "bootstrap", "converge"):
         # The next phase gets this ID on stdin, so Pulumi runs it whenever this one has run. Otherwise, reverting the
         # settings after a failure would not run the failed phase again.
