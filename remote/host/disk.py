@@ -7,7 +7,7 @@ from host.clock import wait_until
 from host.etcd_user import give_data_to_etcd
 from host.files import put_file
 from host.log import log
-from host.paths import DATA_DIR, DISKS, DISK_MOUNT, UNITS
+from host.paths import BOOT_MOUNT, DATA_DIR, DISKS, DISK_MOUNT, UNITS
 from host.process import output_of, run, run_or_refuse, succeeds
 from inputs import Install
 
@@ -24,8 +24,17 @@ def device_of(node: Install) -> Path:
     return DISKS / f"google-{node.disk}"
 
 
+def fsck_unit_of(device: Path) -> str:
+    """Escapes the path as systemd does. The hyphen is the only special character that a disk's name can have."""
+    instance = "-".join(part.replace("-", r"\x2d") for part in device.relative_to(BOOT_MOUNT).parts)
+    return f"systemd-fsck@{instance}.service"
+
+
 def put_mount_units(node: Install) -> None:
-    put_mount_unit(DISK_UNIT, str(device_of(node)), DISK_MOUNT, "discard,defaults", "")
+    # Only a line in /etc/fstab gets this check automatically. It skips a disk that is already mounted. With `Requires`,
+    # a check that cannot run would keep etcd from starting, and stopping the check's unit would stop etcd.
+    fsck = fsck_unit_of(device_of(node))
+    put_mount_unit(DISK_UNIT, str(device_of(node)), DISK_MOUNT, "discard,defaults", f"Wants={fsck}\nAfter={fsck}")
     # systemd unloads a stopped unit, and forgets how it exited, unless another unit refers to it.
     dependencies = f"RequiresMountsFor={DISK_MOUNT}\nBefore=etcd.service"
     put_mount_unit(DATA_UNIT, f"{DISK_MOUNT}/data", DATA_DIR, "bind", dependencies)

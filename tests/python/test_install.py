@@ -216,6 +216,12 @@ class TestWrongMachine:
 
 
 class TestDataDisk:
+    def test_is_checked_before_it_is_mounted(self, node):
+        install(node).ok()
+        # As printed by `systemd-escape --path --template=systemd-fsck@.service`.
+        fsck = r"systemd-fsck@dev-disk-by\x2did-google\x2detcd\x2ddata.service"
+        assert f"\nWants={fsck}\nAfter={fsck}\n[Mount]" in node.read(f"{UNITS}/mnt-disks-etcd.mount")
+
     def test_of_a_replaced_vm_keeps_its_data(self, node):
         node.blkid = (0, "ext4\n")
         node.write(f"{DISK}/data/member/wal/0.wal", "acknowledged")
