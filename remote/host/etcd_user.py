@@ -2,6 +2,7 @@
 
 import os
 import shutil
+import stat
 from contextlib import suppress
 
 from host.paths import DISK_MOUNT
@@ -23,7 +24,8 @@ def create_etcd_user() -> None:
 def give_data_to_etcd() -> None:
     """
     Gives this VM's etcd user the files of an earlier VM's. That includes the archives, because an aborted restore moves
-    one back, and because the old ID may now belong to another service.
+    one back, and because the old ID may now belong to another service. In the data directory it includes root's
+    files too, which a tool such as `sudo etcdutl defrag` leaves behind.
 
     Every file is checked on every run: after a killed run, the owner of a directory says nothing about its contents.
     """
@@ -34,12 +36,16 @@ def give_data_to_etcd() -> None:
         # etcd can write here. Unlike a walk by path, this cannot be led out of the directory by a link that appears meanwhile.
         for _, _, files, directory in os.fwalk(top):
             for name in (".", *files):
-                change_owner(name, directory, owner.st_uid, owner.st_gid)
+                change_owner(name, directory, owner.st_uid, owner.st_gid, includes_root=top == data)
 
 
-def change_owner(name: str, directory: int, uid: int, gid: int) -> None:
-    """Leaves root's files alone. A running etcd may delete a file at any time."""
+def change_owner(name: str, directory: int, uid: int, gid: int, includes_root: bool) -> None:
+    """A running etcd may delete a file at any time."""
     with suppress(FileNotFoundError):
         found = os.stat(name, dir_fd=directory, follow_symlinks=False)
-        if found.st_uid != 0 and (found.st_uid, found.st_gid) != (uid, gid):
+        # A hard link could hand over a file that root keeps elsewhere on the disk.
+        is_hard_link = found.st_nlink > 1 and not stat.S_ISDIR(found.st_mode)
+        if found.st_uid == 0 and (is_hard_link or not includes_root):
+            return
+        if (found.st_uid, found.st_gid) != (uid, gid):
             os.chown(name, uid, gid, dir_fd=directory, follow_symlinks=False)

@@ -115,6 +115,16 @@ describe("on a disk that another image has used", () => {
   );
 });
 
+test("a database that a tool has left to root goes back to etcd, but a hard link to root's file does not", () => {
+  const snap = "/mnt/disks/etcd/data/member/snap";
+  const snapshot = "/mnt/disks/etcd/snapshots/1.db";
+  for (const file of [`${snap}/db`, snapshot]) node.write(file, "");
+  expectSuccess(node.run(["ln", snapshot, snap]));
+  expectSuccess(install());
+  const owners = [snap, `${snap}/db`, snapshot].map((path) => node.permissions(path).split(" ")[1]);
+  expect(owners).toEqual(["etcd:etcd", "etcd:etcd", "root:root"]);
+});
+
 describe("the release is refused", () => {
   test("when there is no space for it, before it is downloaded", () => {
     const { code, stderr } = install({}, { roomMib: 20 });
