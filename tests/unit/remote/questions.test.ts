@@ -42,3 +42,12 @@ describe("may-stop", () => {
     expect(node.exists(LOCK)).toBe(false);
   });
 });
+
+test("etcdctl's variables in the login's environment are ignored", () => {
+  const stdin = requestScript("member-state", asked());
+  const run = node.run(["env", "ETCDCTL_CACERT=/etc/etcd/ca.pem", "bash", "-s"], {
+    stdin,
+    listening: LISTENING,
+  });
+  expect(readAnswer("member-state", run.stdout)).toMatchObject({ state: "serving" });
+});
