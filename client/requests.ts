@@ -69,6 +69,13 @@ const MemberStatus = z.object({
   rebootReasons: z.array(z.string()).max(10),
   /** A reboot has been ordered, and the VM has not gone down yet. */
   isRebooting: z.boolean(),
+  /**
+   * - `readable`: the member has data, and etcd has not failed to read it.
+   * - `unreadable`: etcd crashes on it. It does not count as a copy, but is never deleted without consent.
+   * - `absent`: the data disk is mounted and has no data, or is blank.
+   * - `unknown`: the data disk is not mounted, or cannot be listed. It may hold all the data.
+   */
+  data: z.enum(["readable", "unreadable", "absent", "unknown"]),
   hasData: z.boolean().nullable(),
   /** Its data disk was made from a snapshot or another copy, so etcd does not start on that data. */
   isRolledBack: z.boolean().nullable(),

@@ -7,7 +7,7 @@ import { type Reached, reached } from "../members/survey";
 import type { Bucket, Evidence } from "./evidence";
 import type { Finding } from "./finding";
 import { backupAgeLimitMs, memberBackupAgeLimitMs } from "./limits";
-import { convergeAgain } from "./members";
+import { convergeAgain } from "./memberData";
 
 const DOCS = "docs/operate/backup.md#when-a-backup-fails";
 

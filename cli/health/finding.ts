@@ -17,6 +17,8 @@ export const FINDING_IDS = [
   "member-isolated",
   "member-no-data",
   "data-rolled-back",
+  "data-unreadable",
+  "data-disk-unmounted",
   "member-crashed",
   "boot-disk-full",
   "data-disk-full",
@@ -66,6 +68,9 @@ export interface Finding {
   readonly advice: string;
   readonly command?: string | undefined;
 }
+
+/** Why one member is down. */
+export type Diagnosis = Omit<Finding, "severity" | "member">;
 
 /** The advice and the command on one line. */
 export function fixOf({ advice, command }: Finding): string {

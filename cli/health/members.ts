@@ -4,13 +4,11 @@ import type { FailureKind } from "../../client/errors";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { type Reached, reached, type Surveyed } from "../members/survey";
 import type { Evidence, Machine } from "./evidence";
-import type { Finding } from "./finding";
+import type { Diagnosis, Finding } from "./finding";
+import { diagnoseData, RESTORE_RECREATES } from "./memberData";
 import { hasQuorum, isMajorityDataLost, isNeverStarted, lockHolderOf } from "./service";
 
-type Diagnosis = Omit<Finding, "severity" | "member">;
 type Silent = Exclude<Surveyed, Reached>;
-
-const RESTORE_RECREATES = "The restore recreates what is missing.";
 
 /** One finding for each member that is down, unless the cluster's own finding already explains it. */
 export function memberFindings(evidence: Evidence): Finding[] {
@@ -39,12 +37,15 @@ function diagnose(member: Surveyed, evidence: Evidence): Diagnosis | undefined {
     : diagnoseSsh(member, machine, evidence);
 }
 
-function diagnoseEtcd({ controller: { name }, status }: Reached, evidence: Evidence): Diagnosis | undefined {
+function diagnoseEtcd(member: Reached, evidence: Evidence): Diagnosis | undefined {
+  const { name } = member.controller;
+  const { status } = member;
   const { target } = evidence;
   const readLog = toolCommand(`ssh ${name} sudo journalctl -u etcd -n 100 --no-pager`, target);
   if (evidence.restore.marker && hasQuorum(evidence) === false) return undefined;
-  if (status.hasData === false) return isNeverStarted(evidence) ? undefined : withoutData(name, evidence);
-  if (status.isRolledBack) return rolledBack(name, evidence);
+  if (status.data === "absent" && isNeverStarted(evidence)) return undefined;
+  const ofData = diagnoseData(member, evidence);
+  if (ofData) return ofData;
   // A member that cannot reach a majority is only at fault if a majority is running.
   const running = reached(evidence.members).filter((other) => other.status.state !== "stopped");
   if (status.state === "no-quorum")
@@ -64,31 +65,6 @@ function diagnoseEtcd({ controller: { name }, status }: Reached, evidence: Evide
     advice: "Its log says why: docs/operate/incidents.md#4-what-does-etcd-say",
     command: readLog,
   };
-}
-
-function withoutData(name: string, evidence: Evidence): Diagnosis {
-  const finding = { id: "member-no-data", problem: `${name} has no data.` } as const;
-  if (isMajorityDataLost(evidence)) return { ...finding, advice: RESTORE_RECREATES };
-  const advice = "It can rejoin while all other members are healthy: docs/operate/incidents.md#lost-data";
-  if (!hasQuorum(evidence)) return { ...finding, advice };
-  return { ...finding, advice, command: convergeAgain(name, evidence) };
-}
-
-function rolledBack(name: string, evidence: Evidence): Diagnosis {
-  return {
-    id: "data-rolled-back",
-    problem: `The data disk of ${name} is a snapshot or another copy, so etcd does not start on it.`,
-    advice:
-      "It can rejoin once the other members have a quorum. If too few of them have their original disks, restore the cluster: docs/operate/incidents.md#recover-from-disk-snapshots",
-    command: hasQuorum(evidence) ? convergeAgain(name, evidence) : undefined,
-  };
-}
-
-/** The command that runs a member's converge phase again. Pulumi needs no flag for a phase that has not finished. */
-export function convergeAgain(controller: string, { pendingPhases, target }: Evidence): string {
-  const converge = controller.replace(/controller-(\d+)$/, "member-$1-converge");
-  const isPending = pendingPhases.some((phase) => converge.endsWith(phase));
-  return pulumiCommand(isPending ? "up" : `up --replace '**::${converge}'`, target);
 }
 
 function diagnoseVm(name: string, machine: Machine, evidence: Evidence): Diagnosis {

@@ -32,7 +32,9 @@ export interface MemberReport {
   readonly vmStatus: string | null;
   /** Whether the data disk exists. Google is only asked about an unreachable member. */
   readonly hasDisk: boolean | null;
+  /** True for unreadable data too. */
   readonly hasData: boolean | null;
+  readonly data: MemberStatus["data"];
   readonly role: MemberStatus["role"];
   readonly version: string | null;
   readonly revision: number | null;
@@ -109,6 +111,7 @@ function memberReport({ controller, status }: Surveyed, evidence: Evidence): Mem
   const { name } = controller;
   const machine = evidence.machines.get(name);
   const listedIds = reached(evidence.members).map((other) => other.status.memberIds?.[name]);
+  const data = status?.data ?? (machine?.hasDisk === false ? "absent" : "unknown");
   const ends = [status?.certificateExpiry, status?.caExpiry].flatMap((end) => end ?? []);
   return {
     name,
@@ -117,7 +120,8 @@ function memberReport({ controller, status }: Surveyed, evidence: Evidence): Mem
     health: status ? HEALTH[status.state] : "unreachable",
     vmStatus: machine ? (machine.vmStatus ?? "MISSING") : null,
     hasDisk: machine?.hasDisk ?? null,
-    hasData: status?.hasData ?? null,
+    hasData: !status || data === "unknown" ? null : data !== "absent",
+    data,
     role: status?.role ?? null,
     version: status?.version || null,
     revision: status?.revision ?? null,

@@ -44,12 +44,13 @@ export function memberTable(members: readonly MemberReport[], now: Date, width?:
     : `${tableOf(NAME, ...STATE)}\n${tableOf(NAME, ...DATA)}`;
 }
 
-function healthCell({ health, vmStatus, hasDisk, hasData }: MemberReport): string {
+function healthCell({ health, vmStatus, hasDisk, data }: MemberReport): string {
   if (health === "healthy") return paint("green", health);
   if (hasDisk === false) return paint("red", "disk gone");
   if (vmStatus === "MISSING") return paint("red", "VM gone");
   if (vmStatus && vmStatus !== "RUNNING") return paint("red", "VM down");
-  return paint("red", hasData === false ? "no data" : health);
+  if (data === "unreadable") return paint("red", "bad data");
+  return paint("red", data === "absent" ? "no data" : health);
 }
 
 function databaseCell({ sizeBytes, quotaBytes }: MemberReport): string | null {

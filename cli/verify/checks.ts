@@ -1,6 +1,6 @@
 import type { CheckReport } from "../../client/requests";
 import { isRenewalPending } from "../../core/etcd/renewalDeadline";
-import { pulumiCommand, type Target, toolCommand } from "../../core/toolCommand";
+import { type Target, toolCommand } from "../../core/toolCommand";
 import type { DeclaredCluster, DeclaredMember } from "./declared";
 
 /** One difference between the declared and the running cluster. */
@@ -57,8 +57,7 @@ export function nodeDifferences(
 }
 
 /** Chooses the fix here, not on the node: root on a controller could otherwise trick an operator into running a command. */
-function fixOf(id: string, { controller, install }: DeclaredMember, target: Target): string | undefined {
-  const data = "/mnt/disks/etcd";
+function fixOf(id: string, { controller }: DeclaredMember, target: Target): string | undefined {
   switch (id) {
     case "unit-drop-in":
       return "remove the drop-in and run `systemctl daemon-reload`; `pulumi up` does not remove drop-ins";
@@ -69,10 +68,6 @@ function fixOf(id: string, { controller, install }: DeclaredMember, target: Targ
       return "before you upgrade to 3.6, see docs/operate/upgrade.md#members-marked-as-removed";
     case "exited-as-removed":
       return "see docs/operate/upgrade.md#roll-back-a-failed-upgrade";
-    case "data-unreadable": {
-      const rejoin = pulumiCommand(`up --replace '**::${install.replace(/install$/, "converge")}'`, target);
-      return `unless the other members have a healthy quorum, this may be the only copy: copy it first, see docs/operate/restore.md. When every other member is healthy, on ${controller}: sudo systemctl stop etcd && sudo mv ${data}/data/member ${data}/archive-$(date -u +%Y%m%dT%H%M%SZ); then: ${rejoin}`;
-    }
     // No phase can fix this while the cause remains: a partition, or a frozen or starved machine.
     case "check-failed":
       return `run \`${toolCommand("status", target)}\`, and ${SEE_TROUBLESHOOTING}`;

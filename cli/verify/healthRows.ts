@@ -38,6 +38,8 @@ const ROWS: Readonly<Record<FindingId, Row | undefined>> = {
   "member-isolated": MEMBER,
   "member-no-data": MEMBER,
   "data-rolled-back": ["data disk", "origin of the data", "not a copy"],
+  "data-unreadable": ["health", "its data", "readable"],
+  "data-disk-unmounted": ["data disk", "/var/lib/etcd on the data disk", "mounted"],
   "member-crashed": ["crashes", "recent crashes", "none"],
   "boot-disk-full": ["boot disk", "space on the boot disk", `${BOOT_DISK_MIN_FREE_PERCENT} % free or more`],
   "data-disk-full": ["data disk", "space on the data disk", `${DATA_DISK_MIN_FREE_PERCENT} % free or more`],

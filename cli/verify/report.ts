@@ -49,6 +49,9 @@ const API_SERVERS = "API servers";
 /** The rows whose health findings are listed before their symptoms, because the operator starts with the first fix. */
 const CAUSES = [ONE_CLUSTER, REACHED, "data disk", "boot disk", BROUGHT_UP];
 
+/** Running a member's phases again is the usual fix, but not for the symptoms of these findings. */
+const BLOCKS_PHASES = ["data-unreadable", "data-disk-unmounted"];
+
 /**
  * Compares the running cluster with what is declared.
  *
@@ -60,17 +63,25 @@ export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 
   const health = assess(evidence, expiryDays).findings.flatMap(asDifference);
   const ofCluster = (check: string, differences: readonly Difference[]) =>
     differences.map((difference) => ({ where: CLUSTER, check, ...difference }));
-  const isCause = ({ check }: LocatedDifference) => CAUSES.includes(check);
+  const isCause = ({ id, check }: LocatedDifference) => CAUSES.includes(check) || BLOCKS_PHASES.includes(id);
+  const blockingFix = ({ where, fix }: LocatedDifference) =>
+    fix ? undefined : health.find((cause) => cause.where === where && BLOCKS_PHASES.includes(cause.id))?.fix;
   const findings = [
     ...cloud.differences,
     ...health.filter(isCause),
     ...failures,
-    ...reportedDifferences(cluster, nodes, evidence),
+    ...reportedDifferences(cluster, nodes, evidence).filter(
+      ({ id, where }) => !health.some((finding) => finding.id === id && finding.where === where),
+    ),
     ...health.filter((finding) => !isCause(finding)),
     ...ofCluster(ONE_CLUSTER, clusterDifferences(nodes)),
     ...ofCluster(EXPIRY, missingExpiry(evidence.recordedExpiry)),
     ...ofCluster(API_SERVERS, pendingRenewals(cluster, evidence.now)),
-  ].map((finding) => ({ isReminder: false, ...finding, fix: fixFor(finding, cluster, live) }));
+  ].map((finding) => ({
+    isReminder: false,
+    ...finding,
+    fix: blockingFix(finding) ?? fixFor(finding, cluster, live),
+  }));
   return {
     controllers: cluster.members.map(({ controller }) => controller),
     rows: rowsOf(cluster, nodes, findings, live),

@@ -5,15 +5,34 @@ from pathlib import Path
 from typing import Iterable
 
 from cluster.etcd import Member
-from host import clock
 from host.files import file_contains, has_wal
-from host.systemd import is_awaiting_restart, is_down, journal
+from host.systemd import etcd_property, etcd_state, is_awaiting_restart, is_down, journal
 
-# What etcd logs before it exits on a corrupt WAL or database. A full disk or an unreadable private key must not
-# match.
-UNREADABLE = re.compile(
-    r"is out of range \[lastIndex|crc mismatch|wal: (file not found|slice bounds|unexpected)|walpb: |failed to recover v3 backend|failed to find database snapshot|invalid database|invalid page type|checksum error|page [0-9]+ already freed|assertion failed: Page|snap: (no available snapshot|empty snapshot|snapshot file)|proto: (illegal|wrong) wireType|failed to read WAL, cannot be repaired|error unmarshalling"
+# What etcd logs before it exits on a corrupt WAL or database. A full disk, a file with the wrong owner or an unreadable
+# private key must not match.
+DAMAGE = (
+    # The raft log and its snapshots.
+    r"is out of range \[lastIndex|crc mismatch|walpb: |failed to read WAL, cannot be repaired",
+    r"wal: (file not found|slice bounds|unexpected|conflicting metadata|snapshot (mismatch|not found)|max entry size)",
+    r"snap: (no available snapshot|empty snapshot|snapshot file)",
+    r"failed to recover v3 backend|failed to find database snapshot",
+    # The pages of the database file.
+    r"invalid (database|meta pages|page type|page allocation|freelist page)|checksum error|file size too small",
+    r"failed to get all reachable pages|page [0-9]+ already freed|cannot free page 0 or 1|above high water mark",
+    r"assertion failed: ([Pp]age|read: zero-length|can't get freelist)|(misplaced|unexpected) bucket header",
+    # bbolt maps the file into memory and trusts its offsets, so a truncated file or a bad offset is a memory fault.
+    r"\[signal SIGBUS|\[running\]:\n((runtime|panic|bytes|internal)\b.*\n.*\n)*go\.etcd\.io/bbolt",
+    # The records in it.
+    r"proto: (illegal|wrong) wireType|error unmarshalling|failed to unmarshal '?(mvccpb|authpb|lease|member)",
+    r"range failed to find revision pair|got an unexpected smaller revision",
 )
+UNREADABLE = re.compile("|".join(DAMAGE))
+# etcd logs this once it has loaded its data. Any failure before that line has been repaired.
+DATA_LOADED = '"msg":"starting etcd server"'
+# etcd carries on after these lines, which can quote a client's keys.
+NOT_FATAL = re.compile(r'^\{"level":"(debug|info|warn)".*\n', re.M)
+# After a memory fault, Go prints the stack of every goroutine.
+CRASH_LINES = 3000
 
 
 def marked_as_removed(database: Path, members: Iterable[Member]) -> str:
@@ -35,18 +54,12 @@ def exited_as_removed() -> bool:
 
 def exited_on_unreadable_data() -> bool:
     """True if etcd has exited, or keeps exiting, because it cannot read its data."""
-    if not has_wal() or not UNREADABLE.search(journal("--lines", "80")):
+    if not has_wal() or not (is_down() or is_awaiting_restart() or is_retrying()):
         return False
-    # While etcd is exiting, the unit is briefly in neither state, so poll.
-    for _ in range(20):
-        if is_down() or is_awaiting_restart():
-            return True
-        clock.sleep(0.1)
-    return False
+    since_loaded = journal("--lines", str(CRASH_LINES)).rpartition(DATA_LOADED)[2]
+    return UNREADABLE.search(NOT_FATAL.sub("", since_loaded)) is not None
 
 
-def exit_reason() -> str:
-    """Returns an empty string for any other cause."""
-    if exited_as_removed():
-        return "another member told this one that it was removed"
-    return "etcd cannot start on its own data" if exited_on_unreadable_data() else ""
+def is_retrying() -> bool:
+    """True while systemd starts etcd again after a failure. With a large database, each attempt takes many seconds."""
+    return etcd_state() == "activating" and etcd_property("NRestarts") != "0"

@@ -13,7 +13,7 @@ from typing import Callable, Iterator
 
 from cluster.certificates import serves_declared_leaf
 from cluster.etcd import LOCAL, members, running_version, status, versions
-from cluster.exit_reasons import exit_reason, exited_as_removed, marked_as_removed
+from cluster.exit_reasons import exited_as_removed, marked_as_removed
 from cluster.versions import series_of
 from errors import Unknown
 from host.config import node_env, was_started_with
@@ -126,8 +126,10 @@ def certificates(declared: Check) -> Differences:
 
 
 def data_disk(_: Check) -> Differences:
-    mount = "mounted" if is_mounted() else "not mounted"
-    yield "data-disk-unmounted", f"{DATA_DIR} on the data disk", "mounted", mount
+    if not is_mounted():
+        yield "data-disk-unmounted", f"{DATA_DIR} on the data disk", "mounted", "not mounted"
+        # The empty mount point says nothing about the disk.
+        return
     yield "file-changed", str(DATA_DIR), "0700 etcd:etcd", access_to(DATA_DIR)
     yield "wal-missing", "write-ahead log", "present", "present" if has_wal() else "missing"
 
@@ -139,9 +141,9 @@ def version(declared: Check) -> Differences:
 
 
 def own_data(_: Check) -> Differences:
-    """Finds what in the member's own data has made etcd exit, or would after an upgrade."""
-    if reason := exit_reason():
-        yield "exited-as-removed" if exited_as_removed() else "data-unreadable", "end of etcd", "", reason
+    """Finds marks of removal that have made etcd exit, or would after an upgrade."""
+    if exited_as_removed():
+        yield "exited-as-removed", "end of etcd", "", "another member told this one that it was removed"
     # Probe once, because every further request to a frozen etcd would wait for its timeout.
     if running_version(LOCAL):
         yield "marked-as-removed", "members marked as removed in its data", "", marked_as_removed(DATABASE, members())

@@ -9,23 +9,25 @@ import re
 from pathlib import Path
 from typing import Any, Callable, Optional, TypeVar
 
-from backups.restore_records import restore_state
+from backups.restore_records import RESTORED_FOR, restore_state
 from backups.revision import served_revision
 from backups.status import backup_after_restore, is_timer_on, last_failure, last_good_backup
 from cluster import stop_lock
 from cluster.etcd import LOCAL, etcdctl, member_ids, versions
+from cluster.exit_reasons import exited_on_unreadable_data
 from cluster.fsync import wal_fsync_times
 from cluster.live_member import own_status
 from cluster.quota import quota_in_use
 from cluster.rolled_back import is_rolled_back
 from cluster.snapshot import NEWEST_BACKUP
 from cluster.stop_rule import LockUnavailable
-from errors import Unknown
+from errors import Unknown, or_default
 from host import clock
 from host.config import linked_version
 from host.crashes import WINDOW_HOURS, are_crashes_acknowledged, recent_crashes
+from host.data_presence import has_data
 from host.disk import is_mounted
-from host.files import disk_use, has_wal
+from host.files import disk_use
 from host.openssl import expiry_of, issuer_expiry
 from host.paths import BOOT_MOUNT, DATA_DIR, ETC
 from host.systemd import is_down
@@ -69,11 +71,22 @@ def report_status(declared: Declared) -> None:
         "backups": or_null(backups),
         "rebootReasons": reasons_to_reboot(),
         "isRebooting": BEGUN.exists(),
-        "hasData": or_null(has_wal),
+        "data": or_null(data_state) or "unknown",
+        "hasData": or_null(has_data),
         "isRolledBack": or_null(is_rolled_back),
         "restore": restore_state(),
     }
     print(json.dumps(report))
+
+
+def data_state() -> str:
+    """`MemberStatus` in client/requests.ts defines the four states."""
+    is_present = has_data()
+    if not is_present:
+        return "unknown" if is_present is None else "absent"
+    # Until etcd has started on restored data, its journal is about the data that the restore has replaced.
+    is_broken = not RESTORED_FOR.exists() and or_default(exited_on_unreadable_data, default=False)
+    return "unreadable" if is_broken else "readable"
 
 
 def ids_by_name(declared: Declared) -> dict[str, str]:

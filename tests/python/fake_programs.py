@@ -186,6 +186,7 @@ class Programs:
                 SubState="auto-restart" if self.etcd.crash_loops else "running" if self.etcd.listens else "dead",
                 MainPID=PID if self.etcd.listens else "0",
                 NRestarts="0",
+                UnitFileState="enabled" if self.node.is_enabled else "disabled",
                 FragmentPath=paths.UNIT,
                 DropInPaths=" ".join(map(str, paths.DROP_IN.parent.glob("*"))),
             )

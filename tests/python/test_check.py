@@ -59,14 +59,12 @@ def test_a_check_without_an_answer_is_a_difference_and_hides_no_other(node):
     assert {"unit: unit ActiveState", "version: version"} <= set(differences(node))
 
 
-@pytest.mark.parametrize(
-    "line, kind",
-    [
-        ("panic: invalid database", "data-unreadable"),
-        ("the member has been permanently removed from the cluster", "exited-as-removed"),
-    ],
-)
-def test_the_reason_why_etcd_exited_has_its_own_id(node, line, kind):
-    node.etcd.stop("failed")
-    node.etcd.journal.append(line)
-    assert [difference[0] for difference in node.check()["health"]] == [kind]
+def test_a_member_that_exited_as_removed_is_reported(node):
+    node.etcd.exit_as_removed()
+    assert [difference[0] for difference in node.check()["health"]] == ["exited-as-removed"]
+
+
+def test_the_log_on_an_unmounted_disk_is_not_reported_as_missing(node):
+    node.lose_data()
+    node.is_mounted = False
+    assert [difference[0] for difference in node.check()["data disk"]] == ["data-disk-unmounted"]

@@ -28,6 +28,7 @@ export const HEALTHY: MemberStatus = {
   backups: null,
   rebootReasons: [],
   isRebooting: false,
+  data: "readable",
   hasData: true,
   isRolledBack: false,
   restore: { inProgress: null, unstarted: "", history: [], fingerprint: "" },

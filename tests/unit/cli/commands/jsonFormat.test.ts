@@ -41,6 +41,7 @@ test("status prints only JSON, with null for what it could not read", async () =
     vmStatus: null,
     hasDisk: null,
     hasData: true,
+    data: "readable",
     walFsyncP99Ms: 3.9,
     walFsyncSamples: 5000,
     zone: "us-west1-a",

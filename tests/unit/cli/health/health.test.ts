@@ -83,7 +83,7 @@ describe("one member that is down", () => {
     [
       "member-no-data",
       "pulumi up --replace '**::member-1-converge' --stack prod",
-      { members: [{}, { ...STOPPED, hasData: false }, {}] },
+      { members: [{}, { ...STOPPED, data: "absent" as const, hasData: false }, {}] },
     ],
     [
       "member-restarting",
@@ -136,7 +136,7 @@ describe("without a quorum", () => {
   });
 
   test("the survivor with the highest revision is chosen", () => {
-    const empty = { ...STOPPED, hasData: false };
+    const empty = { ...STOPPED, data: "absent" as const, hasData: false };
     const five = [empty, { ...NO_QUORUM, revision: 7 }, empty, { ...NO_QUORUM, revision: 9 }, empty];
     expect(judged({ members: five }).text).toContain(
       "controller-3 (revision 9) and controller-1 (revision 7)",
@@ -168,7 +168,10 @@ describe("without a quorum", () => {
 
   test("a cluster whose first up failed has lost no data, and the next command is up", () => {
     const pendingPhases = ["member-0-bootstrap", "member-0-converge", "membership"];
-    const { ids, text, next } = judged({ members: [{ ...STOPPED, hasData: false }], pendingPhases });
+    const { ids, text, next } = judged({
+      members: [{ ...STOPPED, data: "absent" as const, hasData: false }],
+      pendingPhases,
+    });
     expect([ids, next]).toEqual([["up-unfinished"], "pulumi up --stack prod"]);
     expect(text).not.toContain("restore");
   });
@@ -331,7 +334,7 @@ describe("a restore in progress", () => {
     configKey: "restoreFrom",
     grant: true,
   };
-  const restore = { inProgress, unstarted: "", history: [], fingerprint: "" };
+  const restore = { isEtcdDisabled: true, inProgress, unstarted: "", history: [], fingerprint: "" };
 
   test("explains the stopped members, and the next command continues it", () => {
     const { ids, text, next } = judged({ members: Array(3).fill({ ...STOPPED, restore }) });

@@ -1,4 +1,5 @@
 import type { CheckReport } from "../../../../client/requests";
+import { STOPPED } from "../health/evidence";
 import { differing, MEMBER_LIST, report, stackExport } from "./cluster";
 import { verified } from "./verified";
 
@@ -28,15 +29,19 @@ test("a node's difference keeps its ID, and gets a manual fix only where the pha
   ]);
 });
 
-test("the fix for unreadable data warns about the last copy before it gives the commands", () => {
-  expect(
-    found(differing("health", "data-unreadable", "end of etcd", "", "etcd cannot start on its own data")),
-  ).toMatchObject([
-    {
-      fix: expect.stringMatching(
-        /only copy: copy it first.*restore\.md\. When .*: sudo systemctl stop etcd && sudo mv/,
-      ),
-    },
+test.each([
+  ["data-unreadable", { data: "unreadable" }, "sudo mv"],
+  ["data-disk-unmounted", { data: "unknown", dataDisk: null }, "systemctl start"],
+] as const)("%s is listed first, and its symptoms have the same fix", (id, status, words) => {
+  const reports = [
+    report(),
+    differing("unit", "unit-state", "unit ActiveState", "active", "failed"),
+    report(),
+  ];
+  const fix = expect.stringContaining(words);
+  expect(verified({ members: [{}, { ...STOPPED, ...status }, {}], reports }).findings).toMatchObject([
+    { id, fix },
+    { id: "unit-state", fix },
   ]);
 });
 

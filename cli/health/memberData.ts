@@ -1,0 +1,96 @@
+// Members that are down because of their data, and how to repair each.
+
+import { pulumiCommand, toolCommand } from "../../core/toolCommand";
+import { type Reached, serving } from "../members/survey";
+import type { Evidence } from "./evidence";
+import type { Diagnosis } from "./finding";
+import { hasQuorum, isMajorityDataLost } from "./service";
+
+export const RESTORE_RECREATES = "The restore recreates what is missing.";
+
+/** Undefined if nothing is known to be wrong with the member's data. */
+export function diagnoseData(member: Reached, evidence: Evidence): Diagnosis | undefined {
+  const { name } = member.controller;
+  const { data, dataDisk, isRolledBack } = member.status;
+  if (data === "absent") return withoutData(name, evidence);
+  if (data === "unknown" && !dataDisk) return unmounted(member, evidence);
+  if (isRolledBack) return rolledBack(name, evidence);
+  return data === "unreadable" ? unreadable(name, evidence) : undefined;
+}
+
+function withoutData(name: string, evidence: Evidence): Diagnosis {
+  const finding = { id: "member-no-data", problem: `${name} has no data.` } as const;
+  if (isMajorityDataLost(evidence)) return { ...finding, advice: RESTORE_RECREATES };
+  const advice = "It can rejoin while all other members are healthy: docs/operate/incidents.md#lost-data";
+  if (!hasQuorum(evidence)) return { ...finding, advice };
+  return { ...finding, advice, command: convergeAgain(name, evidence) };
+}
+
+function rolledBack(name: string, evidence: Evidence): Diagnosis {
+  return {
+    id: "data-rolled-back",
+    problem: `The data disk of ${name} is a snapshot or another copy, so etcd does not start on it.`,
+    advice:
+      "It can rejoin once the other members have a quorum. If too few of them have their original disks, restore the cluster: docs/operate/incidents.md#recover-from-disk-snapshots",
+    command: hasQuorum(evidence) ? convergeAgain(name, evidence) : undefined,
+  };
+}
+
+function unmounted({ controller: { name }, status }: Reached, evidence: Evidence): Diagnosis {
+  const finding = {
+    id: "data-disk-unmounted",
+    problem: `The data disk of ${name} is not mounted. Its data may be intact.`,
+  } as const;
+  if (!status.version)
+    return {
+      ...finding,
+      advice: "The VM has not been set up yet. Pulumi mounts the disk, and keeps its data.",
+      command: pulumiCommand("up --refresh", evidence.target),
+    };
+  return {
+    ...finding,
+    advice:
+      "Starting etcd mounts the disk, if it is attached to the VM: docs/operate/incidents.md#an-unmounted-disk",
+    // etcd only reports that it has started once it has a quorum.
+    command: toolCommand(`ssh ${name} sudo systemctl start --no-block etcd`, evidence.target),
+  };
+}
+
+function unreadable(name: string, evidence: Evidence): Diagnosis {
+  const finding = {
+    id: "data-unreadable",
+    problem: `etcd cannot start on its own data on ${name}.`,
+  } as const;
+  const docs = "docs/operate/incidents.md#broken-data";
+  if (isMajorityDataLost(evidence))
+    return { ...finding, advice: `Leave that data in place, and restore the cluster: ${docs}` };
+  if (serving(evidence.members).length < evidence.members.length - 1 || !hasQuorum(evidence))
+    return {
+      ...finding,
+      advice: `Another member is down too, so leave that data in place for now. It may be the only copy of some writes: ${docs}`,
+    };
+  return {
+    ...finding,
+    advice: `All other members are healthy, so move its data aside and let it rejoin. Use the deployed commit: ${docs}`,
+    command: archiveAndRejoin(name, evidence),
+  };
+}
+
+/** The program never discards a listed member's data by itself, so the operator has to move it aside. */
+export function archiveAndRejoin(name: string, evidence: Evidence): string {
+  const disk = "/mnt/disks/etcd";
+  const asRoot = (command: string) => toolCommand(`ssh ${name} sudo ${command}`, evidence.target);
+  const stamp = evidence.now.toISOString().replace(/[-:]|\.\d+/g, "");
+  return [
+    asRoot("systemctl stop etcd"),
+    asRoot(`mv ${disk}/data/member ${disk}/archive-${stamp}`),
+    convergeAgain(name, evidence),
+  ].join(" && ");
+}
+
+/** The command that runs a member's converge phase again. Pulumi needs no flag for a phase that has not finished. */
+export function convergeAgain(controller: string, { pendingPhases, target }: Evidence): string {
+  const converge = controller.replace(/controller-(\d+)$/, "member-$1-converge");
+  const isPending = pendingPhases.some((phase) => converge.endsWith(phase));
+  return pulumiCommand(isPending ? "up" : `up --replace '**::${converge}'`, target);
+}
