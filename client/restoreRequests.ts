@@ -24,6 +24,10 @@ export const RestoreState = z.object({
   history: z.array(z.string()),
   /** Changes whenever these records do, or another run of the `restore` command claims the controller. */
   fingerprint: z.string(),
+  /** The controllers that did not answer when the restore began. Releases up to 0.3.0 did not record them. */
+  silentAtStart: z.array(z.string()).optional(),
+  /** A restore disables etcd's unit when it stops it. Finishing or aborting the restore enables it again. */
+  isEtcdDisabled: z.boolean().optional(),
 });
 export type RestoreState = z.infer<typeof RestoreState>;
 

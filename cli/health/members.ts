@@ -42,7 +42,7 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Diagnosis | undefine
   const { status } = member;
   const { target } = evidence;
   const readLog = toolCommand(`ssh ${name} sudo journalctl -u etcd -n 100 --no-pager`, target);
-  if (evidence.restore.marker && hasQuorum(evidence) === false) return undefined;
+  if (evidence.restore.explainsOutage && hasQuorum(evidence) === false) return undefined;
   if (status.data === "absent" && isNeverStarted(evidence)) return undefined;
   const ofData = diagnoseData(member, evidence);
   if (ofData) return ofData;

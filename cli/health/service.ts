@@ -3,7 +3,7 @@
 import { toolCommand } from "../../core/toolCommand";
 import { formatTime } from "../format";
 import { namesOf, newestFirst, reached, type Surveyed, serving } from "../members/survey";
-import { describeProgress, STAGES } from "../restore/stage";
+import { describeProgress, STAGES, safestAction } from "../restore/stage";
 import type { Evidence } from "./evidence";
 import type { Finding } from "./finding";
 
@@ -42,12 +42,16 @@ export function isMajorityDataLost(evidence: Members): boolean {
 /** Until the first `up` has started etcd, no member has data, and none has lost any. Only a finished `up` records outputs. */
 export function isNeverStarted({ members, pendingPhases, recordedExpiry }: Evidence): boolean {
   const hasFinishedOnce = pendingPhases.length === 0 || Object.keys(recordedExpiry).length > 0;
-  return !hasFinishedOnce && !reached(members).some(({ status }) => status.hasData);
+  return (
+    !hasFinishedOnce &&
+    !reached(members).some(({ status }) => ["readable", "unreadable"].includes(status.data))
+  );
 }
 
+/** Data that etcd cannot read is no copy, and a disk that could not be examined may be one. */
 function mayHaveData({ members, machines }: Members): Surveyed[] {
   return members.filter(({ controller, status }) =>
-    status ? status.hasData !== false : machines.get(controller.name)?.hasDisk !== false,
+    status ? ["readable", "unknown"].includes(status.data) : machines.get(controller.name)?.hasDisk !== false,
   );
 }
 
@@ -61,10 +65,7 @@ export function restoreFindings(evidence: Evidence): Finding[] {
     onAbort !== "refuse" && { verb: "abort", command: toolCommand("restore --abort", target) },
   ].filter((choice) => choice !== false);
   const action = choices.map(({ verb, command }) => `${verb} it with \`${command}\``).join(", or ");
-  // While the old data is served, the operator may have cancelled the restore on purpose, and only aborting loses nothing.
-  const safest = isPastStop ? choices[0] : choices.at(-1);
-  // A stack file can be out of date, so it takes a data disk's record to make a restore the next command.
-  const command = restore.marker || restore.stage === "started" ? safest?.command : undefined;
+  const command = choices.find(({ verb }) => verb === safestAction(restore))?.command;
   const beganMs = restore.marker?.beganMs;
   return [
     {
@@ -80,7 +81,7 @@ export function restoreFindings(evidence: Evidence): Finding[] {
 /** Says why the cluster has no quorum. The members' own findings say how to bring each of them back. */
 export function quorumFindings(evidence: Evidence): Finding[] {
   const { members } = evidence;
-  if (hasQuorum(evidence) !== false || evidence.restore.marker) return [];
+  if (hasQuorum(evidence) !== false || evidence.restore.explainsOutage) return [];
   if (isNeverStarted(evidence)) return [];
   if (isMajorityDataLost(evidence)) return [majorityLost(evidence)];
   const needed = Math.floor(members.length / 2) + 1;
@@ -102,12 +103,12 @@ function majorityLost(evidence: Evidence): Finding {
     problem: `A majority of the members have lost their data, so the quorum cannot return. ${whereTheDataIs(evidence)}`,
   } as const;
   const holders = mayHaveData(evidence);
-  const silent = holders.filter(({ status }) => !status);
+  const unexamined = holders.filter(({ status }) => status?.data !== "readable");
   const [newest] = newestFirst(reached(holders));
-  if (silent.length > 0)
+  if (unexamined.length > 0)
     return {
       ...finding,
-      advice: `Bring ${namesOf(silent)} back first, then restore from the newest data: docs/operate/restore.md#save-a-survivors-data`,
+      advice: `Bring ${namesOf(unexamined)} back first, then restore from the newest data: docs/operate/restore.md#save-a-survivors-data`,
     };
   if (newest?.status.isRolledBack && bucket)
     return {
@@ -132,8 +133,9 @@ function majorityLost(evidence: Evidence): Finding {
 
 function whereTheDataIs(evidence: Members): string {
   const holders = mayHaveData(evidence);
-  if (holders.length === 0) return "No member has any data.";
-  const confirmed = newestFirst(reached(holders).filter(({ status }) => status.hasData));
+  const damaged = reached(evidence.members).filter(({ status }) => status.data === "unreadable");
+  if (holders.length === 0 && damaged.length === 0) return "No member has any data.";
+  const confirmed = newestFirst(reached(holders).filter(({ status }) => status.data === "readable"));
   const onDisk = holders.filter(({ controller }) => evidence.machines.get(controller.name)?.hasDisk);
   const withRevisions = confirmed.map(({ controller: { name }, status: { revision } }) =>
     revision === null ? name : `${name} (revision ${revision})`,
@@ -142,5 +144,6 @@ function whereTheDataIs(evidence: Members): string {
   if (confirmed.length > 0)
     sentences.push(`The data still exists on ${new Intl.ListFormat("en-GB").format(withRevisions)}.`);
   if (onDisk.length > 0) sentences.push(`A data disk still exists for ${namesOf(onDisk)}.`);
+  if (damaged.length > 0) sentences.push(`etcd cannot read its data on ${namesOf(damaged)}.`);
   return sentences.join(" ");
 }

@@ -1,6 +1,7 @@
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { namesOf, reached, serving, survey } from "../members/survey";
 import { confirm, out, progress, withProgress } from "../terminal";
+import { unmountedAdvice, withWayOut } from "./advice";
 import { type Claim, claimControllers, endRestore } from "./claim";
 import type { RestoreContext } from "./context";
 import { ReadAccess } from "./readAccess";
@@ -21,10 +22,13 @@ export async function abortRestore(context: RestoreContext): Promise<void> {
   if (onAbort === "nothing") return out("No restore is in progress, so nothing was changed.\n");
   if (onAbort === "refuse")
     throw new Error(
-      `nothing was changed. ${describeProgress(restore)}\n` +
-        (silent.length > 0 ? `Bring ${namesOf(silent)} back, or finish` : "Finish") +
-        ` the restore: ${toolCommand("restore --continue", options)}\n` +
-        "The old data is in /mnt/disks/etcd/archive-* on each controller: docs/operate/restore.md#abort-a-restore",
+      withWayOut(
+        `nothing was changed. ${describeProgress(restore)}\n` +
+          (silent.length > 0 ? `Bring ${namesOf(silent)} back, or finish` : "Finish") +
+          ` the restore: ${toolCommand("restore --continue", options)}\n` +
+          "The old data is in /mnt/disks/etcd/archive-* on each controller: docs/operate/restore.md#abort-a-restore",
+        context,
+      ),
     );
   out(
     `${describeProgress(restore)}\nAborting puts back any data that it has replaced, and starts the members.\n`,
@@ -44,6 +48,8 @@ export async function abortRestore(context: RestoreContext): Promise<void> {
     progress(
       `warning: ${namesOf(silent)} did not answer. If a data disk still exists there, abort again when its VM is back.`,
     );
+  for (const advice of unmountedAdvice(context.members))
+    progress(`warning: the abort has to be repeated. ${advice}`);
   const next = hasBegunUp(address, facts)
     ? `The restore had begun its \`pulumi up\`. Revert any other setting that you changed for it, then run: ${pulumiCommand("up --refresh", options)}`
     : `Check the cluster: ${toolCommand("status", options)}`;

@@ -4,6 +4,7 @@ import { survey } from "../members/survey";
 import { withProgress } from "../terminal";
 import type { RestoreStack, StackFacts } from "./restoreStack";
 import {
+  isSourceSettled,
   type Marker,
   newestMarker,
   type RestoreEvidence,
@@ -57,7 +58,10 @@ export async function readContext(given: RestoreOptions, io: RestoreIo): Promise
     given.continue || given.abort ? newestMarker(members) : undefined,
   );
   const evidence = { facts, members, configured: io.stack.config(options.configKey) };
-  return { ...io, ...evidence, options, restore: restoreProgress(evidence), now: new Date() };
+  const restore = restoreProgress(evidence);
+  // Consent to lose the survivors' data does not cover what they may have been sent since.
+  const ignoreSurvivors = isSourceSettled(restore) ? options.ignoreSurvivors : given.ignoreSurvivors;
+  return { ...io, ...evidence, options: { ...options, ignoreSurvivors }, restore, now: new Date() };
 }
 
 /** Adds the options that a restore was begun with to those that were given now. */

@@ -44,6 +44,7 @@ export function describeLosses(source: Source, limits: RestoreLimits, context: R
   const { members, now, restore } = context;
   const time = backupTime(address) ?? now;
   const silent = members.filter(({ status }) => !status);
+  const damaged = reached(members).filter(({ status }) => status.data === "unreadable");
   const lost = survivor
     ? `Writes that never reached ${survivor.controller.name} will be lost.`
     : `Every write since ${formatTime(time)} (${formatRelative(time, now)}) will be lost.`;
@@ -57,6 +58,8 @@ export function describeLosses(source: Source, limits: RestoreLimits, context: R
       "A majority of the members still has data. Starting them again loses nothing, and needs no restore.",
     silent.length > 0 &&
       `${namesOf(silent)} did not answer. A data disk that still exists there may have newer data.`,
+    damaged.length > 0 &&
+      `etcd cannot read its data on ${namesOf(damaged)}. That data may be newer, and is kept in /mnt/disks/etcd/archive-*.`,
     revisionWarning(limits.etcdVersion),
     quotaWarning(file?.databaseBytes ?? source.sizeBytes ?? survivor?.status.sizeBytes ?? 0, limits),
   ].filter(Boolean);

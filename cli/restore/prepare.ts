@@ -3,11 +3,13 @@ import { toolCommand } from "../../core/toolCommand";
 import { bucketOf } from "../backups/storage";
 import { reached } from "../members/survey";
 import { progress } from "../terminal";
+import { withWayOut } from "./advice";
 import { checkSurvivor, prepareControllers } from "./checks";
 import { type Claim, claimControllers, endRestore } from "./claim";
 import type { RestoreContext } from "./context";
 import { ReadAccess } from "./readAccess";
 import type { Source } from "./source";
+import { beganMsFor } from "./stage";
 import { longStep, onEach, requireUnlocked } from "./steps";
 
 /** A restore that the operator has confirmed. */
@@ -19,7 +21,7 @@ export interface ConfirmedRestore {
 
 /** Does everything that can fail while etcd still serves. After a failure, it undoes what this run has done. */
 export async function prepareRestore(confirmed: ConfirmedRestore, context: RestoreContext): Promise<Claim> {
-  const { address, copyFrom } = confirmed.source;
+  const { address, copyFrom, latest } = confirmed.source;
   const { stack, storage, options, restore } = context;
   let claim: Claim | undefined;
   try {
@@ -39,7 +41,11 @@ export async function prepareRestore(confirmed: ConfirmedRestore, context: Resto
     const earlier = restore.marker
       ? ` An earlier restore is still unfinished: see \`${toolCommand("status", options)}\`.`
       : "";
-    throw new Error(`${(error as Error).message}\n${unchanged}${earlier}`);
+    const retry = latest
+      ? `\nA newer backup may appear, so to try this one again, give ${latest} instead of \`latest\`.`
+      : "";
+    const message = `${(error as Error).message}\n${unchanged}${earlier}${retry}`;
+    throw new Error(restore.explainsOutage ? withWayOut(message, context) : message);
   }
 }
 
@@ -51,10 +57,7 @@ async function checkAndRecord(
   const { address, survivor } = source;
   const earlier = context.restore;
   const { configKey, bucketProject = "", ignoreSurvivors = false } = context.options;
-  // A restore that is continued keeps its time, so that the data that the controllers have built stays valid. One that
-  // replaces another has to be the newer of the two, even if this machine's clock is behind.
-  const earlierMs = earlier.marker?.beganMs ?? 0;
-  const beganMs = (earlier.backup === address && earlierMs) || Math.max(context.now.getTime(), earlierMs + 1);
+  const beganMs = beganMsFor(address, earlier, context.now);
   const request = {
     run,
     backup: address,

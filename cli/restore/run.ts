@@ -2,6 +2,7 @@ import { tmpdir } from "node:os";
 import { toolCommand } from "../../core/toolCommand";
 import { withDownload } from "../backups/download";
 import { confirm, out, withProgress } from "../terminal";
+import { commandTo, withWayOut } from "./advice";
 import { requireFileFits } from "./checks";
 import type { Claim } from "./claim";
 import type { RestoreContext } from "./context";
@@ -10,7 +11,7 @@ import { finishRestore, reportRestored } from "./finish";
 import { previewRestore, requireNoDeletions } from "./pendingChanges";
 import { prepareRestore } from "./prepare";
 import { ReadAccess } from "./readAccess";
-import { isResumed, requireBestSource, resolveSource, type Source } from "./source";
+import { isResumed, requireBestSource, requireSameLatest, resolveSource, type Source } from "./source";
 import {
   describeProgress,
   hasStartedOn,
@@ -33,6 +34,7 @@ export async function runRestore(argument: string, context: RestoreContext): Pro
   if (hasStartedOn(source.address, context)) return reportRestored(source.address, context);
   requireReplaceable(context);
   requireRouteForPulumi(context);
+  requireSameLatest(source, context);
   requireBestSource(argument, source, context);
   return runAllSteps(source, context);
 }
@@ -69,10 +71,10 @@ async function runAllSteps(source: Source, context: RestoreContext): Promise<voi
     await stopAndCollect(source, claim, context);
     await access.grantIfDenied(() => up(earlierAttempts(address, context), context));
   } catch (error) {
-    throw new Error(
+    const message =
       `${(error as Error).message}\nThe restore has not finished, and etcd may be stopped. ` +
-        `Run the same command again to continue it, or abort it: ${toolCommand("restore --abort", options)}`,
-    );
+      `Continue it with \`${commandTo("continue", context)}\`, or abort it with \`${commandTo("abort", context)}\`.`;
+    throw new Error(withWayOut(message, context));
   }
   await finishRestore(address, access, context);
 }
@@ -90,9 +92,8 @@ async function runLastSteps(context: RestoreContext): Promise<void> {
   try {
     if (needsUp) await access.grantIfDenied(() => up([], context));
   } catch (error) {
-    throw new Error(
-      `${(error as Error).message}\nThe restore has not finished. Run the same command again to continue it.`,
-    );
+    const message = `${(error as Error).message}\nThe restore has not finished. Continue it with \`${commandTo("continue", context)}\`.`;
+    throw new Error(withWayOut(message, context));
   }
   await finishRestore(restore.backup, access, context);
 }
@@ -109,10 +110,10 @@ function continuesAfterStop(source: Source, context: RestoreContext): boolean {
 function requireReplaceable(context: RestoreContext): void {
   const { restore, options } = context;
   if (!mayBePartlyStarted(restore, context)) return;
-  throw new Error(
+  const message =
     `nothing was changed. ${describeProgress(restore)}\n` +
-      `Start the other members before you restore something else: ${toolCommand("restore --continue", options)}`,
-  );
+    `Start the other members before you restore something else: ${toolCommand("restore --continue", options)}`;
+  throw new Error(withWayOut(message, context));
 }
 
 /** `--outside` does not apply to `pulumi up`, which would time out only after etcd has been stopped. */

@@ -7,10 +7,11 @@ import { inspectSnapshotFile, type SnapshotFile } from "../backups/snapshotFile"
 import { bucketOf, type StoredBackup } from "../backups/storage";
 import { type Reached, type Surveyed, serving } from "../members/survey";
 import { withProgress } from "../terminal";
+import { commandTo, unmountedAdvice } from "./advice";
 import type { RestoreContext } from "./context";
 import { latestBackup, requireRecordedBackup } from "./latest";
-import { hasStartedOn, isWaitingToStart, lastRestoredOn, needsOnlyFinishing } from "./stage";
-import { requireNoSurvivor } from "./survivors";
+import { hasStartedOn, isSourceSettled, isWaitingToStart, lastRestoredOn, needsOnlyFinishing } from "./stage";
+import { requireKnownData, requireNoSurvivor } from "./survivors";
 
 /** Folders of the bucket for what this command puts there. `latest` looks only at the top level. */
 const FILES = "imported";
@@ -27,6 +28,8 @@ export interface Source {
   readonly file?: SnapshotFile;
   /** The member whose data is copied to `address` once etcd is stopped. */
   readonly survivor?: Reached;
+  /** The backup that `latest` has found, if that was the argument. */
+  readonly latest?: string;
 }
 
 /**
@@ -56,10 +59,28 @@ export function isResumed({ address, survivor }: Source, { restore }: RestoreCon
 
 /** Refuses a source if better data may exist. */
 export function requireBestSource(argument: string, source: Source, context: RestoreContext): void {
-  // A restore that has begun has passed these checks, and may have stopped the members itself.
-  if (isResumed(source, context) && context.restore.stage !== "requested") return;
+  // The members that the restore has stopped itself would count as survivors.
+  if (isResumed(source, context) && isSourceSettled(context.restore)) return;
+  requireKnownData(context);
   if (!source.survivor) requireNoSurvivor(context);
   if (argument === "latest") requireRecordedBackup(source.copyFrom ?? source.address, context);
+}
+
+/**
+ * The timer may have backed up the damaged data since the unfinished restore began. Whoever repeats `restore latest` does
+ * not mean that backup. The marker does not say whether `latest` was typed, so this covers any backup of that bucket.
+ */
+export function requireSameLatest(source: Source, context: RestoreContext): void {
+  const { backup, marker } = context.restore;
+  const { latest } = source;
+  if (!latest || !marker || isResumed(source, context)) return;
+  const original = `gs://${bucketOf(latest)}/${basename(backup)}`;
+  if (backup !== original && !isCopyOf(original, backup)) return;
+  throw new Error(
+    `nothing was changed: the restore of ${backup} is unfinished, and \`latest\` now means ${latest}, ` +
+      "which may be a backup of the data that you want to replace.\n" +
+      `Continue that restore with \`${commandTo("continue", context)}\`, or give an address instead of \`latest\`.`,
+  );
 }
 
 async function latestSource(context: RestoreContext): Promise<Source> {
@@ -70,7 +91,7 @@ async function latestSource(context: RestoreContext): Promise<Source> {
   if (!bucket) throw new Error("the stack has no backupBucket; name a bucket with --bucket");
   const { address, sizeBytes } = await latestBackup(bucket, context);
   const restored = context.options.again ? undefined : restoredInto(address, context);
-  return restored ? { address: restored } : { address, sizeBytes };
+  return restored ? { address: restored } : { address, sizeBytes, latest: address };
 }
 
 /**
@@ -149,7 +170,9 @@ async function survivorSource(member: Surveyed, context: RestoreContext): Promis
       `an unfinished restore has replaced the data of ${name}. ` +
         `Finish that restore, or abort it: ${toolCommand("restore --abort", options)}`,
     );
-  if (!member.status.hasData || !member.status.version)
+  const [unmounted] = unmountedAdvice([member]);
+  if (unmounted) throw new Error(`nothing was changed. ${unmounted}`);
+  if (member.status.data === "absent" || !member.status.version)
     throw new Error(`${name} has no data to restore from`);
   // An earlier attempt's copy is not reused, because the member may have taken writes since.
   const file = backupName(context.now, name, member.status.version);

@@ -38,8 +38,16 @@ export const STAGES = {
     onAbort: "undo",
     isPastStop: false,
   },
+  // The marker may be weeks old, and the members may have taken writes that nobody has agreed to lose.
+  downAnyway: {
+    summary:
+      "is unfinished, and no member is known to be serving, but nothing shows that the restore has stopped the cluster",
+    onContinue: "restore",
+    onAbort: "undo",
+    isPastStop: false,
+  },
   stopped: {
-    summary: "is unfinished: no member is known to be serving, and none has started on the restored data",
+    summary: "is unfinished: it has stopped etcd, and no member has started on the restored data",
     onContinue: "restore",
     onAbort: "undo",
     isPastStop: true,
@@ -52,7 +60,8 @@ export const STAGES = {
   },
   // It is either `stopped` with the backup on every disk, or `started`. Only finishing is safe in both.
   unknown: {
-    summary: "is unfinished, and a controller that did not answer may have started on the restored data",
+    summary:
+      "is unfinished, and a controller that could not be checked may have started on the restored data",
     onContinue: "finish",
     onAbort: "refuse",
     isPastStop: true,
@@ -80,6 +89,8 @@ export interface RestoreProgress {
   readonly marker: Marker | undefined;
   /** Whether the restore has to revoke the controllers' read access to the backup's bucket when it ends. */
   readonly ownsAccess: boolean;
+  /** Whether members are down because of this restore, so that they need no diagnosis of their own. */
+  readonly explainsOutage: boolean;
 }
 
 export function restoreProgress(evidence: RestoreEvidence): RestoreProgress {
@@ -87,9 +98,34 @@ export function restoreProgress(evidence: RestoreEvidence): RestoreProgress {
   const backup = marker?.backup ?? (isSettingPending(evidence) ? evidence.configured : "");
   const stage = stageOf(backup, marker, evidence);
   // Nothing records who granted the access if a restore had no controller to write to, or an earlier release began it.
-  const mayBeRecordedElsewhere = marker !== undefined && evidence.members.some(({ status }) => !status);
+  const mayBeRecordedElsewhere = marker !== undefined && !evidence.members.every(hasKnownRecords);
   const ownsAccess = marker?.grant ?? (STAGES[stage].isPastStop && !mayBeRecordedElsewhere);
-  return { stage, backup, source: marker?.source ?? backup, marker, ownsAccess };
+  // Once its `pulumi up` has succeeded, the restore has started every member again.
+  const explainsOutage =
+    marker !== undefined && STAGES[stage].isPastStop && evidence.facts.lastRestoreFrom !== backup;
+  return { stage, backup, source: marker?.source ?? backup, marker, ownsAccess, explainsOutage };
+}
+
+/** Whether the operator's choice of this source over any survivor's data still holds. */
+export function isSourceSettled({ stage }: RestoreProgress): boolean {
+  return stage === "begun" || STAGES[stage].isPastStop;
+}
+
+/** What `status` advises as the next command, if anything. */
+export function safestAction({ stage, marker }: RestoreProgress): "continue" | "abort" | undefined {
+  // A stack file can be out of date, so it takes a data disk's record to make a restore the next command.
+  if (!marker && stage !== "started") return undefined;
+  // Before the stop, the operator may have cancelled the restore on purpose, and only aborting loses nothing.
+  return STAGES[stage].isPastStop ? "continue" : "abort";
+}
+
+/**
+ * The time to record for a restore of this backup. One that is continued keeps its time, so that the data that the
+ * controllers have built stays valid. One that replaces another has to be the newer, even if this machine's clock is behind.
+ */
+export function beganMsFor(backup: string, earlier: RestoreProgress, now: Date): number {
+  const earlierMs = earlier.marker?.beganMs ?? 0;
+  return (earlier.backup === backup && earlierMs) || Math.max(now.getTime(), earlierMs + 1);
 }
 
 /** Whether this backup's restore is unfinished, and every controller already has its data. */
@@ -107,13 +143,36 @@ function stageOf(backup: string, marker: Marker | undefined, evidence: RestoreEv
   if (hasStartedOn(backup, evidence)) return "started";
   if (mayHaveStartedOn(backup, evidence)) return "unknown";
   if (!marker) return isStoppedWithoutMarker(backup, evidence) ? "stopped" : "requested";
-  if (serving(members).length === 0) return "stopped";
+  if (serving(members).length === 0) return hasStoppedCluster(members) ? "stopped" : "downAnyway";
   return serving(members).every(({ status }) => status.restore.inProgress) ? "begun" : "calledOff";
+}
+
+/**
+ * One stopped member proves nothing, because an abort may have missed it while the others went on serving. The restore
+ * must have stopped a majority, or else every member with data that it could reach.
+ */
+function hasStoppedCluster(members: readonly Surveyed[]): boolean {
+  const stopped = reached(members).filter(isStoppedForRestore);
+  if (stopped.length === 0) return false;
+  if (stopped.length > members.length / 2) return true;
+  const silentAtStart = stopped.flatMap(({ status }) => status.restore.silentAtStart ?? []);
+  return members
+    .filter((member) => !isStoppedForRestore(member))
+    .every(({ controller, status }) =>
+      status ? status.data === "absent" : silentAtStart.includes(controller.name),
+    );
+}
+
+/** No crash, reboot or partition disables etcd's unit. */
+function isStoppedForRestore(member: Surveyed): boolean {
+  const { status } = member;
+  return isWaitingToStart(member) || (status?.state === "stopped" && status.restore.isEtcdDisabled === true);
 }
 
 /** A pull request, an earlier release and a restore onto lost VMs write no marker. Silence alone does not show a stop. */
 function isStoppedWithoutMarker(backup: string, { facts, members }: RestoreEvidence): boolean {
-  if (survivorsIn(members).some(({ status }) => status.state !== "stopped")) return false;
+  if (reached(members).some((member) => member.status.data !== "absent" && !isStoppedForRestore(member)))
+    return false;
   const haveAllAnswered = members.length > 0 && members.every(({ status }) => status);
   return haveAllAnswered || hasBegunUp(backup, facts);
 }
@@ -144,14 +203,14 @@ export function hasStartedOn(backup: string, { facts, members }: RestoreEvidence
     facts.lastRestoreFrom,
     ...reached(members).flatMap(({ status }) => status.restore.history),
     // The outputs outlive the disks, and an earlier backup may be restored again once all of those are lost.
-    ...(reached(members).some(({ status }) => status.hasData) ? facts.restoredBackups : []),
+    ...(reached(members).some(({ status }) => status.data !== "absent") ? facts.restoredBackups : []),
   ];
   return includesBackup(known, backup);
 }
 
 /** No member starts until every controller's restore Command has replaced its old data. */
 function mayHaveStartedOn(backup: string, { facts, members }: RestoreEvidence): boolean {
-  if (members.every(({ status }) => status) || survivorsIn(members).length > 0) return false;
+  if (members.every(hasKnownRecords) || withOwnData(members).length > 0) return false;
   const finished = facts.resources.filter(({ name }) => isPartOfRestore(name, backup, "command"));
   return finished.length >= members.length;
 }
@@ -163,7 +222,7 @@ export function mayBePartlyStarted(
 ): boolean {
   if (stage === "unknown") return members.some(isWaitingToStart);
   if (stage !== "started" || facts.lastRestoreFrom === backup) return false;
-  return members.some((member) => !member.status || isWaitingToStart(member));
+  return members.some((member) => !hasKnownRecords(member) || isWaitingToStart(member));
 }
 
 /** Whether `pulumi up` has nothing left to do for the restore of this backup. */
@@ -189,7 +248,14 @@ export function isWaitingToStart({ status }: Surveyed): boolean {
   return Boolean(status?.restore.unstarted);
 }
 
-/** The members that have data on which etcd has run. */
-export function survivorsIn(members: readonly Surveyed[]): Reached[] {
-  return reached(members).filter((member) => member.status.hasData && !isWaitingToStart(member));
+/** The records are on the data disk, so a controller that has not mounted it tells no more than one that is silent. */
+export function hasKnownRecords({ status }: Surveyed): boolean {
+  return status !== undefined && status.data !== "unknown";
+}
+
+/** The members that have data on which etcd has run, even if it can no longer read that data. */
+export function withOwnData(members: readonly Surveyed[]): Reached[] {
+  return reached(members).filter(
+    (member) => ["readable", "unreadable"].includes(member.status.data) && !isWaitingToStart(member),
+  );
 }

@@ -1,9 +1,24 @@
 import { toolCommand } from "../../core/toolCommand";
 import { namesOf, newestFirst, type Reached, type Surveyed, serving } from "../members/survey";
+import { unmountedAdvice } from "./advice";
 import type { RestoreContext, RestoreOptions } from "./context";
-import { survivorsIn } from "./stage";
+import { withOwnData } from "./stage";
 
 // The newest data wins. These checks refuse a source while a member is known to have newer data.
+
+function survivorsIn(members: readonly Surveyed[]): Reached[] {
+  return withOwnData(members).filter(({ status }) => status.data === "readable");
+}
+
+/** A disk that is not mounted may have the newest data, and the restore would mount it and replace that. */
+export function requireKnownData({ members, options }: RestoreContext): void {
+  const advice = unmountedAdvice(members);
+  if (advice.length === 0 || options.ignoreSurvivors || serving(members).length > 0) return;
+  throw new Error(
+    `nothing was changed: a member may have newer data than this source.\n${advice.join("\n")}\n` +
+      "If you do not need that data, add --ignore-survivors.",
+  );
+}
 
 /** etcd never starts on a data disk that was recreated from a snapshot, although its data can be restored. */
 export function canRegainQuorum(members: readonly Surveyed[]): boolean {
@@ -45,7 +60,8 @@ export async function requireNewestSurvivor(
   const own = await revisionOf(source);
   if (!own) throw new Error(`the database of ${name} is damaged; restore another member or a backup`);
   if (options.ignoreSurvivors) return;
-  const others = survivorsIn(members).filter(({ controller }) => controller.name !== name);
+  // A member that crashes on its write-ahead log can still have the newest database.
+  const others = withOwnData(members).filter(({ controller }) => controller.name !== name);
   const revisions = await Promise.all(others.map(revisionOf));
   const highest = Math.max(own, ...revisions);
   const newer = others[revisions.indexOf(highest)]?.controller.name;

@@ -8,9 +8,10 @@ import json
 import re
 from typing import Any, NamedTuple, Optional
 
-from errors import Refusal
+from errors import Refusal, or_default
 from host.files import clear, put_file, sync
 from host.paths import DISK_MOUNT, RUN_DIR
+from host.systemd import etcd_property
 
 DATA = DISK_MOUNT / "data"
 # Marks restored data that `bootstrap` has not accepted yet. While it exists, start-guard.sh does not let etcd start.
@@ -21,6 +22,8 @@ RESTORED_FROM = DISK_MOUNT / "restored-from"
 HISTORY = DISK_MOUNT / "restore-history"
 # The `restore` command writes this as its first step, and removes it as its last step.
 MARKER = DISK_MOUNT / "restore-in-progress"
+# Lists the controllers that did not answer when the marker was written. The marker itself cannot get a new field.
+SILENT_AT_START = DISK_MOUNT / "restore-began-without"
 # Names the run of that command which this controller obeys: see restore_claim.py.
 CLAIM = RUN_DIR / "restore-claim"
 # Tells the last phase of this run that clients are waiting for it.
@@ -54,6 +57,11 @@ def write_marker(marker: Marker) -> None:
     sync(DISK_MOUNT)
 
 
+def clear_marker() -> None:
+    clear(SILENT_AT_START)
+    clear(MARKER)
+
+
 def unstarted_backup() -> str:
     """Returns the backup that has replaced this member's data, if etcd has not started on it yet."""
     found = RESTORED_FOR.exists() and re.match(r"restoreFrom ['\"](.*)['\"], etcd ", RESTORED_FOR.read_text())
@@ -77,10 +85,15 @@ def claimed_by() -> str:
 
 
 def restore_state() -> dict[str, Any]:
-    """Everything that this disk records, as `RestoreState` in client/restoreRequests.ts."""
+    """Everything that this controller records, as `RestoreState` in client/restoreRequests.ts."""
     marker = restore_in_progress()
     records = {"inProgress": marker and marker._asdict(), "unstarted": unstarted_backup(), "history": restore_history()}
-    return {**records, "fingerprint": hashlib.sha256(json.dumps([records, claimed_by()]).encode()).hexdigest()}
+    return {
+        **records,
+        "fingerprint": hashlib.sha256(json.dumps([records, claimed_by()]).encode()).hexdigest(),
+        "silentAtStart": SILENT_AT_START.read_text().split() if SILENT_AT_START.exists() else [],
+        "isEtcdDisabled": or_default(lambda: etcd_property("UnitFileState") == "disabled", default=False),
+    }
 
 
 def record_restore_from(backup: str) -> None:

@@ -4,7 +4,7 @@ No member starts until every controller has finished.
 """
 
 from backups.old_data import MEMBER, OLD_DATA_IS_IN, move_old_data_aside
-from backups.restore_records import CLAIM, DATA, JUST_RESTORED, MARKER, RESTORED_FOR, read_marker
+from backups.restore_records import CLAIM, DATA, JUST_RESTORED, RESTORED_FOR, clear_marker, read_marker
 from backups.restore_records import record_restore_from, restore_history
 from backups.restored_data import BUILT_FROM, NEW_MEMBER, WORK, Built, build, built_in, settings_of
 from backups.revision import served_revision
@@ -65,7 +65,7 @@ def accept_restored_data(declared: Restore) -> None:
     marker = read_marker()
     if marker and marker.backup != declared.backup:
         # This restore has taken the place of an unfinished one.
-        clear(MARKER)
+        clear_marker()
     put_file(MEMBER_WAS_HERE, f"{declared.version}\n")
     JUST_RESTORED.touch()
     for file in (OLD_DATA_IS_IN, MEMBER / BUILT_FROM, RESTORED_FOR):

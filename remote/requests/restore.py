@@ -11,8 +11,8 @@ from typing import Optional
 
 from backups.old_data import MEMBER, put_old_data_back
 from backups.restore_claim import claim, require_claim
-from backups.restore_records import MARKER, Marker, restore_history, restore_in_progress, restore_state
-from backups.restore_records import write_marker
+from backups.restore_records import SILENT_AT_START, Marker, clear_marker, restore_history, restore_in_progress
+from backups.restore_records import restore_state, write_marker
 from backups.restored_data import NEW_MEMBER, WORK, build, built_in, checked_status, require_room, restore_file
 from backups.revision import served_revision
 from backups.throttle import THROTTLE_FROM_MIB, continue_throttled
@@ -26,8 +26,8 @@ from cluster.stop_rule import LockUnavailable
 from errors import Refusal, Unanswered, or_default
 from host.config import start_declared
 from host.disk import is_mounted
-from host.files import clear, free_mib, has_wal, sync
-from host.paths import DISK_MOUNT, RELEASES, SCRATCH, UNIT
+from host.files import clear, free_mib, has_wal, put_file
+from host.paths import RELEASES, SCRATCH, UNIT
 from host.process import run, run_or_refuse
 from host.storage import download, has_storage_scope
 from host.systemd import enable_etcd, is_down
@@ -117,11 +117,15 @@ def begin_restore(request: BeginRestore) -> None:
             raise Refusal("STOP_IN_PROGRESS", what, "wait until it has finished, and run the command again")
     if is_mounted():
         write_marker(Marker(*(getattr(request, field) for field in Marker._fields)))
+        put_file(SILENT_AT_START, "\n".join(request.silent))
     print("{}")
 
 
 def disable_etcd(request: Claimed) -> None:
-    """Also disables etcd, so that it stays stopped if the restore restarts the VM. A new VM has no unit yet."""
+    """
+    Also disables etcd, so that it stays stopped if the restore restarts the VM, and so that this stop can be told from an
+    outage. A new VM has no unit yet.
+    """
     require_claim(request.run)
     if UNIT.exists():
         run_or_refuse("systemctl", "disable", "--quiet", "--now", "etcd")
@@ -178,7 +182,5 @@ def end_restore(request: Claimed) -> None:
     if not is_down():
         stop_lock.release(LOCK_HOLDER, LOCAL)
     clear(WORK)
-    if MARKER.exists():
-        MARKER.unlink()
-        sync(DISK_MOUNT)
+    clear_marker()
     print("{}")

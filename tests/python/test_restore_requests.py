@@ -1,5 +1,6 @@
 """What the `restore` command asks of the controllers around the restore phase: the checks, the marker and the abort."""
 
+import json
 import os
 from itertools import count
 from pathlib import Path
@@ -438,3 +439,29 @@ class TestKilledAtEveryStep:
     def test_a_restore_can_be_continued_after_an_abort(self, killed):
         for node in killed(self.STEPS[:4], lambda node: order(node, "abort-restore")):
             self.assert_continues(node, self.STEPS)
+
+
+def test_only_a_stop_by_the_restore_is_reported_as_disabled(node):
+    begin(node).ok()
+    stop_all(node)
+    assert state(node)["isEtcdDisabled"] is False
+    order(node, "disable-etcd").ok()
+    assert state(node)["isEtcdDisabled"] is True
+    order(node, "abort-restore").ok()
+    assert state(node)["isEtcdDisabled"] is False
+
+
+def test_silent_controllers_are_recorded_without_changing_the_marker_that_earlier_releases_read(node):
+    stop_all(node)
+    begin(node, "controller-1", "controller-2").ok()
+    assert state(node)["silentAtStart"] == ["controller-1", "controller-2"]
+    assert json.loads(node.read(f"{DISK}/restore-in-progress")) == MARKER
+    order(node, "end-restore").ok()
+    assert state(node)["silentAtStart"] == []
+
+
+def test_a_restore_that_an_earlier_release_has_stopped_is_recognised(node):
+    node.write(f"{DISK}/restore-in-progress", json.dumps(MARKER))
+    node.is_enabled = False
+    found = state(node)
+    assert (found["inProgress"], found["isEtcdDisabled"], found["silentAtStart"]) == (MARKER, True, [])

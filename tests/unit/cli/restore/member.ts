@@ -14,6 +14,9 @@ export class Member {
   isRunning: boolean;
   /** It does not answer over SSH, and `pulumi up` cannot repair that. */
   isSilent = false;
+  isDisabled = false;
+  /** The controllers that did not answer when its marker was written. */
+  silentAtStart: string[] = [];
   data: string;
   /** The backup of which it has built a copy beside its data. */
   prepared = "";
@@ -36,11 +39,22 @@ export class Member {
   }
 
   records(): RestoreState {
-    const { marker, unstarted, history } = this;
+    const { marker, unstarted, history, silentAtStart } = this;
     const unmarked = { backup: unstarted, source: unstarted, beganMs: null, configKey: null, grant: null };
     const inProgress = marker ?? (unstarted ? unmarked : null);
     const fingerprint = JSON.stringify([inProgress, unstarted, history, this.claimedBy]);
-    return { inProgress, unstarted, history, fingerprint };
+    return { inProgress, unstarted, history, fingerprint, silentAtStart, isEtcdDisabled: this.isDisabled };
+  }
+
+  /** `pulumi up` recreates the VM, without etcd's unit, and attaches the data disk again. */
+  deleteVm(): void {
+    Object.assign(this, {
+      isLost: true,
+      isSilent: false,
+      isRunning: false,
+      isDisabled: false,
+      claimedBy: "",
+    });
   }
 
   claim(run: string, fingerprint: string): void {
@@ -65,13 +79,18 @@ export class Member {
       this.claimedBy = "";
     } else if (this.marker && !this.history.includes(this.marker.backup))
       refuse("RESTORE_IN_PROGRESS: nothing was changed");
-    Object.assign(this, { isRunning: true, unstarted: "", history: withBackup(this.history, backup) });
+    Object.assign(this, {
+      isRunning: true,
+      isDisabled: false,
+      unstarted: "",
+      history: withBackup(this.history, backup),
+    });
   }
 
   abort(): void {
     this.marker = this.records().inProgress;
     if (this.marker && this.history.includes(this.marker.backup)) refuse("RESTORE_UNFINISHED: too late");
     if (this.unstarted) this.data = this.archive;
-    Object.assign(this, { isRunning: this.data !== "", unstarted: "", prepared: "" });
+    Object.assign(this, { isRunning: this.data !== "", isDisabled: false, unstarted: "", prepared: "" });
   }
 }

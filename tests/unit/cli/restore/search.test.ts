@@ -1,11 +1,11 @@
-import { assess } from "../../../../cli/health/health";
+import { assess, type Health } from "../../../../cli/health/health";
 import { evidenceOf } from "../health/evidence";
-import { OWN_DATA } from "./member";
+import { type Member, OWN_DATA } from "./member";
 import { Operator } from "./operator";
 import { NEW, OLD, World } from "./world";
 
 // At every step of a command, its process is killed or merely slow, a controller may fall silent, and a second operator
-// runs a command from another checkout. Afterwards, a third operator does what `status` says.
+// runs a command from another checkout. Then comes one of the sequels, and a third operator does what `status` says.
 
 type Command = (operator: Operator) => Promise<void>;
 
@@ -33,6 +33,13 @@ const SECOND_COMMANDS = Object.entries({
   "--abort": abort,
 });
 
+const SEQUELS = [
+  "the controller answers again",
+  "the controller stays silent",
+  "every member crashes",
+  "the other VMs are deleted",
+] as const;
+
 interface Scenario {
   /** What has happened before the first operator's command. */
   readonly earlier: Command;
@@ -45,6 +52,7 @@ interface Disturbance {
   readonly isKilled: boolean;
   readonly silent: number | undefined;
   readonly second: Command;
+  readonly sequel: (typeof SEQUELS)[number];
 }
 
 /** One run of a scenario, and the promises that it has broken. */
@@ -57,6 +65,7 @@ class Trial {
   private writes = 0;
   private wasServing = true;
   private hasServedBackup = false;
+  private lastError = "";
 
   constructor(private readonly scenario: Scenario) {
     this.world.canRead = scenario.hasOwnGrant;
@@ -76,7 +85,14 @@ class Trial {
     await this.type(scenario.first, first);
     if (disturbance?.isKilled) await this.type(disturbance.second);
 
+    const sequel = disturbance?.sequel;
+    if (sequel === "the controller stays silent") await this.withoutSilentController();
+    const others = world.members.filter(({ isSilent }) => !isSilent);
     for (const member of world.members) member.isSilent = false;
+    if (sequel === "every member crashes")
+      return this.unrelatedOutage(world.members, (member) => (member.isRunning = false));
+    if (sequel === "the other VMs are deleted")
+      return this.unrelatedOutage(others, (member) => member.deleteVm());
     await this.followStatus();
     // The first operator's stack file may still name the backup.
     if (first.configured !== world.last)
@@ -86,6 +102,35 @@ class Trial {
     if (scenario.hasOwnGrant && world.calls.includes("revoke"))
       this.broken.add("the user's grant was revoked");
     if (!scenario.hasOwnGrant && world.canRead) this.broken.add("the restore's grant was left behind");
+    return this;
+  }
+
+  /** The operator deletes the VM only if the error says so. */
+  private async withoutSilentController(): Promise<void> {
+    const { world } = this;
+    if (world.hasQuorum()) return;
+    await this.followStatus();
+    for (const [index, member] of world.members.entries())
+      if (this.lastError.includes(`If controller-${index} cannot be brought back, delete`)) member.deleteVm();
+    await this.followStatus();
+    // Only the new VM shows that an abort has put the old data back there, and the error says to run the restore again.
+    if (this.lastError.includes("not every controller has the data")) await this.followStatus();
+    if (!world.hasQuorum()) this.broken.add("there was no way out without the silent controller");
+  }
+
+  /** The cluster has gone on serving its old data, whatever the restore has left behind, and now loses its quorum. */
+  private async unrelatedOutage(victims: readonly Member[], fail: (member: Member) => void): Promise<this> {
+    const { world } = this;
+    if (!world.hasQuorum() || this.hasServedBackup) return this;
+    victims.forEach(fail);
+    const { findings, nextCommand } = await this.status();
+    if (!findings.some(({ id }) => id === "no-quorum" || id === "member-unreachable"))
+      this.broken.add("a leftover marker hid an outage");
+    // Like a new restore, --continue can only warn of a disk without a VM. So status must not advise it at that disk's cost.
+    const isAdvised = nextCommand?.endsWith("--continue");
+    const survivors = world.members.filter(({ data, isLost }) => data === OWN_DATA && (isAdvised || !isLost));
+    await this.type(resume);
+    if (survivors.some(({ data }) => data !== OWN_DATA)) this.broken.add("--continue overwrote a survivor");
     return this;
   }
 
@@ -99,6 +144,7 @@ class Trial {
     };
     await command(operator).catch((error: Error) => {
       if (error instanceof TypeError) throw error;
+      this.lastError = error.message;
     });
   }
 
@@ -123,9 +169,13 @@ class Trial {
       this.broken.add(`"${verdict}" was printed on other data`);
   }
 
-  private async followStatus(): Promise<void> {
+  private async status(): Promise<Health> {
     const { members, restore } = await new Operator(this.world).context({});
-    const { nextCommand = "" } = assess({ ...HEALTHY_CLUSTER, members, restore });
+    return assess({ ...HEALTHY_CLUSTER, members, restore });
+  }
+
+  private async followStatus(): Promise<void> {
+    const { nextCommand = "" } = await this.status();
     if (nextCommand.endsWith("--continue")) await this.type(resume);
     if (nextCommand.endsWith("--abort")) await this.type(abort);
   }
@@ -156,15 +206,25 @@ async function search(scenario: Scenario): Promise<Record<string, string>> {
   const { steps } = await new Trial(scenario).run();
   expect(steps).toBeGreaterThan(8);
   const examples: Record<string, string> = {};
+  // To keep the search short, the other sequels are tried with one kind of grant, and without a second restore.
+  const sequelsAfter = (second: Command) =>
+    !scenario.hasOwnGrant && [nothing, abort].includes(second) ? SEQUELS : SEQUELS.slice(0, 1);
   for (let step = 0; step < steps; step++)
     for (const isKilled of [true, false])
       for (const silent of [undefined, 0, 1, 2])
-        for (const [name, second] of SECOND_COMMANDS) {
-          const { broken, world } = await new Trial(scenario).run({ step, isKilled, silent, second });
-          for (const promise of broken)
-            examples[promise] ??=
-              `${JSON.stringify({ step, isKilled, silent, name })}: ${world.calls.join(", ")}`;
-        }
+        for (const [name, second] of SECOND_COMMANDS)
+          for (const sequel of sequelsAfter(second)) {
+            const { broken, world } = await new Trial(scenario).run({
+              step,
+              isKilled,
+              silent,
+              second,
+              sequel,
+            });
+            for (const promise of broken)
+              examples[promise] ??=
+                `${JSON.stringify({ step, isKilled, silent, name, sequel })}: ${world.calls.join(", ")}`;
+          }
   return examples;
 }
 

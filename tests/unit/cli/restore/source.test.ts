@@ -136,9 +136,7 @@ test("a backup is refused while a survivor has data, unless the restore has alre
   await expect(world.restore("latest")).rejects.toThrow("etcd-on-gce restore controller-2");
   expect([world.operator.configured, world.calls]).toEqual(["", []]);
   world.failures = ["it failed"];
-  await expect(world.restore("latest", { ignoreSurvivors: true })).rejects.toThrow(
-    "Run the same command again",
-  );
+  await expect(world.restore("latest", { ignoreSurvivors: true })).rejects.toThrow("restore --continue");
   await world.restore("latest");
   expect(world.last).toBe(NEW);
 });

@@ -227,15 +227,17 @@ export class World {
         if (input.silent.some((name) => this.members[Number(name.at(-1))]?.isRunning))
           refuse("ETCD_RUNS: it runs");
         member.marker = input;
+        member.silentAtStart = input.silent;
         return {};
       case "disable-etcd":
         member.isRunning = false;
+        member.isDisabled = true;
         return {};
       case "abort-restore":
         member.abort();
         return { isStarted: member.isRunning };
       case "end-restore":
-        Object.assign(member, { marker: null, prepared: "" });
+        Object.assign(member, { marker: null, silentAtStart: [], prepared: "" });
         return {};
       default:
         throw new Error(`a restore is not expected to ask ${request}`);
@@ -249,7 +251,7 @@ export class World {
     return {
       ...HEALTHY,
       alarms,
-      hasData: member.data !== "",
+      data: member.data ? "readable" : "absent",
       ...member.status,
       state,
       restore: member.records(),

@@ -1,0 +1,78 @@
+import { assess } from "../../../../cli/health/health";
+import { capturedOutput } from "../commands/fakeControllers";
+import { step } from "../guard/steps";
+import { evidenceOf } from "../health/evidence";
+import { NEW, OLD, World } from "./world";
+
+// What an unfinished restore leaves behind must not change the meaning of what happens later.
+
+capturedOutput();
+const serving = () => new World({}, {}, {});
+
+function crashed(world: World): World {
+  for (const member of world.members) member.isRunning = false;
+  return world;
+}
+
+async function findingsIn(world: World): Promise<string[]> {
+  const { members, restore } = await world.operator.context({});
+  return assess({ ...evidenceOf(), members, restore }).findings.map(({ id }) => id);
+}
+
+describe("an outage that the restore has not caused", () => {
+  test.each(["prepare-restore 0", "check-access 0"])(
+    "is reported in full after a kill before %s",
+    async (call) => {
+      const world = crashed(await serving().killRestoreBefore(call));
+      expect(await findingsIn(world)).toEqual(
+        expect.arrayContaining(["no-quorum", "restore-unfinished", "member-stopped"]),
+      );
+    },
+  );
+
+  test("makes --continue check the survivors and the deletions, whatever was allowed before", async () => {
+    const world = crashed(await serving().killRestoreBefore("prepare-restore 0"));
+    for (const { marker } of world.members) Object.assign(marker ?? {}, { ignoreSurvivors: true });
+    world.pending = [step("delete", "disk", "controller-2-data")];
+    await expect(world.restore()).rejects.toThrow("start those members instead");
+    await expect(world.restore(undefined, { ignoreSurvivors: true })).rejects.toThrow("--allow-deletions");
+    await world.restore(undefined, { ignoreSurvivors: true, allowDeletions: true });
+    expect(world.last).toBe(OLD);
+  });
+
+  test("is not blamed on a restore that only an outdated stack file names", async () => {
+    const world = crashed(serving());
+    world.operator.configured = OLD;
+    await expect(world.restore()).rejects.toThrow("start those members instead");
+  });
+});
+
+describe("a backup that the timer makes during `restore latest`", () => {
+  const DAMAGED = "gs://bucket/20260131T130000Z-controller-2-3.5.33.db";
+
+  test("does not take the place of the one that was chosen", async () => {
+    const world = Object.assign(serving(), { failures: ["it failed"] });
+    await expect(world.restore("latest")).rejects.toThrow("restore --continue");
+    world.objects.push(DAMAGED);
+    await expect(world.restore("latest", { ignoreSurvivors: true })).rejects.toThrow(
+      new RegExp(`${NEW}.*now means ${DAMAGED}.*restore --continue`, "s"),
+    );
+    await world.restore();
+    expect(world.last).toBe(NEW);
+  });
+
+  test("is warned of if the checks fail, which leaves no marker", async () => {
+    const world = Object.assign(serving(), { isLocked: true });
+    await expect(world.restore("latest")).rejects.toThrow(`give ${NEW} instead of \`latest\``);
+  });
+});
+
+test("every refusal names the way out if a controller stays silent after its restore phase", async () => {
+  const world = await serving().killRestoreBefore("bootstrap phase 0");
+  Object.assign(world.members[2] ?? {}, { isSilent: true });
+  for (const command of [() => world.restore(), () => world.abort(), () => world.restore(NEW)])
+    await expect(command()).rejects.toThrow("If controller-2 cannot be brought back, delete");
+  world.members[2]?.deleteVm();
+  await world.restore();
+  expect(world.last).toBe(OLD);
+});

@@ -1,0 +1,64 @@
+import { assess } from "../../../../cli/health/health";
+import { capturedOutput } from "../commands/fakeControllers";
+import { evidenceOf } from "../health/evidence";
+import { NEW, OLD, World } from "./world";
+
+const printed = capturedOutput();
+const DOWN = { state: "stopped", revision: null } as const;
+const UNREADABLE = { ...DOWN, data: "unreadable" } as const;
+const UNMOUNTED = { ...DOWN, data: "unknown", dataDisk: null } as const;
+const BLANK = { ...DOWN, data: "absent" } as const;
+
+async function healthOf(world: World) {
+  const { members, restore } = await world.operator.context({});
+  return assess({ ...evidenceOf(), members, restore });
+}
+
+describe("data that etcd cannot read", () => {
+  test("on a majority leads to a restore from the member that is left", async () => {
+    const world = new World({}, UNREADABLE, UNREADABLE);
+    expect((await healthOf(world)).nextCommand).toMatch(/restore .*controller-0$/);
+    await expect(world.restore("latest")).rejects.toThrow(
+      /exists on controller-0, and is.*restore controller-0/s,
+    );
+    await world.restore("controller-0");
+    expect(printed()).not.toContain("needs no restore");
+  });
+
+  test("does not stand in the way of a backup, but is named before the confirmation", async () => {
+    const world = new World(UNREADABLE);
+    await world.restore("latest");
+    expect([world.last, printed()]).toEqual([
+      NEW,
+      expect.stringContaining("cannot read its data on controller-0"),
+    ]);
+  });
+});
+
+describe("a data disk that is not mounted", () => {
+  test.each([[[UNMOUNTED]], [[UNMOUNTED, BLANK, BLANK]]])(
+    "is no reason to advise a restore",
+    async (members) => {
+      expect((await healthOf(new World(...members))).nextCommand).toContain("systemctl start");
+    },
+  );
+
+  test.each(["latest", "controller-0", "controller-1"])("refuses a restore of %s", async (source) => {
+    const world = new World(UNMOUNTED, {}, BLANK);
+    await expect(world.restore(source)).rejects.toThrow(/data disk of controller-0 is not mounted/);
+    expect(world.calls).toEqual([]);
+  });
+
+  test("is overruled by --ignore-survivors, which a blank disk does not need", async () => {
+    const [unmounted, blank] = [new World(UNMOUNTED), new World(BLANK)];
+    await unmounted.restore(OLD, { ignoreSurvivors: true });
+    await blank.restore(OLD);
+    expect([unmounted.last, blank.last]).toEqual([OLD, OLD]);
+  });
+
+  test("may hide that its member has started on the restored data", async () => {
+    const world = await new World({}, {}, {}).killRestoreBefore("bootstrap phase 1");
+    Object.assign(world.members[0] ?? {}, { status: UNMOUNTED, isRunning: false, history: [], marker: null });
+    await expect(world.abort()).rejects.toThrow("may have started");
+  });
+});
