@@ -67,6 +67,7 @@ function pulumi(access: "read" | "write", ...args: string[]) {
     extendEnv: false,
     env: {
       PATH: `${readToolchain().engineDir}:${process.env.PATH}`,
+      ETCD_LAB_ROOT: ROOT,
       PULUMI_HOME: join(directory, "home"),
       PULUMI_BACKEND_URL: `file://${directory}/state`,
       PULUMI_CONFIG_PASSPHRASE: "passphrase",

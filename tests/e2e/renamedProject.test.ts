@@ -42,6 +42,7 @@ function run(line: string) {
     env: {
       PATH: `${readToolchain().engineDir}:${process.env.PATH}`,
       HOME: directory,
+      ETCD_LAB_ROOT: ROOT,
       PULUMI_HOME: join(directory, "home"),
       PULUMI_BACKEND_URL: `file://${directory}/state`,
       PULUMI_CONFIG_PASSPHRASE: "passphrase",

@@ -33,6 +33,7 @@ afterAll(() => rmSync(dir, { recursive: true }));
 function shell(script: string, reject = true) {
   const env = {
     PATH: `${readToolchain().engineDir}:${process.env.PATH}`,
+    ETCD_LAB_ROOT: ROOT,
     PULUMI_HOME: join(dir, "home"),
     PULUMI_CONFIG_PASSPHRASE: "test",
     PULUMI_SKIP_UPDATE_CHECK: "true",

@@ -8,7 +8,6 @@ import { engineArguments, type Invocation, parseInvocation, runsProgram } from "
 import { hasStaleLock } from "./locks";
 import { inNetns } from "./netns";
 import { ROOT } from "./paths";
-import { withRunnablePacks } from "./policyPack";
 import { addPluginsOf } from "./projectPlugins";
 import {
   refreshFromTracked,
@@ -28,7 +27,7 @@ export async function runPulumi(argv: readonly string[]): Promise<number> {
   if (runsProgram(invocation)) addPluginsOf(invocation.projectDir, readToolchain().pulumiHome);
   refreshTemporaryCopy(config, invocation);
   await clearStaleLock(invocation);
-  const args = withRunnablePacks(engineArguments(invocation, config.file));
+  const args = engineArguments(invocation, config.file);
   return foreground(inNetns(["pulumi", ...args]), {
     ...engineEnvironment(),
     PULUMI_STACK: invocation.stack,

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# The Pulumi engine and its Node language host. It uses the installed ones, or else Pulumi's installer, or else builds
-# them from pinned Go modules. `path` prints the directory that holds both. `ready|make|path VERSION` gets that version
-# of the engine instead, and `newest` prints the newest one that the Go module proxy has.
+# The Pulumi engine and its Node.js language host. It uses the installed ones, or else Pulumi's installer. Otherwise it
+# builds the engine from pinned Go modules, and adds the lab's stand-in for the host. `path` prints the directory that
+# holds both, and `host` says which host that is. `ready|make|path VERSION` gets that version of the engine instead, and
+# `newest` prints the newest one that the Go module proxy has.
 set -euo pipefail
 # shellcheck source=../common.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../common.sh"
@@ -11,6 +12,7 @@ source "$TOOLCHAIN/go.sh"
 VERSION=${2:+v$2}
 PKG=github.com/pulumi/pulumi/pkg/v3
 INSTALLER=https://get.pulumi.com/install.sh
+STAND_IN_HOST=$ROOT/lab/languageHost/pulumi-language-nodejs
 
 # Prints the directory of the installed Pulumi, if it is new enough and has its language host beside it.
 installed() {
@@ -28,11 +30,19 @@ version() {
 }
 
 cached() {
-  printf '%s/engine/%s-%s\n' "$CACHE" "$(version)" "$(content_key "$TOOLCHAIN"/{pulumi,language-nodejs}/go.{mod,sum})"
+  printf '%s/engine/%s-%s\n' "$CACHE" "$(version)" "$(content_key "$TOOLCHAIN"/pulumi/go.{mod,sum} "$STAND_IN_HOST")"
 }
 
 path() {
   if [[ -n $VERSION ]] || ! installed; then cached; fi
+}
+
+host() {
+  if cmp -s "$STAND_IN_HOST" "$(path)/pulumi-language-nodejs"; then
+    log "stand-in: the official language host is not in use"
+  else
+    log official
+  fi
 }
 
 newest() {
@@ -79,8 +89,7 @@ build() {
   # A failed download may have left files behind.
   rm -rf "${1:?}/bin"
   mkdir "$1/bin"
-  go_build language-nodejs github.com/pulumi/pulumi/sdk/v3/nodejs/cmd/pulumi-language-nodejs \
-    "$1/bin/pulumi-language-nodejs" "${flags[@]}"
+  install -m 0755 "$STAND_IN_HOST" "$1/bin"
   if [[ $version != "$(pinned_version pulumi "$PKG")" ]]; then
     module=$1/module
     unpinned_module "$module"
@@ -100,4 +109,8 @@ make_step() {
   publish "$work/bin" "$(cached)"
 }
 
-if [[ ${1:-} == newest ]]; then newest; else run_step_script "$@"; fi
+case ${1:-} in
+  newest) newest ;;
+  host) host ;;
+  *) run_step_script "$@" ;;
+esac

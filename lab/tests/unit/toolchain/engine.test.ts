@@ -47,11 +47,16 @@ function getEngine(installer?: string) {
   step("make");
   const path = step("path");
   expect(path).toContain(`${dir}/cache/engine/v${PINNED}`);
-  return { files: readdirSync(path), calls: readFileSync(join(dir, "calls"), "utf8").trim().split("\n") };
+  return {
+    host: step("host"),
+    files: readdirSync(path),
+    calls: readFileSync(join(dir, "calls"), "utf8").trim().split("\n"),
+  };
 }
 
 test("with internet access, the pinned version is installed into the cache, and nothing is compiled", () => {
   expect(getEngine(INSTALLER)).toEqual({
+    host: "official",
     files: ["OFFICIAL", "pulumi", "pulumi-language-nodejs", "pulumi-watch"],
     calls: ["curl"],
   });
@@ -64,7 +69,8 @@ test.each([
   ["leaves out the language host", `${INSTALLER}; rm pulumi-language-nodejs`],
 ])("if the installer %s, Pulumi is built from source without a second attempt", (_, installer) => {
   expect(getEngine(installer)).toEqual({
+    host: expect.stringContaining("stand-in"),
     files: ["pulumi", "pulumi-language-nodejs"],
-    calls: ["curl", "go", "go"],
+    calls: ["curl", "go"],
   });
 });
