@@ -2,13 +2,14 @@ import { getClientConfigOutput } from "@pulumi/gcp/organizations";
 import * as pulumi from "@pulumi/pulumi";
 import type { Plan } from "../../core/plan/plan";
 import { settled } from "./settled";
+import { warnAbout } from "./warnAbout";
 
 /** Warns about resource options that do not do to a cluster what their users expect. */
 export function warnAboutOptions(
   component: pulumi.Resource,
   opts: pulumi.ComponentResourceOptions = {},
 ): void {
-  const warn = (message: string) => void pulumi.log.warn(message, component);
+  const warn = (message: string) => warnAbout(component, message);
   if (isProtected(component) || isProtected(opts.parent))
     warn(
       "protect is set on the cluster or on a parent. Pulumi then cannot replace a certificate, so renewal will fail. " +

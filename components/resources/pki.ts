@@ -20,6 +20,7 @@ import type { SettingInputs } from "../clusterArgs";
 import { endRun } from "../engine/endRun";
 import { requireCreated } from "../engine/requireCreated";
 import { settled } from "../engine/settled";
+import { warnAbout } from "../engine/warnAbout";
 import { LeafCertificate } from "./leafCertificate";
 import { createKey } from "./privateKey";
 
@@ -119,7 +120,7 @@ export class Pki extends pulumi.ComponentResource {
     for (const [name, end] of Object.entries(expiries)) {
       end.apply((time) => {
         const warning = expiryWarning(name, time, this.args, new Date());
-        if (warning) void pulumi.log.warn(warning, this);
+        if (warning) warnAbout(this, warning);
       });
     }
   }
