@@ -169,6 +169,17 @@ describe("the default cluster", () => {
     expect(graph.byType(":RouterNat")).toHaveLength(1);
   });
 
+  test("opens only the client port to API servers, and only the metrics port to scrapers", async () => {
+    const opened = await build({ apiServerSourceRanges: "10.1.0.0/24", metricsSourceRanges: "10.2.0.0/24" });
+    const allowedFrom = (range: string) =>
+      opened
+        .byType(":Firewall")
+        .filter(({ inputs }) => (inputs.sourceRanges as string[] | undefined)?.includes(range))
+        .flatMap(({ inputs }) => inputs.allows);
+    expect(allowedFrom("10.1.0.0/24")).toEqual([{ protocol: "tcp", ports: ["2379"] }]);
+    expect(allowedFrom("10.2.0.0/24")).toEqual([{ protocol: "tcp", ports: ["2381"] }]);
+  });
+
   test("avoids the property that would replace a VM when its startup script changes", () => {
     for (const { inputs } of graph.byType(":Instance")) {
       expect(inputs.metadataStartupScript).toBeUndefined();
