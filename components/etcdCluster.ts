@@ -15,6 +15,7 @@ import type { Settings } from "../core/settings";
 import { type EtcdClusterArgs, type SettingInputs, splitArgs } from "./clusterArgs";
 import { type ArgsWithLastRun, settingsIn } from "./compatibility";
 import { applyCheck } from "./engine/endRun";
+import { failUntilRegistered } from "./engine/failClosed";
 import { requireNodeVersion } from "./engine/nodeVersion";
 import { requireUsableMocks } from "./engine/plainMocks";
 import { requirePulumiPackages } from "./engine/pulumiVersions";
@@ -87,6 +88,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
     args: EtcdClusterArgs | ArgsWithLastRun = {},
     opts?: pulumi.ComponentResourceOptions,
   ) {
+    const registration = failUntilRegistered(name);
     requireNodeVersion();
     requirePulumiPackages();
     const { settings, warnings, inputs, late, resolved, sources } = splitArgs(settingsIn(args));
@@ -100,7 +102,12 @@ export class EtcdCluster extends pulumi.ComponentResource {
     // accepted. The promise is one element of a list, which the SDK flattens. Otherwise `mergeOptions` would drop the
     // program's own `dependsOn` from a preview in which one of the sources is unknown.
     const dependsOn = [plan.then(() => sources as unknown as pulumi.Resource)];
-    super("etcd-on-gce:index:EtcdCluster", name, {}, pulumi.mergeOptions(opts, { dependsOn }));
+    super(
+      "etcd-on-gce:index:EtcdCluster",
+      name,
+      {},
+      pulumi.mergeOptions(opts, { dependsOn, transformations: [registration.track] }),
+    );
     for (const warning of warnings) void pulumi.log.warn(warning);
     warnAboutOptions(this, opts);
     this.name = name;
@@ -152,6 +159,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
     showPhaseWarnings(membership, this);
     requireExport(name, settings.namePrefix, plan);
     this.registerOutputs({ memberList: this.memberList, etcdVersion: settings.etcdVersion });
+    registration.constructed(() => this.schedule.currentTurns());
   }
 
   /**

@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { currentMocks, mockRun, USE_TEST_HELPER } from "./mockRun";
 
 /** The exit code that tells Pulumi that the program has already reported its error, so the engine adds no message. */
-const ERROR_ALREADY_REPORTED = 32;
+export const ERROR_ALREADY_REPORTED = 32;
 
 /**
  * Fails the run with a message and no stack trace. Under mocks, the process is a test runner, and must not exit.
@@ -17,8 +17,7 @@ export function endRun(message: string): Promise<never> {
 
 /** Pending work would otherwise keep the program, and so the engine, running for another minute. */
 function exitProgram(message: string): void {
-  // Set the exit code first, in case logging never finishes. After a successful exit, Pulumi would delete every
-  // resource that has not been registered.
+  // Set the exit code first, in case logging never finishes.
   process.exitCode = ERROR_ALREADY_REPORTED;
   void pulumi.log.error(message).finally(() => process.exit(ERROR_ALREADY_REPORTED));
 }

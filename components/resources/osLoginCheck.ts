@@ -46,7 +46,6 @@ export async function waitForOsLogin(
   const deadline = Date.now() + sshDialErrorLimit * PER_DIAL_S * 1000;
   let hasLogged = false;
   for (;;) {
-    // After Ctrl-C every call to the engine fails, so this lookup also ends the wait.
     const seen = await lookUpVm(controller.name, controller.zone, vm);
     if (!acceptsLogins(seen, login.user)) return;
     const problem = await rootProblem(accessToVm(args, controller, seen, login));

@@ -38,6 +38,8 @@ export interface ClusterParts {
   readonly deployKey: pulumi.Output<string>;
   /** The firewall rules, without which SSH may not get through. */
   readonly network: readonly pulumi.Resource[];
+  /** The steps record here what they are waiting for, so that a run that stalls can say where. */
+  readonly waits: Set<string>;
 }
 
 /** Carries out the steps of components/rollout/controllerSteps.ts through Pulumi, Google Cloud and SSH. */
@@ -77,7 +79,7 @@ class LiveController implements ControllerDriver {
   }
 
   async inputsResolved(): Promise<void> {
-    await Promise.all([this.outcome, this.parts.vm.inputsResolved()]);
+    await this.waitFor("the inputs of its VM", Promise.all([this.outcome, this.parts.vm.inputsResolved()]));
   }
 
   async applyVm(): Promise<VmOutcome> {
@@ -103,10 +105,14 @@ class LiveController implements ControllerDriver {
     void pulumi.log[level](message, this.parts.vm);
   }
 
-  /** The program does not receive Ctrl-C, but every call to the engine fails after it, so the lookup ends the wait. */
-  async pause(): Promise<void> {
-    await sleep(PAUSE_MS);
-    await lookUpVm(this.name, this.parts.vm.controller.zone, this.parts.vm);
+  pause(): Promise<void> {
+    return sleep(PAUSE_MS);
+  }
+
+  private waitFor<T>(what: string, result: Promise<T>): Promise<T> {
+    const wait = `${this.name} (waiting for ${what})`;
+    this.cluster.waits.add(wait);
+    return result.finally(() => this.cluster.waits.delete(wait));
   }
 
   /**
@@ -116,7 +122,7 @@ class LiveController implements ControllerDriver {
    * @returns undefined for a resource that `--target` kept Pulumi from creating.
    */
   private async succeeded(output: pulumi.Output<string>, what: string): Promise<string | undefined> {
-    const { isKnown, value } = await settled(output);
+    const { isKnown, value } = await this.waitFor(what, settled(output));
     return isKnown ? value : fail(`${this.name}: ${what} failed, so no further member was touched`);
   }
 

@@ -24,6 +24,7 @@ interface Scheduled {
 export class Schedule {
   private readonly turns: readonly { readonly vmTurn: Turn; readonly convergeTurn: Turn }[];
   private members: readonly MemberNode[] = [];
+  private readonly waits = new Set<string>();
   private cluster: DrivenCluster | undefined;
   private confirmRestore: (backup: string | Promise<string>) => void = () => undefined;
   /** The backup that this run restores, once the members have been asked. Empty for none. */
@@ -54,6 +55,11 @@ export class Schedule {
   /** Resolves when this member's `converge` may be registered with Pulumi. */
   convergeTurn(index: number): Promise<void> {
     return (this.turns[index] as Schedule["turns"][number]).convergeTurn.begun;
+  }
+
+  /** The controllers that the rollout is waiting for, each with the step that has not finished. */
+  currentTurns(): string[] {
+    return [...this.waits];
   }
 
   /** Returns a `dependsOn` that, during a restore, waits until every member has finished the given phase. */
@@ -95,7 +101,14 @@ export class Schedule {
     }
     // A rejection is left unhandled on purpose: the SDK then fails the run, as it does for a resource.
     void this.plan.then(async (plan) => {
-      const driver = liveDriver({ settings, plan, controllers, deployKey, network: network.ready });
+      const driver = liveDriver({
+        settings,
+        plan,
+        controllers,
+        deployKey,
+        network: network.ready,
+        waits: this.waits,
+      });
       const cluster = new DrivenCluster(plan, driver);
       this.cluster = cluster;
       const backupToRestore =

@@ -1,6 +1,7 @@
 import { ENGINE_RANGE, makeBastion } from "./harness/bastion";
 import { CLIENTS_MAY_REACH, Cluster, controllers, SEED_IDS } from "./harness/cluster";
 import { Lab } from "./harness/lab";
+import { ownProgram, setMachineType } from "./harness/ownProgram";
 import { expectNothingLost, startClients } from "./harness/watched";
 import type { Workload } from "./harness/workload";
 
@@ -58,6 +59,36 @@ test("a new machine type restarts the VMs one at a time, starting with the membe
   );
 });
 
+test("a transformation that makes each VM wait for the other controllers fails the run, and deletes nothing", async () => {
+  const shareAddresses = `({ type, props, opts, resource }) => {
+    if (type === "gcp:compute/address:Address") addresses.push(resource);
+    if (type !== "gcp:compute/instance:Instance") return undefined;
+    const peers = Promise.resolve().then(() => pulumi.all(addresses.map(({ address }) => address)).apply(String));
+    return { props: { ...props, metadata: { ...props.metadata, peers } }, opts };
+  }`;
+  const program = ownProgram(
+    lab,
+    `{ transformations: [${shareAddresses}] }`,
+    "etcd",
+    "const addresses = [];",
+  );
+  const [before, pids] = [await vms(), await cluster.pids(HOSTS)];
+  const output = await lab.upRefused({}, ...program);
+  expect(output).not.toMatch(/deleting|deleted/);
+  expect([await vms(), await cluster.pids(HOSTS)]).toEqual([before, pids]);
+  expect(output).toContain("It was the turn of controller-0 (waiting for its VM)");
+  expect(output).toContain("must not depend on another controller's");
+});
+
+test("a transform of the whole stack changes the VMs one at a time", async () => {
+  const transform = `pulumi.runtime.registerResourceTransform(${setMachineType("e2-standard-8")});`;
+  await lab.mustUp({}, ...ownProgram(lab, "{}", "etcd", transform));
+  expect(lab.membersTakenDown()).toEqual(HOSTS);
+  expect(await lab.api("GET", "zones/us-west1-c/instances/controller-2")).toMatchObject({
+    machineType: expect.stringMatching(/e2-standard-8$/),
+  });
+});
+
 test.each<[string, Record<string, string>, string[]]>([
   ["a new image", { image: "projects/ubuntu-os-cloud/global/images/family/ubuntu-2204-lts" }, []],
   ["the documented --replace", {}, ["--replace", "**:Instance::*controller-*"]],
@@ -105,3 +136,9 @@ test("after all these reboots, the ARP cache has the right MAC addresses for the
 
 test("no acknowledged write is lost", () =>
   expectNothingLost(clients, "VMs replaced and lost", { longestGapMs: "unlimited" }));
+
+test("refresh and destroy succeed with --run-program, where the engine answers without applying anything", async () => {
+  for (const command of ["refresh", "destroy"])
+    await lab.must("pulumi", command, "--run-program", "--yes", "--skip-preview", "--non-interactive");
+  expect(await vms()).toEqual([undefined, undefined, undefined]);
+});

@@ -1,10 +1,10 @@
 import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
+import { ownProgram } from "../e2e/harness/ownProgram";
 import { blocksBelow, runBlock } from "../e2e/harness/page";
 import { sumOf } from "../e2e/harness/releasedProgram";
 import { restoreFromSurvivor } from "../e2e/harness/restorePage";
-import { ownProgram } from "./harness/ownProgram";
 
 // Accidents that would cost the network or the CA, on which every member depends.
 

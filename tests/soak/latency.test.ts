@@ -2,8 +2,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { controllers, SEED_IDS } from "../e2e/harness/cluster";
 import { untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
+import { machineTypeTransform, ownProgram } from "../e2e/harness/ownProgram";
 import { sumOf } from "../e2e/harness/releasedProgram";
-import { machineTypeTransform, ownProgram } from "./harness/ownProgram";
 
 // With operations as slow as on Google Cloud, tests what is left when the engine is killed while creating a resource.
 

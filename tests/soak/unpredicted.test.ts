@@ -1,10 +1,10 @@
 import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
 import { untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
+import { machineTypeTransform, ownProgram } from "../e2e/harness/ownProgram";
 import { sumOf } from "../e2e/harness/releasedProgram";
 import { expectNothingLost, startClients } from "../e2e/harness/watched";
 import type { Workload } from "../e2e/harness/workload";
-import { machineTypeTransform, ownProgram } from "./harness/ownProgram";
 
 // Changes that Pulumi makes although the settings do not call for them. The lab's watcher fails any of these tests if
 // two members are down at once.
