@@ -1,4 +1,4 @@
-import { exported } from "./envFile";
+import { recordedBackend } from "./envFile";
 import type { LocalProject } from "./localProject";
 import { findStack, type ListedStack } from "./stacks";
 
@@ -11,6 +11,8 @@ export interface BucketBackend {
   readonly bucket: string;
   /** Whether the user chose the bucket's name. Anyone could have taken the default name. */
   readonly isBucketChosen: boolean;
+  /** Whether the stack has been created before, but neither a flag nor its env file says in which bucket. */
+  readonly isBucketGuessed: boolean;
   /** `projects/P/locations/L/keyRings/R/cryptoKeys/K` */
   readonly key: string;
   /** Whether the key comes from a flag or from the stack's file. `init` never creates such a key. */
@@ -31,7 +33,7 @@ export async function findOwnStack(
   local: LocalProject,
   flags: BackendFlags,
 ): Promise<ListedStack | undefined> {
-  const recorded = recordedUrl(local, flags.project);
+  const recorded = recordedBackend(local.envFile, flags.project);
   const hasOtherKey = local.secretsProvider !== undefined && !local.secretsProvider.startsWith(KMS);
   const isInBucket = recorded?.startsWith("gs://") && !hasOtherKey;
   if (flags.bucket || flags.kmsKey || (isInBucket && local.secretsProvider)) return undefined;
@@ -51,7 +53,7 @@ export async function findOwnStack(
 /** @throws Error if a flag is invalid, or would take an existing stack away from its state or its key. */
 export function bucketBackend(local: LocalProject, flags: BackendFlags, region: string): BucketBackend {
   const defaultBucket = `${flags.project}-pulumi`;
-  const url = recordedUrl(local, flags.project)?.replace(/\/$/, "");
+  const url = recordedBackend(local.envFile, flags.project)?.replace(/\/$/, "");
   const recorded = url?.startsWith("gs://") ? url : undefined;
   const bucket = (flags.bucket ?? recorded ?? defaultBucket).replace(/^gs:\/\/|\/$/g, "");
   if (!/^[a-z0-9][-_.a-z0-9]{1,61}[a-z0-9]$/.test(bucket))
@@ -67,6 +69,7 @@ export function bucketBackend(local: LocalProject, flags: BackendFlags, region: 
   return {
     bucket,
     isBucketChosen: flags.bucket !== undefined || bucket !== defaultBucket,
+    isBucketGuessed: local.secretsProvider !== undefined && flags.bucket === undefined && !recorded,
     key: givenKey ?? `projects/${flags.project}/locations/${region}/keyRings/pulumi/cryptoKeys/etcd`,
     isKeyGiven: givenKey !== undefined,
   };
@@ -94,10 +97,4 @@ function givenKeyOf(
   throw new Error(
     `Pulumi.${stack}.yaml belongs to a stack that is encrypted with ${secretsProvider}. ${USE_ANOTHER_STACK}. To use that stack, \`pulumi login\` to its backend, and leave out --bucket and --kms-key. If it no longer exists, delete secretsprovider, encryptedkey, encryptionsalt and all secure values from the file`,
   );
-}
-
-/** The backend in the stack's env file, unless that file is the template or was written for another project. */
-function recordedUrl({ envFile }: LocalProject, project: string): string | undefined {
-  if (exported(envFile, "PROJECT") !== project) return undefined;
-  return exported(envFile, "PULUMI_BACKEND_URL")?.replace(/\$PROJECT\b|\$\{PROJECT\}/g, project);
 }

@@ -8,6 +8,12 @@ export function exported(text: string, name: string): string | undefined {
   return new RegExp(`^export ${name}=["']?([^"'\\s]*)`, "m").exec(text)?.[1];
 }
 
+/** The backend in an env file, unless that file is the template or was written for another project. */
+export function recordedBackend(text: string, project: string): string | undefined {
+  if (exported(text, "PROJECT") !== project) return undefined;
+  return exported(text, "PULUMI_BACKEND_URL")?.replace(/\$PROJECT\b|\$\{PROJECT\}/g, project);
+}
+
 /** Sets variables in the text of `Pulumi.STACK.env`, and keeps every other line. The values are shell words. */
 export function withExports(text: string, values: Readonly<Record<string, string>>): string {
   let result = text ? text.replace(/\n?$/, "\n") : HEADER;

@@ -41,6 +41,12 @@ export async function takeInventory(goal: Goal): Promise<Inventory> {
     "bucket" in backend ? inspectKey(backend, login, hasApi(KMS_API)) : undefined,
     inspectOsLogin(goal, login, hasApi(IAM_API)),
   ]);
+  // Creating a second stack of this name would hide the first one's state, and the cluster with it.
+  if ("bucket" in backend && backend.isBucketGuessed && state.resources === undefined)
+    throw new Error(
+      `Pulumi.${local.stack}.yaml has a KMS key, so the stack has been created before. But Pulumi.${local.stack}.env does not say where its state is, and it was not found in gs://${backend.bucket}. ` +
+        `Nothing was changed. Give --bucket with the bucket that has the state, or for a new stack, --bucket ${backend.bucket}`,
+    );
   const parts = [state, key ?? {}, osLogin];
   const hasResources = !!state.resources;
   if (hasResources && goal.formerRegion)

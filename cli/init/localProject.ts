@@ -1,7 +1,13 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { settingNamed } from "../../core/settings";
-import { inNamespace, isEncrypted, type RawSettings, readYaml } from "../preflight/stackFile";
+import {
+  inNamespace,
+  isEncrypted,
+  projectSettings,
+  type RawSettings,
+  readYaml,
+} from "../preflight/stackFile";
 
 /** What the Pulumi project's files say about a stack. */
 export interface LocalProject {
@@ -42,7 +48,7 @@ export function readLocalProject(from: string, stack: string): LocalProject {
   const readsStackFile = /[sS]tackSettings\(/.test(source);
   // Only the program knows which keys are its own. It refuses a misspelled setting at its first preview.
   const isProgramKey = (key: string) => /\bownKeys\b/.test(source) && !settingNamed(key);
-  const own = readsStackFile ? Object.entries(inNamespace(file.config, String(name))) : [];
+  const own = readsStackFile ? Object.entries(projectSettings(file.config, String(name))) : [];
   const other =
     "encryptionsalt" in file ? "a passphrase" : isEncrypted(file.config) ? "Pulumi Cloud" : undefined;
   return {

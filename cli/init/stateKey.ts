@@ -31,10 +31,11 @@ export async function inspectKey(
   );
   if (!(found instanceof Error)) return existingKey(key, login, found);
 
-  if (isNotFound(found) && isKeyGiven)
-    return {
-      results: [problem(CHECK, `${key} does not exist`, "check the name with `gcloud kms keys list`")],
-    };
+  if (isNotFound(found) && isKeyGiven) {
+    const { ring, place } = partsOf(key);
+    const fix = `check the name with \`gcloud kms keys list --keyring=${ring} ${place.join(" ")}\``;
+    return { results: [problem(CHECK, `${key} does not exist`, fix)] };
+  }
   if (isNotFound(found)) return ifMissing(await hasKeyRing(key));
   // The role for using a key does not include reading its description.
   if (isDenied(found)) return isKeyGiven ? existingKey(key, login) : ifMissing(false);

@@ -32,6 +32,12 @@ export function inNamespace(config: unknown, namespace: string): RawSettings {
   return Object.fromEntries(entries.map(([key, value]) => [key.slice(namespace.length + 1), value]));
 }
 
+/** The entries of a stack file's `config` that belong to the Pulumi project, which include those without a namespace. */
+export function projectSettings(config: unknown, project: string): RawSettings {
+  const bare = Object.entries(record(config)).filter(([key]) => !key.includes(":"));
+  return { ...Object.fromEntries(bare), ...inNamespace(config, project) };
+}
+
 /** Whether a value is encrypted with the stack's key, or contains one that is. */
 export function isEncrypted(value: unknown): boolean {
   return (isObject(value) && "secure" in value) || Object.values(record(value)).some(isEncrypted);

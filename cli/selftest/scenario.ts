@@ -5,6 +5,7 @@ import { noSuchSetting, type Settings, settingNamed } from "../../core/settings"
 import {
   inNamespace,
   isEncrypted,
+  projectSettings,
   type RawSettings,
   readYaml,
   requireValidSettings,
@@ -115,7 +116,7 @@ function requireSupported(settings: Settings): void {
 function readSettings(path: string | undefined): { given: RawSettings; provider: RawSettings } {
   if (!path) return { given: {}, provider: {} };
   const { config } = readYaml(path);
-  const own = Object.entries(inNamespace(config, PULUMI_PROJECT));
+  const own = Object.entries(projectSettings(config, PULUMI_PROJECT));
   const given = Object.fromEntries(own.filter(([name]) => !IGNORED.includes(name)));
   const provider = inNamespace(config, "gcp");
   if (own.length === 0)

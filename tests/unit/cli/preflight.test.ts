@@ -140,7 +140,39 @@ describe("as an Owner", () => {
 
   test("a key that --kms-key names is never created", async () => {
     await createKey();
-    expect(await refused(`--kms-key ${RING}/cryptoKeys/misspelt`)).toContain("misspelt does not exist");
+    const report = await refused(`--kms-key ${RING}/cryptoKeys/misspelt`);
+    expect(report).toContain("misspelt does not exist");
+    expect(report).toContain(`gcloud kms keys list --keyring=ours --location=us-west1 --project=${PROJECT}`);
+  });
+
+  test("a stack whose env file no longer names its bucket is not created a second time", async () => {
+    const { laptop, google } = world;
+    await ready("--bucket acme-state");
+    const changes = [...google.changes];
+    for (const damaged of ["", laptop.read("Pulumi.dev.env").replace("export PROJECT", "PROJECT")]) {
+      writeFileSync(join(laptop.fork, "Pulumi.dev.env"), damaged);
+      expect(await init()).toMatchObject({ exitCode: 2, stderr: expect.stringContaining("Give --bucket") });
+      expect([google.changes, laptop.read("Pulumi.dev.env")]).toEqual([changes, damaged]);
+    }
+    await ready("--bucket acme-state");
+    expect(await laptop.must("source Pulumi.dev.env && pulumi stack ls")).toContain('"dev"');
+    expect(laptop.pulumi.stacks).toHaveLength(1);
+  });
+
+  test("in the default bucket, a lost env file is written again, and a removed stack is created again", async () => {
+    const { laptop } = world;
+    await ready();
+    rmSync(join(laptop.fork, "Pulumi.dev.env"));
+    expect(await ready()).toContain("Write Pulumi.dev.env");
+    laptop.pulumi.stacks.pop();
+    world.google.resources.delete(`buckets/${PROJECT}-pulumi/objects/dev.json.gz`);
+    expect(await ready()).toContain("Create the stack dev");
+  });
+
+  test("settings without the project's prefix are not overwritten", async () => {
+    world.laptop.editStackFile({}, { config: { machineType: "n2-standard-4", sshReach: "iap" } });
+    await ready();
+    expect(world.laptop.read("Pulumi.dev.yaml")).not.toMatch(/e2-medium|pd-balanced/);
   });
 
   test("a bucket in another project is used only if --bucket names it, even if anyone may write to it", async () => {
