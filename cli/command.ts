@@ -30,8 +30,8 @@ interface Definition<Args extends unknown[], Options extends OptionValues> {
   readonly description: string;
   /** The exit code after a usage error, or when `run` throws. @default 2 */
   readonly failureCode?: number;
-  /** Set by a command that never selects a stack, so that an empty `--stack` is harmless. */
-  readonly allowsEmptyStack?: true;
+  /** Set by a command that never falls back to the selected stack, so that an empty or lost `--stack` is harmless. */
+  readonly ignoresSelectedStack?: true;
   /** Adds the command's own arguments and options. */
   readonly flags: (line: CommonLine) => Command<Args, Options>;
   /** Returns the exit code. To fail with a message, throw an `Error`. */
@@ -42,10 +42,19 @@ interface Definition<Args extends unknown[], Options extends OptionValues> {
 export function defineCommand<Args extends unknown[], Options extends OptionValues>(
   definition: Definition<Args, Options>,
 ): ToolCommand & { parse(args: readonly string[]): [options: Options, args: Args] } {
-  const { name, summary, description, failureCode = 2, allowsEmptyStack = false, flags, run } = definition;
-  const commandLine = () => flags(commonLine(name, description, allowsEmptyStack));
+  const {
+    name,
+    summary,
+    description,
+    failureCode = 2,
+    ignoresSelectedStack = false,
+    flags,
+    run,
+  } = definition;
+  const commandLine = () => flags(commonLine(name, description, ignoresSelectedStack));
   const parse = (args: readonly string[]): [Options, Args] => {
     const line = commandLine().parse(args, { from: "user" });
+    if (!ignoresSelectedStack) refuseFlagsTakenByNpm(line);
     return [line.opts(), line.processedArgs];
   };
   return { name, summary, failureCode, commandLine, parse, run: async (args) => run(...parse(args)) };
@@ -56,6 +65,13 @@ export function formatOption() {
   return new Option("--format <format>", "output format")
     .choices(["text", "json"] as const)
     .default("text" as const);
+}
+
+/** `--config-file`, for a command that compares the stack file's key with the state's. */
+export function configFileOption() {
+  return new Option("--config-file <file>", "the stack's file, if you give Pulumi this flag too").argParser(
+    nonEmpty,
+  );
 }
 
 /** `--yes`, for a command that calls `confirm`. */
@@ -88,6 +104,26 @@ function commonLine(name: string, description: string, allowsEmptyStack: boolean
     .configureOutput({ outputError: (text) => err(withoutFlagValue(text)) })
     .showHelpAfterError(`Run \`${toolCommand(`${name} --help`)}\` for usage.`)
     .exitOverride();
+}
+
+/**
+ * npm keeps a flag that comes before the command's name, or before the `--` of `npm run`, and turns it into a variable.
+ * The command would then act on another cluster, or act for real. The variable's value is never used, because it can
+ * also come from an .npmrc.
+ */
+function refuseFlagsTakenByNpm(line: CommandUnknownOpts): void {
+  for (const flag of ["stack", "cwd", "cluster", "dry-run"]) {
+    const variable = `npm_config_${flag.replace("-", "_")}`;
+    const value = process.env[variable];
+    // npm exports a switch that is turned off as an empty string.
+    if (value === undefined || (flag === "dry-run" && ["", "false"].includes(value))) continue;
+    const option = line.options.find((each) => each.name() === flag);
+    if (option && line.getOptionValue(option.attributeName()) !== undefined) continue;
+    const fix = option
+      ? "Put it after the command's name, and with `npm run`, after `--`."
+      : "This command has no such option, so leave it out.";
+    line.error(`error: npm took --${flag} for itself (${variable} is set), so nothing was done. ${fix}`);
+  }
 }
 
 /** An empty value usually comes from an unset shell variable, and must not fall back to the selected stack. */

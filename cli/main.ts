@@ -42,6 +42,9 @@ export const COMMANDS: readonly ToolCommand[] = [
 
 const USAGE_ERROR = 2;
 
+/** Guessing at these as misspellings would be dangerous: the closest match for `destroy` is `restore`. */
+const PULUMI_COMMANDS = ["up", "destroy", "refresh", "config", "stack", "state", "cancel", "login"];
+
 /** Runs the tool and returns its exit code. An error is printed as a message, without a stack trace. */
 export async function main(args: readonly string[]): Promise<number> {
   const isHelpOnCommand = args[0] === "help" && args.length > 1;
@@ -49,7 +52,10 @@ export async function main(args: readonly string[]): Promise<number> {
   const command = COMMANDS.find((each) => each.name === name);
   try {
     if (command) return await command.run(rest);
-    overview().parse(name === undefined ? [] : [name], { from: "user" });
+    if (name && PULUMI_COMMANDS.includes(name))
+      throw new Error(`${name} is a Pulumi command; run \`pulumi ${name}\` instead`);
+    const word = name === "version" ? "--version" : name;
+    overview().parse(word === undefined ? [] : [word], { from: "user" });
     return USAGE_ERROR;
   } catch (error) {
     // Commander throws after it has printed the help or a usage error.

@@ -2,7 +2,7 @@ import execa from "execa";
 import { type Finished, type RunOptions, runProgram } from "../client/runProgram";
 import type { Target } from "../core/toolCommand";
 
-const NO_PULUMI = "pulumi is not on the PATH; install it: https://www.pulumi.com/docs/install/";
+export const NO_PULUMI = "pulumi is not on the PATH; install it: https://www.pulumi.com/docs/install/";
 
 /**
  * Runs a Pulumi command that may take long, or that needs options, and never rejects.

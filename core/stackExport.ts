@@ -12,6 +12,16 @@ export interface StateResource {
   readonly outputs: Readonly<Record<string, unknown>>;
   /** True if the program only reads it, as it does an existing subnet. */
   readonly isExternal?: boolean;
+  /** When a run or a refresh last changed its entry. */
+  readonly modified?: string;
+}
+
+/** The parts of an exported state that can be read without its key. */
+export interface Deployment {
+  readonly resources: readonly unknown[];
+  /** The URN of the stack's own resource. Undefined if the state has no resources. */
+  readonly stackUrn: string | undefined;
+  readonly secretsProvider: unknown;
 }
 
 /** The key by which Pulumi marks a secret. With `--show-secrets`, the value is next to it in `plaintext`, as JSON. */
@@ -24,13 +34,12 @@ const SECRET_KEY = "4dabf18193072939515e22adb298388d";
  * @throws Error if the text is not such an export. The message never quotes the input, which contains private keys.
  */
 export function readStackExport(text: string, cluster?: string): StateResource[] {
-  const resources = at(parse(text), "deployment", "resources") ?? [];
-  if (!Array.isArray(resources)) throw new Error("the stack export has no list deployment.resources");
-  return withOneCluster(resources, cluster).flatMap((resource) => {
+  return withOneCluster(deploymentIn(text).resources, cluster).flatMap((resource) => {
     const urn = at(resource, "urn");
     // Skip resources that are pending deletion, because they are no longer declared.
     if (typeof urn !== "string" || at(resource, "delete") === true) return [];
     const { type, name } = parseUrn(urn);
+    const modified = at(resource, "modified");
     return [
       {
         urn,
@@ -39,9 +48,21 @@ export function readStackExport(text: string, cluster?: string): StateResource[]
         inputs: record(plain(at(resource, "inputs"))),
         outputs: record(plain(at(resource, "outputs"))),
         ...(at(resource, "external") === true ? { isExternal: true } : {}),
+        ...(typeof modified === "string" ? { modified } : {}),
       },
     ];
   });
+}
+
+/** Parses the output of `pulumi stack export`. @throws Error, which never quotes the input, if it is something else. */
+export function deploymentIn(text: string): Deployment {
+  const deployment = record(at(parse(text), "deployment"));
+  const resources = deployment.resources ?? [];
+  if (!Array.isArray(resources)) throw new Error("the stack export has no list deployment.resources");
+  const stackUrn = resources
+    .map((resource) => String(at(resource, "urn")))
+    .find((urn) => parseUrn(urn).type === "pulumi:pulumi:Stack");
+  return { resources, stackUrn, secretsProvider: deployment.secrets_providers };
 }
 
 /** The outputs of the state's cluster, wherever the program exports them. Empty before the first successful `up`. */
@@ -52,7 +73,7 @@ export function clusterOutputs(state: readonly StateResource[]): Outputs {
 }
 
 /** Drops the other clusters and everything below them, so that their members are not taken for this cluster's. */
-function withOneCluster(resources: readonly unknown[], wanted: string | undefined): unknown[] {
+export function withOneCluster(resources: readonly unknown[], wanted: string | undefined): unknown[] {
   const nameOf = (resource: unknown) => parseUrn(String(at(resource, "urn"))).name;
   const clusters = resources.filter((resource) => at(resource, "type") === "etcd-on-gce:index:EtcdCluster");
   const names = clusters.map(nameOf);

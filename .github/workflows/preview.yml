@@ -41,6 +41,8 @@ jobs:
         with:
           workload_identity_provider: ${{ vars[format('GCP_WORKLOAD_IDENTITY_PROVIDER_{0}', matrix.stack)] || vars.GCP_WORKLOAD_IDENTITY_PROVIDER }}
           service_account: ${{ vars[format('GCP_PREVIEW_SERVICE_ACCOUNT_{0}', matrix.stack)] }}
+      # With another key in the stack's file, `up` would re-encrypt the state. Check before Pulumi can change the file.
+      - run: npm run --silent guard -- --key-only --stack "$STACK" | tee -a "$GITHUB_STEP_SUMMARY" "$RUNNER_TEMP/comment.md"
       # Ignore the exit code here: the guard exits with code 2 if the preview is incomplete. The JSON never leaves the
       # runner.
       - run: pulumi preview --json --non-interactive --stack "$STACK" >"$RUNNER_TEMP/preview.json" || true

@@ -46,6 +46,8 @@ jobs:
         with:
           workload_identity_provider: ${{ vars[format('GCP_WORKLOAD_IDENTITY_PROVIDER_{0}', inputs.stack)] || vars.GCP_WORKLOAD_IDENTITY_PROVIDER }}
           service_account: ${{ vars[format('GCP_UP_SERVICE_ACCOUNT_{0}', inputs.stack)] }}
+      # With another key in the stack's file, `up` would re-encrypt the state. Check before Pulumi can change the file.
+      - run: npm run --silent guard -- --key-only --stack "$STACK" | tee -a "$GITHUB_STEP_SUMMARY"
       - env:
           GH_TOKEN: ${{ github.token }}
         # An override applies only to the change it was merged with, so a manual run has none.

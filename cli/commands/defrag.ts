@@ -17,7 +17,7 @@ import {
 } from "../health/wait";
 import { controllersIn, type StackController } from "../members/stackController";
 import { leaderLast, namesOf, type Reached, requireControllers, serving } from "../members/survey";
-import { openStack } from "../stack";
+import { openAndAnnounce } from "../stack";
 import { confirm, out, progress, sayIfInterrupted, withProgress } from "../terminal";
 
 /** The codes with which a controller refuses while a member is down. Another run may be restarting that member. */
@@ -44,7 +44,7 @@ Exit code: 0 done or not due, 1 failed.`,
       .option("--if-due", "do nothing unless a defragmentation is due or the database is full")
       .addOption(yesOption()),
   async run(options) {
-    await runDefrag(options, requireControllers(controllersIn(openStack(options), options)));
+    await runDefrag(options, requireControllers(controllersIn(openAndAnnounce(options), options)));
     return 0;
   },
 });

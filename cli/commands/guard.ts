@@ -1,11 +1,13 @@
 import { readFileSync } from "node:fs";
 import { Option } from "@commander-js/extra-typings";
 import { isObject, jsonOf } from "../../core/json";
-import { defineCommand } from "../command";
+import { configFileOption, defineCommand } from "../command";
 import { judgePreview } from "../guard/judge";
-import { renderMarkdown, renderUnjudged } from "../guard/markdown";
+import { renderKeyMismatch, renderMarkdown, renderUnjudged } from "../guard/markdown";
 import { overridesInBody } from "../guard/overrides";
 import { GuardInputError } from "../guard/preview";
+import { exportEncrypted } from "../stack";
+import { describeMismatch, type KeyTarget, keyMismatch } from "../stack/secretsKey";
 import { err, out } from "../terminal";
 
 /** The command's I/O, which tests replace. */
@@ -21,8 +23,10 @@ export const guard = defineCommand({
   summary: "check a saved preview for unsafe changes, in CI",
   description: `Checks the output of \`pulumi preview --json\` for changes that would endanger the cluster. It does not run Pulumi: --stack only names the stack in the report.
 
+With --key-only, it reads the stack's state with Pulumi instead, and checks only that the stack's file has the state's key. Run that before the preview.
+
 Exit code: 0 safe, 1 unsafe, 2 if the input is invalid or the preview is incomplete.`,
-  allowsEmptyStack: true,
+  ignoresSelectedStack: true,
   flags: (line) =>
     line
       .argument("[file]", "the preview; - is stdin", "-")
@@ -40,10 +44,38 @@ Exit code: 0 safe, 1 unsafe, 2 if the input is invalid or the preview is incompl
       .option(
         "--pull-request <file>",
         "like --pr-body-file, but reads the pull request's JSON from GitHub's API",
-      ),
-  run: (options, [file]) =>
-    runGuard(options, file, { read: (name) => readFileSync(name === "-" ? 0 : name, "utf8"), out, err }),
+      )
+      .addOption(
+        new Option(
+          "--key-only",
+          "read no preview, and compare the stack file's key with the state's",
+        ).conflicts(["format", "allow", "prBodyFile", "pullRequest"]),
+      )
+      .addOption(configFileOption()),
+  run(options, [file]) {
+    if (options.keyOnly) return guardKey(options, file);
+    if (options.configFile) throw new Error("--config-file only applies to --key-only");
+    return runGuard(options, file, {
+      read: (name) => readFileSync(name === "-" ? 0 : name, "utf8"),
+      out,
+      err,
+    });
+  },
 });
+
+/** Prints nothing if the keys match, so that a pull request's comment is the verdict on the preview that follows. */
+function guardKey(target: KeyTarget, file: string): 0 | 1 {
+  const { stack } = target;
+  if (!stack || file !== "-") throw new Error("--key-only needs --stack, and takes no file");
+  try {
+    const mismatch = keyMismatch(exportEncrypted(target), target);
+    if (mismatch) out(renderKeyMismatch(stack, describeMismatch(mismatch)));
+    return mismatch ? 1 : 0;
+  } catch (error) {
+    out(renderUnjudged(stack, "the stack's state or its file could not be read"));
+    throw error;
+  }
+}
 
 interface GuardOptions {
   readonly stack?: string;

@@ -1,3 +1,4 @@
+import { parseArgs } from "node:util";
 import { jsonOf } from "../../core/json";
 import { printableLines } from "../../core/printable";
 import type { Target } from "../../core/toolCommand";
@@ -11,8 +12,9 @@ import { fixOf } from "../health/finding";
 import { controllersIn, type StackController } from "../members/stackController";
 import { survey } from "../members/survey";
 import { pulumiFlags, pulumiInTerminal } from "../pulumi";
-import { openStack } from "../stack";
-import { err, hasColour, out } from "../terminal";
+import { exportEncrypted, openStack } from "../stack";
+import { describeMismatch, type KeyTarget, keyMismatch } from "../stack/secretsKey";
+import { err, hasColour, out, paint } from "../terminal";
 import { problemOf } from "./guard";
 
 /** A preview also runs where there is no SSH access, so it does not wait long for the controllers. */
@@ -30,7 +32,7 @@ export interface PreviewIo {
 export const preview = defineCommand({
   name: "preview",
   summary: "show what `pulumi up` would do, and whether it is safe",
-  description: `Runs \`pulumi preview\` and checks it for changes that would endanger the cluster. Changes nothing. Any other option, such as --replace, is passed to Pulumi. Leave out --refresh: changes that others have made in Google Cloud would count as this run's.
+  description: `Runs \`pulumi preview\` and checks it for changes that would endanger the cluster. A stack file whose key is not the state's is unsafe too. Changes nothing. Any other option, such as --replace, is passed to Pulumi. Leave out --refresh: changes that others have made in Google Cloud would count as this run's.
 
 Exit code: 0 safe, 1 unsafe, 2 if the preview failed or is incomplete.`,
   flags: (line) =>
@@ -42,6 +44,13 @@ Exit code: 0 safe, 1 unsafe, 2 if the preview failed or is incomplete.`,
       .argument("[pulumi-options...]")
       .allowUnknownOption(),
   async run(options, [pulumiOptions]) {
+    // This comes first, because `pulumi preview` writes a new key into a stack file that has none.
+    const target = previewedTarget(options, pulumiOptions);
+    const mismatch = keyMismatch(exportEncrypted(target), target);
+    if (mismatch) {
+      out(`${paint("red", "✗ Unsafe:")} ${describeMismatch(mismatch)}\n`);
+      return 1;
+    }
     const exitCode = runPreview(options, pulumiOptions, {
       pulumi: pulumiInTerminal,
       out,
@@ -53,6 +62,25 @@ Exit code: 0 safe, 1 unsafe, 2 if the preview failed or is incomplete.`,
     return exitCode;
   },
 });
+
+/** The options that are passed on to Pulumi can name another stack file or, after `--`, another stack. */
+function previewedTarget(target: Target, pulumiOptions: string[]): KeyTarget {
+  const { values } = parseArgs({
+    args: pulumiOptions,
+    strict: false,
+    options: {
+      stack: { type: "string", short: "s" },
+      cwd: { type: "string", short: "C" },
+      "config-file": { type: "string" },
+    },
+  });
+  const text = (value: unknown) => (typeof value === "string" ? value : undefined);
+  return {
+    stack: text(values.stack) ?? target.stack,
+    cwd: text(values.cwd) ?? target.cwd,
+    configFile: text(values["config-file"]),
+  };
+}
 
 /** Runs `pulumi preview`, prints the guard's verdict and returns the exit code. */
 export function runPreview(

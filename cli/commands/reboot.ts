@@ -14,7 +14,7 @@ import {
 } from "../health/wait";
 import { controllersIn, type StackController } from "../members/stackController";
 import { leaderLast, reached, requireControllers } from "../members/survey";
-import { openStack } from "../stack";
+import { openAndAnnounce } from "../stack";
 import { out, sayIfInterrupted } from "../terminal";
 
 export const reboot = defineCommand({
@@ -26,7 +26,7 @@ Exit code: 0 done, 1 failed.`,
   failureCode: 1,
   flags: withRouteOptions,
   async run(options) {
-    await runReboot(options, requireControllers(controllersIn(openStack(options), options)));
+    await runReboot(options, requireControllers(controllersIn(openAndAnnounce(options), options)));
     return 0;
   },
 });

@@ -3,6 +3,7 @@ import type { Target } from "../../core/toolCommand";
 import { parseUrn } from "../../core/urn";
 import { defineCommand } from "../command";
 import { pulumi } from "../pulumi";
+import { announceStack, exportEncrypted } from "../stack";
 import { out } from "../terminal";
 
 export const recover = defineCommand({
@@ -127,7 +128,10 @@ function text(inputs: Readonly<Record<string, unknown>>, name: string, urn: stri
 
 /** Repairs the state and returns a message for the user. @throws Error if the state cannot be read or written. */
 export function runRecover(target: Target): string {
-  const found = recovered(pulumi(target, ["stack", "export"]));
+  const exported = exportEncrypted(target);
+  // The repair covers all of the stack's clusters.
+  announceStack(exported, { ...target, cluster: undefined });
+  const found = recovered(exported);
   if (!found) return "The state has no pending operations; run `pulumi up`.\n";
   // `stack import` fails while another run holds the stack's lock.
   pulumi(target, ["stack", "import"], found.state);

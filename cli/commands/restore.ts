@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { InvalidArgumentError, Option } from "@commander-js/extra-typings";
 import { formatVersion, parseVersion } from "../../core/etcd/version";
+import type { Target } from "../../core/toolCommand";
 import { bucketOption } from "../backups/bucketOption";
 import { gcloudStorage } from "../backups/storage";
 import { defineCommand, withRouteOptions, yesOption } from "../command";
@@ -10,6 +11,8 @@ import { dryRunRestore } from "../restore/dryRun";
 import { handleInterrupts, Interrupted } from "../restore/interrupts";
 import { pulumiStack } from "../restore/restoreStack";
 import { argumentToContinue, runRestore } from "../restore/run";
+import { announceStack, exportEncrypted } from "../stack";
+import { describeMismatch, keyMismatch } from "../stack/secretsKey";
 import { err } from "../terminal";
 
 export const restore = defineCommand({
@@ -65,6 +68,7 @@ Exit code: 0 if the cluster was restored and can be used, or the dry run or the 
       throw new Error(
         "give exactly one of a source, --continue and --abort; `restore --help` lists the sources",
       );
+    checkStack(options, source !== undefined);
     const { signal, beginChanges } = handleInterrupts();
     const pause = (seconds: number) => sleep(seconds * 1000);
     const io = { stack: pulumiStack(options, signal), storage: gcloudStorage, pause, signal, beginChanges };
@@ -82,6 +86,16 @@ Exit code: 0 if the cluster was restored and can be used, or the dry run or the 
     }
   },
 });
+
+/** A restore runs Pulumi, which re-encrypts the state. One that has begun may have stopped etcd, so it is not held up. */
+function checkStack(target: Target, isNewRestore: boolean): void {
+  const exported = exportEncrypted(target);
+  announceStack(exported, target);
+  const mismatch = keyMismatch(exported, target);
+  if (!mismatch) return;
+  if (isNewRestore) throw new Error(`nothing was changed. ${describeMismatch(mismatch)}`);
+  err(`warning: ${describeMismatch(mismatch)}\n`);
+}
 
 function version(text: string): string {
   const parsed = parseVersion(text);

@@ -3,7 +3,7 @@ import { defineCommand, formatOption, withRouteOptions } from "../command";
 import { gatherEvidence, googleFor } from "../health/gatherEvidence";
 import { controllersIn } from "../members/stackController";
 import { requireControllers } from "../members/survey";
-import { configValue, openStack } from "../stack";
+import { configValue, openAndAnnounce } from "../stack";
 import { renderStatus } from "../status/render";
 import { statusReport } from "../status/report";
 import { printReport, withProgress } from "../terminal";
@@ -22,7 +22,7 @@ Exit code: 0 if all members are healthy and the cluster accepts writes, 1 if not
         "also show each member's zone, version, space in use, last backup and certificate expiry",
       ),
   async run(options) {
-    const state = openStack(options);
+    const state = openAndAnnounce(options);
     const controllers = requireControllers(controllersIn(state, options));
     const evidence = await withProgress(
       "Asking the controllers",

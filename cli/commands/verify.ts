@@ -1,16 +1,17 @@
-import type { StateResource } from "../../core/stackExport";
+import { readStackExport, type StateResource } from "../../core/stackExport";
 import type { Target } from "../../core/toolCommand";
-import { defineCommand, formatOption, withRouteOptions } from "../command";
+import { configFileOption, defineCommand, formatOption, withRouteOptions } from "../command";
 import { type Google, gatherEvidence, googleFor } from "../health/gatherEvidence";
 import { controllersIn, type StackController } from "../members/stackController";
-import { openStack } from "../stack";
+import { announceStack, exportStack } from "../stack";
 import { printReport } from "../terminal";
-import { checkCloud } from "../verify/cloud";
+import { type CloudResult, checkCloud } from "../verify/cloud";
 import { declaredCluster } from "../verify/declared";
 import { type ReadHistory, stackHistory, withRefreshes } from "../verify/refreshes";
 import { renderText } from "../verify/render";
 import { compare } from "../verify/report";
 import { runChecks } from "../verify/runChecks";
+import { checkStackKey } from "../verify/stackKey";
 
 export const verify = defineCommand({
   name: "verify",
@@ -21,10 +22,20 @@ Exit code: 0 no drift, 1 drift, 2 if nothing could be compared.`,
   flags: (line) =>
     withRouteOptions(line)
       .addOption(formatOption())
+      .addOption(configFileOption())
       .option("--expiry-days <n>", "report certificates that expire within this many days as drift", days, 0),
   run(options) {
-    const state = openStack(options);
-    return runVerify(options, state, controllersIn(state, options), googleFor(state), stackHistory(options));
+    const exported = exportStack(options);
+    announceStack(exported, options);
+    const state = readStackExport(exported, options.cluster);
+    return runVerify(
+      options,
+      state,
+      controllersIn(state, options),
+      googleFor(state),
+      stackHistory(options),
+      checkStackKey(exported, options),
+    );
   },
 });
 
@@ -40,13 +51,21 @@ export async function runVerify(
   controllers: readonly StackController[],
   google: Google,
   history: ReadHistory,
+  stackKey: CloudResult = { differences: [], unchecked: {} },
 ): Promise<0 | 1> {
   const cluster = declaredCluster(state);
-  const [evidence, answers, cloud] = await Promise.all([
+  const [evidence, answers, resources] = await Promise.all([
     gatherEvidence(options, state, controllers, google),
     Promise.all(cluster.members.map((member) => runChecks(member, controllers))),
-    checkCloud(state, google.read, options).then((compared) => withRefreshes(compared, history, options)),
+    checkCloud(state, google.read, options).then((compared) =>
+      withRefreshes(compared, history, state, options),
+    ),
   ]);
+  // The key comes first, because most other fixes run `pulumi up`, which would re-encrypt the state.
+  const cloud = {
+    differences: [...stackKey.differences, ...resources.differences],
+    unchecked: { ...stackKey.unchecked, ...resources.unchecked },
+  };
   const report = compare(cluster, { evidence, answers, cloud }, options.expiryDays);
   printReport(options.format, report, renderText);
   return report.hasDrift ? 1 : 0;

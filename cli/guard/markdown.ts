@@ -31,6 +31,12 @@ export function renderUnjudged(stack: string, problem: string): string {
   return comment(stack, SIGNS.incomplete, [{ kind: "verdict", text }]);
 }
 
+/** The comment for a stack whose file does not have the state's key. No preview is made for it. */
+export function renderKeyMismatch(stack: string, description: string): string {
+  const text = "Unsafe: the stack file's key is not the state's.";
+  return comment(stack, SIGNS.unsafe, [{ kind: "verdict", text }], fenced("", description.split("\n")));
+}
+
 function comment(stack: string, sign: string, lines: readonly Line[], ...more: readonly string[]): string {
   const blocks = blocksOf(lines).map(({ kind, texts }) => {
     if (kind === "code") return fenced("", texts);

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { jsonOf } from "../../core/json";
+import type { StateResource } from "../../core/stackExport";
 import { pulumiCommand, type Target } from "../../core/toolCommand";
 import { runPulumi } from "../pulumi";
 import type { LocatedDifference } from "./checks";
@@ -13,6 +14,7 @@ const Run = z.object({
   kind: z.string(),
   result: z.string(),
   startTime: z.string(),
+  endTime: z.string().nullish(),
   /** Includes the command's flags. */
   environment: z.record(z.string(), z.string()).nullish(),
   /** The number of resources by operation, such as `same` or `update`. */
@@ -40,6 +42,7 @@ export function stackHistory(target: Target): ReadHistory {
 export async function withRefreshes(
   cloud: CloudResult,
   history: ReadHistory,
+  state: readonly StateResource[],
   target: Target,
 ): Promise<CloudResult> {
   const inDoubt = (reason: string, ...differences: LocatedDifference[]): CloudResult => {
@@ -55,8 +58,16 @@ export async function withRefreshes(
   } catch (error) {
     return inDoubt((error as Error).message);
   }
-  const rewrite = runs.find((run) => run.kind === "refresh" && hasChanges(run));
+  const refreshes = runs.filter(({ kind }) => kind === "refresh");
+  const rewrite = refreshes.find((run) => foundDrift(run, state) === "yes");
   if (rewrite) return inDoubt("a refresh has rewritten the state", refreshFinding(rewrite, target));
+  const possible = refreshes.find((run) => foundDrift(run, state) === "maybe");
+  if (possible)
+    return inDoubt("a refresh may have rewritten the state", {
+      ...refreshFinding(possible, target),
+      found: `a refresh at ${possible.startTime} may have recorded changes that were made outside Pulumi`,
+      isReminder: true,
+    });
   // The history does not say what these refreshes found.
   const isUnclear = (run: Run) =>
     run.kind === "refresh" ? run.result !== "succeeded" : hasFlag(run, "refresh");
@@ -79,8 +90,30 @@ function hasFlag({ environment }: Run, flag: string): boolean {
   return environment?.[`pulumi.flag.${flag}`] !== undefined;
 }
 
-function hasChanges({ resourceChanges }: Run): boolean {
-  return Boolean(resourceChanges?.update || resourceChanges?.delete);
+/**
+ * The history only counts a refresh's updates, and includes those of resources that the program merely reads. One of
+ * these is its reference to its own stack, which is out of date after every `up` that changes an output. The time at
+ * which each was last modified shows how many of the updates they explain.
+ */
+function foundDrift(refresh: Run, state: readonly StateResource[]): "yes" | "no" | "maybe" {
+  const { update = 0, delete: deleted = 0 } = refresh.resourceChanges ?? {};
+  const readSince = state.filter(
+    ({ isExternal, modified }) => isExternal && seconds(modified) >= seconds(refresh.startTime),
+  );
+  if (deleted > 0 || update > readSince.length) return "yes";
+  // Other types can be modified without counting as an update, and so can anything that the program has read itself.
+  const counted = readSince.filter(
+    ({ type, modified }) =>
+      type === "pulumi:pulumi:StackReference" &&
+      seconds(modified) <= seconds(refresh.endTime) &&
+      !hasFlag(refresh, "run-program"),
+  );
+  return update > counted.length ? "maybe" : "no";
+}
+
+/** The history has only whole seconds. A missing time is NaN, which is neither before nor after another. */
+function seconds(time: string | null | undefined): number {
+  return Math.floor(Date.parse(time ?? "") / 1000);
 }
 
 function refreshFinding({ startTime }: Run, target: Target): LocatedDifference {

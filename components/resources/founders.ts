@@ -33,5 +33,5 @@ export async function recordFounders(
   const founders = await settled(record.output as pulumi.Output<string[] | undefined>);
   if (founders.value?.length) return record;
   const leftInState = pulumi.runtime.isDryRun() ? [] : [(await settled(record.urn)).value ?? "", urn];
-  return endRun(`${REFUSED_TITLE}\n${unknownToStateProblem(plan, leftInState)}`);
+  return endRun(`${REFUSED_TITLE}\n${unknownToStateProblem(plan, leftInState, pulumi.getStack())}`);
 }

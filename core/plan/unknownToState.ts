@@ -12,6 +12,7 @@ import { dataDiskName } from "./vmShape";
 export function unknownToStateProblem(
   { controllers, hasLastRun, lastUrn }: Plan,
   leftInState: readonly string[],
+  stack: string,
 ): string {
   const disks = controllers.flatMap(({ name, disk }) => (disk ? [dataDiskName(name)] : [])).join(", ");
   const alias = lastUrn ? JSON.stringify(lastUrn) : '{ name: "OLD_NAME", parent: OLD_PARENT }';
@@ -23,11 +24,13 @@ export function unknownToStateProblem(
       ]
     : [
         `Google Cloud has this cluster's data disks, but this stack's state does not: ${disks}.`,
-        "Log in to the backend that has the stack's state, or recover that state: docs/operate/restore.md#recover-the-state",
+        `If Pulumi has just created this stack, it has also replaced the key in Pulumi.${stack}.yaml. Restore that file from Git first,`,
+        "or the next run re-encrypts the real state with the new key: docs/operate/security.md#the-states-key",
+        "Then switch to the backend that has the stack's state, or recover that state: docs/operate/restore.md#recover-the-state",
         "If you renamed the EtcdCluster, give it its old name as an alias. For a second cluster, set namePrefix.",
         `If you ran \`pulumi up --replace '**'\`, remove nothing and run \`${toolCommand("recover")}\` instead.`,
       ];
   const cleanUp = leftInState.map((urn) => `  pulumi state delete --yes ${shellQuote(urn)}`);
-  const intro = "First remove the empty entries that this run has added to the state:";
+  const intro = `${hasLastRun ? "First" : "Before you switch backends or try again,"} remove the empty entries that this run has added to the state:`;
   return [...problem, ...(cleanUp.length > 0 ? [intro, ...cleanUp] : [])].join("\n");
 }

@@ -23,7 +23,7 @@ async function tool(exitCode: number, ...args: string[]): Promise<string> {
 
 /** Checks what every screen of `status` promises: its first line, its width, and its last line. */
 async function status(exitCode: number, firstLine: string, lastLine: RegExp): Promise<string> {
-  const screen = (await tool(exitCode, "status")).replace(/^Asking the controllers.*\n/gm, "");
+  const screen = (await tool(exitCode, "status")).replace(/^(Stack lab, |Asking the controllers).*\n/gm, "");
   const lines = screen.trimEnd().split("\n");
   expect([lines[0], lines.at(-1)]).toEqual([firstLine, expect.stringMatching(lastLine)]);
   expect(lines.filter((line) => line.length > 100)).toEqual([]);

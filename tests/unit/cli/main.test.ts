@@ -45,7 +45,7 @@ test.each(["help", "--help", "-h"])("%s lists the commands", async (word) => {
   expect([exitCode, NAMES.filter((name) => !stdout.includes(`\n  ${name} `))]).toEqual([0, []]);
 });
 
-test.each(["--version", "-V"])("%s prints the package's version", async (flag) => {
+test.each(["--version", "-V", "version"])("%s prints the package's version", async (flag) => {
   expect(await run(flag)).toEqual({ exitCode: 0, stdout: `${version}\n`, stderr: "", ranPulumi: false });
 });
 
@@ -90,6 +90,8 @@ test.each(NAMES.filter((name) => name !== "preview" && name !== "etcdctl"))(
 
 test.each([
   ["verfy", 2, /Did you mean verify/],
+  ["up", 2, /^error: .*`pulumi up` instead\n$/],
+  ["destroy --stack dev", 2, /^error: .*`pulumi destroy` instead\n$/],
   ["guard --format xml", 2, /--format.*'xml'.*markdown, json/],
   ["guard a b", 2, /too many arguments/],
   ["verify --format xml", 2, /--format.*'xml'.*text, json/],
@@ -111,6 +113,45 @@ test("Pulumi gets --cwd and --stack, and its error is shown without a stack trac
     exitCode: 2,
     stderr:
       "error: `pulumi stack export` failed: stack export --show-secrets --non-interactive --cwd infra --stack dev\n",
+  });
+});
+
+describe("a flag that npm has taken", () => {
+  const runWith = (variable: string, words: string) => {
+    const [name, value] = variable.split("=");
+    // `run` restores the environment.
+    jest.replaceProperty(process, "env", { ...process.env, [`npm_config_${name}`]: value });
+    return run(...words.split(" "));
+  };
+
+  test.each([
+    ["stack=prod", "reboot", 1, "--stack"],
+    ["stack=", "status", 2, "--stack"],
+    ["cwd=infra", "defrag --stack prod", 1, "--cwd"],
+    ["cluster=events", "defrag --stack prod", 1, "--cluster"],
+    ["dry_run=true", "restore latest --yes", 1, "--dry-run"],
+    ["dry_run=true", "reboot --stack prod", 1, "--dry-run"],
+  ])("%s stops `%s`", async (variable, words, exitCode, flag) => {
+    const stderr = expect.stringContaining(`error: npm took ${flag} `);
+    expect(await runWith(variable, words)).toEqual({ exitCode, stdout: "", stderr, ranPulumi: false });
+  });
+
+  test.each([
+    ["stack=prod", "reboot --stack dev"],
+    ["dry_run=true", "restore latest --dry-run --stack dev"],
+    ["dry_run=", "reboot --stack dev"],
+  ])("%s does not affect `%s`", async (variable, words) => {
+    expect((await runWith(variable, words)).stderr).toMatch(/stack export .*--stack dev\n$/);
+  });
+
+  test("does not affect the guard", async () => {
+    expect((await runWith("stack=prod", "guard tests/previews/nothing.json")).exitCode).toBe(0);
+  });
+
+  test("is noticed behind the real npm", async () => {
+    const options = { cwd: ROOT, env: { PATH: `${bin}:${realPath}` }, reject: false };
+    const { stderr } = await execa("npm", ["run", "--silent", "reboot", "--stack=prod"], options);
+    expect(stderr).toContain("npm took --stack");
   });
 });
 

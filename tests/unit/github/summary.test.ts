@@ -80,7 +80,7 @@ test.each([
   else writeFileSync(file("preview.json"), "");
   copyFileSync(file("preview.json"), file("recorded"));
 
-  expect(run(stepOf("preview.yml", "guard --"))).toMatchObject({ status: code });
+  expect(run(stepOf("preview.yml", "guard -- --stack"))).toMatchObject({ status: code });
   const summary = text("summary");
   expect(summary).toContain("### etcd preview guard: `lab`");
   expect(summary).toContain(part);
@@ -88,7 +88,7 @@ test.each([
   expect(text("posted")).toBe(summary);
 
   rmSync(file("summary"));
-  const up = run(stepOf("up-stack.yml", "guard --"));
+  const up = run(stepOf("up-stack.yml", "guard -- --stack"));
   expect([up.status, up.stdout]).toEqual([code, summary]);
   expect(text("summary")).toBe(summary);
 });

@@ -182,9 +182,14 @@ test("an environment runs one up at a time, never cancels it, and runs the guard
   expect(up.concurrency).toEqual({ group: `up-${expression("inputs.stack")}`, "cancel-in-progress": false });
   const order = runs(up).join("\n");
   const at = (part: string) => order.indexOf(part);
-  expect(at("npm run --silent guard")).toBeGreaterThan(-1);
-  expect(at("pulumi up")).toBeGreaterThan(at("npm run --silent guard"));
+  expect(at("npm run --silent guard -- --stack")).toBeGreaterThan(-1);
+  expect(at("pulumi up")).toBeGreaterThan(at("npm run --silent guard -- --stack"));
   expect(at("npm run --silent verify")).toBeGreaterThan(at("pulumi up"));
+});
+
+test.each(["preview.yml", "up-stack.yml"])("%s compares the keys before it runs Pulumi", (file) => {
+  const steps = Object.values(workflow(file).jobs).flatMap(runs);
+  expect(steps.find((step) => /^(pulumi|npm run) /m.test(step))).toMatch(/^npm run .*guard -- --key-only /);
 });
 
 test("only up uses its concurrency group, because GitHub drops a queued job when another arrives", () => {

@@ -5,7 +5,7 @@ import { controllersIn, type StackController } from "../../../../cli/members/sta
 import { readAnswer } from "../../../../client/controller";
 import { capturedOutput, fakeControllers } from "./fakeControllers";
 
-jest.mock("../../../../cli/stack", () => ({ openStack: () => [] }));
+jest.mock("../../../../cli/stack", () => ({ openStack: () => [], openAndAnnounce: () => [] }));
 jest.mock("../../../../cli/members/stackController", () => ({
   controllersIn: jest.fn(),
 }));

@@ -2,6 +2,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { recovered, runRecover } from "../../../../cli/commands/recover";
+import { capturedOutput } from "./fakeControllers";
 
 const PROVIDER = {
   urn: "urn:pulumi:dev::etcd-on-gce::pulumi:providers:gcp::default_9_35_0",
@@ -129,6 +130,8 @@ describe("the command", () => {
     process.env.PATH = path;
     rmSync(directory, { recursive: true });
   });
+
+  capturedOutput();
 
   function standIn(onImport: string) {
     const script = `#!/bin/sh\ncase "$1 $2" in "stack export") cat ${directory}/export.json ;; "stack import") ${onImport} ;; esac\n`;

@@ -29,13 +29,38 @@ test.each<[string, Run[], string, boolean]>([
   ["a failed refresh", [UP, { ...refresh(), result: "failed" }], "-", false],
 ])("what verify says after %s", async (_, runs, cell, hasDrift) => {
   const history = async (page: number) => runs.toReversed().slice(page - 1, page);
-  const report = verified({ cloud: await withRefreshes(CLEAN, history, { stack: "prod" }) });
+  const report = verified({ cloud: await withRefreshes(CLEAN, history, [], { stack: "prod" }) });
   expect(report.rows).toContainEqual({ check: "firewall", cells: [cell, cell, cell] });
   expect(report.hasDrift).toBe(hasDrift);
   expect(report.text.includes("pulumi preview --stack prod")).toBe(cell === "-");
 });
 
+describe("a refresh that has updated something that the program only reads", () => {
+  const [BEFORE, DURING, AFTER] = [
+    "2026-01-04T23:59:59.9Z",
+    "2026-01-05T00:00:09.5Z",
+    "2026-01-05T00:00:10Z",
+  ];
+  const REFERENCE = "pulumi:pulumi:StackReference";
+  const RAN_PROGRAM = { ...REWRITE, environment: { "pulumi.flag.run-program": "true" } };
+
+  test.each([
+    ["only the stack reference", REWRITE, REFERENCE, DURING, []],
+    ["the reference and something else", refresh({ update: 2 }), REFERENCE, DURING, ["drift"]],
+    ["the reference and a deletion", refresh({ update: 1, delete: 1 }), REFERENCE, DURING, ["drift"]],
+    ["a reference that was already up to date", REWRITE, REFERENCE, BEFORE, ["drift"]],
+    ["a reference that has changed since", REWRITE, REFERENCE, AFTER, ["reminder"]],
+    ["a reference that the program read again", RAN_PROGRAM, REFERENCE, DURING, ["reminder"]],
+    ["an existing subnet", REWRITE, "gcp:compute:Subnetwork", DURING, ["reminder"]],
+  ])("%s", async (_, run, type, modified, findings) => {
+    const read = { urn: "", type, name: "self", inputs: {}, outputs: {}, isExternal: true, modified };
+    const history = async () => [{ ...run, endTime: "2026-01-05T00:00:09.000Z" }, UP];
+    const { differences } = await withRefreshes(CLEAN, history, [read], {});
+    expect(differences.map(({ isReminder }) => (isReminder ? "reminder" : "drift"))).toEqual(findings);
+  });
+});
+
 test("without the history, the comparison counts as not checked", async () => {
-  const { unchecked } = await withRefreshes(CLEAN, () => Promise.reject(new Error("access denied")), {});
+  const { unchecked } = await withRefreshes(CLEAN, () => Promise.reject(new Error("access denied")), [], {});
   expect(unchecked.firewall).toBe("access denied; run `pulumi preview`");
 });

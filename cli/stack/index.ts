@@ -1,0 +1,105 @@
+import { basename } from "node:path";
+import { at } from "../../core/json";
+import { printable } from "../../core/printable";
+import { deploymentIn, readStackExport, type StateResource, withOneCluster } from "../../core/stackExport";
+import type { Target } from "../../core/toolCommand";
+import { parseUrn } from "../../core/urn";
+import { NO_PULUMI, pulumi } from "../pulumi";
+import { progress } from "../terminal";
+import { configuredProject, findProject } from "./projectFiles";
+import { describeMismatch, type KeyTarget, keyMismatch } from "./secretsKey";
+import { explainFailure, namedStack, otherStacksBackend } from "./wrongStack";
+
+// Every command reads the stack through this file, so this is where the tool decides whether it has the right one.
+
+/** A value of the stack's configuration, or an empty string if it is not set. */
+export function configValue(target: Target, key: string): string {
+  try {
+    return pulumi(target, ["config", "get", key]).trim();
+  } catch (error) {
+    if (/configuration key .* not found/.test((error as Error).message)) return "";
+    throw error;
+  }
+}
+
+/** The stack's whole state as JSON, with its secrets still encrypted. This needs no key. */
+export function exportEncrypted(target: Target): string {
+  return exportState(target);
+}
+
+/** The stack's whole state as JSON. It includes private keys, so it must stay in memory. */
+export function exportStack(target: KeyTarget): string {
+  try {
+    return exportState(target, "--show-secrets");
+  } catch (error) {
+    const { message } = error as Error;
+    // A state that has been moved to another key often cannot be decrypted here.
+    const mismatch =
+      /secrets manager|decrypt|passphrase/.test(message) && keyMismatch(exportEncrypted(target), target);
+    throw mismatch ? new Error(`${describeMismatch(mismatch)}\n${message}`) : error;
+  }
+}
+
+/** The stack's resources, without those of any cluster other than the target's. */
+export function openStack(target: Target): StateResource[] {
+  return readStackExport(exportStack(target), target.cluster);
+}
+
+/** Like {@link openStack}, and tells the user which stack it is. */
+export function openAndAnnounce(target: Target): StateResource[] {
+  const exported = exportStack(target);
+  announceStack(exported, target);
+  return readStackExport(exported, target.cluster);
+}
+
+/** Names the stack and its Google Cloud project on stderr, because every stack has a `controller-0`. */
+export function announceStack(exported: string, target: Target): void {
+  const { resources, stackUrn } = deploymentIn(exported);
+  const stack = stackName(stackUrn, target);
+  const own = target.cluster ? withOneCluster(resources, target.cluster) : resources;
+  const project = projectsIn(own).join(" and ") || projectInFile(stack, target) || "unknown";
+  const cluster = target.cluster ? `, cluster ${target.cluster}` : "";
+  progress(printable(`Stack ${stack}${cluster}, Google Cloud project ${project}`));
+}
+
+function exportState(target: Target, ...flags: string[]): string {
+  let exported: string;
+  try {
+    exported = pulumi(target, ["stack", "export", ...flags]);
+  } catch (error) {
+    const { message } = error as Error;
+    throw message === NO_PULUMI ? error : new Error(explainFailure(target, message));
+  }
+  requireOwnBackend(exported, target);
+  return exported;
+}
+
+/** In a shell with the wrong env file, Pulumi offers to create the stack. That empty namesake opens without an error. */
+function requireOwnBackend(exported: string, target: Target): void {
+  const { resources, stackUrn } = deploymentIn(exported);
+  if (resources.some(isInGoogleCloud)) return;
+  const advice = otherStacksBackend(target, stackName(stackUrn, target));
+  if (advice) throw new Error(`${advice}\nThis backend has a stack of that name too, but it has no cluster.`);
+}
+
+function stackName(stackUrn: string | undefined, target: Target): string {
+  if (stackUrn) return parseUrn(stackUrn).stack;
+  return namedStack(target) ?? basename(pulumi(target, ["stack", "--show-name"]).trim());
+}
+
+function isInGoogleCloud(resource: unknown): boolean {
+  return String(at(resource, "type")).startsWith("gcp:");
+}
+
+/** Only the controllers' VMs and disks count, because a Shared VPC's resources are in another project. */
+function projectsIn(resources: readonly unknown[]): string[] {
+  const projects = resources
+    .filter((resource) => /:ControllerVm\$gcp:compute\/(instance|disk):/.test(String(at(resource, "urn"))))
+    .map((resource) => at(resource, "outputs", "project"));
+  return [...new Set(projects.filter((project) => typeof project === "string"))];
+}
+
+function projectInFile(stack: string, { cwd }: Target): string | undefined {
+  const project = findProject(cwd);
+  return project && configuredProject(project, stack);
+}

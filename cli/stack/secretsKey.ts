@@ -1,0 +1,114 @@
+import { existsSync } from "node:fs";
+import { relative, resolve } from "node:path";
+import { shellQuote } from "../../core/controller/shell";
+import { at } from "../../core/json";
+import { printable } from "../../core/printable";
+import { deploymentIn } from "../../core/stackExport";
+import { pulumiCommand, type Target } from "../../core/toolCommand";
+import { parseUrn } from "../../core/urn";
+import { readYaml } from "../preflight/stackFile";
+import { findProject } from "./projectFiles";
+
+// Pulumi reads the state with the key that the state names, and writes it with the key in the stack's file. It never
+// says that the two differ, so an outdated or overwritten file silently moves every private key under another key.
+
+export const KEY_GUIDE = "docs/operate/security.md#the-states-key";
+
+export interface KeyTarget extends Target {
+  /** Pulumi's `--config-file`, which replaces the stack's file. */
+  readonly configFile?: string | undefined;
+}
+
+/** A stack file whose key is not the state's. Either of them can be the right one. */
+export interface KeyMismatch {
+  readonly file: string;
+  readonly inFile: string;
+  readonly inState: string;
+  /** A sentence on how to keep each key. Neither way needs a running cluster. */
+  readonly fixes: readonly string[];
+}
+
+/** `encryptedKey` is the data key, encrypted by KMS. It is no secret, and is committed with the stack's file. */
+type Key = { readonly url: string; readonly encryptedKey: string } | "a passphrase" | "Pulumi Cloud's key";
+
+/**
+ * Compares the keys, if either is a KMS key. Salts are not compared, because one passphrase can have many.
+ *
+ * @param exported the stack's state, with or without its secrets.
+ * @throws Error if the stack's file cannot be read.
+ */
+export function keyMismatch(exported: string, target: KeyTarget): KeyMismatch | undefined {
+  const { stackUrn, secretsProvider } = deploymentIn(exported);
+  const inState = keyOfState(secretsProvider);
+  const path = stackUrn && stackFileOf(stackUrn, target);
+  if (!path || !inState) return undefined;
+  const inFile = existsSync(path) ? keyOfFile(readYaml(path)) : undefined;
+  if (typeof inState !== "object" && typeof inFile !== "object") return undefined;
+  if (describeKey(inFile) === describeKey(inState)) return undefined;
+
+  const file = relative(".", path);
+  const edit =
+    typeof inState === "object"
+      ? "set its secretsprovider and encryptedkey to the state's, and remove any encryptionsalt"
+      : "remove its secretsprovider and encryptedkey";
+  return {
+    file,
+    inFile: describeKey(inFile),
+    inState: describeKey(inState),
+    fixes: [
+      `To keep the state's key, get the right version of ${file} from Git, or ${edit}.`,
+      ...(inFile
+        ? [`To keep the file's key, re-encrypt the state: \`${reEncryptCommand(stackUrn, target)}\`.`]
+        : []),
+    ],
+  };
+}
+
+export function describeMismatch({ file, inFile, inState, fixes }: KeyMismatch): string {
+  const lines = [
+    `${file} does not have the key that encrypts the stack's state. The next \`pulumi up\` or \`pulumi refresh\` would re-encrypt the state.`,
+    `  the state has ${inState}`,
+    `  the file has  ${inFile}`,
+    `First find out which is right: ${KEY_GUIDE}`,
+    ...fixes,
+  ];
+  return lines.map(printable).join("\n");
+}
+
+/** Undefined outside the stack's project, where a fully qualified name still opens the stack but no `up` can run. */
+function stackFileOf(stackUrn: string, { cwd = ".", configFile }: KeyTarget): string | undefined {
+  if (configFile) return resolve(cwd, configFile);
+  const { stack, project } = parseUrn(stackUrn);
+  const found = findProject(cwd);
+  return found?.name === project ? found.stackFile(stack) : undefined;
+}
+
+function keyOfState(provider: unknown): Key | undefined {
+  const text = (name: string) => String(at(provider, "state", name) ?? "");
+  const type = at(provider, "type");
+  if (type === "cloud") return { url: text("url"), encryptedKey: text("encryptedkey") };
+  if (type === "passphrase") return "a passphrase";
+  return type === "service" ? "Pulumi Cloud's key" : undefined;
+}
+
+/** As in Pulumi, a provider's URL takes precedence over a salt. */
+function keyOfFile(file: Readonly<Record<string, unknown>>): Key | undefined {
+  const url = String(file.secretsprovider ?? "");
+  if (url.includes("://")) return { url, encryptedKey: String(file.encryptedkey ?? "") };
+  return file.encryptionsalt ? "a passphrase" : undefined;
+}
+
+function describeKey(key: Key | undefined): string {
+  if (typeof key !== "object") return key ?? "no key";
+  return `secretsprovider ${key.url} and ${key.encryptedKey ? `encryptedkey ${key.encryptedKey}` : "no encryptedkey"}`;
+}
+
+/**
+ * The stack's own resource has no provider, so refreshing it only rewrites the state. `change-secrets-provider` would
+ * generate a third key, and has no `--config-file`.
+ */
+function reEncryptCommand(stackUrn: string, target: KeyTarget): string {
+  const configFile = target.configFile ? ` --config-file ${shellQuote(target.configFile)}` : "";
+  const stack = target.stack ?? parseUrn(stackUrn).stack;
+  return pulumiCommand(`refresh --yes --target ${shellQuote(stackUrn)}${configFile}`, { ...target, stack });
+}

@@ -1,0 +1,23 @@
+import { KEY_GUIDE, type KeyTarget, keyMismatch } from "../stack/secretsKey";
+import type { CloudResult } from "./cloud";
+import { BROUGHT_UP, CLUSTER } from "./healthRows";
+
+/** Compares the key in the stack's file with the one that encrypts the exported state. */
+export function checkStackKey(exported: string, target: KeyTarget): CloudResult {
+  try {
+    const mismatch = keyMismatch(exported, target);
+    if (!mismatch) return { differences: [], unchecked: {} };
+    const difference = {
+      id: "state-key-differs",
+      where: CLUSTER,
+      check: BROUGHT_UP,
+      what: "the key that encrypts Pulumi's state",
+      declared: `${mismatch.file} has ${mismatch.inFile}`,
+      found: `the state has ${mismatch.inState}`,
+      fix: `before any \`pulumi up\`, find out which is right (${KEY_GUIDE}). ${mismatch.fixes.join(" ")}`,
+    };
+    return { differences: [difference], unchecked: {} };
+  } catch (error) {
+    return { differences: [], unchecked: { "the state's key": (error as Error).message } };
+  }
+}

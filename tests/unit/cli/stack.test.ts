@@ -1,0 +1,236 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { stringify } from "yaml";
+import { main } from "../../../cli/main";
+import { keyMismatch } from "../../../cli/stack/secretsKey";
+import { captureOutput } from "../../captureOutput";
+import { stackExport } from "./verify/cluster";
+
+// Which stack the commands open, and under which key. tests/soak/stateInBucket.test.ts does this with the real Pulumi.
+
+const KEY_URL = "gcpkms://projects/acme-prod/locations/us-west1/keyRings/pulumi/cryptoKeys/etcd";
+const KMS_FILE = { secretsprovider: KEY_URL, encryptedkey: "Zmlyc3Q=" };
+const KMS_STATE = { type: "cloud", state: { url: KEY_URL, encryptedkey: "Zmlyc3Q=" } };
+const PASSPHRASE_FILE = { encryptionsalt: "v1:one" };
+const PASSPHRASE_STATE = { type: "passphrase", state: { salt: "v1:two" } };
+const STACK = { urn: "urn:pulumi:prod::etcd-on-gce::pulumi:pulumi:Stack::etcd-on-gce-prod" };
+const DISK = {
+  urn: "urn:pulumi:prod::etcd-on-gce::etcd-on-gce:index:ControllerVm$gcp:compute/disk:Disk::controller-0-data",
+  type: "gcp:compute/disk:Disk",
+  outputs: { project: "deployed-project" },
+};
+const MISMATCH = "Pulumi.prod.yaml does not have the key";
+
+const ownEnv = process.env;
+let dir: string;
+const write = (name: string, text: string) => writeFileSync(join(dir, name), text, { mode: 0o755 });
+const exported = (provider: object, resources: object[] = [STACK, DISK]) =>
+  JSON.stringify({ deployment: { secrets_providers: provider, resources } });
+const pulumiFails = (message: string) =>
+  write("pulumi", `#!/bin/sh\necho "error: ${message}" >&2\nexit 255\n`);
+const pulumiCalls = () => readFileSync(join(dir, "calls"), "utf8").match(/^\w+ \S+/gm) ?? [];
+
+function run(words: string) {
+  const [name = "", ...rest] = words.split(" ");
+  return captureOutput(() => main([name, "--cwd", dir, ...rest]));
+}
+
+beforeEach(() => {
+  dir = mkdtempSync(join(tmpdir(), "etcd-stack-"));
+  // Neither ssh nor gcloud can be found, so no command gets as far as a connection.
+  process.env = { PATH: dir, PULUMI_BACKEND_URL: "gs://acme-prod-pulumi" };
+  write("Pulumi.yaml", "name: etcd-on-gce\n");
+  for (const stack of ["dev", "prod"]) {
+    write(`Pulumi.${stack}.yaml`, stringify({ ...KMS_FILE, config: { "gcp:project": `acme-${stack}` } }));
+    write(
+      `Pulumi.${stack}.env`,
+      `export PROJECT=acme-${stack}\nexport PULUMI_BACKEND_URL="gs://$PROJECT-pulumi"\n`,
+    );
+  }
+  write("calls", "");
+  write("state", exported(KMS_STATE));
+  write(
+    "pulumi",
+    `#!/bin/sh\ncd '${dir}'\necho "$*" >>calls\ncase $2 in export) /bin/cat state ;; --show-name) echo acme/prod ;; esac\n`,
+  );
+});
+afterEach(() => {
+  process.env = ownEnv;
+  rmSync(dir, { recursive: true });
+});
+
+describe("a stack that cannot be opened", () => {
+  const NO_LOGIN = "PULUMI_ACCESS_TOKEN must be set for login during non-interactive CLI sessions";
+  const NO_STACK = "no stack named 'prod' found";
+  const SOURCE_PROD = /^error: .*`source .*Pulumi\.prod\.env/;
+
+  test.each([
+    ["", "status --stack prod", NO_LOGIN, SOURCE_PROD],
+    ["", "logs", NO_LOGIN, /^error: .*Pulumi\.STACK\.env.*dev, prod/],
+    ["gs://acme-dev-pulumi", "recover --stack prod", NO_STACK, SOURCE_PROD],
+    ["gs://acme-dev-pulumi", "preview --stack prod", "Error 403", SOURCE_PROD],
+    ["gs://acme-prod-pulumi", "verify", "no stack selected", /^error: .*Add --stack prod/],
+    [
+      "gs://acme-prod-pulumi",
+      "reboot --stack prdo",
+      "no stack named 'prdo' found",
+      /^error: --stack: got prdo.*dev, prod/,
+    ],
+    [
+      "gs://acme-prod-pulumi/",
+      "status --stack prod",
+      NO_STACK,
+      /^error: .*--stack.*\n.*\n.*#recover-the-state\n$/,
+    ],
+    ["gs://acme-prod-pulumi", "status --stack prod", "oauth2: invalid_grant", /^error: .*gcloud auth login/],
+    ["gs://acme-prod-pulumi", "status --stack prod", "Error 503", /^error: `pulumi stack export` failed/],
+    ["", "status --cwd /", NO_LOGIN, /^error: there is no Pulumi.yaml in \/ .*--cwd/],
+  ])("with the backend %j, `%s` puts the cause before %j", async (backend, words, message, cause) => {
+    process.env.PULUMI_BACKEND_URL = backend;
+    pulumiFails(message);
+    const { stderr } = await run(words);
+    expect(stderr).toMatch(cause);
+    expect(stderr).toContain(message);
+  });
+
+  test.each([
+    ["status --stack prod", NO_LOGIN, "pulumi login"],
+    ["status", NO_LOGIN, "pulumi login"],
+    ["status --stack dev", NO_STACK, "--stack"],
+    ["status", "no stack selected", "--stack"],
+  ])("`%s` does not point to a missing env file or to the template after %j", async (words, message, fix) => {
+    delete process.env.PULUMI_BACKEND_URL;
+    rmSync(join(dir, "Pulumi.dev.env"));
+    write("Pulumi.prod.yaml", stringify({ config: { "gcp:project": "another-project" } }));
+    pulumiFails(message);
+    const { stderr } = await run(words);
+    expect(stderr.split("\n")[0]).toContain(fix);
+    expect(stderr).not.toMatch(/\.env|env file/);
+  });
+
+  test("a stack in another stack's bucket is refused only if it has no cluster", async () => {
+    process.env.PULUMI_BACKEND_URL = "gs://acme-dev-pulumi";
+    expect((await run("recover")).result).toBe(0);
+    write("state", exported(PASSPHRASE_STATE, [STACK]));
+    expect(await run("recover")).toMatchObject({ result: 1, stderr: expect.stringMatching(SOURCE_PROD) });
+  });
+});
+
+describe("the stack and its project", () => {
+  test.each(["status", "verify", "defrag", "reboot", "recover", "restore --abort"])(
+    "%s names them first",
+    async (words) => {
+      const { stdout, stderr } = await run(words);
+      expect(stderr).toMatch(/^Stack prod, Google Cloud project deployed-project\n/);
+      expect(stdout).not.toContain("Stack prod");
+    },
+  );
+
+  test("before the first `up`, they come from Pulumi and the stack's file", async () => {
+    write("state", exported(KMS_STATE, []));
+    expect((await run("recover")).stderr).toBe("Stack prod, Google Cloud project acme-prod\n");
+  });
+});
+
+describe("comparing keys", () => {
+  test.each([
+    ["the same KMS key", KMS_STATE, KMS_FILE, false],
+    ["the same KMS key and a leftover salt", KMS_STATE, { ...KMS_FILE, ...PASSPHRASE_FILE }, false],
+    ["another KMS key", KMS_STATE, { ...KMS_FILE, secretsprovider: `${KEY_URL}-2` }, true],
+    ["another data key", KMS_STATE, { ...KMS_FILE, encryptedkey: "c2Vjb25k" }, true],
+    ["no data key", KMS_STATE, { secretsprovider: KEY_URL }, true],
+    ["no key over a KMS state", KMS_STATE, {}, true],
+    ["a passphrase over a KMS state", KMS_STATE, PASSPHRASE_FILE, true],
+    ["a KMS key over a passphrase state", PASSPHRASE_STATE, KMS_FILE, true],
+    ["a KMS key over Pulumi Cloud's", { type: "service" }, KMS_FILE, true],
+    ["another salt", PASSPHRASE_STATE, { secretsprovider: "passphrase", ...PASSPHRASE_FILE }, false],
+    ["no key over a passphrase state", PASSPHRASE_STATE, {}, false],
+    ["no key in Pulumi Cloud", { type: "service" }, {}, false],
+  ])("a file with %s", (_, state, file, differs) => {
+    write("Pulumi.prod.yaml", stringify(file));
+    expect(keyMismatch(exported(state), { cwd: dir }) !== undefined).toBe(differs);
+    expect(keyMismatch(exported(state, []), { cwd: dir })).toBeUndefined();
+  });
+
+  test("the file is looked for where Pulumi does, and a missing one has no key", () => {
+    write("Pulumi.yaml", "name: etcd-on-gce\nstackConfigDir: stacks\n");
+    expect(keyMismatch(exported(KMS_STATE), { cwd: dir })?.inFile).toBe("no key");
+    mkdirSync(join(dir, "stacks"));
+    write("stacks/Pulumi.prod.yaml", stringify(PASSPHRASE_FILE));
+    expect(keyMismatch(exported(KMS_STATE), { cwd: join(dir, "stacks") })?.inFile).toBe("a passphrase");
+  });
+
+  test("another project's file is not compared", () => {
+    write("Pulumi.yaml", "name: control-plane\n");
+    expect(keyMismatch(exported(PASSPHRASE_STATE), { cwd: dir })).toBeUndefined();
+  });
+});
+
+describe("with another key in the stack's file", () => {
+  beforeEach(() => {
+    write("Pulumi.prod.yaml", stringify(PASSPHRASE_FILE));
+    write("other.yaml", stringify(KMS_FILE));
+  });
+
+  test.each(["preview", "guard --key-only --stack prod", "restore latest --yes", "restore latest --dry-run"])(
+    "%s shows both keys, and fails before Pulumi can change anything",
+    async (words) => {
+      const { result, stdout, stderr } = await run(words);
+      expect([result, pulumiCalls()]).toEqual([1, ["stack export"]]);
+      expect(stdout + stderr).toContain(
+        `${KEY_URL} and encryptedkey Zmlyc3Q=\n  the file has  a passphrase\n`,
+      );
+      expect(stdout + stderr).toMatch(/To keep the state's key.*\nTo keep the file's key/);
+    },
+  );
+
+  test.each(["--continue", "--abort"])("restore %s warns and goes on", async (flag) => {
+    const { stderr } = await run(`restore ${flag}`);
+    expect(stderr).toMatch(new RegExp(`^warning: [^\n]*${MISMATCH}.*Asking the controllers`, "ms"));
+  });
+
+  test.each(["--config-file other.yaml", "--config-file=other.yaml"])(
+    "%s is compared instead",
+    async (flag) => {
+      expect(await run(`guard --key-only --stack prod ${flag}`)).toEqual({
+        result: 0,
+        stdout: "",
+        stderr: "",
+      });
+      await run(`preview --diff ${flag}`);
+      expect(pulumiCalls()).toContain("preview --json");
+    },
+  );
+
+  test("verify reports it before any fix that runs Pulumi", async () => {
+    write("state", exported(KMS_STATE, [STACK, ...stackExport().deployment.resources]));
+    const { findings } = JSON.parse((await run("verify --format json")).stdout);
+    expect(findings[0]).toMatchObject({ id: "state-key-differs", isReminder: false });
+    write("other.yaml", "config: [");
+    expect((await run("verify --config-file other.yaml")).stdout).toMatch(
+      /^Not checked: the state's key: .*other.yaml/m,
+    );
+  });
+});
+
+describe("guard --key-only", () => {
+  test.each(["--key-only", "--key-only --stack prod preview.json", "--config-file other.yaml"])(
+    "`guard %s` is a usage error",
+    async (flags) => {
+      expect(await run(`guard ${flags}`)).toMatchObject({
+        result: 2,
+        stderr: expect.stringContaining("--key-only"),
+      });
+      expect(pulumiCalls()).toEqual([]);
+    },
+  );
+
+  test("fails if the state cannot be read, and keeps Pulumi's error out of the comment", async () => {
+    pulumiFails("Error 403");
+    const { result, stdout, stderr } = await run("guard --key-only --stack prod");
+    expect([result, stderr]).toEqual([2, expect.stringContaining("Error 403")]);
+    expect(stdout).toContain("Nothing was judged");
+    expect(stdout).not.toContain("403");
+  });
+});
