@@ -10,6 +10,7 @@ import type { AnswerTo, InputOf, REQUESTS, Request } from "./requests";
 import type { Access } from "./ssh/access";
 import { runSsh, withKeepalive } from "./ssh/client";
 import { commandFailure, SSH_FAILED, sshFailure } from "./ssh/failure";
+import { skipLoginOutput, withOutputMarked } from "./ssh/loginOutput";
 import { ROOT_SHELL, runOnNode } from "./ssh/runOnNode";
 
 const STDERR_TAIL_CHARS = 4_096;
@@ -64,9 +65,12 @@ export class SshController implements ControllerClient {
     let saving: Promise<Error | undefined> | undefined;
     const status = await runSsh(access, [ROOT_SHELL], "pipe", (ssh) => {
       // If ssh exits before it has read the script, its exit code and stderr say why.
-      ssh.stdin?.on("error", () => undefined).end(requestScript("send-data", this.identity));
+      ssh.stdin
+        ?.on("error", () => undefined)
+        .end(withOutputMarked(requestScript("send-data", this.identity)));
       ssh.stderr?.on("data", (text: Buffer) => (stderr = (stderr + text).slice(-STDERR_TAIL_CHARS)));
-      saving = pipeline(ssh.stdout as Readable, createWriteStream(path, { flags: "wx", mode: 0o600 })).then(
+      const file = createWriteStream(path, { flags: "wx", mode: 0o600 });
+      saving = pipeline(ssh.stdout as Readable, skipLoginOutput, file).then(
         () => undefined,
         (error: Error) => {
           ssh.kill();

@@ -5,6 +5,7 @@ import {
   commandName,
   MEMBER_PHASES,
   type MemberPhase,
+  memberListIn,
   type PhaseValues,
   parsePhase,
 } from "../../core/controller/phases";
@@ -57,7 +58,7 @@ export function declaredCluster(state: readonly StateResource[]): DeclaredCluste
   const isComplete = ({ phases }: ControllerState) => MEMBER_PHASES.every((phase) => phases[phase]);
   return {
     members: controllers.filter(isComplete).map(declaredMember),
-    memberList: parseMemberList(list),
+    memberList: parseMemberList(memberListIn(list)),
     membership: membership.name,
     replacedCertificateExpiry: record(outputs.replacedCertificateExpiry) as Record<string, string>,
   };

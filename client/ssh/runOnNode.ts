@@ -6,6 +6,7 @@ import type { Access } from "./access";
 import { localFailure } from "./agent";
 import { withKeepalive, withSsh } from "./client";
 import { SSH_FAILED, sshFailure } from "./failure";
+import { withOutputMarked, withoutLoginOutput } from "./loginOutput";
 
 /** Limits how much output is read from a node. A normal report is a few kilobytes. */
 const MAX_OUTPUT_CHARS = 1_048_576;
@@ -28,7 +29,13 @@ export async function runOnNode(
   const { stdout, stderr, exitCode, problem } = await withSsh(withKeepalive(access), [ROOT_SHELL], (argv) =>
     ifInterrupted(
       () => ssh?.kill(),
-      () => runProgram(argv, { input: script, limitMs, maxOutputChars: MAX_OUTPUT_CHARS, onStart }),
+      () =>
+        runProgram(argv, {
+          input: withOutputMarked(script),
+          limitMs,
+          maxOutputChars: MAX_OUTPUT_CHARS,
+          onStart,
+        }),
     ),
   );
   if (problem === "not-started") throw localFailure("ssh", stderr);
@@ -37,5 +44,5 @@ export async function runOnNode(
   if (problem === "output-limit")
     throw new ControllerError("invalid-answer", `its output is longer than ${MAX_OUTPUT_CHARS} bytes`);
   if (exitCode === undefined || exitCode === SSH_FAILED) throw sshFailure(stderr, access);
-  return { stdout, stderr, status: exitCode };
+  return { stdout: withoutLoginOutput(stdout), stderr, status: exitCode };
 }

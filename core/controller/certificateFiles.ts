@@ -7,7 +7,10 @@
 export function renderCertificateFiles(before: string, files: Readonly<Record<string, string>>): string {
   // This text comes from the node and is untrusted, so it must not be able to inject a file.
   if (before.length > 4096 || /^=== /m.test(before.replaceAll("\r", "\n")))
-    throw new Error("the previous phase printed unexpected output; check that node");
+    throw new Error(
+      "the previous phase printed unexpected output; check that node. If a login script such as .bashrc prints a " +
+        "banner there, remove it, and run `pulumi up --replace '**::*member-*-install'`",
+    );
   const parts = [before, ...Object.entries(files).map(([name, content]) => `=== ${name}\n${content}`)];
   return parts.map((part) => (part.endsWith("\n") ? part : `${part}\n`)).join("");
 }

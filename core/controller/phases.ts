@@ -109,6 +109,14 @@ function documentIn(command: string): Record<string, unknown> | undefined {
   }
 }
 
+/**
+ * The member list in the stdout of the membership phase. An empty line separates it from anything that the login's
+ * startup files have printed. Earlier releases printed only the list.
+ */
+export function memberListIn(stdout: string): string {
+  return stdout.replace(/^.*\n\n(?=\S)/s, "");
+}
+
 /** The logical name of the resource that sends a member its phase. */
 export function commandName(index: number, phase: MemberPhase): string {
   return `member-${index}-${phase}`;

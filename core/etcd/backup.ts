@@ -80,7 +80,8 @@ export function restoreRevision(beganMs: number, disksCreatedAt: readonly string
 export function revisionMismatch(backup: string, stdouts: Readonly<Record<string, string>>): string {
   const revisions = Object.entries(stdouts).map(([name, stdout]) => ({
     name,
-    revision: /^revision (\d+)$/m.exec(stdout)?.[1] ?? "unknown",
+    // The login may have printed text without a newline before this line.
+    revision: /revision (\d+)$/m.exec(stdout)?.[1] ?? "unknown",
   }));
   if (new Set(revisions.map(({ revision }) => revision)).size <= 1) return "";
   return (

@@ -3,10 +3,13 @@ import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Readable } from "node:stream";
+import { text } from "node:stream/consumers";
 import { Server, type ServerChannel } from "ssh2";
 import { SshController } from "../../../client/controller";
 import { accessTo, type Destination } from "../../../client/ssh/access";
 import { sshFailure } from "../../../client/ssh/failure";
+import { OUTPUT_BEGINS, skipLoginOutput } from "../../../client/ssh/loginOutput";
 import { sshKeyPair } from "./keys";
 
 // The real ssh connects to a server on loopback, which is both the controller and the bastion.
@@ -29,7 +32,13 @@ const server = new Server({ hostKeys: [HOST_KEY.private] }, (client) => {
   client.on("session", (accept) =>
     accept().on("exec", (acceptCommand) => {
       const channel = acceptCommand();
-      channel.resume().on("end", () => respond(channel));
+      let script = "";
+      channel.on("data", (chunk: Buffer) => (script += chunk));
+      channel.on("end", () => {
+        // Every login prints a greeting, as a .bashrc may. Of the script, only a leading `echo` is run.
+        channel.write(`Welcome!\nNo newline follows {${/^echo (.*\n)/.exec(script)?.[1] ?? ""}`);
+        respond(channel);
+      });
     }),
   );
   client.on("tcpip", (accept, reject, { destPort }) => {
@@ -170,5 +179,14 @@ test("a download is private to the user, and a local error is not blamed on the 
     await expect(controller().download(path)).rejects.toMatchObject({ kind: "local" });
   } finally {
     rmSync(directory, { recursive: true });
+  }
+});
+
+test("a download loses only the login's text, however it is split into chunks", async () => {
+  const data = `data with ${OUTPUT_BEGINS} in it`;
+  const sent = Buffer.from(`Welcome!${OUTPUT_BEGINS}${data}`);
+  for (let split = 0; split < sent.length; split++) {
+    const chunks = Readable.from([sent.subarray(0, split), sent.subarray(split)]);
+    expect(await text(skipLoginOutput(chunks))).toBe(data);
   }
 });

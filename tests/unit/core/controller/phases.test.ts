@@ -1,6 +1,7 @@
 import {
   commandName,
   MEMBER_PHASES,
+  memberListIn,
   parseCommandName,
   parsePhase,
   renderPhase,
@@ -40,3 +41,10 @@ test("a command's name identifies its phase and member", () => {
     expect(parseCommandName(name)).toBeUndefined();
   }
 });
+
+test.each(["", "\n\n", "Welcome\n\n\n", "Welcome\n\nno newline\n\n"])(
+  "the member list is found after %j",
+  (before) => {
+    expect(memberListIn(`${before}first\nsecond`)).toBe("first\nsecond");
+  },
+);
