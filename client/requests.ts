@@ -32,6 +32,12 @@ const MemberStatus = z.object({
   clusterId: HexId.nullable(),
   role: z.enum(["leader", "follower", "learner"]).nullable(),
   revision: Count,
+  /** For each member whose revision it could read: whether its own stayed lower even after it had caught up. */
+  isBehind: z.record(z.string(), z.boolean()).nullish(),
+  /** For each other member: whether a new connection to its ports gets through. Only a serving member tries. */
+  reaches: z
+    .record(z.string(), z.object({ client: z.boolean().nullable(), peer: z.boolean().nullable() }))
+    .optional(),
   sizeBytes: Count,
   inUseBytes: Count,
   quotaBytes: Count,
@@ -76,12 +82,15 @@ const MemberStatus = z.object({
    * - `unknown`: the data disk is not mounted, or cannot be listed. It may hold all the data.
    */
   data: z.enum(["readable", "unreadable", "absent", "unknown"]),
-  hasData: z.boolean().nullable(),
   /** Its data disk was made from a snapshot or another copy, so etcd does not start on that data. */
   isRolledBack: z.boolean().nullable(),
   restore: RestoreState,
 });
 export type MemberStatus = z.infer<typeof MemberStatus>;
+
+/** etcd's hash of a member's keys and their history, from its last compaction up to `revision`. */
+const DataHash = z.object({ revision: z.number(), compactRevision: z.number(), hash: z.number() });
+export type DataHash = z.infer<typeof DataHash>;
 
 /** What remote/requests/check.py reports. The IDs and the member list are empty if etcd does not answer. */
 const CheckReport = z.object({
@@ -127,6 +136,8 @@ export const REQUESTS = {
 
   // Reports.
   status: { limitS: 60, input: Nothing, answer: MemberStatus },
+  /** Adds `reaches` and `isBehind`, which take several seconds while another VM is down. */
+  "status-with-probes": { limitS: 90, input: Nothing, answer: MemberStatus },
   check: {
     limitS: 90,
     input: z.object({
@@ -135,6 +146,12 @@ export const REQUESTS = {
       files: z.record(z.string(), z.string()),
     }),
     answer: CheckReport,
+  },
+  /** Hashes the members whose names `of` lists, one at a time. `failures` says why a member gave no hash. */
+  "hash-data": {
+    limitS: 180,
+    input: z.object({ of: z.string() }),
+    answer: z.object({ hashes: z.record(z.string(), DataHash), failures: z.record(z.string(), z.string()) }),
   },
 
   // Backups and restores.

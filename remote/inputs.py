@@ -134,6 +134,13 @@ class Converge(Declared):
 
 
 @dataclass(frozen=True)
+class HashData(Declared):
+    """`of` lists the members to hash: name,name,…."""
+
+    of: str
+
+
+@dataclass(frozen=True)
 class Check(Declared):
     """`sha256` is the release tarball's checksum. `files` has the SHA-256 of each delivered file and certificate."""
 

@@ -22,11 +22,12 @@ from phases.restore import restore
 from requests.backup import back_up_now, send_data
 from requests.check import check
 from requests.defrag import clear_nospace, compact, defrag
+from requests.hashes import report_hashes
 from requests.reboot import reboot
 from requests.restore import abort_restore, begin_restore, check_access, check_room, claim_restore
 from requests.restore import disable_etcd, end_restore, prepare_restore, report_restore_state, try_restore
 from requests.rollout import answer_may_restore, answer_may_stop, answer_member_state, renew_lock, unlock
-from requests.status import report_status, report_stored_revision
+from requests.status import report_status, report_status_with_probes, report_stored_revision
 
 EntryPoints = dict[str, tuple[type[Any], Callable[[Any], None]]]
 
@@ -57,6 +58,8 @@ CONCURRENT_REQUESTS: EntryPoints = {
     "renew-lock": (inputs.Lock, renew_lock),
     "unlock": (inputs.Lock, unlock),
     "status": (inputs.Declared, report_status),
+    "status-with-probes": (inputs.Declared, report_status_with_probes),
+    "hash-data": (inputs.HashData, report_hashes),
     "stored-revision": (inputs.Declared, report_stored_revision),
     "backup-now": (inputs.Declared, back_up_now),
     "send-data": (inputs.Declared, send_data),

@@ -2,6 +2,7 @@ import { readStackExport, type StateResource } from "../../core/stackExport";
 import type { Target } from "../../core/toolCommand";
 import { configFileOption, defineCommand, formatOption, withRouteOptions } from "../command";
 import { type Google, gatherEvidence, googleFor } from "../health/gatherEvidence";
+import { withHashes } from "../health/gatherHashes";
 import { controllersIn, type StackController } from "../members/stackController";
 import { announceStack, exportStack } from "../stack";
 import { printReport } from "../terminal";
@@ -55,7 +56,7 @@ export async function runVerify(
 ): Promise<0 | 1> {
   const cluster = declaredCluster(state);
   const [evidence, answers, resources] = await Promise.all([
-    gatherEvidence(options, state, controllers, google),
+    gatherEvidence(options, state, controllers, google).then(withHashes),
     Promise.all(cluster.members.map((member) => runChecks(member, controllers))),
     checkCloud(state, google.read, options).then((compared) =>
       withRefreshes(compared, history, state, options),

@@ -1,3 +1,4 @@
+import type { DataHash } from "../../client/requests";
 import type { Route, Target } from "../../core/toolCommand";
 import type { StoredBackup } from "../backups/storage";
 import type { Surveyed } from "../members/survey";
@@ -28,6 +29,8 @@ export interface Evidence {
   readonly members: readonly Surveyed[];
   /** By controller name. Google Cloud is only asked about controllers that did not answer. */
   readonly machines: ReadonlyMap<string, Machine>;
+  /** By controller name. Only `verify` asks for them. */
+  readonly hashes?: Readonly<Record<string, DataHash>> | "too large";
   /** Undefined if backups are not set up. */
   readonly bucket: Bucket | undefined;
   /** When each certificate and CA expires, in RFC 3339, according to the stack's outputs. */

@@ -19,6 +19,8 @@ export const FINDING_IDS = [
   "data-rolled-back",
   "data-unreadable",
   "data-disk-unmounted",
+  "path-blocked",
+  "data-differs",
   "member-crashed",
   "boot-disk-full",
   "data-disk-full",

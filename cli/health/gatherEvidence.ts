@@ -4,11 +4,13 @@ import type { StateResource } from "../../core/stackExport";
 import { BucketNotFound, gcloudStorage, type Storage } from "../backups/storage";
 import { type ClusterState, clusterIn } from "../clusterState";
 import type { StackController } from "../members/stackController";
-import { reached, type Surveyed, survey } from "../members/survey";
+import { reached, type Surveyed, surveyWithProbes } from "../members/survey";
 import { restoreProgress } from "../restore/stage";
 import { stateRecordsIn } from "../restore/stateRecords";
 import { computeApi, type ReadResource } from "../verify/computeApi";
+import { hasMemberBehind } from "./consistency";
 import { type Bucket, checkOf, type Evidence, type Machine } from "./evidence";
+import { hasBlockedPath, uncheckedPaths } from "./paths";
 import { pendingPhases } from "./pendingPhases";
 import { isSplit } from "./split";
 
@@ -72,14 +74,18 @@ export async function gatherEvidence(
     recordedExpiry: record(cluster.outputs.certificateExpiry) as Record<string, string>,
     pendingPhases: pendingPhases(cluster),
     restore: restoreProgress({ members, facts: stateRecordsIn(state), configured: restoreFrom }),
-    unchecked: { ...unchecked, ...unreadFacts(members) },
+    unchecked: { ...unchecked, ...unreadFacts(members), ...uncheckedPaths(members) },
   };
 }
 
-/** The controllers answer at different moments, so a change of leader or members can look like a split once. */
+/**
+ * Asks again if the members contradict each other. They answer at different moments, so a change of leader can look
+ * like a split once, and a restart like a blocked path.
+ */
 async function confirmedSurvey(controllers: readonly StackController[]): Promise<Surveyed[]> {
-  const members = await survey(controllers);
-  return isSplit(members) ? survey(controllers) : members;
+  const members = await surveyWithProbes(controllers);
+  const isInDoubt = isSplit(members) || hasBlockedPath(members) || hasMemberBehind(members);
+  return isInDoubt ? surveyWithProbes(controllers) : members;
 }
 
 /** These facts are only shown when something is wrong, so a missing one would pass for a good one. */

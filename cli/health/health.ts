@@ -4,19 +4,21 @@ import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { type Reached, reached, serving } from "../members/survey";
 import { backupFindings } from "./backups";
 import { certificateFindings } from "./certificates";
+import { consistencyFindings } from "./consistency";
 import { crashFindings } from "./crashes";
 import { databaseFindings, isFull, slowDiskFindings } from "./database";
 import { diskSpaceFindings } from "./diskSpace";
 import type { Evidence } from "./evidence";
 import { type Finding, SEVERITIES } from "./finding";
 import { memberFindings } from "./members";
+import { pathFindings } from "./paths";
 import { alarmsOf, hasQuorum, quorumFindings, restoreFindings } from "./service";
 import { isSplit, splitFindings } from "./split";
 
 export interface Health {
   /** Null if the controllers that answered cannot tell, or belong to different clusters. */
   readonly acceptsWrites: boolean | null;
-  /** Every member is healthy, and the cluster accepts writes. */
+  /** Every member is healthy, can be reached and agrees with the others, and the cluster accepts writes. */
   readonly isHealthy: boolean;
   /** The most urgent first. */
   readonly findings: readonly Finding[];
@@ -28,11 +30,14 @@ export interface Health {
 export function assess(evidence: Evidence, expiryDays = 0): Health {
   const { members } = evidence;
   const allServe = serving(members).length === members.length;
+  const betweenMembers = [...pathFindings(evidence), ...consistencyFindings(evidence)];
+  const areAllWell = allServe && betweenMembers.length === 0;
   const repairs = [
     ...restoreFindings(evidence),
     ...splitFindings(evidence),
     ...quorumFindings(evidence),
     ...memberFindings(evidence),
+    ...betweenMembers,
     ...reached(members).flatMap((member) => diskSpaceFindings(member, evidence)),
     ...unfinishedUpFindings(evidence),
   ];
@@ -46,14 +51,14 @@ export function assess(evidence: Evidence, expiryDays = 0): Health {
     ...reached(members).flatMap((member) => rebootFindings(member, evidence)),
     ...reached(members).flatMap(slowDiskFindings),
   ].sort((a, b) => rank(a) - rank(b));
-  // While a member is down, only what can bring it back comes next. `defrag` and `reboot` would refuse to run.
+  // Until every member is well, only a repair comes next. `defrag` and `reboot` would be refused, or do harm.
   const candidates = findings.filter(
-    (finding) => allServe || repairs.includes(finding) || explainsOutage(finding),
+    (finding) => areAllWell || repairs.includes(finding) || explainsOutage(finding),
   );
   const acceptsWrites = isWritable(evidence);
   return {
     acceptsWrites,
-    isHealthy: acceptsWrites === true && allServe,
+    isHealthy: acceptsWrites === true && areAllWell,
     findings,
     nextCommand: candidates.find(({ command }) => command)?.command,
   };

@@ -23,10 +23,23 @@ export type Surveyed =
 
 /** Asks all controllers at the same time. Never rejects. */
 export function survey(controllers: readonly StackController[], limitS?: number): Promise<Surveyed[]> {
+  return askAll(controllers, "status", limitS);
+}
+
+/** Like {@link survey}, but each controller also probes the other members. */
+export function surveyWithProbes(controllers: readonly StackController[]): Promise<Surveyed[]> {
+  return askAll(controllers, "status-with-probes");
+}
+
+function askAll(
+  controllers: readonly StackController[],
+  request: "status" | "status-with-probes",
+  limitS?: number,
+): Promise<Surveyed[]> {
   return Promise.all(
     controllers.map(async (controller) => {
       try {
-        return { controller, status: await controller.ask("status", {}, limitS) };
+        return { controller, status: await controller.ask(request, {}, limitS) };
       } catch (error) {
         const { message, kind } = error as ControllerError;
         return { controller, error: message, kind };

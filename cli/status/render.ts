@@ -6,6 +6,12 @@ import { memberTable, tableFootnote } from "./table";
 
 const WIDTH = 100;
 
+/** With these findings, a count of healthy members would be misleading. */
+const CAVEATS: Partial<Record<Notice["id"], string>> = {
+  "path-blocked": "some connections to its members are blocked",
+  "data-differs": "its members do not have the same data",
+};
+
 /** The verdict, the members, the cluster's own facts, whatever needs attention, and the next command. */
 export function renderStatus(report: StatusReport, now: Date, isWide = false): string {
   const unchecked = Object.entries(report.unchecked).map(([what, why]) =>
@@ -26,6 +32,8 @@ function verdictOf({ acceptsWrites, hasQuorum, alarms, members, notices }: Statu
     return "The cluster is split: clients see different data, depending on the member that they ask.";
   const healthy = members.filter(({ health }) => health === "healthy").length;
   const count = `${healthy} of ${members.length} ${members.length === 1 ? "member is" : "members are"} healthy.`;
+  const caveat = notices.map(({ id }) => CAVEATS[id]).find(Boolean);
+  if (acceptsWrites && caveat) return `The cluster accepts writes, but ${caveat}.`;
   if (acceptsWrites) return `The cluster accepts writes. ${count}`;
   if (hasQuorum === null) return "Unknown whether the cluster accepts writes: too few controllers answered.";
   if (acceptsWrites === null)

@@ -60,7 +60,7 @@ export interface Notice extends Finding {
 /** What `status --format json` prints. Null means that the controllers that answered cannot tell. */
 export interface StatusReport {
   readonly acceptsWrites: boolean | null;
-  /** Every member is healthy, and the cluster accepts writes. */
+  /** Every member is healthy, can be reached and agrees with the others, and the cluster accepts writes. */
   readonly isHealthy: boolean;
   readonly hasQuorum: boolean | null;
   readonly alarms: readonly string[] | null;

@@ -1,5 +1,7 @@
+import { SAME_DATA } from "../health/consistency";
 import { type Finding, type FindingId, fixOf } from "../health/finding";
 import { BOOT_DISK_MIN_FREE_PERCENT, DATA_DISK_MIN_FREE_PERCENT } from "../health/limits";
+import { PATHS } from "../health/paths";
 import type { LocatedDifference } from "./checks";
 
 export const REACHED = "reached by SSH";
@@ -40,6 +42,8 @@ const ROWS: Readonly<Record<FindingId, Row | undefined>> = {
   "data-rolled-back": ["data disk", "origin of the data", "not a copy"],
   "data-unreadable": ["health", "its data", "readable"],
   "data-disk-unmounted": ["data disk", "/var/lib/etcd on the data disk", "mounted"],
+  "path-blocked": [PATHS, "new connections between members", "accepted"],
+  "data-differs": [SAME_DATA, "data", "the same on every member"],
   "member-crashed": ["crashes", "recent crashes", "none"],
   "boot-disk-full": ["boot disk", "space on the boot disk", `${BOOT_DISK_MIN_FREE_PERCENT} % free or more`],
   "data-disk-full": ["data disk", "space on the data disk", `${DATA_DISK_MIN_FREE_PERCENT} % free or more`],

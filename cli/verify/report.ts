@@ -1,10 +1,12 @@
 import type { CheckReport } from "../../client/requests";
 import { pulumiCommand } from "../../core/toolCommand";
+import { SAME_DATA } from "../health/consistency";
 import { checkOf, type Evidence } from "../health/evidence";
 import { fixOf } from "../health/finding";
 import { assess } from "../health/health";
+import { PATHS } from "../health/paths";
 import { splitFindings } from "../health/split";
-import { reached } from "../members/survey";
+import { reached, serving } from "../members/survey";
 import {
   clusterDifferences,
   type Difference,
@@ -45,6 +47,8 @@ export type Cell = "ok" | "DRIFT" | "due" | "-";
 
 const MEMBER_LIST = "member list";
 const API_SERVERS = "API servers";
+/** These rows compare the healthy members with each other. */
+const BETWEEN_MEMBERS = [PATHS, SAME_DATA];
 
 /** The rows whose health findings are listed before their symptoms, because the operator starts with the first fix. */
 const CAUSES = [ONE_CLUSTER, REACHED, "data disk", "boot disk", BROUGHT_UP];
@@ -157,7 +161,7 @@ function fixFor(
   if (split && [MEMBER_LIST, ONE_CLUSTER].includes(finding.check)) return fixOf(split);
   // Running a member's phases again cannot help while a firewall rule is missing or wrong.
   const rule = cloud.differences.find(({ check }) => check === "firewall");
-  const isSymptom = [REACHED, "version", "health", MEMBER_LIST, ONE_CLUSTER].includes(finding.check);
+  const isSymptom = [REACHED, "version", "health", PATHS, MEMBER_LIST, ONE_CLUSTER].includes(finding.check);
   if (rule && isSymptom) return `first restore the ${rule.what}: ${rule.fix}`;
   if (finding.fix) return finding.fix;
   // An `up` that stopped halfway leaves differences on every member, and finishing it removes them all.
@@ -173,10 +177,13 @@ function rowsOf(
   findings: readonly LocatedDifference[],
   { evidence, cloud }: LiveState,
 ): VerifyReport["rows"] {
+  const healthy = serving(evidence.members).map(({ controller }) => controller.name);
   const cell = (check: string, controller: string): Cell => {
     const found = findings.filter((f) => f.check === check && [controller, CLUSTER].includes(f.where));
     if (found.length > 0) return found.every(({ isReminder }) => isReminder) ? "due" : "DRIFT";
     if (CLOUD_CHECKS.includes(check)) return cloud.unchecked[check] === undefined ? "ok" : "-";
+    const isCompared = healthy.length > 1 && healthy.includes(controller) && !(check in evidence.unchecked);
+    if (BETWEEN_MEMBERS.includes(check) && !isCompared) return "-";
     return nodes.has(controller) && !(checkOf(check, controller) in evidence.unchecked) ? "ok" : "-";
   };
   const checks = [
@@ -188,6 +195,7 @@ function rowsOf(
     "reboot",
     MEMBER_LIST,
     ONE_CLUSTER,
+    ...(cluster.members.length > 1 ? BETWEEN_MEMBERS : []),
     BROUGHT_UP,
     EXPIRY,
     ...CLOUD_CHECKS,

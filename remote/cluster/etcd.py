@@ -114,6 +114,11 @@ def get(url: str, *flags: str, pki: Path = ETC, max_bytes: int = MAX_OUTPUT_BYTE
     return output_of("curl", "-fsS", "--max-time", "5", *certificates, *flags, url, max_bytes=max_bytes)
 
 
+def metrics(at: str = LOCAL) -> str:
+    """With `metrics: extensive`, etcd reports several hundred KiB."""
+    return get(f"{at}/metrics", max_bytes=1 << 23)
+
+
 def versions(at: str = LOCAL, pki: Path = ETC) -> Versions:
     try:
         reported = json.loads(get(f"{at}/version", pki=pki))

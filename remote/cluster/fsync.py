@@ -3,12 +3,10 @@
 import re
 from typing import NamedTuple
 
-from cluster.etcd import LOCAL, get
+from cluster.etcd import metrics
 from errors import Unanswered
 
 BUCKET = re.compile(r'^etcd_disk_wal_fsync_duration_seconds_bucket\{le="([0-9.]+|\+Inf)"\} ([0-9.e+]+)$', re.M)
-# With `metrics: extensive`, etcd reports several hundred KiB.
-MAX_METRICS_BYTES = 1 << 23
 
 
 class FsyncTimes(NamedTuple):
@@ -20,9 +18,8 @@ class FsyncTimes(NamedTuple):
 
 def wal_fsync_times() -> FsyncTimes:
     """Interpolates within the histogram's bucket, as `histogram_quantile` does, so that it agrees with a dashboard."""
-    metrics = get(f"{LOCAL}/metrics", max_bytes=MAX_METRICS_BYTES)
     # Each bucket has its upper bound in seconds, and counts all samples up to that bound.
-    buckets = sorted((float(bound), int(float(count))) for bound, count in BUCKET.findall(metrics))
+    buckets = sorted((float(bound), int(float(count))) for bound, count in BUCKET.findall(metrics()))
     if not buckets or buckets[-1][1] == 0:
         raise Unanswered("the member reported no fsync times")
     samples = buckets[-1][1]

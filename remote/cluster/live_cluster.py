@@ -1,12 +1,13 @@
 """The running cluster as the stop rule sees it from this controller."""
 
 from contextlib import suppress
-from typing import Iterable, Optional, Sequence
+from typing import Iterable, Mapping, Optional, Sequence
 
 from cluster import stop_lock
 from cluster.blockers import alarm_lines, not_healthy, peer_url_blockers
-from cluster.etcd import Member, accepts_tcp, known_members
-from errors import Refusal, Unanswered
+from cluster.connections import active_peers
+from cluster.etcd import Member, accepts_tcp, ask_all, known_members
+from errors import Refusal, Unanswered, or_default
 from host.systemd import is_awaiting_restart, is_defragmenting, is_down
 from inputs import Declared
 
@@ -32,6 +33,14 @@ class LiveCluster:
     def unhealthy(self, members: Sequence[Member]) -> Sequence[Member]:
         endpoints = not_healthy(member.client_url for member in members)
         return [member for member in members if member.client_url in endpoints]
+
+    def active_peers(self, members: Sequence[Member]) -> Mapping[Member, set[int]]:
+        def ask(endpoint: str) -> set[int]:
+            return or_default(lambda: active_peers(endpoint), default=set())
+
+        peers = ask_all(ask, (member.client_url for member in members))
+        # A healthy member has at least one peer, so an empty answer says nothing: the metric may have been renamed.
+        return {member: peers[member.client_url] for member in members if peers[member.client_url]}
 
     def alarms(self) -> Sequence[str]:
         return alarm_lines(self.declared)

@@ -11,10 +11,15 @@ evidence of its own:
 """
 
 from dataclasses import dataclass
-from typing import Callable, Iterable, Iterator, Literal, Protocol, Sequence
+from itertools import combinations
+from typing import Callable, Iterable, Iterator, Literal, Mapping, Protocol, Sequence
 
 from cluster.etcd import Member
 from errors import NoMemberList, Refusal, Unanswered
+from host import clock
+
+# How long a member that has just restarted may take to reconnect to its peers.
+RECONNECT_S = 10
 
 
 @dataclass(frozen=True)
@@ -65,6 +70,9 @@ class Cluster(Protocol):
     def unhealthy(self, members: Sequence[Member]) -> Sequence[Member]:
         """Those of the members that cannot get an answer from a quorum."""
 
+    def active_peers(self, members: Sequence[Member]) -> Mapping[Member, set[int]]:
+        """The IDs of the peers that each of the members is connected to. Those that do not say are left out."""
+
     def alarms(self) -> Sequence[str]:
         """The lines of `etcdctl alarm list`."""
 
@@ -95,14 +103,24 @@ def may_stop(cluster: Cluster, stop: Stop) -> Verdict:
     if not stop.deletes_data and cluster.is_stopped(stop.peer_url):
         return Verdict("yes", warning=warning)
     # The blockers name the member at fault, which is more useful than the lock's timeout.
-    reasons = list(blockers(cluster, stop)) or reasons
+    reasons = blockers(cluster, stop) or reasons
     if reasons:
         cluster.unlock(stop.holder)
         return Verdict("no", tuple(reasons))
     return Verdict("yes", warning=warning)
 
 
-def blockers(cluster: Cluster, stop: Stop) -> Iterator[Refusal]:
+def blockers(cluster: Cluster, stop: Stop) -> list[Refusal]:
+    """Gives disconnected peers a moment, and then checks everything again, so that no answer is out of date."""
+    deadline = clock.monotonic() + RECONNECT_S
+    while True:
+        reasons = list(current_blockers(cluster, stop))
+        if [reason.code for reason in reasons] != ["PEERS_DISCONNECTED"] or clock.monotonic() >= deadline:
+            return reasons
+        clock.sleep(1)
+
+
+def current_blockers(cluster: Cluster, stop: Stop) -> Iterator[Refusal]:
     """Why the member must not stop now. The members are those that etcd lists: the settings may have more, or fewer."""
     try:
         members = cluster.members()
@@ -115,9 +133,13 @@ def blockers(cluster: Cluster, stop: Stop) -> Iterator[Refusal]:
     if not target or not others:
         # It is not part of the cluster, or no other member could stand in for it.
         return
-    # Asking for alarms can take seconds, so it comes before the health checks, which must be as fresh as possible.
+    # These questions can take seconds, so they come before the health checks, which must be as fresh as possible.
     alarms = list(alarm_blockers(cluster.alarms, ignores_nospace=stop.relieves_nospace))
+    paths = list(path_blockers(cluster, target, members))
     unhealthy = cluster.unhealthy([member for member in members if member.has_started and not member.is_learner])
+    # A member that is down has no connections either, and is not reported twice.
+    if all(member.has_started and member not in unhealthy for member in others):
+        yield from paths
     if not stop.deletes_data and runs_without(target, members, unhealthy):
         return
     for member in others:
@@ -135,6 +157,33 @@ def blockers(cluster: Cluster, stop: Stop) -> Iterator[Refusal]:
         what = "etcd lists only two members, and the quorum needs both"
         yield Refusal("JOIN_UNFINISHED", what, "first let 'pulumi up' finish adding or removing a member")
     yield from alarms
+
+
+def path_blockers(cluster: Cluster, target: Member, members: Sequence[Member]) -> Iterator[Refusal]:
+    """
+    Followers are healthy as long as they reach the leader. Without the target, one of the remaining members has to
+    reach enough of the others to lead a quorum. A path that cannot be checked counts as working.
+    """
+    voters = [member for member in members if not member.is_learner]
+    if target not in voters or len(voters) <= 2:
+        return
+    remaining = [member for member in voters if member != target]
+    peers = cluster.active_peers(remaining)
+
+    def is_cut(one: Member, other: Member) -> bool:
+        """Raft's messages get through in both directions as long as either side can connect."""
+        views = [b.id in peers[a] for a, b in ((one, other), (other, one)) if a in peers]
+        return bool(views) and not any(views)
+
+    cut = [pair for pair in combinations(remaining, 2) if is_cut(*pair)]
+    most_votes = max(len(remaining) - sum(member in pair for pair in cut) for member in remaining)
+    if most_votes <= len(voters) // 2:
+        between = ", or between ".join(f"{one.peer_url} and {other.peer_url}" for one, other in cut)
+        yield Refusal(
+            "PEERS_DISCONNECTED",
+            f"the other members would have no quorum, because there is no connection between {between}",
+            "Open port 2380 between them, in their own firewalls and in the VPC: docs/operate/incidents.md#a-blocked-path",
+        )
 
 
 def alarm_blockers(list_alarms: Callable[[], Sequence[str]], ignores_nospace: bool) -> Iterator[Refusal]:

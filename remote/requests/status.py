@@ -13,6 +13,8 @@ from backups.restore_records import RESTORED_FOR, restore_state
 from backups.revision import served_revision
 from backups.status import backup_after_restore, is_timer_on, last_failure, last_good_backup
 from cluster import stop_lock
+from cluster.connections import probe_others
+from cluster.consistency import members_ahead
 from cluster.etcd import LOCAL, etcdctl, member_ids, versions
 from cluster.exit_reasons import exited_on_unreadable_data
 from cluster.fsync import wal_fsync_times
@@ -34,6 +36,7 @@ from host.systemd import is_down
 from inputs import Declared
 from requests.reboot import BEGUN, reasons_to_reboot
 from requests.rollout import member_state
+from urls import client_url
 
 Value = TypeVar("Value")
 
@@ -46,11 +49,24 @@ def or_null(read: Callable[[], Value]) -> Optional[Value]:
 
 
 def report_status(declared: Declared) -> None:
+    print(json.dumps(own_facts(declared)))
+
+
+def report_status_with_probes(declared: Declared) -> None:
+    """A member that is not serving is reported anyway, so it does not wait for any probes."""
+    facts = own_facts(declared)
+    if facts["state"] == "serving" and (reaches := or_null(lambda: probe_others(declared))):
+        reached = {name: client_url(declared.peer_urls[name]) for name, ports in reaches.items() if ports["client"]}
+        facts.update(reaches=reaches, isBehind=or_null(lambda: members_ahead(reached, facts["revision"] or 0)))
+    print(json.dumps(facts))
+
+
+def own_facts(declared: Declared) -> dict[str, Any]:
     state = member_state(declared)
     # A frozen etcd would make every further request wait for its timeout.
     running = None if state == "stopped" else or_null(lambda: versions().server)
     status = or_null(own_status) if running else None
-    report = {
+    return {
         "state": state,
         "version": running or linked_version(),
         "memberIds": None if state == "stopped" else or_null(lambda: ids_by_name(declared)),
@@ -72,11 +88,9 @@ def report_status(declared: Declared) -> None:
         "rebootReasons": reasons_to_reboot(),
         "isRebooting": BEGUN.exists(),
         "data": or_null(data_state) or "unknown",
-        "hasData": or_null(has_data),
         "isRolledBack": or_null(is_rolled_back),
         "restore": restore_state(),
     }
-    print(json.dumps(report))
 
 
 def data_state() -> str:

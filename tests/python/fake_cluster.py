@@ -91,6 +91,12 @@ class Etcd:
         self.fails_clients = False
         # It runs, but the network separates it from every other controller.
         self.isolated = False
+        # The new connections that its firewall drops, as pairs of a controller's index and a port.
+        self.blocked = set()
+        # The indexes of the members to which it has lost its peer connection.
+        self.lost_peers = set()
+        # How many writes it has skipped without noticing, and the revision up to which it is compacted.
+        self.skipped, self.compacted = 0, -1
         # A process reads the CA bundle once, and its certificate at every handshake.
         self.trusted = ""
         self.certificate = lambda: ""
@@ -106,6 +112,10 @@ class Etcd:
     @property
     def member(self):
         return next((member for member in self.cluster.members if member.id == self.member_id), None)
+
+    @property
+    def revision(self):
+        return self.cluster.revision - self.skipped
 
     @property
     def listens(self):

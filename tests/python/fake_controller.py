@@ -113,7 +113,7 @@ class Deployment:
         patch(main, "take_lock", lambda: self.current.calls.append("take the lock"))
 
     def connect(self, address, timeout):
-        if not server_at(self.current.etcd, f"https://{address[0]}"):
+        if not server_at(self.current.etcd, f"https://{address[0]}:{address[1]}"):
             raise ConnectionRefusedError
         return io.BytesIO()
 

@@ -12,7 +12,17 @@ from fake_cluster import CLUSTER_ID, RAFT_INDEX, Listed, minor
 
 TIMEOUT = "context deadline exceeded"
 GROUPS = ("member", "endpoint", "alarm", "snapshot", "downgrade", "lease")
-NEEDS_PERMISSION = ("member add", "member remove", "member promote", "snapshot save", "get", "put", "del", "txn")
+NEEDS_PERMISSION = (
+    "member add",
+    "member remove",
+    "member promote",
+    "snapshot save",
+    "endpoint hashkv",
+    "get",
+    "put",
+    "del",
+    "txn",
+)
 
 
 class Failure(Exception):
@@ -21,9 +31,9 @@ class Failure(Exception):
 
 def server_at(caller, url):
     """Returns the process that a client on the caller's controller can connect to, or None."""
-    host = urlsplit(url).hostname
+    host, port = urlsplit(url).hostname, urlsplit(url).port
     server = caller if host == "127.0.0.1" else caller.cluster.at(host)
-    return server if server and caller.reaches(server) else None
+    return server if server and caller.reaches(server) and (caller.index, port) not in server.blocked else None
 
 
 def handshake_succeeds(server, ca_file, cert_file):
@@ -46,7 +56,7 @@ def http_get(caller, url, ca_file, cert_file, is_http1):
         raise Failure("no connection")
     check_refusals(server, path)
     cluster = server.cluster
-    if path == "/version" and server.answers:
+    if path == "/version" and (is_http1 if urlsplit(url).port == 2380 else server.answers):
         storage = {"storage": f"3.{cluster.minor}.0"} if minor(server.version) >= 6 else {}
         return json.dumps({"etcdserver": server.version, "etcdcluster": f"3.{cluster.minor}.0", **storage})
     if path == "/metrics" and server.answers:
@@ -73,6 +83,11 @@ def metrics_of(server):
         # Go prints a million or more with an exponent.
         text = f"{count:e}" if count >= 10**6 else str(count)
         lines.append(f'etcd_disk_wal_fsync_duration_seconds_bucket{{le="{bound}"}} {text}')
+    for peer in server.cluster.etcds:
+        if peer.member and peer is not server:
+            labels = f'Local="{server.member_id:x}",Remote="{peer.member_id:x}"'
+            is_active = server.reaches(peer) and not peer.hangs and peer.index not in server.lost_peers
+            lines.append(f"etcd_network_active_peers{{{labels}}} {int(is_active)}")
     return "\n".join(lines) + "\n"
 
 
@@ -123,7 +138,7 @@ class Etcdctl:
     def needs_quorum(self):
         if self.request == "member list":
             return min(minor(self.version), minor(self.server.version)) >= 5
-        return self.request not in ("endpoint status", "snapshot save")
+        return self.request not in ("endpoint status", "endpoint hashkv", "snapshot save")
 
     def endpoint_health(self):
         if self.cluster.alarms and minor(self.version) >= 5:
@@ -136,20 +151,31 @@ class Etcdctl:
         if self.flags["write-out"] == "json":
             is_shown = cluster.downgrade and min(minor(self.version), minor(server.version)) >= 6
             info = {"enabled": True, "targetVersion": f"3.{cluster.downgrade}.0"} if is_shown else {}
-            header = {"cluster_id": CLUSTER_ID, "member_id": server.member_id, "revision": cluster.revision}
+            header = {"cluster_id": CLUSTER_ID, "member_id": server.member_id, "revision": server.revision}
             status = {"header": header, "leader": cluster.leader}
             status.update(dbSize=server.database_size, dbSizeInUse=server.database_size, downgradeInfo=info)
             return json.dumps([{"Status": status}], separators=(",", ":"))
         fields = {
             "ClusterID": CLUSTER_ID,
             "MemberID": server.member_id,
-            "Revision": cluster.revision,
+            "Revision": server.revision,
             "DBSize": server.database_size,
             "Leader": cluster.leader if server.has_quorum else 0,
             "RaftIndex": RAFT_INDEX,
             "RaftAppliedIndex": RAFT_INDEX - server.lag,
         }
         return "".join(f'"{name}" : {value}\n' for name, value in fields.items())
+
+    def endpoint_hashkv(self):
+        """Refuses the very revision of the last compaction, as 3.4 does."""
+        server, revision = self.server, int(self.flags["rev"])
+        if 0 < revision <= server.compacted:
+            raise Failure("etcdserver: mvcc: required revision has been compacted")
+        if revision > server.revision:
+            raise Failure("etcdserver: mvcc: required revision is a future revision")
+        digest = hash((revision or server.revision, server.compacted, server.skipped)) % 2**32
+        answer = {"header": {"revision": server.revision}, "hash": digest, "compact_revision": server.compacted}
+        return json.dumps([{"HashKV": answer}]) + "\n"
 
     def member_list(self):
         lines = [f'"ClusterID" : {CLUSTER_ID}']

@@ -105,6 +105,12 @@ def alarms(at):
     return []
 
 
+def active_peers(at):
+    """The network never fails, so a member is connected to every voting member that answers."""
+    require_port(at, "answers", "healthy")
+    return {index + 1 for index in range(7) if phase.sees(f"port{index}") in ("answers", "healthy")}
+
+
 def change(_member, verb, argument, *_flags, at):
     index = phase.index if verb == "add" else int(argument, 16) - 1
     return port(at) == "healthy" and phase.act(verb, index=index)
@@ -184,6 +190,8 @@ SIMULATED = {
         "change": change,
         "running_version": returns(""),
     },
+    "cluster.connections": {"active_peers": active_peers},
+    "host.data_presence": {"has_data": lambda: phase.sees("hasData")},
     "cluster.stop_lock": {"take": take_lock, "release": release_lock},
     "cluster.stop_rule": {"may_stop": ask_stop_rule},
     "cluster.join": {"archive_data": lambda: phase.act("archive")},

@@ -9,7 +9,7 @@ import time
 
 import pki
 import pytest
-from cluster import etcd, stop_lock
+from cluster import connections, consistency, etcd, stop_lock
 from cluster.stop_rule import LockUnavailable
 from errors import Unknown
 from fake_cluster import client_url, minor, peer_url
@@ -118,6 +118,15 @@ class Scenario:
         snapshot = paths.ETC / "snapshot.db"
         assert self.etcdctl("snapshot", "save", str(snapshot)).status == 0 and snapshot.stat().st_size % 512 == 32
 
+    def paths_and_hashes(self):
+        assert connections.can_connect(self.urls[1]) and connections.can_connect(self.driver.peer_urls[1])
+        self.eventually(lambda: connections.active_peers(self.urls[0]) == {self.id_of(1), self.id_of(2)})
+        hashes, failures = consistency.hash_members(dict(zip("abc", self.urls)))
+        assert (len(set(hashes.values())), failures, hashes["a"].compactRevision) == (1, {}, 0)
+        assert consistency.hash_of(self.urls[0], consistency.CURRENT) == hashes["a"]
+        with pytest.raises(Unknown, match="has not reached the revision"):
+            consistency.hash_of(self.urls[0], hashes["a"].revision + 1)
+
     def lock(self):
         url = self.urls[0]
         assert [stop_lock.take(holder, url) for holder in ("a", "b", "a")] == ["a", "a", "a"]
@@ -179,7 +188,8 @@ class Scenario:
     def outage(self):
         self.driver.stop(2)
         self.eventually(lambda: etcd.is_healthy(self.urls[0]))
-        assert not etcd.accepts_tcp(self.urls[2])
+        assert not etcd.accepts_tcp(self.urls[2]) and connections.can_connect(self.urls[2]) is False
+        self.eventually(lambda: connections.active_peers(self.urls[0]) == {self.id_of(1)})
         self.driver.stop(1)
         self.eventually(lambda: etcd.status(self.urls[0])["Leader"] == 0)
         assert self.etcdctl("endpoint", "health").status != 0 and self.etcdctl("alarm", "list").status != 0
@@ -200,13 +210,15 @@ class Scenario:
         assert etcd.has_authentication(self.urls[0])
         with pytest.raises(LockUnavailable):
             stop_lock.take("a", self.urls[0])
+        with pytest.raises(Unknown, match="lacks the root role"):
+            consistency.hash_of(self.urls[0], consistency.CURRENT)
         assert self.fails_with("permission denied", "member", "remove", other)
         assert self.fails_with("permission denied", "snapshot", "save", str(paths.ETC / "denied.db"))
         assert etcd.is_healthy(self.urls[0]) and len(etcd.members(self.urls[0])) == 3
         assert etcd.alarms(self.urls[0]) == []
 
 
-STEPS = "healthy_cluster lock leadership_transfer join_and_leave downgrade outage alarms authentication".split()
+STEPS = "healthy_cluster paths_and_hashes lock leadership_transfer join_and_leave downgrade outage alarms authentication".split()
 
 
 @pytest.mark.parametrize("version", ["3.4.10", "3.5.33", "3.6.14", "3.7.3"])

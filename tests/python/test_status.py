@@ -33,7 +33,11 @@ def test_a_member_without_a_quorum_reports_its_revision_and_the_ids_of_all_membe
 def test_a_stopped_member_reports_what_is_on_its_disks(node):
     node.etcd.stop()
     report = node.status()
-    assert (report["state"], report["hasData"], report["certificateExpiry"]) == ("stopped", True, pki.START + pki.DAY)
+    assert (report["state"], report["data"], report["certificateExpiry"]) == (
+        "stopped",
+        "readable",
+        pki.START + pki.DAY,
+    )
     assert (report["memberIds"], report["walFsync"]) == (None, None)
 
 
@@ -101,4 +105,4 @@ def test_data_from_a_disk_snapshot_is_reported_and_still_counts_as_data(node):
     assert node.status()["isRolledBack"] is False
     mark_if_rolled_back("2999-01-01T00:00:00Z")
     report = node.status()
-    assert (report["isRolledBack"], report["hasData"]) == (True, True)
+    assert (report["isRolledBack"], report["data"]) == (True, "readable")

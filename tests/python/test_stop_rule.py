@@ -199,3 +199,49 @@ def test_a_holder_may_ask_again_and_is_checked_again(node, cluster):
     assert [ask(node, 0).answer, ask(node, 0).answer] == ["yes", "yes"]
     stop(cluster, 1)
     assert ask(node, 0).answer == "no"
+
+
+def disconnect(cluster, *pairs):
+    for one, other in pairs:
+        cluster[one].lost_peers.add(other)
+        cluster[other].lost_peers.add(one)
+
+
+class TestPathsBetweenTheRemainingMembers:
+    def test_the_only_member_that_both_others_reach_must_not_stop(self, node, cluster):
+        disconnect(cluster, (0, 2))
+        verdict = ask(node, 1)
+        assert (codes(verdict), cluster.lock_holder) == (["PEERS_DISCONNECTED"], "")
+        assert f"{peer_url(0)} and {peer_url(2)}" in verdict.reasons[0].what
+        assert ask(node, 0).answer == "yes"
+
+    def test_that_also_holds_if_it_only_votes(self, node, cluster):
+        disconnect(cluster, (0, 2))
+        cluster[1].fails_clients = True
+        assert codes(ask(node, 1)) == ["PEERS_DISCONNECTED"]
+
+    @pytest.mark.parametrize("last, answer", [((3, 4), "yes"), ((2, 4), "no")])
+    def test_of_five_members_one_that_remains_must_reach_two_others(self, deploy, last, answer):
+        node = deploy(size=5)
+        disconnect(node.cluster, (0, 3), (0, 4), (2, 3), last)
+        assert ask(node, 1).answer == answer
+
+    def test_a_member_that_is_reconnecting_is_waited_for(self, node, cluster):
+        disconnect(cluster, (0, 2))
+        node.clock.on_sleep(lambda: None, cluster[0].lost_peers.clear)
+        assert (ask(node, 1).answer, node.clock.events) == ("yes", [])
+
+    def test_health_is_checked_again_after_that_wait(self, node, cluster):
+        disconnect(cluster, (0, 2))
+        node.clock.on_sleep(cluster[2].stop)
+        assert codes(ask(node, 1)) == ["MEMBER_UNHEALTHY"]
+
+    def test_a_path_that_cannot_be_checked_does_not_block(self, node, cluster):
+        disconnect(cluster, (0, 2))
+        cluster.refuse("/metrics")
+        assert ask(node, 1).answer == "yes"
+
+    def test_a_stopped_member_is_not_held_back(self, node, cluster):
+        disconnect(cluster, (0, 2))
+        stop(cluster, 1)
+        assert ask(node, 1).answer == "yes"

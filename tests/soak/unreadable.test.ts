@@ -1,6 +1,7 @@
 import { Cluster, etcdctlFor } from "../e2e/harness/cluster";
 import { untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
+import { Advice } from "./harness/advice";
 
 // When etcd cannot start on a member's data, both verify and converge say so, and the fix they suggest works.
 
@@ -8,6 +9,7 @@ const VICTIM = "controller-1";
 const DATA = "/mnt/disks/etcd/data/member";
 const lab = new Lab();
 const cluster = new Cluster(lab);
+const advice = new Advice(lab);
 let clusterId: string;
 
 beforeAll(async () => {
@@ -20,17 +22,11 @@ afterAll(() => lab.down());
 const on = (script: string) => lab.onHost(VICTIM, "bash", "-c", `set -e; ${script}`);
 
 async function expectMendedAsTold(): Promise<void> {
-  await new Promise((resolve) => setTimeout(resolve, 20_000));
-  const { output } = await lab.run("verify");
-  const [, byHand = "", flags = ""] =
-    /etcd cannot start on its own data\n +fix: .*?, on controller-1: (.*); then: pulumi up (.*)/.exec(
-      output,
-    ) ?? [];
-  if (!byHand) throw new Error(`verify does not say how:\n${output}`);
+  await advice.statusWith("data-unreadable");
   const refused = await lab.upRefused({}, "--replace", "**::member-1-install");
   expect(refused).toContain("etcd cannot start on its own data on controller-1");
-  await on(byHand.replaceAll("sudo ", ""));
-  await lab.mustUp({}, ...flags.replaceAll("'", "").split(" "));
+  const { findings } = await advice.verify();
+  await advice.follow(findings.find(({ id }) => id === "data-unreadable")?.fix);
   await untilWell(lab, VICTIM);
   await cluster.expectMembers(3);
   expect(await cluster.clusterId()).toBe(clusterId);

@@ -3,6 +3,11 @@ import { readAnswer } from "../../../../client/controller";
 import { ControllerError } from "../../../../client/errors";
 import type { MemberStatus } from "../../../../client/requests";
 
+/** The same value for every controller that a test can have. */
+export function forEachController<Value>(value: Value): Record<string, Value> {
+  return Object.fromEntries(Array.from({ length: 7 }, (_, index) => [`controller-${index}`, value]));
+}
+
 export const HEALTHY: MemberStatus = {
   state: "serving",
   version: "3.5.33",
@@ -14,6 +19,8 @@ export const HEALTHY: MemberStatus = {
   clusterId: "ef37ad9dc622abac",
   role: "follower",
   revision: 10,
+  isBehind: forEachController(false),
+  reaches: forEachController({ client: true, peer: true }),
   sizeBytes: 2 ** 20,
   inUseBytes: 2 ** 19,
   quotaBytes: 2 ** 31,
@@ -29,7 +36,6 @@ export const HEALTHY: MemberStatus = {
   rebootReasons: [],
   isRebooting: false,
   data: "readable",
-  hasData: true,
   isRolledBack: false,
   restore: { inProgress: null, unstarted: "", history: [], fingerprint: "" },
 };
@@ -45,7 +51,7 @@ export function fakeControllers(calls: string[], ...members: FakeMember[]): Stac
       if (member === "lost") throw new ControllerError("timeout", "connection timed out");
       if (member instanceof ControllerError) throw member;
       const status = { ...HEALTHY, ...member };
-      if (request === "status") return readAnswer(request, JSON.stringify(status));
+      if (request.startsWith("status")) return readAnswer(request, JSON.stringify(status));
       calls.push(`${request} ${index}`);
       const answer = { answer: "yes", reasons: [], warning: "", revision: status.revision, fullMembers: [] };
       return readAnswer(request, JSON.stringify(answer));
@@ -66,7 +72,7 @@ export function changingControllers(calls: string[], ...timelines: FakeMember[][
     return {
       ...controllerAs(),
       ask(request, ...rest) {
-        if (request !== "status") return controllerAs().ask(request, ...rest);
+        if (!request.startsWith("status")) return controllerAs().ask(request, ...rest);
         return controllerAs(left.length > 1 ? left.shift() : left[0]).ask(request, ...rest);
       },
     };

@@ -2,15 +2,28 @@ import { runVerify, verify } from "../../../../cli/commands/verify";
 import type { StackController } from "../../../../cli/members/stackController";
 import { readStackExport } from "../../../../core/stackExport";
 import { differing, report, stackExport } from "../verify/cluster";
-import { capturedOutput, fakeControllers } from "./fakeControllers";
+import { capturedOutput, fakeControllers, forEachController } from "./fakeControllers";
+
+jest.mock("node:timers/promises");
 
 const printed = capturedOutput();
+const HASH = { revision: 10, compactRevision: 0, hash: 1 };
+const SAME_HASHES = forEachController(HASH);
 
-async function run(args: string[], answer = report(), state = JSON.stringify(stackExport())) {
+async function run(
+  args: string[],
+  answer = report(),
+  state = JSON.stringify(stackExport()),
+  hashes = SAME_HASHES,
+) {
   const controllers = fakeControllers([], {}, {}, {}).map((controller) => ({
     ...controller,
     ask: (async (request) =>
-      request === "check" ? answer : controller.ask("status")) as StackController["ask"],
+      request === "check"
+        ? answer
+        : request === "hash-data"
+          ? { hashes, failures: {} }
+          : controller.ask("status")) as StackController["ask"],
   }));
   const google = { read: async () => undefined, storage: { list: async () => [] } };
   return runVerify(verify.parse(args)[0], readStackExport(state), controllers, google, async () => []);
@@ -22,6 +35,13 @@ test("exits with code 0 without drift, and 1 with drift, whose fix names the sta
   expect(await run([])).toBe(0);
   expect(await run(["-s", "dev"], OLD_VERSION)).toBe(1);
   expect(printed()).toContain("pulumi up --replace '**::member-0-install' --stack dev\n");
+});
+
+test("exits with code 1 if a member's data has another hash", async () => {
+  expect(await run([], undefined, undefined, { ...SAME_HASHES, "controller-1": { ...HASH, hash: 2 } })).toBe(
+    1,
+  );
+  expect(printed()).toMatch(/^same data +ok +DRIFT +ok$/m);
 });
 
 test("prints JSON for machines", async () => {

@@ -83,7 +83,7 @@ describe("one member that is down", () => {
     [
       "member-no-data",
       "pulumi up --replace '**::member-1-converge' --stack prod",
-      { members: [{}, { ...STOPPED, data: "absent" as const, hasData: false }, {}] },
+      { members: [{}, { ...STOPPED, data: "absent" as const }, {}] },
     ],
     [
       "member-restarting",
@@ -136,7 +136,7 @@ describe("without a quorum", () => {
   });
 
   test("the survivor with the highest revision is chosen", () => {
-    const empty = { ...STOPPED, data: "absent" as const, hasData: false };
+    const empty = { ...STOPPED, data: "absent" as const };
     const five = [empty, { ...NO_QUORUM, revision: 7 }, empty, { ...NO_QUORUM, revision: 9 }, empty];
     expect(judged({ members: five }).text).toContain(
       "controller-3 (revision 9) and controller-1 (revision 7)",
@@ -169,7 +169,7 @@ describe("without a quorum", () => {
   test("a cluster whose first up failed has lost no data, and the next command is up", () => {
     const pendingPhases = ["member-0-bootstrap", "member-0-converge", "membership"];
     const { ids, text, next } = judged({
-      members: [{ ...STOPPED, data: "absent" as const, hasData: false }],
+      members: [{ ...STOPPED, data: "absent" as const }],
       pendingPhases,
     });
     expect([ids, next]).toEqual([["up-unfinished"], "pulumi up --stack prod"]);

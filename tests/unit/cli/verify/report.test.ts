@@ -15,7 +15,7 @@ test("a cluster without drift gets a table of ok cells and a clean verdict", () 
   expect(text).toMatch(/ok\n\nEverything is as declared\.\n$/);
   expect(new Set(rows.flatMap(({ cells }) => cells))).toEqual(new Set(["ok"]));
   expect(rows.map(({ check }) => check).join(", ")).toMatch(
-    /^reached by SSH, hardening, VM, files, unit, release, process, certificates, data disk, database, version, health, crashes, boot disk, reboot, member list, one cluster, brought up, expiry, .*firewall.*metadata$/,
+    /^reached by SSH, hardening, VM, files, unit, release, process, certificates, data disk, database, version, health, crashes, boot disk, reboot, member list, one cluster, network paths, same data, brought up, expiry, .*firewall.*metadata$/,
   );
 });
 

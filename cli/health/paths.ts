@@ -1,0 +1,110 @@
+// Whether the members can reach each other. A member's own health check uses loopback, and cannot tell.
+
+import { namesOf, type Reached, type Surveyed, serving } from "../members/survey";
+import { checkOf, type Evidence } from "./evidence";
+import type { Finding } from "./finding";
+import { lockHolderOf } from "./service";
+
+/** The check's name, in `verify`'s table and in what was not checked. */
+export const PATHS = "network paths";
+
+const PORTS = [
+  ["client", 2379],
+  ["peer", 2380],
+] as const;
+
+interface Path {
+  readonly from: Reached;
+  readonly to: Reached;
+  readonly port: number;
+  readonly isOpen: boolean | null;
+}
+
+/** Leaves out members that are down or joining, which have findings of their own, and one that is being restarted. */
+function pathsBetween(members: readonly Surveyed[]): Path[] {
+  const restarting = lockHolderOf(members)?.split("/") ?? [];
+  const ends = serving(members).filter(
+    ({ controller, status }) => status.role !== "learner" && !restarting.includes(controller.name),
+  );
+  const pathsOf = (from: Reached, to: Reached) =>
+    PORTS.map(([kind, port]) => ({
+      from,
+      to,
+      port,
+      isOpen: from.status.reaches?.[to.controller.name]?.[kind] ?? null,
+    }));
+  return ends.flatMap((from) => ends.flatMap((to) => (to === from ? [] : pathsOf(from, to))));
+}
+
+export function hasBlockedPath(members: readonly Surveyed[]): boolean {
+  return pathsBetween(members).some(({ isOpen }) => isOpen === false);
+}
+
+export function uncheckedPaths(members: readonly Surveyed[]): Evidence["unchecked"] {
+  return Object.fromEntries(
+    pathsBetween(members)
+      .filter(({ isOpen }) => isOpen === null)
+      .map(({ from, to, port }) => [
+        checkOf(PATHS, to.controller.name),
+        `a request from ${from.controller.name} to port ${port} gave no result`,
+      ]),
+  );
+}
+
+/** One finding for the ports that are blocked everywhere, and one for each member that other blocked paths share. */
+export function pathFindings({ members }: Evidence): Finding[] {
+  const paths = pathsBetween(members);
+  const blocked = paths.filter(({ isOpen }) => isOpen === false);
+  const everywhere = blocked.filter(({ port }) =>
+    paths.every((path) => path.port !== port || path.isOpen === false),
+  );
+  const finding = {
+    id: "path-blocked",
+    severity: "warning",
+    advice:
+      "Check the controllers' own firewalls, and the VPC's firewall rules and routes. Restart nothing until then: docs/operate/incidents.md#a-blocked-path",
+  } as const;
+  const findings: Finding[] = [];
+  if (everywhere.length > 0)
+    findings.push({
+      ...finding,
+      problem: `No controller can connect to another member on ${portsOf(everywhere)}.`,
+    });
+  let unexplained = blocked.filter((path) => !everywhere.includes(path));
+  while (unexplained.length > 0) {
+    const suspect = mostInvolved(unexplained);
+    const own = involving(suspect, unexplained);
+    findings.push({ ...finding, member: suspect.controller.name, problem: describe(own) });
+    unexplained = unexplained.filter((path) => !own.includes(path));
+  }
+  return findings;
+}
+
+function involving(member: Reached, paths: readonly Path[]): Path[] {
+  return paths.filter(({ from, to }) => from === member || to === member);
+}
+
+/** In a tie, this prefers a destination, because most firewalls filter incoming connections. */
+function mostInvolved(paths: readonly Path[]): Reached {
+  const count = (member: Reached) => involving(member, paths).length;
+  const ends = [...paths.map(({ to }) => to), ...paths.map(({ from }) => from)];
+  return ends.reduce((best, member) => (count(member) > count(best) ? member : best));
+}
+
+/** Controllers that miss the same ports of the same member share a sentence. */
+function describe(paths: readonly Path[]): string {
+  const sources = new Map<string, Set<Reached>>();
+  for (const { from, to } of paths) {
+    const ports = portsOf(paths.filter((path) => path.from === from && path.to === to));
+    const destination = `${to.controller.name} on ${ports}`;
+    sources.set(destination, (sources.get(destination) ?? new Set<Reached>()).add(from));
+  }
+  return [...sources]
+    .map(([destination, from]) => `${namesOf([...from])} cannot connect to ${destination}.`)
+    .join(" ");
+}
+
+function portsOf(paths: readonly Path[]): string {
+  const ports = [...new Set(paths.map(({ port }) => port))];
+  return `${ports.length === 1 ? "port" : "ports"} ${ports.join(" and ")}`;
+}

@@ -1,0 +1,34 @@
+"""The network paths between members: whether a new connection gets through, and which peers etcd is connected to."""
+
+import re
+from typing import Optional
+
+from cluster.etcd import accepts_tcp, ask_all, get, metrics
+from errors import Unanswered
+from inputs import Declared
+from urls import client_url
+
+PROBE_TIMEOUT_S = 3
+ACTIVE_PEER = re.compile(r'^etcd_network_active_peers\{[^}]*\bRemote="([0-9a-f]{1,16})"[^}]*\} [1-9]', re.M)
+
+
+def can_connect(url: str) -> Optional[bool]:
+    """Returns None if the port is open but the request fails, for which a busy member or a certificate may be to blame."""
+    try:
+        # A real request comes first, because etcd 3.4 logs a warning for each bare TCP connection.
+        get(f"{url}/version", "--http1.1", "--max-time", str(PROBE_TIMEOUT_S))
+        return True
+    except Unanswered:
+        return None if accepts_tcp(url) else False
+
+
+def probe_others(declared: Declared) -> dict[str, dict[str, Optional[bool]]]:
+    """Opens new connections, because a stateful firewall keeps etcd's existing ones alive until a member restarts."""
+    others = {name: url for name, url in declared.peer_urls.items() if name != declared.name}
+    results = ask_all(can_connect, [*declared.others, *others.values()])
+    return {name: {"client": results[client_url(url)], "peer": results[url]} for name, url in others.items()}
+
+
+def active_peers(at: str) -> set[int]:
+    """Returns the IDs of the members that this one is connected to. A peer that it has never reached has no gauge."""
+    return {int(peer, 16) for peer in ACTIVE_PEER.findall(metrics(at))}
