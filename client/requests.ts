@@ -119,7 +119,8 @@ export const REQUESTS = {
     input: Nothing,
     answer: z.object({
       state: State,
-      hasData: z.boolean(),
+      /** Null if the data disk is not mounted. */
+      hasData: z.boolean().nullable(),
       hasServed: z.boolean(),
     }),
   },

@@ -273,7 +273,7 @@ async function firstVerdict(
 function problemOf(member: MemberState | Error): string | undefined {
   if (member instanceof Error) return `SSH failed: ${member.message}`;
   if (member.state === "serving" || member.state === "no-quorum") return undefined;
-  return member.hasData
-    ? `etcd is ${member.state}`
-    : "it has no data, or --target or --exclude left out the commands that set it up";
+  if (member.hasData) return `etcd is ${member.state}`;
+  const found = member.hasData === null ? "its data disk is not mounted" : "it has no data";
+  return `${found}, or --target or --exclude left out the commands that set it up`;
 }

@@ -24,7 +24,8 @@ export type PlannedController = Pick<
 /** What a controller says about its own member. `unknown` means that it did not answer. */
 export interface MemberState {
   readonly state: "serving" | "stopped" | "no-quorum" | "unhealthy" | "unknown";
-  readonly hasData: boolean;
+  /** Null if its data disk is not mounted. */
+  readonly hasData: boolean | null;
   /** Its member has been healthy at some time. */
   readonly hasServed: boolean;
 }
@@ -93,9 +94,10 @@ async function looksFounded(all: readonly RolloutTarget[]): Promise<boolean> {
   return (await afterBoot(unasked)).some(mayHaveServed);
 }
 
-/** A running VM that does not answer may be serving, and a stopped one may have data. */
+/** A running VM that does not answer may be serving. A stopped VM or an unmounted disk may have data. */
 function mayHaveServed({ vm, member, losesData }: TargetWithState): boolean {
-  return member?.hasServed || member?.state === "unknown" || (losesData && vm?.isStopped === true);
+  const mayHaveData = vm?.isStopped === true || member?.hasData === null;
+  return member?.hasServed || member?.state === "unknown" || (losesData && mayHaveData);
 }
 
 /** Its VM does not run and its disk stays, so applying it cannot take anything away. */
@@ -187,7 +189,7 @@ function placeInQueue(controller: TargetWithState): number {
   const { state = "serving", hasData } = controller.member ?? {};
   if (isWaitingToJoin(controller)) return 6;
   // A member without data can only join once the others are healthy. One without a quorum only lacks the others.
-  return { stopped: hasData ? 0 : 2, unhealthy: 1, "no-quorum": 3, unknown: 4, serving: 5 }[state];
+  return { stopped: hasData === false ? 2 : 0, unhealthy: 1, "no-quorum": 3, unknown: 4, serving: 5 }[state];
 }
 
 /**

@@ -21,7 +21,8 @@ DAMAGE = (
     r"failed to get all reachable pages|page [0-9]+ already freed|cannot free page 0 or 1|above high water mark",
     r"assertion failed: ([Pp]age|read: zero-length|can't get freelist)|(misplaced|unexpected) bucket header",
     # bbolt maps the file into memory and trusts its offsets, so a truncated file or a bad offset is a memory fault.
-    r"\[signal SIGBUS|\[running\]:\n((runtime|panic|bytes|internal)\b.*\n.*\n)*go\.etcd\.io/bbolt",
+    # Running out of memory there is not damage.
+    r"\[signal SIGBUS|\[running\]:\n((runtime(?!\.malloc)|panic|bytes|internal)\b.*\n.*\n)*go\.etcd\.io/bbolt",
     # The records in it.
     r"proto: (illegal|wrong) wireType|error unmarshalling|failed to unmarshal '?(mvccpb|authpb|lease|member)",
     r"range failed to find revision pair|got an unexpected smaller revision",

@@ -15,7 +15,7 @@ from cluster.live_cluster import LiveCluster
 from cluster.rolled_back import is_rolled_back
 from cluster.stop_rule import LockUnavailable, Stop, Verdict, may_stop
 from errors import or_default
-from host.files import has_wal
+from host.data_presence import has_data
 from host.paths import MEMBER_WAS_HERE
 from host.systemd import is_awaiting_restart, is_down
 from inputs import Declared, Lock, MayStop
@@ -49,8 +49,8 @@ def print_verdict(verdict: Verdict) -> None:
 def answer_member_state(declared: Declared) -> None:
     # converge writes the release into this file once the member has been healthy.
     has_served = MEMBER_WAS_HERE.exists() and MEMBER_WAS_HERE.read_text().strip() != ""
-    has_data = has_wal() and not is_rolled_back()
-    print(json.dumps({"state": member_state(declared), "hasData": has_data, "hasServed": has_served}))
+    has_own_data = has_data() and not is_rolled_back()
+    print(json.dumps({"state": member_state(declared), "hasData": has_own_data, "hasServed": has_served}))
 
 
 def member_state(declared: Declared) -> str:

@@ -38,6 +38,7 @@ def test_data_on_which_etcd_crashes_is_unreadable(node, text):
         '{"level":"fatal","msg":"failed to commit tx","error":"no space left on device"}',
         '{"level":"warn","msg":"apply request took too long","request":"key:invalid database"}',
         f"{RUNTIME_ERROR}go.etcd.io/etcd/server/v3/etcdserver.(*EtcdServer).run(0xc000)",
+        "fatal error: out of memory\ngoroutine 1 [running]:\nruntime.mallocgc()\n\tmalloc.go:1\ngo.etcd.io/bbolt.Open()",
         pytest.param(f"{DAMAGED_PAGE}\n{OPENED}", id="repaired since"),
     ],
 )
@@ -73,3 +74,4 @@ def test_an_empty_mount_point_means_no_data_only_if_the_disk_is_blank(node, disk
     if disk != "detached":
         node.write(DEVICE, "")
     assert node.status()["data"] == data
+    assert node.run("member-state", node.document()).answer()["hasData"] is {"unknown": None, "absent": False}[data]

@@ -255,6 +255,13 @@ describe("disks without the outputs of a successful run", () => {
     expect(await stepsOf(observed, OTHER_TYPE, world)).toBe(`${STATES} ${STATES} ask-0 END`);
   });
 
+  test("are not deleted together if one is not mounted, because it may have data", async () => {
+    const world = { states: { 0: unused, 1: unused, 2: { ...unused, hasData: null } }, fails: "ask-2" };
+    expect(await stepsOf(observed, { dataDiskType: "pd-balanced" }, world)).toBe(
+      `${STATES} ${STATES} ask-2 END`,
+    );
+  });
+
   test("are not deleted together if a VM is stopped, because its disk may have data", async () => {
     const oneStopped = withVm(observed, 2, { isStopped: true });
     const world = { states: { 0: unused, 1: unused, 2: unused }, fails: "ask-0" };
