@@ -17,7 +17,7 @@ export function createKey(
 export function createSshKey(
   name: string,
   parent: pulumi.Resource,
-  dependsOn: pulumi.Input<pulumi.Resource[]> = [],
+  dependsOn: NonNullable<pulumi.ResourceOptions["dependsOn"]> = [],
 ): PrivateKey {
   return new PrivateKey(name, { algorithm: "ED25519" }, { parent, dependsOn });
 }

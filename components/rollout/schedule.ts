@@ -14,7 +14,7 @@ import { liveDriver } from "./liveSteps";
 import { rollOut } from "./rollout";
 
 /** The resources whose order matters. */
-interface Scheduled {
+export interface Scheduled {
   readonly network: Network;
   readonly vms: readonly ControllerVm[];
   readonly members: readonly MemberNode[];

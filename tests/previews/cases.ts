@@ -36,12 +36,12 @@ const OF_RULES: readonly PreviewCase[] = [
   { name: "data-disk-replaced", replace: ["controller-0-data"] },
   {
     name: "ca-swapped",
-    program: [["components/etcdCluster.ts", "void this.pki.requireCaKept(plan);", ""]],
+    program: [["components/etcdCluster.ts", "void pki.requireCaKept(plan);", ""]],
     replace: ["etcd-pki-ca-1-key"],
   },
   {
     name: "founders-changed",
-    program: [["components/etcdCluster.ts", "-founders`", "-first-members`"]],
+    program: [["components/clusterRun.ts", "-founders`", "-first-members`"]],
   },
   { name: "open-to-world", program: [OPEN_TO_WORLD] },
   {
@@ -49,8 +49,8 @@ const OF_RULES: readonly PreviewCase[] = [
     program: [
       [
         "components/etcdCluster.ts",
-        "    requireExport(name, settings.namePrefix);",
-        '    new (require("./phaseCommand").PhaseCommand)("debug", { connection: this.vms[0]?.connection, create: "sudo journalctl -u etcd", logging: "stderr" }, { parent: this });\n    requireExport(name, settings.namePrefix);',
+        "    run.rollOut(",
+        '    new (require("./resources/phaseCommand").PhaseCommand)("debug", { connection: this.vms[0]?.connection, create: "sudo journalctl -u etcd", logging: "stderr" }, { parent: this });\n    run.rollOut(',
       ],
     ],
   },

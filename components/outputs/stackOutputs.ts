@@ -1,0 +1,116 @@
+import * as pulumi from "@pulumi/pulumi";
+import { CONTRACT_VERSION, memberOutputs, type SshAccess } from "../../core/contract/outputs";
+import { INITIAL_CLUSTER_TOKEN } from "../../core/etcd/topology";
+import type { ClusterRun } from "../clusterRun";
+import { applyCheck } from "../engine/endRun";
+import type { EtcdCluster } from "../etcdCluster";
+import { sshAccessOf } from "../resources/connection";
+import type { ControllerVm } from "../resources/controllerVm";
+import type { MemberNode } from "../resources/memberNode";
+import type { PhaseCommand } from "../resources/phaseCommand";
+import { noteRenewals } from "./renewalNotice";
+import type { AllOutputs } from "./requireExport";
+import { convergedMember, type RecordedOutput, RunRecord } from "./runRecord";
+
+type ForNextRun = RecordedOutput | "appliedVms" | "clusterUrn" | "replacedCertificateExpiry";
+
+/** The values that a program exports for one cluster. */
+export class StackOutputs {
+  private readonly record: RunRecord;
+  private readonly renewals: ReturnType<typeof noteRenewals>;
+
+  constructor(
+    private readonly cluster: EtcdCluster,
+    private readonly run: ClusterRun,
+    membership: PhaseCommand,
+  ) {
+    const phases = cluster.members.flatMap((member) => [member.bootstrap, member.convergeCommand]);
+    this.record = new RunRecord(run.plan, [...phases, membership]);
+    this.renewals = noteRenewals(cluster.pki, run.plan);
+  }
+
+  /** What other stacks and people read. */
+  forClients(): Omit<AllOutputs, ForNextRun> {
+    const { memberList, pki, network, vms } = this.cluster;
+    const { settings, inputs, controllers } = this.run;
+    return {
+      contractVersion: CONTRACT_VERSION,
+      memberList,
+      members: applyCheck(memberList, memberOutputs),
+      endpoints: controllers.map((c) => c.clientUrl),
+      clusterToken: INITIAL_CLUSTER_TOKEN,
+      etcdVersion: settings.etcdVersion,
+      caCertPem: this.afterMembership(pki.caBundlePem),
+      kubernetesCertPem: this.afterMembership(pki.kubernetes.certPem),
+      kubernetesKeyPem: pulumi.secret(this.afterMembership(pki.kubernetes.keyPem)),
+      etcdClientCertPem: this.afterMembership(pki.etcdClient.certPem),
+      etcdClientKeyPem: pulumi.secret(this.afterMembership(pki.etcdClient.keyPem)),
+      certificateExpiry: pki.expiry,
+      networkSelfLink: network.vpc.selfLink,
+      subnetSelfLink: network.subnet.selfLink,
+      externalAddresses: pulumi.all(vms.flatMap((vm) => vm.externalIp ?? [])),
+      ...(inputs.metricsSourceRanges.length > 0
+        ? { metricsTargets: this.afterMembership(pulumi.output(controllers.map((c) => `${c.ip}:2381`))) }
+        : {}),
+      ...(settings.exportCaKey ? { caKeyPem: pulumi.secret(pki.activeCaKeyPem) } : {}),
+      ...(settings.exportSshAccess ? { sshAccess: this.sshAccess() } : {}),
+    };
+  }
+
+  /** What the next run and the command-line tool read, to learn what this run has applied. */
+  forNextRun(): Pick<AllOutputs, ForNextRun> {
+    const { members, urn } = this.cluster;
+    const { plan } = this.run;
+    return {
+      settings: this.recorded("settings", this.run.settingsToRecord()),
+      vmFingerprints: this.recorded(
+        "vmFingerprints",
+        this.byController((vm) => vm.fingerprint),
+      ),
+      convergedMembers: this.recorded(
+        "convergedMembers",
+        this.byController((vm) => convergedMember(vm, members[vm.controller.index] as MemberNode)),
+      ),
+      appliedVms: this.afterMembership(this.byController((vm) => vm.applied)),
+      // A preview tells the exports of several clusters apart by this value, so it must be known there.
+      clusterUrn: pulumi.runtime.isDryRun() ? urn : this.afterMembership(urn),
+      generation: this.recorded(
+        "generation",
+        plan.then(({ generation }) => generation),
+      ),
+      restoredBackups: this.recorded(
+        "restoredBackups",
+        plan.then(({ restoredBackups }) => restoredBackups),
+      ),
+      dataDisks: this.recorded(
+        "dataDisks",
+        this.byController((vm) => vm.dataDisk),
+      ),
+      replacedCertificateExpiry: this.afterMembership(this.renewals),
+    };
+  }
+
+  private recorded<T>(name: RecordedOutput, declared: pulumi.Input<T>): pulumi.Output<T> {
+    return this.record.output(name, this.afterMembership(declared));
+  }
+
+  /** Collects one value per controller, keyed by the controller's name. */
+  private byController<T>(
+    of: (vm: ControllerVm) => pulumi.Output<T>,
+  ): pulumi.Output<Record<string, pulumi.Unwrap<T>>> {
+    return pulumi.all(Object.fromEntries(this.cluster.vms.map((vm) => [vm.controller.name, of(vm)])));
+  }
+
+  /** The SSH details for other stacks. They resolve once the controllers are members. */
+  private sshAccess(): pulumi.Output<SshAccess[]> {
+    const access = this.cluster.vms.map((vm) => sshAccessOf(vm, this.run.settings.sshReach === "iap"));
+    return pulumi.secret(this.afterMembership(pulumi.all(access)));
+  }
+
+  /**
+   * Delays a value until the last phase is done, so that clients get a certificate only once every member accepts it.
+   */
+  private afterMembership<T>(value: pulumi.Input<T>): pulumi.Output<T> {
+    return pulumi.all([value, this.cluster.memberList]).apply(([given]) => given) as pulumi.Output<T>;
+  }
+}
