@@ -83,7 +83,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
    * each top-level output as secret or not as a whole.
    */
   outputs(): AllOutputs {
-    return { ...this.stackOutputs.forClients(), ...this.stackOutputs.forNextRun() };
+    return this.stackOutputs.all();
   }
 
   private createNetwork(): Network {

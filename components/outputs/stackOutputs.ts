@@ -29,8 +29,7 @@ export class StackOutputs {
     this.renewals = noteRenewals(cluster.pki, run.plan);
   }
 
-  /** What other stacks and people read. */
-  forClients(): Omit<AllOutputs, ForNextRun> {
+  all(): AllOutputs {
     const { memberList, pki, network, vms } = this.cluster;
     const { settings, inputs, controllers } = this.run;
     return {
@@ -48,6 +47,7 @@ export class StackOutputs {
       certificateExpiry: pki.expiry,
       networkSelfLink: network.vpc.selfLink,
       subnetSelfLink: network.subnet.selfLink,
+      ...this.forNextRun(),
       externalAddresses: pulumi.all(vms.flatMap((vm) => vm.externalIp ?? [])),
       ...(inputs.metricsSourceRanges.length > 0
         ? { metricsTargets: this.afterMembership(pulumi.output(controllers.map((c) => `${c.ip}:2381`))) }
@@ -58,7 +58,7 @@ export class StackOutputs {
   }
 
   /** What the next run and the command-line tool read, to learn what this run has applied. */
-  forNextRun(): Pick<AllOutputs, ForNextRun> {
+  private forNextRun(): Pick<AllOutputs, ForNextRun> {
     const { members, urn } = this.cluster;
     const { plan } = this.run;
     return {
