@@ -5,12 +5,12 @@ import { ROOT } from "../../lab/commands/shared/paths";
 import type { Backups } from "../e2e/harness/backups";
 import { controllers, etcdctlFor } from "../e2e/harness/cluster";
 import { type Lab, UP } from "../e2e/harness/lab";
-import { PROGRAM, programOf, sumOf } from "../e2e/harness/releasedProgram";
+import { commitOf, PROGRAM, programOf, sumOf } from "../e2e/harness/releasedProgram";
 import { compared } from "./lab";
 import { ETCD_VERSION } from "./settings";
 
 /** The release whose outage must not be exceeded. */
-const BASELINE = "8b7490b2";
+const BASELINE = "0.2.0";
 const HOSTS = controllers(3);
 const POLL_MS = 250;
 /** It succeeds only on the restored data, which lacks the key that is written after the backup. */
@@ -21,7 +21,7 @@ found=$($e get after-backup) && [ -z "$found" ] && $e put first write`;
 export async function compareOutages(lab: Lab, backups: Backups): Promise<string> {
   const { outageMs, address } = await timeOutage(lab, backups);
   // The baseline gets a cluster of its own with the same data, so that it is not measured while it takes over this one.
-  const project = projectOf(BASELINE, lab);
+  const project = projectOf(commitOf(BASELINE), lab);
   await lab.must("pulumi", "destroy", "--yes", "--non-interactive");
   backups.grant("objectCreator", "objectViewer");
   await lab.set({ ...sumOf(ETCD_VERSION), restoreFrom: address });

@@ -1,9 +1,9 @@
 import { Cluster } from "../e2e/harness/cluster";
 import { Lab, UP } from "../e2e/harness/lab";
-import { programOf, sumOf } from "../e2e/harness/releasedProgram";
+import { commitOf, programOf, sumOf } from "../e2e/harness/releasedProgram";
 
 /** A release that starts to move an existing cluster to another network, and cannot finish. */
-const RELEASED = "f9972adfa28e17bda09eb7c477fcccdec9cb4a8f";
+const RELEASED = commitOf("0.1.0a");
 
 const lab = new Lab();
 const cluster = new Cluster(lab);

@@ -100,7 +100,7 @@ test("a saved plan for a VM change can be applied", async () => {
 test("a restore checks in every run whether etcd is stopped", async () => {
   for (const host of HOSTS) await lab.onHost(host, "systemctl", "stop", "etcd");
   await lab.set({ restoreFrom: "gs://backups/20260131T120000Z-controller-0-3.4.10.db" });
-  // This run changes no VM. It includes the resource in which b4a7ead stored the answer that etcd was stopped, so that
+  // This run changes no VM. It includes the resource in which 0.1.0b stored the answer that etcd was stopped, so that
   // the test fails on that release.
   await lab.up({}, "--target", "**::etcd-network-ssh", "--target", "**::etcd-vm-gate");
   for (const host of HOSTS) await lab.onHost(host, "systemctl", "start", "--no-block", "etcd");

@@ -2,11 +2,11 @@ import { join } from "node:path";
 import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab, UP } from "../e2e/harness/lab";
-import { programOf, sumOf } from "../e2e/harness/releasedProgram";
+import { commitOf, programOf, sumOf } from "../e2e/harness/releasedProgram";
 
 const HOSTS = controllers(3);
 /** The last release that bumped the revision by a fixed amount. */
-const RELEASED = "b4a7ead";
+const RELEASED = commitOf("0.1.0b");
 
 const lab = new Lab();
 const cluster = new Cluster(lab);

@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdirSync, symlinkSync } from "node:fs";
+import { mkdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { mirrorSums } from "../../../lab/commands/shared/mirrorSums";
 import type { Lab } from "./lab";
@@ -16,6 +16,15 @@ export const PROGRAM = [
   "core",
   "remote",
 ];
+
+/** Looks up a release's commit in the one place that lists them. */
+export function commitOf(release: string): string {
+  const page = "docs/develop/compatibility.md";
+  const rows = readFileSync(join(ROOT, page), "utf8").matchAll(/^\| (\S+) \| `([0-9a-f]{40})` \|$/gm);
+  const commit = [...rows].find(([, name]) => name === release)?.[2];
+  if (!commit) throw new Error(`${page} lists no release ${release}`);
+  return commit;
+}
 
 /**
  * Extracts an earlier commit's program into the lab's directory, for `lab pulumi -C`.

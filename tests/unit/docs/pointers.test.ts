@@ -2,22 +2,30 @@ import { FILES, read } from "../repository";
 import { anchorsOf, isPointer } from "./pages";
 
 /**
- * Links to the docs from the messages, stack files and alerts of f9972ad, b4a7ead, 9ceef1f and 8b7490b2. They must keep
+ * Links to the docs from the messages, stack files and alerts of every release up to version 0.3.0. They must keep
  * working, because users of those releases read the current docs. After a release, add the links that
  * `git grep docs/operate/` finds, and those in the settings' effects.
  */
 const RELEASED = [
   "backup.md",
+  "backup.md#how-often",
   "backup.md#set-it-up",
   "backup.md#when-a-backup-fails",
   "backup.md#when-it-is-red",
   "certificates.md",
   "certificates.md#if-the-ca-is-lost",
+  "certificates.md#renew-certificates",
+  "certificates.md#rotate-the-ca",
+  "certificates.md#use-your-own-ca",
+  "command-line.md#a-split-cluster",
+  "command-line.md#crashes",
+  "command-line.md#disk-space",
   "command-line.md#finding-ids",
   "command-line.md#log-in-to-a-controller",
   "command-line.md#reboot-for-kernel-patches",
   "environments.md",
   "etcd-flags.md",
+  "findings.md#finding-ids",
   "first-cluster.md",
   "full-database.md",
   "full-database.md#raise-the-quota",
@@ -28,13 +36,16 @@ const RELEASED = [
   "incidents.md",
   "incidents.md#3-are-the-vms-running",
   "incidents.md#4-what-does-etcd-say",
+  "incidents.md#a-full-disk",
   "incidents.md#a-lost-vm",
   "incidents.md#a-majority-is-down",
   "incidents.md#find-your-alert",
   "incidents.md#lost-data",
+  "incidents.md#recover-from-disk-snapshots",
   "incidents.md#slow",
   "incidents.md#the-login-is-refused",
   "killed-run.md",
+  "library.md#unit-test-your-program",
   "monitoring.md",
   "networks-and-ssh.md",
   "networks-and-ssh.md#os-login",
@@ -52,6 +63,9 @@ const RELEASED = [
   "reboot.md",
   "renew-certificates.md",
   "replace-member.md",
+  "replace-member.md#add-or-remove-members",
+  "replace-member.md#another-image-or-machine-type",
+  "replace-member.md#smaller-or-other-data-disks",
   "restore.md",
   "restore.md#abort-a-restore",
   "restore.md#recover-the-state",
@@ -59,6 +73,7 @@ const RELEASED = [
   "restore.md#the-state-or-its-key-is-lost",
   "rotate-ca.md",
   "settings.md",
+  "settings.md#tune-etcd",
   "troubleshooting.md",
   "troubleshooting.md#alarms",
   "troubleshooting.md#authentication",

@@ -2,7 +2,7 @@ import { hardwareHash, hardwareOf } from "../../../../core/plan/vmHardware";
 import { HARDWARE, type Raw, runningCluster } from "./cases";
 
 // VMs and stack outputs store these hashes, so with other values a takeover would find every VM changed. The expected
-// values are those that commit 9ceef1f computes.
+// values are those that release 0.1.0c computes.
 
 test.each<[Raw, string]>([
   [{}, "22731c77f3ff9435"],

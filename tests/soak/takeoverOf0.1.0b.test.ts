@@ -1,10 +1,10 @@
 import { Cluster } from "../e2e/harness/cluster";
 import { Lab, UP } from "../e2e/harness/lab";
 import { lastingParts } from "../e2e/harness/lasting";
-import { programOf, sumOf } from "../e2e/harness/releasedProgram";
+import { commitOf, programOf, sumOf } from "../e2e/harness/releasedProgram";
 
 /** The release that ordered VM changes with a gate Command, run IDs and recorded dependencies. */
-const RELEASED = "b4a7ead12a82434ce3b044875e1ec4b4204ac279";
+const RELEASED = commitOf("0.1.0b");
 
 const lab = new Lab();
 const cluster = new Cluster(lab);

@@ -6,10 +6,10 @@ import { testCertificates } from "./cases/certificates";
 import { CLIENTS_MAY_REACH, Cluster } from "./harness/cluster";
 import { Lab, UP } from "./harness/lab";
 import { lastingParts } from "./harness/lasting";
-import { PROGRAM, programOf, sumOf } from "./harness/releasedProgram";
+import { commitOf, PROGRAM, programOf, sumOf } from "./harness/releasedProgram";
 
 /** The latest release. The soak tests take over clusters of the earlier ones. */
-const RELEASED = "8b7490b2450cb8e9fc0dcb9f023b4afaf9fc6144";
+const RELEASED = commitOf("0.3.0");
 /** A commit whose index.ts still added the last outputs to the cluster itself. */
 const EARLIER = "f6a11969d1a8eced4d79225ffde7e2f664639ad2";
 

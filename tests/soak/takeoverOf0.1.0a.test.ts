@@ -2,10 +2,10 @@ import { programFiles } from "../../client/remoteFiles";
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab, UP } from "../e2e/harness/lab";
 import { lastingParts } from "../e2e/harness/lasting";
-import { programOf, sumOf } from "../e2e/harness/releasedProgram";
+import { commitOf, programOf, sumOf } from "../e2e/harness/releasedProgram";
 
 /** A release that users have created clusters with. */
-const RELEASED = "f9972adfa28e17bda09eb7c477fcccdec9cb4a8f";
+const RELEASED = commitOf("0.1.0a");
 
 const HOSTS = controllers(3);
 /** One of the flags that take effect at a member's next restart. */
