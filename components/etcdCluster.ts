@@ -3,6 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { renderAdvisedFlags } from "../core/controller/advisedFlags";
 import { renderEtcdEnv } from "../core/controller/etcdEnv";
 import { compressedBundle } from "../core/controller/nodeBundle";
+import { memberListIn } from "../core/controller/phases";
 import { releaseOf } from "../core/etcd/releases";
 import type { ControllerPlan } from "../core/plan/controllerPlan";
 import { ownAccountId } from "../core/plan/vmShape";
@@ -71,7 +72,8 @@ export class EtcdCluster extends pulumi.ComponentResource {
     this.vms = this.createVms(credentials, afterNetwork);
     this.members = this.createMembers(credentials, afterNetwork);
     const membership = this.createMembership();
-    this.memberList = membership.stdout;
+    // A Command that `--target` has left out has no stdout.
+    this.memberList = membership.stdout.apply((stdout) => stdout && memberListIn(stdout));
 
     this.stackOutputs = new StackOutputs(this, run, membership);
     this.registerOutputs({ memberList: this.memberList, etcdVersion: run.settings.etcdVersion });
