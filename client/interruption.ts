@@ -13,7 +13,8 @@ const actions = new Set<{ readonly run: () => void }>();
  */
 export async function ifInterrupted<T>(action: () => void, work: () => Promise<T>): Promise<T> {
   const entry = { run: action };
-  if (actions.size === 0) listen("on");
+  // Go first, because the listener in components/engine/failClosed.ts skips those that come after it.
+  if (actions.size === 0) listen("prependListener");
   actions.add(entry);
   try {
     return await work();
@@ -28,7 +29,7 @@ export function withCleanUp<T>(cleanUp: () => void, work: () => Promise<T>): Pro
   return ifInterrupted(cleanUp, work).finally(cleanUp);
 }
 
-function listen(method: "on" | "off"): void {
+function listen(method: "prependListener" | "off"): void {
   process[method]("exit", onExit);
   for (const signal of SIGNALS) process[method](signal, onSignal);
 }

@@ -17,8 +17,12 @@ export function endRun(message: string): Promise<never> {
 
 /** Pending work would otherwise keep the program, and so the engine, running for another minute. */
 function exitProgram(message: string): void {
-  // Set the exit code first, in case logging never finishes.
   process.exitCode = ERROR_ALREADY_REPORTED;
+  // Logging never finishes if the program has logged a message about a resource that is still held back.
+  process.prependOnceListener("beforeExit", () => {
+    console.error(message);
+    process.exit(1);
+  });
   void pulumi.log.error(message).finally(() => process.exit(ERROR_ALREADY_REPORTED));
 }
 

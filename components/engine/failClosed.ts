@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import * as state from "@pulumi/pulumi/runtime/state";
+import { ENDED_EARLY } from "../../core/plan/messages";
 import { ERROR_ALREADY_REPORTED } from "./endRun";
 import { currentMocks } from "./mockRun";
 
@@ -28,8 +29,8 @@ export function failUntilRegistered(cluster: string): Registration {
   // Without an engine nothing can be deleted, and the process is a test runner.
   if (!pulumi.runtime.getMonitor() || currentMocks()) return registration;
   if (clusters.length === 0) {
-    process.prependListener("beforeExit", onOutOfWork);
-    process.prependListener("exit", () => failIfUnfinished(CAUSES.exited));
+    process.prependListener("beforeExit", () => exitIfUnfinished("stalled"));
+    process.prependListener("exit", () => exitIfUnfinished("exited"));
   }
   clusters.push(registration);
   return registration;
@@ -67,35 +68,27 @@ export class Registration {
     const names = [...new Set(this.pending.values())];
     const more = names.length > NAMES_TO_SHOW ? ` and ${names.length - NAMES_TO_SHOW} more` : "";
     return [
-      `The program ended before all resources of the cluster ${this.cluster} were registered. ` +
+      `${ENDED_EARLY} ${this.cluster} were registered. ` +
         "The run fails, so that Pulumi does not delete them.",
-      ...(turns.length > 0 ? [`It was the turn of ${turns.join(", ")}.`] : []),
+      ...(turns.length > 0 ? [`The rollout stopped at ${turns.join(", ")}.`] : []),
       ...(names.length > 0 ? [`Not registered: ${names.slice(0, NAMES_TO_SHOW).join(", ")}${more}.`] : []),
       this.isConstructed ? cause : CAUSES.caught,
       "See docs/operate/library.md#a-run-that-ends-early",
-    ].join("\n");
+    ].join(" ");
   }
 }
 
-function onOutOfWork(): void {
-  if (clusters.every(({ isFinished }) => isFinished)) return;
-  if (hasReportedError() && !hasFailingExitCode()) process.exitCode = ERROR_ALREADY_REPORTED;
-  failIfUnfinished(CAUSES.stalled);
-  // Exit now. The SDK's listener comes next, would still see the old exit code, and would report success to the engine.
-  process.exit(process.exitCode);
-}
-
-function failIfUnfinished(cause: string): void {
+/** Exits at once, because a later listener could still report success. The SDK's does, and so can the program's own. */
+function exitIfUnfinished(cause: "stalled" | "exited"): void {
   const unfinished = clusters.filter(({ isFinished }) => !isFinished);
-  if (unfinished.length === 0 || hasFailingExitCode()) return;
-  // With this exit code the engine adds an error of its own, by which the preview guard knows that the preview failed.
-  process.exitCode = 1;
+  if (unfinished.length === 0) return;
+  if (Number(process.exitCode ?? 0) !== 0) process.exit(process.exitCode);
+  // After process.exit(0), an error that was logged may not have reached the engine.
+  if (cause === "stalled" && hasReportedError()) process.exit(ERROR_ALREADY_REPORTED);
   // Pulumi's log is asynchronous, and its queue may be waiting for one of the resources that never got registered.
-  for (const cluster of unfinished) console.error(cluster.explain(cause));
-}
-
-function hasFailingExitCode(): boolean {
-  return Number(process.exitCode ?? 0) !== 0;
+  for (const cluster of unfinished) console.error(cluster.explain(CAUSES[cause]));
+  // With this exit code the engine adds an error of its own, which marks a preview's JSON as failed.
+  process.exit(1);
 }
 
 /** Whether the program has logged an error, or the engine has hung up after one of its own. */

@@ -1,7 +1,8 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer, type Socket } from "node:net";
 import * as pulumi from "@pulumi/pulumi";
+import { ifInterrupted } from "../../client/interruption";
 import { runProgram } from "../../client/runProgram";
 import {
   type IapTarget,
@@ -30,12 +31,6 @@ const LIMITS = {
  * Pulumi's. For example, the plugin of a run that was killed can go on dialling.
  */
 const MAX_CONNECTIONS = 2;
-
-/** The running gcloud processes. If this program is killed, their stdin closes and they exit by themselves. */
-const gclouds = new Set<ChildProcess>();
-process.once("exit", () => {
-  for (const gcloud of gclouds) gcloud.kill("SIGKILL");
-});
 
 /**
  * Returns the local host and port through which Pulumi reaches a VM over IAP. This program listens there, and starts
@@ -122,7 +117,6 @@ async function forward(
 ): Promise<string | undefined> {
   const [program = "", ...words] = tunnelCommand(vm);
   const gcloud = spawn(program, words);
-  gclouds.add(gcloud);
   const [stdin, stdout, stderr] = gcloud.stdio as unknown as [Socket, Socket, Socket];
   let stderrText = "";
   stderr.on("data", (chunk: Buffer) => {
@@ -139,8 +133,11 @@ async function forward(
     .once("data", onAnswer)
     .setTimeout(idleTimeoutMs, () => socket.destroy())
     .pipe(socket);
-  await new Promise((resolve) => gcloud.once("close", resolve));
-  gclouds.delete(gcloud);
+  // If this program is killed instead, gcloud's stdin closes and it exits by itself.
+  await ifInterrupted(
+    () => gcloud.kill("SIGKILL"),
+    () => new Promise((resolve) => gcloud.once("close", resolve)),
+  );
   socket.end();
   return stdout.bytesRead > 0 ? undefined : stderrText;
 }

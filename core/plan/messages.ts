@@ -3,6 +3,9 @@ export const REFUSED_TITLE = "This run is refused, and nothing was touched:";
 export const STOPPED_TITLE = "This run cannot continue:";
 export const CHANGES_TITLE = "What this run does to the cluster:";
 
+/** The start of the one line that a program prints to stderr if it ends early. Pulumi does not count it as an error. */
+export const ENDED_EARLY = "The program ended before all resources of the cluster";
+
 /** The suffix of the line for a data disk whose replacement `acceptDataLoss` has confirmed. */
 export const DISK_REPLACED = "replaced, and its data deleted, as acceptDataLoss allows";
 

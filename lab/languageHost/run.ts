@@ -50,6 +50,8 @@ export async function runProgram(
     stdout: (chunk) => process.stdout.write(chunk),
     stderr: (chunk) => process.stderr.write(chunk),
   });
+  // A program that was cancelled has failed, even if it exits with code 0.
+  if (exitCode === 0) cancelled.throwIfAborted();
   if (exitCode === ERROR_ALREADY_REPORTED) return new RunResponse().setBail(true);
   return new RunResponse().setError(exitCode === 0 ? "" : failure(exitCode));
 }
@@ -63,6 +65,8 @@ export async function runPolicyPack(
   if (request.getKind() !== "analyzer")
     throw new Error(`the lab does not implement running a ${request.getKind()} plugin from its source`);
   const info = request.getInfo() as ProgramInfo;
+  if (info.getOptions()?.toJavaScript().nodeargs)
+    throw new Error("the lab does not implement nodeargs for a policy pack");
   const exitCode = await runSdk("run-policy-pack", info, cancelled, {
     args: [...request.getArgsList(), info.getProgramDirectory()],
     env: Object.fromEntries(request.getEnvList().map((entry) => entry.split(/=(.*)/s))),

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # run.sh ENTRY ARGUMENT…: runs one of the lab's TypeScript programs, such as lab/cli.ts. It bundles the program first,
-# unless there is a bundle of the current sources. A bundle starts four times as fast, and each `up` starts four
+# unless there is a bundle of the current sources. A bundle starts four times as fast, and each `up` starts five
 # of these programs.
 set -euo pipefail
 root=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../.." && pwd)

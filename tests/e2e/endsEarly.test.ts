@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import execa from "execa";
+import { ENDED_EARLY } from "../../core/plan/messages";
 import { ROOT } from "../../lab/commands/shared/paths";
 import { readToolchain } from "../../lab/commands/shared/toolchain";
 import { installInto } from "../installed";
@@ -10,7 +11,6 @@ import { installInto } from "../installed";
 // The state has one resource, `held-back`, which no case registers: Pulumi deletes it if the run counts as successful.
 
 const directory = mkdtempSync(join(tmpdir(), "ends-early-"));
-const ENDED_EARLY = "The program ended before all resources of the cluster";
 const UP = ["up", "--yes", "--skip-preview"];
 const HELD_BACK = 'new pulumi.Stash("held-back", { input: 1 });';
 
@@ -101,6 +101,11 @@ test.each([
   ["the constructor's error is caught", "try { cluster({ controllerCount: 2 }); } catch {}", "caught it"],
   ["the program exits with code 0", "cluster(); process.exit(0);", "called process.exit(0)"],
   [
+    "an exit listener reports success",
+    'process.on("exit", () => process.exit(0)); part("blue", never);',
+    "blue-child",
+  ],
+  [
     "only one of two clusters finishes",
     'part("blue", never); part("green", 1);',
     "Not registered: blue-child.",
@@ -133,6 +138,14 @@ test.each([
   expect(output).toContain(error);
   expect(output).not.toContain(ENDED_EARLY);
   expect(output).not.toContain("non-zero exit code");
+});
+
+test("a refusal is printed even if a message about the cluster blocks Pulumi's log", async () => {
+  const program = `const etcd = cluster({ image: pulumi.secret("debian") });
+    pulumi.log.info("hi", etcd); module.exports = etcd.outputs();`;
+  const output = await failed(run(program));
+  expect(output).toContain("got a secret");
+  expect(output).not.toContain(ENDED_EARLY);
 });
 
 test.each(["1", "never"])("the program's own exit code is kept, with the input %s", async (input) => {

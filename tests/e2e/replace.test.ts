@@ -76,7 +76,7 @@ test("a transformation that makes each VM wait for the other controllers fails t
   const output = await lab.upRefused({}, ...program);
   expect(output).not.toMatch(/deleting|deleted/);
   expect([await vms(), await cluster.pids(HOSTS)]).toEqual([before, pids]);
-  expect(output).toContain("It was the turn of controller-0 (waiting for its VM)");
+  expect(output).toContain("The rollout stopped at controller-0 (waiting for its VM)");
   expect(output).toContain("must not depend on another controller's");
 });
 
@@ -138,6 +138,7 @@ test("no acknowledged write is lost", () =>
   expectNothingLost(clients, "VMs replaced and lost", { longestGapMs: "unlimited" }));
 
 test("refresh and destroy succeed with --run-program, where the engine answers without applying anything", async () => {
+  await lab.api("DELETE", "zones/us-west1-a/instances/bastion");
   for (const command of ["refresh", "destroy"])
     await lab.must("pulumi", command, "--run-program", "--yes", "--skip-preview", "--non-interactive");
   expect(await vms()).toEqual([undefined, undefined, undefined]);
