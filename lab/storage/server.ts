@@ -77,9 +77,10 @@ function overwrites(labDir: string, bucket: string, { method, url }: IncomingMes
   return existsSync(join(labDir, "buckets", bucket, name));
 }
 
-function forward(request: IncomingMessage, response: ServerResponse): void {
+/** Passes a request on to the fake-gcs-server on this port. */
+export function forward(request: IncomingMessage, response: ServerResponse, port = PORT): void {
   const { method, url: path, headers } = request;
-  const forwarded = ask({ port: PORT, host: "127.0.0.1", method, path, headers }, (answered) => {
+  const forwarded = ask({ port, host: "127.0.0.1", method, path, headers }, (answered) => {
     response.writeHead(answered.statusCode ?? 502, answered.headers);
     answered.pipe(response);
   });
@@ -87,7 +88,8 @@ function forward(request: IncomingMessage, response: ServerResponse): void {
   request.pipe(forwarded);
 }
 
-function refuse(response: ServerResponse, code: number, message: string): void {
+/** Answers with an error in the format of Google's JSON API. */
+export function refuse(response: ServerResponse, code: number, message: string): void {
   response.writeHead(code, { "Content-Type": "application/json" });
   response.end(JSON.stringify({ error: { code, message } }));
 }

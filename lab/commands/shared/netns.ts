@@ -23,12 +23,21 @@ export function netnsExists(): boolean {
   return existsSync(join("/run/netns", LAB_NETNS));
 }
 
-/** Writes the hosts file and resolv.conf for programs inside the namespace. */
-export function writeResolverFiles(): void {
+/**
+ * Writes the hosts file and resolv.conf for programs inside the namespace.
+ *
+ * @param served the address of each host that has a stand-in in the namespace.
+ */
+export function writeResolverFiles(served: Readonly<Record<string, string>> = {}): void {
   const dir = join(NAMES, LAB_NETNS);
   mkdirSync(dir, { recursive: true });
+  const refused = REFUSED_NAMES.filter((name) => !(name in served));
+  const entries = Object.entries(served).map(([name, address]) => `${address} ${name}\n`);
   // The first line is for labsOnMachine.
-  writeFileSync(join(dir, "hosts"), `# ${LAB_DIR}\n127.0.0.1 localhost ${REFUSED_NAMES.join(" ")}\n`);
+  writeFileSync(
+    join(dir, "hosts"),
+    `# ${LAB_DIR}\n127.0.0.1 localhost ${refused.join(" ")}\n${entries.join("")}`,
+  );
   writeFileSync(join(dir, "resolv.conf"), "nameserver 127.0.0.1\noptions attempts:1 timeout:1\n");
 }
 

@@ -1,0 +1,93 @@
+import { once } from "node:events";
+import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type execa from "execa";
+import { parse } from "yaml";
+import { readToolchain } from "../../../lab/commands/shared/toolchain";
+import type { Lab } from "../../e2e/harness/lab";
+import { SHIPPED_STACKS } from "../../stacks";
+import { expectExit, onLaptop, ROOT } from "./laptop";
+
+const SOURCES = [
+  ...["cli", "client", "components", "core", "remote", "scripts", ".github"],
+  ...["index.ts", "package.json", "tsconfig.json", "Pulumi.yaml"],
+];
+const STACK_FILES = ["Pulumi.dev.yaml", "Pulumi.dev.env", "Pulumi.prod.yaml", "Pulumi.prod.env"];
+
+/** The logins of lab/stateBackend/logins.ts, and one that Google no longer accepts. */
+export type Login = "deployer" | "reader" | "bucket-viewer" | "expired";
+
+interface Workflow {
+  readonly jobs: Record<string, { readonly steps: readonly { readonly run?: string }[] }>;
+}
+
+/** A fork of this repository with its state in buckets, under KMS keys. It uses Pulumi without the lab's wrapper. */
+export class Fork {
+  readonly dir: string;
+  private readonly home: string;
+  private servers: execa.ExecaChildProcess | undefined;
+  private certificateFile = "";
+
+  constructor(private readonly lab: Lab) {
+    this.home = join(lab.dir, "home");
+    this.dir = join(this.home, "fork");
+  }
+
+  /** Call this after the lab has booted. */
+  async start(buckets: readonly string[], keys: readonly string[]): Promise<void> {
+    for (const name of SOURCES) cpSync(join(ROOT, name), join(this.dir, name), { recursive: true });
+    for (const name of STACK_FILES) cpSync(join(SHIPPED_STACKS, name), join(this.dir, name));
+    symlinkSync(join(ROOT, "node_modules"), join(this.dir, "node_modules"));
+    // Pulumi keeps the last login and the selected stack in its home, so other labs must not share it.
+    mkdirSync(join(this.home, ".pulumi"));
+    symlinkSync(join(readToolchain().pulumiHome, "plugins"), join(this.home, ".pulumi/plugins"));
+
+    const flags = [...buckets.map((name) => `--bucket=${name}`), ...keys.map((name) => `--key=${name}`)];
+    const program = [join(ROOT, "lab/toolchain/run.sh"), "lab/stateBackend/main.ts"];
+    const env = { ETCD_LAB_DIR: this.lab.dir, ETCD_LAB_ROOT: ROOT };
+    this.servers = this.lab.inNetwork([...program, ...flags], { env });
+    const ready = once(this.servers.stdout as NodeJS.ReadableStream, "data");
+    this.certificateFile = String(await Promise.race([ready, this.servers])).trim();
+  }
+
+  async stop(): Promise<void> {
+    this.servers?.stdin?.end();
+    await this.servers;
+  }
+
+  read(file: string): string {
+    return readFileSync(join(this.dir, file), "utf8");
+  }
+
+  write(file: string, text: string): void {
+    writeFileSync(join(this.dir, file), text);
+  }
+
+  /** Runs commands in a new shell until one fails, and returns their output. @throws Error on another exit code. */
+  async type(exitCode: number | "fails", commands: string, login: Login = "deployer"): Promise<string> {
+    const credentials = join(this.home, `${login}.json`);
+    const user = { type: "authorized_user", client_id: "lab", client_secret: "lab", refresh_token: login };
+    writeFileSync(credentials, JSON.stringify(user));
+    const ran = await onLaptop(this.lab, this.dir, `set -eo pipefail\n${commands}`, {
+      HOME: this.home,
+      PULUMI_HOME: join(this.home, ".pulumi"),
+      GOOGLE_APPLICATION_CREDENTIALS: credentials,
+      SSL_CERT_FILE: this.certificateFile,
+    });
+    if (exitCode !== "fails") expectExit(ran, exitCode);
+    else if (ran.exitCode === 0) throw new Error(`expected a failure:\n${ran.all}`);
+    return ran.all ?? "";
+  }
+
+  /** The steps of a workflow that run Pulumi or the tool, as one script. GitHub has an empty pull request and no runs. */
+  workflow(file: string, stack: string): string {
+    const { jobs } = parse(this.read(`.github/workflows/${file}`)) as Workflow;
+    const steps = Object.values(jobs).flatMap((job) => job.steps.map(({ run = "" }) => run));
+    return [
+      `source Pulumi.${stack}.env`,
+      `STACK=${stack} RUNNER_TEMP=$HOME GITHUB_STEP_SUMMARY=$HOME/summary GITHUB_EVENT_NAME=schedule`,
+      "gh() { if [[ $1 == api ]]; then echo '{}'; else echo 0; fi; }",
+      ...steps.filter((step) => /^(pulumi|npm run) /m.test(step)),
+    ].join("\n");
+  }
+}
