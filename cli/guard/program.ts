@@ -1,4 +1,4 @@
-import { CHANGES_TITLE, REFUSED_TITLE, STOPPED_TITLE } from "../../core/plan/messages";
+import { CHANGES_TITLE, ENDED_EARLY, REFUSED_TITLE, STOPPED_TITLE } from "../../core/plan/messages";
 import { PROBLEMS_TITLE_END } from "../../core/settings/problems";
 import { parseUrn } from "../../core/urn";
 import type { Preview } from "./preview";
@@ -34,6 +34,7 @@ export function messagesIn(diagnostics: Preview["diagnostics"]): {
     const title = first.replace(/^\w+: /, "");
     if (title === CHANGES_TITLE) program.changes.push(...lines);
     else if (title === REFUSED_TITLE || title === STOPPED_TITLE) program.refusals.push(...lines);
+    else if (title.startsWith(ENDED_EARLY)) program.refusals.push(title);
     else if (title.endsWith(PROBLEMS_TITLE_END)) program.settingsProblems.push(...lines);
     else if (severity === "error") errors.push(message);
     else if (severity === "warning" && isFromProgram(urn)) program.warnings.push([title, ...lines].join(" "));

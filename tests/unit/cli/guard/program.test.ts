@@ -1,7 +1,7 @@
 import { judgePreview } from "../../../../cli/guard/judge";
 import { renderMarkdown } from "../../../../cli/guard/markdown";
 import { renderTerminal } from "../../../../cli/guard/terminal";
-import { STOPPED_TITLE } from "../../../../core/plan/messages";
+import { ENDED_EARLY, STOPPED_TITLE } from "../../../../core/plan/messages";
 import { SettingsError } from "../../../../core/settings";
 import { changes, preview, refusal, stack, step } from "./steps";
 
@@ -42,6 +42,13 @@ What this run does to the cluster:
   - ${QUOTA}
 1 resource changes: ~ controller-0
 `);
+});
+
+test("a program that ends early is unsafe, although Pulumi does not count its message as an error", () => {
+  const line = `${ENDED_EARLY} etcd were registered.`;
+  const report = judgePreview(preview([stack()], { severity: "info#err", message: `${line}\n` }));
+  expect([report.verdict, report.exitCode]).toEqual(["unsafe", 1]);
+  expect(renderMarkdown(report)).toContain(line);
 });
 
 test("a run that the program refuses is unsafe, shows the program's message, and cannot be overridden", () => {
