@@ -9,6 +9,7 @@ import {
 } from "../core/settings";
 import { type OutputRule, placeholderLike } from "../core/settings/outputRules";
 import { applyCheck, endRun, runError } from "./engine/endRun";
+import { missingMockHint } from "./engine/mockRun";
 import { settled } from "./engine/settled";
 import { checkedSettings } from "./stackSettings";
 
@@ -151,7 +152,7 @@ async function resolveOutputs(
       if (await pulumi.isSecret(output))
         return endRun(`${name}: got a secret, which the plan would show; wrap it in pulumi.unsecret(…)`);
       if (isKnown && isEmpty(settingNamed(name)?.read(value)))
-        return endRun(`${name}: got an output that is empty; omit the argument instead`);
+        return endRun(`${name}: got an output that is empty; omit the argument instead${missingMockHint()}`);
     }
     if (isKnown) known[name] = value;
     else placeholders[name] = placeholderLike(settingNamed(name)?.default);

@@ -8,6 +8,7 @@ import {
   validateSshAccess,
 } from "../core/contract/outputs";
 import { applyCheck, runError } from "./engine/endRun";
+import { missingMockHint } from "./engine/mockRun";
 import { settled } from "./engine/settled";
 import type { Connection } from "./resources/connection";
 import { throughIap } from "./resources/iapTunnel";
@@ -59,6 +60,6 @@ function asRunError(stack: string, check: () => void): void {
   try {
     check();
   } catch (error) {
-    throw runError(`stack ${stack}: ${(error as Error).message}`);
+    throw runError(`stack ${stack}: ${(error as Error).message}${missingMockHint()}`);
   }
 }

@@ -30,6 +30,15 @@ export function mockRun(): MockRun | undefined {
   return currentMocks()?.[MOCK_RUN];
 }
 
+/** What to add to an error about a missing value. In a unit test, the usual cause is that no mock has supplied it. */
+export function missingMockHint(): string {
+  if (!mockRun()) return "";
+  return (
+    "\nIn this test, return the value from mocks.newResource if it comes from a resource or another stack, or from " +
+    "mocks.call if it comes from a function: docs/operate/library.md#unit-test-your-program"
+  );
+}
+
 /** Whether this run may connect to controllers. A preview must not, and those of `runWithMocks` do not exist. */
 export function reachesControllers(): boolean {
   return !pulumi.runtime.isDryRun() && !mockRun();

@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Settings } from "../../core/settings";
 import { MOCK_RUN, type MockRun } from "../engine/mockRun";
+import { type Location, locationOf } from "./location";
 import { defaultAnswer, isOfNewCluster } from "./lookups";
 import { defaultOutputs, idOf, requiredOutputs } from "./resourceOutputs";
 
@@ -20,6 +21,8 @@ export class NewProjectMocks implements pulumi.runtime.Mocks, MockRun {
   private readonly clusters: Settings[] = [];
   /** By ID, so that the cluster reads back a subnet as the program has created it. */
   private readonly states = new Map<string, object>();
+  /** The inputs of explicit providers, by `NAME::ID`, which is how a reference to a provider ends. */
+  private readonly providers = new Map<string, Partial<Location>>();
   private reject: (error: unknown) => void = () => undefined;
   /** Rejects with the run's first error. */
   readonly failure = new Promise<never>((_, reject) => {
@@ -39,7 +42,7 @@ export class NewProjectMocks implements pulumi.runtime.Mocks, MockRun {
   };
 
   async newResource(args: pulumi.runtime.MockResourceArgs): Promise<pulumi.runtime.MockResourceResult> {
-    const plain = { ...args, inputs: revealed(args.inputs) };
+    const plain = { ...args, inputs: revealed(args.inputs), location: this.locate(args) };
     this.resources.push({ type: args.type, name: args.name, inputs: plain.inputs });
     try {
       // Mocks that were written for `setMocks` have never seen the stack itself.
@@ -49,6 +52,7 @@ export class NewProjectMocks implements pulumi.runtime.Mocks, MockRun {
       const known = (args.id && this.states.get(args.id)) || defaultOutputs(plain);
       const state = { ...known, ...args.inputs, ...own?.state, ...requiredOutputs(plain) };
       this.states.set(id, state);
+      if (args.type === "pulumi:providers:gcp") this.providers.set(`${args.name}::${id}`, plain.inputs);
       return { id, state };
     } catch (error) {
       return this.fail(error);
@@ -57,7 +61,7 @@ export class NewProjectMocks implements pulumi.runtime.Mocks, MockRun {
 
   async call(args: pulumi.runtime.MockCallArgs): Promise<pulumi.runtime.MockCallResult> {
     if (isOfNewCluster(args, this.clusters)) throw providerError(`${args.inputs.name} not found`);
-    const answer = defaultAnswer(args);
+    const answer = defaultAnswer(args, this.locate(args), this.states);
     try {
       return { ...args.inputs, ...answer, ...(await this.own.call?.(args)) };
     } catch (error) {
@@ -65,6 +69,13 @@ export class NewProjectMocks implements pulumi.runtime.Mocks, MockRun {
       if (answer) return { ...args.inputs, ...answer };
       throw providerError((error as Error).message);
     }
+  }
+
+  private locate({
+    inputs,
+    provider = "",
+  }: pulumi.runtime.MockResourceArgs | pulumi.runtime.MockCallArgs): Location {
+    return locationOf(revealed(inputs), this.providers.get(provider.split("::").slice(-2).join("::")));
   }
 }
 

@@ -1,16 +1,14 @@
 import * as pulumi from "@pulumi/pulumi";
 import { contentHash } from "../../core/controller/contentHash";
 import { parsePhase } from "../../core/controller/phases";
-import { SETTINGS } from "../../core/settings";
 import { ownStack } from "../engine/stackName";
-import { mockProject } from "./lookups";
+import { COMPUTE_API, type Location } from "./location";
 
 // What the providers would compute for a cluster's resources, and for those that a program usually passes to it.
 
-type Resource = pulumi.runtime.MockResourceArgs;
+type Resource = pulumi.runtime.MockResourceArgs & { readonly location: Location };
 type Outputs = pulumi.runtime.MockResourceResult["state"];
 
-const COMPUTE_API = "https://www.googleapis.com/compute/v1/";
 /** From a range that is reserved for documentation. */
 const PUBLIC_ADDRESS = "203.0.113.1";
 const HOUR_MS = 3_600_000;
@@ -21,11 +19,12 @@ export function idOf(resource: Resource, given: string | undefined): string {
   return resource.id || pathOf(resource) || given || `${resource.name}_id`;
 }
 
-function pathOf({ type, name: logicalName, inputs }: Resource): string | undefined {
-  const { name = logicalName, project = mockProject(), region = defaultRegion() } = inputs;
+function pathOf({ type, name: logicalName, inputs, location }: Resource): string | undefined {
+  const { name = logicalName } = inputs;
+  const { project, region, zone } = location;
   switch (type) {
     case "gcp:compute/disk:Disk":
-      return `projects/${project}/zones/${inputs.zone ?? `${region}-b`}/disks/${name}`;
+      return `projects/${project}/zones/${zone}/disks/${name}`;
     case "gcp:compute/image:Image":
       return `projects/${project}/global/images/${name}`;
     case "gcp:compute/network:Network":
@@ -41,10 +40,6 @@ function pathOf({ type, name: logicalName, inputs }: Resource): string | undefin
   }
 }
 
-function defaultRegion(): string {
-  return new pulumi.Config("gcp").get("region") ?? SETTINGS.region.default;
-}
-
 /** The outputs that apply unless the resource's inputs or the test's own mocks have them. */
 export function defaultOutputs(resource: Resource): Outputs {
   const { type, name, inputs } = resource;
@@ -54,6 +49,8 @@ export function defaultOutputs(resource: Resource): Outputs {
       return { stdout: "", stderr: "" };
     case "pulumi:index:Stash":
       return { output: inputs.input };
+    case "pulumi:pulumi:StackReference":
+      return { outputs: {} };
     case "tls:index/certRequest:CertRequest":
       return { certRequestPem: mockPem("CERTIFICATE REQUEST", name) };
     case "tls:index/locallySignedCert:LocallySignedCert":
@@ -82,7 +79,7 @@ function googleOutputs(resource: Resource): Outputs {
   const { type, name, inputs } = resource;
   // A resource that is only read has an ID instead of inputs.
   const path = resource.id || pathOf(resource);
-  const project = inputs.project ?? /projects\/([^/]+)/.exec(path ?? "")?.[1] ?? mockProject();
+  const project = inputs.project ?? /projects\/([^/]+)/.exec(path ?? "")?.[1] ?? resource.location.project;
   const common = { name, project, selfLink: path && COMPUTE_API + path };
   switch (type) {
     case "gcp:compute/address:Address":
@@ -92,9 +89,15 @@ function googleOutputs(resource: Resource): Outputs {
     case "gcp:compute/instance:Instance":
       return { ...common, instanceId: BigInt(`0x${contentHash([name])}`).toString() };
     case "gcp:compute/subnetwork:Subnetwork":
-      return { ...common, network: `${COMPUTE_API}projects/${project}/global/networks/mock-network` };
+      return {
+        ...common,
+        region: /regions\/([^/]+)/.exec(path ?? "")?.[1],
+        network: `${COMPUTE_API}projects/${project}/global/networks/mock-network`,
+      };
     case "gcp:serviceaccount/account:Account":
       return { ...common, email: `${inputs.accountId ?? name}@${project}.iam.gserviceaccount.com` };
+    case "gcp:storage/bucket:Bucket":
+      return { ...common, url: `gs://${inputs.name ?? (resource.id || name)}` };
     default:
       return common;
   }

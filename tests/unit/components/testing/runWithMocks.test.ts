@@ -1,9 +1,17 @@
 import childProcess from "node:child_process";
 import { Server, Socket } from "node:net";
-import { getNetwork, Network, Subnetwork } from "@pulumi/gcp/compute";
+import { getImageOutput, getNetwork, getSubnetworkOutput, Network, Subnetwork } from "@pulumi/gcp/compute";
 import { CryptoKey, KeyRing } from "@pulumi/gcp/kms";
+import { Provider } from "@pulumi/gcp/provider";
+import { Bucket } from "@pulumi/gcp/storage";
 import * as pulumi from "@pulumi/pulumi";
-import { EtcdCluster, type EtcdClusterArgs, runWithMocks, stackSettings } from "../../../../components";
+import {
+  EtcdCluster,
+  type EtcdClusterArgs,
+  readEtcdStack,
+  runWithMocks,
+  stackSettings,
+} from "../../../../components";
 import { validateOutputs } from "../../../../core/contract/outputs";
 
 const SMALL = { etcdVersion: "3.5.33", controllerCount: 1, sshReach: "iap" } as const;
@@ -87,6 +95,53 @@ test("the IDs of the program's own resources work as settings", async () => {
   expect(outputs.etcd.networkSelfLink).toMatch(/projects\/my-project\/global\/networks\/own$/);
 });
 
+test.each([
+  [
+    "creates",
+    (provider: Provider) =>
+      new Subnetwork("own", { network: "own", ipCidrRange: "10.240.0.0/16" }, { provider }).id,
+  ],
+  ["looks up", (provider: Provider) => getSubnetworkOutput({ name: "own" }, { provider }).selfLink],
+])("a subnet that the program %s is in the project and region of its provider", async (_, subnetOf) => {
+  const program = () => {
+    const provider = new Provider("europe", { project: "our-project", region: "europe-west4" });
+    return cluster(
+      { region: "europe-west4", zones: ["europe-west4-b"], subnetwork: subnetOf(provider) },
+      { providers: [provider] },
+    );
+  };
+  const { outputs } = await runWithMocks(program, { mocks: GUIDE });
+  expect(outputs.subnetSelfLink).toContain("projects/our-project/regions/europe-west4/subnetworks/own");
+});
+
+test("a bucket's URL and an image that was looked up work as settings", async () => {
+  const program = () =>
+    cluster({
+      backupBucket: new Bucket("backups", { name: "our-backups", location: "US" }).url,
+      image: getImageOutput({ project: "our-images", family: "hardened" }).selfLink,
+    });
+  expect((await runWithMocks(program)).outputs.settings).toMatchObject({
+    backupBucket: "our-backups",
+    image: expect.stringContaining("projects/our-images/global/images/hardened"),
+  });
+});
+
+test("the outputs of one run can be the etcd stack that another run reads", async () => {
+  const etcd = await runWithMocks(() => cluster({ exportSshAccess: true }));
+  const newResource: pulumi.runtime.Mocks["newResource"] = ({ type, name, inputs }) => ({
+    id: name,
+    state: type === "pulumi:pulumi:StackReference" ? { outputs: etcd.outputs } : inputs,
+  });
+  const program = async () => {
+    const stack = await readEtcdStack("organization/etcd/prod");
+    return { endpoints: stack.outputs.endpoints, hostKey: stack.connection(0).hostKey };
+  };
+  expect((await runWithMocks(program, { mocks: { newResource } })).outputs).toEqual({
+    endpoints: ["https://10.240.0.10:2379"],
+    hostKey: expect.stringContaining("ssh-ed25519 "),
+  });
+});
+
 test("the test's mocks answer for the rest of the program, without disturbing the cluster", async () => {
   const mocks: pulumi.runtime.Mocks = {
     newResource: ({ name }) => ({ id: name, state: { stdout: "done", outputs: { domain: "example.com" } } }),
@@ -134,6 +189,21 @@ test.each<[string, Parameters<typeof runWithMocks>, string]>([
     "a refused plan",
     [() => cluster({ subnetwork: SUBNET }), { mocks: { call: () => ({ ipCidrRange: "10.1.0.0/24" }) } }],
     "its range is 10.1.0.0/24",
+  ],
+  [
+    "a subnet that the program creates with the wrong range",
+    [() => cluster({ subnetwork: new Subnetwork("own", { network: "own", ipCidrRange: "10.1.0.0/24" }).id })],
+    "its range is 10.1.0.0/24",
+  ],
+  [
+    "an output that no mock supplies",
+    [() => cluster({ image: new pulumi.StackReference("organization/images/prod").getOutput("image") })],
+    "mocks.newResource",
+  ],
+  [
+    "an etcd stack that no mock supplies",
+    [() => readEtcdStack("organization/etcd/prod")],
+    "mocks.newResource",
   ],
   ["a missing export", [() => ({ endpoints: cluster().endpoints })], "does not export the output"],
   ["an error in the test's mocks", [cluster, { mocks: { newResource: throwing("oops") } }], "oops"],
