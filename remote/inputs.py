@@ -2,12 +2,17 @@
 
 import json
 from dataclasses import dataclass, fields
-from typing import Type, TypeVar
+from typing import Any, ClassVar, Dict, Protocol, Type, TypeVar
 
 from errors import Refusal
 from urls import client_url
 
-Input = TypeVar("Input")
+
+class Dataclass(Protocol):
+    __dataclass_fields__: ClassVar[Dict[str, Any]]
+
+
+Input = TypeVar("Input", bound=Dataclass)
 
 
 @dataclass(frozen=True)

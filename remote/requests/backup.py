@@ -1,7 +1,6 @@
 """How the command-line tool makes a backup on a controller, or copies a member's data from it."""
 
 import json
-import shutil
 import sys
 import tempfile
 from pathlib import Path
@@ -55,5 +54,6 @@ def send_data(_: Declared) -> None:
 
 def send_file(file: Path) -> None:
     with file.open("rb") as data:
-        shutil.copyfileobj(data, sys.stdout.buffer)
+        while chunk := data.read(MIB):
+            sys.stdout.buffer.write(chunk)
     sys.stdout.buffer.flush()
