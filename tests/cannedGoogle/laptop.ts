@@ -12,6 +12,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import execa from "execa";
 import { parse, stringify } from "yaml";
 import { main } from "../../cli/main";
+import { shellQuote } from "../../core/controller/shell";
 import { captureOutput } from "../captureOutput";
 import { SHIPPED_STACKS } from "../stacks";
 import type { Json } from "./cloud";
@@ -50,7 +51,7 @@ export class Laptop {
     writeFileSync(cache, "False");
     utimesSync(cache, tomorrow, tomorrow);
     for (const file of FORK) copyFileSync(file, join(this.fork, basename(file)));
-    writeFileSync(join(bin, "npx"), `#!/bin/sh\nshift 2\nexec node ${ROOT}/cli/bin.js "$@"\n`, {
+    writeFileSync(join(bin, "npx"), `#!/bin/sh\nshift 2\nexec node ${shellQuote(ROOT)}/cli/bin.js "$@"\n`, {
       mode: 0o755,
     });
     this.uninstall = await installPrograms(bin, {

@@ -42,7 +42,7 @@ function shell(script: string, reject = true) {
   return execa("bash", ["-ec", `${GCLOUD}\nsource ./Pulumi.prod.env\n${script}`], options);
 }
 
-const status = async () => (await shell(`node ${ROOT}/cli/bin.js status --stack prod`, false)).stderr;
+const status = async () => (await shell(`node "${ROOT}/cli/bin.js" status --stack prod`, false)).stderr;
 
 test("a removed stack is recovered as documented, even after `stack init` and `up` have overwritten the .bak file", async () => {
   const env = `export PULUMI_BACKEND_URL=file://${dir}/bucket PULUMI_DIY_BACKEND_GZIP=true\n`;

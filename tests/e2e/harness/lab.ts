@@ -309,7 +309,7 @@ export class Lab {
     };
     return [
       ...(await found("ip", ["netns", "list"], named)),
-      ...(await found("cat", ["/proc/self/mountinfo"], own)),
+      ...(await found("findmnt", ["--list", "--notruncate"], own)),
       ...(await found("losetup", ["--list", "--noheadings"], own)),
       ...(await found("find", ["/sys/fs/cgroup", "/etc/netns", "-maxdepth", "2"], named)),
     ];

@@ -12,12 +12,12 @@ function runSteps(steps: Record<string, string>, script: string) {
     writeFileSync(join(dir, `steps/${name}.sh`), `#!/bin/bash\n[[ $1 == make ]] || exit 1\n${body}\n`, {
       mode: 0o755,
     });
-  const prelude = `source ${ROOT}/lab/toolchain/common.sh; source ${ROOT}/lab/toolchain/progress.sh
+  const prelude = `source "$ROOT/lab/toolchain/common.sh"; source "$ROOT/lab/toolchain/progress.sh"
     TOOLCHAIN=${dir} HEARTBEAT_S=0; trap stop_steps EXIT; log() { echo "$*" | tee -a printed; }`;
   const result = spawnSync("bash", ["-euc", `${prelude}\n${script}`], {
     cwd: dir,
     encoding: "utf8",
-    env: { ...process.env, ETCD_LAB_CACHE: dir },
+    env: { ...process.env, ROOT, ETCD_LAB_CACHE: dir },
   });
   rmSync(dir, { recursive: true });
   return result;
