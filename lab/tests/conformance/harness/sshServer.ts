@@ -1,4 +1,4 @@
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { connect, createServer, type Socket } from "node:net";
@@ -49,7 +49,7 @@ export async function startSshServer(): Promise<SshServer> {
   writeFileSync(join(folder, "sshd_config"), configuration(folder, port));
   // sshd needs this folder when it is started by root, and only Debian's service unit makes it.
   if (process.getuid?.() === 0) mkdirSync("/run/sshd", { recursive: true, mode: 0o755 });
-  const sshd = spawn(SSHD, ["-D", "-e", "-f", join(folder, "sshd_config")], {
+  const sshd = spawn(SSHD, ["-D", "-e", ...withoutPenalties(["-f", join(folder, "sshd_config")])], {
     stdio: ["ignore", "ignore", "pipe"],
   });
   const errors: Buffer[] = [];
@@ -104,6 +104,15 @@ export async function freePort(): Promise<number> {
   await new Promise((resolve) => server.close(resolve));
   if (typeof address !== "object" || address === null) throw new Error("no free port");
   return address.port;
+}
+
+/**
+ * Since OpenSSH 9.8, sshd blocks an address after a few failed logins, which these tests cause on purpose. An older sshd
+ * refuses the option that turns this off.
+ */
+function withoutPenalties(args: string[]): string[] {
+  const extended = [...args, "-o", "PerSourcePenalties=no"];
+  return spawnSync(SSHD, ["-t", ...extended]).status === 0 ? extended : args;
 }
 
 /** Debian's defaults, except for PAM, which needs more setup than a loopback test has. */
