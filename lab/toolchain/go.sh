@@ -13,10 +13,10 @@ go_version() {
   GOTOOLCHAIN=local "$1" env GOVERSION 2>/dev/null | sed -nE 's/^go([0-9.]+).*/\1/p'
 }
 
-# The first usable go: on the PATH, or where Debian's versioned packages and go.dev's archive put it.
+# The first usable go: on the PATH, or where go.dev's archive, Debian's versioned packages or install_go put it.
 find_go() {
   local candidate version
-  for candidate in "$(command -v go || true)" /usr/local/go/bin/go /usr/lib/go-1.*/bin/go; do
+  for candidate in "$(command -v go || true)" /usr/local/go/bin/go /usr/lib/go-1.*/bin/go "$CACHE/$GO_TOOLCHAIN/bin/go"; do
     [[ -x $candidate ]] || continue
     version=$(go_version "$candidate")
     if [[ -n $version ]] && at_least "$version" "$GO_OLDEST"; then
@@ -27,21 +27,41 @@ find_go() {
   return 1
 }
 
-install_go() {
-  [[ $EUID == 0 ]] && command -v apt-get >/dev/null || return 1
-  local package
-  package=$(apt-cache search --names-only '^golang-1\.[0-9]+-go$' | cut -d' ' -f1 | sort -Vr | head -n1)
-  [[ $package =~ ^golang-(1\.[0-9]+)-go$ ]] && at_least "${BASH_REMATCH[1]}" "$GO_OLDEST" || return 1
-  log "installing $package"
-  DEBIAN_FRONTEND=noninteractive fetch apt-get install -y --no-install-recommends "$package"
+can_get_go() {
+  find_go || command -v go || { [[ $EUID == 0 ]] && command -v apt-get; }
+} >/dev/null
+
+# An older Go, such as Debian 12's, cannot switch toolchains. But it can download and verify one, like any other module.
+download_toolchain() {
+  local module file work=$CACHE/$GO_TOOLCHAIN.new
+  module=golang.org/toolchain@v0.0.1-$GO_TOOLCHAIN.linux-$(go env GOHOSTARCH)
+  (cd / && fetch go mod download "$module")
+  rm -rf "$work"
+  cp -R --no-preserve=mode "$(go env GOMODCACHE)/$module" "$work"
+  # A module can contain neither executable files nor other modules' go.mod files.
+  chmod -R +x "$work/bin" "$work/pkg/tool"
+  find "$work" -name _go.mod | while read -r file; do mv "$file" "${file%_go.mod}go.mod"; done
+  publish "$work" "$CACHE/$GO_TOOLCHAIN"
 }
+
+# Several steps may need Go at the same time, and a second apt-get would fail, so they take turns.
+install_go() (
+  mkdir -p "$CACHE"
+  exec {lock}>"$CACHE/.go.lock"
+  flock "$lock"
+  if ! command -v go >/dev/null; then
+    fetch apt-get update
+    DEBIAN_FRONTEND=noninteractive fetch apt-get install -y --no-install-recommends golang-go
+  fi
+  find_go >/dev/null || download_toolchain
+)
 
 # Sets GO and the environment of every build.
 ensure_go() {
   if ! GO=$(find_go); then
-    install_go || true
+    if can_get_go; then install_go; fi
     GO=$(find_go) || die "Go $GO_OLDEST or later is not installed, and could not be installed from this system's packages.
-Install it (on Debian 12, golang-go from bookworm-backports; otherwise from https://go.dev/dl) and try again."
+Install it from https://go.dev/dl and try again."
   fi
   export GOFLAGS="-mod=readonly $GO_COMMON_FLAGS" GOWORK=off CGO_ENABLED=0
   if at_least "$(go_version "$GO")" "$GO_WANTED"; then

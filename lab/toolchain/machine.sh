@@ -21,6 +21,8 @@ BUILD_MEMORY_MB=3500
 # Memory for one lab plus the test that drives it.
 TEST_MEMORY_MB=2000
 
+DEBIAN_KEYRING=/usr/share/keyrings/debian-archive-keyring.gpg
+
 is_container() {
   [[ -e /.dockerenv || -e /run/.containerenv || -n ${container:-} ]] || grep -qE 'docker|kubepods|libpod' /proc/1/cgroup 2>/dev/null
 }
@@ -117,6 +119,14 @@ check_memory() {
   ((memory >= needed)) || log "memory: this machine has $memory MB and needs $needed MB"
 }
 
+# Setup installs the keyring if it is missing, but cannot get a newer one than the distribution has. Ubuntu 22.04's is
+# too old.
+check_keyring() {
+  [[ ! -e $DEBIAN_KEYRING ]] || grep -qF '(12/bookworm)' "$DEBIAN_KEYRING" || "$TOOLCHAIN/steps/image.sh" ready ||
+    log "Debian 12's signing keys: $DEBIAN_KEYRING is too old to verify the hosts' packages; \
+install debian-archive-keyring 2023.3 or later, or use Debian 12, Debian 13 or Ubuntu 24.04"
+}
+
 # One lab for each core, if there is enough memory.
 labs() {
   local labs=$(($(memory_mb) / TEST_MEMORY_MB)) cores
@@ -142,6 +152,7 @@ report() {
   [[ -e /dev/loop-control ]] || log "loop devices: /dev/loop-control does not exist; each disk needs a loop device"
   check_disk_space
   check_memory
+  check_keyring
 }
 
 remedy() {

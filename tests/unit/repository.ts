@@ -7,9 +7,11 @@ export const ROOT = join(__dirname, "../..");
 /** A stack's files belong to the user of a fork, so only stackFiles.test.ts reads them. */
 export const isStackFile = (file: string): boolean => /^Pulumi\.[^/]+\.(yaml|env)$/.test(file);
 
+/** Runs git in the checkout, even if that is an unpacked archive. */
+export const GIT = join(ROOT, "scripts/git.sh");
+
 /** Every file that git knows or would take, except the stack files, by its path from the root. */
-export const FILES: readonly string[] = execFileSync("git", ["ls-files", "-co", "--exclude-standard"], {
-  cwd: ROOT,
+export const FILES: readonly string[] = execFileSync(GIT, ["ls-files", "-co", "--exclude-standard"], {
   encoding: "utf8",
 })
   .split("\n")

@@ -10,7 +10,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/../common.sh"
 NEEDED=(
   iproute2 ip
   e2fsprogs mkfs.ext4
-  util-linux losetup
+  mount losetup
   openssh-client ssh
   curl curl
   ca-certificates /etc/ssl/certs/ca-certificates.crt
@@ -19,10 +19,14 @@ NEEDED=(
 FOR_HOSTS=(
   mmdebstrap mmdebstrap
   debian-archive-keyring /usr/share/keyrings/debian-archive-keyring.gpg
+  # Outside Debian, mmdebstrap needs gpg to choose that keyring.
+  gpg gpg
   systemd-container systemd-nspawn
   nftables nft
 )
 FOR_TESTS=(
+  git git
+  openssl openssl
   openssh-server /usr/sbin/sshd
   shellcheck shellcheck
   shfmt shfmt

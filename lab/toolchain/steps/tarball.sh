@@ -11,7 +11,7 @@ CACHE=$ROOT/node_modules/.cache/etcd-lab
 # Hashes everything except what cannot affect the package, so that a new source folder cannot be forgotten.
 source_hashes() {
   local file
-  git ls-files -z --cached --others --exclude-standard -- ':!docs' ':!lab' ':!tests' ':!Pulumi.*.*' |
+  scripts/git.sh ls-files -z --cached --others --exclude-standard -- ':!docs' ':!lab' ':!tests' ':!Pulumi.*.*' |
     while IFS= read -r -d '' file; do [[ ! -f $file ]] || printf '%s\0' "$file"; done |
     sort -z | xargs -0 sha256sum
 }

@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { SHIPPED_STACKS } from "../../stacks";
-import { FILES, ROOT, read } from "../repository";
+import { FILES, GIT, ROOT, read } from "../repository";
 
 /** A `sh` block of a page: what a person pastes into bash or zsh, on Linux or macOS. */
 interface Block {
@@ -160,12 +160,12 @@ test("git ignores keys, kubeconfigs and previews, wherever a page or a person pu
   const secret = ["ca.pem", "kubernetes-key.pem", "KEY", "known_hosts", "admin.kubeconfig", "preview.json"];
   const elsewhere = ["examples/control-plane/admin.kubeconfig", "examples/own-program/kubernetes-key.pem"];
   expect([...secret, ...elsewhere].filter((file) => !isIgnored(file))).toEqual([]);
-  const committed = spawnSync("git", ["ls-files", "--cached", "--ignored", "--exclude-standard"], {
+  const committed = spawnSync(GIT, ["ls-files", "--cached", "--ignored", "--exclude-standard"], {
     cwd: ROOT,
   });
   expect(String(committed.stdout)).toBe("");
 });
 
 function isIgnored(file: string): boolean {
-  return spawnSync("git", ["check-ignore", "--quiet", "--no-index", file], { cwd: ROOT }).status === 0;
+  return spawnSync(GIT, ["check-ignore", "--quiet", "--no-index", file], { cwd: ROOT }).status === 0;
 }

@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { appendFileSync, copyFileSync, mkdtempSync, rmSync } from "node:fs";
+import { appendFileSync, cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { QUIET_NPM, ROOT } from "../repository";
@@ -11,12 +11,19 @@ const release = (version: string) =>
 
 beforeAll(() => {
   clone = mkdtempSync(join(tmpdir(), "release-"));
-  execFileSync("git", ["clone", "--quiet", "--depth=1", "--no-tags", `file://${ROOT}`, clone]);
+  git("init", "--quiet");
   git("config", "user.name", "Somebody");
   git("config", "user.email", "somebody@example.org");
-  copyFileSync(join(ROOT, "scripts/release.sh"), join(clone, "scripts/release.sh"));
+  for (const file of [
+    "scripts/release.sh",
+    "docs/operate/upgrade.md",
+    "package.json",
+    "package-lock.json",
+    "lab/package.json",
+  ])
+    cpSync(join(ROOT, file), join(clone, file));
   git("add", "--all");
-  git("commit", "--quiet", "--allow-empty", "--message", "Begin");
+  git("commit", "--quiet", "--message", "Begin");
 });
 
 afterAll(() => rmSync(clone, { recursive: true, force: true }));

@@ -20,6 +20,8 @@ function ci(output: string, status: number) {
   return [ran.status, ran.stdout.trimEnd().split("\n").at(-1)];
 }
 
+const brokenSuite = (name: string) => `FAIL unit ${name}.test.ts\n  ● Test suite failed to run\n`;
+
 test.each([
   ["everything passes", "Tests:       3 passed, 3 total", 0, [0, "3 passed, 0 failed, 0 skipped"]],
   ["a test has failed", "Tests:       1 failed, 2 passed, 3 total", 1, [1, "2 passed, 1 failed, 0 skipped"]],
@@ -30,6 +32,19 @@ test.each([
     0,
     [1, "3 passed, 1 failed, 0 skipped"],
   ],
+  [
+    "an untested linter has a finding",
+    "Tests:       3 passed, 3 total\nnot enforced: the findings of mypy 9.9",
+    0,
+    [1, "3 passed, 1 failed, 0 skipped"],
+  ],
+  [
+    "two suites cannot load, which Jest repeats in its summary",
+    `${["a", "b", "a", "b"].map(brokenSuite).join("")}Tests:       1 failed, 2 passed, 3 total`,
+    1,
+    [1, "2 passed, 3 failed, 0 skipped"],
+  ],
+  ["pytest cannot load two files", "=== 2 errors in 1s ===", 2, [2, "0 passed, 2 failed, 0 skipped"]],
 ])("%s", (_, output, status, expected) => {
   expect(ci(output, status)).toEqual(expected);
 });

@@ -118,7 +118,23 @@ test.each([
 });
 
 describe("on a machine that can run the lab", () => {
-  beforeEach(() => fake("lab/toolchain/machine.sh"));
+  beforeEach(() => {
+    fake("lab/toolchain/machine.sh");
+    mkdirSync(join(checkout, ".git"));
+    fake("bin/git", "echo false");
+  });
+
+  test.each([
+    ["an archive", () => rmSync(join(checkout, ".git"), { recursive: true })],
+    ["a shallow clone", () => fake("bin/git", "echo true")],
+  ])("in %s, test:all says that it leaves out the tests that need the history", (_, loseHistory) => {
+    loseHistory();
+    expect(run("test", "--all")).toMatchObject({
+      status: 0,
+      stdout: expect.stringMatching(/^not run: tests\/e2e\/takeover.*git fetch --unshallow/m),
+      calls: expect.stringContaining("test:e2e -- --testPathIgnorePatterns tests/e2e/takeover\n"),
+    });
+  });
 
   test("npm test sets up no lab, and ends with a summary that names the command for the lab's tests", () => {
     fake("bin/npx", "echo 'Tests:       1 skipped, 3 passed, 4 total' >&2");

@@ -128,11 +128,21 @@ const hasCapabilities = !/^(capabilities|root): /m.test(spawnSync(MACHINE, { enc
   () => {
     const dev = join(directory, "dev");
     const container = `mkdir ${dev} && mount -t tmpfs none ${dev} && cp -a /dev/null /dev/urandom /dev/loop-control ${dev} &&
-    ln -s /proc/self/fd ${dev}/fd && mount --move ${dev} /dev && exec ${MACHINE}`;
-    const found = lines(["unshare", "--mount", "sh", "-c", container]);
+    ln -s /proc/self/fd ${dev}/fd && mount --move ${dev} /dev && exec "$0"`;
+    const found = lines(["unshare", "--mount", "sh", "-c", container, MACHINE]);
     expect(found.filter((line) => line.startsWith("loop devices"))).toEqual([]);
   },
 );
+
+(hasCapabilities ? test : test.skip).each([
+  ["11/bullseye", true],
+  ["12/bookworm", false],
+])("a keyring whose newest key is for Debian %s is too old: %s", (release, isTooOld) => {
+  const withKeyring = `mount -t tmpfs none /usr/share && mkdir /usr/share/keyrings &&
+    echo "Debian Archive Automatic Signing Key (${release})" >/usr/share/keyrings/debian-archive-keyring.gpg && exec "$0"`;
+  const { stdout, stderr } = run(["unshare", "--mount", "sh", "-c", withKeyring, MACHINE]);
+  expect([stdout.includes("Debian 12's signing keys: "), stderr]).toEqual([isTooOld, ""]);
+});
 
 // Without setup's manifest, the lab would report that it is not set up instead.
 (existsSync(join(ROOT, "node_modules/.cache/etcd-lab/toolchain.json")) ? testAsRoot : test.skip)(

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { makeBackup } from "../../../../cli/commands/backup";
 import { formatTable } from "../../../../cli/format";
-import { ROOT } from "../../repository";
+import { GIT } from "../../repository";
 import { capturedOutput, fakeControllers } from "./fakeControllers";
 
 capturedOutput();
@@ -38,7 +38,7 @@ test.each(["-", "--format", "", "new-folder/", "no-folder/etcd.db"])(
 
 test("git ignores a snapshot, and the folder that a killed download leaves", () => {
   const paths = "etcd.db\n.etcd-snapshot-a1b2c3/controller-0.db\n";
-  const ignored = execFileSync("git", ["check-ignore", "--stdin"], { cwd: ROOT, input: paths });
+  const ignored = execFileSync(GIT, ["check-ignore", "--stdin"], { input: paths });
   expect(String(ignored)).toBe(paths);
 });
 

@@ -1,0 +1,35 @@
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ROOT } from "../../../checkout";
+
+const home = mkdtempSync(join(tmpdir(), "old go-"));
+afterAll(() => rmSync(home, { recursive: true }));
+
+/** Like Debian 12's Go, it unpacks a toolchain's module without making its programs executable. */
+const OLD_GO = `#!/bin/bash
+case "$1 $2" in
+  "env GOVERSION") echo go1.19.8 ;;
+  "env GOHOSTARCH") echo amd64 ;;
+  "env GOMODCACHE") echo "$HOME" ;;
+  "mod download")
+    mkdir -p "$HOME/$3"/{bin,pkg/tool,src}
+    touch "$HOME/$3/src/_go.mod"
+    echo 'echo go1.999.0' >"$HOME/$3/bin/go" ;;
+  *) exit 2 ;;
+esac
+`;
+
+test("a Go that is too old to switch toolchains downloads a usable one into the cache", () => {
+  writeFileSync(join(home, "go"), OLD_GO, { mode: 0o755 });
+  // GO_OLDEST rules out any Go that this machine has.
+  const script = 'source ./common.sh; source ./go.sh; GO_OLDEST=1.999; ensure_go >/dev/null; printf %s "$GO"';
+  const go = execFileSync("bash", ["--norc", "-euc", script], {
+    cwd: join(ROOT, "lab/toolchain"),
+    encoding: "utf8",
+    env: { HOME: home, PATH: `${home}:${process.env.PATH}` },
+  });
+  expect(go).toContain(join(home, ".cache/etcd-on-gce"));
+  expect(existsSync(join(go, "../../src/go.mod"))).toBe(true);
+});
