@@ -3,6 +3,8 @@ import type { ControllerError } from "../../client/errors";
 import type { MemberStatus } from "../../client/requests";
 import { type Target, toolCommand } from "../../core/toolCommand";
 import { defineCommand, withRouteOptions } from "../command";
+import { confirmedSurvey } from "../health/gatherEvidence";
+import { pathFindings } from "../health/paths";
 import {
   isCutOff,
   MAX_RETRIES,
@@ -13,7 +15,7 @@ import {
   WAIT_LIMIT_S,
 } from "../health/wait";
 import { controllersIn, type StackController } from "../members/stackController";
-import { leaderLast, reached, requireControllers } from "../members/survey";
+import { leaderLast, reached, requireControllers, type Surveyed } from "../members/survey";
 import { openAndAnnounce } from "../stack";
 import { out, sayIfInterrupted } from "../terminal";
 
@@ -37,12 +39,13 @@ export async function runReboot(
   controllers: readonly StackController[],
   pause: Pause = pauseFor,
 ): Promise<void> {
-  const members = await surveyBetweenRestarts(controllers, pause);
+  const members = await surveyBetweenRestarts(controllers, pause, confirmedSurvey);
   for (const member of members)
     if (!member.status)
       throw new Error(
         `${member.controller.name} could not be reached: ${member.error}\nRun \`${toolCommand("status", target)}\` for details.`,
       );
+  if (reached(members).some(({ status }) => status.rebootReasons.length > 0)) requireOpenPaths(members);
   // Distinguishes this run's lock from that of another reboot.
   const run = `reboot-${randomBytes(4).toString("hex")}`;
   for (const { controller, status } of leaderLast(reached(members))) {
@@ -62,6 +65,14 @@ export async function runReboot(
       throw new Error(`${name} was rebooted, but still needs a reboot: ${rebootReasons.join("; ")}`);
   }
   out("No controller needs a reboot.\n");
+}
+
+/** The stop rule only knows of a cut once etcd has noticed it, which can take minutes. New connections show it at once. */
+function requireOpenPaths(members: readonly Surveyed[]): void {
+  const findings = pathFindings({ members });
+  if (!findings[0]) return;
+  const problems = findings.map(({ problem }) => problem);
+  throw new Error(["no controller was rebooted:", ...problems, findings[0].advice].join("\n"));
 }
 
 /**

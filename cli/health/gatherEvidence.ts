@@ -82,7 +82,7 @@ export async function gatherEvidence(
  * Asks again if the members contradict each other. They answer at different moments, so a change of leader can look
  * like a split once, and a restart like a blocked path.
  */
-async function confirmedSurvey(controllers: readonly StackController[]): Promise<Surveyed[]> {
+export async function confirmedSurvey(controllers: readonly StackController[]): Promise<Surveyed[]> {
   const members = await surveyWithProbes(controllers);
   const isInDoubt = isSplit(members) || hasBlockedPath(members) || hasMemberBehind(members);
   return isInDoubt ? surveyWithProbes(controllers) : members;

@@ -52,7 +52,7 @@ export function uncheckedPaths(members: readonly Surveyed[]): Evidence["unchecke
 }
 
 /** One finding for the ports that are blocked everywhere, and one for each member that other blocked paths share. */
-export function pathFindings({ members }: Evidence): Finding[] {
+export function pathFindings({ members }: Pick<Evidence, "members">): Finding[] {
   const paths = pathsBetween(members);
   const blocked = paths.filter(({ isOpen }) => isOpen === false);
   const everywhere = blocked.filter(({ port }) =>

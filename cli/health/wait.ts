@@ -29,11 +29,12 @@ export const pauseFor: Pause = (seconds) => sleep(seconds * 1000);
 export async function surveyBetweenRestarts(
   controllers: readonly StackController[],
   pause: Pause,
+  ask: (controllers: readonly StackController[]) => Promise<Surveyed[]> = survey,
 ): Promise<Surveyed[]> {
   // The lock can expire before its member is back, so the last holder is remembered.
   let lastHolder = "";
   for (let waited = 0; ; waited += PAUSE_S) {
-    const members = await survey(controllers);
+    const members = await ask(controllers);
     if (serving(members).length === members.length) return members;
     const holder = lockHolderOf(members);
     if (holder && holder !== lastHolder) {

@@ -9,7 +9,7 @@ from inputs import Declared
 from urls import client_url
 
 PROBE_TIMEOUT_S = 3
-ACTIVE_PEER = re.compile(r'^etcd_network_active_peers\{[^}]*\bRemote="([0-9a-f]{1,16})"[^}]*\} [1-9]', re.M)
+ACTIVE_PEER = re.compile(r'^etcd_network_active_peers\{[^}]*\bRemote="([0-9a-f]{1,16})"[^}]*\} ([0-9])', re.M)
 
 
 def can_connect(url: str) -> Optional[bool]:
@@ -29,6 +29,6 @@ def probe_others(declared: Declared) -> dict[str, dict[str, Optional[bool]]]:
     return {name: {"client": results[client_url(url)], "peer": results[url]} for name, url in others.items()}
 
 
-def active_peers(at: str) -> set[int]:
-    """Returns the IDs of the members that this one is connected to. A peer that it has never reached has no gauge."""
-    return {int(peer, 16) for peer in ACTIVE_PEER.findall(metrics(at))}
+def active_peers(at: str) -> dict[int, bool]:
+    """Whether this member counts each peer as connected, by ID. One that it has not reached since its start is missing."""
+    return {int(peer, 16): gauge != "0" for peer, gauge in ACTIVE_PEER.findall(metrics(at))}

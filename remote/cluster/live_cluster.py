@@ -34,9 +34,9 @@ class LiveCluster:
         endpoints = not_healthy(member.client_url for member in members)
         return [member for member in members if member.client_url in endpoints]
 
-    def active_peers(self, members: Sequence[Member]) -> Mapping[Member, set[int]]:
-        def ask(endpoint: str) -> set[int]:
-            return or_default(lambda: active_peers(endpoint), default=set())
+    def active_peers(self, members: Sequence[Member]) -> Mapping[Member, Mapping[int, bool]]:
+        def ask(endpoint: str) -> dict[int, bool]:
+            return or_default(lambda: active_peers(endpoint), default={})
 
         peers = ask_all(ask, (member.client_url for member in members))
         # A healthy member has at least one peer, so an empty answer says nothing: the metric may have been renamed.

@@ -70,8 +70,8 @@ class Cluster(Protocol):
     def unhealthy(self, members: Sequence[Member]) -> Sequence[Member]:
         """Those of the members that cannot get an answer from a quorum."""
 
-    def active_peers(self, members: Sequence[Member]) -> Mapping[Member, set[int]]:
-        """The IDs of the peers that each of the members is connected to. Those that do not say are left out."""
+    def active_peers(self, members: Sequence[Member]) -> Mapping[Member, Mapping[int, bool]]:
+        """For each member that answers: the IDs of the peers that it has ever reached, and whether it still does."""
 
     def alarms(self) -> Sequence[str]:
         """The lines of `etcdctl alarm list`."""
@@ -171,9 +171,12 @@ def path_blockers(cluster: Cluster, target: Member, members: Sequence[Member]) -
     peers = cluster.active_peers(remaining)
 
     def is_cut(one: Member, other: Member) -> bool:
-        """Raft's messages get through in both directions as long as either side can connect."""
-        views = [b.id in peers[a] for a, b in ((one, other), (other, one)) if a in peers]
-        return bool(views) and not any(views)
+        """
+        Raft's messages get through as long as either side can connect. But from 3.5 on, etcd counts a silent connection
+        as active for minutes, so a side that has had no contact since its restart overrules the other.
+        """
+        views = [peers[a].get(b.id) for a, b in ((one, other), (other, one)) if a in peers]
+        return None in views or (False in views and True not in views)
 
     cut = [pair for pair in combinations(remaining, 2) if is_cut(*pair)]
     most_votes = max(len(remaining) - sum(member in pair for pair in cut) for member in remaining)

@@ -93,8 +93,8 @@ class Etcd:
         self.isolated = False
         # The new connections that its firewall drops, as pairs of a controller's index and a port.
         self.blocked = set()
-        # The indexes of the members to which it has lost its peer connection.
-        self.lost_peers = set()
+        # The indexes of the members to which it has lost its peer connection, and of those that it never reached.
+        self.lost_peers, self.unseen_peers = set(), set()
         # How many writes it has skipped without noticing, and the revision up to which it is compacted.
         self.skipped, self.compacted = 0, -1
         # A process reads the CA bundle once, and its certificate at every handshake.

@@ -84,7 +84,7 @@ def metrics_of(server):
         text = f"{count:e}" if count >= 10**6 else str(count)
         lines.append(f'etcd_disk_wal_fsync_duration_seconds_bucket{{le="{bound}"}} {text}')
     for peer in server.cluster.etcds:
-        if peer.member and peer is not server:
+        if peer.member and peer is not server and peer.index not in server.unseen_peers:
             labels = f'Local="{server.member_id:x}",Remote="{peer.member_id:x}"'
             is_active = server.reaches(peer) and not peer.hangs and peer.index not in server.lost_peers
             lines.append(f"etcd_network_active_peers{{{labels}}} {int(is_active)}")

@@ -108,7 +108,7 @@ def alarms(at):
 def active_peers(at):
     """The network never fails, so a member is connected to every voting member that answers."""
     require_port(at, "answers", "healthy")
-    return {index + 1 for index in range(7) if phase.sees(f"port{index}") in ("answers", "healthy")}
+    return {index + 1: phase.sees(f"port{index}") in ("answers", "healthy") for index in range(7)}
 
 
 def change(_member, verb, argument, *_flags, at):

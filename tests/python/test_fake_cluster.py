@@ -120,7 +120,7 @@ class Scenario:
 
     def paths_and_hashes(self):
         assert connections.can_connect(self.urls[1]) and connections.can_connect(self.driver.peer_urls[1])
-        self.eventually(lambda: connections.active_peers(self.urls[0]) == {self.id_of(1), self.id_of(2)})
+        self.eventually(lambda: connections.active_peers(self.urls[0]) == {self.id_of(1): True, self.id_of(2): True})
         hashes, failures = consistency.hash_members(dict(zip("abc", self.urls)))
         assert (len(set(hashes.values())), failures, hashes["a"].compactRevision) == (1, {}, 0)
         assert consistency.hash_of(self.urls[0], consistency.CURRENT) == hashes["a"]
@@ -189,7 +189,7 @@ class Scenario:
         self.driver.stop(2)
         self.eventually(lambda: etcd.is_healthy(self.urls[0]))
         assert not etcd.accepts_tcp(self.urls[2]) and connections.can_connect(self.urls[2]) is False
-        self.eventually(lambda: connections.active_peers(self.urls[0]) == {self.id_of(1)})
+        self.eventually(lambda: sum(connections.active_peers(self.urls[0]).values()) == 1)
         self.driver.stop(1)
         self.eventually(lambda: etcd.status(self.urls[0])["Leader"] == 0)
         assert self.etcdctl("endpoint", "health").status != 0 and self.etcdctl("alarm", "list").status != 0

@@ -226,6 +226,10 @@ class TestPathsBetweenTheRemainingMembers:
         disconnect(node.cluster, (0, 3), (0, 4), (2, 3), last)
         assert ask(node, 1).answer == answer
 
+    def test_a_member_that_has_had_no_contact_since_its_restart_overrules_a_stale_gauge(self, node, cluster):
+        cluster[0].unseen_peers.add(2)
+        assert codes(ask(node, 1)) == ["PEERS_DISCONNECTED"]
+
     def test_a_member_that_is_reconnecting_is_waited_for(self, node, cluster):
         disconnect(cluster, (0, 2))
         node.clock.on_sleep(lambda: None, cluster[0].lost_peers.clear)

@@ -32,6 +32,14 @@ No controller needs a reboot.
 `);
 });
 
+test("nothing is rebooted while a path between two members is blocked", async () => {
+  const cutOff = { reaches: { "controller-2": { client: true, peer: false } } };
+  expect(await run([[cutOff], [{ ...DUE, role: "leader" }], [{}]])).toEqual({
+    ended: expect.stringContaining("controller-0 cannot connect to controller-2 on port 2380"),
+    calls: [],
+  });
+});
+
 test("it waits while another run holds the lock, and skips a controller that this run has restarted", async () => {
   const wait: [string, string] = ["wait", "STOP_IN_PROGRESS: another run"];
   const { ended, calls } = await run([[DUE, DUE, "lost", {}], [{}], [{}]], wait, wait);
