@@ -2,6 +2,7 @@ import { basename } from "node:path";
 import { z } from "zod";
 import type { RestoreLimits } from "../../core/controller/phases";
 import { at, jsonOf } from "../../core/json";
+import { ENDED_EARLY } from "../../core/plan/messages";
 import type { StateResource } from "../../core/stackExport";
 import type { Route, Target } from "../../core/toolCommand";
 import { clusterIn } from "../clusterState";
@@ -77,7 +78,10 @@ export function pulumiStack(
       );
       if (exitCode === 0) return readPreview(jsonOf(stdout));
       const diagnostics = [at(jsonOf(stdout), "diagnostics") ?? []].flat();
-      const errors = diagnostics.filter((each) => at(each, "severity") === "error");
+      // A program that ends early can only write to stderr, which Pulumi does not count as an error.
+      const errors = diagnostics.filter(
+        (each) => at(each, "severity") === "error" || String(at(each, "message")).includes(ENDED_EARLY),
+      );
       const messages = errors.map((each) => withoutPrefix(String(at(each, "message"))));
       throw new Error(messages.join("\n") || withoutPrefix(stderr));
     },

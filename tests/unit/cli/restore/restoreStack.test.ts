@@ -1,5 +1,6 @@
 import { runPulumi } from "../../../../cli/pulumi";
 import { pulumiStack } from "../../../../cli/restore/restoreStack";
+import { ENDED_EARLY } from "../../../../core/plan/messages";
 import { ROOT } from "../../repository";
 import { preview, stack } from "../guard/steps";
 import { OLD } from "./world";
@@ -17,4 +18,17 @@ test("a restore's preview refreshes the state, as its `up` does", async () => {
     expect.arrayContaining(["preview", "--refresh", "--show-sames", `--config=restoreFrom=${OLD}`]),
     expect.arrayContaining(["up", "--refresh"]),
   ]);
+});
+
+test("a failed preview says why the program has ended early", async () => {
+  const diagnostics = [
+    { severity: "info#err", message: "noise\n" },
+    { severity: "info#err", message: `${ENDED_EARLY} the reason\n` },
+    { severity: "error", message: "error: it failed\n" },
+  ];
+  jest
+    .mocked(runPulumi)
+    .mockResolvedValue({ exitCode: 1, stdout: JSON.stringify({ diagnostics }), stderr: "" });
+  const restoreStack = pulumiStack({ cwd: ROOT }, new AbortController().signal);
+  await expect(restoreStack.preview("restoreFrom", OLD)).rejects.toThrow(/^.* the reason\nit failed$/);
 });
