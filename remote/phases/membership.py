@@ -90,4 +90,5 @@ def print_members() -> None:
     if "not-plain" in "".join(map(str, found)):
         fix = "see MEMBER_LIST_INVALID in docs/operate/troubleshooting.md"
         log(f"a member's name or client URL has unexpected characters, and is shown as 'not-plain': {fix}")
-    print("\n".join(map(str, found)))
+    # The empty line sets the list apart from whatever the login has printed, which need not end with a newline.
+    print("\n\n" + "\n".join(map(str, found)))

@@ -7,12 +7,12 @@ THREE = ["controller-0", "controller-1", "controller-2"]
 
 
 def listing(cluster, *names):
-    """What `etcdctl member list` prints for the first three controllers."""
+    """What `etcdctl member list` prints for the first three controllers, after the separator."""
     lines = [
         f"{cluster[index].member_id:x}, started, {name}, {peer_url(index)}, {client_url(index)}, false\n"
         for index, name in enumerate(names or THREE)
     ]
-    return "".join(lines)
+    return "\n\n" + "".join(lines)
 
 
 def add_extra_members(cluster, *indexes, leader=1):
