@@ -1,9 +1,13 @@
 // How to go on with an unfinished restore.
 
+import type { FailureKind } from "../../client/errors";
 import { shellQuote } from "../../core/controller/shell";
 import { toolCommand } from "../../core/toolCommand";
 import { namesOf, reached, type Surveyed } from "../members/survey";
 import type { RestoreContext } from "./context";
+
+/** These failures lie on the way to a controller, so a new VM would not help. */
+const ROUTE_FAILURES: readonly FailureKind[] = ["local", "tunnel", "bastion"];
 
 /** Repeats the options that the marker normally supplies, because a restore onto lost VMs has no marker. */
 export function commandTo(action: "continue" | "abort", { options }: RestoreContext): string {
@@ -13,7 +17,7 @@ export function commandTo(action: "continue" | "abort", { options }: RestoreCont
 
 /** A restore needs every controller. Its `pulumi up` recreates a VM that is gone, but cannot repair one that hangs. */
 function silentAdvice(members: readonly Surveyed[]): string[] {
-  const silent = members.filter(({ status }) => !status);
+  const silent = members.filter((member) => !member.status && !ROUTE_FAILURES.includes(member.kind));
   if (silent.length === 0) return [];
   return [
     `If ${namesOf(silent)} cannot be brought back, delete ${silent.length === 1 ? "its" : "each"} VM, keep the data disk, ` +

@@ -1,4 +1,5 @@
 import { assess } from "../../../../cli/health/health";
+import { withWayOut } from "../../../../cli/restore/advice";
 import { capturedOutput } from "../commands/fakeControllers";
 import { step } from "../guard/steps";
 import { evidenceOf } from "../health/evidence";
@@ -75,4 +76,14 @@ test("every refusal names the way out if a controller stays silent after its res
   world.members[2]?.deleteVm();
   await world.restore();
   expect(world.last).toBe(OLD);
+});
+
+test("a broken tunnel is no reason to delete a VM", async () => {
+  const context = await serving().operator.context({});
+  const members = context.members.map(({ controller }) => ({
+    controller,
+    error: "not authorized",
+    kind: "tunnel" as const,
+  }));
+  expect(withWayOut("it failed", { ...context, members })).toBe("it failed");
 });
