@@ -1,0 +1,81 @@
+import { Backups } from "../e2e/harness/backups";
+import { Cluster, controllers } from "../e2e/harness/cluster";
+import { Lab } from "../e2e/harness/lab";
+
+// Restores that stay unfinished while something else goes wrong.
+
+const HOSTS = controllers(3);
+const lab = new Lab();
+const cluster = new Cluster(lab);
+const backups = new Backups(lab);
+
+beforeAll(async () => {
+  await backups.boot();
+  await lab.mustUp({
+    backupBucket: backups.bucket,
+    etcdVersion: "3.5.33",
+    sshDialErrorLimit: "3",
+    deletionProtection: "true",
+  });
+});
+afterAll(() => lab.down());
+
+/** Also prints the output, so that it can be read as an operator would see it. */
+async function tool(exitCode: number, ...args: string[]): Promise<string> {
+  const { status, output } = await lab.run("tool", ...args);
+  process.stderr.write(`\n$ etcd-on-gce ${args.join(" ")}\n${output}\n`);
+  expect(status).toBe(exitCode);
+  return output;
+}
+
+async function backUpAndWrite(): Promise<string> {
+  await backups.put("key", "in the backup");
+  const address = await backups.save("controller-1");
+  await backups.put("key", "after the backup");
+  return address;
+}
+
+test("a marker from a restore that was killed during its checks does not explain a later outage", async () => {
+  const running = lab.start("tool", "restore", await backUpAndWrite(), "--yes");
+  await running.shows((output) => output.includes("Downloading and checking") || undefined);
+  lab.killCommands("restore");
+  await running.ended;
+  for (const host of HOSTS) await lab.onHost(host, "systemctl", "stop", "etcd");
+
+  expect(await tool(1, "status")).toMatch(/nothing shows.*etcd on controller-0 is stopped/s);
+  expect(await tool(1, "restore", "--continue", "--yes")).toContain("start those members instead");
+  await tool(0, "restore", "--abort", "--yes");
+  expect(await backups.valueOf("key")).toBe("after the backup");
+});
+
+test.each([
+  ["its VM", false],
+  ["its VM and data disk", true],
+])(
+  "a controller that falls silent after its restore phase is replaced by deleting %s",
+  async (_, withData) => {
+    lab.allowsOverlappingStops("a restore stops every member");
+    const address = await backUpAndWrite();
+    const hangUp = "sudo test -e /var/lib/etcd/member/restored-for && exit 255";
+    await lab.onHost("controller-2", "sh", "-c", `sed -i '1i ${hangUp}' /home/*/.bashrc`);
+    expect(await tool(1, "restore", address, "--yes")).toMatch(/no member was started.*restore --continue/s);
+    await lab.onHost("controller-2", "systemctl", "stop", "ssh");
+    for (const flag of ["--abort", "--continue"])
+      expect(await tool(1, "restore", flag, "--yes")).toContain(
+        "If controller-2 cannot be brought back, delete its VM",
+      );
+
+    await lab.api(
+      "POST",
+      "zones/us-west1-c/instances/controller-2/setDeletionProtection?deletionProtection=false",
+    );
+    await cluster.loseVm("controller-2", withData);
+    if (withData)
+      expect(await tool(1, "restore", "--continue", "--yes")).toContain("not every controller has the data");
+    expect(await tool(0, "restore", "--continue", "--yes")).toContain(`Restored ${address}`);
+    expect(await backups.valueOf("key")).toBe("in the backup");
+    await backups.revision(HOSTS);
+    await cluster.expectMembers(3);
+  },
+  1_200_000,
+);
