@@ -150,7 +150,7 @@ export const REQUESTS = {
   },
   /** Hashes the members whose names `of` lists, one at a time. `failures` says why a member gave no hash. */
   "hash-data": {
-    limitS: 180,
+    limitS: 420,
     input: z.object({ of: z.string() }),
     answer: z.object({ hashes: z.record(z.string(), DataHash), failures: z.record(z.string(), z.string()) }),
   },

@@ -4,7 +4,7 @@ import type { MemberStatus } from "../../client/requests";
 import { type Target, toolCommand } from "../../core/toolCommand";
 import { defineCommand, withRouteOptions } from "../command";
 import { confirmedSurvey } from "../health/gatherEvidence";
-import { pathFindings } from "../health/paths";
+import { holdsQuorumTogether, pathFindings } from "../health/paths";
 import {
   isCutOff,
   MAX_RETRIES,
@@ -45,12 +45,13 @@ export async function runReboot(
       throw new Error(
         `${member.controller.name} could not be reached: ${member.error}\nRun \`${toolCommand("status", target)}\` for details.`,
       );
-  if (reached(members).some(({ status }) => status.rebootReasons.length > 0)) requireOpenPaths(members);
+  for (const { problem } of pathFindings({ members })) out(`Warning: ${problem}\n`);
   // Distinguishes this run's lock from that of another reboot.
   const run = `reboot-${randomBytes(4).toString("hex")}`;
   for (const { controller, status } of leaderLast(reached(members))) {
     if (status.rebootReasons.length === 0) continue;
     const { name } = controller;
+    requireQuorumWithout(name, members);
     const holder = `${run}/${name}`;
     out(`${name}: restarting (${status.rebootReasons.join("; ")})\n`);
     const { rebootReasons } = await sayIfInterrupted(
@@ -68,11 +69,13 @@ export async function runReboot(
 }
 
 /** The stop rule only knows of a cut once etcd has noticed it, which can take minutes. New connections show it at once. */
-function requireOpenPaths(members: readonly Surveyed[]): void {
-  const findings = pathFindings({ members });
-  if (!findings[0]) return;
-  const problems = findings.map(({ problem }) => problem);
-  throw new Error(["no controller was rebooted:", ...problems, findings[0].advice].join("\n"));
+function requireQuorumWithout(name: string, members: readonly Surveyed[]): void {
+  if (!holdsQuorumTogether(name, members)) return;
+  const problems = pathFindings({ members }).map(({ problem }) => problem);
+  throw new Error(
+    `${name} was not restarted:\nPEERS_DISCONNECTED: the other members would have no quorum. ${problems.join(" ")}\n` +
+      "Open port 2380 between them, and run reboot again: docs/operate/incidents.md#a-blocked-path",
+  );
 }
 
 /**

@@ -13,7 +13,7 @@ export const status = defineCommand({
   summary: "show whether the cluster accepts writes, each member's health, and what to do next",
   description: `Shows whether the cluster accepts writes, each member's health, what needs attention, and the next command to run. For a controller that does not answer, it asks Google Cloud whether the VM and the data disk exist. A "?" means that a value could not be read. Changes nothing, and works while members are down.
 
-Exit code: 0 if all members are healthy, reach each other and keep the same revision, and the cluster accepts writes, 1 if not, 2 if the stack could not be read.`,
+Exit code: 0 if all members are healthy and reach each other, none stays behind, and the cluster accepts writes, 1 if not, 2 if the stack could not be read.`,
   flags: (line) =>
     withRouteOptions(line)
       .addOption(formatOption())

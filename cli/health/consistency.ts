@@ -6,6 +6,8 @@ import { namesOf, type Reached, type Surveyed, serving } from "../members/survey
 import type { Evidence } from "./evidence";
 import type { Finding } from "./finding";
 import { archiveAndRejoin } from "./memberData";
+import { hasBlockedPath } from "./paths";
+import { lockHolderOf } from "./service";
 import { isSplit } from "./split";
 
 /** The check's name, in `verify`'s table and in what was not checked. */
@@ -73,7 +75,8 @@ function differsFromMajority(member: Reached, majority: readonly Reached[], evid
   const { name } = member.controller;
   const isAhead = majority.some((other) => isBehind(other, member));
   const lags = majority.some((other) => isBehind(member, other));
-  const sign = isAhead || lags ? `its revision stays ${isAhead ? "ahead" : "behind"}` : "it has another hash";
+  const sign =
+    isAhead || lags ? `its revision stays ${isAhead ? "ahead" : "behind"}` : "its hash is different";
   const finding = {
     ...FINDING,
     member: name,
@@ -82,13 +85,24 @@ function differsFromMajority(member: Reached, majority: readonly Reached[], evid
   if (!evidence.hashes)
     return {
       ...finding,
-      advice: `Its clients and backups get other data. Compare the members' hashes before you repair it: ${DOCS}`,
+      advice: `Its clients and backups get different data. Compare the members' hashes before you repair it: ${DOCS}`,
       command: toolCommand("verify", evidence.target),
     };
   if (isAhead)
     return {
       ...finding,
       advice: `It may have writes that the others lack. Save its data before it rejoins: ${DOCS}`,
+    };
+  if (!lags && majority.every(({ status }) => status.version !== member.status.version))
+    return {
+      ...finding,
+      advice: `It also runs another version of etcd. Compare again once all members run the same one: ${DOCS}`,
+    };
+  // The command stops a member that is serving, without the stop rule.
+  if (hasBlockedPath(evidence.members) || lockHolderOf(evidence.members) || evidence.pendingPhases.length > 0)
+    return {
+      ...finding,
+      advice: `Let it rejoin only once no path is blocked, and no other run is unfinished: ${DOCS}`,
     };
   if (majority.length < evidence.members.length - 1)
     return {

@@ -10,7 +10,7 @@ import { stateRecordsIn } from "../restore/stateRecords";
 import { computeApi, type ReadResource } from "../verify/computeApi";
 import { hasMemberBehind } from "./consistency";
 import { type Bucket, checkOf, type Evidence, type Machine } from "./evidence";
-import { hasBlockedPath, uncheckedPaths } from "./paths";
+import { areAllPathsOpen, uncheckedPaths, withConfirmedPaths } from "./paths";
 import { pendingPhases } from "./pendingPhases";
 import { isSplit } from "./split";
 
@@ -84,8 +84,10 @@ export async function gatherEvidence(
  */
 export async function confirmedSurvey(controllers: readonly StackController[]): Promise<Surveyed[]> {
   const members = await surveyWithProbes(controllers);
-  const isInDoubt = isSplit(members) || hasBlockedPath(members) || hasMemberBehind(members);
-  return isInDoubt ? surveyWithProbes(controllers) : members;
+  if (!isSplit(members) && areAllPathsOpen(members) && !hasMemberBehind(members)) return members;
+  return (await surveyWithProbes(controllers)).map((member, index) =>
+    withConfirmedPaths(member, members[index]),
+  );
 }
 
 /** These facts are only shown when something is wrong, so a missing one would pass for a good one. */

@@ -9,13 +9,17 @@ import { hasQuorum, isMajorityDataLost } from "./service";
 export const RESTORE_RECREATES = "The restore recreates what is missing.";
 
 /** Undefined if nothing is known to be wrong with the member's data. */
-export function diagnoseData(member: Reached, evidence: Evidence): Diagnosis | undefined {
+export function diagnoseData(
+  member: Reached,
+  evidence: Evidence,
+  othersDisagree: boolean,
+): Diagnosis | undefined {
   const { name } = member.controller;
   const { data, dataDisk, isRolledBack } = member.status;
   if (data === "absent") return withoutData(name, evidence);
   if (data === "unknown" && !dataDisk) return unmounted(member, evidence);
   if (isRolledBack) return rolledBack(name, evidence);
-  return data === "unreadable" ? unreadable(name, evidence) : undefined;
+  return data === "unreadable" ? unreadable(name, evidence, othersDisagree) : undefined;
 }
 
 function withoutData(name: string, evidence: Evidence): Diagnosis {
@@ -56,7 +60,7 @@ function unmounted({ controller: { name }, status }: Reached, evidence: Evidence
   };
 }
 
-function unreadable(name: string, evidence: Evidence): Diagnosis {
+function unreadable(name: string, evidence: Evidence, othersDisagree: boolean): Diagnosis {
   const finding = {
     id: "data-unreadable",
     problem: `etcd cannot start on its own data on ${name}.`,
@@ -64,6 +68,11 @@ function unreadable(name: string, evidence: Evidence): Diagnosis {
   const docs = "docs/operate/incidents.md#broken-data";
   if (isMajorityDataLost(evidence))
     return { ...finding, advice: `Leave that data in place, and restore the cluster: ${docs}` };
+  if (othersDisagree)
+    return {
+      ...finding,
+      advice: `The other members disagree, so leave that data in place until you have settled that: ${docs}`,
+    };
   if (serving(evidence.members).length < evidence.members.length - 1 || !hasQuorum(evidence))
     return {
       ...finding,
@@ -71,7 +80,7 @@ function unreadable(name: string, evidence: Evidence): Diagnosis {
     };
   return {
     ...finding,
-    advice: `All other members are healthy, so move its data aside and let it rejoin. Use the deployed commit: ${docs}`,
+    advice: `All other members are healthy, so move the data of ${name} aside and let it rejoin. Use the deployed commit: ${docs}`,
     command: archiveAndRejoin(name, evidence),
   };
 }

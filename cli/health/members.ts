@@ -3,10 +3,12 @@
 import type { FailureKind } from "../../client/errors";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { type Reached, reached, type Surveyed } from "../members/survey";
+import { consistencyFindings } from "./consistency";
 import type { Evidence, Machine } from "./evidence";
 import type { Diagnosis, Finding } from "./finding";
 import { diagnoseData, RESTORE_RECREATES } from "./memberData";
 import { hasQuorum, isMajorityDataLost, isNeverStarted, lockHolderOf } from "./service";
+import { isSplit } from "./split";
 
 type Silent = Exclude<Surveyed, Reached>;
 
@@ -44,7 +46,8 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Diagnosis | undefine
   const readLog = toolCommand(`ssh ${name} sudo journalctl -u etcd -n 100 --no-pager`, target);
   if (evidence.restore.explainsOutage && hasQuorum(evidence) === false) return undefined;
   if (status.data === "absent" && isNeverStarted(evidence)) return undefined;
-  const ofData = diagnoseData(member, evidence);
+  const othersDisagree = isSplit(evidence.members) || consistencyFindings(evidence).length > 0;
+  const ofData = diagnoseData(member, evidence, othersDisagree);
   if (ofData) return ofData;
   // A member that cannot reach a majority is only at fault if a majority is running.
   const running = reached(evidence.members).filter((other) => other.status.state !== "stopped");

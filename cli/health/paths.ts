@@ -21,11 +21,15 @@ interface Path {
 }
 
 /** Leaves out members that are down or joining, which have findings of their own, and one that is being restarted. */
-function pathsBetween(members: readonly Surveyed[]): Path[] {
+export function probedMembers(members: readonly Surveyed[]): Reached[] {
   const restarting = lockHolderOf(members)?.split("/") ?? [];
-  const ends = serving(members).filter(
+  return serving(members).filter(
     ({ controller, status }) => status.role !== "learner" && !restarting.includes(controller.name),
   );
+}
+
+function pathsBetween(members: readonly Surveyed[]): Path[] {
+  const ends = probedMembers(members);
   const pathsOf = (from: Reached, to: Reached) =>
     PORTS.map(([kind, port]) => ({
       from,
@@ -38,6 +42,31 @@ function pathsBetween(members: readonly Surveyed[]): Path[] {
 
 export function hasBlockedPath(members: readonly Surveyed[]): boolean {
   return pathsBetween(members).some(({ isOpen }) => isOpen === false);
+}
+
+export function areAllPathsOpen(members: readonly Surveyed[]): boolean {
+  return pathsBetween(members).every(({ isOpen }) => isOpen);
+}
+
+/** A path is open if either survey got through, and blocked only if both found it so. */
+export function withConfirmedPaths(member: Surveyed, earlier: Surveyed | undefined): Surveyed {
+  if (!member.status?.reaches) return member;
+  const confirmed = (now: boolean | null, before?: boolean | null) =>
+    now || before || (now === before ? now : null);
+  const entries = Object.entries(member.status.reaches).map(([name, { client, peer }]) => {
+    const before = earlier?.status?.reaches?.[name];
+    return [name, { client: confirmed(client, before?.client), peer: confirmed(peer, before?.peer) }];
+  });
+  return { ...member, status: { ...member.status, reaches: Object.fromEntries(entries) } };
+}
+
+/** Whether no other member could lead a quorum without this one. remote/cluster/stop_rule.py asks etcd the same. */
+export function holdsQuorumTogether(name: string, members: readonly Surveyed[]): boolean {
+  const blocked = pathsBetween(members).filter(({ port, isOpen }) => port === 2380 && isOpen === false);
+  const isBlocked = (a: Surveyed, b: Surveyed) => blocked.some(({ from, to }) => from === a && to === b);
+  const remaining = members.filter(({ controller }) => controller.name !== name);
+  const votesFor = (a: Surveyed) => remaining.filter((b) => !isBlocked(a, b) || !isBlocked(b, a)).length;
+  return members.length > 2 && remaining.every((member) => votesFor(member) <= members.length / 2);
 }
 
 export function uncheckedPaths(members: readonly Surveyed[]): Evidence["unchecked"] {
@@ -62,7 +91,7 @@ export function pathFindings({ members }: Pick<Evidence, "members">): Finding[] 
     id: "path-blocked",
     severity: "warning",
     advice:
-      "Check the controllers' own firewalls, and the VPC's firewall rules and routes. Restart nothing until then: docs/operate/incidents.md#a-blocked-path",
+      "Check the controllers' own firewalls, and the VPC's firewall rules and routes. Do not restart any member until the path is open: docs/operate/incidents.md#a-blocked-path",
   } as const;
   const findings: Finding[] = [];
   if (everywhere.length > 0)

@@ -4,7 +4,7 @@ import { SAME_DATA } from "../health/consistency";
 import { checkOf, type Evidence } from "../health/evidence";
 import { fixOf } from "../health/finding";
 import { assess } from "../health/health";
-import { PATHS } from "../health/paths";
+import { PATHS, probedMembers } from "../health/paths";
 import { splitFindings } from "../health/split";
 import { reached, serving } from "../members/survey";
 import {
@@ -177,12 +177,14 @@ function rowsOf(
   findings: readonly LocatedDifference[],
   { evidence, cloud }: LiveState,
 ): VerifyReport["rows"] {
-  const healthy = serving(evidence.members).map(({ controller }) => controller.name);
   const cell = (check: string, controller: string): Cell => {
     const found = findings.filter((f) => f.check === check && [controller, CLUSTER].includes(f.where));
     if (found.length > 0) return found.every(({ isReminder }) => isReminder) ? "due" : "DRIFT";
     if (CLOUD_CHECKS.includes(check)) return cloud.unchecked[check] === undefined ? "ok" : "-";
-    const isCompared = healthy.length > 1 && healthy.includes(controller) && !(check in evidence.unchecked);
+    const compared = (check === PATHS ? probedMembers : serving)(evidence.members).map(
+      (each) => each.controller.name,
+    );
+    const isCompared = compared.length > 1 && compared.includes(controller) && !(check in evidence.unchecked);
     if (BETWEEN_MEMBERS.includes(check) && !isCompared) return "-";
     return nodes.has(controller) && !(checkOf(check, controller) in evidence.unchecked) ? "ok" : "-";
   };

@@ -7,6 +7,7 @@ from typing import Mapping, NamedTuple
 
 from cluster.etcd import LOCAL, ask_all, command, is_healthy, status
 from errors import Unanswered, or_default
+from host import clock
 from host.process import run
 
 HASH_TIMEOUT_S = 10
@@ -15,6 +16,7 @@ CURRENT = 0
 COMPACTED = "a compaction interrupted it"
 # What etcd's errors mean for the comparison.
 FAILURES = {
+    "deadline exceeded": f"it gave no hash within {HASH_TIMEOUT_S} s",
     "has been compacted": COMPACTED,
     "future revision": "it has not reached the revision of the others",
     "permission denied": "the members' user lacks the root role: docs/operate/troubleshooting.md#authentication",
@@ -66,8 +68,9 @@ def members_ahead(others: Mapping[str, str], last_own_revision: int) -> dict[str
 def hash_members(endpoints: Mapping[str, str]) -> Round:
     """Tries again if a compaction gets in the way, and returns the round in which the most hashes can be compared."""
     rounds = []
-    # An idle cluster may be compacted up to its current revision, which older versions refuse to hash by its number.
-    for by_number in (True, False, True):
+    # An idle cluster may be compacted up to its current revision. Asked for that by number, etcd 3.4 refuses, and
+    # later versions answer from a cache without reading the data.
+    for by_number in (False, True, False) if is_idle(endpoints) else (True, False, True):
         # A majority has reached the median, however far one member is behind or ahead.
         revision = median_low(revisions_of(endpoints).values() or [CURRENT]) if by_number else CURRENT
         latest = hash_in_turn(endpoints, revision)
@@ -75,6 +78,12 @@ def hash_members(endpoints: Mapping[str, str]) -> Round:
         if latest.comparable == len(latest.hashes) and COMPACTED not in latest.failures.values():
             break
     return max(rounds, key=lambda each: each.comparable)
+
+
+def is_idle(endpoints: Mapping[str, str]) -> bool:
+    before = revisions_of(endpoints)
+    clock.sleep(1)
+    return revisions_of(endpoints) == before
 
 
 def hash_in_turn(endpoints: Mapping[str, str], revision: int) -> Round:
@@ -94,7 +103,7 @@ def hash_of(at: str, revision: int) -> DataHash:
     exit_code, output = run(*command(at, limit=f"{HASH_TIMEOUT_S}s"), *request, errors=True)
     if exit_code != 0:
         known = (meaning for text, meaning in FAILURES.items() if text in output)
-        raise Unanswered(next(known, f"it gave no hash within {HASH_TIMEOUT_S} s"))
+        raise Unanswered(next(known, f"etcdctl failed: {output.strip()[-200:]}"))
     try:
         # etcdctl may log a retry before it prints the answer.
         answer = json.loads(output.splitlines()[-1])[0]["HashKV"]

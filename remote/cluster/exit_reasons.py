@@ -28,6 +28,8 @@ DAMAGE = (
     r"range failed to find revision pair|got an unexpected smaller revision",
 )
 UNREADABLE = re.compile("|".join(DAMAGE))
+# systemd logs one of these whenever the process has ended.
+ATTEMPT_ENDED = re.compile(r"^etcd\.service: (?:Failed with result|Deactivated successfully|Succeeded)", re.M)
 # etcd logs this once it has loaded its data. Any failure before that line has been repaired.
 DATA_LOADED = '"msg":"starting etcd server"'
 # etcd carries on after these lines, which can quote a client's keys.
@@ -57,7 +59,9 @@ def exited_on_unreadable_data() -> bool:
     """True if etcd has exited, or keeps exiting, because it cannot read its data."""
     if not has_wal() or not (is_down() or is_awaiting_restart() or is_retrying()):
         return False
-    since_loaded = journal("--lines", str(CRASH_LINES)).rpartition(DATA_LOADED)[2]
+    # Only the last attempt that has ended counts, together with any that has begun since.
+    attempts = ATTEMPT_ENDED.split(journal("--lines", str(CRASH_LINES)))
+    since_loaded = "".join(attempts[-2:]).rpartition(DATA_LOADED)[2]
     return UNREADABLE.search(NOT_FATAL.sub("", since_loaded)) is not None
 
 

@@ -59,11 +59,18 @@ def test_a_member_that_applies_writes_late_is_not_behind(node, cluster):
 
 def test_all_members_are_hashed_once_at_the_same_revision_while_writes_go_on(node, cluster):
     node.before_call("hashkv", lambda: cluster.put("key", "value"))
-    assert (ranges(hashed(node)), cluster.revision) == ([(0, 52)] * 3, 55)
+    node.clock.on_sleep(lambda: cluster.put("key", "value"))
+    assert (ranges(hashed(node)), cluster.revision) == ([(0, 53)] * 3, 56)
+
+
+def test_an_idle_cluster_is_not_asked_for_a_revision_whose_hash_it_may_have_cached(node):
+    assert ranges(hashed(node)) == [(0, 52)] * 3
+    assert ["--rev=0" in call for call in node.calls if "hashkv" in call] == [True] * 3
 
 
 def test_a_member_that_is_behind_does_not_decide_the_revision(node, cluster):
-    cluster[1].skipped = 50
+    cluster[1].skipped, cluster.revision = 50, 51
+    node.clock.on_sleep(lambda: cluster.put("key", "value"))
     answer = hashed(node)
     assert (ranges(answer), list(answer["failures"])) == ([(0, 52)] * 2, ["controller-1"])
 

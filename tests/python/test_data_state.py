@@ -5,12 +5,13 @@ import pytest
 DEVICE = "/dev/disk/by-id/google-etcd-data"
 OPENED = '{"level":"info","msg":"starting etcd server"}'
 DAMAGED_PAGE = "panic: freepages: failed to get all reachable pages (page 7: multiple references)"
+FAILED = "etcd.service: Failed with result 'exit-code'."
 RUNTIME_ERROR = "panic: runtime error: index out of range [3] with length 0\ngoroutine 1 [running]:\n"
 
 
 def crash_with(node, text):
     node.etcd.crash_loop()
-    node.etcd.journal += [OPENED, *text.splitlines()]
+    node.etcd.journal += [OPENED, *text.splitlines(), FAILED]
 
 
 @pytest.mark.parametrize(
@@ -40,6 +41,7 @@ def test_data_on_which_etcd_crashes_is_unreadable(node, text):
         f"{RUNTIME_ERROR}go.etcd.io/etcd/server/v3/etcdserver.(*EtcdServer).run(0xc000)",
         "fatal error: out of memory\ngoroutine 1 [running]:\nruntime.mallocgc()\n\tmalloc.go:1\ngo.etcd.io/bbolt.Open()",
         pytest.param(f"{DAMAGED_PAGE}\n{OPENED}", id="repaired since"),
+        pytest.param(f"[signal SIGBUS]\n{FAILED}\npanic: read-only file system", id="another cause since"),
     ],
 )
 def test_another_cause_does_not_make_the_data_unreadable(node, text):
@@ -53,6 +55,13 @@ def test_a_retry_by_systemd_keeps_the_verdict_but_a_start_by_hand_may_follow_a_r
     node.etcd.stay_activating()
     node.unit_properties["etcd"] = {"NRestarts": restarts}
     assert node.status()["data"] == data
+
+
+def test_a_clean_stop_ends_the_verdict_even_if_etcd_logs_only_warnings(node):
+    crash_with(node, DAMAGED_PAGE)
+    node.etcd.stop()
+    node.etcd.journal.append("etcd.service: Deactivated successfully.")
+    assert node.status()["data"] == "readable"
 
 
 def test_restored_data_is_not_judged_by_a_crash_on_the_data_that_it_replaced(node):

@@ -150,7 +150,8 @@ class Scenario:
         [learner] = [member for member in etcd.members(self.urls[0]) if member.is_learner]
         assert (learner.name, learner.has_started) == ("", False)
         assert etcd.is_listed_as_unstarted(url, self.driver.peer_urls[0])
-        assert self.fails_with("Peer URLs already exists", *add)
+        # Within the same second, etcd derives the same member ID, and complains about that instead.
+        self.eventually(lambda: self.fails_with("Peer URLs already exists", *add))
         assert self.fails_with("too many learner", "member", "add", "x", "--peer-urls=https://127.0.0.1:1", "--learner")
         self.driver.start(3, size=4)
         self.eventually(lambda: self.id_of(3) == learner.id)

@@ -32,11 +32,16 @@ No controller needs a reboot.
 `);
 });
 
-test("nothing is rebooted while a path between two members is blocked", async () => {
-  const cutOff = { reaches: { "controller-2": { client: true, peer: false } } };
-  expect(await run([[cutOff], [{ ...DUE, role: "leader" }], [{}]])).toEqual({
-    ended: expect.stringContaining("controller-0 cannot connect to controller-2 on port 2380"),
-    calls: [],
+test("while two followers cannot reach each other, they may reboot, but the leader may not", async () => {
+  const cutFrom = (name: string) => ({ reaches: { [name]: { client: true, peer: false } } });
+  const follower = { ...DUE, ...cutFrom("controller-2") };
+  expect(
+    await run([[follower, follower, {}], [{ ...DUE, role: "leader" }], [cutFrom("controller-0")]]),
+  ).toEqual({
+    ended: expect.stringMatching(
+      /PEERS_DISCONNECTED.*controller-0 cannot connect to controller-2 on port 2380/,
+    ),
+    calls: ["reboot 0", "unlock 0"],
   });
 });
 

@@ -85,6 +85,15 @@ test.each<[string, FakeMember[], Round]>([
   expect(JSON.stringify(findings)).not.toMatch(/rejoin|converge/);
 });
 
+test.each<[string, FakeMember[]]>([
+  ["a path is blocked", [{ reaches: { "controller-2": { client: true, peer: false } } }, {}, {}]],
+  ["another run holds the stop lock", [{ lockHolder: "reboot-1/controller-2" }, {}, {}]],
+  ["it alone runs another version", [{}, { version: "3.5.16" }, {}]],
+])("the member that differs is named, but gets no command to stop it, while %s", async (_, members) => {
+  const { findings } = await compared(members, [A, B, A], [A, B, A]);
+  expect(findings.map(({ member, command }) => [member, command])).toEqual([["controller-1", undefined]]);
+});
+
 test("two of five that differ get no command, because one could copy its data from the other", async () => {
   const round = [A, B, A, B, A];
   const { findings } = await compared([...THREE, {}, {}], round, round);

@@ -22,6 +22,8 @@ test.each<[string, FakeMember[]]>([
   ["it is the only member", [UNREADABLE]],
   ["another member is stopped", [NO_QUORUM, UNREADABLE, STOPPED]],
   ["another member's data is unreadable too", [NO_QUORUM, UNREADABLE, UNREADABLE]],
+  ["the others are split", [{}, UNREADABLE, { clusterId: "1" }]],
+  ["the others' data differs", [{}, UNREADABLE, { isBehind: { "controller-0": true } }]],
   ["another of five members is silent", [{}, UNREADABLE, {}, {}, "lost"]],
 ])("unreadable data stays in place if %s", (_, members) => {
   const finding = judged(...members).findings.find(({ id }) => id === "data-unreadable");

@@ -68,6 +68,7 @@ test.each<[string, FakeMember, string[]]>([
   ["joining", { state: "unhealthy", role: "learner" }, ["member-unhealthy"]],
   ["being restarted", { lockHolder: "reboot-1/controller-1" }, []],
 ])("the paths to a member that is %s are not reported", (_, member, ids) => {
+  expect(verified({ members: [{}, member, {}] }).text).toMatch(/^network paths +ok +- +ok$/m);
   expect(findingsOf([probing(BOTH, 1), member, probing(BOTH, 1)]).map(({ id }) => id)).toEqual(ids);
 });
 
@@ -79,9 +80,9 @@ test("a probe without a result is not checked, and is no finding", () => {
   ]);
 });
 
-test("a path that fails only once is not reported", async () => {
+test("a path that fails in only one of two rounds is not reported", async () => {
   const google = { read: async () => undefined, storage: { list: async () => [] } };
-  const controllers = changingControllers([], [probing(BOTH, 1), {}], [{}], [{}]);
+  const controllers = changingControllers([], [probing(BOTH, 1), probing(BOTH, 2)], [{}], [{}]);
   const { members } = await gatherEvidence(
     {},
     readStackExport(JSON.stringify(stackExport())),
