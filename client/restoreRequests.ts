@@ -25,7 +25,9 @@ export const RestoreState = z.object({
   /** Changes whenever these records do, or another run of the `restore` command claims the controller. */
   fingerprint: z.string(),
   /** The controllers that did not answer when the restore began. Releases up to 0.3.0 did not record them. */
-  silentAtStart: z.array(z.string()).optional(),
+  silentAtStart: z.array(z.string()).nullish(),
+  /** The restore has not stopped this member yet, or etcd has written to its log since. */
+  mayHaveNewWrites: z.boolean().optional(),
   /** A restore disables etcd's unit when it stops it. Finishing or aborting the restore enables it again. */
   isEtcdDisabled: z.boolean().optional(),
 });

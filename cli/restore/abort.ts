@@ -48,8 +48,8 @@ export async function abortRestore(context: RestoreContext): Promise<void> {
     progress(
       `warning: ${namesOf(silent)} did not answer. If a data disk still exists there, abort again when its VM is back.`,
     );
-  for (const advice of unmountedAdvice(context.members))
-    progress(`warning: the abort has to be repeated. ${advice}`);
+  for (const advice of unmountedAdvice(context.members, options))
+    progress(`warning: ${advice} Then abort again.`);
   const next = hasBegunUp(address, facts)
     ? `The restore had begun its \`pulumi up\`. Revert any other setting that you changed for it, then run: ${pulumiCommand("up --refresh", options)}`
     : `Check the cluster: ${toolCommand("status", options)}`;

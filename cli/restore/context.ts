@@ -59,7 +59,7 @@ export async function readContext(given: RestoreOptions, io: RestoreIo): Promise
   );
   const evidence = { facts, members, configured: io.stack.config(options.configKey) };
   const restore = restoreProgress(evidence);
-  // Consent to lose the survivors' data does not cover what they may have been sent since.
+  // Consent to lose the survivors' data does not cover writes that they have accepted since.
   const ignoreSurvivors = isSourceSettled(restore) ? options.ignoreSurvivors : given.ignoreSurvivors;
   return { ...io, ...evidence, options: { ...options, ignoreSurvivors }, restore, now: new Date() };
 }

@@ -10,7 +10,14 @@ import { withProgress } from "../terminal";
 import { commandTo, unmountedAdvice } from "./advice";
 import type { RestoreContext } from "./context";
 import { latestBackup, requireRecordedBackup } from "./latest";
-import { hasStartedOn, isSourceSettled, isWaitingToStart, lastRestoredOn, needsOnlyFinishing } from "./stage";
+import {
+  hasStartedOn,
+  isSourceSettled,
+  isWaitingToStart,
+  lastRestoredOn,
+  needsOnlyFinishing,
+  safestAction,
+} from "./stage";
 import { requireKnownData, requireNoSurvivor } from "./survivors";
 
 /** Folders of the bucket for what this command puts there. `latest` looks only at the top level. */
@@ -67,19 +74,20 @@ export function requireBestSource(argument: string, source: Source, context: Res
 }
 
 /**
- * The timer may have backed up the damaged data since the unfinished restore began. Whoever repeats `restore latest` does
+ * The timer may have backed up the damaged data since the unfinished restore began. Anyone who repeats `restore latest` does
  * not mean that backup. The marker does not say whether `latest` was typed, so this covers any backup of that bucket.
  */
 export function requireSameLatest(source: Source, context: RestoreContext): void {
-  const { backup, marker } = context.restore;
+  const { backup } = context.restore;
+  const action = safestAction(context.restore);
   const { latest } = source;
-  if (!latest || !marker || isResumed(source, context)) return;
+  if (!latest || !action || isResumed(source, context)) return;
   const original = `gs://${bucketOf(latest)}/${basename(backup)}`;
   if (backup !== original && !isCopyOf(original, backup)) return;
   throw new Error(
     `nothing was changed: the restore of ${backup} is unfinished, and \`latest\` now means ${latest}, ` +
       "which may be a backup of the data that you want to replace.\n" +
-      `Continue that restore with \`${commandTo("continue", context)}\`, or give an address instead of \`latest\`.`,
+      `Give a URL instead of \`latest\`, or ${action} that restore: ${commandTo(action, context)}`,
   );
 }
 
@@ -170,7 +178,7 @@ async function survivorSource(member: Surveyed, context: RestoreContext): Promis
       `an unfinished restore has replaced the data of ${name}. ` +
         `Finish that restore, or abort it: ${toolCommand("restore --abort", options)}`,
     );
-  const [unmounted] = unmountedAdvice([member]);
+  const [unmounted] = unmountedAdvice([member], options);
   if (unmounted) throw new Error(`nothing was changed. ${unmounted}`);
   if (member.status.data === "absent" || !member.status.version)
     throw new Error(`${name} has no data to restore from`);

@@ -40,8 +40,7 @@ export const STAGES = {
   },
   // The marker may be weeks old, and the members may have taken writes that nobody has agreed to lose.
   downAnyway: {
-    summary:
-      "is unfinished, and no member is known to be serving, but nothing shows that the restore has stopped the cluster",
+    summary: "is unfinished, but does not appear to have caused this outage",
     onContinue: "restore",
     onAbort: "undo",
     isPastStop: false,
@@ -155,18 +154,24 @@ function hasStoppedCluster(members: readonly Surveyed[]): boolean {
   const stopped = reached(members).filter(isStoppedForRestore);
   if (stopped.length === 0) return false;
   if (stopped.length > members.length / 2) return true;
-  const silentAtStart = stopped.flatMap(({ status }) => status.restore.silentAtStart ?? []);
+  const records = stopped.map(({ status }) => status.restore.silentAtStart);
   return members
     .filter((member) => !isStoppedForRestore(member))
-    .every(({ controller, status }) =>
-      status ? status.data === "absent" : silentAtStart.includes(controller.name),
-    );
+    .every(({ controller, status }) => {
+      if (status?.data === "readable" || status?.data === "unreadable") return false;
+      if (records.some((names) => names?.includes(controller.name))) return true;
+      // An empty disk without a marker may have lost its data after an abort. Earlier releases left no record to tell.
+      return status?.data === "absent" && (status.restore.inProgress !== null || !records.some(Boolean));
+    });
 }
 
-/** No crash, reboot or partition disables etcd's unit. */
+/** No crash, reboot or partition disables etcd's unit. It stays disabled if someone starts the member by hand. */
 function isStoppedForRestore(member: Surveyed): boolean {
   const { status } = member;
-  return isWaitingToStart(member) || (status?.state === "stopped" && status.restore.isEtcdDisabled === true);
+  if (isWaitingToStart(member)) return true;
+  return (
+    status?.state === "stopped" && status.restore.isEtcdDisabled === true && !status.restore.mayHaveNewWrites
+  );
 }
 
 /** A pull request, an earlier release and a restore onto lost VMs write no marker. Silence alone does not show a stop. */

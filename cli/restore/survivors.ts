@@ -12,7 +12,7 @@ function survivorsIn(members: readonly Surveyed[]): Reached[] {
 
 /** A disk that is not mounted may have the newest data, and the restore would mount it and replace that. */
 export function requireKnownData({ members, options }: RestoreContext): void {
-  const advice = unmountedAdvice(members);
+  const advice = unmountedAdvice(members, options);
   if (advice.length === 0 || options.ignoreSurvivors || serving(members).length > 0) return;
   throw new Error(
     `nothing was changed: a member may have newer data than this source.\n${advice.join("\n")}\n` +
@@ -31,9 +31,14 @@ export function canRegainQuorum(members: readonly Surveyed[]): boolean {
  */
 export function requireNoSurvivor({ members, options }: RestoreContext): void {
   const survivors = newestFirst(survivorsIn(members));
-  const [best] = survivors;
+  const best = survivors[0] ?? withOwnData(members)[0];
   if (!best || options.ignoreSurvivors || serving(members).length > 0) return;
   const restoreBest = toolCommand(`restore ${best.controller.name}`, options);
+  if (best.status.data === "unreadable")
+    throw new Error(
+      `nothing was changed: etcd cannot start on its data on ${namesOf(withOwnData(members))}, but if only the write-ahead log is damaged, the database is probably newer than this source.\n` +
+        `To keep it, run: ${restoreBest}\nIf the database is damaged too, add --ignore-survivors.`,
+    );
   if (best.status.isRolledBack)
     throw new Error(
       `nothing was changed: the data on ${namesOf(survivors)} comes from disk snapshots, which may be older or newer than this source.\n` +
@@ -64,10 +69,15 @@ export async function requireNewestSurvivor(
   const others = withOwnData(members).filter(({ controller }) => controller.name !== name);
   const revisions = await Promise.all(others.map(revisionOf));
   const highest = Math.max(own, ...revisions);
-  const newer = others[revisions.indexOf(highest)]?.controller.name;
   if (highest === own) return;
+  const newest = others[revisions.indexOf(highest)];
+  const newer = newest?.controller.name;
+  const caution =
+    newest?.status.data === "unreadable"
+      ? `\netcd crashes on the data of ${newer}, so --ignore-survivors is the safe choice unless only its write-ahead log is damaged.`
+      : "";
   throw new Error(
     `${newer} has newer data than ${name} (revision ${highest}, compared with ${own}). ` +
-      `Run \`${toolCommand(`restore ${newer}`, options)}\` instead, or add --ignore-survivors.`,
+      `Run \`${toolCommand(`restore ${newer}`, options)}\` instead, or add --ignore-survivors.${caution}`,
   );
 }

@@ -24,6 +24,8 @@ HISTORY = DISK_MOUNT / "restore-history"
 MARKER = DISK_MOUNT / "restore-in-progress"
 # Lists the controllers that did not answer when the marker was written. The marker itself cannot get a new field.
 SILENT_AT_START = DISK_MOUNT / "restore-began-without"
+# Has the time of the last write to the WAL when the restore stopped etcd.
+STOPPED_AT = DISK_MOUNT / "restore-stopped-at"
 # Names the run of that command which this controller obeys: see restore_claim.py.
 CLAIM = RUN_DIR / "restore-claim"
 # Tells the last phase of this run that clients are waiting for it.
@@ -58,8 +60,27 @@ def write_marker(marker: Marker) -> None:
 
 
 def clear_marker() -> None:
-    clear(SILENT_AT_START)
-    clear(MARKER)
+    for file in (STOPPED_AT, SILENT_AT_START, MARKER):
+        clear(file)
+
+
+def last_wal_write() -> str:
+    return str(max((file.stat().st_mtime_ns for file in DATA.glob("member/wal/*.wal")), default=0))
+
+
+def record_stop() -> None:
+    put_file(STOPPED_AT, last_wal_write())
+
+
+def may_have_new_writes() -> bool:
+    """Someone may have started or disabled etcd by hand. Releases up to 0.3.0 wrote neither of these two files."""
+    if not STOPPED_AT.exists():
+        return SILENT_AT_START.exists()
+    try:
+        return STOPPED_AT.read_text() != last_wal_write()
+    except FileNotFoundError:
+        # A running etcd deletes old WAL files.
+        return True
 
 
 def unstarted_backup() -> str:
@@ -91,7 +112,8 @@ def restore_state() -> dict[str, Any]:
     return {
         **records,
         "fingerprint": hashlib.sha256(json.dumps([records, claimed_by()]).encode()).hexdigest(),
-        "silentAtStart": SILENT_AT_START.read_text().split() if SILENT_AT_START.exists() else [],
+        "silentAtStart": SILENT_AT_START.read_text().split() if SILENT_AT_START.exists() else None,
+        "mayHaveNewWrites": may_have_new_writes(),
         "isEtcdDisabled": or_default(lambda: etcd_property("UnitFileState") == "disabled", default=False),
     }
 

@@ -1,9 +1,9 @@
 """Makes a phase's changes survive a power loss. Pulumi never repeats a phase that has reported success."""
 
 import os
-from contextlib import suppress
 from pathlib import Path
 
+from errors import Unanswered
 from host.files import sync
 from host.paths import BIN, BOOT_MOUNT, DECLARED, DISK_MOUNT, ETC, LIB, RELEASES, SSHD_SETTINGS, UNITS
 
@@ -21,6 +21,10 @@ def flush_directories() -> None:
     below = {Path(directory) for tree in CHANGED_TREES for directory, _, _ in os.walk(tree)}
     above = {parent for tree in CHANGED_TREES for parent in tree.parents if parent.is_relative_to(BOOT_MOUNT)}
     for directory in sorted(below | above):
-        # A new VM lacks some of them, and a starting etcd renames its own.
-        with suppress(FileNotFoundError):
+        try:
             sync(directory)
+        except FileNotFoundError:
+            # A new VM lacks some of them, and a starting etcd renames its own.
+            continue
+        except OSError as error:
+            raise Unanswered(f"{directory} could not be flushed to its disk ({error}); see 'dmesg'") from error

@@ -12,7 +12,7 @@ from typing import Optional
 from backups.old_data import MEMBER, put_old_data_back
 from backups.restore_claim import claim, require_claim
 from backups.restore_records import SILENT_AT_START, Marker, clear_marker, restore_history, restore_in_progress
-from backups.restore_records import restore_state, write_marker
+from backups.restore_records import record_stop, restore_state, write_marker
 from backups.restored_data import NEW_MEMBER, WORK, build, built_in, checked_status, require_room, restore_file
 from backups.revision import served_revision
 from backups.throttle import THROTTLE_FROM_MIB, continue_throttled
@@ -129,6 +129,8 @@ def disable_etcd(request: Claimed) -> None:
     require_claim(request.run)
     if UNIT.exists():
         run_or_refuse("systemctl", "disable", "--quiet", "--now", "etcd")
+    if is_mounted():
+        record_stop()
     print("{}")
 
 

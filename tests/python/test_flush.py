@@ -1,10 +1,11 @@
 """A power loss must not undo what a phase or a request has reported as done."""
 
+import errno
 import os
 
 import pki
 import pytest
-from fake_controller import OTHER_ENV, ROOT
+from fake_controller import DISK, OTHER_ENV, ROOT
 from host import files
 from test_install import install
 from test_restore_requests import order
@@ -61,3 +62,12 @@ def test_the_link_that_systemd_removes_when_a_restore_disables_etcd(node, unflus
     node.before_call("systemctl disable", lambda: node.remove(link))
     assert unflushed_after(lambda: order(node, "disable-etcd")) == []
     assert not node.exists(link)
+
+
+def test_a_disk_that_fails_is_named(node, monkeypatch):
+    def fsync(handle):
+        if os.path.samestat(os.stat(handle), node.path(DISK).stat()):
+            raise OSError(errno.EIO, "Input/output error")
+
+    monkeypatch.setattr(files.os, "fsync", fsync)
+    order(node, "end-restore").refused("CHECK_INTERRUPTED", f"{DISK} could not be flushed")

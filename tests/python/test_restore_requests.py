@@ -457,11 +457,24 @@ def test_silent_controllers_are_recorded_without_changing_the_marker_that_earlie
     assert state(node)["silentAtStart"] == ["controller-1", "controller-2"]
     assert json.loads(node.read(f"{DISK}/restore-in-progress")) == MARKER
     order(node, "end-restore").ok()
-    assert state(node)["silentAtStart"] == []
+    assert state(node)["silentAtStart"] is None
 
 
 def test_a_restore_that_an_earlier_release_has_stopped_is_recognised(node):
     node.write(f"{DISK}/restore-in-progress", json.dumps(MARKER))
     node.is_enabled = False
     found = state(node)
-    assert (found["inProgress"], found["isEtcdDisabled"], found["silentAtStart"]) == (MARKER, True, [])
+    assert (found["inProgress"], found["isEtcdDisabled"], found["silentAtStart"]) == (MARKER, True, None)
+    assert found["mayHaveNewWrites"] is False
+
+
+def test_a_stop_counts_only_until_the_member_writes_again(node):
+    wal = "/var/lib/etcd/member/wal/0.wal"
+    os.utime(node.path(wal), (1, 1))
+    begin(node).ok()
+    stop_all(node)
+    assert state(node)["mayHaveNewWrites"] is True
+    order(node, "disable-etcd").ok()
+    assert state(node)["mayHaveNewWrites"] is False
+    node.write(wal, "a write after `systemctl start etcd`")
+    assert state(node)["mayHaveNewWrites"] is True

@@ -42,10 +42,27 @@ test("a marker from a restore that was killed during its checks does not explain
   await running.ended;
   for (const host of HOSTS) await lab.onHost(host, "systemctl", "stop", "etcd");
 
-  expect(await tool(1, "status")).toMatch(/nothing shows.*etcd on controller-0 is stopped/s);
+  expect(await tool(1, "status")).toMatch(/etcd on controller-0 is stopped.*Next: [^\n]*restore --abort/s);
   expect(await tool(1, "restore", "--continue", "--yes")).toContain("start those members instead");
   await tool(0, "restore", "--abort", "--yes");
   expect(await backups.valueOf("key")).toBe("after the backup");
+});
+
+test("a restore's stop no longer counts once the members have been started by hand", async () => {
+  lab.allowsOverlappingStops("a restore stops every member");
+  const running = lab.start("tool", "restore", await backUpAndWrite(), "--yes");
+  await running.shows((output) => output.includes("Running `pulumi up") || undefined);
+  lab.killCommands("restore", "up");
+  await running.ended;
+  await lab.unlock();
+  expect(await tool(1, "status")).toMatch(/^Next: .*restore --continue/m);
+
+  await Promise.all(HOSTS.map((host) => lab.onHost(host, "systemctl", "start", "etcd")));
+  await backups.put("key", "after the stop");
+  for (const host of HOSTS) await lab.onHost(host, "systemctl", "stop", "etcd");
+  expect(await tool(1, "restore", "--continue", "--yes")).toContain("start those members instead");
+  await tool(0, "restore", "--abort", "--yes");
+  expect(await backups.valueOf("key")).toBe("after the stop");
 });
 
 test.each([

@@ -87,3 +87,30 @@ test("a broken tunnel is no reason to delete a VM", async () => {
   }));
   expect(withWayOut("it failed", { ...context, members })).toBe("it failed");
 });
+
+test("if no controller answers, the advice is to check SSH access", async () => {
+  const world = await serving().killRestoreBefore("bootstrap phase 0");
+  for (const member of world.members) member.isSilent = true;
+  await expect(world.abort()).rejects.toThrow(/No controller answered[^\n]*$/);
+});
+
+test("a member that an abort has missed does not explain why the others have lost their data", async () => {
+  const world = await serving().killRestoreBefore("up");
+  for (const member of world.members.slice(0, 2))
+    Object.assign(member, { marker: null, isDisabled: false, data: "" });
+  expect(await findingsIn(world)).toContain("majority-data-lost");
+});
+
+test("VMs that the restore has recreated do not keep it from continuing, although their disks are not mounted yet", async () => {
+  const world = Object.assign(new World("lost", "lost", {}), { failures: ["it failed"] });
+  await expect(world.restore(OLD, { ignoreSurvivors: true })).rejects.toThrow("it failed");
+  for (const member of world.members.slice(0, 2))
+    Object.assign(member, { isLost: false, status: { data: "unknown", version: "" } });
+  await world.restore();
+  expect(world.last).toBe(OLD);
+});
+
+test("before the stop, the refusal of `latest` advises the abort", async () => {
+  const world = await serving().killRestoreBefore("begin-restore 1");
+  await expect(world.restore("latest")).rejects.toThrow(/now means.*restore --abort/s);
+});

@@ -16,7 +16,8 @@ export class Member {
   isSilent = false;
   isDisabled = false;
   /** The controllers that did not answer when its marker was written. */
-  silentAtStart: string[] = [];
+  silentAtStart: string[] | null = null;
+  mayHaveNewWrites = false;
   data: string;
   /** The backup of which it has built a copy beside its data. */
   prepared = "";
@@ -39,11 +40,19 @@ export class Member {
   }
 
   records(): RestoreState {
-    const { marker, unstarted, history, silentAtStart } = this;
+    const { marker, unstarted, history, silentAtStart, mayHaveNewWrites } = this;
     const unmarked = { backup: unstarted, source: unstarted, beganMs: null, configKey: null, grant: null };
     const inProgress = marker ?? (unstarted ? unmarked : null);
     const fingerprint = JSON.stringify([inProgress, unstarted, history, this.claimedBy]);
-    return { inProgress, unstarted, history, fingerprint, silentAtStart, isEtcdDisabled: this.isDisabled };
+    return {
+      inProgress,
+      unstarted,
+      history,
+      fingerprint,
+      silentAtStart,
+      mayHaveNewWrites,
+      isEtcdDisabled: this.isDisabled,
+    };
   }
 
   /** `pulumi up` recreates the VM, without etcd's unit, and attaches the data disk again. */
@@ -55,6 +64,13 @@ export class Member {
       isDisabled: false,
       claimedBy: "",
     });
+  }
+
+  /** `systemctl start etcd` leaves the unit disabled. The start guard refuses restored data. */
+  startByHand(): void {
+    if (this.unstarted) return;
+    this.isRunning = true;
+    this.mayHaveNewWrites = true;
   }
 
   claim(run: string, fingerprint: string): void {

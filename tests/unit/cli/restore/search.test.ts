@@ -37,6 +37,7 @@ const SEQUELS = [
   "the controller answers again",
   "the controller stays silent",
   "every member crashes",
+  "the members are started by hand, and crash",
   "the other VMs are deleted",
 ] as const;
 
@@ -89,7 +90,9 @@ class Trial {
     if (sequel === "the controller stays silent") await this.withoutSilentController();
     const others = world.members.filter(({ isSilent }) => !isSilent);
     for (const member of world.members) member.isSilent = false;
-    if (sequel === "every member crashes")
+    const isStartedByHand = sequel === "the members are started by hand, and crash";
+    if (isStartedByHand) for (const member of world.members) member.startByHand();
+    if (isStartedByHand || sequel === "every member crashes")
       return this.unrelatedOutage(world.members, (member) => (member.isRunning = false));
     if (sequel === "the other VMs are deleted")
       return this.unrelatedOutage(others, (member) => member.deleteVm());

@@ -25,14 +25,22 @@ describe("data that etcd cannot read", () => {
     expect(printed()).not.toContain("needs no restore");
   });
 
-  test("does not stand in the way of a backup, but is named before the confirmation", async () => {
+  test("is replaced by a backup only with consent, because its database may be intact", async () => {
     const world = new World(UNREADABLE);
-    await world.restore("latest");
+    await expect(world.restore("latest")).rejects.toThrow(/cannot start.*restore controller-0/s);
+    await world.restore("latest", { ignoreSurvivors: true });
     expect([world.last, printed()]).toEqual([
       NEW,
       expect.stringContaining("cannot read its data on controller-0"),
     ]);
   });
+});
+
+test("a newer database on a member that crashes is offered only with a warning", async () => {
+  const world = new World({ revision: 5 }, { ...UNREADABLE, revision: 6 }, BLANK);
+  await expect(world.restore("controller-0")).rejects.toThrow(
+    /newer data.*crashes on the data of controller-1/s,
+  );
 });
 
 describe("a data disk that is not mounted", () => {

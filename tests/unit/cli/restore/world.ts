@@ -232,12 +232,13 @@ export class World {
       case "disable-etcd":
         member.isRunning = false;
         member.isDisabled = true;
+        member.mayHaveNewWrites = false;
         return {};
       case "abort-restore":
         member.abort();
         return { isStarted: member.isRunning };
       case "end-restore":
-        Object.assign(member, { marker: null, silentAtStart: [], prepared: "" });
+        Object.assign(member, { marker: null, silentAtStart: null, prepared: "" });
         return {};
       default:
         throw new Error(`a restore is not expected to ask ${request}`);
