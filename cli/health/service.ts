@@ -123,6 +123,15 @@ function majorityLost(evidence: Evidence): Finding {
       advice: `Stop the API servers, then restore the cluster from ${newest.controller.name}. Writes that it has not received are lost: docs/operate/restore.md`,
       command: toolCommand(`restore ${newest.controller.name}`, target),
     };
+  const damaged = evidence.members.find(({ status }) => status?.data === "unreadable")?.controller.name;
+  if (damaged)
+    return {
+      ...finding,
+      advice:
+        `Stop the API servers, then try to restore from ${damaged}, which works if only its write-ahead log is damaged. ` +
+        "Otherwise restore a backup with --ignore-survivors: docs/operate/restore.md",
+      command: toolCommand(`restore ${damaged}`, target),
+    };
   return {
     ...finding,
     advice:

@@ -27,6 +27,7 @@ describe("data that etcd cannot read", () => {
 
   test("is replaced by a backup only with consent, because its database may be intact", async () => {
     const world = new World(UNREADABLE);
+    expect((await healthOf(world)).nextCommand).toMatch(/restore .*controller-0$/);
     await expect(world.restore("latest")).rejects.toThrow(/cannot start.*restore controller-0/s);
     await world.restore("latest", { ignoreSurvivors: true });
     expect([world.last, printed()]).toEqual([
