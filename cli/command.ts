@@ -122,7 +122,9 @@ function refuseFlagsTakenByNpm(line: CommandUnknownOpts): void {
     const fix = option
       ? "Put it after the command's name, and with `npm run`, after `--`."
       : "This command has no such option, so leave it out.";
-    line.error(`error: npm took --${flag} for itself (${variable} is set), so nothing was done. ${fix}`);
+    line.error(
+      `error: npm took --${flag} for itself (${variable} is set), so nothing was done. ${fix} If you did not type it, unset the variable or remove it from .npmrc.`,
+    );
   }
 }
 

@@ -21,11 +21,11 @@ export interface GuardIo {
 export const guard = defineCommand({
   name: "guard",
   summary: "check a saved preview for unsafe changes, in CI",
-  description: `Checks the output of \`pulumi preview --json\` for changes that would endanger the cluster. It does not run Pulumi: --stack only names the stack in the report.
+  description: `Checks the output of \`pulumi preview --json\` for changes that would endanger the cluster. By default it does not run Pulumi: --stack only names the stack in the report.
 
 With --key-only, it reads the stack's state with Pulumi instead, and checks only that the stack's file has the state's key. Run that before the preview.
 
-Exit code: 0 safe, 1 unsafe, 2 if the input is invalid or the preview is incomplete.`,
+Exit code: 0 safe, 1 unsafe, 2 if the input is invalid, the state cannot be read or the preview is incomplete.`,
   ignoresSelectedStack: true,
   flags: (line) =>
     line

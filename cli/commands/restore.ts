@@ -12,7 +12,7 @@ import { handleInterrupts, Interrupted } from "../restore/interrupts";
 import { pulumiStack } from "../restore/restoreStack";
 import { argumentToContinue, runRestore } from "../restore/run";
 import { announceStack, exportEncrypted } from "../stack";
-import { describeMismatch, keyMismatch } from "../stack/secretsKey";
+import { keyWarning } from "../stack/secretsKey";
 import { err } from "../terminal";
 
 export const restore = defineCommand({
@@ -91,10 +91,10 @@ Exit code: 0 if the cluster was restored and can be used, or the dry run or the 
 function checkStack(target: Target, isNewRestore: boolean): void {
   const exported = exportEncrypted(target);
   announceStack(exported, target);
-  const mismatch = keyMismatch(exported, target);
-  if (!mismatch) return;
-  if (isNewRestore) throw new Error(`nothing was changed. ${describeMismatch(mismatch)}`);
-  err(`warning: ${describeMismatch(mismatch)}\n`);
+  const warning = keyWarning(exported, target);
+  if (!warning) return;
+  if (isNewRestore) throw new Error(`nothing was changed. ${warning}`);
+  err(`warning: ${warning}\n`);
 }
 
 function version(text: string): string {

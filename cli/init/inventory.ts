@@ -44,8 +44,9 @@ export async function takeInventory(goal: Goal): Promise<Inventory> {
   // Creating a second stack of this name would hide the first one's state, and the cluster with it.
   if ("bucket" in backend && backend.isBucketGuessed && state.resources === undefined)
     throw new Error(
-      `Pulumi.${local.stack}.yaml has a KMS key, so the stack has been created before. But Pulumi.${local.stack}.env does not say where its state is, and it was not found in gs://${backend.bucket}. ` +
-        `Nothing was changed. Give --bucket with the bucket that has the state, or for a new stack, --bucket ${backend.bucket}`,
+      `Pulumi.${local.stack}.yaml has a KMS key, so the stack has been created before. But Pulumi.${local.stack}.env does not say where its state is, and gs://${backend.bucket} ` +
+        (state.unreadable ? `could not be read: ${state.unreadable.message}\n` : "does not have it. ") +
+        `Nothing was changed. Give --bucket with the bucket that has the state, even if that is ${backend.bucket}. For a new stack, name the bucket to create it in`,
     );
   const parts = [state, key ?? {}, osLogin];
   const hasResources = !!state.resources;

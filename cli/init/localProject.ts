@@ -8,6 +8,7 @@ import {
   type RawSettings,
   readYaml,
 } from "../preflight/stackFile";
+import { findProject } from "../stack/projectFiles";
 
 /** What the Pulumi project's files say about a stack. */
 export interface LocalProject {
@@ -33,27 +34,24 @@ export function readLocalProject(from: string, stack: string): LocalProject {
       `--stack: got ${JSON.stringify(stack)}; use letters, digits, hyphens, underscores and dots`,
     );
   if (!existsSync(from)) throw new Error(`--cwd: ${from} does not exist`);
-  let dir = resolve(from);
-  while (!existsSync(join(dir, "Pulumi.yaml"))) {
-    if (dir === dirname(dir))
-      throw new Error(
-        `there is no Pulumi.yaml in ${resolve(from)} or above it; run init in your Pulumi project`,
-      );
-    dir = dirname(dir);
-  }
-  const { name, main = "." } = readYaml(join(dir, "Pulumi.yaml"));
-  const [stackPath, envPath] = [join(dir, `Pulumi.${stack}.yaml`), join(dir, `Pulumi.${stack}.env`)];
+  const project = findProject(from);
+  if (!project)
+    throw new Error(
+      `there is no Pulumi.yaml in ${resolve(from)} or above it; run init in your Pulumi project`,
+    );
+  const { dir, name, main } = project;
+  const [stackPath, envPath] = [project.stackFile(stack), project.envFile(stack)];
   const file = existsSync(stackPath) ? readYaml(stackPath) : {};
-  const source = programSource(resolve(dir, String(main)));
+  const source = programSource(main);
   const readsStackFile = /[sS]tackSettings\(/.test(source);
   // Only the program knows which keys are its own. It refuses a misspelled setting at its first preview.
   const isProgramKey = (key: string) => /\bownKeys\b/.test(source) && !settingNamed(key);
-  const own = readsStackFile ? Object.entries(projectSettings(file.config, String(name))) : [];
+  const own = readsStackFile ? Object.entries(projectSettings(file.config, name)) : [];
   const other =
     "encryptionsalt" in file ? "a passphrase" : isEncrypted(file.config) ? "Pulumi Cloud" : undefined;
   return {
     dir,
-    name: String(name),
+    name,
     stack,
     readsStackFile,
     settings: Object.fromEntries(own.filter(([key, value]) => !isProgramKey(key) && !isEncrypted(value))),

@@ -21,6 +21,8 @@ const KEEP_OLD_STATES = {
 export interface StateBucket extends Part {
   /** The number of resources in the stack. Undefined if there is no stack. */
   readonly resources?: number | undefined;
+  /** Why it is unknown whether the bucket has the stack. */
+  readonly unreadable?: Error;
 }
 
 /** Finds out what the bucket for Pulumi's state lacks, and whether the stack is in it. */
@@ -51,7 +53,11 @@ export async function inspectBucket(
     // With --force, creating the bucket fails, so no state is ever written to it.
     return { ...newBucket(goal, bucket, login), results: [problem(CHECK, detail, fix)] };
   } catch (error) {
-    return { ...newBucket(goal, bucket, login), results: [lookUpFailed(CHECK, error as Error, ADMIN_ROLE)] };
+    return {
+      ...newBucket(goal, bucket, login),
+      results: [lookUpFailed(CHECK, error as Error, ADMIN_ROLE)],
+      unreadable: error as Error,
+    };
   }
 }
 
@@ -106,7 +112,7 @@ async function existingBucket(
     actions: [...updates, ...grants],
     results,
     needs: grants.length > 0 ? [] : [{ ...use, isCertain: stack instanceof Error }],
-    resources: stack instanceof Error ? undefined : stack?.resources,
+    ...(stack instanceof Error ? { unreadable: stack } : { resources: stack?.resources }),
   };
 }
 

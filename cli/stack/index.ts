@@ -7,8 +7,8 @@ import { parseUrn } from "../../core/urn";
 import { NO_PULUMI, pulumi } from "../pulumi";
 import { progress } from "../terminal";
 import { configuredProject, findProject } from "./projectFiles";
-import { describeMismatch, type KeyTarget, keyMismatch } from "./secretsKey";
-import { explainFailure, namedStack, otherStacksBackend } from "./wrongStack";
+import { type KeyTarget, keyWarning } from "./secretsKey";
+import { CANNOT_DECRYPT, explainFailure, namedStack, otherStacksBackend } from "./wrongStack";
 
 // Every command reads the stack through this file, so this is where the tool decides whether it has the right one.
 
@@ -34,9 +34,8 @@ export function exportStack(target: KeyTarget): string {
   } catch (error) {
     const { message } = error as Error;
     // A state that has been moved to another key often cannot be decrypted here.
-    const mismatch =
-      /secrets manager|decrypt|passphrase/.test(message) && keyMismatch(exportEncrypted(target), target);
-    throw mismatch ? new Error(`${describeMismatch(mismatch)}\n${message}`) : error;
+    const warning = CANNOT_DECRYPT.test(message) && keyWarning(exportEncrypted(target), target);
+    throw warning ? new Error(`${warning}\n${message}`) : error;
   }
 }
 
@@ -59,7 +58,8 @@ export function announceStack(exported: string, target: Target): void {
   const own = target.cluster ? withOneCluster(resources, target.cluster) : resources;
   const project = projectsIn(own).join(" and ") || projectInFile(stack, target) || "unknown";
   const cluster = target.cluster ? `, cluster ${target.cluster}` : "";
-  progress(printable(`Stack ${stack}${cluster}, Google Cloud project ${project}`));
+  const note = own.some(isInGoogleCloud) ? "" : " (it has no cluster in this backend)";
+  progress(printable(`Stack ${stack}${cluster}, Google Cloud project ${project}${note}`));
 }
 
 function exportState(target: Target, ...flags: string[]): string {

@@ -9,6 +9,8 @@ const PROJECT_FILES = ["Pulumi.json", "Pulumi.yaml", "Pulumi.yml"];
 export interface ProjectFiles {
   readonly name: string;
   readonly dir: string;
+  /** The program's entry point, or its directory. */
+  readonly main: string;
   /** The stacks that have a stack file. */
   readonly stacks: readonly string[];
   stackFile(stack: string): string;
@@ -20,13 +22,20 @@ export function findProject(from = "."): ProjectFiles | undefined {
   const dir = resolve(from);
   const file = PROJECT_FILES.map((name) => join(dir, name)).find(existsSync);
   if (!file) return dir === dirname(dir) ? undefined : findProject(dirname(dir));
-  const { name, stackConfigDir = "" } = readYaml(file);
+  // A string in `config` is the older spelling of `stackConfigDir`.
+  const {
+    name,
+    main = ".",
+    config,
+    stackConfigDir = typeof config === "string" ? config : "",
+  } = readYaml(file);
   const stacksDir = join(dir, String(stackConfigDir));
   const stackFileName = new RegExp(`^Pulumi\\.(.+)\\${extname(file)}$`);
   const names = existsSync(stacksDir) ? readdirSync(stacksDir) : [];
   return {
     name: String(name),
     dir,
+    main: resolve(dir, String(main)),
     stacks: names.flatMap((each) => stackFileName.exec(each)?.[1] ?? []),
     stackFile: (stack) => join(stacksDir, `Pulumi.${stack}${extname(file)}`),
     envFile: (stack) => join(dir, `Pulumi.${stack}.env`),

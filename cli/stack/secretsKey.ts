@@ -24,7 +24,7 @@ export interface KeyMismatch {
   readonly file: string;
   readonly inFile: string;
   readonly inState: string;
-  /** A sentence on how to keep each key. Neither way needs a running cluster. */
+  /** Sentences on how to keep each key. Neither way needs a running cluster. */
   readonly fixes: readonly string[];
 }
 
@@ -47,20 +47,20 @@ export function keyMismatch(exported: string, target: KeyTarget): KeyMismatch | 
   if (describeKey(inFile) === describeKey(inState)) return undefined;
 
   const file = relative(".", path);
-  const edit =
-    typeof inState === "object"
-      ? "set its secretsprovider and encryptedkey to the state's, and remove any encryptionsalt"
-      : "remove its secretsprovider and encryptedkey";
+  const onStack = { ...target, stack: target.stack ?? parseUrn(stackUrn).stack };
+  const fixes = [
+    [inFile, inState].includes("a passphrase") &&
+      "A passphrase may be empty: anyone who can read a state that is or was under it then has the private keys.",
+    `To keep the state's key, get the right version of ${file} from Git, or ${editFor(inState, onStack)}.`,
+    inFile
+      ? `To keep the file's key, re-encrypt the state: \`${reEncryptCommand(stackUrn, onStack)}\`.`
+      : "If you give Pulumi another file with --config-file, give it to preview, guard and verify too.",
+  ];
   return {
     file,
-    inFile: describeKey(inFile),
+    inFile: existsSync(path) ? describeKey(inFile) : "no key, because it does not exist",
     inState: describeKey(inState),
-    fixes: [
-      `To keep the state's key, get the right version of ${file} from Git, or ${edit}.`,
-      ...(inFile
-        ? [`To keep the file's key, re-encrypt the state: \`${reEncryptCommand(stackUrn, target)}\`.`]
-        : []),
-    ],
+    fixes: fixes.filter((fix) => fix !== false),
   };
 }
 
@@ -73,6 +73,16 @@ export function describeMismatch({ file, inFile, inState, fixes }: KeyMismatch):
     ...fixes,
   ];
   return lines.map(printable).join("\n");
+}
+
+/** Describes a mismatch, or why the keys could not be compared. It never throws. */
+export function keyWarning(exported: string, target: KeyTarget): string | undefined {
+  try {
+    const mismatch = keyMismatch(exported, target);
+    return mismatch && describeMismatch(mismatch);
+  } catch (error) {
+    return `the stack file's key was not compared with the state's: ${(error as Error).message}`;
+  }
 }
 
 /** Undefined outside the stack's project, where a fully qualified name still opens the stack but no `up` can run. */
@@ -103,12 +113,22 @@ function describeKey(key: Key | undefined): string {
   return `secretsprovider ${key.url} and ${key.encryptedKey ? `encryptedkey ${key.encryptedKey}` : "no encryptedkey"}`;
 }
 
+/** The salt is not printed, because it allows guessing the passphrase, and this text can end up in a pull request. */
+function editFor(inState: Key, target: Target): string {
+  if (typeof inState === "object")
+    return "set its secretsprovider and encryptedkey to the state's, and remove any encryptionsalt";
+  const remove = "remove its secretsprovider and encryptedkey";
+  const salt = `${pulumiCommand("stack export", target)} | jq -r .deployment.secrets_providers.state.salt`;
+  return inState === "a passphrase"
+    ? `${remove}, and set encryptionsalt to the output of \`${salt}\``
+    : remove;
+}
+
 /**
  * The stack's own resource has no provider, so refreshing it only rewrites the state. `change-secrets-provider` would
  * generate a third key, and has no `--config-file`.
  */
 function reEncryptCommand(stackUrn: string, target: KeyTarget): string {
   const configFile = target.configFile ? ` --config-file ${shellQuote(target.configFile)}` : "";
-  const stack = target.stack ?? parseUrn(stackUrn).stack;
-  return pulumiCommand(`refresh --yes --target ${shellQuote(stackUrn)}${configFile}`, { ...target, stack });
+  return pulumiCommand(`refresh --yes --target ${shellQuote(stackUrn)}${configFile}`, target);
 }

@@ -11,6 +11,7 @@ const NO_PROJECT = /no Pulumi\.yaml|fully.qualified/;
 const NO_LOGIN = /PULUMI_ACCESS_TOKEN must be set/;
 const NO_STACK = /no stack (named|selected)/;
 const NO_GOOGLE_LOGIN = /invalid_grant|could not find default credentials/;
+export const CANNOT_DECRYPT = /secrets manager|decrypt|passphrase/;
 
 /** The stack that the user has named, without the organisation that Pulumi Cloud puts in front. */
 export function namedStack({ stack = process.env.PULUMI_STACK }: Target): string | undefined {
@@ -21,7 +22,13 @@ export function namedStack({ stack = process.env.PULUMI_STACK }: Target): string
 export function explainFailure(target: Target, message: string): string {
   // `pulumi stack rm` also clears the selected stack.
   const lostState = NO_STACK.test(message) && IF_THE_CLUSTER_EXISTS;
-  return [likeliestCause(target, message), message, lostState].filter(Boolean).join("\n");
+  let cause: string | undefined;
+  try {
+    cause = likeliestCause(target, message);
+  } catch (error) {
+    cause = (error as Error).message;
+  }
+  return [cause, message, lostState].filter(Boolean).join("\n");
 }
 
 /** Says so if this shell points at the backend of another stack's env file, and not at this stack's own. */
@@ -35,9 +42,11 @@ function likeliestCause(target: Target, message: string): string | undefined {
     return "Pulumi's Google login is missing or has expired. Run `gcloud auth login --update-adc`.";
   const project = findProject(target.cwd);
   const stack = namedStack(target);
+  // A shell without any env file may have found the stack through `pulumi login`, and failed for another reason.
+  if (![NO_PROJECT, NO_LOGIN, NO_STACK].some((pattern) => pattern.test(message)))
+    return stack && otherStacksBackend(target, stack);
   const envFile = project && stack && envFileAdvice(project, stack);
   if (envFile) return envFile;
-  if (![NO_PROJECT, NO_LOGIN, NO_STACK].some((pattern) => pattern.test(message))) return undefined;
   if (!project)
     return `there is no Pulumi.yaml in ${resolve(target.cwd ?? ".")} or above it. Run the command in your Pulumi project's directory, or add --cwd.`;
 
@@ -54,7 +63,8 @@ function likeliestCause(target: Target, message: string): string | undefined {
   if (NO_LOGIN.test(message) && !(isUnknown && hasEnvFiles))
     return "Pulumi is not logged in to a backend. Run `pulumi login` for the one that has the stack. For a new stack, see docs/operate/first-cluster.md";
   if (!stack) return `no stack is selected. Add --stack. ${choices}`;
-  if (isUnknown) return `--stack: got ${stack}; check the name and the directory. ${choices}`;
+  if (isUnknown)
+    return `${target.stack ? "--stack" : "PULUMI_STACK"}: got ${stack}; check the name and the directory. ${choices}`;
   return `this backend has no stack ${stack}. Check --stack against \`pulumi stack ls\`, and the backend with \`pulumi whoami --verbose\`.`;
 }
 

@@ -16,21 +16,28 @@ export function unknownToStateProblem(
 ): string {
   const disks = controllers.flatMap(({ name, disk }) => (disk ? [dataDiskName(name)] : [])).join(", ");
   const alias = lastUrn ? JSON.stringify(lastUrn) : '{ name: "OLD_NAME", parent: OLD_PARENT }';
-  const problem = hasLastRun
+  const cleanUp = (order: string) =>
+    leftInState.length === 0
+      ? []
+      : [
+          `${order} remove the empty entries that this run has added to the state:`,
+          ...leftInState.map((urn) => `  pulumi state delete --yes ${shellQuote(urn)}`),
+        ];
+  const lines = hasLastRun
     ? [
         `the EtcdCluster was renamed or moved to another parent, so Pulumi would create a second cluster and delete this one.`,
         "Undo that change, or add this to its resource options:",
         `  aliases: [${alias}]`,
+        ...cleanUp("First"),
       ]
     : [
         `Google Cloud has this cluster's data disks, but this stack's state does not: ${disks}.`,
-        `If Pulumi has just created this stack, it has also replaced the key in Pulumi.${stack}.yaml. Restore that file from Git first,`,
+        `If you ran \`pulumi up --replace '**'\`, remove nothing and run \`${toolCommand("recover")}\` instead of the steps below.`,
+        `If Pulumi has just created this stack by mistake, it may have replaced the key in Pulumi.${stack}.yaml. Restore that file from Git first,`,
         "or the next run re-encrypts the real state with the new key: docs/operate/security.md#the-states-key",
+        ...cleanUp("While you are still on this backend,"),
         "Then switch to the backend that has the stack's state, or recover that state: docs/operate/restore.md#recover-the-state",
         "If you renamed the EtcdCluster, give it its old name as an alias. For a second cluster, set namePrefix.",
-        `If you ran \`pulumi up --replace '**'\`, remove nothing and run \`${toolCommand("recover")}\` instead.`,
       ];
-  const cleanUp = leftInState.map((urn) => `  pulumi state delete --yes ${shellQuote(urn)}`);
-  const intro = `${hasLastRun ? "First" : "Before you switch backends or try again,"} remove the empty entries that this run has added to the state:`;
-  return [...problem, ...(cleanUp.length > 0 ? [intro, ...cleanUp] : [])].join("\n");
+  return lines.join("\n");
 }

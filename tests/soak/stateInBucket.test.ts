@@ -104,6 +104,13 @@ test("a restore brings the data back, and leaves the state under its key", async
   await backups.retryFailed(controllers(3));
 });
 
+test("a refresh that also records a real change is still drift", async () => {
+  await lab.api("PATCH", "global/firewalls/kubernetes-the-hard-way-api", { sourceRanges: ["0.0.0.0/0"] });
+  await inProd(0, "pulumi refresh --yes --skip-preview --stack prod");
+  const report = await inProd(1, `${TOOL} verify --stack prod`).finally(() => inProd(0, UP));
+  expect(report).toMatch(/a refresh at \S+ recorded changes/);
+});
+
 test.each([
   ["no env file", "", "--stack prod", "`source Pulumi.prod.env`"],
   ["no env file and no stack", "", "", "`source Pulumi.STACK.env`"],
@@ -169,8 +176,13 @@ describe("after prod was created in dev's bucket, with an empty passphrase", () 
     const message = await inProd(2, `${TOOL} verify --stack prod`);
     expect(message).toContain("the state has a passphrase");
 
-    editFile({ secretsprovider: undefined, encryptedkey: undefined });
+    const passphrase = await stateKey();
+    const encryptionsalt = await inProd(0, /the output of `(.*?)`/.exec(message)?.[1] ?? "false");
+    editFile({ secretsprovider: undefined, encryptedkey: undefined, encryptionsalt });
     await compareKeys(0);
+    await inProd(0, `${EMPTY_PASSPHRASE}\n${keepFileKeyCommand(message)}`);
+    expect(await stateKey()).toEqual(passphrase);
+
     fork.write(FILE, committed);
     await inProd(0, `${EMPTY_PASSPHRASE}\n${keepFileKeyCommand(message)}`);
     expect(await stateKey()).toEqual(before);

@@ -169,6 +169,13 @@ describe("as an Owner", () => {
     expect(await ready()).toContain("Create the stack dev");
   });
 
+  test("without an env file, a bucket that cannot be read is not said to lack the stack", async () => {
+    await ready();
+    rmSync(join(world.laptop.fork, "Pulumi.dev.env"));
+    world.logIn(FOR_UP, "colleague@example.com");
+    expect((await init()).stderr).toMatch(/could not be read: .*storage.objects.list.*Give --bucket/s);
+  });
+
   test("settings without the project's prefix are not overwritten", async () => {
     world.laptop.editStackFile({}, { config: { machineType: "n2-standard-4", sshReach: "iap" } });
     await ready();

@@ -85,6 +85,7 @@ describe("a stack that cannot be opened", () => {
     ],
     ["gs://acme-prod-pulumi", "status --stack prod", "oauth2: invalid_grant", /^error: .*gcloud auth login/],
     ["gs://acme-prod-pulumi", "status --stack prod", "Error 503", /^error: `pulumi stack export` failed/],
+    ["", "status --stack prod", "Error 503", /^error: `pulumi stack export` failed/],
     ["", "status --cwd /", NO_LOGIN, /^error: there is no Pulumi.yaml in \/ .*--cwd/],
   ])("with the backend %j, `%s` puts the cause before %j", async (backend, words, message, cause) => {
     process.env.PULUMI_BACKEND_URL = backend;
@@ -129,7 +130,9 @@ describe("the stack and its project", () => {
 
   test("before the first `up`, they come from Pulumi and the stack's file", async () => {
     write("state", exported(KMS_STATE, []));
-    expect((await run("recover")).stderr).toBe("Stack prod, Google Cloud project acme-prod\n");
+    expect((await run("recover")).stderr).toBe(
+      "Stack prod, Google Cloud project acme-prod (it has no cluster in this backend)\n",
+    );
   });
 });
 
@@ -153,13 +156,18 @@ describe("comparing keys", () => {
     expect(keyMismatch(exported(state, []), { cwd: dir })).toBeUndefined();
   });
 
-  test("the file is looked for where Pulumi does, and a missing one has no key", () => {
-    write("Pulumi.yaml", "name: etcd-on-gce\nstackConfigDir: stacks\n");
-    expect(keyMismatch(exported(KMS_STATE), { cwd: dir })?.inFile).toBe("no key");
-    mkdirSync(join(dir, "stacks"));
-    write("stacks/Pulumi.prod.yaml", stringify(PASSPHRASE_FILE));
-    expect(keyMismatch(exported(KMS_STATE), { cwd: join(dir, "stacks") })?.inFile).toBe("a passphrase");
-  });
+  test.each(["stackConfigDir", "config"])(
+    "the file is looked for in %s, and a missing one has no key",
+    (field) => {
+      write("Pulumi.yaml", `name: etcd-on-gce\n${field}: stacks\n`);
+      expect(keyMismatch(exported(KMS_STATE), { cwd: dir })?.inFile).toBe(
+        "no key, because it does not exist",
+      );
+      mkdirSync(join(dir, "stacks"));
+      write("stacks/Pulumi.prod.yaml", stringify(PASSPHRASE_FILE));
+      expect(keyMismatch(exported(KMS_STATE), { cwd: join(dir, "stacks") })?.inFile).toBe("a passphrase");
+    },
+  );
 
   test("another project's file is not compared", () => {
     write("Pulumi.yaml", "name: control-plane\n");
@@ -181,13 +189,15 @@ describe("with another key in the stack's file", () => {
       expect(stdout + stderr).toContain(
         `${KEY_URL} and encryptedkey Zmlyc3Q=\n  the file has  a passphrase\n`,
       );
-      expect(stdout + stderr).toMatch(/To keep the state's key.*\nTo keep the file's key/);
+      expect(stdout + stderr).toMatch(/may be empty.*\nTo keep the state's key.*\nTo keep the file's key/);
     },
   );
 
   test.each(["--continue", "--abort"])("restore %s warns and goes on", async (flag) => {
     const { stderr } = await run(`restore ${flag}`);
     expect(stderr).toMatch(new RegExp(`^warning: [^\n]*${MISMATCH}.*Asking the controllers`, "ms"));
+    write("Pulumi.prod.yaml", "config: [");
+    expect((await run(`restore ${flag}`)).stderr).toMatch(/not compared.*Asking the controllers/s);
   });
 
   test.each(["--config-file other.yaml", "--config-file=other.yaml"])(
