@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs `npm test` as a new user would, to find what the tests take from a maintainer's machine without asking for it.
+# Runs `npm test` as a new user would, to find the tests' undeclared dependencies.
 set -euo pipefail
 # shellcheck source=../lab/toolchain/common.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../lab/toolchain/common.sh"
@@ -10,7 +10,7 @@ Usage: scripts/testNewMachine.sh [--keep] debian-12|debian-13 clone|archive
        scripts/testNewMachine.sh --enter DIRECTORY [COMMAND...]
 
 Runs `npm test` on the last commit, in a throwaway root that has only a minimal Debian and the Node.js on your PATH.
-It uses this machine's mirrors, proxies and certificate authorities, but none of its caches or registry logins.
+It uses this machine's network, mirrors, proxies and certificate authorities, but none of its caches.
 It needs root, mmdebstrap and 5 GB in TMPDIR or /var/tmp.
 
   clone     test a shallow clone
@@ -73,7 +73,7 @@ write_profile() {
       print_export "npm_config_${name/-/_}" "$(npm config get --loglevel=error "$name")"
     done
     for name in GOPROXY GOSUMDB; do print_export "$name" "${!name:-$(go env "$name" 2>/dev/null)}"; done
-    print_export NODE_EXTRA_CA_CERTS /root/trusted.crt
+    for name in NODE_EXTRA_CA_CERTS SSL_CERT_FILE; do print_export "$name" /root/trusted.crt; done
     printf 'cd %q\n' "$checkout"
   } >"$work/root/root/profile"
 }
@@ -84,9 +84,11 @@ switch_root() {
   mount --bind "$1" "$1"
   cd "$1"
   mount -t proc proc proc
+  mount --bind -o ro proc/sys proc/sys
   mount -t sysfs -o ro sysfs sys
   mount -t tmpfs -o mode=755 tmpfs dev
-  cp -a /dev/{null,zero,full,random,urandom,tty,loop-control,fd,stdin,stdout,stderr} dev/
+  cp -a /dev/{null,zero,full,random,urandom,tty,fd,stdin,stdout,stderr} dev/
+  [[ ! -e /dev/loop-control ]] || cp -a /dev/loop-control dev/
   mkdir dev/{pts,shm}
   mount -t devpts -o newinstance,ptmxmode=666 devpts dev/pts
   ln -s pts/ptmx dev/ptmx
@@ -99,7 +101,7 @@ switch_root() {
 
 enter() {
   [[ -f $work/root/root/profile ]] || die "$work is not a directory that --keep printed"
-  unshare --mount --propagation private --pid --kill-child \
+  unshare --mount --propagation private --uts --ipc --pid --kill-child \
     bash -euc "$(declare -f switch_root); switch_root \"\$@\"" bash "$work/root" "$@"
 }
 
@@ -140,11 +142,12 @@ copy_node
 copy_checkout
 write_profile
 commit=$(git -C "$ROOT" rev-parse --short HEAD)
+enter true
 node=$(enter node --version) ||
   die "the Node.js on your PATH needs files of this distribution; put an official build first on the PATH"
 enter npm test 2>&1 </dev/null | tee "$work/output"
 # The root has no cgroups, so it cannot run a lab.
 if grep -P '^not (enforced:|run: (?!the end-to-end tests))' "$work/output"; then
-  die "npm test passed only in part"
+  die "npm test skipped some checks, or a linter had findings"
 fi
 log "✓ npm test passes on $release with Node.js $node, from the $form of $commit"

@@ -31,7 +31,7 @@ can_get_go() {
   find_go || command -v go || { [[ $EUID == 0 ]] && command -v apt-get; }
 } >/dev/null
 
-# An older Go, such as Debian 12's, cannot switch toolchains. But it can download and verify one, like any other module.
+# An older Go, such as Debian 12's, cannot switch toolchains. But it can download one, like any other module.
 download_toolchain() {
   local module file work=$CACHE/$GO_TOOLCHAIN.new
   module=golang.org/toolchain@v0.0.1-$GO_TOOLCHAIN.linux-$(go env GOHOSTARCH)
@@ -47,7 +47,7 @@ download_toolchain() {
 # Several steps may need Go at the same time, and a second apt-get would fail, so they take turns.
 install_go() (
   mkdir -p "$CACHE"
-  exec {lock}>"$CACHE/.go.lock"
+  exec {lock}>"$CACHE/.install-go.lock"
   flock "$lock"
   if ! command -v go >/dev/null; then
     fetch apt-get update

@@ -124,7 +124,7 @@ check_memory() {
 check_keyring() {
   [[ ! -e $DEBIAN_KEYRING ]] || grep -qF '(12/bookworm)' "$DEBIAN_KEYRING" || "$TOOLCHAIN/steps/image.sh" ready ||
     log "Debian 12's signing keys: $DEBIAN_KEYRING is too old to verify the hosts' packages; \
-install debian-archive-keyring 2023.3 or later, or use Debian 12, Debian 13 or Ubuntu 24.04"
+download Debian 12's debian-archive-keyring package and install it with 'dpkg -i', or use Debian 12 or Ubuntu 24.04 or later"
 }
 
 # One lab for each core, if there is enough memory.
@@ -159,6 +159,8 @@ remedy() {
   if is_container; then
     # The final shell keeps the container alive, and with it the lab.
     printf '%s\n' "docker run --privileged --rm -it -v \"\$PWD:/src\" -w /src node:22-bookworm bash -c '$1; exec bash'"
+  elif [[ $EUID == 0 ]]; then
+    printf '%s\n' "$1, on a machine that has what is missing"
   else
     printf '%s\n' "sudo $1"
   fi

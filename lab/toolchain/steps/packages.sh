@@ -15,6 +15,8 @@ NEEDED=(
   curl curl
   ca-certificates /etc/ssl/certs/ca-certificates.crt
   jq jq
+  openssl openssl
+  python3 python3
 )
 FOR_HOSTS=(
   mmdebstrap mmdebstrap
@@ -26,12 +28,10 @@ FOR_HOSTS=(
 )
 FOR_TESTS=(
   git git
-  openssl openssl
   openssh-server /usr/sbin/sshd
   shellcheck shellcheck
   shfmt shfmt
   zsh zsh
-  python3 python3
   mypy mypy
   black black
   flake8 flake8

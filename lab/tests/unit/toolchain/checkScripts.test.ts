@@ -51,7 +51,7 @@ test("the findings of an untested version are shown by npm test, and fail npm ru
   fake("../bin/mypy", failingWithVersion("1.1.0"));
   expect(check("--skip-missing")).toMatchObject({
     status: 0,
-    stdout: expect.stringMatching(/^a finding\nnot enforced: the findings of mypy 1\.1, /),
+    stdout: expect.stringMatching(/^a finding\n\nnot enforced: the findings of mypy 1\.1, /),
   });
   expect(check().status).toBe(1);
 });

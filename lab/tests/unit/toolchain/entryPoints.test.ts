@@ -31,8 +31,13 @@ beforeEach(() => {
   checkout = mkdtempSync(join(tmpdir(), "entry-points-"));
   cpSync(join(ROOT, "lab/bin"), join(checkout, "lab/bin"), { recursive: true });
   for (const name of ["setup", "lab", "check-scripts"]) fake(`lab/bin/${name}`);
-  for (const name of ["npm", "npx", "chroot", ...OPTIONAL_TOOLS]) fake(`bin/${name}`);
-  for (const path of ["node_modules/.bin/jest", "lab/toolchain/steps/etcd.sh", "tests/workload/test.sh"])
+  for (const name of ["npm", "npx", "chroot", "git", "openssl", ...OPTIONAL_TOOLS]) fake(`bin/${name}`);
+  for (const path of [
+    "node_modules/.bin/jest",
+    "lab/toolchain/steps/etcd.sh",
+    "lab/toolchain/steps/go.sh",
+    "tests/workload/test.sh",
+  ])
     fake(path);
   fake(
     "lab/toolchain/machine.sh",
@@ -121,12 +126,12 @@ describe("on a machine that can run the lab", () => {
   beforeEach(() => {
     fake("lab/toolchain/machine.sh");
     mkdirSync(join(checkout, ".git"));
-    fake("bin/git", "echo false");
+    cpSync(join(ROOT, "docs/develop/compatibility.md"), join(checkout, "docs/develop/compatibility.md"));
   });
 
   test.each([
     ["an archive", () => rmSync(join(checkout, ".git"), { recursive: true })],
-    ["a shallow clone", () => fake("bin/git", "echo true")],
+    ["a shallow clone", () => fake("bin/git", "exit 1")],
   ])("in %s, test:all says that it leaves out the tests that need the history", (_, loseHistory) => {
     loseHistory();
     expect(run("test", "--all")).toMatchObject({
@@ -213,4 +218,18 @@ test("test:unit passes without pytest, and says that it left out the Python test
     stdout: expect.stringMatching(/^not run: the Python tests/m),
     calls: "npx jest --selectProjects unit\ntest.sh \n",
   });
+});
+
+test.each(["--fast", "--unit"])("without git, `test %s` says so before it runs anything", (flag) => {
+  rmSync(join(checkout, "bin/git"));
+  expect(run("test", flag)).toMatchObject({
+    status: 1,
+    calls: "",
+    stderr: expect.stringContaining("need git"),
+  });
+});
+
+test("without Go, npm test passes and says that it left out the Go tests", () => {
+  fake("lab/toolchain/steps/go.sh", "exit 1");
+  expect(run("test")).toMatchObject({ status: 0, stdout: expect.stringMatching(/^not run: the Go tests/m) });
 });

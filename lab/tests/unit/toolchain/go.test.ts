@@ -1,5 +1,5 @@
-import { execFileSync } from "node:child_process";
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { execFileSync, spawnSync } from "node:child_process";
+import { appendFileSync, cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ROOT } from "../../../checkout";
@@ -32,4 +32,22 @@ test("a Go that is too old to switch toolchains downloads a usable one into the 
   });
   expect(go).toContain(join(home, ".cache/etcd-on-gce"));
   expect(existsSync(join(go, "../../src/go.mod"))).toBe(true);
+});
+
+test("the setup for npm test goes on if Go cannot be downloaded", () => {
+  const checkout = join(home, "checkout");
+  for (const path of ["lab/bin/setup", "lab/toolchain"])
+    cpSync(join(ROOT, path), join(checkout, path), { recursive: true });
+  appendFileSync(join(checkout, "lab/toolchain/go.sh"), "GO_OLDEST=1.999\n");
+  for (const path of ["lab/toolchain/steps/packages.sh", "lab/toolchain/steps/node.sh", "sleep"])
+    writeFileSync(join(checkout, path), "#!/bin/sh\n", { mode: 0o755 });
+  writeFileSync(join(checkout, "go"), "#!/bin/sh\nexit 1\n", { mode: 0o755 });
+  const env = { HOME: checkout, PATH: `${checkout}:${process.env.PATH}` };
+  expect(
+    spawnSync(join(checkout, "lab/bin/setup"), ["--without-hosts"], { encoding: "utf8", env }),
+  ).toMatchObject({
+    status: 0,
+    stdout: expect.stringContaining("Continuing without Go"),
+    stderr: expect.stringContaining("or install Go from"),
+  });
 });
