@@ -12,6 +12,10 @@ export PULUMI_SKIP_UPDATE_CHECK=true
 # The version in Kubernetes The Hard Way. The lab's mirror always has it.
 DEFAULT_ETCD_VERSION=3.4.10
 
+WITHOUT_LAB="Without the lab, you can still:
+  - read the transcript of a real run: lab/transcript.md
+  - run the example's test, which needs only Node.js: examples/own-program/README.md#run-its-unit-test"
+
 log() {
   printf '%s\n' "$*"
 }

@@ -170,7 +170,8 @@ explain() {
   printf '%s\n' "this machine cannot run the lab. It is missing:
   - ${1//$'\n'/$'\n'  - }
 For missing privileges, try: $(remedy "$2")
-'npm test' works here, because it needs no lab."
+$WITHOUT_LAB
+  - run 'npm test'"
 }
 
 main() {

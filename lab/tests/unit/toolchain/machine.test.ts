@@ -179,3 +179,13 @@ testAsRoot("setup lists everything that is missing, and a way to get it, before 
   );
   expect(existsSync(join(directory, "cache"))).toBe(false);
 });
+
+test.each(["echo Darwin", "[[ $1 == -s ]] && echo Linux || echo aarch64"])(
+  "npm start's refusal points to what works without a lab, where uname does `%s`",
+  (uname) => {
+    fake("uname", uname);
+    const { status, stderr } = run([join(ROOT, "lab/bin/start")]);
+    const pages = stderr.match(/\S+\.md/g)?.filter((page) => existsSync(join(ROOT, page)));
+    expect([status, pages]).toEqual([1, ["lab/transcript.md", "examples/own-program/README.md"]]);
+  },
+);
