@@ -20,6 +20,7 @@ const project = (name, folders, globalSetup) => ({
 module.exports = {
   // By default Jest leaves one core idle.
   maxWorkers: "100%",
+  testSequencer: require.resolve("./tests/sequencer.js"),
   // Long enough for a real cluster, and for any test on a busy machine.
   testTimeout: 600_000,
   projects: [
