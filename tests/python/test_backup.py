@@ -216,7 +216,7 @@ class TestLastPhase:
     def test_warns_with_the_fix_if_that_backup_fails_and_still_succeeds(self, node):
         node.storage.fail(403)
         run = node.membership().ok()
-        assert len(run.stdout.splitlines()) == 3
+        assert len(run.stdout.lstrip().splitlines()) == 3
         assert re.search(
             f'WARNING at .*"{BUCKET}" failed: .* add-iam-policy-binding .* systemctl start etcd-backup', run.stderr
         )

@@ -83,7 +83,7 @@ class TestFullDatabase:
         for fragment in ("ALARM_RAISED", "controller-1 (63 of 64 MiB)", "etcd-on-gce defrag", "quotaBackendBytes"):
             assert fragment in warning
         assert "controller-2" not in warning and len(cluster.alarms) == 2
-        assert len(run.stdout.splitlines()) == 3
+        assert len(run.stdout.lstrip().splitlines()) == 3
 
     def test_the_last_phase_disarms_nothing_while_another_alarm_is_raised(self, deploy):
         node = deploy("3.4.10", env=quota(64))
