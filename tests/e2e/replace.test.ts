@@ -138,7 +138,9 @@ test("no acknowledged write is lost", () =>
   expectNothingLost(clients, "VMs replaced and lost", { longestGapMs: "unlimited" }));
 
 test("refresh and destroy succeed with --run-program, where the engine answers without applying anything", async () => {
+  // The network cannot be deleted while the bastion and its rule use it.
   await lab.api("DELETE", "zones/us-west1-a/instances/bastion");
+  await lab.api("DELETE", "global/firewalls/bastion-ssh");
   for (const command of ["refresh", "destroy"])
     await lab.must("pulumi", command, "--run-program", "--yes", "--skip-preview", "--non-interactive");
   expect(await vms()).toEqual([undefined, undefined, undefined]);
