@@ -4,9 +4,9 @@ import { pipeline } from "node:stream/promises";
 import { renderNodeBundle } from "../core/controller/nodeBundle";
 import { renderSentRun } from "../core/controller/phases";
 import { isObject, jsonOf } from "../core/json";
-import { ControllerError, controllerText } from "./errors";
+import { ControllerError, controllerText, describeReason } from "./errors";
 import { programFiles } from "./remoteFiles";
-import type { AnswerTo, InputOf, REQUESTS, Request } from "./requests";
+import type { AnswerTo, Failure, InputOf, REQUESTS, Request } from "./requests";
 import type { Access } from "./ssh/access";
 import { runSsh, withKeepalive } from "./ssh/client";
 import { commandFailure, SSH_FAILED, sshFailure } from "./ssh/failure";
@@ -52,9 +52,9 @@ export class SshController implements ControllerClient {
 
   async ask<R extends Request>(request: R, ...[input, limitS]: AskArguments<R>): Promise<AnswerTo<R>> {
     const script = requestScript(request, { ...this.identity, ...input });
-    const limitMs = (limitS ?? requests()[request].limitS) * 1000;
+    const limitMs = (limitS ?? schemas().REQUESTS[request].limitS) * 1000;
     const { stdout, stderr, status } = await runOnNode(await this.access(), script, limitMs);
-    if (status !== 0) throw commandFailure(stderr);
+    if (status !== 0) throw readFailure(stdout) ?? commandFailure(stderr);
     return readAnswer(request, stdout);
   }
 
@@ -93,7 +93,7 @@ export function requestScript(request: Request | "send-data", document: object):
 export function readAnswer<R extends Request>(request: R, stdout: string): AnswerTo<R> {
   const json = jsonOf(stdout);
   if (!isObject(json)) throw new ControllerError("invalid-answer", "its answer was cut off, or is not JSON");
-  const { data, error } = requests()[request].answer.safeParse(sanitised(json));
+  const { data, error } = schemas().REQUESTS[request].answer.safeParse(sanitised(json));
   if (!error) return data as AnswerTo<R>;
   const [issue] = error.issues;
   throw new ControllerError(
@@ -102,9 +102,15 @@ export function readAnswer<R extends Request>(request: R, stdout: string): Answe
   );
 }
 
-/** Loads the table on first use. A preview or an `up` without changes asks nothing, and loading zod would slow them down. */
-function requests(): typeof REQUESTS {
-  return require("./requests").REQUESTS;
+/** Returns nothing if the program on the controller did not start, or was killed. */
+function readFailure(stdout: string): ControllerError | undefined {
+  const reason = schemas().Failure.safeParse(jsonOf(stdout)).data?.error;
+  return reason && new ControllerError("failed", describeReason(reason), reason.code);
+}
+
+/** Loads the schemas on first use. A preview or an `up` without changes asks nothing, and loading zod would slow them down. */
+function schemas(): { REQUESTS: typeof REQUESTS; Failure: typeof Failure } {
+  return require("./requests");
 }
 
 /** No answer is nested deeply, so the depth is limited to keep a malformed one from overflowing the stack. */

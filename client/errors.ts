@@ -1,4 +1,5 @@
 import { printable } from "../core/printable";
+import type { Reason } from "./requests";
 
 /** Why a controller gave no usable answer. Choose advice by this, and never by an error's message. */
 export type FailureKind =
@@ -35,6 +36,11 @@ const MAX_TEXT_CHARS = 1_500;
 /** Shortens and sanitises one text from a controller. */
 export function controllerText(text: string): string {
   return printable(text.slice(0, MAX_TEXT_CHARS));
+}
+
+/** Formats a reason for a message to the user. */
+export function describeReason({ code, message }: Reason): string {
+  return `${code}: ${message}`;
 }
 
 /** A request to a controller failed. The message is one line that is safe to print, and does not name the controller. */

@@ -15,10 +15,17 @@ const HexId = z.string().regex(/^[\da-f]{1,16}$/);
 const DiskUse = z.object({ spacePercent: z.number().nonnegative(), inodesPercent: z.number().nonnegative() });
 const State = z.enum(["serving", "stopped", "no-quorum", "unhealthy"]);
 
-/** The answer of remote/cluster/stop_rule.py. Each reason has the form `CODE: message`. */
+/** Why a controller refuses. Each code has a row in docs/operate/troubleshooting.md. */
+const Reason = z.object({ code: z.string().regex(/^[A-Z_]{1,40}$/), message: z.string() });
+export type Reason = z.infer<typeof Reason>;
+
+/** What a controller prints instead of the answer if the request fails. */
+export const Failure = z.object({ error: Reason });
+
+/** The answer of remote/cluster/stop_rule.py. */
 const Verdict = z.object({
   answer: z.enum(["yes", "wait", "no"]),
-  reasons: z.array(z.string()).transform((reasons): readonly string[] => reasons.slice(0, 20)),
+  reasons: z.array(Reason).transform((reasons): readonly Reason[] => reasons.slice(0, 20)),
   warning: z.string(),
 });
 export type Verdict = z.infer<typeof Verdict>;
@@ -37,7 +44,7 @@ const MemberStatus = z.object({
   /** For each other member: whether a new connection to its ports gets through. Only a serving member tries. */
   reaches: z
     .record(z.string(), z.object({ client: z.boolean().nullable(), peer: z.boolean().nullable() }))
-    .optional(),
+    .nullish(),
   sizeBytes: Count,
   inUseBytes: Count,
   quotaBytes: Count,
@@ -110,7 +117,7 @@ export type CheckReport = z.infer<typeof CheckReport>;
  *
  * - `limitS`: how many seconds the answer may take, including the login.
  * - `input`: what is sent besides the member's name, the version and the member list. remote/inputs.py has the same fields.
- * - `answer`: the JSON that the controller prints.
+ * - `answer`: the JSON that the controller prints. remote/answers.py has the same fields.
  */
 export const REQUESTS = {
   // Rolling changes.
@@ -159,7 +166,7 @@ export const REQUESTS = {
   "backup-now": {
     limitS: 6300,
     input: Nothing,
-    answer: z.object({ address: z.string().optional(), failure: z.string().optional() }),
+    answer: z.object({ address: z.string().nullable(), failure: z.string().nullable() }),
   },
   "may-restore": { limitS: 120, input: Nothing, answer: Verdict },
   "stored-revision": { limitS: 660, input: Nothing, answer: z.object({ revision: Count }) },

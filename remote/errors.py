@@ -18,10 +18,14 @@ class Refusal(Exception):
         super().__init__(code, what, fix)
         self.code, self.what, self.fix = code, what, fix
 
-    def __str__(self) -> str:
+    @property
+    def message(self) -> str:
         """A fix that starts with a capital letter is printed as a sentence of its own."""
         separator = "" if not self.fix else ". " if self.fix[0].isupper() else "; "
-        return f"{self.code}: {self.what}{separator}{self.fix}"
+        return f"{self.what}{separator}{self.fix}"
+
+    def __str__(self) -> str:
+        return f"{self.code}: {self.message}"
 
 
 class Unknown(Exception):

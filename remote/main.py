@@ -1,11 +1,13 @@
-"""Runs a phase or a request by its name, and turns a failure into one error line with a code."""
+"""Runs a phase or a request by its name, prints its answer, and turns a failure into an error with a code."""
 
 import errno
+import json
 import traceback
 import uuid
-from typing import Any, Callable
+from typing import Any, Callable, Mapping, Optional
 
 import inputs
+from answers import Failure, reason_for
 from backups.backup import backup
 from backups.restore_records import refuse_during_restore
 from cluster.blockers import log_health_of_others
@@ -29,7 +31,9 @@ from requests.restore import disable_etcd, end_restore, prepare_restore, report_
 from requests.rollout import answer_may_restore, answer_may_stop, answer_member_state, renew_lock, unlock
 from requests.status import report_status, report_status_with_probes, report_stored_revision
 
-EntryPoints = dict[str, tuple[type[Any], Callable[[Any], None]]]
+# Each has the type of its input, from inputs.py, and a function. A request's function returns a type from answers.py,
+# or None if it has nothing to report.
+EntryPoints = dict[str, tuple[type[Any], Callable[[Any], Optional[Mapping[str, object]]]]]
 
 PHASES: EntryPoints = {
     "install": (inputs.Install, install),
@@ -62,7 +66,6 @@ CONCURRENT_REQUESTS: EntryPoints = {
     "hash-data": (inputs.HashData, report_hashes),
     "stored-revision": (inputs.Declared, report_stored_revision),
     "backup-now": (inputs.Declared, back_up_now),
-    "send-data": (inputs.Declared, send_data),
     "test-restore": (inputs.SizedRestore, try_restore),
     "check-room": (inputs.SizedRestore, check_room),
     "restore-state": (inputs.Declared, report_restore_state),
@@ -70,8 +73,16 @@ CONCURRENT_REQUESTS: EntryPoints = {
     "compact": (inputs.Declared, compact),
     "clear-nospace": (inputs.Declared, clear_nospace),
 }
-# The backup timer's unit runs `backup`.
-ENTRY_POINTS: EntryPoints = {**PHASES, **EXCLUSIVE_REQUESTS, **CONCURRENT_REQUESTS, "backup": (inputs.Backup, backup)}
+# client/requests.ts has the same table.
+REQUESTS: EntryPoints = {**EXCLUSIVE_REQUESTS, **CONCURRENT_REQUESTS}
+ENTRY_POINTS: EntryPoints = {
+    **PHASES,
+    **REQUESTS,
+    # This writes a database to stdout instead of an answer.
+    "send-data": (inputs.Declared, send_data),
+    # The backup timer's unit runs this.
+    "backup": (inputs.Backup, backup),
+}
 
 
 def run_entry_point(name: str, document: str) -> None:
@@ -85,7 +96,7 @@ def run_entry_point(name: str, document: str) -> None:
     if name in ("converge", "membership", "reboot", "defrag"):
         refuse_during_restore()
     try:
-        run(given)
+        answer = run(given)
     except (Refusal, Unknown):
         # Another member may be the cause.
         if name in ("converge", "membership"):
@@ -94,7 +105,9 @@ def run_entry_point(name: str, document: str) -> None:
     # A reboot flushes everything itself, and leaves only a second to send the answer.
     if is_exclusive and name != "reboot":
         flush_directories()
-    if name in ("install", "restore", "bootstrap", "converge"):
+    if name in REQUESTS:
+        print(json.dumps(answer or {}))
+    elif name in ("install", "restore", "bootstrap", "converge"):
         # The next phase gets this ID on stdin, so Pulumi runs it whenever this one has run. Otherwise, reverting the
         # settings after a failure would not run the failed phase again.
         print(f"run {uuid.uuid4()}")
@@ -106,7 +119,10 @@ def main(name: str, document: str) -> int:
         run_entry_point(name, document)
         return 0
     except Exception as error:
-        log(f"ERROR {refusal_for(error)}")
+        refusal = refusal_for(error)
+        log(f"ERROR {refusal}")
+        if name in REQUESTS:
+            print(json.dumps(Failure(error=reason_for(refusal))))
         return 1
 
 

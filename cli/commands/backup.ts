@@ -98,7 +98,7 @@ export async function makeBackup(
       () => controller.ask("backup-now"),
     ),
   );
-  if (address === undefined || !parseBackup(address))
+  if (address === null || !parseBackup(address))
     throw new Error(
       `the backup on ${member} failed: ${failure ?? "it recorded no address"}\n` +
         "See docs/operate/backup.md#when-a-backup-fails",

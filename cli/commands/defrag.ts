@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import type { ControllerError } from "../../client/errors";
+import { type ControllerError, describeReason } from "../../client/errors";
 import type { Verdict } from "../../client/requests";
 import { type Target, toolCommand } from "../../core/toolCommand";
 import { defineCommand, withRouteOptions, yesOption } from "../command";
@@ -21,7 +21,7 @@ import { openAndAnnounce } from "../stack";
 import { confirm, out, progress, sayIfInterrupted, withProgress } from "../terminal";
 
 /** The codes with which a controller refuses while a member is down. Another run may be restarting that member. */
-const MEMBER_DOWN = /^(SELF_UNHEALTHY|MEMBER_UNHEALTHY|NO_QUORUM):/;
+const MEMBER_DOWN = ["SELF_UNHEALTHY", "MEMBER_UNHEALTHY", "NO_QUORUM"];
 
 interface DefragOptions extends Target {
   readonly compact?: boolean | undefined;
@@ -148,18 +148,21 @@ async function defragment(
         failures++;
         if (!isCutOff(error) || failures > MAX_RETRIES)
           throw new Error(`${name}: ${error.message}. No other member was stopped.`);
-        return { answer: "wait", reasons: [`${name} did not answer: ${error.message}`], warning: "" };
+        const reason = { code: "VM_NOT_REACHED", message: `${name} did not answer: ${error.message}` };
+        return { answer: "wait", reasons: [reason], warning: "" };
       });
     if (warning) progress(`warning: ${name}: ${warning}`);
     if (answer === "yes") return;
     if (answer === "no") failures++;
     const mayPass =
-      answer === "wait" || (failures <= MAX_RETRIES && reasons.every((reason) => MEMBER_DOWN.test(reason)));
+      answer === "wait" ||
+      (failures <= MAX_RETRIES && reasons.every(({ code }) => MEMBER_DOWN.includes(code)));
+    const lines = reasons.map(describeReason);
     if (!mayPass || waited >= WAIT_LIMIT_S)
       throw new Error(
-        [`${name} cannot be stopped safely now, so it was not defragmented:`, ...reasons].join("\n  "),
+        [`${name} cannot be stopped safely now, so it was not defragmented:`, ...lines].join("\n  "),
       );
-    if (waited === 0) progress(`Waiting: ${reasons[0]}`);
+    if (waited === 0) progress(`Waiting: ${lines[0]}`);
     await pause(PAUSE_S);
     // The other run may restart this very controller, which would cut off the next request.
     await requireHealthy();

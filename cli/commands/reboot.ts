@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import type { ControllerError } from "../../client/errors";
+import { type ControllerError, describeReason } from "../../client/errors";
 import type { MemberStatus } from "../../client/requests";
 import { type Target, toolCommand } from "../../core/toolCommand";
 import { defineCommand, withRouteOptions } from "../command";
@@ -96,7 +96,7 @@ async function restartInTurn(controller: StackController, holder: string, pause:
       : verdict.answer === "wait";
     if (!isTransient || waited >= WAIT_LIMIT_S)
       throw new Error(
-        `${name} was not restarted:\n${hasFailed ? verdict.message : verdict.reasons.join("\n")}`,
+        `${name} was not restarted:\n${hasFailed ? verdict.message : verdict.reasons.map(describeReason).join("\n")}`,
       );
     const reason = hasFailed ? `an answer (${verdict.message})` : "another run that is stopping a member";
     if (waited === 0) out(`${name}: waiting for ${reason}\n`);

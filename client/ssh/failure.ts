@@ -47,11 +47,11 @@ function isAboutBastion(stderr: string, target: string): boolean {
   return mentions.some((words) => stderr.includes(words));
 }
 
-/** Classifies a remote command that ended with an error. The node program's last line has its code. */
+/** Classifies a remote command that failed without an answer, by the last line of its log. */
 export function commandFailure(stderr: string): ControllerError {
   const line = linesOf(stderr).at(-1) ?? "";
-  const [, message, code] = /^etcd-node: .*?ERROR (([A-Z_]+): .*)/s.exec(line) ?? [];
-  if (message !== undefined) return new ControllerError("failed", message, code);
+  const [, message] = /^etcd-node: .*?ERROR (.*)/s.exec(line) ?? [];
+  if (message !== undefined) return new ControllerError("failed", message);
   // When a VM shuts down, SIGTERM ends the command without any output.
   if (line === "") return new ControllerError("disconnected", "the connection was closed");
   return new ControllerError(/^sudo: |sudoers/.test(line) ? "sudo-refused" : "failed", line);

@@ -1,5 +1,6 @@
 import type { ControllerClient } from "../../client/controller";
-import type { RestoreState, Verdict } from "../../client/requests";
+import { describeReason } from "../../client/errors";
+import type { Reason, RestoreState, Verdict } from "../../client/requests";
 import { listed } from "../../core/plan/messages";
 import { toolCommand } from "../../core/toolCommand";
 import type { ClusterSteps, ControllerSteps, MemberState, PlannedController, RolloutPlan } from "./rollout";
@@ -82,7 +83,7 @@ export class DrivenCluster implements ClusterSteps {
   async restoreBlockers(): Promise<readonly string[]> {
     const running = this.controllers.filter(({ isRunning }) => isRunning);
     if (running.length === 0) return [];
-    return (await firstVerdict(running, (client) => client.ask("may-restore"))).reasons;
+    return (await firstVerdict(running, (client) => client.ask("may-restore"))).reasons.map(describeReason);
   }
 
   refuse(reasons: readonly string[]): Promise<never> {
@@ -197,7 +198,8 @@ class DrivenController implements ControllerSteps {
     const ask = () => firstVerdict(asked, (client) => client.ask("may-stop", stop));
     const deadline = this.now() + LOCK_WAIT_MS;
     let verdict = await ask();
-    if (verdict.answer === "wait") this.driver.log("info", `waiting: ${verdict.reasons[0]}`);
+    if (verdict.answer === "wait")
+      this.driver.log("info", `waiting: ${verdict.reasons.map(describeReason)[0]}`);
     while (verdict.answer === "wait" && this.now() < deadline) {
       await this.driver.pause();
       verdict = await ask();
@@ -215,7 +217,7 @@ class DrivenController implements ControllerSteps {
       this.cluster.plan.isFounded ? "" : UNFOUNDED_ADVICE,
     ];
     const title = `${this.name} cannot be stopped safely now, so no further VM was touched:`;
-    return listed(title, reasons, ...advice.filter(Boolean));
+    return listed(title, reasons.map(describeReason), ...advice.filter(Boolean));
   }
 
   /** Asks another controller, because this one is about to stop. If none answers, the next attempt may succeed. */
@@ -258,12 +260,16 @@ async function firstVerdict(
   controllers: readonly DrivenController[],
   ask: (client: ControllerDriver["client"]) => Promise<Verdict>,
 ): Promise<Verdict> {
-  const reasons = controllers.length === 0 ? ["NO_QUORUM: no other controller is running"] : [];
+  const reasons: Reason[] =
+    controllers.length === 0 ? [{ code: "NO_QUORUM", message: "no other controller is running" }] : [];
   for (const { name, driver } of controllers) {
     try {
       return await ask(driver.client);
     } catch (error) {
-      reasons.push(`VM_NOT_REACHED: ${name} did not answer over SSH: ${(error as Error).message}`);
+      reasons.push({
+        code: "VM_NOT_REACHED",
+        message: `${name} did not answer over SSH: ${(error as Error).message}`,
+      });
     }
   }
   return { answer: "no", reasons, warning: "" };

@@ -6,8 +6,9 @@ date or the person who began the restore is gone.
 import hashlib
 import json
 import re
-from typing import Any, NamedTuple, Optional
+from typing import NamedTuple, Optional
 
+from answers import RestoreInProgress, RestoreState
 from errors import Refusal, or_default
 from host.files import clear, put_file, sync
 from host.paths import DISK_MOUNT, RUN_DIR
@@ -48,6 +49,17 @@ class Marker(NamedTuple):
     grant: Optional[bool] = None
     bucketProject: Optional[str] = None
     ignoreSurvivors: Optional[bool] = None
+
+    def as_answer(self) -> RestoreInProgress:
+        return {
+            "backup": self.backup,
+            "source": self.source,
+            "beganMs": self.beganMs,
+            "configKey": self.configKey,
+            "grant": self.grant,
+            "bucketProject": self.bucketProject,
+            "ignoreSurvivors": self.ignoreSurvivors,
+        }
 
 
 def read_marker() -> Optional[Marker]:
@@ -105,13 +117,14 @@ def claimed_by() -> str:
     return CLAIM.read_text() if CLAIM.exists() else ""
 
 
-def restore_state() -> dict[str, Any]:
-    """Everything that this controller records, as `RestoreState` in client/restoreRequests.ts."""
-    marker = restore_in_progress()
-    records = {"inProgress": marker and marker._asdict(), "unstarted": unstarted_backup(), "history": restore_history()}
+def restore_state() -> RestoreState:
+    """Everything that this controller records."""
+    marker, unstarted, history = restore_in_progress(), unstarted_backup(), restore_history()
     return {
-        **records,
-        "fingerprint": hashlib.sha256(json.dumps([records, claimed_by()]).encode()).hexdigest(),
+        "inProgress": marker.as_answer() if marker else None,
+        "unstarted": unstarted,
+        "history": history,
+        "fingerprint": hashlib.sha256(json.dumps([marker, unstarted, history, claimed_by()]).encode()).hexdigest(),
         "silentAtStart": SILENT_AT_START.read_text().split() if SILENT_AT_START.exists() else None,
         "mayHaveNewWrites": may_have_new_writes(),
         "isEtcdDisabled": or_default(lambda: etcd_property("UnitFileState") == "disabled", default=False),

@@ -3,6 +3,7 @@
 import re
 from typing import Optional
 
+from answers import OpenPorts
 from cluster.etcd import accepts_tcp, ask_all, get, metrics
 from errors import Unanswered
 from inputs import Declared
@@ -22,7 +23,7 @@ def can_connect(url: str) -> Optional[bool]:
         return None if accepts_tcp(url) else False
 
 
-def probe_others(declared: Declared) -> dict[str, dict[str, Optional[bool]]]:
+def probe_others(declared: Declared) -> dict[str, OpenPorts]:
     """Opens new connections, because a stateful firewall keeps etcd's existing ones alive until a member restarts."""
     others = {name: url for name, url in declared.peer_urls.items() if name != declared.name}
     results = ask_all(can_connect, [*declared.others, *others.values()])

@@ -5,6 +5,7 @@ from collections import Counter
 from statistics import median_low
 from typing import Mapping, NamedTuple
 
+from answers import DataHash
 from cluster.etcd import LOCAL, ask_all, command, is_healthy, status
 from errors import Unanswered, or_default
 from host import clock
@@ -24,14 +25,6 @@ FAILURES = {
 }
 
 
-class DataHash(NamedTuple):
-    """Covers the history between two revisions, so hashes can only be compared if both are the same."""
-
-    revision: int
-    compactRevision: int
-    hash: int
-
-
 class Round(NamedTuple):
     """Each member's hash, or the reason why it gave none, by name."""
 
@@ -40,8 +33,9 @@ class Round(NamedTuple):
 
     @property
     def comparable(self) -> int:
-        """The size of the largest group of hashes that can be compared."""
-        return max(Counter((each.revision, each.compactRevision) for each in self.hashes.values()).values(), default=0)
+        """The size of the largest group of hashes that can be compared, because they cover the same range of revisions."""
+        ranges = Counter((each["compactRevision"], each["revision"]) for each in self.hashes.values())
+        return max(ranges.values(), default=0)
 
 
 def revisions_of(endpoints: Mapping[str, str]) -> dict[str, int]:
@@ -109,6 +103,7 @@ def hash_of(at: str, revision: int) -> DataHash:
         answer = json.loads(output.splitlines()[-1])[0]["HashKV"]
         # The JSON leaves out zeros, and the compact revision is -1 before the first compaction.
         compacted = max(int(answer.get("compact_revision", 0)), 0)
-        return DataHash(revision or int(answer["header"]["revision"]), compacted, int(answer.get("hash", 0)))
+        hashed = revision or int(answer["header"]["revision"])
+        return {"revision": hashed, "compactRevision": compacted, "hash": int(answer.get("hash", 0))}
     except (ValueError, LookupError, TypeError, AttributeError) as error:
         raise Unanswered("its hash could not be read") from error

@@ -3,6 +3,7 @@
 import json
 from typing import NamedTuple
 
+from answers import Role
 from cluster.blockers import self_is_healthy
 from cluster.defrag import Usage
 from cluster.etcd import etcdctl
@@ -24,7 +25,7 @@ class OwnStatus(NamedTuple):
     """What a member says about itself. It answers even without a quorum."""
 
     cluster_id: str
-    role: str
+    role: Role
     revision: int
     usage: Usage
 
@@ -35,7 +36,7 @@ def own_status() -> OwnStatus:
         status = json.loads(etcdctl("endpoint", "status", "-w", "json"))[0]["Status"]
         header = status["header"]
         is_leader = status.get("leader") == header["member_id"]
-        role = "learner" if status.get("isLearner") else "leader" if is_leader else "follower"
+        role: Role = "learner" if status.get("isLearner") else "leader" if is_leader else "follower"
         usage = Usage(int(status["dbSize"]), int(status["dbSizeInUse"]))
         return OwnStatus(f"{header['cluster_id']:x}", role, int(header["revision"]), usage)
     except (ValueError, LookupError, TypeError, AttributeError) as error:

@@ -1,10 +1,10 @@
 """How the command-line tool makes a backup on a controller, or copies a member's data from it."""
 
-import json
 import sys
 import tempfile
 from pathlib import Path
 
+import answers
 from backups.status import SERVICE_NAME, is_running, last_failure, last_good_backup
 from cluster.etcd import LOCAL
 from cluster.quota import MIB, database_size
@@ -22,7 +22,7 @@ from inputs import Declared
 BACKUP_TIMEOUT_S = 3100
 
 
-def back_up_now(_: Declared) -> None:
+def back_up_now(_: Declared) -> answers.BackupResult:
     """Runs the same unit as the timer, so that the backup is tested, throttled and recorded like any other."""
     # A backup that is already running may lack writes that the operator expects this one to have.
     wait_until(BACKUP_TIMEOUT_S, "the running backup has finished", lambda: not is_running())
@@ -30,9 +30,8 @@ def back_up_now(_: Declared) -> None:
     clock.sleep(1)
     # With the unit of earlier releases, `start` hangs while a failed backup waits for its retry.
     if run("systemctl", "restart", SERVICE_NAME, timeout_s=BACKUP_TIMEOUT_S).status == 0:
-        print(json.dumps({"address": last_good_backup(NEWEST_BACKUP.read_text())}))
-    else:
-        print(json.dumps({"failure": last_failure() or "the backup did not run"}))
+        return {"address": last_good_backup(NEWEST_BACKUP.read_text()), "failure": None}
+    return {"address": None, "failure": last_failure() or "the backup did not run"}
 
 
 def send_data(_: Declared) -> None:

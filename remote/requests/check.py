@@ -1,16 +1,16 @@
 """
-Compares this controller with its settings for `verify`, and prints the differences as JSON. It changes nothing. The
+Compares this controller with its settings for `verify`, and reports the differences. It changes nothing. The
 program is sent with each call, because the installed copy may be what has drifted. Health is not judged here: `verify`
 takes it from status.py, like every other command.
 """
 
 import hashlib
-import json
 import socket
 from contextlib import suppress
 from pathlib import Path
 from typing import Callable, Iterator
 
+import answers
 from cluster.certificates import serves_declared_leaf
 from cluster.etcd import LOCAL, members, running_version, status, versions
 from cluster.exit_reasons import exited_as_removed, marked_as_removed
@@ -27,9 +27,7 @@ from host.process import output_of
 from host.systemd import variables
 from inputs import Check
 
-# The ID of a kind of difference, what was checked, the declared value and the value found. The IDs never change.
-Difference = tuple[str, str, str, str]
-Differences = Iterator[Difference]
+Differences = Iterator[answers.Difference]
 
 UNIT_PROPERTIES = {
     "LoadState": "loaded",
@@ -44,18 +42,18 @@ LIVE = {"etcd.service": UNIT, "comeBack.conf": DROP_IN, "etcd.env": ETC / "etcd.
 LIVE.update({name: ETC / name for name in ("ca.pem", "kubernetes.pem")})
 
 
-def check(declared: Check) -> None:
+def check(declared: Check) -> answers.CheckReport:
     found = {name: run_check(name, run, declared) for name, run in CHECKS.items()}
-    report = {"differences": found, "cluster": "", "leader": "", "members": []}
+    report: answers.CheckReport = {"differences": found, "cluster": "", "leader": "", "members": []}
     with suppress(Unknown):
         versions()
         fields = status()
-        report.update(cluster=f"{fields['ClusterID']:x}", leader=f"{fields['Leader']:x}")
-        report.update(members=[str(member) for member in members()])
-    print(json.dumps(report))
+        report["cluster"], report["leader"] = f"{fields['ClusterID']:x}", f"{fields['Leader']:x}"
+        report["members"] = [str(member) for member in members()]
+    return report
 
 
-def run_check(name: str, run: Callable[[Check], Differences], declared: Check) -> list[Difference]:
+def run_check(name: str, run: Callable[[Check], Differences], declared: Check) -> list[answers.Difference]:
     """Reports a check that fails as a difference, so that the other checks still run."""
     try:
         return [(kind, what, want, found[:1500]) for kind, what, want, found in run(declared) if want != found]

@@ -1,7 +1,6 @@
-"""The steps of the `defrag` command. Each prints its answer as JSON."""
+"""The steps of the `defrag` command."""
 
-import json
-
+import answers
 from cluster.defrag import defragment
 from cluster.etcd import LOCAL, command
 from cluster.live_cluster import LiveCluster
@@ -11,7 +10,7 @@ from cluster.stop_rule import Stop
 from errors import Refusal
 from host.process import run
 from inputs import Declared, Defrag
-from requests.rollout import print_verdict
+from requests.rollout import as_answer
 
 COMPACT_TIMEOUT_S = 600
 
@@ -22,17 +21,16 @@ def compact(_: Declared) -> None:
     exit_code, output = run(*call, timeout_s=COMPACT_TIMEOUT_S + 10, errors=True)
     if exit_code != 0 and "required revision has been compacted" not in output:
         raise Refusal("COMMAND_FAILED", f"the compaction failed: {output.strip()[-300:]}")
-    print("{}")
 
 
-def defrag(declared: Defrag) -> None:
+def defrag(declared: Defrag) -> answers.Verdict:
     stop = Stop(declared.own_peer_url, declared.holder, relieves_nospace=True, is_maintenance=True)
-    print_verdict(defragment(LiveCluster(declared), LiveMember(), stop))
+    return as_answer(defragment(LiveCluster(declared), LiveMember(), stop))
 
 
-def clear_nospace(declared: Declared) -> None:
+def clear_nospace(declared: Declared) -> answers.FullMembers:
     """Leaves the alarm raised if any member is still full, and names those members."""
     full = full_members(declared)
     if not full:
         clear_nospace_alarm(declared)
-    print(json.dumps({"fullMembers": full}))
+    return {"fullMembers": full}

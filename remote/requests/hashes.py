@@ -3,13 +3,12 @@ Reports the hashes of the members' data for `verify`. One controller asks all me
 leave more time for a compaction between two hashes.
 """
 
-import json
-
+import answers
 from cluster.consistency import hash_members
 from inputs import HashData
 from urls import client_url
 
 
-def report_hashes(question: HashData) -> None:
+def report_hashes(question: HashData) -> answers.Hashes:
     hashes, failures = hash_members({name: client_url(question.peer_urls[name]) for name in question.of.split(",")})
-    print(json.dumps({"hashes": {name: each._asdict() for name, each in hashes.items()}, "failures": failures}))
+    return {"hashes": hashes, "failures": failures}

@@ -2,30 +2,30 @@
 
 import os
 
+import answers
 from cluster.live_cluster import LiveCluster
 from cluster.stop_rule import Stop, Verdict, may_stop
 from host.log import log
 from host.paths import DEBIAN_KERNEL, REBOOT_REQUIRED, RUN_DIR, UBUNTU_KERNEL
 from host.systemd import schedule_reboot
 from inputs import Reboot
-from requests.rollout import print_verdict
+from requests.rollout import as_answer
 
 # Marks a reboot in progress. The file does not survive the reboot.
 BEGUN = RUN_DIR / "reboot-begun"
 
 
-def reboot(declared: Reboot) -> None:
+def reboot(declared: Reboot) -> answers.Verdict:
     """The caller waits if another tool holds the lock, and releases the lock when the member is healthy again."""
     if not reasons_to_reboot():
         log("another run has already restarted the VM")
-        print_verdict(Verdict("yes"))
-        return
+        return as_answer(Verdict("yes"))
     verdict = may_stop(LiveCluster(declared), Stop(declared.own_peer_url, declared.holder, is_maintenance=True))
     if verdict.answer == "yes":
         log("restarting the VM; if its member is the leader, it transfers the leadership first")
         BEGUN.touch()
         schedule_reboot()
-    print_verdict(verdict)
+    return as_answer(verdict)
 
 
 def reasons_to_reboot() -> list[str]:

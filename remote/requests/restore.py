@@ -1,14 +1,12 @@
-"""
-What the `restore` command asks of a controller before and after the restore phase. Each answer is JSON on stdout.
-"""
+"""What the `restore` command asks of a controller before and after the restore phase."""
 
-import json
 import re
 import tempfile
 from contextlib import suppress
 from pathlib import Path
 from typing import Optional
 
+import answers
 from backups.old_data import MEMBER, put_old_data_back
 from backups.restore_claim import claim, require_claim
 from backups.restore_records import SILENT_AT_START, Marker, clear_marker, restore_history, restore_in_progress
@@ -39,10 +37,10 @@ LOCK_HOLDER = "restore"
 CHECK_KEY = "etcd-on-gce/restore-check"
 
 
-def try_restore(request: SizedRestore) -> None:
+def try_restore(request: SizedRestore) -> answers.BackupCheck:
     """Restores the backup into a temporary directory, where and as gently as a backup tests its snapshot."""
     if obstacle := obstacle_to_reading(request):
-        return print_check(skipped=obstacle)
+        return {"found": None, "skipped": obstacle}
     need, free = 2 * request.sizeBytes // MIB + SPARE_MIB, free_mib(SCRATCH)
     if free < need:
         what = f"a test restore needs {need} MiB of temporary space on the boot disk, but only {free} MiB are free"
@@ -54,36 +52,35 @@ def try_restore(request: SizedRestore) -> None:
         download(request.backup, file, if_missing="choose another backup")
         status = checked_status(request, file)
         restore_file(request, file, Path(scratch) / "trial")
-    print_check(status)
+    return passed_check(status)
 
 
-def check_room(request: SizedRestore) -> None:
+def check_room(request: SizedRestore) -> answers.RoomCheck:
     """A size of 0 stands for this member's own database. The answer has the size that was used."""
     size = request.sizeBytes or or_default(lambda: database_size(LOCAL), default=0)
     if is_mounted():
         require_room(2 * size)
-    print(json.dumps({"sizeBytes": size}))
+    return {"sizeBytes": size}
 
 
 def claim_restore(request: ClaimRestore) -> None:
     claim(request.run, request.fingerprint)
-    print("{}")
 
 
-def prepare_restore(request: PrepareRestore) -> None:
+def prepare_restore(request: PrepareRestore) -> answers.BackupCheck:
     """Builds the new data beside the old, so that the restore phase only has to swap the two."""
     require_claim(request.run)
     if not is_mounted():
-        return print_check(skipped="its data disk is not mounted")
+        return {"found": None, "skipped": "its data disk is not mounted"}
     built = built_in(MEMBER, request) or built_in(NEW_MEMBER, request)
     if not built:
         clear(WORK)
         # The download and the new data exist side by side.
         require_room(2 * request.sizeBytes)
         if obstacle := obstacle_to_reading(request):
-            return print_check(skipped=obstacle)
+            return {"found": None, "skipped": obstacle}
         built = build(request, request.quotaBytes, lambda: current_revision(request))
-    print_check(built.backup)
+    return passed_check(built.backup)
 
 
 def obstacle_to_reading(request: Restore) -> str:
@@ -98,9 +95,8 @@ def current_revision(declared: Declared) -> int:
     return served_revision(declared.version) if is_down() else or_default(lambda: own_status().revision, default=0)
 
 
-def print_check(status: Optional[SnapshotStatus] = None, skipped: str = "") -> None:
-    found = status and {"revision": status.revision, "sizeBytes": status.size, "keys": status.keys}
-    print(json.dumps({"found": found, "skipped": skipped}))
+def passed_check(status: SnapshotStatus) -> answers.BackupCheck:
+    return {"found": {"revision": status.revision, "sizeBytes": status.size, "keys": status.keys}, "skipped": ""}
 
 
 def begin_restore(request: BeginRestore) -> None:
@@ -118,7 +114,6 @@ def begin_restore(request: BeginRestore) -> None:
     if is_mounted():
         write_marker(Marker(*(getattr(request, field) for field in Marker._fields)))
         put_file(SILENT_AT_START, "\n".join(request.silent))
-    print("{}")
 
 
 def disable_etcd(request: Claimed) -> None:
@@ -131,15 +126,14 @@ def disable_etcd(request: Claimed) -> None:
         run_or_refuse("systemctl", "disable", "--quiet", "--now", "etcd")
     if is_mounted():
         record_stop()
-    print("{}")
 
 
-def report_restore_state(_: Declared) -> None:
+def report_restore_state(_: Declared) -> answers.RestoreState:
     """The Pulumi program asks this before a restore, and again before it starts any member."""
-    print(json.dumps(restore_state()))
+    return restore_state()
 
 
-def check_access(_: Declared) -> None:
+def check_access(_: Declared) -> answers.AccessCheck:
     """Reads and writes as a client does. A health check also passes on a cluster that rejects both."""
     requests = {
         "read": ("get", "/registry", "--prefix", "--keys-only", "--limit=1"),
@@ -154,10 +148,10 @@ def check_access(_: Declared) -> None:
             failure = f"could not {verb} a key: {reason[-1]}"
             break
     authentication: Optional[bool] = or_default(lambda: has_authentication(LOCAL), default=None)
-    print(json.dumps({"failure": failure, "hasAuthentication": authentication}))
+    return {"failure": failure, "hasAuthentication": authentication}
 
 
-def abort_restore(request: Claimed) -> None:
+def abort_restore(request: Claimed) -> answers.AbortResult:
     """Keeps the marker, which `end_restore` removes when the command has done its other steps."""
     require_claim(request.run)
     marker = restore_in_progress()
@@ -175,7 +169,7 @@ def abort_restore(request: Claimed) -> None:
         enable_etcd()
     if can_start:
         start_declared()
-    print(json.dumps({"isStarted": can_start}))
+    return {"isStarted": can_start}
 
 
 def end_restore(request: Claimed) -> None:
@@ -185,4 +179,3 @@ def end_restore(request: Claimed) -> None:
         stop_lock.release(LOCK_HOLDER, LOCAL)
     clear(WORK)
     clear_marker()
-    print("{}")

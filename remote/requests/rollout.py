@@ -1,12 +1,12 @@
 """
-What the Pulumi program and `reboot` ask a controller before and after they stop a VM. Each answer is JSON on stdout.
+What the Pulumi program and `reboot` ask a controller before and after they stop a VM.
 
 The caller sends this program with every request, because the installed copy may predate the stop rule.
 """
 
-import json
 from contextlib import suppress
 
+import answers
 from backups.restore_records import RESTORED_FOR, pending_restore
 from cluster import stop_lock
 from cluster.blockers import majority_is_down, reachable, restore_blockers, self_is_healthy
@@ -21,10 +21,10 @@ from host.systemd import is_awaiting_restart, is_down
 from inputs import Declared, Lock, MayStop
 
 
-def answer_may_stop(question: MayStop) -> None:
+def answer_may_stop(question: MayStop) -> answers.Verdict:
     # Restored data may be waiting for the rest of this very run. If it is not, `bootstrap` refuses.
     if not RESTORED_FOR.exists() and (refusal := pending_restore()):
-        return print_verdict(Verdict("no", (refusal,)))
+        return as_answer(Verdict("no", (refusal,)))
     stop = Stop(
         peer_url=question.peer_urls[question.target],
         holder=question.holder,
@@ -32,28 +32,28 @@ def answer_may_stop(question: MayStop) -> None:
         # More memory or larger disks may have to come before a larger quota.
         relieves_nospace=True,
     )
-    print_verdict(may_stop(LiveCluster(question), stop))
+    return as_answer(may_stop(LiveCluster(question), stop))
 
 
-def answer_may_restore(declared: Declared) -> None:
+def answer_may_restore(declared: Declared) -> answers.Verdict:
     """A restore changes all VMs at once, which is safe only while no member runs."""
     reasons = tuple(restore_blockers(declared))
-    print_verdict(Verdict("no" if reasons else "yes", reasons))
+    return as_answer(Verdict("no" if reasons else "yes", reasons))
 
 
-def print_verdict(verdict: Verdict) -> None:
-    reasons = [str(reason) for reason in verdict.reasons]
-    print(json.dumps({"answer": verdict.answer, "reasons": reasons, "warning": verdict.warning}))
+def as_answer(verdict: Verdict) -> answers.Verdict:
+    reasons = [answers.reason_for(reason) for reason in verdict.reasons]
+    return {"answer": verdict.answer, "reasons": reasons, "warning": verdict.warning}
 
 
-def answer_member_state(declared: Declared) -> None:
+def answer_member_state(declared: Declared) -> answers.MemberState:
     # converge writes the release into this file once the member has been healthy.
     has_served = MEMBER_WAS_HERE.exists() and MEMBER_WAS_HERE.read_text().strip() != ""
     has_own_data = has_data() and not is_rolled_back()
-    print(json.dumps({"state": member_state(declared), "hasData": has_own_data, "hasServed": has_served}))
+    return {"state": member_state(declared), "hasData": has_own_data, "hasServed": has_served}
 
 
-def member_state(declared: Declared) -> str:
+def member_state(declared: Declared) -> answers.State:
     if is_down() or is_awaiting_restart():
         return "stopped"
     if self_is_healthy():
@@ -65,7 +65,6 @@ def renew_lock(question: Lock) -> None:
     """Also takes the lock if it has become free. The caller has had its yes, and is about to stop a member."""
     with suppress(LockUnavailable):
         LiveCluster(question).lock(question.holder)
-    print("{}")
 
 
 def unlock(question: Lock) -> None:
@@ -73,4 +72,3 @@ def unlock(question: Lock) -> None:
     for endpoint in reachable(question.endpoints):
         if stop_lock.release(question.holder, endpoint):
             break
-    print("{}")

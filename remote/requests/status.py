@@ -1,14 +1,14 @@
 """
-Reports on this controller's member as JSON, for the command-line tool. It changes nothing, and leaves it to
+Reports on this controller's member for the command-line tool. It changes nothing, and leaves it to
 cli/health to judge the facts. A value that could not be read is null, so that a broken controller still
 reports the rest.
 """
 
-import json
 import re
 from pathlib import Path
-from typing import Any, Callable, Optional, TypeVar
+from typing import Callable, Optional, TypeVar
 
+import answers
 from backups.restore_records import RESTORED_FOR, restore_state
 from backups.revision import served_revision
 from backups.status import backup_after_restore, is_timer_on, last_failure, last_good_backup
@@ -48,20 +48,17 @@ def or_null(read: Callable[[], Value]) -> Optional[Value]:
         return None
 
 
-def report_status(declared: Declared) -> None:
-    print(json.dumps(own_facts(declared)))
-
-
-def report_status_with_probes(declared: Declared) -> None:
+def report_status_with_probes(declared: Declared) -> answers.MemberStatus:
     """A member that is not serving is reported anyway, so it does not wait for any probes."""
-    facts = own_facts(declared)
+    facts = report_status(declared)
     if facts["state"] == "serving" and (reaches := or_null(lambda: probe_others(declared))):
         reached = {name: client_url(declared.peer_urls[name]) for name, ports in reaches.items() if ports["client"]}
-        facts.update(reaches=reaches, isBehind=or_null(lambda: members_ahead(reached, facts["revision"] or 0)))
-    print(json.dumps(facts))
+        facts["reaches"] = reaches
+        facts["isBehind"] = or_null(lambda: members_ahead(reached, facts["revision"] or 0))
+    return facts
 
 
-def own_facts(declared: Declared) -> dict[str, Any]:
+def report_status(declared: Declared) -> answers.MemberStatus:
     state = member_state(declared)
     # A frozen etcd would make every further request wait for its timeout.
     running = None if state == "stopped" else or_null(lambda: versions().server)
@@ -70,11 +67,13 @@ def own_facts(declared: Declared) -> dict[str, Any]:
         "state": state,
         "version": running or linked_version(),
         "memberIds": None if state == "stopped" else or_null(lambda: ids_by_name(declared)),
-        "clusterId": status and status.cluster_id,
-        "role": status and status.role,
-        "revision": status and status.revision,
-        "sizeBytes": status and status.usage.size,
-        "inUseBytes": status and status.usage.in_use,
+        "clusterId": status.cluster_id if status else None,
+        "role": status.role if status else None,
+        "revision": status.revision if status else None,
+        "isBehind": None,
+        "reaches": None,
+        "sizeBytes": status.usage.size if status else None,
+        "inUseBytes": status.usage.in_use if status else None,
         "quotaBytes": or_null(quota_in_use),
         "alarms": or_null(alarms) if running and state != "no-quorum" else None,
         "lockHolder": or_null(lambda: stop_lock.read(LOCAL).holder) if state == "serving" else None,
@@ -93,7 +92,7 @@ def own_facts(declared: Declared) -> dict[str, Any]:
     }
 
 
-def data_state() -> str:
+def data_state() -> answers.DataState:
     """`MemberStatus` in client/requests.ts defines the four states."""
     is_present = has_data()
     if not is_present:
@@ -109,12 +108,12 @@ def ids_by_name(declared: Declared) -> dict[str, str]:
     return {name: f"{ids[url]:x}" for name, url in declared.peer_urls.items() if url in ids}
 
 
-def wal_fsync() -> dict[str, float]:
+def wal_fsync() -> answers.WalFsync:
     times = wal_fsync_times()
     return {"p99Ms": times.p99_ms, "samples": times.samples}
 
 
-def crashes() -> dict[str, Any]:
+def crashes() -> answers.Crashes:
     found = recent_crashes()
     return {
         "windowHours": WINDOW_HOURS,
@@ -124,7 +123,7 @@ def crashes() -> dict[str, Any]:
     }
 
 
-def disk(path: Path) -> dict[str, int]:
+def disk(path: Path) -> answers.DiskUse:
     used = disk_use(path)
     return {"spacePercent": used.space_percent, "inodesPercent": used.inodes_percent}
 
@@ -133,7 +132,7 @@ def alarms() -> list[str]:
     return sorted(set(re.findall(r"alarm:([A-Z]+)", etcdctl("alarm", "list"))))
 
 
-def backups() -> dict[str, Any]:
+def backups() -> answers.Backups:
     """Raises FileNotFoundError if this controller has no bucket."""
     bucket = NEWEST_BACKUP.read_text()
     return {
@@ -146,8 +145,8 @@ def backups() -> dict[str, Any]:
     }
 
 
-def report_stored_revision(_: Declared) -> None:
+def report_stored_revision(_: Declared) -> answers.StoredRevision:
     """Reads the whole database file, which takes seconds per GB, so it is not part of the status."""
     # A running etcd holds a lock on the file, and the read would wait for it.
     revision = served_revision(linked_version()) if is_down() else 0
-    print(json.dumps({"revision": revision or None}))
+    return {"revision": revision or None}

@@ -122,10 +122,10 @@ class Scenario:
         assert connections.can_connect(self.urls[1]) and connections.can_connect(self.driver.peer_urls[1])
         self.eventually(lambda: connections.active_peers(self.urls[0]) == {self.id_of(1): True, self.id_of(2): True})
         hashes, failures = consistency.hash_members(dict(zip("abc", self.urls)))
-        assert (len(set(hashes.values())), failures, hashes["a"].compactRevision) == (1, {}, 0)
+        assert (list(hashes.values()), failures, hashes["a"]["compactRevision"]) == ([hashes["a"]] * 3, {}, 0)
         assert consistency.hash_of(self.urls[0], consistency.CURRENT) == hashes["a"]
         with pytest.raises(Unknown, match="has not reached the revision"):
-            consistency.hash_of(self.urls[0], hashes["a"].revision + 1)
+            consistency.hash_of(self.urls[0], hashes["a"]["revision"] + 1)
 
     def lock(self):
         url = self.urls[0]

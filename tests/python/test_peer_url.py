@@ -73,9 +73,9 @@ def test_the_last_phase_does_not_remove_the_member(node, cluster):
 def test_no_vm_may_stop(node, cluster):
     code, *_ = update(cluster, 2, "https://controller-2:2380")
     conflict, unhealthy = node.may_stop(target=1)["reasons"]
-    assert conflict.startswith(code)
+    assert conflict["code"] == code
     # The fake has no DNS.
-    assert unhealthy.startswith("MEMBER_UNHEALTHY: https://controller-2:2379")
+    assert unhealthy == {"code": "MEMBER_UNHEALTHY", "message": "https://controller-2:2379 is not healthy"}
 
 
 def test_a_declared_controller_that_is_stopped_and_not_listed_is_no_conflict(node, cluster):

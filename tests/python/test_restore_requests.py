@@ -184,7 +184,7 @@ class TestMarker:
     def test_turns_away_a_run_that_restores_nothing(self, node):
         for run in (node.bootstrap(mode="update"), node.converge(), node.membership()):
             run.refused("RESTORE_IN_PROGRESS", BACKUP, "status").untouched()
-        assert node.may_stop()["reasons"][0].startswith("RESTORE_IN_PROGRESS")
+        assert node.may_stop()["reasons"][0]["code"] == "RESTORE_IN_PROGRESS"
 
     def test_keeps_the_old_data_from_being_recorded_as_restored(self, node):
         node.bootstrap(mode="update", backup=BACKUP).refused("RESTORE_IN_PROGRESS").untouched()

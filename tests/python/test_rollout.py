@@ -34,7 +34,7 @@ class TestLock:
     def test_of_another_holder_means_wait_unless_it_is_from_before_a_restore(self, node, cluster):
         cluster.hold_lock("second")
         verdict = node.may_stop()
-        assert verdict["answer"] == "wait" and "(second)" in verdict["reasons"][0]
+        assert verdict["answer"] == "wait" and "(second)" in verdict["reasons"][0]["message"]
         cluster.hold_lock("second", cluster_id=0xABC)
         assert node.may_stop()["answer"] == "yes"
 
@@ -79,7 +79,8 @@ class TestLock:
 
 def test_may_stop_counts_the_members_that_etcd_lists_although_only_one_is_declared(node, cluster):
     cluster[2].hangs = True
-    assert node.may_stop(size=1)["reasons"] == [f"MEMBER_UNHEALTHY: {client_url(2)} is not healthy"]
+    [reason] = node.may_stop(size=1)["reasons"]
+    assert reason == {"code": "MEMBER_UNHEALTHY", "message": f"{client_url(2)} is not healthy"}
     assert cluster.value_of(KEY) is None
 
 
@@ -102,7 +103,7 @@ def test_member_state(node, cluster, change, state):
 def test_may_restore_says_yes_only_while_etcd_is_stopped_everywhere_even_on_a_new_vm(node, cluster):
     def ask():
         verdict = node.run("may-restore", node.document()).answer()
-        return verdict["answer"], [reason.partition(":")[0] for reason in verdict["reasons"]]
+        return verdict["answer"], [reason["code"] for reason in verdict["reasons"]]
 
     cluster[1].stop()
     cluster[2].stop()
@@ -143,7 +144,7 @@ class TestReboot:
         verdict = json.loads(self.reboot(node).ok().untouched().stdout)
         [reason] = verdict["reasons"]
         assert verdict["answer"] == "no"
-        assert reason.startswith("MEMBER_UNHEALTHY: ") and client_url(2) in reason
+        assert reason["code"] == "MEMBER_UNHEALTHY" and client_url(2) in reason["message"]
 
 
 @pytest.mark.parametrize("request_", ["reboot", "defrag"])
@@ -151,5 +152,5 @@ def test_maintenance_is_refused_between_the_removal_of_a_lost_member_and_its_joi
     node.write("/run/reboot-required", "")
     cluster.remove(cluster[2].member)
     verdict = json.loads(node.run(request_, node.document(holder=request_)).ok().untouched().stdout)
-    assert (verdict["answer"], verdict["reasons"][0].split(":")[0]) == ("no", "JOIN_UNFINISHED")
+    assert (verdict["answer"], verdict["reasons"][0]["code"]) == ("no", "JOIN_UNFINISHED")
     assert cluster.value_of(KEY) is None

@@ -8,7 +8,7 @@ def ask(node):
     """Returns the answer, followed by the code of each reason."""
     verdict = node.may_stop(target=1)
     assert node.actions == []
-    return [verdict["answer"], *(reason.partition(":")[0] for reason in verdict["reasons"])]
+    return [verdict["answer"], *(reason["code"] for reason in verdict["reasons"])]
 
 
 def test_is_allowed_if_its_own_member_is_the_one_that_is_down(node, cluster):

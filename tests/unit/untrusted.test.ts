@@ -68,7 +68,7 @@ const CROSSINGS: Readonly<Record<string, Crossing>> = {
   "a node's report": { take: verifyReport, expected: /^controller-0: /m },
   "a node's answer before a VM stops": {
     take: (value) =>
-      `${verdictIn({ answer: "no", reasons: [value] }).reasons}\n${orError(() => verdictIn({ answer: value }).answer)}`,
+      `${verdictIn({ answer: "no", reasons: [{ code: "NO_QUORUM", message: value }] }).reasons[0]?.message}\n${orError(() => verdictIn({ answer: value }).answer)}`,
     expected: /^.*\nerror: its answer is not valid: .*$/,
   },
   "the member list in the output": {

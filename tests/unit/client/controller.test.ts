@@ -82,19 +82,25 @@ const bastion = (changes: object = {}) => ({
   bastion: { host: LOOPBACK, port, user: "deploy", hostKey: HOST_KEY.public, ...changes },
 });
 
+const reason = (message: string) => ({ code: "DISK_FULL", message });
+
 test("nothing in an answer can control a terminal or GitHub's runner", async () => {
   prints(
-    JSON.stringify({ answer: "no", reasons: ["::error::x", "\x1b[2Ja\nb"], warning: "##[error]\u202e" }),
+    JSON.stringify({
+      answer: "no",
+      reasons: ["::error::x", "\x1b[2Ja\nb"].map(reason),
+      warning: "##[error]\u202e",
+    }),
   );
   expect(await controller().ask("reboot", { holder: "me" })).toEqual({
     answer: "no",
-    reasons: [": :error::x", "?[2Ja?b"],
+    reasons: [": :error::x", "?[2Ja?b"].map(reason),
     warning: "## [error]?",
   });
 });
 
 test("a refusal has its code, and is sanitised too", async () => {
-  prints("", "noise\netcd-node: controller-0: compact: ERROR DISK_FULL: no \x1b[2Jspace\n", 1);
+  prints(JSON.stringify({ error: reason("no \x1b[2Jspace") }), "a logout script has the last word\n", 1);
   await expect(controller().ask("compact")).rejects.toMatchObject({
     kind: "failed",
     code: "DISK_FULL",

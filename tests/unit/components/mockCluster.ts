@@ -86,7 +86,10 @@ export class MockCluster {
   ): object | undefined {
     if (request === "member-state") return this.memberState(controller);
     if (request !== "may-stop" || this.down.has(String(target))) return undefined;
-    const reasons = [...this.down].map((other) => `MEMBER_UNHEALTHY: ${other} is not healthy`);
+    const reasons = [...this.down].map((other) => ({
+      code: "MEMBER_UNHEALTHY",
+      message: `${other} is not healthy`,
+    }));
     return { answer: reasons.length > 0 ? "no" : "yes", reasons, warning: "" };
   }
 

@@ -43,6 +43,14 @@ describe("may-stop", () => {
   });
 });
 
+test("a request that fails prints its code and its message instead of an answer", () => {
+  const run = node.run(["bash", "-s"], { stdin: requestScript("unlock", asked()) });
+  expect([run.code, JSON.parse(run.stdout)]).toEqual([
+    1,
+    { error: { code: "OPTIONS_MISMATCH", message: expect.stringContaining("holder") } },
+  ]);
+});
+
 test("etcdctl's variables in the login's environment are ignored", () => {
   const stdin = requestScript("member-state", asked());
   const run = node.run(["env", "ETCDCTL_CACERT=/etc/etcd/ca.pem", "bash", "-s"], {

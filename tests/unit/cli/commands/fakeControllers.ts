@@ -53,7 +53,15 @@ export function fakeControllers(calls: string[], ...members: FakeMember[]): Stac
       const status = { ...HEALTHY, ...member };
       if (request.startsWith("status")) return readAnswer(request, JSON.stringify(status));
       calls.push(`${request} ${index}`);
-      const answer = { answer: "yes", reasons: [], warning: "", revision: status.revision, fullMembers: [] };
+      const answer = {
+        answer: "yes",
+        reasons: [],
+        warning: "",
+        revision: status.revision,
+        fullMembers: [],
+        address: null,
+        failure: null,
+      };
       return readAnswer(request, JSON.stringify(answer));
     },
     download: () => Promise.reject(new Error("the download began")),
@@ -79,7 +87,7 @@ export function changingControllers(calls: string[], ...timelines: FakeMember[][
   });
 }
 
-/** Makes a controller answer its first requests to stop with these verdicts, each an answer and a reason. */
+/** Makes a controller answer its first requests to stop with these verdicts, each an answer and `CODE: message`. */
 export function refusing(
   controller: StackController,
   ...verdicts: [answer: string, reason: string][]
@@ -89,8 +97,9 @@ export function refusing(
     async ask(request, ...rest) {
       const granted = await controller.ask(request, ...rest);
       const [answer, reason] = (["defrag", "reboot"].includes(request) && verdicts.shift()) || [];
+      const [code, message] = reason?.split(/: (.*)/) ?? [];
       return answer
-        ? readAnswer(request, JSON.stringify({ answer, reasons: [reason], warning: "" }))
+        ? readAnswer(request, JSON.stringify({ answer, reasons: [{ code, message }], warning: "" }))
         : granted;
     },
   };

@@ -65,7 +65,7 @@ test("backup prints the member and the new backup's address", async () => {
   const healthy = fakeControllers([], { backups })[0] as StackController;
   const ask: StackController["ask"] = async (request, ...rest) =>
     request === "backup-now"
-      ? readAnswer(request, JSON.stringify({ address: ADDRESS }))
+      ? readAnswer(request, JSON.stringify({ address: ADDRESS, failure: null }))
       : healthy.ask(request, ...rest);
   jest.mocked(controllersIn).mockReturnValue([{ ...healthy, ask }]);
   expect(await backup.run(["--format", "json"])).toBe(0);

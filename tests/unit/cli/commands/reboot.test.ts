@@ -80,7 +80,7 @@ test.each<[string, FakeMember[], [string, string][], string]>([
   [
     "the stop rule refuses",
     [DUE],
-    [["no", "MEMBER_UNHEALTHY"]],
+    [["no", "MEMBER_UNHEALTHY: one is not healthy"]],
     "controller-0 was not restarted:\nMEMBER_UNHEALTHY",
   ],
   ["it does not come back", [DUE, "lost"], [], "controller-0 is not healthy 15 minutes after its restart"],

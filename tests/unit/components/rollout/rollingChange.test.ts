@@ -38,7 +38,9 @@ function verdicts(target: string, ...answers: ("no" | "wait")[]): Scenario {
   return {
     answer(_controller, request, input) {
       const answer = request === "may-stop" && input.target === target ? answers.shift() : undefined;
-      return answer && { answer, reasons: ["ALARM_RAISED: as the test says"], warning: "" };
+      return (
+        answer && { answer, reasons: [{ code: "ALARM_RAISED", message: "as the test says" }], warning: "" }
+      );
     },
   };
 }

@@ -1,0 +1,38 @@
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
+import { z } from "zod";
+import type { Identity } from "../../../client/controller";
+import { Failure, REQUESTS } from "../../../client/requests";
+
+const IDENTITY = { name: z.string(), version: z.string(), members: z.string() } satisfies Record<
+  keyof Identity,
+  unknown
+>;
+
+function mapValues<T>(record: Record<string, T>, change: (value: T) => unknown) {
+  return Object.fromEntries(Object.entries(record).map(([name, value]) => [name, change(value)]));
+}
+
+/** Describes a schema in the same form as tests/python/describe_requests.py describes a Python type. */
+function typeOf(schema: unknown): unknown {
+  if (schema instanceof z.ZodOptional) return typeOf(schema.unwrap());
+  if (schema instanceof z.ZodPipe) return typeOf(schema.in);
+  if (schema instanceof z.ZodNullable) return { nullable: typeOf(schema.unwrap()) };
+  if (schema instanceof z.ZodEnum) return { oneOf: [...schema.options].sort() };
+  if (schema instanceof z.ZodArray) return { listOf: typeOf(schema.element) };
+  if (schema instanceof z.ZodRecord) return { mapOf: typeOf(schema.valueType) };
+  if (schema instanceof z.ZodTuple) return schema.def.items.map(typeOf);
+  if (schema instanceof z.ZodObject) return mapValues(schema.shape, typeOf);
+  return (schema as z.ZodType).type;
+}
+
+test("the client and the controllers have the same requests, with the same fields and types", () => {
+  const script = join(__dirname, "../../python/describe_requests.py");
+  expect(JSON.parse(execFileSync("python3", ["-B", script], { encoding: "utf8" }))).toEqual({
+    requests: mapValues(REQUESTS, ({ input, answer }) => ({
+      input: mapValues({ ...IDENTITY, ...input.shape }, typeOf),
+      answer: typeOf(answer),
+    })),
+    failure: typeOf(Failure),
+  });
+});
