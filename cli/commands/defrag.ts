@@ -5,6 +5,8 @@ import { type Target, toolCommand } from "../../core/toolCommand";
 import { defineCommand, withRouteOptions, yesOption } from "../command";
 import { formatSize } from "../format";
 import { isDefragDue, isFull } from "../health/database";
+import { confirmedSurvey } from "../health/gatherEvidence";
+import { requireQuorumWithout } from "../health/paths";
 import { alarmsOf } from "../health/service";
 import {
   isCutOff,
@@ -16,7 +18,7 @@ import {
   WAIT_LIMIT_S,
 } from "../health/wait";
 import { controllersIn, type StackController } from "../members/stackController";
-import { leaderLast, namesOf, type Reached, requireControllers, serving } from "../members/survey";
+import { leaderLast, namesOf, type Reached, requireControllers, serving, survey } from "../members/survey";
 import { openAndAnnounce } from "../stack";
 import { confirm, out, progress, sayIfInterrupted, withProgress } from "../terminal";
 
@@ -56,12 +58,16 @@ export async function runDefrag(
   pause: Pause = pauseFor,
 ): Promise<void> {
   const requireHealthy = () => healthyMembers(controllers, options, pause);
-  let members = await withProgress("Asking the controllers", requireHealthy());
+  let members = await withProgress(
+    "Asking the controllers",
+    healthyMembers(controllers, options, pause, confirmedSurvey),
+  );
   const wasFull = isFull(members);
   if (options.ifDue && !wasFull && !members.some(({ status }) => isDefragDue(status))) {
     out("No defragmentation is due.\n");
     return;
   }
+  for (const { name } of controllers) requireQuorumWithout(name, members);
   // API servers cannot compact a full database, because their compaction begins with a write.
   const compacts = wasFull || options.compact === true;
   out(describeDefrag(members, compacts));
@@ -104,8 +110,9 @@ async function healthyMembers(
   controllers: readonly StackController[],
   target: Target,
   pause: Pause,
+  ask: typeof survey = survey,
 ): Promise<Reached[]> {
-  const members = await surveyBetweenRestarts(controllers, pause);
+  const members = await surveyBetweenRestarts(controllers, pause, ask);
   const down = members.filter(({ status }) => status?.state !== "serving");
   if (down.length === 0) return serving(members);
   throw new Error(

@@ -4,7 +4,7 @@ import type { MemberStatus } from "../../client/requests";
 import { type Target, toolCommand } from "../../core/toolCommand";
 import { defineCommand, withRouteOptions } from "../command";
 import { confirmedSurvey } from "../health/gatherEvidence";
-import { holdsQuorumTogether, pathFindings } from "../health/paths";
+import { pathFindings, requireQuorumWithout } from "../health/paths";
 import {
   isCutOff,
   MAX_RETRIES,
@@ -15,7 +15,7 @@ import {
   WAIT_LIMIT_S,
 } from "../health/wait";
 import { controllersIn, type StackController } from "../members/stackController";
-import { leaderLast, reached, requireControllers, type Surveyed } from "../members/survey";
+import { leaderLast, reached, requireControllers } from "../members/survey";
 import { openAndAnnounce } from "../stack";
 import { out, sayIfInterrupted } from "../terminal";
 
@@ -66,16 +66,6 @@ export async function runReboot(
       throw new Error(`${name} was rebooted, but still needs a reboot: ${rebootReasons.join("; ")}`);
   }
   out("No controller needs a reboot.\n");
-}
-
-/** The stop rule only knows of a cut once etcd has noticed it, which can take minutes. New connections show it at once. */
-function requireQuorumWithout(name: string, members: readonly Surveyed[]): void {
-  if (!holdsQuorumTogether(name, members)) return;
-  const problems = pathFindings({ members }).map(({ problem }) => problem);
-  throw new Error(
-    `${name} was not restarted:\nPEERS_DISCONNECTED: the other members would have no quorum. ${problems.join(" ")}\n` +
-      "Open port 2380 between them, and run reboot again: docs/operate/incidents.md#a-blocked-path",
-  );
 }
 
 /**

@@ -60,8 +60,18 @@ export function withConfirmedPaths(member: Surveyed, earlier: Surveyed | undefin
   return { ...member, status: { ...member.status, reaches: Object.fromEntries(entries) } };
 }
 
+/** The stop rule only knows of a cut once etcd has noticed it, which can take minutes. New connections show it at once. */
+export function requireQuorumWithout(name: string, members: readonly Surveyed[]): void {
+  if (!holdsQuorumTogether(name, members)) return;
+  const problems = pathFindings({ members }).map(({ problem }) => problem);
+  throw new Error(
+    `${name} was not restarted:\nPEERS_DISCONNECTED: the other members would have no quorum. ${problems.join(" ")}\n` +
+      "Open port 2380 between them, and run the command again: docs/operate/incidents.md#a-blocked-path",
+  );
+}
+
 /** Whether no other member could lead a quorum without this one. remote/cluster/stop_rule.py asks etcd the same. */
-export function holdsQuorumTogether(name: string, members: readonly Surveyed[]): boolean {
+function holdsQuorumTogether(name: string, members: readonly Surveyed[]): boolean {
   const blocked = pathsBetween(members).filter(({ port, isOpen }) => port === 2380 && isOpen === false);
   const isBlocked = (a: Surveyed, b: Surveyed) => blocked.some(({ from, to }) => from === a && to === b);
   const remaining = members.filter(({ controller }) => controller.name !== name);

@@ -84,6 +84,7 @@ test("while the followers cannot reach each other, the leader is not stopped, bu
   await lab.onHost(leader, "touch", "/run/reboot-required");
   expect(await lab.run("reboot")).toMatchObject({ status: 1, output: problem });
   await lab.onHost(leader, "rm", "/run/reboot-required");
+  expect(await lab.run("defrag", "--yes")).toMatchObject({ status: 1, output: problem });
 
   // etcd would take minutes to give up on its silent connections.
   await lab.onHost(one, "systemctl", "restart", "etcd");

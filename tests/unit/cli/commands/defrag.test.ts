@@ -49,6 +49,20 @@ test("it touches nothing with a member down, or with --if-due when it is not due
   expect([calls, printed()]).toEqual([[], "No defragmentation is due.\n"]);
 });
 
+test("it touches nothing while two followers cannot reach each other", async () => {
+  const cutFrom = (name: string) => ({ reaches: { [name]: { client: true, peer: false } } });
+  const members = fakeControllers(
+    calls,
+    cutFrom("controller-2"),
+    { role: "leader" },
+    cutFrom("controller-0"),
+  );
+  await expect(run(members, { compact: true })).rejects.toThrow(
+    /PEERS_DISCONNECTED.*controller-0 cannot connect to controller-2 on port 2380/,
+  );
+  expect(calls).toEqual([]);
+});
+
 describe("beside another run that restarts a member", () => {
   const LOCKED = { lockHolder: "pulumi-up/controller-2" };
   const DOWN: FakeMember[] = [{ state: "stopped" }, "lost", "lost", { state: "unhealthy" }];
