@@ -13,9 +13,14 @@ git diff --quiet HEAD || {
   exit 1
 }
 
-# upgrade_steps COMMIT: prints the upgrade steps that docs/operate/upgrade.md lists at that commit.
-upgrade_steps() {
-  git show "$1:docs/operate/upgrade.md" | sed -n '/^## Upgrade steps/,$ { /^- /p; }'
+# upgrade_steps_after VERSION: prints the steps of every later version, or of all versions if VERSION is empty.
+upgrade_steps_after() {
+  local page=docs/operate/upgrade-program.md heading
+  sed -n 's/^## \([0-9.]*\)$/\1/p' "$page" | while read -r heading; do
+    if [[ $(printf '%s\n' "$1" "$heading" | sort -V | tail -n 1) != "$1" ]]; then
+      sed -n "/^## $heading\$/,/^#/ { /^- /p; }" "$page"
+    fi
+  done
 }
 
 last=$(git describe --tags --abbrev=0 --match 'v*' 2>/dev/null || true)
@@ -23,7 +28,7 @@ npm version --no-git-tag-version --allow-same-version "$1" >/dev/null
 version=v$(node -p 'require("./package.json").version')
 {
   printf 'etcd-on-gce %s\n\nUpgrade steps:\n\n' "$version"
-  steps=$(upgrade_steps HEAD | { grep -vxF -f <([[ -z $last ]] || upgrade_steps "$last") || true; })
+  steps=$(upgrade_steps_after "${last#v}")
   printf '%s\n\nChanges:\n\n' "${steps:-none}"
   git log --reverse --format='- %s' "${last:+$last..}HEAD"
 } >"$(git rev-parse --git-dir)/RELEASE_NOTES"

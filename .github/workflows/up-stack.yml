@@ -41,7 +41,7 @@ jobs:
       - if: runner.environment == 'self-hosted'
         run: .github/scripts/check-runner.sh
       - if: ${{ !vars[format('GCP_WORKLOAD_IDENTITY_PROVIDER_{0}', inputs.stack)] }}
-        run: echo "::warning::$STACK has no identity pool of its own, so the owners of the shared pool's project can take it over. See 'If your stacks share one pool' in docs/operate/upgrade.md."
+        run: echo "::warning::$STACK has no identity pool of its own, so the owners of the shared pool's project can take it over. See 'If your stacks share one pool' in docs/operate/upgrade-program.md."
       - uses: ./.github/actions/pulumi
         with:
           workload_identity_provider: ${{ vars[format('GCP_WORKLOAD_IDENTITY_PROVIDER_{0}', inputs.stack)] || vars.GCP_WORKLOAD_IDENTITY_PROVIDER }}

@@ -80,6 +80,7 @@ const RELEASED = [
   "troubleshooting.md#codes",
   "troubleshooting.md#recover-from-a-killed-run",
   "upgrade.md",
+  "upgrade.md#if-your-stacks-share-one-pool",
   "upgrade.md#members-marked-as-removed",
   "upgrade.md#roll-back-a-failed-upgrade",
   "upgrade.md#way-back",

@@ -26,8 +26,8 @@ test("the page has each code of the phases once, and no other", () => {
   expect(codesIn("troubleshooting.md")).toEqual([...new Set(codes)].sort());
 });
 
-test("upgrade.md has the retired codes", () => {
-  expect(codesIn("upgrade.md")).toEqual(RETIRED);
+test("upgrade-program.md has the retired codes", () => {
+  expect(codesIn("upgrade-program.md")).toEqual(RETIRED);
 });
 
 test("each refusal and warning that the page names is one of the program's", () => {
