@@ -1,17 +1,16 @@
 import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { FILES, ROOT, read } from "../repository";
 import { isPointer } from "./pages";
 
-test.each(["operate", "develop"])(
-  "each page in docs/%s can be reached from README or CONTRIBUTING",
-  (folder) => {
-    const start = ["README.md", "CONTRIBUTING.md"].map(read).join("\n");
-    const pages = FILES.filter((file) => file.startsWith(`docs/${folder}/`) && !isPointer(file));
-    expect(pages.length).toBeGreaterThan(5);
-    expect(pages.filter((name) => !start.includes(`(${name}`))).toEqual([]);
-  },
-);
+test.each([
+  ["docs/operate/", "docs/README.md"],
+  ["docs/develop/", "CONTRIBUTING.md"],
+])("each page in %s is listed in %s", (folder, index) => {
+  const pages = FILES.filter((file) => file.startsWith(folder) && !isPointer(file));
+  expect(pages.length).toBeGreaterThan(5);
+  expect(pages.filter((page) => !read(index).includes(`(${relative(dirname(index), page)}`))).toEqual([]);
+});
 
 test("every page for contributors names files that exist, in code spans as well", () => {
   const pages = [
