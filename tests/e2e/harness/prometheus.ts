@@ -41,7 +41,9 @@ export class Prometheus {
     const { metricsTargets } = await lab.outputs();
     writeFileSync(join(dir, "etcd-targets.json"), JSON.stringify([{ targets: metricsTargets }]));
     const [make = ""] = blocksBelow("monitoring.md", "Make the files");
-    const lines = make.split("\n").filter((line) => /^(RUNBOOK|UNLESS)=|>~\/etcd-alerts\.json$/.test(line));
+    const [, source = ""] = /^```jsonnet\n(.*?)^```$/ms.exec(PAGE) ?? [];
+    writeFileSync(join(dir, "etcd-alerts.jsonnet"), source);
+    const lines = make.split("\n").filter((line) => line.endsWith(">~/etcd-alerts.json"));
     execFileSync("bash", ["-ec", lines.join("\n")], { env: { ...process.env, HOME: dir } });
     const alerts = join(dir, "etcd-alerts.json");
     writeFileSync(alerts, faster(readFileSync(alerts, "utf8")));

@@ -6,9 +6,9 @@ import { typeBlocks } from "../../e2e/harness/typePage";
 
 describe("the commands of backup.md, typed by an Owner", () => {
   const world = new World("quick");
-  const [setUp = ""] = blocksBelow("backup.md", "Set it up").map((block) =>
-    block.replaceAll(/\bprod\b/g, "dev"),
-  );
+  const setUp = blocksBelow("backup.md", "Set it up")
+    .join("")
+    .replaceAll(/\bprod\b/g, "dev");
   const BUCKET = "buckets/my-etcd-backups";
 
   beforeEach(async () => {

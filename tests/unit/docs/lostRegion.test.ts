@@ -39,7 +39,7 @@ test("an Owner gets to a new stack and its backup without anything in the lost r
   const { google, laptop } = world;
   world.logIn(["roles/owner"]);
   google.grant(world.addProject("my-backup-project").name, memberOf(YOU), "roles/owner");
-  const [setUpBackups] = blocksBelow("backup.md", "Set it up");
+  const setUpBackups = blocksBelow("backup.md", "Set it up").join("");
   await laptop.must(`${INIT} --stack prod\nsource Pulumi.prod.env\npulumi up --stack prod\n${setUpBackups}`);
   const old = settingsOf("prod");
   const inOldRegion = () =>
