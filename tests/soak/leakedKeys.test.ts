@@ -79,7 +79,8 @@ test("the old host key is rejected as soon as the first command has run", async 
 
 describe("stolen certificate and CA keys", () => {
   const LEAVES = ["kubernetes", "etcd-client", "controller-2"];
-  const [both = "", sign = "", alone = ""] = blocksBelow("leaked-keys.md", "A certificate's key");
+  const [both = "", , alone = ""] = blocksBelow("certificates.md", "Rotate the CA");
+  const [sign = ""] = blocksBelow("leaked-keys.md", "A certificate's key");
   const pairs = new Map<string, Pair>();
 
   const open = async () => {
