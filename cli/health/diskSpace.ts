@@ -22,7 +22,7 @@ const BOOT_DISK = {
   mountPoint: "/",
   minFreePercent: BOOT_DISK_MIN_FREE_PERCENT,
   advice:
-    "Backups and `pulumi up` fail when it is full. Delete what is filling it, or raise bootDiskSizeGb: docs/operate/command-line.md#disk-space",
+    "Backups and `pulumi up` fail when it is full. Delete what is filling it, or raise bootDiskSizeGb: docs/operate/incidents.md#disk-space",
 } as const;
 
 export function diskSpaceFindings(
