@@ -6,7 +6,7 @@ import { defineCommand, withRouteOptions, yesOption } from "../command";
 import { formatSize } from "../format";
 import { isDefragDue, isFull } from "../health/database";
 import { confirmedSurvey } from "../health/gatherEvidence";
-import { requireQuorumWithout } from "../health/paths";
+import { pathFindings, requireQuorumWithout } from "../health/paths";
 import { alarmsOf } from "../health/service";
 import {
   isCutOff,
@@ -68,6 +68,7 @@ export async function runDefrag(
     return;
   }
   for (const { name } of controllers) requireQuorumWithout(name, members);
+  for (const { problem } of pathFindings({ members })) out(`Warning: ${problem}\n`);
   // API servers cannot compact a full database, because their compaction begins with a write.
   const compacts = wasFull || options.compact === true;
   out(describeDefrag(members, compacts));

@@ -63,6 +63,12 @@ test("it touches nothing while two followers cannot reach each other", async () 
   expect(calls).toEqual([]);
 });
 
+test("it warns of a blocked path that does not put the quorum at risk", async () => {
+  await run(fakeControllers(calls, { reaches: { "controller-2": { client: false, peer: true } } }, {}, {}));
+  expect(printed()).toMatch(/^Warning: controller-0 cannot connect to controller-2 on port 2379/);
+  expect(calls).toEqual(ALL);
+});
+
 describe("beside another run that restarts a member", () => {
   const LOCKED = { lockHolder: "pulumi-up/controller-2" };
   const DOWN: FakeMember[] = [{ state: "stopped" }, "lost", "lost", { state: "unhealthy" }];
