@@ -55,12 +55,16 @@ export function assess(evidence: Evidence, expiryDays = 0): Health {
   const candidates = findings.filter(
     (finding) => areAllWell || repairs.includes(finding) || explainsOutage(finding),
   );
+  const commands = candidates.flatMap(({ command }) => command ?? []);
+  // While the stack file requests a restore, a `pulumi up` that was meant as a repair would replace the data.
+  const isSafe = (command: string) =>
+    evidence.restore.stage !== "requested" || !command.includes(pulumiCommand("up"));
   const acceptsWrites = isWritable(evidence);
   return {
     acceptsWrites,
     isHealthy: acceptsWrites === true && areAllWell,
     findings,
-    nextCommand: candidates.find(({ command }) => command)?.command,
+    nextCommand: commands.find(isSafe),
   };
 }
 

@@ -107,6 +107,7 @@ export class Member {
     this.marker = this.records().inProgress;
     if (this.marker && this.history.includes(this.marker.backup)) refuse("RESTORE_UNFINISHED: too late");
     if (this.unstarted) this.data = this.archive;
-    Object.assign(this, { isRunning: this.data !== "", isDisabled: false, unstarted: "", prepared: "" });
+    const isRunning = this.data !== "" && this.status.data !== "unknown";
+    Object.assign(this, { isRunning, isDisabled: false, unstarted: "", prepared: "" });
   }
 }

@@ -65,6 +65,20 @@ describe("a data disk that is not mounted", () => {
     expect([unmounted.last, blank.last]).toEqual([OLD, OLD]);
   });
 
+  test("is left to `pulumi up` only after an abort, if that run would restore a backup", async () => {
+    const world = new World({ ...UNMOUNTED, version: "" });
+    world.operator.configured = OLD;
+    await expect(world.restore()).rejects.toThrow(/restore --abort.*Mount it with `pulumi up/s);
+    const { findings, nextCommand } = await healthOf(world);
+    expect(findings.find(({ id }) => id === "restore-unfinished")?.advice).toMatch(
+      /pulumi up.*replace the data/,
+    );
+    expect(nextCommand).toBeUndefined();
+
+    await world.abort();
+    expect((await healthOf(world)).nextCommand).toContain("pulumi up --refresh");
+  });
+
   test("may hide that its member has started on the restored data", async () => {
     const world = await new World({}, {}, {}).killRestoreBefore("bootstrap phase 1");
     Object.assign(world.members[0] ?? {}, { status: UNMOUNTED, isRunning: false, history: [], marker: null });
