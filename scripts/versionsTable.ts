@@ -32,17 +32,18 @@ export function renderVersions(): string {
   ].join("\n");
 }
 
-/** Renders the known defects, with the first fixed release of each minor version, and those that remain. */
+/** Renders the known defects, with the first fixed release of each minor version. Those that remain are bold. */
 export function renderDefects(): string {
   const minors = Object.keys(MINORS).map(Number);
   const row = (cells: readonly string[]) => `| ${cells.join(" | ")} |`;
   return [
     row(["known defect", ...minors.map((minor) => `3.${minor}`)]),
     `|---|${"---|".repeat(minors.length)}`,
-    ...DEFECTS.map(({ problem, fixedIn }) => row([problem, ...minors.map((minor) => fixedIn[minor] ?? "–")])),
-    "",
-    "The recommended releases still have these defects:",
-    "",
-    ...REMAINING_DEFECTS.map(({ problem }) => `- ${problem}`),
+    ...DEFECTS.map((defect) =>
+      row([
+        REMAINING_DEFECTS.includes(defect) ? `**${defect.problem}**` : defect.problem,
+        ...minors.map((minor) => defect.fixedIn[minor] ?? "–"),
+      ]),
+    ),
   ].join("\n");
 }
