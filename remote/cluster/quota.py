@@ -79,7 +79,7 @@ def quota_blockers(declared: Declared, endpoint: str) -> Blockers:
         yield Refusal(
             "QUOTA_TOO_SMALL",
             f"the database is {size // MIB} MiB, but quotaBackendBytes {want} is only {want // MIB} MiB: etcd would reject all writes",
-            "Set it higher, or compact and defragment first; see docs/operate/troubleshooting.md",
+            "Set it higher, or compact and defragment first; see docs/operate/full-database.md",
         )
 
 
