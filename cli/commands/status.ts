@@ -1,9 +1,9 @@
-import type { Target } from "../../core/toolCommand";
 import { defineCommand, formatOption, withRouteOptions } from "../command";
+import { configuredBackup } from "../health/configuredBackup";
 import { gatherEvidence, googleFor } from "../health/gatherEvidence";
 import { controllersIn } from "../members/stackController";
 import { requireControllers } from "../members/survey";
-import { configValue, openAndAnnounce } from "../stack";
+import { openAndAnnounce } from "../stack";
 import { renderStatus } from "../status/render";
 import { statusReport } from "../status/report";
 import { printReport, withProgress } from "../terminal";
@@ -26,21 +26,10 @@ Exit code: 0 if all members are healthy and reach each other, none stays behind,
     const controllers = requireControllers(controllersIn(state, options));
     const evidence = await withProgress(
       "Asking the controllers",
-      gatherEvidence(options, state, controllers, googleFor(state), configuredBackup(options)),
+      gatherEvidence(options, state, controllers, googleFor(state), () => configuredBackup(options)),
     );
     const report = statusReport(evidence);
     printReport(options.format, report, () => renderStatus(report, evidence.now, options.wide));
     return report.isHealthy ? 0 : 1;
   },
 });
-
-/** The stack file's `restoreFrom`. A file that cannot be read must not hide the cluster's health during an incident. */
-function configuredBackup(target: Target): string {
-  // With several clusters in one stack, the setting may be another cluster's.
-  if (target.cluster) return "";
-  try {
-    return configValue(target, "restoreFrom");
-  } catch {
-    return "";
-  }
-}

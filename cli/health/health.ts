@@ -55,17 +55,20 @@ export function assess(evidence: Evidence, expiryDays = 0): Health {
   const candidates = findings.filter(
     (finding) => areAllWell || repairs.includes(finding) || explainsOutage(finding),
   );
-  const commands = candidates.flatMap(({ command }) => command ?? []);
-  // While the stack file requests a restore, a `pulumi up` that was meant as a repair would replace the data.
-  const isSafe = (command: string) =>
-    evidence.restore.stage !== "requested" || !command.includes(pulumiCommand("up"));
   const acceptsWrites = isWritable(evidence);
   return {
     acceptsWrites,
     isHealthy: acceptsWrites === true && areAllWell,
-    findings,
-    nextCommand: commands.find(isSafe),
+    findings: findings.map((finding) => withoutUnsafeUp(finding, evidence)),
+    nextCommand: candidates.map((finding) => withoutUnsafeUp(finding, evidence).command).find(Boolean),
   };
+}
+
+/** While the stack file requests a restore, a `pulumi up` that was meant as a repair would replace the data. */
+function withoutUnsafeUp(finding: Finding, { restore }: Evidence): Finding {
+  if (!restore.isUpUnsafe || !finding.command?.includes(pulumiCommand("up"))) return finding;
+  const advice = "Continue or abort the restore first, then check again.";
+  return { ...finding, advice, command: undefined };
 }
 
 /** Corrupt data and an expired certificate are causes of unhealthy members. A full database is not. */

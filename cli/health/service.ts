@@ -67,16 +67,15 @@ export function restoreFindings(evidence: Evidence): Finding[] {
   const action = choices.map(({ verb, command }) => `${verb} it with \`${command}\``).join(", or ");
   const command = choices.find(({ verb }) => verb === safestAction(restore))?.command;
   const beganMs = restore.marker?.beganMs;
-  const caution =
-    restore.stage === "requested"
-      ? "While no member runs, any `pulumi up` from here would replace the data with that backup. "
-      : "";
+  const caution = restore.isUpUnsafe
+    ? "If etcd is down on every member, `pulumi up` from this checkout will replace the data with the backup in restoreFrom. "
+    : "";
   return [
     {
       id: "restore-unfinished",
       severity: isPastStop && hasQuorum(evidence) === false ? "critical" : "warning",
       problem: describeProgress(restore) + (beganMs ? ` It began at ${formatTime(new Date(beganMs))}.` : ""),
-      advice: `${caution}Unless someone is still running it, ${action}: docs/operate/restore.md#abort-a-restore`,
+      advice: `${caution}Unless someone is still running the restore, ${action}: docs/operate/restore.md#abort-a-restore`,
       command,
     },
   ];

@@ -90,6 +90,8 @@ export interface RestoreProgress {
   readonly ownsAccess: boolean;
   /** Whether members are down because of this restore, so that they need no diagnosis of their own. */
   readonly explainsOutage: boolean;
+  /** Whether a `pulumi up` from this checkout would try to restore over data that the restore has not touched yet. */
+  readonly isUpUnsafe: boolean;
 }
 
 export function restoreProgress(evidence: RestoreEvidence): RestoreProgress {
@@ -102,7 +104,8 @@ export function restoreProgress(evidence: RestoreEvidence): RestoreProgress {
   // Once its `pulumi up` has succeeded, the restore has started every member again.
   const explainsOutage =
     marker !== undefined && STAGES[stage].isPastStop && evidence.facts.lastRestoreFrom !== backup;
-  return { stage, backup, source: marker?.source ?? backup, marker, ownsAccess, explainsOutage };
+  const isUpUnsafe = isSettingPending(evidence) && !STAGES[stage].isPastStop;
+  return { stage, backup, source: marker?.source ?? backup, marker, ownsAccess, explainsOutage, isUpUnsafe };
 }
 
 /** Whether the operator's choice of this source over any survivor's data still holds. */

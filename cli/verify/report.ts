@@ -70,14 +70,18 @@ export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 
   const isCause = ({ id, check }: LocatedDifference) => CAUSES.includes(check) || BLOCKS_PHASES.includes(id);
   const blockingFix = ({ where, fix }: LocatedDifference) =>
     fix ? undefined : health.find((cause) => cause.where === where && BLOCKS_PHASES.includes(cause.id))?.fix;
+  // Most other fixes run `pulumi up`, which would apply the restore.
+  const isPendingRestore = ({ id }: LocatedDifference) =>
+    id === "restore-unfinished" && evidence.restore.isUpUnsafe;
   const findings = [
+    ...health.filter(isPendingRestore),
     ...cloud.differences,
     ...health.filter(isCause),
     ...failures,
     ...reportedDifferences(cluster, nodes, evidence).filter(
       ({ id, where }) => !health.some((finding) => finding.id === id && finding.where === where),
     ),
-    ...health.filter((finding) => !isCause(finding)),
+    ...health.filter((finding) => !isCause(finding) && !isPendingRestore(finding)),
     ...ofCluster(ONE_CLUSTER, clusterDifferences(nodes)),
     ...ofCluster(EXPIRY, missingExpiry(evidence.recordedExpiry)),
     ...ofCluster(API_SERVERS, pendingRenewals(cluster, evidence.now)),

@@ -74,9 +74,20 @@ describe("a data disk that is not mounted", () => {
       /pulumi up.*replace the data/,
     );
     expect(nextCommand).toBeUndefined();
+    expect(findings.flatMap(({ command }) => command ?? [])).toEqual([]);
 
     await world.abort();
     expect((await healthOf(world)).nextCommand).toContain("pulumi up --refresh");
+  });
+
+  test("is not left to `pulumi up` if the cluster went down after a restore was interrupted", async () => {
+    const world = new World({ ...UNMOUNTED, version: "" }, DOWN, DOWN);
+    for (const member of world.members.slice(1))
+      Object.assign(member, { marker: { backup: OLD, source: OLD } });
+    world.operator.configured = OLD;
+    const { findings, nextCommand } = await healthOf(world);
+    expect(nextCommand).toContain("--abort");
+    expect(findings.map(({ command }) => command).join()).not.toContain("pulumi up");
   });
 
   test("may hide that its member has started on the restored data", async () => {
