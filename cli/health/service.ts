@@ -55,6 +55,9 @@ function mayHaveData({ members, machines }: Members): Surveyed[] {
   );
 }
 
+/** The advice for any finding whose fix is a `pulumi up`, while that run would apply a restore. */
+export const SETTLE_RESTORE_FIRST = "Deal with the unfinished restore first.";
+
 /** A restore in progress explains stopped members, and starting them by hand would interfere with it. */
 export function restoreFindings(evidence: Evidence): Finding[] {
   const { restore, target } = evidence;

@@ -13,9 +13,10 @@ import { CANNOT_DECRYPT, explainFailure, namedStack, otherStacksBackend } from "
 // Every command reads the stack through this file, so this is where the tool decides whether it has the right one.
 
 /** A value of the stack's configuration, or an empty string if it is not set. */
-export function configValue(target: Target, key: string): string {
+export function configValue(target: KeyTarget, key: string): string {
+  const file = target.configFile ? ["--config-file", target.configFile] : [];
   try {
-    return pulumi(target, ["config", "get", key]).trim();
+    return pulumi(target, ["config", "get", key, ...file]).trim();
   } catch (error) {
     if (/configuration key .* not found/.test((error as Error).message)) return "";
     throw error;

@@ -5,6 +5,7 @@ import { checkOf, type Evidence } from "../health/evidence";
 import { fixOf } from "../health/finding";
 import { assess } from "../health/health";
 import { PATHS, probedMembers } from "../health/paths";
+import { SETTLE_RESTORE_FIRST } from "../health/service";
 import { splitFindings } from "../health/split";
 import { reached, serving } from "../members/survey";
 import {
@@ -56,6 +57,9 @@ const CAUSES = [ONE_CLUSTER, REACHED, "data disk", "boot disk", BROUGHT_UP];
 /** Running a member's phases again is the usual fix, but not for the symptoms of these findings. */
 const BLOCKS_PHASES = ["data-unreadable", "data-disk-unmounted"];
 
+/** These findings say what to do before any `pulumi up`. */
+const WARN_AGAINST_UP = ["state-key-differs", "restore-unfinished"];
+
 /**
  * Compares the running cluster with what is declared.
  *
@@ -70,25 +74,21 @@ export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 
   const isCause = ({ id, check }: LocatedDifference) => CAUSES.includes(check) || BLOCKS_PHASES.includes(id);
   const blockingFix = ({ where, fix }: LocatedDifference) =>
     fix ? undefined : health.find((cause) => cause.where === where && BLOCKS_PHASES.includes(cause.id))?.fix;
-  // Most other fixes run `pulumi up`, which would apply the restore.
-  const isPendingRestore = ({ id }: LocatedDifference) =>
-    id === "restore-unfinished" && evidence.restore.isUpUnsafe;
   const findings = [
-    ...health.filter(isPendingRestore),
     ...cloud.differences,
     ...health.filter(isCause),
     ...failures,
     ...reportedDifferences(cluster, nodes, evidence).filter(
       ({ id, where }) => !health.some((finding) => finding.id === id && finding.where === where),
     ),
-    ...health.filter((finding) => !isCause(finding) && !isPendingRestore(finding)),
+    ...health.filter((finding) => !isCause(finding)),
     ...ofCluster(ONE_CLUSTER, clusterDifferences(nodes)),
     ...ofCluster(EXPIRY, missingExpiry(evidence.recordedExpiry)),
     ...ofCluster(API_SERVERS, pendingRenewals(cluster, evidence.now)),
   ].map((finding) => ({
     isReminder: false,
     ...finding,
-    fix: blockingFix(finding) ?? fixFor(finding, cluster, live),
+    fix: withoutUnsafeUp(blockingFix(finding) ?? fixFor(finding, cluster, live), finding, evidence),
   }));
   return {
     controllers: cluster.members.map(({ controller }) => controller),
@@ -173,6 +173,13 @@ function fixFor(
   // Replacing a phase's Command runs that phase again, and every phase after it.
   const member = cluster.members.find(({ controller }) => controller === finding.where);
   return pulumiCommand(`up --replace '**::${member?.install ?? cluster.membership}'`, evidence.target);
+}
+
+/** While the stack file requests a restore, a `pulumi up` that was meant as a fix would replace the data. */
+function withoutUnsafeUp(fix: string, finding: LocatedDifference, { restore }: Evidence): string {
+  if (!restore.isUpUnsafe) return fix;
+  if (WARN_AGAINST_UP.includes(finding.id)) return finding.fix ?? fix;
+  return fix.includes(pulumiCommand("up")) ? `${SETTLE_RESTORE_FIRST} Then run verify again.` : fix;
 }
 
 function rowsOf(

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
+import { configuredBackup } from "../../../cli/health/configuredBackup";
 import { main } from "../../../cli/main";
 import { keyMismatch } from "../../../cli/stack/secretsKey";
 import { captureOutput } from "../../captureOutput";
@@ -58,6 +59,11 @@ beforeEach(() => {
 afterEach(() => {
   process.env = ownEnv;
   rmSync(dir, { recursive: true });
+});
+
+test("restoreFrom is read from the file that --config-file names", () => {
+  configuredBackup({ cwd: dir, configFile: "other.yaml" });
+  expect(readFileSync(join(dir, "calls"), "utf8")).toMatch(/^config get .*--config-file other\.yaml/);
 });
 
 describe("a stack that cannot be opened", () => {

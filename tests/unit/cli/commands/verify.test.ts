@@ -52,14 +52,16 @@ describe("with a restoreFrom in the stack file that has not been restored", () =
 
   test("a cluster that is serving has no drift", async () => expect(await run([])).toBe(0));
 
-  test("the first fix for a cluster that is down is to settle the restore", async () => {
+  test("a cluster that is down has the restore among its findings", async () => {
     const newVm = { state: "stopped", data: "unknown", dataDisk: null, version: "", alarms: null } as const;
     expect(await run(["--format", "json"], undefined, undefined, undefined, newVm)).toBe(1);
-    expect(JSON.parse(printed()).findings[0]).toMatchObject({
-      id: "restore-unfinished",
-      fix: expect.stringMatching(/replace the data.*--abort/),
-    });
-    expect(printed()).not.toContain("pulumi up --refresh");
+    expect(JSON.parse(printed()).findings).toContainEqual(
+      expect.objectContaining({
+        id: "restore-unfinished",
+        fix: expect.stringMatching(/replace the data.*--abort/),
+      }),
+    );
+    expect(printed()).not.toContain("pulumi up --");
   });
 });
 

@@ -29,6 +29,8 @@ export interface Situation
   readonly bucketName?: string;
   readonly intervalMinutes?: number;
   readonly namePrefix?: string;
+  /** That setting in the stack file. */
+  readonly restoreFrom?: string;
 }
 
 export function evidenceOf(situation: Situation = {}): Evidence {
@@ -65,7 +67,11 @@ export function evidenceOf(situation: Situation = {}): Evidence {
     },
     recordedExpiry: situation.recordedExpiry ?? {},
     pendingPhases: situation.pendingPhases ?? [],
-    restore: restoreProgress({ members: surveyed, facts: stateRecordsIn([]), configured: "" }),
+    restore: restoreProgress({
+      members: surveyed,
+      facts: stateRecordsIn([]),
+      configured: situation.restoreFrom ?? "",
+    }),
     unchecked: situation.unchecked ?? {},
   };
 }

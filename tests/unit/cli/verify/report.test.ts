@@ -179,6 +179,15 @@ describe("Google Cloud", () => {
     });
   });
 
+  test("no fix leads to `pulumi up` while that would apply a pending restore", async () => {
+    const cloud = await checkCloud(STATE, readerOf({ rule: null }));
+    const { findings } = verified({ cloud, members: [STOPPED, "lost", STOPPED], restoreFrom: backupAt(1) });
+    expect(findings[0]).toMatchObject({ check: "firewall", fix: expect.stringContaining("restore first") });
+    expect(findings.filter(({ fix }) => fix.includes("pulumi up"))).toMatchObject([
+      { id: "restore-unfinished", fix: expect.stringMatching(/replace the data.*--abort/) },
+    ]);
+  });
+
   test("if the API call fails, its rows are not ok and the verdict says so", async () => {
     const { text } = verified({
       cloud: await checkCloud(STATE, () => Promise.reject(new Error("HTTP 403"))),
