@@ -57,7 +57,7 @@ export async function runVerify(
   stackKey: CloudResult = { differences: [], unchecked: {} },
 ): Promise<0 | 1> {
   const cluster = declaredCluster(state);
-  // A setting that has not been applied is not drift. But while no member serves, this one makes the usual fixes unsafe.
+  // A `restoreFrom` that has not been applied is not drift. But while no member serves, it makes the usual fixes unsafe.
   const readRestoreFrom = (members: readonly Surveyed[]) =>
     serving(members).length > 0 ? "" : configuredBackup(options);
   const [evidence, answers, resources] = await Promise.all([
