@@ -17,6 +17,7 @@ async function main(): Promise<void> {
     change: async () => (await import("./change")).benchChange(),
     scale: async () => (await import("./change")).benchScale(),
     restore: async () => (await import("./restore")).benchRestore(),
+    backup: async () => (await import("./restore")).benchBackup(),
     outage: async () => (await import("./restore")).benchOutage(),
   };
   const { describePlugins } = await import("../../lab/commands/plugins");
@@ -26,7 +27,7 @@ async function main(): Promise<void> {
   console.log(
     `${cpus().length} CPUs, load ${load} before the start; plugins: ${describePlugins().join(", ")}`,
   );
-  if (benchmark === "restore" || benchmark === "outage") await lab("build", "storage");
+  if (["restore", "backup", "outage"].includes(benchmark)) await lab("build", "storage");
   for (let run = 1; run <= runs; run++) {
     console.log(`\nrun ${run} of ${runs}`);
     try {

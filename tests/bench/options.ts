@@ -7,6 +7,7 @@ export const BENCHMARKS = {
   change: "a setting change that causes a rolling restart",
   scale: "a first `pulumi up` with seven members",
   restore: "backups under load, a restore after all disks are lost, and the outage of one onto running VMs",
+  backup: "only the backup of 1 GB under load",
   outage: "only the outage of a restore onto running VMs",
 } as const;
 

@@ -23,6 +23,13 @@ async function createCluster(): Promise<void> {
   await lab.mustUp({ ...CLIENTS_MAY_REACH, ...SETTINGS.backups, backupBucket: backups.bucket });
 }
 
+/** Only the large backup of {@link benchRestore}, whose ratio varies enough to need several runs. */
+export async function benchBackup(): Promise<string> {
+  await createCluster();
+  await cluster.writeMegabytes(1000);
+  return costOfBackups();
+}
+
 /** Only the last part of {@link benchRestore}. */
 export async function benchOutage(): Promise<string> {
   await createCluster();
