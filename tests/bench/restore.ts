@@ -50,8 +50,9 @@ export async function benchRestore(): Promise<string> {
 
 async function costOfBackups(): Promise<string> {
   const leader = await cluster.leader(HOSTS);
-  // The previous round's restore has started a backup.
-  await backups.untilIdle("controller-0");
+  // No other backup may run meanwhile. The timers follow the real clock, and the previous round's restore has started one.
+  for (const host of HOSTS) await lab.onHost(host, "systemctl", "stop", "etcd-backup*.timer");
+  for (const host of HOSTS) await backups.untilIdle(host);
   const clients = await Workload.start(lab, { rate: 200 });
   await sleep(WINDOW_MS);
   const from = Date.now();
