@@ -56,7 +56,8 @@ function mayHaveData({ members, machines }: Members): Surveyed[] {
 }
 
 /** The advice for any finding whose fix is a `pulumi up`, while that run would apply a restore. */
-export const SETTLE_RESTORE_FIRST = "Deal with the unfinished restore first.";
+export const SETTLE_RESTORE_FIRST =
+  "restoreFrom is set, so running Pulumi now could replace the data. Abort or continue that restore first.";
 
 /** A restore in progress explains stopped members, and starting them by hand would interfere with it. */
 export function restoreFindings(evidence: Evidence): Finding[] {

@@ -104,7 +104,9 @@ export function restoreProgress(evidence: RestoreEvidence): RestoreProgress {
   // Once its `pulumi up` has succeeded, the restore has started every member again.
   const explainsOutage =
     marker !== undefined && STAGES[stage].isPastStop && evidence.facts.lastRestoreFrom !== backup;
-  const isUpUnsafe = isSettingPending(evidence) && !STAGES[stage].isPastStop;
+  // A `pulumi up` can fail before it stops etcd, so a disk that could not be checked may still have its data.
+  const isStopAssumed = stage === "stopped" && !marker && !evidence.members.every(hasKnownRecords);
+  const isUpUnsafe = isSettingPending(evidence) && (!STAGES[stage].isPastStop || isStopAssumed);
   return { stage, backup, source: marker?.source ?? backup, marker, ownsAccess, explainsOutage, isUpUnsafe };
 }
 

@@ -57,8 +57,8 @@ const CAUSES = [ONE_CLUSTER, REACHED, "data disk", "boot disk", BROUGHT_UP];
 /** Running a member's phases again is the usual fix, but not for the symptoms of these findings. */
 const BLOCKS_PHASES = ["data-unreadable", "data-disk-unmounted"];
 
-/** These findings say what to do before any `pulumi up`. */
-const WARN_AGAINST_UP = ["state-key-differs", "restore-unfinished"];
+/** The fixes of these findings mention `pulumi up`, but do not advise it. */
+const ONLY_MENTION_UP = ["state-key-differs", "restore-unfinished", "unit-drop-in", "boot-disk-full"];
 
 /**
  * Compares the running cluster with what is declared.
@@ -178,7 +178,7 @@ function fixFor(
 /** While the stack file requests a restore, a `pulumi up` that was meant as a fix would replace the data. */
 function withoutUnsafeUp(fix: string, finding: LocatedDifference, { restore }: Evidence): string {
   if (!restore.isUpUnsafe) return fix;
-  if (WARN_AGAINST_UP.includes(finding.id)) return finding.fix ?? fix;
+  if (ONLY_MENTION_UP.includes(finding.id)) return finding.fix ?? fix;
   return fix.includes(pulumiCommand("up")) ? `${SETTLE_RESTORE_FIRST} Then run verify again.` : fix;
 }
 

@@ -1,6 +1,6 @@
 import { assess } from "../../../../cli/health/health";
 import { capturedOutput } from "../commands/fakeControllers";
-import { evidenceOf } from "../health/evidence";
+import { evidenceOf, type Situation } from "../health/evidence";
 import { NEW, OLD, World } from "./world";
 
 const printed = capturedOutput();
@@ -9,9 +9,9 @@ const UNREADABLE = { ...DOWN, data: "unreadable" } as const;
 const UNMOUNTED = { ...DOWN, data: "unknown", dataDisk: null } as const;
 const BLANK = { ...DOWN, data: "absent" } as const;
 
-async function healthOf(world: World) {
+async function healthOf(world: World, situation?: Situation) {
   const { members, restore } = await world.operator.context({});
-  return assess({ ...evidenceOf(), members, restore });
+  return assess({ ...evidenceOf(situation), members, restore });
 }
 
 describe("data that etcd cannot read", () => {
@@ -42,6 +42,18 @@ test("a newer database on a member that crashes is offered only with a warning",
   await expect(world.restore("controller-0")).rejects.toThrow(
     /newer data.*crashes on the data of controller-1/s,
   );
+});
+
+test("a VM that is lost after `pulumi up` refused to restore is recreated only after an abort", async () => {
+  const world = new World({});
+  world.operator.configured = OLD;
+  await expect(world.up(OLD, [], async (_call, effect) => effect())).rejects.toThrow("ETCD_RUNS");
+  for (const member of world.members) Object.assign(member, { isSilent: true, isRunning: false });
+  const onlyTheDiskIsLeft = { machines: { 0: { vmStatus: null } } };
+  expect((await healthOf(world, onlyTheDiskIsLeft)).nextCommand).toBeUndefined();
+
+  await world.abort();
+  expect((await healthOf(world, onlyTheDiskIsLeft)).nextCommand).toContain("pulumi up --refresh");
 });
 
 describe("a data disk that is not mounted", () => {

@@ -62,6 +62,16 @@ test("a defragmentation that is due is not drift, but a nearly full database is"
   expect(due.text).toContain("etcd-on-gce defrag");
 });
 
+test("a pending restore does not hide the fixes that need no `pulumi up`", () => {
+  const { text } = verified({
+    members: [STOPPED, STOPPED, { ...STOPPED, bootDisk: { spacePercent: 100, inodesPercent: 5 } }],
+    reports: [report(), differing("unit", "unit-drop-in", "drop-ins", "", "/etc/x.conf"), report()],
+    restoreFrom: backupAt(1),
+  });
+  expect(text).toContain("remove the drop-in");
+  expect(text).toContain("Delete what is filling it");
+});
+
 test("a slow disk does not fail it", () => {
   expect(verified({ members: [{}, { walFsync: { p99Ms: 500, samples: 9000 } }, {}] }).hasDrift).toBe(false);
 });
