@@ -67,7 +67,7 @@ export function formatOption() {
     .default("text" as const);
 }
 
-/** `--config-file`, for a command that compares the stack file's key with the state's. */
+/** `--config-file`, for a command that reads the stack file's key or its `restoreFrom`. */
 export function configFileOption() {
   return new Option("--config-file <file>", "the stack's file, if you give Pulumi this flag too").argParser(
     nonEmpty,

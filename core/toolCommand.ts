@@ -3,7 +3,7 @@ import { shellQuote } from "./controller/shell";
 /** The name of the package and of its command-line tool. */
 export const TOOL = "etcd-on-gce";
 
-/** Which cluster a command works on: the flags that all commands share. */
+/** Which cluster a command works on. All commands share these flags, except for `--config-file`. */
 export interface Target {
   /** @default the selected stack */
   readonly stack?: string | undefined;
@@ -11,7 +11,12 @@ export interface Target {
   readonly cwd?: string | undefined;
   /** The name of the `EtcdCluster`, for a stack that has several. */
   readonly cluster?: string | undefined;
+  /** Pulumi's `--config-file`, which replaces the stack's file. */
+  readonly configFile?: string | undefined;
 }
+
+/** The suggested commands that take `--config-file`. Without it, they would use another file's settings and key. */
+const TAKES_CONFIG_FILE = { tool: ["preview", "status", "verify"], pulumi: ["preview", "refresh", "up"] };
 
 /** Where this machine is. If neither is set, a command connects the way Pulumi does. */
 export interface Route {
@@ -31,18 +36,25 @@ export interface Route {
  * @param target its route is kept, because the suggested command has to reach the controllers from the same machine.
  */
 export function toolCommand(words: string, target: Target & Route = {}): string {
-  const [name, ...rest] = words.split(" ");
+  const [name = "", ...rest] = words.split(" ");
   const route = target.inside ? ["--inside"] : target.outside ? ["--outside"] : [];
-  const flags = [...flagsOf(target, ["cwd", "stack", "cluster"]), ...route];
+  const file = TAKES_CONFIG_FILE.tool.includes(name) ? configFileFlag(target) : [];
+  const flags = [...flagsOf(target, ["cwd", "stack", "cluster"]), ...file, ...route];
   return ["npx --no", TOOL, name, ...flags, ...rest].join(" ");
 }
 
 /** A Pulumi command line for a message, such as `pulumi up --refresh --stack prod`. */
 export function pulumiCommand(words: string, target: Target = {}): string {
-  return ["pulumi", words, ...flagsOf(target, ["cwd", "stack"])].join(" ");
+  const [name = ""] = words.split(" ");
+  const file = TAKES_CONFIG_FILE.pulumi.includes(name) ? configFileFlag(target) : [];
+  return ["pulumi", words, ...flagsOf(target, ["cwd", "stack"]), ...file].join(" ");
 }
 
-function flagsOf(target: Target, flags: readonly (keyof Target)[]): string[] {
+function configFileFlag({ configFile }: Target): string[] {
+  return configFile ? ["--config-file", shellQuote(configFile)] : [];
+}
+
+function flagsOf(target: Target, flags: readonly ("cwd" | "stack" | "cluster")[]): string[] {
   return flags.flatMap((flag) => {
     const value = target[flag];
     return value === undefined ? [] : [`--${flag}`, shellQuote(value)];

@@ -1,13 +1,14 @@
 import { readFileSync } from "node:fs";
 import { Option } from "@commander-js/extra-typings";
 import { isObject, jsonOf } from "../../core/json";
+import type { Target } from "../../core/toolCommand";
 import { configFileOption, defineCommand } from "../command";
 import { judgePreview } from "../guard/judge";
 import { renderKeyMismatch, renderMarkdown, renderUnjudged } from "../guard/markdown";
 import { overridesInBody } from "../guard/overrides";
 import { GuardInputError } from "../guard/preview";
 import { exportEncrypted } from "../stack";
-import { describeMismatch, type KeyTarget, keyMismatch } from "../stack/secretsKey";
+import { describeMismatch, keyMismatch } from "../stack/secretsKey";
 import { err, out } from "../terminal";
 
 /** The command's I/O, which tests replace. */
@@ -64,7 +65,7 @@ Exit code: 0 safe, 1 unsafe, 2 if the input is invalid, the state cannot be read
 });
 
 /** Prints nothing if the keys match, so that a pull request's comment is the verdict on the preview that follows. */
-function guardKey(target: KeyTarget, file: string): 0 | 1 {
+function guardKey(target: Target, file: string): 0 | 1 {
   const { stack } = target;
   if (!stack || file !== "-") throw new Error("--key-only needs --stack, and takes no file");
   try {

@@ -13,7 +13,7 @@ import { controllersIn, type StackController } from "../members/stackController"
 import { survey } from "../members/survey";
 import { pulumiFlags, pulumiInTerminal } from "../pulumi";
 import { exportEncrypted, openStack } from "../stack";
-import { describeMismatch, type KeyTarget, keyMismatch } from "../stack/secretsKey";
+import { describeMismatch, keyMismatch } from "../stack/secretsKey";
 import { err, hasColour, out, paint } from "../terminal";
 import { problemOf } from "./guard";
 
@@ -64,7 +64,7 @@ Exit code: 0 safe, 1 unsafe, 2 if the preview failed or is incomplete.`,
 });
 
 /** The options that are passed on to Pulumi can name another stack file or, after `--`, another stack. */
-function previewedTarget(target: Target, pulumiOptions: string[]): KeyTarget {
+function previewedTarget(target: Target, pulumiOptions: string[]): Target {
   const { values } = parseArgs({
     args: pulumiOptions,
     strict: false,

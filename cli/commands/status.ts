@@ -1,4 +1,4 @@
-import { defineCommand, formatOption, withRouteOptions } from "../command";
+import { configFileOption, defineCommand, formatOption, withRouteOptions } from "../command";
 import { configuredBackup } from "../health/configuredBackup";
 import { gatherEvidence, googleFor } from "../health/gatherEvidence";
 import { controllersIn } from "../members/stackController";
@@ -17,6 +17,7 @@ Exit code: 0 if all members are healthy and reach each other, none stays behind,
   flags: (line) =>
     withRouteOptions(line)
       .addOption(formatOption())
+      .addOption(configFileOption())
       .option(
         "--wide",
         "also show each member's zone, version, space in use, last backup and certificate expiry",

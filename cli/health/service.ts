@@ -74,15 +74,21 @@ export function restoreFindings(evidence: Evidence): Finding[] {
   const caution = restore.isUpUnsafe
     ? "If etcd is down on every member, `pulumi up` from this checkout will replace the data with the backup in restoreFrom. "
     : "";
-  return [
-    {
-      id: "restore-unfinished",
-      severity: isPastStop && hasQuorum(evidence) === false ? "critical" : "warning",
-      problem: describeProgress(restore) + (beganMs ? ` It began at ${formatTime(new Date(beganMs))}.` : ""),
-      advice: `${caution}Unless someone is still running the restore, ${action}: docs/operate/restore.md#abort-a-restore`,
-      command,
-    },
-  ];
+  const finding: Finding = {
+    id: "restore-unfinished",
+    severity: isPastStop && hasQuorum(evidence) === false ? "critical" : "warning",
+    problem: describeProgress(restore) + (beganMs ? ` It began at ${formatTime(new Date(beganMs))}.` : ""),
+    advice: `${caution}Unless someone is still running the restore, ${action}: docs/operate/restore.md#abort-a-restore`,
+    command,
+  };
+  return [withConfigFileStep(finding, evidence)];
+}
+
+/** `restore` would neither see nor change the `restoreFrom` in a file that `--config-file` names. */
+function withConfigFileStep(finding: Finding, { target }: Evidence): Finding {
+  if (!target.configFile) return finding;
+  const step = `\`restore\` has no --config-file, so copy ${target.configFile} to Pulumi.STACK.yaml before you run it, and back afterwards.`;
+  return { ...finding, advice: `${step} ${finding.advice}` };
 }
 
 /** Says why the cluster has no quorum. The members' own findings say how to bring each of them back. */
@@ -90,7 +96,7 @@ export function quorumFindings(evidence: Evidence): Finding[] {
   const { members } = evidence;
   if (hasQuorum(evidence) !== false || evidence.restore.explainsOutage) return [];
   if (isNeverStarted(evidence)) return [];
-  if (isMajorityDataLost(evidence)) return [majorityLost(evidence)];
+  if (isMajorityDataLost(evidence)) return [withConfigFileStep(majorityLost(evidence), evidence)];
   const needed = Math.floor(members.length / 2) + 1;
   return [
     {

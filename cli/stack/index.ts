@@ -7,13 +7,13 @@ import { parseUrn } from "../../core/urn";
 import { NO_PULUMI, pulumi } from "../pulumi";
 import { progress } from "../terminal";
 import { configuredProject, findProject } from "./projectFiles";
-import { type KeyTarget, keyWarning } from "./secretsKey";
+import { keyWarning } from "./secretsKey";
 import { CANNOT_DECRYPT, explainFailure, namedStack, otherStacksBackend } from "./wrongStack";
 
 // Every command reads the stack through this file, so this is where the tool decides whether it has the right one.
 
 /** A value of the stack's configuration, or an empty string if it is not set. */
-export function configValue(target: KeyTarget, key: string): string {
+export function configValue(target: Target, key: string): string {
   const file = target.configFile ? ["--config-file", target.configFile] : [];
   try {
     return pulumi(target, ["config", "get", key, ...file]).trim();
@@ -29,7 +29,7 @@ export function exportEncrypted(target: Target): string {
 }
 
 /** The stack's whole state as JSON. It includes private keys, so it must stay in memory. */
-export function exportStack(target: KeyTarget): string {
+export function exportStack(target: Target): string {
   try {
     return exportState(target, "--show-secrets");
   } catch (error) {

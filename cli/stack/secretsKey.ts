@@ -14,11 +14,6 @@ import { findProject } from "./projectFiles";
 
 export const KEY_GUIDE = "docs/operate/security.md#the-states-key";
 
-export interface KeyTarget extends Target {
-  /** Pulumi's `--config-file`, which replaces the stack's file. */
-  readonly configFile?: string | undefined;
-}
-
 /** A stack file whose key is not the state's. Either of them can be the right one. */
 export interface KeyMismatch {
   readonly file: string;
@@ -37,7 +32,7 @@ type Key = { readonly url: string; readonly encryptedKey: string } | "a passphra
  * @param exported the stack's state, with or without its secrets.
  * @throws Error if the stack's file cannot be read.
  */
-export function keyMismatch(exported: string, target: KeyTarget): KeyMismatch | undefined {
+export function keyMismatch(exported: string, target: Target): KeyMismatch | undefined {
   const { stackUrn, secretsProvider } = deploymentIn(exported);
   const inState = keyOfState(secretsProvider);
   const path = stackUrn && stackFileOf(stackUrn, target);
@@ -76,7 +71,7 @@ export function describeMismatch({ file, inFile, inState, fixes }: KeyMismatch):
 }
 
 /** Describes a mismatch, or why the keys could not be compared. It never throws. */
-export function keyWarning(exported: string, target: KeyTarget): string | undefined {
+export function keyWarning(exported: string, target: Target): string | undefined {
   try {
     const mismatch = keyMismatch(exported, target);
     return mismatch && describeMismatch(mismatch);
@@ -86,7 +81,7 @@ export function keyWarning(exported: string, target: KeyTarget): string | undefi
 }
 
 /** Undefined outside the stack's project, where a fully qualified name still opens the stack but no `up` can run. */
-function stackFileOf(stackUrn: string, { cwd = ".", configFile }: KeyTarget): string | undefined {
+function stackFileOf(stackUrn: string, { cwd = ".", configFile }: Target): string | undefined {
   if (configFile) return resolve(cwd, configFile);
   const { stack, project } = parseUrn(stackUrn);
   const found = findProject(cwd);
@@ -128,7 +123,6 @@ function editFor(inState: Key, target: Target): string {
  * The stack's own resource has no provider, so refreshing it only rewrites the state. `change-secrets-provider` would
  * generate a third key, and has no `--config-file`.
  */
-function reEncryptCommand(stackUrn: string, target: KeyTarget): string {
-  const configFile = target.configFile ? ` --config-file ${shellQuote(target.configFile)}` : "";
-  return pulumiCommand(`refresh --yes --target ${shellQuote(stackUrn)}${configFile}`, target);
+function reEncryptCommand(stackUrn: string, target: Target): string {
+  return pulumiCommand(`refresh --yes --target ${shellQuote(stackUrn)}`, target);
 }

@@ -1,9 +1,10 @@
-import { KEY_GUIDE, type KeyTarget, keyMismatch } from "../stack/secretsKey";
+import type { Target } from "../../core/toolCommand";
+import { KEY_GUIDE, keyMismatch } from "../stack/secretsKey";
 import type { CloudResult } from "./cloud";
 import { BROUGHT_UP, CLUSTER } from "./healthRows";
 
 /** Compares the key in the stack's file with the one that encrypts the exported state. */
-export function checkStackKey(exported: string, target: KeyTarget): CloudResult {
+export function checkStackKey(exported: string, target: Target): CloudResult {
   try {
     const mismatch = keyMismatch(exported, target);
     if (!mismatch) return { differences: [], unchecked: {} };

@@ -2,7 +2,6 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { configuredBackup } from "../../../cli/health/configuredBackup";
 import { main } from "../../../cli/main";
 import { keyMismatch } from "../../../cli/stack/secretsKey";
 import { captureOutput } from "../../captureOutput";
@@ -61,10 +60,14 @@ afterEach(() => {
   rmSync(dir, { recursive: true });
 });
 
-test("restoreFrom is read from the file that --config-file names", () => {
-  configuredBackup({ cwd: dir, configFile: "other.yaml" });
-  expect(readFileSync(join(dir, "calls"), "utf8")).toMatch(/^config get .*--config-file other\.yaml/);
-});
+test.each(["status", "verify"])(
+  "%s reads restoreFrom from the file that --config-file names",
+  async (name) => {
+    write("state", exported(KMS_STATE, [STACK, ...stackExport().deployment.resources]));
+    await run(`${name} --config-file other.yaml`);
+    expect(readFileSync(join(dir, "calls"), "utf8")).toMatch(/^config get .*--config-file other\.yaml/m);
+  },
+);
 
 describe("a stack that cannot be opened", () => {
   const NO_LOGIN = "PULUMI_ACCESS_TOKEN must be set for login during non-interactive CLI sessions";

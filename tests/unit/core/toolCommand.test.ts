@@ -1,4 +1,4 @@
-import { toolCommand } from "../../../core/toolCommand";
+import { pulumiCommand, toolCommand } from "../../../core/toolCommand";
 
 test("the target's flags come before the command's own arguments, quoted for the shell", () => {
   expect(toolCommand("verify")).toBe("npx --no etcd-on-gce verify");
@@ -14,4 +14,14 @@ test("a suggested command takes the route that the user has chosen", () => {
   expect(toolCommand("ssh controller-0", { inside: true })).toBe(
     "npx --no etcd-on-gce ssh --inside controller-0",
   );
+});
+
+test("--config-file is passed on to the commands that accept it", () => {
+  const target = { configFile: "my prod.yaml" };
+  for (const words of ["up --refresh", "preview", "refresh --yes"])
+    expect(pulumiCommand(words, target)).toBe(`pulumi ${words} --config-file 'my prod.yaml'`);
+  expect(pulumiCommand("stack export", target)).toBe("pulumi stack export");
+  for (const name of ["status", "verify", "preview"])
+    expect(toolCommand(name, target)).toBe(`npx --no etcd-on-gce ${name} --config-file 'my prod.yaml'`);
+  expect(toolCommand("restore --abort", target)).toBe("npx --no etcd-on-gce restore --abort");
 });

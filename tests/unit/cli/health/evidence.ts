@@ -20,7 +20,7 @@ export function backupAt(hoursAgo: number, source = "controller-0", folder = "gs
 
 /** How a cluster differs from three healthy members without backups. */
 export interface Situation
-  extends Partial<Pick<Evidence, "now" | "recordedExpiry" | "pendingPhases" | "unchecked">> {
+  extends Partial<Pick<Evidence, "now" | "target" | "recordedExpiry" | "pendingPhases" | "unchecked">> {
   readonly members?: readonly FakeMember[];
   /** What Google says, by the member's index. */
   readonly machines?: Readonly<Record<number, Partial<Machine>>>;
@@ -52,7 +52,7 @@ export function evidenceOf(situation: Situation = {}): Evidence {
   });
   return {
     now: situation.now ?? NOW,
-    target: { stack: "prod" },
+    target: situation.target ?? { stack: "prod" },
     members: surveyed,
     machines: new Map(
       Object.entries(machines).map(([index, machine]) => [

@@ -72,6 +72,27 @@ test("a pending restore does not hide the fixes that need no `pulumi up`", () =>
   expect(text).toContain("Delete what is filling it");
 });
 
+describe("with --config-file", () => {
+  const target = { stack: "prod", configFile: "other.yaml" };
+  const BLANK = { ...STOPPED, data: "absent" } as const;
+
+  test("a fix runs Pulumi with the same file", () => {
+    const disabled = differing("unit", "unit-state", "unit UnitFileState", "enabled", "disabled");
+    expect(verified({ target, reports: [report(), disabled, report()] }).findings[0]?.fix).toBe(
+      "pulumi up --replace '**::member-1-install' --stack prod --config-file other.yaml",
+    );
+  });
+
+  test.each([
+    ["restore-unfinished", { members: [STOPPED, STOPPED, STOPPED], restoreFrom: backupAt(1) }],
+    ["majority-data-lost", { members: [STOPPED, BLANK, BLANK] }],
+  ])("%s says how to give that file to restore", (id, situation) => {
+    const fixIn = ({ findings }: ReturnType<typeof verified>) => findings.find((each) => each.id === id)?.fix;
+    expect(fixIn(verified({ ...situation, target }))).toContain("copy other.yaml to");
+    expect(fixIn(verified(situation))).not.toContain("--config-file");
+  });
+});
+
 test("a slow disk does not fail it", () => {
   expect(verified({ members: [{}, { walFsync: { p99Ms: 500, samples: 9000 } }, {}] }).hasDrift).toBe(false);
 });
