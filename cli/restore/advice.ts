@@ -5,6 +5,7 @@ import { shellQuote } from "../../core/controller/shell";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { namesOf, reached, type Surveyed } from "../members/survey";
 import type { RestoreContext, RestoreOptions } from "./context";
+import { isSettingPending, STAGES } from "./stage";
 
 /** Deleting a VM does not help if it is gone already, or if SSH access has failed before reaching it. */
 const FAILURES_OUTSIDE_VM: readonly FailureKind[] = ["no-vm", "local", "tunnel", "bastion"];
@@ -13,6 +14,15 @@ const FAILURES_OUTSIDE_VM: readonly FailureKind[] = ["no-vm", "local", "tunnel",
 export function commandTo(action: "continue" | "abort", { options }: RestoreContext): string {
   const key = options.configKey === "restoreFrom" ? "" : ` --config-key ${shellQuote(options.configKey)}`;
   return toolCommand(`restore --${action}${key}${options.grant ? "" : " --no-grant"}`, options);
+}
+
+/** The line that goes before any advice on reaching a member's data. It is empty unless `pulumi up` would restore. */
+export function abortFirstAdvice(context: RestoreContext): string {
+  if (!isSettingPending(context) || STAGES[context.restore.stage].onAbort !== "undo") return "";
+  return (
+    `To keep the member's data, first run \`${commandTo("abort", context)}\`. ` +
+    `Until then, \`pulumi up\` would restore the backup in ${context.options.configKey}.\n`
+  );
 }
 
 /** A restore needs every controller. Its `pulumi up` recreates a VM that is gone, but cannot repair one that hangs. */

@@ -100,7 +100,8 @@ async function runLastSteps(context: RestoreContext): Promise<void> {
 
 /** Without a marker, someone may just have set `restoreFrom` by hand while the cluster is down. */
 function continuesAfterStop(source: Source, context: RestoreContext): boolean {
-  const { stage, marker } = context.restore;
+  const { stage, marker, isStopAssumed } = context.restore;
+  if (isStopAssumed) return false;
   return (
     STAGES[stage].isPastStop && isResumed(source, context) && Boolean(marker || context.options.continue)
   );

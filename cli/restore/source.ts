@@ -2,12 +2,12 @@ import { existsSync, statSync } from "node:fs";
 import { basename, resolve } from "node:path";
 import { backupName, backupTime, COPIES_FOLDER, isCopyOf, parseBackup } from "../../core/etcd/backup";
 import { formatVersion } from "../../core/etcd/version";
-import { toolCommand } from "../../core/toolCommand";
+import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { inspectSnapshotFile, type SnapshotFile } from "../backups/snapshotFile";
 import { bucketOf, type StoredBackup } from "../backups/storage";
 import { type Reached, type Surveyed, serving } from "../members/survey";
 import { withProgress } from "../terminal";
-import { commandTo, unmountedAdvice } from "./advice";
+import { abortFirstAdvice, commandTo, unmountedAdvice } from "./advice";
 import type { RestoreContext } from "./context";
 import { latestBackup, requireRecordedBackup } from "./latest";
 import {
@@ -170,7 +170,8 @@ async function survivorSource(member: Surveyed, context: RestoreContext): Promis
     );
   if (!member.status)
     throw new Error(
-      `${name} did not answer: ${member.error}. If its data disk still exists, run \`pulumi up --refresh\` first. ` +
+      `${name} did not answer: ${member.error}.\n${abortFirstAdvice(context)}` +
+        `If its data disk still exists, run \`${pulumiCommand("up --refresh", options)}\` before you restore from it. ` +
         "That starts or recreates the VM, and then fails because there is no quorum",
     );
   if (isWaitingToStart(member))
@@ -179,7 +180,7 @@ async function survivorSource(member: Surveyed, context: RestoreContext): Promis
         `Finish that restore, or abort it: ${toolCommand("restore --abort", options)}`,
     );
   const [unmounted] = unmountedAdvice([member], options);
-  if (unmounted) throw new Error(`nothing was changed. ${unmounted}`);
+  if (unmounted) throw new Error(`nothing was changed. ${abortFirstAdvice(context)}${unmounted}`);
   if (member.status.data === "absent" || !member.status.version)
     throw new Error(`${name} has no data to restore from`);
   // An earlier attempt's copy is not reused, because the member may have taken writes since.

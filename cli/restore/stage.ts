@@ -90,6 +90,8 @@ export interface RestoreProgress {
   readonly ownsAccess: boolean;
   /** Whether members are down because of this restore, so that they need no diagnosis of their own. */
   readonly explainsOutage: boolean;
+  /** Whether the stage is `stopped` only because a `pulumi up` has begun. That run may have left the data untouched. */
+  readonly isStopAssumed: boolean;
   /** Whether a `pulumi up` from this checkout would try to restore over data that the restore has not touched yet. */
   readonly isUpUnsafe: boolean;
 }
@@ -104,10 +106,10 @@ export function restoreProgress(evidence: RestoreEvidence): RestoreProgress {
   // Once its `pulumi up` has succeeded, the restore has started every member again.
   const explainsOutage =
     marker !== undefined && STAGES[stage].isPastStop && evidence.facts.lastRestoreFrom !== backup;
-  // A `pulumi up` can fail before it stops etcd, so a disk that could not be checked may still have its data.
   const isStopAssumed = stage === "stopped" && !marker && !evidence.members.every(hasKnownRecords);
   const isUpUnsafe = isSettingPending(evidence) && (!STAGES[stage].isPastStop || isStopAssumed);
-  return { stage, backup, source: marker?.source ?? backup, marker, ownsAccess, explainsOutage, isUpUnsafe };
+  const source = marker?.source ?? backup;
+  return { stage, backup, source, marker, ownsAccess, explainsOutage, isStopAssumed, isUpUnsafe };
 }
 
 /** Whether the operator's choice of this source over any survivor's data still holds. */
@@ -137,8 +139,11 @@ export function needsOnlyFinishing(backup: string, restore: RestoreProgress): bo
   return backup === restore.backup && STAGES[restore.stage].onContinue === "finish";
 }
 
-export function describeProgress({ source, stage }: RestoreProgress): string {
-  return `The restore of ${source} ${STAGES[stage].summary}.`;
+export function describeProgress({ source, stage, isStopAssumed }: RestoreProgress): string {
+  const summary = isStopAssumed
+    ? "is unfinished: it may have stopped etcd, but a disk that could not be checked may still have its data"
+    : STAGES[stage].summary;
+  return `The restore of ${source} ${summary}.`;
 }
 
 function stageOf(backup: string, marker: Marker | undefined, evidence: RestoreEvidence): Stage {

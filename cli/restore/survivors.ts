@@ -1,8 +1,8 @@
 import { toolCommand } from "../../core/toolCommand";
 import { namesOf, newestFirst, type Reached, type Surveyed, serving } from "../members/survey";
-import { commandTo, unmountedAdvice } from "./advice";
+import { abortFirstAdvice, unmountedAdvice } from "./advice";
 import type { RestoreContext, RestoreOptions } from "./context";
-import { isSettingPending, STAGES, withOwnData } from "./stage";
+import { withOwnData } from "./stage";
 
 // The newest data wins. These checks refuse a source while a member is known to have newer data.
 
@@ -12,15 +12,11 @@ function survivorsIn(members: readonly Surveyed[]): Reached[] {
 
 /** A disk that is not mounted may have the newest data, and the restore would mount it and replace that. */
 export function requireKnownData(context: RestoreContext): void {
-  const { members, options, restore } = context;
+  const { members, options } = context;
   const advice = unmountedAdvice(members, options);
   if (advice.length === 0 || options.ignoreSurvivors || serving(members).length > 0) return;
-  if (isSettingPending(context) && STAGES[restore.stage].onAbort === "undo")
-    advice.unshift(
-      `To keep it, first run \`${commandTo("abort", context)}\`. Until then, \`pulumi up\` would restore the backup in ${options.configKey}.`,
-    );
   throw new Error(
-    `nothing was changed: a member may have newer data than this source.\n${advice.join("\n")}\n` +
+    `nothing was changed: a member may have newer data than this source.\n${abortFirstAdvice(context)}${advice.join("\n")}\n` +
       "If you do not need that data, add --ignore-survivors.",
   );
 }

@@ -1,5 +1,6 @@
 import { assess } from "../../../../cli/health/health";
 import { capturedOutput } from "../commands/fakeControllers";
+import { step } from "../guard/steps";
 import { evidenceOf, type Situation } from "../health/evidence";
 import { NEW, OLD, World } from "./world";
 
@@ -44,16 +45,49 @@ test("a newer database on a member that crashes is offered only with a warning",
   );
 });
 
-test("a VM that is lost after `pulumi up` refused to restore is recreated only after an abort", async () => {
-  const world = new World({});
+describe("a VM that is lost after `pulumi up` refused to restore", () => {
+  let world: World;
+  beforeEach(async () => {
+    world = new World({});
+    world.operator.configured = OLD;
+    await expect(world.up(OLD, [], async (_call, effect) => effect())).rejects.toThrow("ETCD_RUNS");
+    for (const member of world.members) member.deleteVm();
+  });
+
+  test("is recreated only after an abort", async () => {
+    const onlyTheDiskIsLeft = { machines: { 0: { vmStatus: null } } };
+    expect((await healthOf(world, onlyTheDiskIsLeft)).nextCommand).toBeUndefined();
+
+    await world.abort();
+    expect((await healthOf(world, onlyTheDiskIsLeft)).nextCommand).toContain("pulumi up --refresh");
+  });
+
+  test("is not reported as stopped by the restore", async () => {
+    const { findings } = await healthOf(world);
+    expect(findings.find(({ id }) => id === "restore-unfinished")?.problem).toContain(
+      "may have stopped etcd",
+    );
+  });
+
+  test("does not let --continue replace its disk without --allow-deletions", async () => {
+    world.pending = [step("replace", "disk", "controller-0-data")];
+    await expect(world.restore()).rejects.toThrow("--allow-deletions");
+    await world.restore(undefined, { allowDeletions: true });
+    expect(world.last).toBe(OLD);
+  });
+});
+
+test.each([
+  ["gone", (world: World) => world.members[0]?.deleteVm()],
+  ["new", () => {}],
+])("a survivor whose VM is %s needs a pending restore aborted before `pulumi up`", async (_, change) => {
+  const world = new World({ ...UNMOUNTED, version: "" });
+  change(world);
   world.operator.configured = OLD;
-  await expect(world.up(OLD, [], async (_call, effect) => effect())).rejects.toThrow("ETCD_RUNS");
-  for (const member of world.members) Object.assign(member, { isSilent: true, isRunning: false });
-  const onlyTheDiskIsLeft = { machines: { 0: { vmStatus: null } } };
-  expect((await healthOf(world, onlyTheDiskIsLeft)).nextCommand).toBeUndefined();
+  await expect(world.restore("controller-0")).rejects.toThrow(/restore --abort.*pulumi up --refresh/s);
 
   await world.abort();
-  expect((await healthOf(world, onlyTheDiskIsLeft)).nextCommand).toContain("pulumi up --refresh");
+  await expect(world.restore("controller-0")).rejects.toThrow(/^(?!.*--abort).*pulumi up --refresh/s);
 });
 
 describe("a data disk that is not mounted", () => {
