@@ -1,5 +1,6 @@
 // Whether the cluster as a whole is serving, and how to bring it back if it is not.
 
+import { basename } from "node:path";
 import { toolCommand } from "../../core/toolCommand";
 import { formatTime } from "../format";
 import { namesOf, newestFirst, reached, type Surveyed, serving } from "../members/survey";
@@ -87,7 +88,10 @@ export function restoreFindings(evidence: Evidence): Finding[] {
 /** `restore` would neither see nor change the `restoreFrom` in a file that `--config-file` names. */
 function withConfigFileStep(finding: Finding, { target }: Evidence): Finding {
   if (!target.configFile) return finding;
-  const step = `\`restore\` has no --config-file, so copy ${target.configFile} to Pulumi.STACK.yaml before you run it, and back afterwards.`;
+  const stackFile = `Pulumi.${basename(target.stack ?? "STACK")}.yaml`;
+  const step =
+    `\`restore\` has no --config-file, so copy ${target.configFile} to ${stackFile} before you run it, and back afterwards. ` +
+    `If ${stackFile} exists, save it first.`;
   return { ...finding, advice: `${step} ${finding.advice}` };
 }
 

@@ -64,10 +64,19 @@ test.each(["status", "verify"])(
   "%s reads restoreFrom from the file that --config-file names",
   async (name) => {
     write("state", exported(KMS_STATE, [STACK, ...stackExport().deployment.resources]));
+    write("other.yaml", stringify(KMS_FILE));
     await run(`${name} --config-file other.yaml`);
     expect(readFileSync(join(dir, "calls"), "utf8")).toMatch(/^config get .*--config-file other\.yaml/m);
   },
 );
+
+test("status warns about a --config-file that does not exist in the project's directory", async () => {
+  write("state", exported(KMS_STATE, [STACK, ...stackExport().deployment.resources]));
+  expect((await run("status --config-file typo.yaml")).stderr).toMatch(
+    /^warning: .*typo\.yaml does not exist/m,
+  );
+  expect((await run("status --config-file Pulumi.dev.yaml")).stderr).not.toContain("--config-file");
+});
 
 describe("a stack that cannot be opened", () => {
   const NO_LOGIN = "PULUMI_ACCESS_TOKEN must be set for login during non-interactive CLI sessions";

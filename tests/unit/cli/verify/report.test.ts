@@ -88,7 +88,7 @@ describe("with --config-file", () => {
     ["majority-data-lost", { members: [STOPPED, BLANK, BLANK] }],
   ])("%s says how to give that file to restore", (id, situation) => {
     const fixIn = ({ findings }: ReturnType<typeof verified>) => findings.find((each) => each.id === id)?.fix;
-    expect(fixIn(verified({ ...situation, target }))).toContain("copy other.yaml to");
+    expect(fixIn(verified({ ...situation, target }))).toContain("copy other.yaml to Pulumi.prod.yaml");
     expect(fixIn(verified(situation))).not.toContain("--config-file");
   });
 });
