@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that source this file
-# Paths and helper functions that every setup step sources.
+# Paths and helper functions that every setup step sources. On macOS, the entry scripts and steps/node.sh source this
+# file too, so what they call must work with bash 3.2 and BSD's tools.
 
 ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 TOOLCHAIN=$ROOT/lab/toolchain
@@ -27,7 +28,7 @@ die() {
 
 # A short hash of the files' contents. It goes into cache keys, so that a changed pin causes a rebuild.
 content_key() {
-  cat "$@" | sha256sum | cut -c1-12
+  cat "$@" | if command -v sha256sum >/dev/null; then sha256sum; else shasum -a 256; fi | cut -c1-12
 }
 
 # The version that a go.mod in lab/toolchain/$1 pins for module $2.
@@ -66,11 +67,12 @@ publish() {
 
 # Locks the step, so that two processes do not overwrite each other's work. The second waits, then finds it done.
 make_once() {
-  local name lock
-  name=$(basename "$0" .sh)
-  mkdir -p "$CACHE"
-  exec {lock}>"$CACHE/.$name$1.lock"
-  flock "$lock"
+  # macOS has no flock, but it also has no labs that start the same step side by side.
+  if command -v flock >/dev/null; then
+    mkdir -p "$CACHE"
+    exec 7>"$CACHE/.$(basename "$0" .sh)$1.lock"
+    flock 7
+  fi
   ready || make_step
 }
 
