@@ -160,6 +160,18 @@ BREAKS = [
             (' || member?.state === "unknown"', ""),
         ]
     ),
+    Break(
+        "components/clusterRun.ts",
+        "[this.registration.track]",
+        "[]",
+        "tests/unit/components/engine/failClosed.test.ts",
+    ),
+    Break(
+        "cli/health/paths.ts",
+        "!isBlocked(a, b) || !isBlocked(b, a)",
+        "!isBlocked(a, b) && !isBlocked(b, a)",
+        "tests/unit/cli/health/paths.test.ts",
+    ),
     Break("cli/restore/source.ts", "if (hasQuorum)", "if (false)", "tests/unit/cli/restore/source.test.ts"),
     Break("cli/restore/run.ts", 'await confirm("Restore?", options);', "", "tests/unit/cli/restore/run.test.ts"),
 ]

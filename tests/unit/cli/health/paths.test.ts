@@ -1,6 +1,6 @@
 import { gatherEvidence } from "../../../../cli/health/gatherEvidence";
 import { assess } from "../../../../cli/health/health";
-import { hasBlockedPath, uncheckedPaths } from "../../../../cli/health/paths";
+import { hasBlockedPath, requireQuorumWithout, uncheckedPaths } from "../../../../cli/health/paths";
 import { renderStatus } from "../../../../cli/status/render";
 import { statusReport } from "../../../../cli/status/report";
 import { readStackExport } from "../../../../core/stackExport";
@@ -90,4 +90,18 @@ test("a path that fails in only one of two rounds is not reported", async () => 
     google,
   );
   expect(hasBlockedPath(members)).toBe(false);
+});
+
+describe("restarting controller-1", () => {
+  const restart = (members: FakeMember[]) => () =>
+    requireQuorumWithout("controller-1", evidenceOf({ members }).members);
+
+  test("is refused if neither of the other members can connect to the other", () => {
+    expect(restart([probing(PEER, 2), {}, probing(PEER, 0)])).toThrow("PEERS_DISCONNECTED");
+  });
+
+  test("is allowed if their path is blocked in only one direction", () => {
+    expect(restart([probing(PEER, 2), {}, {}])).not.toThrow();
+    expect(restart([{}, {}, probing(PEER, 0)])).not.toThrow();
+  });
 });

@@ -1,8 +1,12 @@
 import * as pulumi from "@pulumi/pulumi";
-import { failUntilRegistered } from "../../../../components/engine/failClosed";
+import { failUntilRegistered, Registration } from "../../../../components/engine/failClosed";
 import { withOwnRuntime } from "../../../../components/engine/ownRuntime";
+import { EtcdCluster } from "../../../../components/etcdCluster";
+import { CLOUD, graphOf } from "../mocks";
 
-// tests/e2e/endsEarly.test.ts tests the rule itself, which needs Pulumi's engine.
+// tests/e2e/endsEarly.test.ts tests how the run ends, which needs Pulumi's engine.
+
+afterEach(() => jest.restoreAllMocks());
 
 test.each([
   ["under mocks", () => pulumi.runtime.setMocks({ newResource: jest.fn(), call: jest.fn() })],
@@ -16,3 +20,15 @@ test.each([
     expect(exitState()).toEqual(before);
   }),
 );
+
+test("a cluster counts as unfinished until the last of its resources is registered", async () => {
+  const constructed = jest.spyOn(Registration.prototype, "constructed");
+  const isFinished = () => constructed.mock.contexts[0]?.isFinished;
+  const finishedAt = new Map<string, boolean | undefined>();
+  await graphOf(() => new EtcdCluster("etcd", { controllerCount: 1, etcdVersion: "3.5.33" }), {}, CLOUD, {
+    step: ({ name }) => void finishedAt.set(name, isFinished()),
+  });
+  expect(finishedAt.get("controller-0")).toBe(false);
+  expect([...finishedAt].filter(([, finished]) => finished)).toEqual([]);
+  expect(isFinished()).toBe(true);
+});
