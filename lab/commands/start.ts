@@ -15,6 +15,9 @@ Change a setting, and watch the rolling restart:
 
 \`npm run lab -- help\` lists ways to break the cluster, and \`npm run lab -- down\` removes the lab.`;
 
+const TRY_OFFICIAL_PLUGINS =
+  "To try Pulumi's official plugins instead of the stand-ins: npm run lab -- down && ETCD_LAB_PLUGINS=official npm start";
+
 const RETRY_WITH_STAND_INS = `
 This run used Pulumi's official plugins, but the lab has only been tested with its own stand-ins for them.
 To remove this lab and try again with the stand-ins, run:
@@ -40,6 +43,7 @@ export const start: Command = {
     const memberList = await capturePulumi(["stack", "output", "memberList"]);
     console.log(`✓ The cluster is deployed (${seconds} s). Its members:\n\n${memberList.trim()}`);
     console.log(NEXT_STEPS);
+    if (pluginKinds().some(({ kind }) => kind === "stand-in")) console.log(TRY_OFFICIAL_PLUGINS);
     return 0;
   },
 };

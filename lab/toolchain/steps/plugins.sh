@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
-# The resource plugins: the official ones if they are installed or can be downloaded, otherwise the lab's stand-ins.
+# The resource plugins: the lab's stand-ins, or on request the official ones.
 # `kinds` prints a line for each plugin: its name, its version, and `official` or `stand-in`.
 # `add NAME VERSION` gets another version of a plugin, of the same kind as the pinned version.
-# Set ETCD_LAB_PLUGINS to official or stand-in to choose. Otherwise an earlier choice is kept.
+# Set ETCD_LAB_PLUGINS to official or stand-in to choose. With auto, a plugin that the cache lacks is the official one
+# if that is available. Without the variable, an earlier choice is kept.
 set -euo pipefail
 # shellcheck source=../common.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../common.sh"
 
 NAMES=(command tls gcp)
-CHOICE=${ETCD_LAB_PLUGINS:-auto}
 USUAL_PLUGINS=${PULUMI_HOME:-$HOME/.pulumi}/plugins
 
 # The functions below take a plugin's NAME and an optional VERSION, which defaults to the pinned one.
@@ -37,6 +37,11 @@ kinds() {
   for name in "${NAMES[@]}"; do
     printf '%s %s %s\n' "$name" "$(version "$name")" "$(kind "$name")"
   done
+}
+
+# The test suites have only run with the stand-ins, so only a cache that already has an official plugin gets more.
+default_choice() {
+  if [[ $(kinds) == *official* ]]; then log auto; else log stand-in; fi
 }
 
 ready() {
@@ -88,7 +93,7 @@ make_step() {
     if [[ $CHOICE != stand-in && ($reachable == true || $CHOICE == official) ]] && take_official "$name"; then
       continue
     fi
-    [[ $CHOICE != official ]] || die "the official $name plugin is not available; unset ETCD_LAB_PLUGINS to use the stand-in"
+    [[ $CHOICE != official ]] || die "the official $name plugin is not available; set ETCD_LAB_PLUGINS=stand-in to use the stand-ins"
     # After one failed download, do not wait for the others to time out.
     reachable=false
     make_stand_in "$name"
@@ -99,6 +104,7 @@ add() {
   if [[ $(kind "$1") == official ]]; then take_official "$@"; else make_stand_in "$@"; fi
 }
 
+CHOICE=${ETCD_LAB_PLUGINS:-$(default_choice)}
 case ${1:-} in
   kinds) kinds ;;
   add) add "$2" "$3" ;;

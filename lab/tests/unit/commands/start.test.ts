@@ -23,3 +23,14 @@ test.each([
   expect(await start.run([])).toBe(exitCode);
   expect(printed.mock.calls.join().includes("ETCD_LAB_PLUGINS=stand-in npm start")).toBe(suggests);
 });
+
+test.each([
+  ["stand-in", true],
+  ["official", false],
+] as const)("with %s plugins, npm start says how to try the official ones: %s", async (kind, says) => {
+  const printed = jest.spyOn(console, "log").mockImplementation();
+  jest.mocked(runPulumi).mockResolvedValue(0);
+  jest.mocked(pluginKinds).mockReturnValue([{ name: "gcp", version: "9.35.0", kind }]);
+  await start.run([]);
+  expect(printed.mock.calls.join().includes("ETCD_LAB_PLUGINS=official npm start")).toBe(says);
+});
