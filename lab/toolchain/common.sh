@@ -13,9 +13,8 @@ export PULUMI_SKIP_UPDATE_CHECK=true
 # The version in Kubernetes The Hard Way. The lab's mirror always has it.
 DEFAULT_ETCD_VERSION=3.4.10
 
-WITHOUT_LAB="Without the lab, you can still:
-  - read the transcript of a real run: lab/transcript.md
-  - run the example's test, which needs only Node.js: examples/own-program/README.md#run-its-unit-test"
+WITHOUT_LAB="To create a cluster on Google Cloud, follow docs/operate/first-cluster.md.
+You can also read a run of the lab in lab/transcript.md, or run 'npm test'."
 
 log() {
   printf '%s\n' "$*"
@@ -45,6 +44,12 @@ npm_version() {
 # True when version $1 is at least $2.
 at_least() {
   [[ $(printf '%s\n%s\n' "$2" "$1" | sort -V | head -n1) == "$2" ]]
+}
+
+check_node() {
+  local oldest=20 version
+  version=$(node -p 'process.versions.node' 2>/dev/null) || die "node is not on the PATH; install Node.js $oldest or later."
+  ((${version%%.*} >= oldest)) || die "Node.js $version is too old; install $oldest or later."
 }
 
 # Runs a command that downloads something, and retries twice, since connections sometimes break.

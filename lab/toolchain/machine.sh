@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Checks whether this machine can run the lab's hosts. Prints one line for each thing that is missing, and exits with
-# code 1 if there is any.
+# code 1 if there is any. macOS runs this with bash 3.2, so the system is checked before anything else.
 #
-#   explain COMMAND   the same check as a full error message, with a way to run COMMAND, such as 'npm start'
-#   remedy COMMAND    print only that way to run COMMAND
+#   explain COMMAND   the same check as a full error message, with the ways to run COMMAND, such as 'npm start'
+#   remedy COMMAND    print how to run COMMAND, in one line
 #   labs              print how many labs can run at the same time
 set -euo pipefail
 # shellcheck source=common.sh
@@ -22,10 +22,6 @@ BUILD_MEMORY_MB=3500
 TEST_MEMORY_MB=2000
 
 DEBIAN_KEYRING=/usr/share/keyrings/debian-archive-keyring.gpg
-
-is_container() {
-  [[ -e /.dockerenv || -e /run/.containerenv || -n ${container:-} ]] || grep -qE 'docker|kubepods|libpod' /proc/1/cgroup 2>/dev/null
-}
 
 missing_capabilities() {
   local effective i missing=()
@@ -136,6 +132,7 @@ labs() {
 
 report() {
   local lacking
+  [[ $(uname -s) == Linux ]] || { log "operating system: the lab needs Linux, and this is $(uname -s)" && return; }
   lacking=$(missing_capabilities)
   [[ $(uname -m) == x86_64 ]] || log "architecture: the lab needs x86_64, and this is $(uname -m)"
   if [[ $EUID != 0 ]]; then
@@ -156,22 +153,20 @@ report() {
 }
 
 remedy() {
-  if is_container; then
-    # The final shell keeps the container alive, and with it the lab.
-    printf '%s\n' "docker run --privileged --rm -it -v \"\$PWD:/src\" -w /src node:22-bookworm bash -c '$1; exec bash'"
-  elif [[ $EUID == 0 ]]; then
-    printf '%s\n' "$1, on a machine that has what is missing"
-  else
-    printf '%s\n' "sudo $1"
-  fi
+  log "sudo $1, on a disposable x86_64 Linux machine"
 }
 
 explain() {
-  printf '%s\n' "this machine cannot run the lab. It is missing:
-  - ${1//$'\n'/$'\n'  - }
-For missing privileges, try: $(remedy "$2")
-$WITHOUT_LAB
-  - run 'npm test'"
+  local line
+  log "this machine cannot run the lab. It is missing:"
+  while read -r line; do log "  - $line"; done <<<"$1"
+  log "The lab runs real etcd. It installs system packages and runs as root, so use a disposable x86_64 Linux machine:"
+  log "  sudo $2"
+  if [[ $(uname -s) == Linux && $(uname -m) == x86_64 ]]; then
+    # The final shell keeps the container alive, and with it the lab.
+    log "  or: docker run --privileged --rm -it -v \"\$PWD:/src\" -w /src node:22-bookworm bash -c '$2; exec bash'"
+  fi
+  log "$WITHOUT_LAB"
 }
 
 main() {

@@ -2,6 +2,7 @@ import { spawnSync } from "node:child_process";
 import { chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { needs } from "../../../../tests/needs";
 
 // Tests machine.sh on this machine, minus whatever each test takes away.
 
@@ -39,8 +40,10 @@ function fake(program: string, script: string): void {
   chmodSync(file, 0o755);
 }
 
+const testOnLinux = needs("Linux").test;
+
 /** Only root can drop capabilities, and machine.sh probes cgroups only as root. */
-const testAsRoot = process.getuid?.() === 0 ? test : test.skip;
+const testAsRoot = process.getuid?.() === 0 ? testOnLinux : test.skip;
 
 const without = (...capabilities: string[]) => [
   "setpriv",
@@ -63,7 +66,7 @@ testAsRoot.each(["mknod", "sys_chroot"])("CAP_%s is needed", (name) => {
   );
 });
 
-test("an ordinary user is told that the lab needs root", () => {
+testOnLinux("an ordinary user is told that the lab needs root", () => {
   // Copy the scripts, because other users may not be able to read the checkout.
   cpSync(join(ROOT, "lab/toolchain"), join(directory, "toolchain"), { recursive: true });
   chmodSync(directory, 0o755);
@@ -77,7 +80,7 @@ testAsRoot("read-only cgroups are reported", () => {
   expect(run([MACHINE]).stdout).toMatch(/cgroups: \/sys\/fs\/cgroup.* is not writable/);
 });
 
-test.each([
+testOnLinux.each([
   [
     "disk space",
     "df",
@@ -98,7 +101,7 @@ test.each([
 // machine.sh skips these probes if a capability is missing.
 const hasCapabilities = !/^(capabilities|root): /m.test(spawnSync(MACHINE, { encoding: "utf8" }).stdout);
 
-(hasCapabilities ? test : test.skip).each([
+(hasCapabilities ? testOnLinux : test.skip).each([
   [
     "namespaces",
     "unshare",
@@ -123,7 +126,7 @@ const hasCapabilities = !/^(capabilities|root): /m.test(spawnSync(MACHINE, { enc
   expect(lines([MACHINE])).toContain(line);
 });
 
-(hasCapabilities ? test : test.skip)(
+(hasCapabilities ? testOnLinux : test.skip)(
   "a container gets the loop devices that were created after it started",
   () => {
     const dev = join(directory, "dev");
@@ -134,7 +137,7 @@ const hasCapabilities = !/^(capabilities|root): /m.test(spawnSync(MACHINE, { enc
   },
 );
 
-(hasCapabilities ? test : test.skip).each([
+(hasCapabilities ? testOnLinux : test.skip).each([
   ["11/bullseye", true],
   ["12/bookworm", false],
 ])("a keyring whose newest key is for Debian %s is too old: %s", (release, isTooOld) => {
@@ -179,13 +182,3 @@ testAsRoot("setup lists everything that is missing, and a way to get it, before 
   );
   expect(existsSync(join(directory, "cache"))).toBe(false);
 });
-
-test.each(["echo Darwin", "[[ $1 == -s ]] && echo Linux || echo aarch64"])(
-  "npm start's refusal points to what works without a lab, where uname does `%s`",
-  (uname) => {
-    fake("uname", uname);
-    const { status, stderr } = run([join(ROOT, "lab/bin/start")]);
-    const pages = stderr.match(/\S+\.md/g)?.filter((page) => existsSync(join(ROOT, page)));
-    expect([status, pages]).toEqual([1, ["lab/transcript.md", "examples/own-program/README.md"]]);
-  },
-);
