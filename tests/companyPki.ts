@@ -21,17 +21,15 @@ export interface IssueOptions {
   readonly extensions?: readonly string[];
 }
 
+// LibreSSL, which is macOS's openssl, writes explicit parameters unless it is told otherwise.
+const ecKey = (curve: string, encoding = "named_curve") =>
+  `ec -pkeyopt ec_paramgen_curve:${curve} -pkeyopt ec_param_enc:${encoding}`.split(" ");
+
 const KEY_TYPES = {
-  "P-224": ["ec", "-pkeyopt", "ec_paramgen_curve:P-224"],
-  "P-256": ["ec", "-pkeyopt", "ec_paramgen_curve:P-256"],
-  "P-256 with explicit parameters": [
-    "ec",
-    "-pkeyopt",
-    "ec_paramgen_curve:P-256",
-    "-pkeyopt",
-    "ec_param_enc:explicit",
-  ],
-  "P-384": ["ec", "-pkeyopt", "ec_paramgen_curve:P-384"],
+  "P-224": ecKey("P-224"),
+  "P-256": ecKey("P-256"),
+  "P-256 with explicit parameters": ecKey("P-256", "explicit"),
+  "P-384": ecKey("P-384"),
   "RSA-1024": ["rsa:1024"],
   "RSA-2048": ["rsa:2048"],
   Ed25519: ["ed25519"],
@@ -45,15 +43,15 @@ export const LEAF_EXTENSIONS = ["extendedKeyUsage=serverAuth,clientAuth", "subje
 const DAY_MS = 86_400_000;
 
 // Certificates are signed with `openssl ca`, because `openssl x509` cannot backdate them in OpenSSL 3.0, and refuses
-// a negative `-days` in later versions.
+// a negative `-days` in later versions. The options are those that LibreSSL has too.
 const CA_CONFIG = `
 [ca]
 default_ca = company
 [company]
 database = index
 new_certs_dir = .
-rand_serial = yes
-default_md = default
+serial = serial
+default_md = sha256
 policy = subject
 [subject]
 organizationName = supplied
@@ -85,16 +83,19 @@ export function issue(issuer: KeyPair | undefined, options: IssueOptions = {}): 
     const files = ["-config", "config", "-in", "csr", "-extfile", "extensions"];
     const signer = issuer ? ["-cert", "issuer", "-keyfile", "issuer"] : ["-selfsign", "-keyfile", "key"];
     const validity = expired ? ["-startdate", daysAgo(2), "-enddate", daysAgo(1)] : ["-days", "3650"];
-    const cert = openssl("ca", "-batch", "-notext", ...files, ...signer, ...validity);
+    const cert = openssl("ca", "-batch", "-create_serial", "-notext", ...files, ...signer, ...validity);
     return { cert, key: readFileSync(join(dir, "key"), "utf8") };
   } finally {
     rmSync(dir, { recursive: true });
   }
 }
 
-/** A time in the past, in openssl's format: YYYYMMDDHHMMSSZ. */
+/** A time in the past, in openssl's format: YYMMDDHHMMSSZ. */
 function daysAgo(days: number): string {
-  return new Date(Date.now() - days * DAY_MS).toISOString().replace(/[-:T]|\.\d+/g, "");
+  return new Date(Date.now() - days * DAY_MS)
+    .toISOString()
+    .slice(2)
+    .replace(/[-:T]|\.\d+/g, "");
 }
 
 /** The settings that supply these CAs, as Pulumi passes them to a program. */

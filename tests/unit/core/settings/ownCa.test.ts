@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { createPrivateKey } from "node:crypto";
 import { declaredSettings } from "../../../../core/plan/changes";
 import { ownCaProblems } from "../../../../core/plan/ownCa";
@@ -10,6 +11,7 @@ import {
   makeRoot,
   ownCaSettings,
 } from "../../../companyPki";
+import { needs } from "../../../needs";
 import { NOTHING, type Raw, runningCluster, settingsOf } from "../plan/cases";
 import { problemsOf } from "./problemsOf";
 
@@ -42,7 +44,6 @@ test.each([
   ["a chain", { ...ca, cert: ca.cert + root.cert }, "it is a chain"],
   ["a file name", { ...ca, cert: "ca.pem" }, "write one certificate in PEM format"],
   ["a certificate with its key", { ...ca, cert: ca.cert + ca.key }, "it contains a private key"],
-  ["an Ed25519 CA", issue(root, { keyType: "Ed25519" }), "has an unsupported key"],
   ["a P-224 CA", issue(root, { keyType: "P-224" }), "has an unsupported key"],
   ["a short RSA key", issue(root, { keyType: "RSA-1024" }), "has an unsupported key"],
   [
@@ -52,11 +53,20 @@ test.each([
   ],
   ["a key without its PEM lines", { ...ca, key: `\n${keyBody(ca)}` }, "write a private key in PEM format"],
   ["an encrypted key", { ...ca, key: encrypted(ca.key) }, "protected by a passphrase"],
-])("%s is refused, and no key is printed", (_what, pair, problem) => {
+])("%s is refused, and no key is printed", (_what, pair, problem) => expectRefused(pair, problem));
+
+needs({
+  what: "an openssl that has Ed25519, unlike macOS's",
+  isMet: () => spawnSync("openssl", ["genpkey", "-algorithm", "ed25519"]).status === 0,
+}).test("an Ed25519 CA is refused, and no key is printed", () => {
+  expectRefused(issue(root, { keyType: "Ed25519" }), "has an unsupported key");
+});
+
+function expectRefused(pair: KeyPair, problem: string): void {
   const problems = problemsOf(asFirst(pair));
   expect(problems).toEqual([expect.stringContaining(problem)]);
   expect(problems.join()).not.toContain(keyBody(pair));
-});
+}
 
 function encrypted(pem: string): string {
   const options = { type: "pkcs8", format: "pem", cipher: "aes-128-cbc", passphrase: "secret" } as const;
