@@ -148,10 +148,16 @@ describe("a flag that npm has taken", () => {
     expect((await runWith("stack=prod", "guard tests/previews/nothing.json")).exitCode).toBe(0);
   });
 
-  test("is noticed behind the real npm", async () => {
+  test("stops the command behind the real npm", async () => {
     const options = { cwd: ROOT, env: { PATH: `${bin}:${realPath}` }, reject: false };
-    const { stderr } = await execa("npm", ["run", "--silent", "reboot", "--stack=prod"], options);
-    expect(stderr).toContain("npm took --stack");
+    const { failed, stderr } = await execa(
+      "npm",
+      ["run", "--loglevel=error", "reboot", "--stack=prod"],
+      options,
+    );
+    // From version 12 on, npm rejects the flag itself.
+    expect(stderr).toMatch(/npm took --stack|EUNKNOWNCONFIG.*--stack/s);
+    expect([failed, readdirSync(bin)]).toEqual([true, ["pulumi"]]);
   });
 });
 
