@@ -146,8 +146,8 @@ enter true
 node=$(enter node --version) ||
   die "the Node.js on your PATH needs files of this distribution; put an official build first on the PATH"
 enter npm test 2>&1 </dev/null | tee "$work/output"
-# The root has no cgroups, so it cannot run a lab.
-if grep -P '^not (enforced:|run: (?!the end-to-end tests))' "$work/output"; then
+# The root has no cgroups, so it cannot set up a lab.
+if grep -P '^not (enforced:|run: (?!.*: they need the lab))' "$work/output"; then
   die "npm test skipped some checks, or a linter had findings"
 fi
 log "✓ npm test passes on $release with Node.js $node, from the $form of $commit"

@@ -54,6 +54,9 @@ export class Laptop {
     writeFileSync(join(bin, "npx"), `#!/bin/sh\nshift 2\nexec node ${shellQuote(ROOT)}/cli/bin.js "$@"\n`, {
       mode: 0o755,
     });
+    // `init` checks that OpenSSH is installed. This machine may lack it, and the laptop has nothing to log in to.
+    for (const name of ["ssh", "ssh-add", "ssh-agent"])
+      writeFileSync(join(bin, name), "#!/bin/sh\nexit 255\n", { mode: 0o755 });
     this.uninstall = await installPrograms(bin, {
       pulumi: (invocation) => this.pulumi.run(invocation),
       sleep: () => {

@@ -26,6 +26,12 @@ def pytest_addoption(parser):
     parser.addoption("--real-etcd", action="store_true", help="also run test_fake_cluster.py against real etcd")
 
 
+def pytest_terminal_summary(terminalreporter):
+    """Reports each skipped test in the form that lab/bin/test and .ci/run look for."""
+    for report in terminalreporter.stats.get("skipped", []):
+        terminalreporter.write_line(f"not run: {report.nodeid}: {report.longrepr[2].removeprefix('Skipped: ')}")
+
+
 @pytest.fixture
 def deploy(monkeypatch):
     """Returns a function that creates a cluster and returns its first controller. Only the last one can be used."""

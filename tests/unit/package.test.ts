@@ -5,9 +5,12 @@ import { join } from "node:path";
 import * as ts from "typescript";
 import { SETTINGS } from "../../core/settings";
 import { installInto } from "../installed";
+import { needs } from "../needs";
 import { QUIET_NPM, ROOT } from "./repository";
 
 // The package in a project outside the checkout.
+
+const { test } = needs("Linux");
 
 let project: string;
 let size: number;

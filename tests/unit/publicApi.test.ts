@@ -1,5 +1,8 @@
 import { REPORTS } from "../api/reports";
+import { needs } from "../needs";
 import { read } from "./repository";
+
+const { test } = needs("Linux");
 
 test.each(Object.entries(REPORTS))(
   "%s is up to date; if the change breaks no user's program or script, accept it with `npm run api`",

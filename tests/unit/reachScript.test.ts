@@ -3,6 +3,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { renderReach } from "../../core/controller/reach";
+import { needs } from "../needs";
+
+const { test } = needs("Linux");
 
 const SCRIPT = readFileSync(join(__dirname, "../../remote/reach.sh"), "utf8");
 const KEY = "ssh-ed25519 AAAAC3pinned";

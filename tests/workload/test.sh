@@ -7,6 +7,7 @@ source "$here/../../lab/toolchain/common.sh"
 # shellcheck source=../../lab/toolchain/go.sh
 source "$TOOLCHAIN/go.sh"
 
+"$TOOLCHAIN/steps/etcd.sh" make
 ensure_go
 etcd=$(mktemp -d)
 trap 'rm -rf "$etcd"' EXIT

@@ -1,10 +1,13 @@
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { needs } from "../../../tests/needs";
 import { misbehaving } from "./harness/misbehaving";
 import { Provider } from "./harness/provider";
-import { freePort, type SshServer, startSshServer } from "./harness/sshServer";
+import { freePort, SSHD_NEEDS, type SshServer, startSshServer } from "./harness/sshServer";
 import type { WireMap } from "./harness/wire";
+
+const { test } = needs(...SSHD_NEEDS);
 
 /*
  * How the command plugin connects, against a real sshd and against servers that misbehave. Operators see these

@@ -1,9 +1,12 @@
 import { homedir, userInfo } from "node:os";
 import { basename } from "node:path";
+import { needs } from "../../../tests/needs";
 import { Provider } from "./harness/provider";
 import { type MakeRecording, readRecordings } from "./harness/recordings";
-import { freePort, type SshServer, startSshServer } from "./harness/sshServer";
+import { freePort, SSHD_NEEDS, type SshServer, startSshServer } from "./harness/sshServer";
 import { mapStrings, secret, UNKNOWN, unsecret, type WireMap } from "./harness/wire";
+
+const { test } = needs(...SSHD_NEEDS);
 
 const { makes, diffs, baseOf } = readRecordings("command");
 const command = Provider.start("command");

@@ -12,8 +12,11 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import execa from "execa";
+import { needs } from "../../needs";
 import { ROOT } from "../repository";
 import { sshKeyPair } from "./keys";
+
+const { test } = needs("ssh");
 
 /** Loads the key on stdin into an agent, and prints the agent's socket. With `wait`, it then keeps the agent. */
 const OWNER = `
@@ -41,7 +44,7 @@ function processesNaming(path: string): string[] {
   });
 }
 
-test.each([
+needs("Linux", "ssh").test.each([
   ["SIGTERM", { exitCode: 143 }],
   ["SIGKILL", { signal: "SIGKILL" }],
 ] as const)("neither the agent nor its directory outlives a process that gets %s", async (signal, ending) => {

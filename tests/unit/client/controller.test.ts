@@ -10,9 +10,12 @@ import { SshController } from "../../../client/controller";
 import { accessTo, type Destination } from "../../../client/ssh/access";
 import { sshFailure } from "../../../client/ssh/failure";
 import { OUTPUT_BEGINS, skipLoginOutput } from "../../../client/ssh/loginOutput";
+import { needs } from "../../needs";
 import { sshKeyPair } from "./keys";
 
 // The real ssh connects to a server on loopback, which is both the controller and the bastion.
+
+const { test } = needs("ssh");
 
 const [HOST_KEY, DEPLOY_KEY, OTHER_KEY] = [sshKeyPair(), sshKeyPair(), sshKeyPair()];
 const LOOPBACK = "127.0.0.1";

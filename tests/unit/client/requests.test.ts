@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import type { Identity } from "../../../client/controller";
 import { Failure, REQUESTS } from "../../../client/requests";
+import { needs } from "../../needs";
 
 const IDENTITY = { name: z.string(), version: z.string(), members: z.string() } satisfies Record<
   keyof Identity,
@@ -26,13 +27,16 @@ function typeOf(schema: unknown): unknown {
   return (schema as z.ZodType).type;
 }
 
-test("the client and the controllers have the same requests, with the same fields and types", () => {
-  const script = join(__dirname, "../../python/describe_requests.py");
-  expect(JSON.parse(execFileSync("python3", ["-B", script], { encoding: "utf8" }))).toEqual({
-    requests: mapValues(REQUESTS, ({ input, answer }) => ({
-      input: mapValues({ ...IDENTITY, ...input.shape }, typeOf),
-      answer: typeOf(answer),
-    })),
-    failure: typeOf(Failure),
-  });
-});
+needs("Linux", "python3").test(
+  "the client and the controllers have the same requests, with the same fields and types",
+  () => {
+    const script = join(__dirname, "../../python/describe_requests.py");
+    expect(JSON.parse(execFileSync("python3", ["-B", script], { encoding: "utf8" }))).toEqual({
+      requests: mapValues(REQUESTS, ({ input, answer }) => ({
+        input: mapValues({ ...IDENTITY, ...input.shape }, typeOf),
+        answer: typeOf(answer),
+      })),
+      failure: typeOf(Failure),
+    });
+  },
+);

@@ -4,7 +4,10 @@ import { dirname, join } from "node:path";
 import execa from "execa";
 import type { Access } from "../../../client/ssh/access";
 import { withSsh } from "../../../client/ssh/client";
+import { needs } from "../../needs";
 import { sshKeyPair } from "./keys";
+
+const { test } = needs("ssh");
 
 const { private: privateKey, public: publicKey } = sshKeyPair();
 const ACCESS: Access = {

@@ -3,6 +3,7 @@ import { memberOf } from "../../cannedGoogle/cloud";
 import { INIT, PROJECT, World, YOU } from "../../cannedGoogle/world";
 import { blocksBelow } from "../../e2e/harness/page";
 import { typeBlocks } from "../../e2e/harness/typePage";
+import { needs } from "../../needs";
 
 describe("the commands of backup.md, typed by an Owner", () => {
   const world = new World("quick");
@@ -69,7 +70,7 @@ describe("the commands of backup.md, typed by an Owner", () => {
   });
 });
 
-test("restore.md enables the key version that it restores", async () => {
+needs("Linux").test("restore.md enables the key version that it restores", async () => {
   const [block = ""] = blocksBelow("restore.md", "The state, or its key, is lost");
   const { stdout } = await typeBlocks(tmpdir(), ['gcloud() { echo "$@"; }\n', block]);
   expect(stdout).toMatch(/^kms keys versions restore (.*)\nkms keys versions enable \1$/);

@@ -1,4 +1,5 @@
 import { spawnSync } from "node:child_process";
+import { needs } from "../../needs";
 import { SHIPPED_STACKS } from "../../stacks";
 import { FILES, GIT, ROOT, read } from "../repository";
 
@@ -38,8 +39,7 @@ function commands(start: RegExp): string[] {
   );
 }
 
-/** `npm test` installs zsh if it runs as root, and otherwise reports that it is missing. */
-const SHELLS = ["bash", ...(spawnSync("zsh", ["--version"]).error ? [] : ["zsh"])];
+const SHELLS = Object.entries({ bash: test, zsh: needs("zsh").test });
 
 /** Removes the quoted text from a line. */
 const unquoted = (line: string) => line.replace(/'[^']*'|"(?:\\.|[^"\\])*"/g, "''");
@@ -48,11 +48,12 @@ test("the docs have shell blocks to check", () => {
   expect(blocks).not.toEqual([]);
 });
 
-test.each(SHELLS)("%s can read every block", (shell) => {
-  const input = blocks.flatMap(({ lines }) => [...lines, ""]).join("\n");
-  const { status, stderr } = spawnSync(shell, ["-n"], { input, encoding: "utf8" });
-  expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
-});
+for (const [shell, test] of SHELLS)
+  test(`${shell} can read every block`, () => {
+    const input = blocks.flatMap(({ lines }) => [...lines, ""]).join("\n");
+    const { status, stderr } = spawnSync(shell, ["-n"], { input, encoding: "utf8" });
+    expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
+  });
 
 test("no block has a comment: zsh treats its words as arguments, and runs text in backticks", () => {
   const comments = blocks.flatMap(({ where, lines }) =>
@@ -84,18 +85,19 @@ test("every command on a stack names it", () => {
 /** What each stack's `.env` file sets. */
 const OF_A_STACK = ["PROJECT", "REGION", "PULUMI_BACKEND_URL"];
 
-test.each(SHELLS.flatMap((shell) => ["dev", "prod"].map((stack) => [shell, stack])))(
-  "%s learns where %s is, and forgets an SSH agent that does not answer",
-  (shell, stack) => {
-    const shown = [...OF_A_STACK, "SSH_AUTH_SOCK"].map((name) => `"\${${name}-none}"`).join(" ");
-    const { stdout, stderr } = spawnSync(shell, ["-ec", `source Pulumi.${stack}.env; echo ${shown}`], {
-      cwd: SHIPPED_STACKS,
-      encoding: "utf8",
-      env: { PATH: process.env.PATH, HOME: "/nowhere", SSH_AUTH_SOCK: "/nowhere" },
-    });
-    expect([stdout, stderr]).toEqual([expect.stringMatching(/^[\w-]+ [\w-]+ gs:\/\/[\w-]+ none\n$/), ""]);
-  },
-);
+for (const [shell, test] of SHELLS)
+  test.each(["dev", "prod"])(
+    `${shell} learns where %s is, and forgets an SSH agent that does not answer`,
+    (stack) => {
+      const shown = [...OF_A_STACK, "SSH_AUTH_SOCK"].map((name) => `"\${${name}-none}"`).join(" ");
+      const { stdout, stderr } = spawnSync(shell, ["-ec", `source Pulumi.${stack}.env; echo ${shown}`], {
+        cwd: SHIPPED_STACKS,
+        encoding: "utf8",
+        env: { PATH: process.env.PATH, HOME: "/nowhere", SSH_AUTH_SOCK: "/nowhere" },
+      });
+      expect([stdout, stderr]).toEqual([expect.stringMatching(/^[\w-]+ [\w-]+ gs:\/\/[\w-]+ none\n$/), ""]);
+    },
+  );
 
 test("every page works in a new shell: it sets the state's bucket, and each variable, before it uses them", () => {
   const unset = pages.flatMap((page) => {

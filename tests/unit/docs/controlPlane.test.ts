@@ -1,9 +1,10 @@
 import { execFileSync } from "node:child_process";
+import { needs } from "../../needs";
 import { read } from "../repository";
 
 const OUTPUTS = { caCertPem: "CA", etcdClientCertPem: "CERT", etcdClientKeyPem: "KEY" };
 
-test.each([
+needs("jq").test.each([
   ["at the top level", OUTPUTS],
   ["under the name etcd", { etcd: OUTPUTS, other: "x" }],
 ])("the commands for kubeadm read outputs that are exported %s", (_, exported) => {

@@ -6,6 +6,7 @@ import { SETTING_NAMES } from "../../../core/settings";
 import { GENERATED } from "../../../scripts/generate";
 import { updatedText } from "../../../scripts/generatedParts";
 import { EXAMPLES } from "../../manual/examples";
+import { needs } from "../../needs";
 import { FILES, ROOT, read } from "../repository";
 import { anchorsOf } from "./pages";
 
@@ -23,12 +24,13 @@ function rowsBetween(text: string, mark: string): string[] {
   return [...table.matchAll(/^\| `(\w+)` \|/gm)].map((match) => match[1] as string);
 }
 
-let labCommands: string[];
+const onLinux = needs("Linux");
+let labHelp: string | undefined;
 
-beforeAll(() => {
-  const help = execFileSync(join(ROOT, "lab/bin/lab"), ["help"], { encoding: "utf8" });
-  labCommands = [...help.matchAll(/^ {2}([\w-]+) /gm)].map((match) => match[1] as string);
-});
+function labCommands(): string[] {
+  labHelp ??= execFileSync(join(ROOT, "lab/bin/lab"), ["help"], { encoding: "utf8" });
+  return [...labHelp.matchAll(/^ {2}([\w-]+) /gm)].map((match) => match[1] as string);
+}
 
 test.each([...GENERATED, ...EXAMPLES])("$file is what `npm run generate` makes", async (part) => {
   expect(read(part.file)).toBe(await updatedText(part));
@@ -58,9 +60,9 @@ describe.each(PAGES)("%s", (page) => {
     expect(unknown).toEqual([]);
   });
 
-  test("names commands of the lab that exist", () => {
+  onLinux.test("names commands of the lab that exist", () => {
     const unknown = named(page, /(?:npm run lab -- |lab\/bin\/lab |`lab )([a-z-]+)/g).filter(
-      (name) => name !== "help" && !labCommands.includes(name),
+      (name) => name !== "help" && !labCommands().includes(name),
     );
     expect(unknown).toEqual([]);
   });

@@ -1,4 +1,5 @@
 import { spawnSync } from "node:child_process";
+import { needs } from "../../needs";
 import { ROOT, read } from "../repository";
 
 const ANCESTORS = [
@@ -15,10 +16,12 @@ const ANCESTORS = [
   },
 ];
 
-test("the host key check finds inherited roles by permission, and names the roles that it cannot read", () => {
-  const section = read("docs/operate/security.md").split("## Who can read the host keys")[1] ?? "";
-  const [, block = ""] = /```sh\n(.*?)```/s.exec(section) ?? [];
-  const gcloud = `gcloud() {
+needs("jq").test(
+  "the host key check finds inherited roles by permission, and names the roles that it cannot read",
+  () => {
+    const section = read("docs/operate/security.md").split("## Who can read the host keys")[1] ?? "";
+    const [, block = ""] = /```sh\n(.*?)```/s.exec(section) ?? [];
+    const gcloud = `gcloud() {
     case "$2 $4" in
       get-ancestors-iam-policy*) echo '${JSON.stringify(ANCESTORS)}' ;;
       *networkViewer) echo '{"includedPermissions": ["compute.instances.list"]}' ;;
@@ -26,9 +29,10 @@ test("the host key check finds inherited roles by permission, and names the role
       *) return 1 ;;
     esac
   }`;
-  const { stdout } = spawnSync("bash", ["-c", `${gcloud}\n${block}`], { cwd: ROOT, encoding: "utf8" });
-  expect(stdout.trim().split("\n")).toEqual([
-    "roles/compute.networkViewer: group:net@x user:ann@x",
-    "not checked: organizations/1/roles/custom: user:bob@x",
-  ]);
-});
+    const { stdout } = spawnSync("bash", ["-c", `${gcloud}\n${block}`], { cwd: ROOT, encoding: "utf8" });
+    expect(stdout.trim().split("\n")).toEqual([
+      "roles/compute.networkViewer: group:net@x user:ann@x",
+      "not checked: organizations/1/roles/custom: user:bob@x",
+    ]);
+  },
+);

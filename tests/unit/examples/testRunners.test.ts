@@ -3,9 +3,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import execa from "execa";
 import { installInto } from "../../installed";
+import { needs } from "../../needs";
 import { ROOT, read } from "../repository";
 
 // A user's unit tests, run by real test runners against the packed package, outside the checkout.
+
+const { test } = needs("Linux");
 
 /** Tests of someone who follows Pulumi's guide, and has not heard of the helper. */
 const PLAIN_MOCKS = `

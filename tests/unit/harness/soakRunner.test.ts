@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setImmediate, setTimeout } from "node:timers/promises";
 import execa from "execa";
+import { needs } from "../../needs";
 import { LONGEST, NEED_THE_MACHINE_ALONE, schedule } from "../../soak/runner/schedule";
 import { FILES, ROOT } from "../repository";
 
@@ -22,7 +23,7 @@ test("the schedule names only suites that exist", () => {
   expect(named.filter((suite) => !FILES.includes(`tests/soak/${suite}.test.ts`))).toEqual([]);
 });
 
-describe("in a checkout whose suites are shell scripts", () => {
+needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
   const reports = (passed: number) => `echo '{"numPassedTests": ${passed}, "numTotalTests": 2}' >"$report"`;
   let dir: string;
 

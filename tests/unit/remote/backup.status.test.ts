@@ -1,11 +1,14 @@
 import { NODE_LIB_DIR } from "../../../core/controller/layout";
 import { phaseDocument } from "../../../core/controller/phases";
 import { warningsIn } from "../../../core/controller/warnings";
+import { needs } from "../../needs";
 import { declaredMembers } from "./harness/cluster";
 import { asTemplate, type TestNode } from "./harness/node";
 import { converge, expectSuccess, LISTENING, runningNode, VERSION } from "./harness/phases";
 import { makeAuthority } from "./harness/pki";
 import { addStorage, runWithStorage } from "./harness/storage";
+
+const { test } = needs("Linux", "root");
 
 let scheduled: TestNode;
 let node: TestNode;

@@ -1,10 +1,13 @@
 import { NODE_LIB_DIR } from "../../../core/controller/layout";
 import { parseBackup } from "../../../core/etcd/backup";
+import { needs } from "../../needs";
 import { actions } from "./harness/actions";
 import { asTemplate, type RunOptions, type TestNode } from "./harness/node";
 import { converge, expectFailure, expectSuccess, runningNode } from "./harness/phases";
 import { makeAuthority } from "./harness/pki";
 import { addStorage, runWithStorage, TOKEN } from "./harness/storage";
+
+const { test } = needs("Linux", "root");
 
 const UNITS = "/etc/systemd/system";
 const NEWEST = "/var/lib/etcd-node/newest-backup";

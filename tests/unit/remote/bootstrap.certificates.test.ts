@@ -1,8 +1,11 @@
 import { execFileSync } from "node:child_process";
+import { needs } from "../../needs";
 import { setCluster } from "./harness/cluster";
 import { ETCD_ENV, type TestNode } from "./harness/node";
 import { bootstrap, converge, expectFailure, expectSuccess, installedNode, OTHERS } from "./harness/phases";
 import { type Authority, type Certificates, makeAuthority } from "./harness/pki";
+
+const { test } = needs("Linux", "root");
 
 const WRITABLE = ["/etc", "/var", "/run", "/tmp", "/opt", "/mnt", "/usr/local"];
 

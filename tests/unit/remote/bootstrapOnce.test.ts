@@ -1,7 +1,10 @@
+import { needs } from "../../needs";
 import { starts } from "./harness/actions";
 import { asTemplate, type TestNode } from "./harness/node";
 import { runningNode } from "./harness/phases";
 import { type Certificates, makeAuthority } from "./harness/pki";
+
+const { test } = needs("Linux", "root");
 
 /** A member whose data is lost never starts with `new` again, whoever starts it. */
 

@@ -1,5 +1,8 @@
 import { issue, type KeyPair, LEAF_EXTENSIONS, makeRoot } from "../../companyPki";
+import { needs } from "../../needs";
 import { bootstrap, converge, expectFailure, expectSuccess, runningNode } from "./harness/phases";
+
+const { test } = needs("Linux", "root");
 
 const root = makeRoot();
 const ca = issue(root);

@@ -2,10 +2,13 @@ import { checkInput } from "../../../cli/verify/runChecks";
 import { readAnswer, requestScript } from "../../../client/controller";
 import { sentFiles } from "../../../components/resources/sentFiles";
 import { NODE_LIB_DIR } from "../../../core/controller/layout";
+import { needs } from "../../needs";
 import { declaredMembers } from "./harness/cluster";
 import { asTemplate, ETCD_ENV, type TestNode } from "./harness/node";
 import { LISTENING, runningNode, VERSION } from "./harness/phases";
 import { type Certificates, makeAuthority } from "./harness/pki";
+
+const { test } = needs("Linux", "root");
 
 /** Tests the checks that `verify` runs on a node. */
 

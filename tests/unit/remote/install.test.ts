@@ -2,9 +2,12 @@ import { sentFiles } from "../../../components/resources/sentFiles";
 import { NODE_LIB_DIR } from "../../../core/controller/layout";
 import { compressedBundle } from "../../../core/controller/nodeBundle";
 import { type PhaseValues, phaseDocument, renderSentRun } from "../../../core/controller/phases";
+import { needs } from "../../needs";
 import { ETCD_ENV, newNode, type RunOptions, type RunResult, type TestNode } from "./harness/node";
 import { expectFailure } from "./harness/phases";
 import { offerRelease } from "./harness/release";
+
+const { test } = needs("Linux", "root");
 
 const VERSION = "3.4.10";
 const FORMATTED = /^mkfs\.ext4 /;

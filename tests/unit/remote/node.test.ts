@@ -1,4 +1,7 @@
+import { needs } from "../../needs";
 import { newNode, type RunOptions, type TestNode } from "./harness/node";
+
+const { test } = needs("Linux", "root");
 
 let node: TestNode;
 

@@ -1,5 +1,6 @@
 import { readAnswer, requestScript } from "../../../client/controller";
 import type { Request } from "../../../client/requests";
+import { needs } from "../../needs";
 import { actions } from "./harness/actions";
 import { declaredMembers } from "./harness/cluster";
 import { asTemplate, type TestNode } from "./harness/node";
@@ -7,6 +8,8 @@ import { expectSuccess, LISTENING, runningNode, VERSION } from "./harness/phases
 import { makeAuthority } from "./harness/pki";
 
 // The program's questions, and the lock, through etcdctl and systemctl. tests/python has the rule's own cases.
+
+const { test } = needs("Linux", "root");
 
 const LOCK = "/fake/cluster/lock";
 const CLUSTER_ID = "ef37ad9dc622abac";

@@ -1,8 +1,11 @@
 import { readAnswer, requestScript } from "../../../client/controller";
+import { needs } from "../../needs";
 import { declaredMembers } from "./harness/cluster";
 import { asTemplate, type RunResult, type TestNode } from "./harness/node";
 import { expectSuccess, LISTENING, runningNode, VERSION } from "./harness/phases";
 import { type Certificates, makeAuthority } from "./harness/pki";
+
+const { test } = needs("Linux", "root");
 
 /** What `npm run reboot` sends to a controller. */
 

@@ -1,11 +1,14 @@
 import { NODE_LIB_DIR } from "../../../core/controller/layout";
 import { phaseDocument } from "../../../core/controller/phases";
+import { needs } from "../../needs";
 import { actions } from "./harness/actions";
 import { declaredMembers } from "./harness/cluster";
 import { asTemplate, type TestNode } from "./harness/node";
 import { bootstrap, expectSuccess, runningNode, VERSION } from "./harness/phases";
 import { type Certificates, makeAuthority } from "./harness/pki";
 import { addStorage, runWithStorage } from "./harness/storage";
+
+const { test } = needs("Linux", "root");
 
 const NAME = "20260131T120000Z-controller-1-3.4.10.db";
 const BACKUP = `gs://my-backups/${NAME}`;

@@ -1,7 +1,10 @@
+import { needs } from "../../needs";
 import { starts } from "./harness/actions";
 import { asTemplate, type RunResult, type TestNode } from "./harness/node";
 import { converge, expectFailure, expectSuccess, runningNode } from "./harness/phases";
 import { makeAuthority } from "./harness/pki";
+
+const { test } = needs("Linux", "root");
 
 const GUARD = "/usr/local/lib/etcd-node/start-guard.sh";
 const PERMIT = "/var/lib/etcd-node/start-permit.env";

@@ -2,7 +2,10 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { needs } from "../../needs";
 import { QUIET_NPM, ROOT } from "../repository";
+
+const { test } = needs("Linux");
 
 const PAGE = "docs/operate/upgrade-program.md";
 

@@ -1,9 +1,12 @@
+import { needs } from "../../needs";
 import { type Scenario, scenariosOf } from "../../simulation/changes";
 import { stopPython } from "../../simulation/phases";
 import { type Bounds, sample, searchAll } from "../../simulation/search";
 
 // The part of the simulation that fits into a minute. `npm run simulate` has the rest: docs/develop/simulation.md.
 // scripts/break_safety_conditions.py shows that it can fail, and selects these tests by name.
+
+const { test } = needs("Linux", "python3");
 
 afterAll(stopPython);
 

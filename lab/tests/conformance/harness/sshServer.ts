@@ -4,12 +4,24 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:
 import { connect, createServer, type Socket } from "node:net";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
+import type { Need } from "../../../../tests/needs";
 import { makeSshKey } from "./sshKey";
 import type { WireMap } from "./wire";
 
 const SSHD = "/usr/sbin/sshd";
 const READY_TIMEOUT_MS = 120_000;
 const READY_POLL_MS = 50;
+
+/** What a test needs to call {@link startSshServer}. */
+export const SSHD_NEEDS: Need[] = [
+  "Linux",
+  SSHD,
+  "ssh",
+  {
+    what: "CAP_SYS_CHROOT, because root starts the sshd",
+    isMet: () => process.getuid?.() !== 0 || spawnSync("chroot", ["/", "true"]).status === 0,
+  },
+];
 
 /** A real sshd on a free loopback port, with its own keys. It accepts the user who runs the suite. */
 export interface SshServer {

@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { needs } from "../../../../tests/needs";
 import { addPluginsOf } from "../../../commands/shared/projectPlugins";
 
 const dir = mkdtempSync(join(tmpdir(), "project-plugins-"));
@@ -20,7 +21,7 @@ function write(path: string, text: string): void {
   writeFileSync(join(dir, path), text, { mode: 0o755 });
 }
 
-test("a project gets a stand-in of each supported version that it has installed", () => {
+needs("Linux").test("a project gets a stand-in of each supported version that it has installed", () => {
   for (const [name, version] of Object.entries({ gcp: "10.1.0", tls: "5.0.1", command: "4.5.0" }))
     write(`project/node_modules/@pulumi/${name}/package.json`, JSON.stringify({ version }));
   process.env.ETCD_LAB_CACHE = dir;

@@ -2,9 +2,12 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { needs } from "../../../../tests/needs";
 import { ROOT } from "../../../checkout";
 
 // lab/bin/check-scripts with fake linters, in an unpacked archive whose path has a space.
+
+const { test } = needs("Linux");
 
 let home: string;
 let archive: string;
@@ -49,14 +52,31 @@ test.each(["on its own", "inside a repository that ignores it"])(
 
 test("the findings of an untested version are shown by npm test, and fail npm run check", () => {
   fake("../bin/mypy", failingWithVersion("1.1.0"));
-  expect(check("--skip-missing")).toMatchObject({
+  expect(check("--scripts")).toMatchObject({
     status: 0,
     stdout: expect.stringMatching(/^a finding\n\nnot enforced: the findings of mypy 1\.1, /),
   });
   expect(check().status).toBe(1);
 });
 
-test.each(["mypy", "actionlint"])("the findings of a tested or pinned %s fail npm test", (linter) => {
+test.each(["mypy", "actionlint"])("the findings of a tested or pinned %s are enforced", (linter) => {
   fake(`../bin/${linter}`, failingWithVersion("1.15.0"));
   expect(check("--skip-missing").status).toBe(1);
+});
+
+test.each([
+  ["--scripts", "shellcheck shfmt black flake8 mypy"],
+  ["--workflows", "actionlint"],
+])("%s runs %s", (flag, linters) => {
+  expect(check(flag).stdout).toBe(`linters passed: ${linters}\n`);
+});
+
+test("a missing actionlint is ignored by npm test, reported by test:all, and built by npm run check", () => {
+  fake(
+    "lab/toolchain/steps/actionlint.sh",
+    "[[ $1 == path ]] && echo ../actionlint || cp ../bin/actionlint ..",
+  );
+  expect(check("--scripts").stdout).not.toContain("actionlint");
+  expect(check("--workflows").stdout).toMatch(/^not run: actionlint/);
+  expect(check().stdout).toMatch(/^linters passed: .* actionlint$/m);
 });

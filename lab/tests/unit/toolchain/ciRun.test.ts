@@ -2,8 +2,11 @@ import { spawnSync } from "node:child_process";
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { needs } from "../../../../tests/needs";
 
 // How .ci/run summarises the output of a fake `npm run test:all`.
+
+const { test } = needs("Linux");
 
 const RUN = resolve(__dirname, "../../../../.ci/run");
 
@@ -43,6 +46,12 @@ test.each([
     `${["a", "b", "a", "b"].map(brokenSuite).join("")}Tests:       1 failed, 2 passed, 3 total`,
     1,
     [1, "2 passed, 3 failed, 0 skipped"],
+  ],
+  [
+    "a test was skipped silently",
+    "=== 2 passed, 1 skipped in 1s ===",
+    0,
+    [1, "2 passed, 1 failed, 1 skipped"],
   ],
   ["pytest cannot load two files", "=== 2 errors in 1s ===", 2, [2, "0 passed, 2 failed, 0 skipped"]],
 ])("%s", (_, output, status, expected) => {

@@ -2,9 +2,12 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { needs } from "../../../../tests/needs";
 import { ROOT } from "../../../checkout";
 
 // How setup gets Pulumi, with a fake curl, installer and Go.
+
+const { test } = needs("Linux");
 
 const [, PINNED] =
   /pulumi\/pkg\/v3 v(\S+)/.exec(readFileSync(join(ROOT, "lab/toolchain/pulumi/go.mod"), "utf8")) ?? [];

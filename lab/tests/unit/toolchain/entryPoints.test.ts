@@ -11,13 +11,13 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { needs } from "../../../../tests/needs";
 import { ROOT } from "../../../checkout";
 
 // The scripts behind `npm start` and `npm test`, in a copy of the checkout where everything that they call is a fake.
 
 /** The only real programs on the PATH. */
-const SYSTEM_TOOLS = "awk bash cat dirname env mktemp nice rm rmdir sed tail tee touch uname".split(" ");
-const OPTIONAL_TOOLS = ["jq", "zsh", "ssh-add", "pytest", "python3"];
+const SYSTEM_TOOLS = "awk bash cat dirname env mktemp nice rm rmdir sed sleep tee touch".split(" ");
 
 let checkout: string;
 
@@ -27,14 +27,22 @@ function fake(path: string, script = ""): void {
   writeFileSync(join(checkout, path), `#!/bin/bash\n${record}\n${script}\n`, { mode: 0o755 });
 }
 
+/** Like {@link fake}, for a program whose calls are of no interest. */
+function answer(program: string, script: string): void {
+  writeFileSync(join(checkout, "bin", program), `#!/bin/bash\n${script}\n`, { mode: 0o755 });
+}
+
 beforeEach(() => {
   checkout = mkdtempSync(join(tmpdir(), "entry-points-"));
   cpSync(join(ROOT, "lab/bin"), join(checkout, "lab/bin"), { recursive: true });
   for (const name of ["setup", "lab", "check-scripts"]) fake(`lab/bin/${name}`);
-  for (const name of ["npm", "npx", "chroot", "git", "openssl", ...OPTIONAL_TOOLS]) fake(`bin/${name}`);
+  for (const name of ["npm", "npx", "git", "openssl", "pytest", "renice"]) fake(`bin/${name}`);
+  cpSync(join(ROOT, "lab/toolchain/common.sh"), join(checkout, "lab/toolchain/common.sh"));
+  answer("uname", "[[ $1 == -s ]] && echo Linux || echo x86_64");
+  answer("node", "echo 20.0.0");
   for (const path of [
     "node_modules/.bin/jest",
-    "lab/toolchain/steps/etcd.sh",
+    "lab/toolchain/steps/node.sh",
     "lab/toolchain/steps/go.sh",
     "tests/workload/test.sh",
   ])
@@ -53,7 +61,7 @@ afterEach(() => rmSync(checkout, { recursive: true }));
 function run(script: string, ...args: string[]) {
   const { status, stdout, stderr } = spawnSync(join(checkout, "lab/bin", script), args, {
     encoding: "utf8",
-    env: { PATH: join(checkout, "bin") },
+    env: { HOME: checkout, PATH: join(checkout, "bin") },
   });
   const calls = existsSync(join(checkout, "calls")) ? readFileSync(join(checkout, "calls"), "utf8") : "";
   return { status, stdout, stderr, calls };
@@ -72,10 +80,6 @@ test.each(["start --help", "start --refresh -h", "test --help", "test --fast --h
   },
 );
 
-test("npm start runs setup, then passes its flags to the lab", () => {
-  expect(run("start", "--refresh").calls).toBe("setup --without-tests\nlab start --refresh\n");
-});
-
 test("npm test refuses an unknown argument before it runs anything", () => {
   expect(run("test", "--fats")).toMatchObject({
     status: 2,
@@ -92,37 +96,61 @@ test("test:unit warns about an unknown argument, and still runs", () => {
   });
 });
 
-test("outside Linux, test:unit runs, and npm test says what to run instead", () => {
-  rmSync(join(checkout, "bin/uname"));
-  fake("bin/uname", "echo Darwin");
-  expect(run("test")).toMatchObject({ status: 1, stderr: expect.stringContaining("needs Linux") });
-  expect(run("test", "--unit")).toMatchObject({ status: 0, calls: expect.stringContaining("npx jest") });
-});
+test.each([[[]], [["--fast"]], [["--unit"]], [["--all"]]])(
+  "on macOS, test %j runs Jest and lists what needs Linux",
+  (flags) => {
+    answer("uname", "echo Darwin");
+    const { status, stdout, stderr, calls } = run("test", ...flags);
+    expect([status, stderr]).toEqual([0, ""]);
+    expect(stdout).toContain("not run: the Python tests: they need Linux\n");
+    expect(calls).toContain("npx jest");
+    expect(calls).not.toMatch(/setup|check-scripts|test:python|test\.sh/);
+  },
+);
 
 const WITHOUT_LAB = [
-  "setup --without-hosts",
   "check:types",
   "check:style",
-  "check-scripts --skip-missing",
-  "npx jest --selectProjects unit conformance --testPathIgnorePatterns tests/unit/remote/",
-  "test:python",
-  "test.sh",
+  "check-scripts --scripts",
+  "npx jest --selectProjects unit conformance --testPathIgnorePatterns tests/unit/remote/ tests/unit/publicApi\n",
+  "test:python\n",
 ];
+const API_REPORTS = "npx jest --selectProjects unit -- tests/unit/publicApi";
+const REAL_ETCD = "npm run test:python -- --real-etcd -k real and 3.4.10 tests/python/test_fake_cluster.py";
+const SLOW_CHECKS = [API_REPORTS, REAL_ETCD, "check-scripts --workflows", "test.sh"];
 
-test.each([
-  ["npm test", []],
-  ["test:all", ["--all"]],
-])("without root, %s runs the rest and says what it left out", (_, flags) => {
-  const { status, stdout, calls } = run("test", ...flags);
+test("npm test installs the npm packages, and neither runs nor lists what belongs to test:all", () => {
+  fake("lab/toolchain/steps/node.sh", "[[ $1 == make ]]");
+  const { status, stdout, calls } = run("test");
   expect(status).toBe(0);
-  for (const call of WITHOUT_LAB) expect(calls).toContain(call);
+  for (const call of ["node.sh make", ...WITHOUT_LAB]) expect(calls).toContain(call);
+  for (const call of ["setup", ...SLOW_CHECKS]) expect(calls).not.toContain(call);
+  expect(stdout).not.toContain("not run:");
+});
+
+test("only as root, npm test installs system packages, and goes on if that fails", () => {
+  fake("bin/apt-get");
+  fake("lab/bin/setup", "exit 1");
+  const { status, calls } = run("test");
+  expect([status, calls.includes("setup --only-packages")]).toEqual([0, process.getuid?.() === 0]);
+});
+
+test("what the tests left out is listed once at the end", () => {
+  fake("bin/npx", "printf '%s\\n' 'not run: a' 'not run: a' done >&2");
+  expect(run("test").stdout).toContain("done\nnot run: a\nPassed in ");
+});
+
+test("without a lab, test:all runs the rest and says what it left out", () => {
+  const { status, stdout, calls } = run("test", "--all");
+  expect(status).toBe(0);
+  for (const call of ["setup --without-hosts", ...WITHOUT_LAB, ...SLOW_CHECKS]) expect(calls).toContain(call);
   expect(calls).not.toContain("test:e2e");
   expect(stdout).toMatch(
     /^not run: the end-to-end tests .* root: needed\. To run them: sudo npm run test:all$/m,
   );
 });
 
-describe("on a machine that can run the lab", () => {
+needs("Linux").describe("on a machine that can run the lab", () => {
   beforeEach(() => {
     fake("lab/toolchain/machine.sh");
     mkdirSync(join(checkout, ".git"));
@@ -156,6 +184,8 @@ describe("on a machine that can run the lab", () => {
 
   const PARTS = [
     ["npm test", "npm test"],
+    ["API reports", API_REPORTS],
+    ["real etcd", REAL_ETCD],
     ["end-to-end tests", "npm run test:e2e"],
     ["sandbox tests", "npx jest --selectProjects unit -- tests/unit/remote/"],
   ];
@@ -164,6 +194,7 @@ describe("on a machine that can run the lab", () => {
     for (const program of ["npm", "npx"]) fake(`bin/${program}`, `[[ "${program} $*" != "${command}" ]]`);
     const { status, stdout, calls } = run("test", "--all");
     expect([status, stdout]).toEqual([1, expect.stringContaining(`FAILED (${name}) in `)]);
+    for (const call of SLOW_CHECKS) expect(calls).toContain(call);
     expect(calls.split("\n")).toEqual(expect.arrayContaining(["setup ", ...PARTS.map(([, call]) => call)]));
   });
 });
@@ -172,7 +203,7 @@ test("a failing part fails npm test with its exit code and its name, and the lat
   fake("bin/npm", "[[ $2 != check:types ]] || exit 2");
   expect(run("test")).toMatchObject({
     status: 2,
-    stdout: expect.stringMatching(/\nFAILED \(types\) in .*\n$/),
+    stdout: expect.stringMatching(/^FAILED \(types\) in .*\n$/),
     calls: expect.stringContaining("test:python"),
   });
 });
@@ -185,7 +216,7 @@ test.each(["bin/npx", "bin/npm", "tests/workload/test.sh"])(
     fake(failing, "exit 1");
     expect(run("test", "--unit")).toMatchObject({
       status: 1,
-      calls: "npx jest --selectProjects unit\nnpm run test:python\ntest.sh \n",
+      calls: "npx jest --selectProjects unit\nnpm run test:python\ngo.sh ready\ntest.sh \n",
     });
   },
 );
@@ -203,11 +234,11 @@ test.each(["npx", "npm"])(
 );
 
 test("test:fast says how to get a tool that is missing, and skips only the tests that need it", () => {
-  for (const name of ["pytest", "jq"]) rmSync(join(checkout, "bin", name));
+  rmSync(join(checkout, "bin/pytest"));
   const { status, stdout, calls } = run("test", "--fast");
   expect(status).toBe(0);
   expect(stdout).toMatch(/^not run: the Python tests: .*apt-get install python3-pytest/m);
-  expect(calls).toMatch(/^npx jest .* tests\/unit\/github\/\(comment/m);
+  expect(calls).toMatch(/^npx jest /m);
   expect(calls).not.toMatch(/setup|test:python/);
 });
 
@@ -216,7 +247,7 @@ test("test:unit passes without pytest, and says that it left out the Python test
   expect(run("test", "--unit")).toMatchObject({
     status: 0,
     stdout: expect.stringMatching(/^not run: the Python tests/m),
-    calls: "npx jest --selectProjects unit\ntest.sh \n",
+    calls: "npx jest --selectProjects unit\ngo.sh ready\ntest.sh \n",
   });
 });
 
@@ -229,7 +260,10 @@ test.each(["--fast", "--unit"])("without git, `test %s` says so before it runs a
   });
 });
 
-test("without Go, npm test passes and says that it left out the Go tests", () => {
+test("without Go, test:all passes and says that it left out the Go tests", () => {
   fake("lab/toolchain/steps/go.sh", "exit 1");
-  expect(run("test")).toMatchObject({ status: 0, stdout: expect.stringMatching(/^not run: the Go tests/m) });
+  expect(run("test", "--all")).toMatchObject({
+    status: 0,
+    stdout: expect.stringMatching(/^not run: the Go tests/m),
+  });
 });

@@ -2,6 +2,7 @@ import { spawnSync } from "node:child_process";
 import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { type Need, needs } from "../../../../tests/needs";
 
 // Setup's steps on an unreliable network, simulated by fake programs that fail.
 
@@ -26,15 +27,18 @@ function fake(program: string, script: string): void {
 const FAILS = (times: number) =>
   `echo >>"$0.calls"; (($(wc -l <"$0.calls") > ${times})) || { echo "ECONNRESET" >&2; exit 1; }`;
 
-/** What a fake does before it fails. */
-const ALL: [step: string, program: string, before: string][] = [
-  ["node", "npm", ""],
+const MOUNTS = {
+  what: "root with CAP_SYS_ADMIN",
+  isMet: () => spawnSync("unshare", ["--mount", "true"]).status === 0,
+};
+
+/** `before` is what a fake does before it fails. */
+const STEPS: [step: string, program: string, before: string, required: Need[]][] = [
+  ["node", "npm", "", []],
   // The real mmdebstrap also leaves its mounts behind when it is killed.
-  ["image", "mmdebstrap", 'mkdir -p "$5/proc" && mount -t tmpfs none "$5/proc"'],
-  ["actionlint", "go", "[[ $1 == build ]] || { echo go1.99.0; exit; }"],
+  ["image", "mmdebstrap", 'mkdir -p "$5/proc" && mount -t tmpfs none "$5/proc"', ["Linux", MOUNTS]],
+  ["actionlint", "go", "[[ $1 == build ]] || { echo go1.99.0; exit; }", ["Linux"]],
 ];
-const mayMount = spawnSync("unshare", ["--mount", "true"]).status === 0;
-const STEPS = ALL.filter(([step]) => mayMount || step !== "image");
 
 function make(step: string) {
   const { status, stdout } = spawnSync(join(checkout, `lab/toolchain/steps/${step}.sh`), ["make"], {
@@ -46,14 +50,18 @@ function make(step: string) {
 
 const calls = (program: string) => readFileSync(join(checkout, "bin", `${program}.calls`), "utf8");
 
-test.each(STEPS)("%s: succeeds on the third attempt after two failures", (step, program, before) => {
-  fake(program, [before, FAILS(2)].join("\n"));
-  expect(make(step).status).toBe(0);
-  expect([calls(program), calls("sleep")]).toEqual(["\n\n\n", "2\n10\n"]);
-});
+describe.each(STEPS)("%s", (step, program, before, required) => {
+  const { test } = needs(...required);
 
-test.each(STEPS)("%s: gives up after three failures", (step, program, before) => {
-  fake(program, [before, FAILS(9)].join("\n"));
-  expect(make(step).status).toBe(1);
-  expect(calls(program)).toBe("\n\n\n");
+  test("succeeds on the third attempt after two failures", () => {
+    fake(program, [before, FAILS(2)].join("\n"));
+    expect(make(step).status).toBe(0);
+    expect([calls(program), calls("sleep")]).toEqual(["\n\n\n", "2\n10\n"]);
+  });
+
+  test("gives up after three failures", () => {
+    fake(program, [before, FAILS(9)].join("\n"));
+    expect(make(step).status).toBe(1);
+    expect(calls(program)).toBe("\n\n\n");
+  });
 });

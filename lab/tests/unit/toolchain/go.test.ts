@@ -1,8 +1,11 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { appendFileSync, cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, cpSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { needs } from "../../../../tests/needs";
 import { ROOT } from "../../../checkout";
+
+const { test } = needs("Linux");
 
 const home = mkdtempSync(join(tmpdir(), "old go-"));
 afterAll(() => rmSync(home, { recursive: true }));
@@ -34,7 +37,7 @@ test("a Go that is too old to switch toolchains downloads a usable one into the 
   expect(existsSync(join(go, "../../src/go.mod"))).toBe(true);
 });
 
-test("the setup for npm test goes on if Go cannot be downloaded", () => {
+test("the setup for test:all goes on if Go cannot be downloaded", () => {
   const checkout = join(home, "checkout");
   for (const path of ["lab/bin/setup", "lab/toolchain"])
     cpSync(join(ROOT, path), join(checkout, path), { recursive: true });
@@ -50,4 +53,16 @@ test("the setup for npm test goes on if Go cannot be downloaded", () => {
     stdout: expect.stringContaining("Continuing without Go"),
     stderr: expect.stringContaining("or install Go from"),
   });
+});
+
+test("the setup for npm test runs no step that needs Go", () => {
+  const checkout = join(home, "only-packages");
+  for (const path of ["lab/bin/setup", "lab/toolchain"])
+    cpSync(join(ROOT, path), join(checkout, path), { recursive: true });
+  const steps = join(checkout, "lab/toolchain/steps");
+  for (const step of readdirSync(steps)) writeFileSync(join(steps, step), `#!/bin/sh\necho ${step}\n`);
+  const env = { HOME: checkout, PATH: process.env.PATH };
+  expect(execFileSync(join(checkout, "lab/bin/setup"), ["--only-packages"], { encoding: "utf8", env })).toBe(
+    "packages.sh\nnode.sh\n",
+  );
 });

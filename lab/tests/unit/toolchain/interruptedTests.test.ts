@@ -3,7 +3,10 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { needs } from "../../../../tests/needs";
 import { ROOT } from "../../../checkout";
+
+const { test } = needs("Linux");
 
 const checkout = mkdtempSync(join(tmpdir(), "interrupted-"));
 afterAll(() => rmSync(checkout, { recursive: true }));
@@ -11,6 +14,7 @@ afterAll(() => rmSync(checkout, { recursive: true }));
 const SCRIPTS = {
   "lab/bin/test": readFileSync(join(ROOT, "lab/bin/test"), "utf8"),
   "lab/bin/setup": "",
+  "lab/toolchain/common.sh": "",
   "lab/toolchain/machine.sh": "",
   "lab/bin/lab": 'rmdir "$ETCD_LAB_DIR"; touch "$1"',
   npm: `[[ $2 != test:e2e ]] || { mkdir "$ETCD_LAB_TESTS/lab"; trap 'touch ended' TERM; }; sleep 600 & touch "\${2:-$1}"; wait`,

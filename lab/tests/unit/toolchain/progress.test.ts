@@ -2,7 +2,10 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { needs } from "../../../../tests/needs";
 import { ROOT } from "../../../checkout";
+
+const { test } = needs("Linux");
 
 /** Runs `script` with progress.sh, a heartbeat at every poll, and fake steps. */
 function runSteps(steps: Record<string, string>, script: string) {

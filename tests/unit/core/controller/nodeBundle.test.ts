@@ -4,6 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { contentHash } from "../../../../core/controller/contentHash";
 import { compressedBundle, parseNodeBundle, renderNodeBundle } from "../../../../core/controller/nodeBundle";
+import { needs } from "../../../needs";
+
+const onLinux = needs("Linux");
 
 let dir: string;
 beforeEach(() => {
@@ -18,7 +21,7 @@ const run = (script: string) => {
   return spawnSync("bash", ["-s"], { cwd: dir, input, encoding: "utf8" });
 };
 
-test("the bundle writes each file exactly, runs the command next to them, and cleans up", () => {
+onLinux.test("the bundle writes each file exactly, runs the command next to them, and cleans up", () => {
   const hostile = "$(touch pwned) `id` \\ ' \"\n\tEOF\n\n__END\n$1 $((1+1))\n}\n";
   const files = { "a.sh": hostile, b: "no newline", empty: "" };
   const { status, stdout, stderr } = run(renderNodeBundle(files, `ls; cp * ${dir}; pwd; cat`));
@@ -31,17 +34,17 @@ test("the bundle writes each file exactly, runs the command next to them, and cl
   expect(existsSync(sent)).toBe(false);
 });
 
-test("a file's folders are created", () => {
+onLinux.test("a file's folders are created", () => {
   expect(run(renderNodeBundle({ "a/b/c": "c\n", "a/d": "d\n" }, "cat a/b/c a/d")).stdout).toBe("c\nd\n");
 });
 
-test("the bundle exits with the command's exit code, and stops at the first failure", () => {
+onLinux.test("the bundle exits with the command's exit code, and stops at the first failure", () => {
   expect(run(renderNodeBundle({}, "(exit 7)")).status).toBe(7);
   run(renderNodeBundle({}, `false\ntouch ${dir}/ran`));
   expect(readdirSync(dir)).toEqual([]);
 });
 
-test("a truncated bundle does nothing", () => {
+onLinux.test("a truncated bundle does nothing", () => {
   const lines = renderNodeBundle({ a: "a\nb\n" }, `touch ${dir}/ran`).trimEnd().split("\n");
   for (let kept = 0; kept < lines.length; kept++) {
     run(`${lines.slice(0, kept).join("\n")}\n`);
@@ -85,7 +88,7 @@ describe("a compressed bundle", () => {
   const files = { "pkg/a.py": "print('$HOME `é`')\n".repeat(500), "b.py": "", "etcd.env": "NAME=plain\n" };
   const bundle = compressedBundle(files);
 
-  test("writes the same files as a plain one, and nothing else", () => {
+  onLinux.test("writes the same files as a plain one, and nothing else", () => {
     const command = "find . -type f | sort | xargs sha256sum";
     const { stdout, status } = run(bundle(command));
     expect([status, stdout.trim().split("\n").length]).toEqual([0, 3]);
@@ -101,7 +104,7 @@ describe("a compressed bundle", () => {
     expect(parseNodeBundle(bundle("run"))).toEqual({ files, command: "run" });
   });
 
-  test("does not run its command if the compressed part is damaged", () => {
+  onLinux.test("does not run its command if the compressed part is damaged", () => {
     const damaged = bundle(`touch ${dir}/ran`).replace(/^(H4sI.{30})..../m, "$1AAAA");
     expect(run(damaged).status).not.toBe(0);
     expect(readdirSync(dir)).toEqual([]);

@@ -12,6 +12,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { renderStartupScript } from "../../../../core/controller/startupScript";
+import { needs } from "../../../needs";
 
 const KEY = "-----BEGIN OPENSSH PRIVATE KEY-----\nAAAA+/=\n-----END OPENSSH PRIVATE KEY-----\n";
 const OTHER = KEY.replace("AAAA", "BBBB");
@@ -42,7 +43,7 @@ rm -f "$key.new" "$key.conf"
 `);
 });
 
-describe("run by bash at each boot", () => {
+needs("Linux").describe("run by bash at each boot", () => {
   let dir: string;
   beforeEach(() => {
     dir = mkdtempSync(join(tmpdir(), "startup-script-"));
