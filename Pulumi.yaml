@@ -96,7 +96,7 @@ config:
     description: "Minutes between two backups to backupBucket: 15, 30 or 60."
   restoreFrom:
     default: ""
-    description: gs:// URL of a backup to restore. It replaces the data of all members, once. etcd must be stopped on all of them.
+    description: gs:// URL of a backup to restore. It replaces the data of all members, once. etcd must be stopped and disabled on all of them.
   certKeyAlgorithm:
     default: ECDSA
     description: "Key algorithm for leaf certificates and for CAs created from now on: ECDSA (P-256) or RSA (2048 bits)."

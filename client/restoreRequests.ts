@@ -44,7 +44,16 @@ export type BackupCheck = z.infer<typeof BackupCheck>;
 
 /** The requests that remote/requests/restore.py answers. requests.ts explains the fields. */
 export const RESTORE_REQUESTS = {
-  "restore-state": { limitS: 120, input: Nothing, answer: RestoreState },
+  "restore-state": {
+    limitS: 120,
+    input: Nothing,
+    answer: RestoreState.extend({
+      /** Includes data from a disk snapshot, on which etcd does not start. Null if the data disk is not mounted. */
+      hasData: z.boolean().nullable(),
+      /** A new VM gets etcd's unit only after the restore phase. */
+      hasEtcdUnit: z.boolean(),
+    }),
+  },
   "test-restore": { limitS: 3600, input: Backup, answer: BackupCheck },
   "check-room": { limitS: 120, input: Backup, answer: z.object({ sizeBytes: z.number() }) },
   "claim-restore": { limitS: 240, input: Claimed.extend({ fingerprint: z.string() }), answer: Nothing },

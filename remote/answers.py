@@ -73,6 +73,11 @@ class RestoreState(TypedDict):
     isEtcdDisabled: bool
 
 
+class StateBeforeRestore(RestoreState):
+    hasData: Optional[bool]
+    hasEtcdUnit: bool
+
+
 class BackupContents(TypedDict):
     revision: int
     sizeBytes: int

@@ -27,7 +27,7 @@ Exit code: 0 if all members are healthy and reach each other, none stays behind,
     const controllers = requireControllers(controllersIn(state, options));
     const evidence = await withProgress(
       "Asking the controllers",
-      gatherEvidence(options, state, controllers, googleFor(state), () => configuredBackup(options)),
+      gatherEvidence(options, state, controllers, googleFor(state), configuredBackup(options)),
     );
     const report = statusReport(evidence);
     printReport(options.format, report, () => renderStatus(report, evidence.now, options.wide));

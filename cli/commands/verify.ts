@@ -1,11 +1,9 @@
 import { readStackExport, type StateResource } from "../../core/stackExport";
 import type { Target } from "../../core/toolCommand";
 import { configFileOption, defineCommand, formatOption, withRouteOptions } from "../command";
-import { configuredBackup } from "../health/configuredBackup";
 import { type Google, gatherEvidence, googleFor } from "../health/gatherEvidence";
 import { withHashes } from "../health/gatherHashes";
 import { controllersIn, type StackController } from "../members/stackController";
-import { type Surveyed, serving } from "../members/survey";
 import { announceStack, exportStack } from "../stack";
 import { printReport } from "../terminal";
 import { type CloudResult, checkCloud } from "../verify/cloud";
@@ -57,11 +55,8 @@ export async function runVerify(
   stackKey: CloudResult = { differences: [], unchecked: {} },
 ): Promise<0 | 1> {
   const cluster = declaredCluster(state);
-  // A `restoreFrom` that has not been applied is not drift. But while no member serves, it makes the usual fixes unsafe.
-  const readRestoreFrom = (members: readonly Surveyed[]) =>
-    serving(members).length > 0 ? "" : configuredBackup(options);
   const [evidence, answers, resources] = await Promise.all([
-    gatherEvidence(options, state, controllers, google, readRestoreFrom).then(withHashes),
+    gatherEvidence(options, state, controllers, google).then(withHashes),
     Promise.all(cluster.members.map((member) => runChecks(member, controllers))),
     checkCloud(state, google.read, options).then((compared) =>
       withRefreshes(compared, history, state, options),

@@ -31,14 +31,14 @@ export function googleFor(state: readonly StateResource[]): Google {
 /**
  * Asks the controllers, the bucket and Compute Engine. Changes nothing, and never rejects.
  *
- * @param readRestoreFrom reads that setting from this checkout's stack file, once the members have answered.
+ * @param configured `restoreFrom` in this checkout's stack file.
  */
 export async function gatherEvidence(
   target: Evidence["target"],
   state: readonly StateResource[],
   controllers: readonly StackController[],
   google: Google,
-  readRestoreFrom: (members: readonly Surveyed[]) => string = () => "",
+  configured = "",
 ): Promise<Evidence> {
   const cluster = clusterIn(state);
   const unchecked: Record<string, string> = {};
@@ -73,7 +73,7 @@ export async function gatherEvidence(
     },
     recordedExpiry: record(cluster.outputs.certificateExpiry) as Record<string, string>,
     pendingPhases: pendingPhases(cluster),
-    restore: restoreProgress({ members, facts: stateRecordsIn(state), configured: readRestoreFrom(members) }),
+    restore: restoreProgress({ members, facts: stateRecordsIn(state), configured }),
     unchecked: { ...unchecked, ...unreadFacts(members), ...uncheckedPaths(members) },
   };
 }

@@ -12,7 +12,7 @@ import type { Evidence } from "./evidence";
 import { type Finding, SEVERITIES } from "./finding";
 import { memberFindings } from "./members";
 import { pathFindings } from "./paths";
-import { alarmsOf, hasQuorum, quorumFindings, restoreFindings, SETTLE_RESTORE_FIRST } from "./service";
+import { alarmsOf, hasQuorum, quorumFindings, restoreFindings } from "./service";
 import { isSplit, splitFindings } from "./split";
 
 export interface Health {
@@ -59,16 +59,9 @@ export function assess(evidence: Evidence, expiryDays = 0): Health {
   return {
     acceptsWrites,
     isHealthy: acceptsWrites === true && areAllWell,
-    findings: findings.map((finding) => withoutUnsafeUp(finding, evidence)),
-    nextCommand: candidates.map((finding) => withoutUnsafeUp(finding, evidence).command).find(Boolean),
+    findings,
+    nextCommand: candidates.map(({ command }) => command).find(Boolean),
   };
-}
-
-/** While the stack file requests a restore, a `pulumi up` that was meant as a repair would replace the data. */
-function withoutUnsafeUp(finding: Finding, { restore }: Evidence): Finding {
-  if (!restore.isUpUnsafe || !finding.command?.includes(pulumiCommand("up"))) return finding;
-  const advice = `${SETTLE_RESTORE_FIRST} After that: ${finding.advice}`;
-  return { ...finding, advice, command: undefined };
 }
 
 /** Corrupt data and an expired certificate are causes of unhealthy members. A full database is not. */

@@ -56,10 +56,6 @@ function mayHaveData({ members, machines }: Members): Surveyed[] {
   );
 }
 
-/** The advice for any finding whose fix is a `pulumi up`, while that run would apply a restore. */
-export const SETTLE_RESTORE_FIRST =
-  "restoreFrom is set, so running Pulumi now could replace the data. Abort or continue that restore first.";
-
 /** A restore in progress explains stopped members, and starting them by hand would interfere with it. */
 export function restoreFindings(evidence: Evidence): Finding[] {
   const { restore, target } = evidence;
@@ -73,7 +69,7 @@ export function restoreFindings(evidence: Evidence): Finding[] {
   const command = choices.find(({ verb }) => verb === safestAction(restore))?.command;
   const beganMs = restore.marker?.beganMs;
   const caution = restore.isUpUnsafe
-    ? "If etcd is down on every member, `pulumi up` from this checkout will replace the data with the backup in restoreFrom. "
+    ? "`pulumi up` from this checkout can replace the data with the backup in restoreFrom if etcd is disabled or every disk is lost, and is refused otherwise. "
     : "";
   const finding: Finding = {
     id: "restore-unfinished",

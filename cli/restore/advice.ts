@@ -16,12 +16,12 @@ export function commandTo(action: "continue" | "abort", { options }: RestoreCont
   return toolCommand(`restore --${action}${key}${options.grant ? "" : " --no-grant"}`, options);
 }
 
-/** The line that goes before any advice on reaching a member's data. It is empty unless `pulumi up` would restore. */
+/** The line that goes before any advice on reaching a member's data. It is empty unless the stack file requests a restore. */
 export function abortFirstAdvice(context: RestoreContext): string {
   if (!isSettingPending(context) || STAGES[context.restore.stage].onAbort !== "undo") return "";
   return (
     `To keep the member's data, first run \`${commandTo("abort", context)}\`. ` +
-    `Until then, \`pulumi up\` would restore the backup in ${context.options.configKey}.\n`
+    `Until then, \`pulumi up\` is refused, or restores the backup in ${context.options.configKey}.\n`
   );
 }
 

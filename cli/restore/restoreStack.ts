@@ -1,8 +1,10 @@
 import { basename } from "node:path";
 import { z } from "zod";
+import type { RunOptions } from "../../client/runProgram";
 import type { RestoreLimits } from "../../core/controller/phases";
 import { at, jsonOf } from "../../core/json";
 import { ENDED_EARLY } from "../../core/plan/messages";
+import { CONFIRMED_BACKUP_VARIABLE } from "../../core/plan/restore";
 import type { StateResource } from "../../core/stackExport";
 import type { Route, Target } from "../../core/toolCommand";
 import { clusterIn } from "../clusterState";
@@ -41,8 +43,11 @@ export interface RestoreStack {
   preview(key: string, value: string): Promise<Preview>;
   /** Takes the state's lock and releases it, which a preview does not. */
   requireUnlocked(): Promise<void>;
-  /** @param replaced the URNs of resources to replace. */
-  up(replaced: readonly string[]): Promise<void>;
+  /**
+   * @param confirmedBackup the only backup that this run has the operator's consent to restore.
+   * @param replaced the URNs of resources to replace.
+   */
+  up(confirmedBackup: string, replaced: readonly string[]): Promise<void>;
 }
 
 const Limits = z.object({
@@ -56,8 +61,8 @@ export function pulumiStack(
   target: Target & Route & { readonly verbose?: boolean | undefined },
   signal: AbortSignal,
 ): RestoreStack {
-  const run = async (words: readonly string[], onOutput?: (text: string) => void) => {
-    const finished = await runPulumi(target, words, { signal, onOutput });
+  const run = async (words: readonly string[], options: RunOptions = {}) => {
+    const finished = await runPulumi(target, words, { ...options, signal });
     if (finished.exitCode !== 0) signal.throwIfAborted();
     return finished;
   };
@@ -95,10 +100,13 @@ export function pulumiStack(
           "If a run was killed and has left its lock, see docs/operate/troubleshooting.md#recover-from-a-killed-run",
       );
     },
-    async up(replaced) {
+    async up(confirmedBackup, replaced) {
       const words = ["up", "--refresh", "--yes", "--skip-preview", "--suppress-outputs"];
       const flags = replaced.flatMap((urn) => ["--replace", urn]);
-      const { exitCode, stdout, stderr } = await run([...words, ...flags], target.verbose ? err : undefined);
+      const { exitCode, stdout, stderr } = await run([...words, ...flags], {
+        env: { ...process.env, [CONFIRMED_BACKUP_VARIABLE]: confirmedBackup },
+        onOutput: target.verbose ? err : undefined,
+      });
       const diagnostics = diagnosticsIn(stdout);
       if (exitCode !== 0)
         throw new Error(

@@ -69,7 +69,7 @@ async function runAllSteps(source: Source, context: RestoreContext): Promise<voi
   const claim = await prepareRestore({ source, limits: pending.limits, access }, context);
   try {
     await stopAndCollect(source, claim, context);
-    await access.grantIfDenied(() => up(earlierAttempts(address, context), context));
+    await access.grantIfDenied(() => up(address, earlierAttempts(address, context), context));
   } catch (error) {
     const message =
       `${(error as Error).message}\nThe restore has not finished, and etcd may be stopped. ` +
@@ -90,7 +90,7 @@ async function runLastSteps(context: RestoreContext): Promise<void> {
   const access = new ReadAccess(restore.backup, context);
   stack.setConfig(options.configKey, restore.backup);
   try {
-    if (needsUp) await access.grantIfDenied(() => up([], context));
+    if (needsUp) await access.grantIfDenied(() => up(restore.backup, [], context));
   } catch (error) {
     const message = `${(error as Error).message}\nThe restore has not finished. Continue it with \`${commandTo("continue", context)}\`.`;
     throw new Error(withWayOut(message, context));
@@ -163,7 +163,11 @@ function earlierAttempts(address: string, { stack }: RestoreContext): string[] {
     .map(({ urn }) => urn);
 }
 
-async function up(replaced: readonly string[], { stack, signal }: RestoreContext): Promise<void> {
+async function up(
+  address: string,
+  replaced: readonly string[],
+  { stack, signal }: RestoreContext,
+): Promise<void> {
   signal.throwIfAborted();
-  await withProgress("Running `pulumi up --refresh`", stack.up(replaced));
+  await withProgress("Running `pulumi up --refresh`", stack.up(address, replaced));
 }

@@ -5,7 +5,6 @@ import { checkOf, type Evidence } from "../health/evidence";
 import { fixOf } from "../health/finding";
 import { assess } from "../health/health";
 import { PATHS, probedMembers } from "../health/paths";
-import { SETTLE_RESTORE_FIRST } from "../health/service";
 import { splitFindings } from "../health/split";
 import { reached, serving } from "../members/survey";
 import {
@@ -57,9 +56,6 @@ const CAUSES = [ONE_CLUSTER, REACHED, "data disk", "boot disk", BROUGHT_UP];
 /** Running a member's phases again is the usual fix, but not for the symptoms of these findings. */
 const BLOCKS_PHASES = ["data-unreadable", "data-disk-unmounted"];
 
-/** The fixes of these findings mention `pulumi up`, but do not advise it. */
-const ONLY_MENTION_UP = ["state-key-differs", "restore-unfinished", "unit-drop-in", "boot-disk-full"];
-
 /**
  * Compares the running cluster with what is declared.
  *
@@ -88,7 +84,7 @@ export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 
   ].map((finding) => ({
     isReminder: false,
     ...finding,
-    fix: withoutUnsafeUp(blockingFix(finding) ?? fixFor(finding, cluster, live), finding, evidence),
+    fix: blockingFix(finding) ?? fixFor(finding, cluster, live),
   }));
   return {
     controllers: cluster.members.map(({ controller }) => controller),
@@ -173,13 +169,6 @@ function fixFor(
   // Replacing a phase's Command runs that phase again, and every phase after it.
   const member = cluster.members.find(({ controller }) => controller === finding.where);
   return pulumiCommand(`up --replace '**::${member?.install ?? cluster.membership}'`, evidence.target);
-}
-
-/** While the stack file requests a restore, a `pulumi up` that was meant as a fix would replace the data. */
-function withoutUnsafeUp(fix: string, finding: LocatedDifference, { restore }: Evidence): string {
-  if (!restore.isUpUnsafe) return fix;
-  if (ONLY_MENTION_UP.includes(finding.id)) return finding.fix ?? fix;
-  return fix.includes(pulumiCommand("up")) ? `${SETTLE_RESTORE_FIRST} Then run verify again.` : fix;
 }
 
 function rowsOf(

@@ -54,7 +54,9 @@ export class ClusterRestore {
     // The `restore` command reads these from a preview, because a program may set them in its code.
     const { etcdVersion, quotaBackendBytes, dataDiskSizeGb } = args;
     const limits: RestoreLimits = { etcdVersion, quotaBackendBytes, dataDiskSizeGb };
-    new pulumi.Stash(restoreStashName(name, args.restoreFrom, "limits"), { input: limits }, options);
+    // The tool takes this Stash as a sign that the restore has begun, so a run that is refused must not record it.
+    const input = args.schedule.backupToRestore.then(() => limits);
+    new pulumi.Stash(restoreStashName(name, args.restoreFrom, "limits"), { input }, options);
     void this.announce(options.parent);
   }
 

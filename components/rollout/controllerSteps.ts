@@ -1,6 +1,6 @@
 import type { ControllerClient } from "../../client/controller";
 import { describeReason } from "../../client/errors";
-import type { Reason, RestoreState, Verdict } from "../../client/requests";
+import type { AnswerTo, Reason, Verdict } from "../../client/requests";
 import { listed } from "../../core/plan/messages";
 import { toolCommand } from "../../core/toolCommand";
 import type { ClusterSteps, ControllerSteps, MemberState, PlannedController, RolloutPlan } from "./rollout";
@@ -72,7 +72,7 @@ export class DrivenCluster implements ClusterSteps {
   }
 
   /** What the data disks of the running controllers record about restores, by name. Those that do not answer are left out. */
-  async restoreStates(): Promise<ReadonlyMap<string, RestoreState>> {
+  async restoreStates(): Promise<ReadonlyMap<string, AnswerTo<"restore-state">>> {
     const running = this.controllers.filter(({ isRunning }) => isRunning);
     const answers = await Promise.allSettled(
       running.map(async ({ name, driver }) => [name, await driver.client.ask("restore-state")] as const),

@@ -65,10 +65,7 @@ type TargetWithState = RolloutTarget & { readonly member?: MemberState };
 
 /** Applies the changes of an `up` to all controllers, in a safe order. */
 export async function rollOut(plan: RolloutPlan, cluster: ClusterSteps): Promise<void> {
-  const all = plan.controllers.map((one, index) => ({
-    ...one,
-    steps: cluster.controllers[index] as ControllerSteps,
-  }));
+  const all = targetsOf(plan, cluster);
   const isRolling = plan.hasDisks && !plan.backupToRestore && (plan.isFounded || (await looksFounded(all)));
   if (isRolling) await applyOneAtATime(all, plan);
   else if (plan.hasDisks && plan.backupToRestore) await applyForRestore(all, cluster);
@@ -79,6 +76,20 @@ export async function rollOut(plan: RolloutPlan, cluster: ClusterSteps): Promise
   // A member only restarts after its bootstrap has run. Otherwise the order does not matter, and no SSH is needed.
   const mayRestart = isRolling && haveRun.includes(true);
   for (const { steps } of mayRestart ? byUrgency(await withMemberStates(all)) : all) await steps.converge();
+}
+
+/** Whether the disks may have data that clients have written. This only asks the controllers, and changes no VM. */
+export async function restoreMayLoseData(plan: RolloutPlan, cluster: ClusterSteps): Promise<boolean> {
+  // A restore replaces the data on every disk, so no VM may be started in order to ask it.
+  const all = targetsOf(plan, cluster).map((one) => ({ ...one, losesData: true }));
+  return plan.hasDisks && (plan.isFounded || (await looksFounded(all)));
+}
+
+function targetsOf(plan: RolloutPlan, cluster: ClusterSteps): RolloutTarget[] {
+  return plan.controllers.map((one, index) => ({
+    ...one,
+    steps: cluster.controllers[index] as ControllerSteps,
+  }));
 }
 
 /**

@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { includesBackup } from "../../core/etcd/backup";
 import { STOPPED_TITLE } from "../../core/plan/messages";
 import type { Plan } from "../../core/plan/plan";
+import { CONFIRMED_BACKUP_VARIABLE } from "../../core/plan/restore";
 import type { Settings } from "../../core/settings";
 import { endRun } from "../engine/endRun";
 import { settled } from "../engine/settled";
@@ -11,7 +12,8 @@ import type { MemberNode } from "../resources/memberNode";
 import type { Network } from "../resources/network";
 import { DrivenCluster } from "./controllerSteps";
 import { liveDriver } from "./liveSteps";
-import { rollOut } from "./rollout";
+import { consentRefusal, missingConsent, type RestoreRequest } from "./restoreConsent";
+import { restoreMayLoseData, rollOut } from "./rollout";
 
 /** The resources whose order matters. */
 export interface Scheduled {
@@ -111,8 +113,7 @@ export class Schedule {
       });
       const cluster = new DrivenCluster(plan, driver);
       this.cluster = cluster;
-      const backupToRestore =
-        plan.backupToRestore && (await this.unlessRestored(plan.backupToRestore, cluster));
+      const backupToRestore = plan.backupToRestore && (await this.unlessRestored(plan, cluster));
       this.confirmRestore(backupToRestore);
       await rollOut({ ...plan, backupToRestore }, cluster);
     });
@@ -120,14 +121,17 @@ export class Schedule {
 
   /**
    * Asks the members, because the outputs miss a restore if its run failed in the last phase or the state is outdated.
-   * One member is enough: none starts until all of them have the backup.
+   * One member is enough: none starts until all of them have the backup. A restore without consent ends the run.
    */
-  private async unlessRestored(backup: string, cluster: DrivenCluster): Promise<string> {
-    const states = [...(await cluster.restoreStates()).values()];
+  private async unlessRestored(plan: Plan, cluster: DrivenCluster): Promise<string> {
+    const backup = plan.backupToRestore;
+    const answers = await cluster.restoreStates();
+    const states = [...answers.values()];
     if (states.some(({ history }) => includesBackup(history, backup))) {
       void pulumi.log.info(`restoreFrom: ${backup} has already been restored`);
       return "";
     }
+    await requireConsent(plan, cluster, answers);
     const times = states.flatMap(
       ({ inProgress }) => (inProgress?.backup === backup && inProgress.beganMs) || [],
     );
@@ -135,4 +139,23 @@ export class Schedule {
     if (times.length > 0) this.restoreBeganMs = Math.min(Math.max(...times), Date.now());
     return backup;
   }
+}
+
+async function requireConsent(
+  plan: Plan,
+  cluster: DrivenCluster,
+  answers: RestoreRequest["answers"],
+): Promise<void> {
+  const request: RestoreRequest = {
+    backup: plan.backupToRestore,
+    confirmedBackup: process.env[CONFIRMED_BACKUP_VARIABLE],
+    mayLoseData: await restoreMayLoseData(plan, cluster),
+    withDisk: plan.controllers.filter(({ disk }) => disk).map(({ name }) => name),
+    answers,
+  };
+  const reasons = missingConsent(request);
+  if (reasons.length === 0) return;
+  // These say where etcd is still running, or why SSH has failed, with the error codes that people search for.
+  const blockers = await cluster.restoreBlockers();
+  await cluster.driver.fail(consentRefusal(request, [...reasons, ...blockers], { stack: pulumi.getStack() }));
 }

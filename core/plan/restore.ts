@@ -8,6 +8,12 @@ import type { Observed } from "./observed";
 /** The end of the line in which a run announces its restore. The preview guard finds the line by it. */
 export const WRITES_LOST = "every write since then is lost";
 
+/**
+ * The environment variable in which the `restore` command tells its own `pulumi up` which backup the operator has
+ * confirmed. Unlike a setting, it is not stored, so no later run can inherit it.
+ */
+export const CONFIRMED_BACKUP_VARIABLE = "ETCD_ON_GCE_CONFIRMED_BACKUP";
+
 /** The backups that the stack's outputs list as restored onto the disks that exist now, oldest first. */
 export function restoredBackups(observed: Observed): readonly string[] {
   return observed.last && isFounded(observed) ? observed.last.restoredBackups : [];

@@ -27,7 +27,7 @@ export const BACKUPS = {
   restoreFrom: text({
     default: "",
     description:
-      "gs:// URL of a backup to restore. It replaces the data of all members, once. etcd must be stopped on all of them.",
+      "gs:// URL of a backup to restore. It replaces the data of all members, once. etcd must be stopped and disabled on all of them.",
     effect: "restore",
     check: (address, report) => {
       if (address && !parseBackup(address))

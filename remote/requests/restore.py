@@ -4,7 +4,7 @@ import re
 import tempfile
 from contextlib import suppress
 from pathlib import Path
-from typing import Optional
+from typing import Optional, cast
 
 import answers
 from backups.old_data import MEMBER, put_old_data_back
@@ -23,6 +23,7 @@ from cluster.snapshot import SPARE_MIB, SnapshotStatus
 from cluster.stop_rule import LockUnavailable
 from errors import Refusal, Unanswered, or_default
 from host.config import start_declared
+from host.data_presence import has_data
 from host.disk import is_mounted
 from host.files import clear, free_mib, has_wal, put_file
 from host.paths import RELEASES, SCRATCH, UNIT
@@ -128,9 +129,11 @@ def disable_etcd(request: Claimed) -> None:
         record_stop()
 
 
-def report_restore_state(_: Declared) -> answers.RestoreState:
+def report_restore_state(_: Declared) -> answers.StateBeforeRestore:
     """The Pulumi program asks this before a restore, and again before it starts any member."""
-    return restore_state()
+    state = {**restore_state(), "hasData": has_data(), "hasEtcdUnit": UNIT.exists()}
+    # mypy before 1.5 cannot check a TypedDict that is built by unpacking another.
+    return cast(answers.StateBeforeRestore, state)
 
 
 def check_access(_: Declared) -> answers.AccessCheck:

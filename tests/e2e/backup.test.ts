@@ -42,9 +42,7 @@ test("a member uploads a backup to Cloud Storage, and verify finds it recent", a
 
 test("a restore is refused while etcd is running, and changes nothing", async () => {
   const before = await cluster.pids(HOSTS);
-  expect(await lab.upRefused({ restoreFrom })).toContain(
-    "ERROR ETCD_RUNS: refused for the reasons above; nothing was changed on",
-  );
+  expect(await lab.upRefused({ restoreFrom })).toMatch(/no consent.*no VM was touched.*- ETCD_RUNS/s);
   expect([await cluster.pids(HOSTS), await backups.valueOf("after")]).toEqual([before, "the backup"]);
 });
 
@@ -74,6 +72,8 @@ test("a restore gives the VMs the storage scope in the same run, but only once e
   await cluster.loseVm("controller-1", false);
   const serving = ["controller-0", "controller-2"];
   const before = await cluster.pids(serving);
+  // This gives consent, and leaves etcd running.
+  for (const host of serving) await lab.onHost(host, "systemctl", "disable", "etcd");
   expect(await lab.upRefused({ restoreFrom }, "--refresh")).toMatch(
     /no further VM was touched:\n +- ETCD_RUNS/,
   );

@@ -451,6 +451,15 @@ def test_only_a_stop_by_the_restore_is_reported_as_disabled(node):
     assert state(node)["isEtcdDisabled"] is False
 
 
+def test_the_program_learns_whether_there_is_data_to_lose_and_a_unit_to_disable(node):
+    assert (state(node)["hasData"], state(node)["hasEtcdUnit"]) == (True, True)
+    stop_all(node)
+    node.path("/etc/systemd/system/etcd.service").unlink()
+    assert (state(node)["hasData"], state(node)["hasEtcdUnit"]) == (True, False)
+    node.path("/var/lib/etcd/member/wal/0.wal").unlink()
+    assert state(node)["hasData"] is False
+
+
 def test_silent_controllers_are_recorded_without_changing_the_marker_that_earlier_releases_read(node):
     stop_all(node)
     begin(node, "controller-1", "controller-2").ok()

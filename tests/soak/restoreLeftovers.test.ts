@@ -35,6 +35,12 @@ async function backUpAndWrite(): Promise<string> {
   return address;
 }
 
+async function loseVm(host: string, withData: boolean): Promise<void> {
+  const zone = `us-west1-${"abc"[HOSTS.indexOf(host)]}`;
+  await lab.api("POST", `zones/${zone}/instances/${host}/setDeletionProtection?deletionProtection=false`);
+  await cluster.loseVm(host, withData);
+}
+
 test("a marker from a restore that was killed during its checks does not explain a later outage", async () => {
   const running = lab.start("tool", "restore", await backUpAndWrite(), "--yes");
   await running.shows((output) => output.includes("Downloading and checking") || undefined);
@@ -61,6 +67,7 @@ test("a restore's stop no longer counts once the members have been started by ha
   await backups.put("key", "after the stop");
   for (const host of HOSTS) await lab.onHost(host, "systemctl", "stop", "etcd");
   expect(await tool(1, "restore", "--continue", "--yes")).toContain("start those members instead");
+  expect(await lab.upRefused()).toMatch(/no consent.*RESTORE_IN_PROGRESS/s);
   await tool(0, "restore", "--abort", "--yes");
   expect(await backups.valueOf("key")).toBe("after the stop");
 });
@@ -82,11 +89,7 @@ test.each([
         "If controller-2 cannot be brought back, delete its VM",
       );
 
-    await lab.api(
-      "POST",
-      "zones/us-west1-c/instances/controller-2/setDeletionProtection?deletionProtection=false",
-    );
-    await cluster.loseVm("controller-2", withData);
+    await loseVm("controller-2", withData);
     if (withData)
       expect(await tool(1, "restore", "--continue", "--yes")).toContain("not every controller has the data");
     expect(await tool(0, "restore", "--continue", "--yes")).toContain(`Restored ${address}`);
@@ -96,3 +99,40 @@ test.each([
   },
   1_200_000,
 );
+
+describe("a forgotten restoreFrom is refused after the loss of every VM", () => {
+  let address: string;
+
+  beforeEach(async () => {
+    backups.grant("objectCreator", "objectViewer");
+    address = await backUpAndWrite();
+    await lab.set({ restoreFrom: address });
+    for (const host of HOSTS) await loseVm(host, false);
+    const refusal = await lab.upRefused({}, "--refresh");
+    process.stderr.write(refusal.slice(refusal.indexOf("Diagnostics:")));
+    expect(refusal).toMatch(/no consent.*To keep the data.*--abort.*To restore this backup/s);
+    expect(refusal).not.toMatch(/controller-\d creat/);
+  });
+
+  test("and the data comes back after an abort", async () => {
+    await tool(0, "restore", "--abort", "--yes");
+    await lab.mustUp({}, "--refresh");
+    expect(await backups.valueOf("key")).toBe("after the backup");
+  });
+
+  test("and the command restores that backup", async () => {
+    await tool(0, "restore", address, "--yes");
+    expect(await backups.valueOf("key")).toBe("in the backup");
+  });
+});
+
+test("a restore by `pulumi up` can be retried after it has recreated a VM on a disk with data", async () => {
+  backups.grant("objectCreator");
+  const restoreFrom = await backUpAndWrite();
+  await backups.turnOff(HOSTS);
+  await loseVm("controller-2", false);
+  expect(await lab.upRefused({ restoreFrom }, "--refresh")).toContain("STORAGE_REFUSED");
+  backups.grant("objectCreator", "objectViewer");
+  await lab.mustUp({}, "--refresh");
+  expect(await backups.valueOf("key")).toBe("in the backup");
+});

@@ -26,12 +26,12 @@ afterAll(() => lab.down());
 const preview = async () => (await lab.must("pulumi", "preview", "--non-interactive")).output;
 
 test("a targeted run does not record a pending restore as done", async () => {
+  await backups.turnOff(HOSTS);
   await lab.mustUp({}, "--target", "**::etcd-network-ssh");
   expect(await preview()).toContain(LOSES_WRITES);
 });
 
 test("a restore whose run never reached its last phase is recognised as done", async () => {
-  await backups.turnOff(HOSTS);
   const running = lab.startUp();
   await running.shows((output) => output.includes("member-2-converge updating") || undefined);
   expect(lab.cutNow()).toBe(true);

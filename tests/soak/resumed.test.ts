@@ -98,7 +98,7 @@ test("a saved plan for a VM change can be applied", async () => {
 });
 
 test("a restore checks in every run whether etcd is stopped", async () => {
-  for (const host of HOSTS) await lab.onHost(host, "systemctl", "stop", "etcd");
+  for (const host of HOSTS) await lab.onHost(host, "systemctl", "disable", "--now", "etcd");
   await lab.set({ restoreFrom: "gs://backups/20260131T120000Z-controller-0-3.4.10.db" });
   // This run changes no VM. It includes the resource in which 0.1.0b stored the answer that etcd was stopped, so that
   // the test fails on that release.

@@ -239,7 +239,7 @@ function answerQuestions(scenario: Scenario, resources: readonly Registered[]): 
   const restoreStateOf = (controller: string) => {
     const phases = resources.map(({ inputs }) => parsePhase("restore", String(inputs.create)));
     const unstarted = phases.find((phase) => phase?.revision && phase.name === controller)?.backup ?? "";
-    return { inProgress: null, unstarted, history: [], fingerprint: "" };
+    return { ...DISABLED_FOR_RESTORE, unstarted };
   };
   jest.spyOn(SshController.prototype, "ask").mockImplementation(async function (
     this: SshController,
@@ -252,6 +252,17 @@ function answerQuestions(scenario: Scenario, resources: readonly Registered[]): 
   });
   return asked;
 }
+
+/** What a controller with data answers to `restore-state` once its operator has disabled etcd. */
+export const DISABLED_FOR_RESTORE = {
+  inProgress: null,
+  unstarted: "",
+  history: [],
+  fingerprint: "",
+  isEtcdDisabled: true,
+  hasData: true,
+  hasEtcdUnit: true,
+};
 
 /** The engine's `Result.FAIL`. */
 const RESULT_FAIL = 1;

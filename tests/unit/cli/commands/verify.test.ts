@@ -1,12 +1,10 @@
 import { runVerify, verify } from "../../../../cli/commands/verify";
 import type { StackController } from "../../../../cli/members/stackController";
-import { configValue } from "../../../../cli/stack";
 import { readStackExport } from "../../../../core/stackExport";
 import { differing, report, stackExport } from "../verify/cluster";
-import { capturedOutput, type FakeMember, fakeControllers, forEachController } from "./fakeControllers";
+import { capturedOutput, fakeControllers, forEachController } from "./fakeControllers";
 
 jest.mock("node:timers/promises");
-jest.mock("../../../../cli/stack");
 
 const printed = capturedOutput();
 const HASH = { revision: 10, compactRevision: 0, hash: 1 };
@@ -17,9 +15,8 @@ async function run(
   answer = report(),
   state = JSON.stringify(stackExport()),
   hashes = SAME_HASHES,
-  member: FakeMember = {},
 ) {
-  const controllers = fakeControllers([], member, member, member).map((controller) => ({
+  const controllers = fakeControllers([], {}, {}, {}).map((controller) => ({
     ...controller,
     ask: (async (request) =>
       request === "check"
@@ -45,24 +42,6 @@ test("exits with code 1 if a member's data has another hash", async () => {
     1,
   );
   expect(printed()).toMatch(/^same data +ok +DRIFT +ok$/m);
-});
-
-describe("with a restoreFrom in the stack file that has not been restored", () => {
-  beforeEach(() => void jest.mocked(configValue).mockReturnValue("gs://backups/old.db"));
-
-  test("a cluster that is serving has no drift", async () => expect(await run([])).toBe(0));
-
-  test("a cluster that is down has the restore among its findings", async () => {
-    const newVm = { state: "stopped", data: "unknown", dataDisk: null, version: "", alarms: null } as const;
-    expect(await run(["--format", "json"], undefined, undefined, undefined, newVm)).toBe(1);
-    expect(JSON.parse(printed()).findings).toContainEqual(
-      expect.objectContaining({
-        id: "restore-unfinished",
-        fix: expect.stringMatching(/replace the data.*--abort/),
-      }),
-    );
-    expect(printed()).not.toContain("pulumi up --");
-  });
 });
 
 test("prints JSON for machines", async () => {

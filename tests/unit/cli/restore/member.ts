@@ -1,5 +1,5 @@
 import { ControllerError } from "../../../../client/errors";
-import type { MemberStatus, Request, RestoreState } from "../../../../client/requests";
+import type { AnswerTo, MemberStatus, Request, RestoreState } from "../../../../client/requests";
 import { withBackup } from "../../../../core/etcd/backup";
 
 export const OWN_DATA = "the data from before";
@@ -27,6 +27,7 @@ export class Member {
   /** Why it cannot check a backup. */
   skipped = "";
   readonly refusals: Partial<Record<Request, string>> = {};
+  private hasEtcdUnit: boolean;
   private archive = "";
   private claimedBy = "";
 
@@ -37,6 +38,7 @@ export class Member {
   ) {
     this.isRunning = !isLost && status.state !== "stopped";
     this.data = isLost ? "" : OWN_DATA;
+    this.hasEtcdUnit = !isLost && status.version !== "";
   }
 
   records(): RestoreState {
@@ -55,6 +57,11 @@ export class Member {
     };
   }
 
+  stateBeforeRestore(): AnswerTo<"restore-state"> {
+    const hasData = this.status.data === "unknown" ? null : this.data !== "" && this.status.data !== "absent";
+    return { ...this.records(), hasData, hasEtcdUnit: this.hasEtcdUnit };
+  }
+
   /** `pulumi up` recreates the VM, without etcd's unit, and attaches the data disk again. */
   deleteVm(): void {
     Object.assign(this, {
@@ -62,6 +69,7 @@ export class Member {
       isSilent: false,
       isRunning: false,
       isDisabled: false,
+      hasEtcdUnit: false,
       claimedBy: "",
     });
   }
@@ -98,6 +106,7 @@ export class Member {
     Object.assign(this, {
       isRunning: true,
       isDisabled: false,
+      hasEtcdUnit: true,
       unstarted: "",
       history: withBackup(this.history, backup),
     });

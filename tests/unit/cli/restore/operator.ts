@@ -41,6 +41,11 @@ export class Operator {
     await abortRestore(await this.context({ abort: true }));
   }
 
+  /** Runs `pulumi up --refresh` by hand. */
+  up(): Promise<void> {
+    return this.world.up(this.configured, this.step);
+  }
+
   context(options: Partial<RestoreOptions>) {
     return readContext({ yes: true, grant: true, ...options }, this.io());
   }
@@ -100,7 +105,7 @@ export class Operator {
         setConfig: (_key, value) => this.takeEffect("config", () => (this.configured = value)),
         preview: async (_key, value) => world.preview(value),
         requireUnlocked: () => step("lock", () => world.requireUnlocked()),
-        up: (replaced) => world.up(this.configured, replaced, step),
+        up: (confirmedBackup, replaced) => world.up(this.configured, step, { confirmedBackup, replaced }),
       },
     };
   }

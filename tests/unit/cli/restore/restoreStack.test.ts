@@ -1,6 +1,7 @@
 import { runPulumi } from "../../../../cli/pulumi";
 import { pulumiStack } from "../../../../cli/restore/restoreStack";
 import { ENDED_EARLY } from "../../../../core/plan/messages";
+import { CONFIRMED_BACKUP_VARIABLE } from "../../../../core/plan/restore";
 import { ROOT } from "../../repository";
 import { preview, stack } from "../guard/steps";
 import { OLD } from "./world";
@@ -13,11 +14,20 @@ test("a restore's preview refreshes the state, as its `up` does", async () => {
   const run = jest.mocked(runPulumi).mockResolvedValue({ exitCode: 0, stdout, stderr: "" });
   const restoreStack = pulumiStack({ cwd: ROOT }, new AbortController().signal);
   await restoreStack.preview("restoreFrom", OLD);
-  await restoreStack.up([]);
+  await restoreStack.up(OLD, []);
   expect(run.mock.calls.map(([, words]) => words)).toEqual([
     expect.arrayContaining(["preview", "--refresh", "--show-sames", `--config=restoreFrom=${OLD}`]),
     expect.arrayContaining(["up", "--refresh"]),
   ]);
+});
+
+test("the command gives its consent only in the environment of its own `up`", async () => {
+  const run = jest.mocked(runPulumi).mockClear().mockResolvedValue({ exitCode: 0, stdout: "", stderr: "" });
+  await pulumiStack({ cwd: ROOT }, new AbortController().signal).up(OLD, []);
+  const [, words, options] = run.mock.calls[0] ?? [];
+  expect(options?.env).toMatchObject({ PATH: process.env.PATH, [CONFIRMED_BACKUP_VARIABLE]: OLD });
+  expect(words?.join()).not.toContain(OLD);
+  expect(process.env[CONFIRMED_BACKUP_VARIABLE]).toBeUndefined();
 });
 
 test("a failed preview says why the program has ended early", async () => {

@@ -7,6 +7,8 @@ import { NEW, OLD, World } from "./world";
 // At every step of a command, its process is killed or merely slow, a controller may fall silent, and a second operator
 // runs a command from another checkout. Then comes one of the sequels, and a third operator does what `status` says.
 
+const FORGOTTEN = "gs://bucket/20260101T000000Z-controller-0-3.5.33.db";
+
 type Command = (operator: Operator) => Promise<void>;
 
 /** Runs the command only up to a step, so that the other operator meets a restore that is under way. */
@@ -21,6 +23,11 @@ const restore: Command = (operator) => operator.restore(OLD);
 const restoreOther: Command = (operator) => operator.restore(NEW, { ignoreSurvivors: true });
 const resume: Command = (operator) => operator.restore();
 const abort: Command = (operator) => operator.abort();
+/** Runs `pulumi up` from a checkout in which `restoreFrom` was left behind. */
+const upWith =
+  (configured: string): Command =>
+  (operator) =>
+    Object.assign(operator, { configured }).up();
 const nothing: Command = async () => undefined;
 
 const SECOND_COMMANDS = Object.entries({
@@ -31,6 +38,7 @@ const SECOND_COMMANDS = Object.entries({
   "--continue": resume,
   "--continue, up to the stop": until("up", resume),
   "--abort": abort,
+  "pulumi up with another backup": upWith(FORGOTTEN),
 });
 
 const SEQUELS = [
@@ -129,6 +137,9 @@ class Trial {
     const { findings, nextCommand } = await this.status();
     if (!findings.some(({ id }) => id === "no-quorum" || id === "member-unreachable"))
       this.broken.add("a leftover marker hid an outage");
+    const intact = world.members.filter(({ data }) => data === OWN_DATA);
+    await this.type(upWith(OLD));
+    if (intact.some(({ data }) => data !== OWN_DATA)) this.broken.add("pulumi up overwrote a survivor");
     // Like a new restore, --continue can only warn of a disk without a VM. So status must not advise it at that disk's cost.
     const isAdvised = nextCommand?.endsWith("--continue");
     const survivors = world.members.filter(({ data, isLost }) => data === OWN_DATA && (isAdvised || !isLost));
@@ -143,6 +154,8 @@ class Trial {
     operator.after = (call) => {
       if (call.startsWith("restore phase") && this.writes > confirmedWrites)
         this.broken.add("a write was lost without a new confirmation");
+      if (this.world.members.some(({ data }) => data === FORGOTTEN))
+        this.broken.add("a backup that nobody had confirmed replaced the data");
       this.watchClients();
     };
     await command(operator).catch((error: Error) => {

@@ -50,15 +50,18 @@ describe("a VM that is lost after `pulumi up` refused to restore", () => {
   beforeEach(async () => {
     world = new World({});
     world.operator.configured = OLD;
-    await expect(world.up(OLD, [], async (_call, effect) => effect())).rejects.toThrow("ETCD_RUNS");
+    // With its unit disabled, the run gets as far as the restore phase, as every run did up to 0.4.0.
+    for (const member of world.members) member.isDisabled = true;
+    await expect(world.operator.up()).rejects.toThrow("ETCD_RUNS");
     for (const member of world.members) member.deleteVm();
   });
 
   test("is recreated only after an abort", async () => {
     const onlyTheDiskIsLeft = { machines: { 0: { vmStatus: null } } };
-    expect((await healthOf(world, onlyTheDiskIsLeft)).nextCommand).toBeUndefined();
+    await expect(world.operator.up()).rejects.toThrow(/no consent.*restore --abort/s);
 
     await world.abort();
+    expect(world.operator.configured).toBe("");
     expect((await healthOf(world, onlyTheDiskIsLeft)).nextCommand).toContain("pulumi up --refresh");
   });
 
@@ -115,12 +118,11 @@ describe("a data disk that is not mounted", () => {
     const world = new World({ ...UNMOUNTED, version: "" });
     world.operator.configured = OLD;
     await expect(world.restore()).rejects.toThrow(/restore --abort.*Mount it with `pulumi up/s);
-    const { findings, nextCommand } = await healthOf(world);
+    const { findings } = await healthOf(world);
     expect(findings.find(({ id }) => id === "restore-unfinished")?.advice).toMatch(
       /pulumi up.*replace the data/,
     );
-    expect(nextCommand).toBeUndefined();
-    expect(findings.flatMap(({ command }) => command ?? [])).toEqual([]);
+    await expect(world.operator.up()).rejects.toThrow("no consent");
 
     await world.abort();
     expect((await healthOf(world)).nextCommand).toContain("pulumi up --refresh");
@@ -131,9 +133,8 @@ describe("a data disk that is not mounted", () => {
     for (const member of world.members.slice(1))
       Object.assign(member, { marker: { backup: OLD, source: OLD } });
     world.operator.configured = OLD;
-    const { findings, nextCommand } = await healthOf(world);
-    expect(nextCommand).toContain("--abort");
-    expect(findings.map(({ command }) => command).join()).not.toContain("pulumi up");
+    expect((await healthOf(world)).nextCommand).toContain("--abort");
+    await expect(world.operator.up()).rejects.toThrow("RESTORE_IN_PROGRESS");
   });
 
   test("may hide that its member has started on the restored data", async () => {

@@ -6,6 +6,7 @@ import type { Preview, PreviewStep } from "../../../../cli/guard/preview";
 import type { StackFacts } from "../../../../cli/restore/restoreStack";
 import { ControllerError } from "../../../../client/errors";
 import type { AnswerTo, InputOf, MemberStatus, Request } from "../../../../client/requests";
+import { consentRefusal, missingConsent } from "../../../../components/rollout/restoreConsent";
 import { COMMAND_TYPE, restoreName, restoreStashName } from "../../../../core/controller/phases";
 import { withBackup } from "../../../../core/etcd/backup";
 import { parseUrn } from "../../../../core/urn";
@@ -146,16 +147,44 @@ export class World {
   }
 
   /** After a kill, the lock is released as by `pulumi cancel`. */
-  async up(backup: string, replaced: readonly string[], step: Step): Promise<void> {
+  async up(
+    backup: string,
+    step: Step,
+    command?: { confirmedBackup: string; replaced: readonly string[] },
+  ): Promise<void> {
     await step("up", () => this.requireUnlocked());
     if (this.failures.length > 0) throw new Error(this.failures.shift());
     this.isLocked = true;
     try {
-      for (const urn of replaced) this.resources.delete(urn);
+      if (!this.hasRestored(backup)) this.requireConsent(backup, command?.confirmedBackup);
+      for (const urn of command?.replaced ?? []) this.resources.delete(urn);
       await this.runProgram(backup, step);
     } finally {
       this.isLocked = false;
     }
+  }
+
+  private hasRestored(backup: string): boolean {
+    return this.members.some(
+      ({ history, isSilent, isLost }) => !isSilent && !isLost && history.includes(backup),
+    );
+  }
+
+  /** Applies the program's own rule. */
+  private requireConsent(backup: string, confirmedBackup: string | undefined): void {
+    const withDisk = this.members
+      .map((member, index) => ({ member, name: `${this.prefix}controller-${index}` }))
+      .filter(({ member }) => !member.isLost || member.data !== "");
+    const answering = withDisk.filter(({ member }) => !member.isLost && !member.isSilent);
+    const request = {
+      backup,
+      confirmedBackup,
+      mayLoseData: withDisk.length > 0,
+      withDisk: withDisk.map(({ name }) => name),
+      answers: new Map(answering.map(({ name, member }) => [name, member.stateBeforeRestore()])),
+    };
+    const reasons = missingConsent(request);
+    if (reasons.length > 0) throw new Error(consentRefusal(request, reasons, {}));
   }
 
   private async runProgram(backup: string, step: Step): Promise<void> {
@@ -163,8 +192,7 @@ export class World {
     this.resources.add(stashOf(backup, "began"));
     if (members.length === 0) members.push(new Member({}, true));
     for (const member of members) member.isLost = false;
-    if (!members.some(({ history, isSilent }) => !isSilent && history.includes(backup)))
-      await this.restorePhases(backup, step);
+    if (!this.hasRestored(backup)) await this.restorePhases(backup, step);
     for (const [index, member] of members.entries())
       await step(`bootstrap phase ${index}`, () => reach(member).bootstrap(backup));
     await step("outputs", () => {

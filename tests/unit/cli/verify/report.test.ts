@@ -62,16 +62,6 @@ test("a defragmentation that is due is not drift, but a nearly full database is"
   expect(due.text).toContain("etcd-on-gce defrag");
 });
 
-test("a pending restore does not hide the fixes that need no `pulumi up`", () => {
-  const { text } = verified({
-    members: [STOPPED, STOPPED, { ...STOPPED, bootDisk: { spacePercent: 100, inodesPercent: 5 } }],
-    reports: [report(), differing("unit", "unit-drop-in", "drop-ins", "", "/etc/x.conf"), report()],
-    restoreFrom: backupAt(1),
-  });
-  expect(text).toContain("remove the drop-in");
-  expect(text).toContain("Delete what is filling it");
-});
-
 describe("with --config-file", () => {
   const target = { stack: "prod", configFile: "other.yaml" };
   const BLANK = { ...STOPPED, data: "absent" } as const;
@@ -208,15 +198,6 @@ describe("Google Cloud", () => {
       id: "member-unreachable",
       fix: expect.stringMatching(/^first restore the firewall rule/),
     });
-  });
-
-  test("no fix leads to `pulumi up` while that would apply a pending restore", async () => {
-    const cloud = await checkCloud(STATE, readerOf({ rule: null }));
-    const { findings } = verified({ cloud, members: [STOPPED, "lost", STOPPED], restoreFrom: backupAt(1) });
-    expect(findings[0]).toMatchObject({ check: "firewall", fix: expect.stringContaining("restore first") });
-    expect(findings.filter(({ fix }) => fix.includes("pulumi up"))).toMatchObject([
-      { id: "restore-unfinished", fix: expect.stringMatching(/replace the data.*--abort/) },
-    ]);
   });
 
   test("if the API call fails, its rows are not ok and the verdict says so", async () => {

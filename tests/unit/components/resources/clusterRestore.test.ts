@@ -1,7 +1,8 @@
 import type { RestoreState } from "../../../../client/requests";
 import { parsePhase } from "../../../../core/controller/phases";
+import { CONFIRMED_BACKUP_VARIABLE } from "../../../../core/plan/restore";
 import { build, cloudOf } from "../build";
-import type { Graph, Scenario } from "../mocks";
+import { DISABLED_FOR_RESTORE, type Graph, type Scenario } from "../mocks";
 
 const restoreFrom = "gs://b/20260131T120000Z-controller-0-3.4.10.db";
 
@@ -11,9 +12,7 @@ const restore = (scenario: Scenario) => build({ restoreFrom }, {}, cloudOf(), sc
 /** Has one controller report this about its data disk. */
 const diskOf = (name: string, state: Partial<RestoreState>): Scenario => ({
   answer: (controller, request) =>
-    controller === name && request === "restore-state"
-      ? { inProgress: null, unstarted: "", history: [], fingerprint: "", ...state }
-      : undefined,
+    controller === name && request === "restore-state" ? { ...DISABLED_FOR_RESTORE, ...state } : undefined,
 });
 
 const bootstrapsIn = (graph: Graph) => graph.resources.filter(({ name }) => name.endsWith("-bootstrap"));
@@ -23,6 +22,8 @@ const phasesIn = (graph: Graph) =>
     .byType(":Command")
     .filter(({ name }) => name.includes("-restore-"))
     .map(({ inputs }) => parsePhase("restore", String(inputs.create)));
+
+afterEach(() => jest.restoreAllMocks());
 
 test("all members get one revision, from a time that later runs keep", async () => {
   const before = Date.now();
@@ -36,6 +37,7 @@ test("all members get one revision, from a time that later runs keep", async () 
 });
 
 test("the revision is the one that the restore command has prepared the data for", async () => {
+  jest.replaceProperty(process, "env", { ...process.env, [CONFIRMED_BACKUP_VARIABLE]: restoreFrom });
   const beganMs = Date.now() - 60_000;
   const inProgress = { backup: restoreFrom, source: restoreFrom, beganMs, configKey: "a", grant: true };
   const graph = await restore(diskOf("controller-1", { inProgress, unstarted: restoreFrom }));

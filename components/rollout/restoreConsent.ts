@@ -1,0 +1,79 @@
+import type { AnswerTo } from "../../client/requests";
+import { listed } from "../../core/plan/messages";
+import { type Target, toolCommand } from "../../core/toolCommand";
+
+// The one rule for whether a run may replace the members' data. `restoreFrom` alone is not consent, because it may have
+// been set weeks ago and forgotten. Neither is an outage, which is when someone runs `pulumi up` as a repair.
+
+type Answer = AnswerTo<"restore-state">;
+
+/** What a run knows about the restore that its settings ask for, before any VM has changed. */
+export interface RestoreRequest {
+  readonly backup: string;
+  /** The backup that the operator has confirmed to the `restore` command, if that command has started this run. */
+  readonly confirmedBackup: string | undefined;
+  /** False for a new stack, after the loss of all disks, and for the retries of both. */
+  readonly mayLoseData: boolean;
+  /** The names of the controllers whose data disk exists. */
+  readonly withDisk: readonly string[];
+  /** By controller name. Those that did not answer are left out. */
+  readonly answers: ReadonlyMap<string, Answer>;
+}
+
+/** Says why the run has no consent to replace the data. The list is empty if it has consent, or needs none. */
+export function missingConsent(request: RestoreRequest): string[] {
+  const { backup, answers } = request;
+  if (!request.mayLoseData || request.confirmedBackup === backup) return [];
+
+  // The command has disabled etcd for its own run only. The members may have been started by hand since.
+  const marked = [...answers].filter(([, answer]) => hasCommandsMarker(answer));
+  if (marked.length > 0)
+    return marked.map(
+      ([name, { inProgress }]) =>
+        `RESTORE_IN_PROGRESS: ${name} records an unfinished \`restore\` command for ${inProgress?.backup}`,
+    );
+
+  // No crash, reboot or partition disables etcd's unit, so a disabled unit shows that someone wants the restore.
+  const deciding = decidingMembers(request);
+  if (!deciding.some(([, { hasData }]) => hasData !== null))
+    return ["the data disks may have data, and no member that has data has answered over SSH"];
+  return deciding
+    .filter(([, { isEtcdDisabled, unstarted }]) => !isEtcdDisabled && unstarted !== backup)
+    .map(([name]) => `etcd is not disabled on ${name}`);
+}
+
+/** Restored data that is waiting to start is reported as a restore in progress too, but without a time. */
+function hasCommandsMarker({ inProgress, unstarted }: Answer): boolean {
+  return inProgress !== null && (inProgress.beganMs !== null || inProgress.backup !== unstarted);
+}
+
+/**
+ * The members that may have data, or all of them if every disk is empty. A VM that a failed attempt has recreated has no
+ * unit to disable, so it says no more about the operator's wishes than it did while it was missing.
+ */
+function decidingMembers({ backup, withDisk, answers }: RestoreRequest): [string, Answer][] {
+  const mayHaveData = withDisk.filter((name) => answers.get(name)?.hasData !== false);
+  const names = mayHaveData.length > 0 ? mayHaveData : withDisk;
+  return [...answers].filter(
+    ([name, { hasEtcdUnit, unstarted }]) => names.includes(name) && (hasEtcdUnit || unstarted === backup),
+  );
+}
+
+/** The error for a run without consent, with the way to keep the data and the way to restore. */
+export function consentRefusal(
+  { backup, answers }: RestoreRequest,
+  reasons: readonly string[],
+  target: Target,
+): string {
+  const command = (words: string) => `\`${toolCommand(words, target)}\``;
+  const isUnfinished = [...answers.values()].some(({ inProgress }) => inProgress);
+  const keep = isUnfinished
+    ? `Someone may still be running a restore, so see ${command("status")} first.\nTo keep the data, run ${command("restore --abort")}`
+    : `To keep the data, remove restoreFrom from the settings or run ${command("restore --abort")}`;
+  return listed(
+    `restoreFrom: ${backup} would replace the data of all members, but this run has no consent to that, so no VM was touched:`,
+    reasons,
+    `${keep}, and then repeat this run.`,
+    `To restore this backup, run ${command(`restore ${backup}`)}: docs/operate/restore.md#consent`,
+  );
+}
