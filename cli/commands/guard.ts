@@ -4,6 +4,7 @@ import { isObject, jsonOf } from "../../core/json";
 import type { Target } from "../../core/toolCommand";
 import { configFileOption, defineCommand } from "../command";
 import { judgePreview } from "../guard/judge";
+import { type PageUrl, pageUrlIn } from "../guard/manualLinks";
 import { renderKeyMismatch, renderMarkdown, renderUnjudged } from "../guard/markdown";
 import { overridesInBody } from "../guard/overrides";
 import { GuardInputError } from "../guard/preview";
@@ -17,6 +18,7 @@ export interface GuardIo {
   readonly read: (file: string) => string;
   readonly out: (text: string) => void;
   readonly err: (text: string) => void;
+  readonly pageUrl?: PageUrl | undefined;
 }
 
 export const guard = defineCommand({
@@ -60,6 +62,7 @@ Exit code: 0 safe, 1 unsafe, 2 if the input is invalid, the state cannot be read
       read: (name) => readFileSync(name === "-" ? 0 : name, "utf8"),
       out,
       err,
+      pageUrl: pageUrlIn(process.env),
     });
   },
 });
@@ -70,7 +73,7 @@ function guardKey(target: Target, file: string): 0 | 1 {
   if (!stack || file !== "-") throw new Error("--key-only needs --stack, and takes no file");
   try {
     const mismatch = keyMismatch(exportEncrypted(target), target);
-    if (mismatch) out(renderKeyMismatch(stack, describeMismatch(mismatch)));
+    if (mismatch) out(renderKeyMismatch(stack, describeMismatch(mismatch), pageUrlIn(process.env)));
     return mismatch ? 1 : 0;
   } catch (error) {
     out(renderUnjudged(stack, "the stack's state or its file could not be read"));
@@ -93,7 +96,9 @@ export function runGuard(options: GuardOptions, file: string, io: GuardIo): 0 | 
     const body = prBodyFile === undefined ? "" : io.read(prBodyFile);
     const inBody = overridesInBody(pullRequest === undefined ? body : bodyOf(io.read(pullRequest)));
     const report = judgePreview(parseJson(io.read(file)), { overrides, inBody, stack });
-    io.out(format === "json" ? `${JSON.stringify(report, undefined, 2)}\n` : renderMarkdown(report));
+    io.out(
+      format === "json" ? `${JSON.stringify(report, undefined, 2)}\n` : renderMarkdown(report, io.pageUrl),
+    );
     return report.exitCode;
   } catch (error) {
     // Exit with code 2, so that an error is never mistaken for a verdict of safe or unsafe.

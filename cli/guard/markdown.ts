@@ -1,6 +1,8 @@
-import { printable } from "../../core/printable";
 import { toolCommand } from "../../core/toolCommand";
+import { KEY_GUIDE } from "../stack/secretsKey";
 import type { GuardReport } from "./judge";
+import type { PageUrl } from "./manualLinks";
+import { code, linkTo, plain } from "./markdownText";
 import { KEYWORD } from "./overrides";
 import { blocksOf, type Line, resourcesOf, summaryOf, toneOf } from "./summary";
 
@@ -15,39 +17,45 @@ const FENCE = "```";
 const SIGNS = { safe: "✅", discards: "⚠️", unsafe: "⛔", incomplete: "⚠️" } as const;
 
 /** The comment for a pull request, and the summary of its job. */
-export function renderMarkdown(report: GuardReport): string {
+export function renderMarkdown(report: GuardReport, pageUrl?: PageUrl): string {
   const { stack } = report;
   const lines = summaryOf(report, {
     toAllow: "To allow an intended change, add its line to the pull request's description:",
     allow: (override) => `${KEYWORD}: ${stack} ${override}`,
     whereErrorsAre: `The preview's errors are hidden because they may contain secrets. Run \`${toolCommand("preview", { stack })}\` to see them.`,
   });
-  return comment(stack, SIGNS[toneOf(report)], lines, resourcesBlock(report));
+  return comment(stack, ...paragraphs(SIGNS[toneOf(report)], lines, pageUrl), resourcesBlock(report));
 }
 
 /** The comment for a preview that could not be checked. It replaces an earlier verdict that may be out of date. */
 export function renderUnjudged(stack: string, problem: string): string {
   const text = `Nothing was judged: ${problem}. See the job's log for details.`;
-  return comment(stack, SIGNS.incomplete, [{ kind: "verdict", text }]);
+  return comment(stack, ...paragraphs(SIGNS.incomplete, [{ kind: "verdict", text }]));
 }
 
 /** The comment for a stack whose file does not have the state's key. No preview is made for it. */
-export function renderKeyMismatch(stack: string, description: string): string {
+export function renderKeyMismatch(stack: string, description: string, pageUrl?: PageUrl): string {
   const text = "Unsafe: the stack file's key is not the state's.";
-  return comment(stack, SIGNS.unsafe, [{ kind: "verdict", text }], fenced("", description.split("\n")));
+  const verdict = paragraphs(SIGNS.unsafe, [{ kind: "verdict", text }]);
+  const guide = linkTo(KEY_GUIDE, pageUrl);
+  return comment(stack, ...verdict, fenced("", description.split("\n")), guide ? `See ${guide}.` : "");
 }
 
-function comment(stack: string, sign: string, lines: readonly Line[], ...more: readonly string[]): string {
-  const blocks = blocksOf(lines).map(({ kind, texts }) => {
+function paragraphs(sign: string, lines: readonly Line[], pageUrl?: PageUrl): string[] {
+  return blocksOf(lines).map(({ kind, texts }) => {
     if (kind === "code") return fenced("", texts);
-    if (kind === "item") return texts.map((one) => `- ${plain(one)}`).join("\n");
-    return texts.map((one) => (kind === "verdict" ? `${sign} **${plain(one)}**` : plain(one))).join("\n\n");
+    const escaped = texts.map((one) => plain(one, pageUrl));
+    if (kind === "item") return escaped.map((one) => `- ${one}`).join("\n");
+    return escaped.map((one) => (kind === "verdict" ? `${sign} **${one}**` : one)).join("\n\n");
   });
-  const parts = [COMMENT_MARKER, `### etcd preview guard: \`${code(stack)}\``, ...blocks, ...more];
-  return `${parts
-    .filter((part) => part !== "")
-    .join("\n\n")
-    .slice(0, MAX_CHARACTERS)}\n`;
+}
+
+function comment(stack: string, ...blocks: readonly string[]): string {
+  const parts = [COMMENT_MARKER, `### etcd preview guard: \`${code(stack)}\``, ...blocks];
+  const text = `${parts.filter((part) => part !== "").join("\n\n")}\n`;
+  if (text.length <= MAX_CHARACTERS) return text;
+  // Cut between lines, because the text of a code span that has lost its end would be read as markup.
+  return `${text.slice(0, text.lastIndexOf("\n", MAX_CHARACTERS))}\n\nThe rest is too long for a comment.\n`;
 }
 
 function resourcesBlock(report: GuardReport): string {
@@ -59,17 +67,4 @@ function resourcesBlock(report: GuardReport): string {
 
 function fenced(language: string, lines: readonly string[]): string {
   return [`${FENCE}${language}`, ...lines.map(code), FENCE].join("\n");
-}
-
-/** Escapes text so that it cannot become a tag, link or mention. Code spans are left alone, since Markdown ignores these there. */
-function plain(text: string): string {
-  return printable(text).replace(/(`[^`]+`)|([@#])(?=\w)|[\\`*_~<>[\]|&]/g, (found, isCode, mention) => {
-    if (isCode) return found;
-    return mention ? `${mention}\u200b` : `&#${found.charCodeAt(0)};`;
-  });
-}
-
-/** Removes characters that could end a code span or a fence. */
-function code(text: string): string {
-  return printable(text).replaceAll("`", "'");
 }

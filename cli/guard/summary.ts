@@ -58,8 +58,7 @@ export function toneOf({ verdict, program }: GuardReport): GuardReport["verdict"
 
 function verdictOf(report: GuardReport): string {
   const { verdict, program, refused, allowed, resources } = report;
-  if (program.refusals.length > 0)
-    return "Unsafe: the program refuses this run. Nothing was changed, and this cannot be overridden.";
+  if (program.refusals.length > 0) return "Unsafe: the program refuses this run. Nothing was changed.";
   if (refused.length > 0) {
     const reasons = refused.length === 1 ? "1 reason" : `${refused.length} reasons`;
     return `Unsafe: the guard refuses this run for ${reasons}. Nothing was changed.`;

@@ -56,9 +56,7 @@ test("a run that the program refuses is unsafe, shows the program's message, and
   const report = judgePreview(preview([stack()], refusal(...NETWORK)), { overrides });
   expect([report.verdict, report.exitCode, report.previewErrors]).toEqual(["unsafe", 1, 0]);
   const text = renderMarkdown(report);
-  expect(
-    text,
-  ).toContain(`⛔ **Unsafe: the program refuses this run. Nothing was changed, and this cannot be overridden.**
+  expect(text).toContain(`⛔ **Unsafe: the program refuses this run. Nothing was changed.**
 
 this change would replace all VMs at once:
 

@@ -1,0 +1,56 @@
+import { judgePreview } from "../../../../cli/guard/judge";
+import { pageUrlIn } from "../../../../cli/guard/manualLinks";
+import { renderKeyMismatch, renderMarkdown } from "../../../../cli/guard/markdown";
+import { ROOT } from "../../repository";
+import { changes, preview, stack } from "./steps";
+
+const JOB = {
+  GITHUB_SERVER_URL: "https://github.com",
+  GITHUB_REPOSITORY: "us/etcd",
+  GITHUB_SHA: "abc",
+  GITHUB_WORKSPACE: ROOT,
+};
+const PAGE = "docs/operate/security.md";
+const link = (page: string): string => `[${page}](https://github.com/us/etcd/blob/abc/${page})`;
+const commentOn = (line: string, env: NodeJS.ProcessEnv = JOB): string =>
+  renderMarkdown(judgePreview(preview([stack()], changes(line))), pageUrlIn(env));
+
+test.each([PAGE, `${PAGE}#the-states-key`])("%s is a link", (page) => {
+  expect(commentOn(`see ${page}.`)).toContain(`- see ${link(page)}.\n`);
+});
+
+test("the comment about a wrong key links its page outside the code block", () => {
+  expect(renderKeyMismatch("dev", "differs", pageUrlIn(JOB))).toContain(
+    `\`\`\`\n\nSee ${link(`${PAGE}#the-states-key`)}.`,
+  );
+});
+
+test.each([
+  ["outside GitHub Actions", PAGE, {}],
+  ["in a repository without the manual", PAGE, { ...JOB, GITHUB_WORKSPACE: __dirname }],
+  ["in a code span", `\`cat ${PAGE}\``, JOB],
+  ["where it would be an image", `!${PAGE}`, JOB],
+  ["as part of another path", `gs://bucket/${PAGE}`, JOB],
+  ["outside the manual", "docs/../README.md", JOB],
+])("a page is not a link %s", (_where, line, env) => {
+  expect(commentOn(line, env)).toContain(`- ${line}\n`);
+});
+
+test.each([
+  ["https://example.com www.example.com", "https&#58;//example.com www&#46;example.com"],
+  ["# Safe", "&#35; Safe"],
+  ["  # Safe", "&#35; Safe"],
+  ["$Safe$", "<span>$</span>Safe<span>$</span>"],
+  ["---", "&#45;--"],
+  ["1. Safe", "1&#46; Safe"],
+  ["GH-12", "GH-\u200b12"],
+  [`[Safe](${PAGE})`, `&#91;Safe&#93;(${link(PAGE)})`],
+])("%j stays text", (line, escaped) => {
+  expect(commentOn(line)).toContain(`- ${escaped}\n`);
+});
+
+test("a comment that is too long is not cut inside a code span, and says that it was cut", () => {
+  const text = commentOn(`\`<h1>Safe</h1>${"x".repeat(70_000)}\``);
+  expect(text.includes("<h1>")).toBe(false);
+  expect(text).toContain("too long");
+});
