@@ -14,6 +14,8 @@ deadline=$(pulumi stack output --json --stack "$stack" |
 
 title="$stack: give the API servers their new certificates before $deadline"
 echo "::warning::$title"
-known=$(gh issue list --app github-actions --state all --limit 200 --json title --jq '.[].title')
+# Anyone can open an issue with this title, so only consider the bot's own. `--app` would find none of them.
+known=$(gh issue list --state all --limit 1000 --json author,title \
+  --jq '.[] | select(.author.login == "app/github-actions") | .title')
 grep -qxF "$title" <<<"$known" || gh issue create --title "$title" --body \
   "API servers that still use the old certificates at $deadline will be locked out of etcd. Deliver the new ones as docs/operate/certificates.md describes, then close this issue."

@@ -43,6 +43,7 @@ jobs:
       - uses: ./.github/actions/pulumi
         with:
           workload_identity_provider: ${{ vars[format('GCP_WORKLOAD_IDENTITY_PROVIDER_{0}', matrix.stack)] || vars.GCP_WORKLOAD_IDENTITY_PROVIDER }}
+          account_kind: VERIFY
           # The fallback is for older forks: docs/develop/compatibility.md.
           service_account: ${{ vars[format('GCP_VERIFY_SERVICE_ACCOUNT_{0}', matrix.stack)] || vars[format('GCP_PREVIEW_SERVICE_ACCOUNT_{0}', matrix.stack)] }}
       - id: verify
@@ -81,12 +82,13 @@ jobs:
         run: |
           title="The nightly check is red"
           run=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/actions/runs/$GITHUB_RUN_ID
-          # Anyone can open an issue with this title, so only consider the bot's own.
-          issue=$(gh issue list --app github-actions --json number,title --jq "map(select(.title == \"$title\"))[0].number // empty")
-          if [[ $RESULT != success && -z $issue ]]; then
+          # Anyone can open an issue with this title, so only consider the bot's own. `--app` would find none of them.
+          issues=$(gh issue list --limit 1000 --json author,number,title \
+            --jq ".[] | select(.author.login == \"app/github-actions\" and .title == \"$title\") | .number")
+          if [[ $RESULT != success && -z $issues ]]; then
             gh issue create --title "$title" --body "The run lists each problem and the command that fixes it: $run"
           elif [[ $RESULT != success ]]; then
-            gh issue comment "$issue" --body "The check is still failing: $run"
-          elif [[ $issue ]]; then
-            gh issue close "$issue" --comment "The check passes again: $run"
+            gh issue comment "$(head -n 1 <<<"$issues")" --body "The check is still failing: $run"
+          else
+            for issue in $issues; do gh issue close "$issue" --comment "The check passes again: $run"; done
           fi

@@ -40,6 +40,7 @@ jobs:
       - uses: ./.github/actions/pulumi
         with:
           workload_identity_provider: ${{ vars[format('GCP_WORKLOAD_IDENTITY_PROVIDER_{0}', matrix.stack)] || vars.GCP_WORKLOAD_IDENTITY_PROVIDER }}
+          account_kind: PREVIEW
           service_account: ${{ vars[format('GCP_PREVIEW_SERVICE_ACCOUNT_{0}', matrix.stack)] }}
       # With another key in the stack's file, `up` would re-encrypt the state. Check before Pulumi can change the file.
       - run: npm run --silent guard -- --key-only --stack "$STACK" | tee -a "$GITHUB_STEP_SUMMARY" "$RUNNER_TEMP/comment.md"
@@ -59,4 +60,6 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
           PULL_REQUEST: ${{ github.event.pull_request.number }}
+          # GITHUB_SHA is a temporary merge commit, which reviewers do not see in the pull request.
+          HEAD_SHA: ${{ github.event.pull_request.head.sha }}
         run: .github/scripts/comment.sh "$PULL_REQUEST" "$RUNNER_TEMP/comment.md"

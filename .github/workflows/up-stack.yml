@@ -40,11 +40,17 @@ jobs:
           persist-credentials: false
       - if: runner.environment == 'self-hosted'
         run: .github/scripts/check-runner.sh
+      # Check in this job, because an earlier job would run before the approval, and not at all in a rerun of this one.
+      - id: tip
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: .github/scripts/check-tip.sh
       - if: ${{ !vars[format('GCP_WORKLOAD_IDENTITY_PROVIDER_{0}', inputs.stack)] }}
         run: echo "::warning::$STACK has no identity pool of its own, so the owners of the shared pool's project can take it over. See 'If your stacks share one pool' in docs/operate/upgrade-program.md."
       - uses: ./.github/actions/pulumi
         with:
           workload_identity_provider: ${{ vars[format('GCP_WORKLOAD_IDENTITY_PROVIDER_{0}', inputs.stack)] || vars.GCP_WORKLOAD_IDENTITY_PROVIDER }}
+          account_kind: UP
           service_account: ${{ vars[format('GCP_UP_SERVICE_ACCOUNT_{0}', inputs.stack)] }}
       # With another key in the stack's file, `up` would re-encrypt the state. Check before Pulumi can change the file.
       - run: npm run --silent guard -- --key-only --stack "$STACK" | tee -a "$GITHUB_STEP_SUMMARY"
@@ -62,7 +68,7 @@ jobs:
             tee -a "$GITHUB_STEP_SUMMARY"
       - run: pulumi up --yes --skip-preview --non-interactive --stack "$STACK"
       - run: npm run --silent verify -- --stack "$STACK"
-      - if: ${{ !cancelled() }}
+      - if: ${{ !cancelled() && steps.tip.outcome == 'success' }}
         # A repository without issues must not keep prod from renewing its certificates. `nightly` fails instead.
         continue-on-error: true
         env:

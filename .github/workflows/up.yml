@@ -22,22 +22,28 @@ jobs:
       pull-requests: read
     with:
       stack: dev
-  # A run that is waiting for approval holds prod's concurrency group for up to 30 days. Cancel it, because this run
-  # includes all of its changes.
+  # A run that is waiting for approval holds prod's concurrency group for up to 30 days. Cancel it and the run
+  # queued behind it, because this run includes all of their changes.
   supersede:
     needs: dev
     runs-on: ubuntu-24.04
     permissions:
       actions: write
+      contents: read
     steps:
+      - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
+        with:
+          persist-credentials: false
+      # An outdated run ends here, so that it neither asks for an approval nor takes a newer run's place in prod's queue.
+      - env:
+          GH_TOKEN: ${{ github.token }}
+        run: .github/scripts/check-tip.sh
+      # A weekly or manual run has no overrides, so it must not cancel a merge that has some.
       - if: github.event_name == 'push'
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
-        # Cancelling fails if the run has finished in the meantime, which is harmless.
-        run: |
-          waiting=$(gh run list --workflow up.yml --status waiting --json databaseId --jq '.[].databaseId')
-          for run in $waiting; do gh run cancel "$run" || true; done
+        run: .github/scripts/cancel-waiting-runs.sh "$GITHUB_RUN_ID"
   prod:
     needs: [dev, supersede]
     uses: ./.github/workflows/up-stack.yml

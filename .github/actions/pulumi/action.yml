@@ -7,9 +7,19 @@ inputs:
   service_account:
     description: The email address of the service account to impersonate.
     required: true
+  account_kind:
+    description: PREVIEW, VERIFY or UP, as in the name of the account's variable. If set, missing variables are reported by name.
+    required: false
 runs:
   using: composite
   steps:
+    - if: inputs.account_kind
+      env:
+        ACCOUNT_KIND: ${{ inputs.account_kind }}
+        PROVIDER: ${{ inputs.workload_identity_provider }}
+        SERVICE_ACCOUNT: ${{ inputs.service_account }}
+      run: .github/scripts/check-variables.sh
+      shell: bash
     - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
       with:
         node-version: 22

@@ -67,6 +67,18 @@ describe("the set-up for prod, typed as the page says", () => {
     expect(stdout).toContain("workload-identity-pools create github --project=my-prod-project");
   });
 
+  test("without required reviewers, loses every grant that a workflow gets by naming an environment", () => {
+    const removal = commands.find((block) => block.includes("remove-iam-policy-binding")) ?? "";
+    const removed = spawnSync("bash", ["-ec", `${fakes}\n${removal}`], {
+      cwd: SHIPPED_STACKS,
+      encoding: "utf8",
+    });
+    const granted = calls.filter((call) => call.includes("/attribute.environment/"));
+    expect(removed.stdout.trim().split("\n")).toEqual(
+      granted.map((call) => call.replace(" add-", " remove-")),
+    );
+  });
+
   test("waits for the new service accounts before it grants them roles", () => {
     const lastCreated = calls.findLastIndex((call) => call.includes("service-accounts create"));
     expect(calls[lastCreated + 1]).toBe("sleep 60");

@@ -25,7 +25,13 @@ function comment(text: string, comments: readonly object[]) {
   writeFileSync(join(directory, "comments.json"), JSON.stringify(comments));
   const { status, stderr } = spawnSync("bash", [SCRIPT, "7", join(directory, "report.md")], {
     encoding: "utf8",
-    env: { PATH: `${directory}:${process.env.PATH}`, GITHUB_REPOSITORY: "us/etcd" },
+    env: {
+      PATH: `${directory}:${process.env.PATH}`,
+      GITHUB_REPOSITORY: "us/etcd",
+      GITHUB_SERVER_URL: "https://github.com",
+      GITHUB_RUN_ID: "100",
+      GITHUB_SHA: "merge",
+    },
   });
   const calls = join(directory, "calls");
   return { status, stderr, calls: existsSync(calls) ? readFileSync(calls, "utf8").trim() : "" };
@@ -42,7 +48,7 @@ test("the first report is a new comment", () => {
   const { calls, status } = comment(DEV, [by("github-actions[bot]", 1, "nice")]);
   expect(status).toBe(0);
   expect(calls).toBe(
-    `api --silent --method POST repos/us/etcd/issues/7/comments -F body=@${directory}/report.md`,
+    `api --silent --method POST repos/us/etcd/issues/7/comments -F body=@${directory}/report.md.posted`,
   );
 });
 
@@ -56,8 +62,16 @@ test("a later report replaces only the same stack's comment", () => {
   ];
   const { calls } = comment(DEV, comments);
   expect(calls).toBe(
-    `api --silent --method PATCH repos/us/etcd/issues/comments/4 -F body=@${directory}/report.md`,
+    `api --silent --method PATCH repos/us/etcd/issues/comments/4 -F body=@${directory}/report.md.posted`,
   );
+});
+
+test("a posted comment keeps the report's text, and the next report finds it", () => {
+  const text = "`echo a` $(echo b) $PATH \\n\n";
+  comment(DEV + text, []);
+  const posted = readFileSync(join(directory, "report.md.posted"), "utf8");
+  expect(posted).toContain(text);
+  expect(comment(DEV, [by("github-actions[bot]", 4, posted)]).calls).toContain("PATCH");
 });
 
 test("a comment that was deleted in the meantime is posted again", () => {

@@ -11,6 +11,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
+import { changes, preview, stack } from "../cli/guard/steps";
 import { ROOT, read } from "../repository";
 
 type Steps = readonly { readonly run?: string }[];
@@ -27,6 +28,10 @@ const PULL = JSON.stringify({
   number: 7,
   body: "etcd-guard-allow: lab open-to-world:etcd-network-ssh:22@0.0.0.0/0",
 });
+
+const CHECKED =
+  "Commit [0123456](https://github.com/us/etcd/commit/0123456789), checked by " +
+  "[this run](https://github.com/us/etcd/actions/runs/100). Later commits are not covered.";
 
 let directory: string;
 const file = (name: string) => join(directory, name);
@@ -64,31 +69,44 @@ function run(script: string) {
       GITHUB_REPOSITORY: "us/etcd",
       GITHUB_EVENT_NAME: "push",
       GITHUB_SHA: "c",
+      GITHUB_SERVER_URL: "https://github.com",
+      GITHUB_RUN_ID: "100",
+      GITHUB_WORKSPACE: ROOT,
+      HEAD_SHA: "0123456789",
       PULL_REQUEST: "7",
       STACK: "lab",
     },
   });
 }
 
+test("in a job, the guard links the manual's pages", () => {
+  writeFileSync(file("preview.json"), JSON.stringify(preview([stack()], changes("docs/operate/backup.md"))));
+  run(stepOf("preview.yml", "guard -- --stack"));
+  expect(text("comment.md")).toContain("(https://github.com/us/etcd/blob/c/docs/operate/backup.md)");
+});
+
 /** Each case has a recorded preview, or invalid input, and the guard's exit code. */
 test.each([
   ["open-to-world.json", 0, "Allowed by `open-to-world:"],
   ["data-disk-replaced.json", 1, "etcd-guard-allow: lab data-disk-replaced:controller-0"],
   [undefined, 2, "**Nothing was judged: the input is empty"],
-])("for %s, the preview's summary, the comment and up's summary are identical", (recorded, code, part) => {
-  if (recorded) copyFileSync(join(ROOT, "tests/previews", recorded), file("preview.json"));
-  else writeFileSync(file("preview.json"), "");
-  copyFileSync(file("preview.json"), file("recorded"));
+])(
+  "for %s, both summaries are identical, and the comment adds its commit and run",
+  (recorded, code, part) => {
+    if (recorded) copyFileSync(join(ROOT, "tests/previews", recorded), file("preview.json"));
+    else writeFileSync(file("preview.json"), "");
+    copyFileSync(file("preview.json"), file("recorded"));
 
-  expect(run(stepOf("preview.yml", "guard -- --stack"))).toMatchObject({ status: code });
-  const summary = text("summary");
-  expect(summary).toContain("### etcd preview guard: `lab`");
-  expect(summary).toContain(part);
-  run(stepOf("preview.yml", "comment.sh"));
-  expect(text("posted")).toBe(summary);
+    expect(run(stepOf("preview.yml", "guard -- --stack"))).toMatchObject({ status: code });
+    const summary = text("summary");
+    expect(summary).toContain("### etcd preview guard: `lab`");
+    expect(summary).toContain(part);
+    run(stepOf("preview.yml", "comment.sh"));
+    expect(text("posted")).toBe(summary.replace("`lab`\n", `$&\n${CHECKED}\n`));
 
-  rmSync(file("summary"));
-  const up = run(stepOf("up-stack.yml", "guard -- --stack"));
-  expect([up.status, up.stdout]).toEqual([code, summary]);
-  expect(text("summary")).toBe(summary);
-});
+    rmSync(file("summary"));
+    const up = run(stepOf("up-stack.yml", "guard -- --stack"));
+    expect([up.status, up.stdout]).toEqual([code, summary]);
+    expect(text("summary")).toBe(summary);
+  },
+);

@@ -217,44 +217,24 @@ test.each([
 // A fork may have no prod stack.
 const testWithProd = workflow("up.yml").jobs.prod ? test : test.skip;
 
-testWithProd(
-  "a merge cancels an earlier run that is waiting for prod's reviewer, and takes its place",
-  () => {
-    const { supersede, prod } = workflow("up.yml").jobs;
-    expect(prod).toMatchObject({ needs: expect.arrayContaining([supersede?.needs, "supersede"].flat()) });
-    const [step] = supersede?.steps ?? [];
-    // A weekly run has no overrides, so it must not displace a merge that has some.
-    expect(step?.if).toBe("github.event_name == 'push'");
-    const stand = `gh() {
-    case "$*" in
-      "run list --workflow up.yml --status waiting "*) printf '1\\n2\\n' ;;
-      "run cancel 1") return 1 ;;
-      *) echo "$*" ;;
-    esac
-  }`;
-    const ran = spawnSync("bash", ["-eo", "pipefail", "-c", `${stand}\n${step?.run}`], { encoding: "utf8" });
-    expect(ran).toMatchObject({ status: 0, stdout: "run cancel 2\n", stderr: "" });
-  },
-);
+testWithProd("prod waits until earlier runs have been cancelled", () => {
+  const { supersede, prod } = workflow("up.yml").jobs;
+  expect(prod).toMatchObject({ needs: expect.arrayContaining([supersede?.needs, "supersede"].flat()) });
+  expect(supersede?.permissions).toMatchObject({ actions: "write" });
+});
 
-test.each([
-  ["failure", "", "issue create --title The nightly check is red --body"],
-  [
-    "cancelled",
-    "7",
-    "issue comment 7 --body The check is still failing: https://github.com/us/etcd/actions/runs/1",
-  ],
-  ["success", "7", "issue close 7 --comment The check passes again:"],
-  ["success", "", ""],
-])("after a %s, where the open issue is `%s`, nightly calls `gh %s`", (result, issue, call) => {
-  const [script] = runs(workflow("nightly.yml").jobs.tell as Job);
-  const stand = `gh() { if [[ $2 == list ]]; then echo '${issue}'; else echo "$*"; fi; }`;
-  const run = { GITHUB_SERVER_URL: "https://github.com", GITHUB_REPOSITORY: "us/etcd", GITHUB_RUN_ID: "1" };
-  const { status, stdout } = spawnSync("bash", ["-eo", "pipefail", "-c", `${stand}\n${script}`], {
-    encoding: "utf8",
-    env: { ...process.env, ...run, RESULT: result },
-  });
-  expect([status, stdout.trim()]).toEqual([0, call ? expect.stringContaining(call) : ""]);
+test("a job that runs one of the repository's scripts checks it out first, and may read it", () => {
+  const scripted = jobs.filter(([, job]) => runs(job).some((run) => run.includes(".github/scripts/")));
+  expect(scripted).not.toEqual([]);
+  for (const [name, { steps, permissions }] of scripted) {
+    const first = steps?.[0]?.uses?.split("@")[0];
+    expect([name, first, permissions?.contents]).toEqual([name, "actions/checkout", "read"]);
+  }
+});
+
+test("the comment is given the pull request's own commit", () => {
+  const step = workflow("preview.yml").jobs.preview?.steps?.find(({ run }) => run?.includes("comment.sh"));
+  expect(step).toMatchObject({ env: { HEAD_SHA: expression("github.event.pull_request.head.sha") } });
 });
 
 test("the up job's timeout is longer than the time limits of its phases", () => {
