@@ -2,6 +2,9 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { needs } from "../../needs";
+
+const { test } = needs("Linux");
 
 const SCRIPT = join(__dirname, "../../../.github/scripts/check-runner.sh");
 

@@ -4,7 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { judgePreview } from "../../../cli/guard/judge";
 import { renderMarkdown } from "../../../cli/guard/markdown";
+import { needs } from "../../needs";
 import { preview, stack } from "../cli/guard/steps";
+
+const { test } = needs("Linux", "jq");
 
 const SCRIPT = join(__dirname, "../../../.github/scripts/comment.sh");
 const DEV = renderMarkdown(judgePreview(preview([stack()])));

@@ -3,7 +3,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
+import { needs } from "../../needs";
 import { ROOT, read } from "../repository";
+
+const onLinux = needs("Linux");
 
 const dir = mkdtempSync(join(tmpdir(), "needs-lab-"));
 afterAll(() => rmSync(dir, { recursive: true }));
@@ -24,12 +27,12 @@ function needsLab(event: string, ...changes: string[]): string {
   }).trim();
 }
 
-test.each(["echo a >Pulumi.prod.yaml", "rm Pulumi.prod.yaml", "touch Pulumi.staging.{yaml,env}"])(
+onLinux.test.each(["echo a >Pulumi.prod.yaml", "rm Pulumi.prod.yaml", "touch Pulumi.staging.{yaml,env}"])(
   "a pull request does not wait for the lab after `%s`",
   (change) => expect(needsLab("pull_request", change)).toBe("false"),
 );
 
-test.each([
+onLinux.test.each([
   "echo a >index.ts",
   "mv index.ts Pulumi.dev.yaml",
   "touch Pulumi.yaml",
@@ -39,7 +42,7 @@ test.each([
   expect(needsLab("pull_request", change, "echo a >Pulumi.prod.yaml")).toBe("true");
 });
 
-test("a push always runs the lab's tests", () => {
+onLinux.test("a push always runs the lab's tests", () => {
   expect(needsLab("push", "echo a >Pulumi.prod.yaml")).toBe("true");
 });
 

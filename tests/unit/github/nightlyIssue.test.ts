@@ -1,4 +1,7 @@
+import { needs } from "../../needs";
 import { BOT, type Issue, runSteps, stepsOf } from "./fakeGitHub";
+
+const { test } = needs("Linux", "jq");
 
 const OWN: Issue = { number: 7, title: "The nightly check is red", state: "open", author: BOT };
 const STRANGERS: Issue = { ...OWN, number: 8, author: { login: "mallory" } };

@@ -1,4 +1,7 @@
+import { needs } from "../../needs";
 import { BOT, type Issue, runSteps } from "./fakeGitHub";
+
+const { test } = needs("Linux", "jq");
 
 const TITLE = "prod: give the API servers their new certificates before 2099-01-20T00:00:00Z";
 const OWN: Issue = { number: 1, title: TITLE, state: "open", author: BOT };

@@ -11,8 +11,11 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
+import { needs } from "../../needs";
 import { changes, preview, stack } from "../cli/guard/steps";
 import { ROOT, read } from "../repository";
+
+const { test } = needs("Linux", "jq");
 
 type Steps = readonly { readonly run?: string }[];
 const stepsOf = (workflow: string) =>

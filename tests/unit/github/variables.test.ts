@@ -1,6 +1,9 @@
 import { parse } from "yaml";
+import { needs } from "../../needs";
 import { read } from "../repository";
 import { LOGIN, type Outcome, runSteps, type Step, stepsOf } from "./fakeGitHub";
+
+const { test } = needs("Linux");
 
 const [FIRST]: [Step] = parse(read(".github/actions/pulumi/action.yml")).runs.steps;
 

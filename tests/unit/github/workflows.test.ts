@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { PHASES } from "../../../core/controller/phases";
+import { needs } from "../../needs";
 import { SHIPPED_STACKS } from "../../stacks";
 
 const ROOT = join(__dirname, "../../..");
@@ -200,7 +201,7 @@ test("only up uses its concurrency group, because GitHub drops a queued job when
   expect(groups).toContainEqual(["nightly.yml verify", `nightly-${expression("matrix.stack")}`]);
 });
 
-test.each([
+needs("Linux").test.each([
   [0, "verified"],
   [1, "skipped, because up is running and will run verify when it finishes\nskipped=true"],
 ])("with %i up running, nightly prints `%s`", (running, said) => {
@@ -215,13 +216,12 @@ test.each([
 });
 
 // A fork may have no prod stack.
-const testWithProd = workflow("up.yml").jobs.prod ? test : test.skip;
-
-testWithProd("prod waits until earlier runs have been cancelled", () => {
-  const { supersede, prod } = workflow("up.yml").jobs;
-  expect(prod).toMatchObject({ needs: expect.arrayContaining([supersede?.needs, "supersede"].flat()) });
-  expect(supersede?.permissions).toMatchObject({ actions: "write" });
-});
+if (workflow("up.yml").jobs.prod)
+  test("prod waits until earlier runs have been cancelled", () => {
+    const { supersede, prod } = workflow("up.yml").jobs;
+    expect(prod).toMatchObject({ needs: expect.arrayContaining([supersede?.needs, "supersede"].flat()) });
+    expect(supersede?.permissions).toMatchObject({ actions: "write" });
+  });
 
 test("a job that runs one of the repository's scripts checks it out first, and may read it", () => {
   const scripted = jobs.filter(([, job]) => runs(job).some((run) => run.includes(".github/scripts/")));
