@@ -43,7 +43,7 @@ function fake(program: string, script: string): void {
 const testOnLinux = needs("Linux").test;
 
 /** Only root can drop capabilities, and machine.sh probes cgroups only as root. */
-const testAsRoot = process.getuid?.() === 0 ? testOnLinux : test.skip;
+const testAsRoot = needs("Linux", "root").test;
 
 const without = (...capabilities: string[]) => [
   "setpriv",
@@ -99,9 +99,12 @@ testOnLinux.each([
 });
 
 // machine.sh skips these probes if a capability is missing.
-const hasCapabilities = !/^(capabilities|root): /m.test(spawnSync(MACHINE, { encoding: "utf8" }).stdout);
+const testWithCapabilities = needs("Linux", "root", {
+  what: "the lab's capabilities",
+  isMet: () => !/^capabilities: /m.test(spawnSync(MACHINE, { encoding: "utf8" }).stdout),
+}).test;
 
-(hasCapabilities ? testOnLinux : test.skip).each([
+testWithCapabilities.each([
   [
     "namespaces",
     "unshare",
@@ -126,18 +129,15 @@ const hasCapabilities = !/^(capabilities|root): /m.test(spawnSync(MACHINE, { enc
   expect(lines([MACHINE])).toContain(line);
 });
 
-(hasCapabilities ? testOnLinux : test.skip)(
-  "a container gets the loop devices that were created after it started",
-  () => {
-    const dev = join(directory, "dev");
-    const container = `mkdir ${dev} && mount -t tmpfs none ${dev} && cp -a /dev/null /dev/urandom /dev/loop-control ${dev} &&
+testWithCapabilities("a container gets the loop devices that were created after it started", () => {
+  const dev = join(directory, "dev");
+  const container = `mkdir ${dev} && mount -t tmpfs none ${dev} && cp -a /dev/null /dev/urandom /dev/loop-control ${dev} &&
     ln -s /proc/self/fd ${dev}/fd && mount --move ${dev} /dev && exec "$0"`;
-    const found = lines(["unshare", "--mount", "sh", "-c", container, MACHINE]);
-    expect(found.filter((line) => line.startsWith("loop devices"))).toEqual([]);
-  },
-);
+  const found = lines(["unshare", "--mount", "sh", "-c", container, MACHINE]);
+  expect(found.filter((line) => line.startsWith("loop devices"))).toEqual([]);
+});
 
-(hasCapabilities ? testOnLinux : test.skip).each([
+testWithCapabilities.each([
   ["11/bullseye", true],
   ["12/bookworm", false],
 ])("a keyring whose newest key is for Debian %s is too old: %s", (release, isTooOld) => {
@@ -148,23 +148,23 @@ const hasCapabilities = !/^(capabilities|root): /m.test(spawnSync(MACHINE, { enc
 });
 
 // Without setup's manifest, the lab would report that it is not set up instead.
-(existsSync(join(ROOT, "node_modules/.cache/etcd-lab/toolchain.json")) ? testAsRoot : test.skip)(
-  "lab boot and lab start report what is missing, and leave nothing behind",
-  () => {
-    for (const command of ["boot", "start"]) {
-      const lab = join(directory, "lab");
-      const argv = [...without("sys_admin", "net_admin"), join(ROOT, "lab/bin/lab"), command];
-      const { status, stderr } = run(argv, { ETCD_LAB_DIR: lab });
-      expect([status, stderr.split("\n")[0]]).toEqual([
-        1,
-        "error: this machine cannot run the lab. It is missing:",
-      ]);
-      expect(stderr).toMatch(LACKING);
-      expect(stderr).not.toContain(" at ");
-      expect(existsSync(lab)).toBe(false);
-    }
-  },
-);
+needs("Linux", "root", {
+  what: "the lab's tools (run lab/bin/setup)",
+  isMet: () => existsSync(join(ROOT, "node_modules/.cache/etcd-lab/toolchain.json")),
+}).test("lab boot and lab start report what is missing, and leave nothing behind", () => {
+  for (const command of ["boot", "start"]) {
+    const lab = join(directory, "lab");
+    const argv = [...without("sys_admin", "net_admin"), join(ROOT, "lab/bin/lab"), command];
+    const { status, stderr } = run(argv, { ETCD_LAB_DIR: lab });
+    expect([status, stderr.split("\n")[0]]).toEqual([
+      1,
+      "error: this machine cannot run the lab. It is missing:",
+    ]);
+    expect(stderr).toMatch(LACKING);
+    expect(stderr).not.toContain(" at ");
+    expect(existsSync(lab)).toBe(false);
+  }
+});
 
 testAsRoot("setup lists everything that is missing, and a way to get it, before it installs anything", () => {
   fake("df", "printf 'head\\n/dev/x 1 1 100 1 /\\n'");
