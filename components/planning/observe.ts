@@ -36,7 +36,7 @@ export async function observe(
   const provesAbsence = (error: Error) => !last && (!dependenciesExist || API_DISABLED.test(error.message));
   const orFallback = <T>(found: Promise<T>, otherwise: T) =>
     found.catch((error: Error) => (provesAbsence(error) ? otherwise : Promise.reject(error)));
-  const [found, lookupProblems, isNetworkTaken, client, leaving, subnetRange] = await Promise.all([
+  const [found, lookups, isNetworkTaken, client, leaving, subnetRange] = await Promise.all([
     Promise.all(
       controllers.map(({ name, zone }) =>
         orFallback(
@@ -64,7 +64,7 @@ export async function observe(
       controllers.map(({ name }, index) => [name, found[index] as ObservedController]),
     ),
     diskGenerations: disks.flatMap((disk) => (disk ? [generationOfDisk(disk, last)] : [])),
-    lookupProblems,
+    ...lookups,
     isNetworkTaken,
     subnetRange,
     project: client?.project,

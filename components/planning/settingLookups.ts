@@ -3,6 +3,7 @@ import { getClientConfig } from "@pulumi/gcp/organizations";
 import { getAccount } from "@pulumi/gcp/serviceaccount";
 import * as pulumi from "@pulumi/pulumi";
 import { containsRange } from "../../core/cidr";
+import type { Observed } from "../../core/plan/observed";
 import type { Settings } from "../../core/settings";
 import { seriesName } from "../../core/settings/machineSeries";
 import { NOT_KNOWN } from "../../core/settings/outputRules";
@@ -35,7 +36,7 @@ export async function lookUpSettings(
   wanted: CheckedSettings,
   { isFirstRun, dependenciesExist }: Circumstances,
   parent: pulumi.Resource,
-): Promise<string[]> {
+): Promise<Pick<Observed, "lookupProblems" | "isImageMissing">> {
   const { machineType, zones, serviceAccountEmail: email, subnetwork } = wanted;
   const checks: Check[] = [["image", () => imageProblem(wanted, parent)]];
   for (const zone of zones) checks.push(["machineType", () => typeProblem(machineType, zone, parent)]);
@@ -45,9 +46,14 @@ export async function lookUpSettings(
     wanted[setting] !== NOT_KNOWN && (dependenciesExist || setting === "machineType");
   const results = await Promise.all(checks.filter(canRun).map((check) => run(check, isFirstRun)));
   warnAboutUnchecked(results);
-  return results.flatMap(({ setting, problem }) =>
-    problem ? [`${setting}: got ${JSON.stringify(wanted[setting])}; ${problem}`] : [],
-  );
+  return {
+    lookupProblems: results.flatMap(({ setting, problem }) =>
+      problem ? [`${setting}: got ${JSON.stringify(wanted[setting])}; ${problem}`] : [],
+    ),
+    isImageMissing: results.some(
+      ({ setting, problem = "" }) => setting === "image" && /\bError 404\b/.test(problem),
+    ),
+  };
 }
 
 interface Result {

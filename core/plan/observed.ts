@@ -48,6 +48,8 @@ export interface Observed {
   readonly diskGenerations: readonly number[];
   /** One line for each thing that the VMs need, such as an image, and that is not available in Google Cloud. */
   readonly lookupProblems: readonly string[];
+  /** Google says that the image does not exist. A lookup that fails for another reason does not show that. */
+  readonly isImageMissing?: boolean;
   /**
    * A network with the declared name exists, and this stack did not create it. Only checked until an `up` has
    * succeeded.

@@ -80,6 +80,7 @@ export function planOf(observed: Observed, settings: Settings): Plan {
         ? "acceptDataLoss is set, but this run replaces no data disk: remove it from the settings"
         : "",
       widenedSubnet,
+      missingImageWarning(observed, settings),
       leftoverChecksumWarning(last, settings),
       ...ownCaWarnings(observed, settings),
       ...oldSettingWarnings(observed, settings),
@@ -109,6 +110,15 @@ export function planOf(observed: Observed, settings: Settings): Plan {
     lastOutputs: last?.outputs,
     controllers,
   };
+}
+
+/** Google removes an image family after its end of life. Running VMs do not notice, until one has to be recreated. */
+function missingImageWarning({ isImageMissing }: Observed, { image }: Settings): string {
+  if (!isImageMissing) return "";
+  return (
+    `image: ${JSON.stringify(image)} does not exist in Google Cloud any more, so a VM that is lost cannot be recreated. ` +
+    "Set image to one that exists, which replaces the VMs one at a time: docs/operate/replace-member.md#another-image-or-machine-type"
+  );
 }
 
 function controllerChanges(controllers: readonly ControllerPlan[]): string[] {

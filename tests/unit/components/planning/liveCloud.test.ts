@@ -89,6 +89,24 @@ test("an inconclusive check does not refuse the run, but warns about what was no
   );
 });
 
+test.each([
+  ["404: The resource was not found, notFound", false, 1],
+  ["404: The resource was not found, notFound", true, 1],
+  ["403: Required 'compute.images.getFromFamily' permission, forbidden", true, 0],
+  ["503: backendError", false, 0],
+])(
+  "a run that changes no VM warns only if its image is gone: error %s, preview %s",
+  async (error, isPreview, count) => {
+    const cloud: Cloud = (token, asked) => {
+      if (!token.endsWith(":getImage")) return cloudOf()(token, asked);
+      throw new Error(`error retrieving image information: googleapi: Error ${error}`);
+    };
+    const { warnings } = await build({}, {}, cloud, { isPreview });
+    expect(ended()).toEqual([]);
+    expect(warnings.filter((text) => /^image: .*debian-12.* does not exist/.test(text))).toHaveLength(count);
+  },
+);
+
 describe("while an API is disabled", () => {
   const DISABLED =
     "googleapi: Error 403: Compute Engine API has not been used in project 1 before or it is disabled.";
