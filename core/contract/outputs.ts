@@ -116,9 +116,18 @@ const SHAPES: Readonly<Record<keyof ClusterOutputs, (value: unknown) => boolean>
 /** The names of the contract's outputs. */
 export const CONTRACT_OUTPUTS: readonly string[] = Object.keys(SHAPES);
 
+const ALLOW_DECRYPTION =
+  "use the etcd stack's passphrase, or get permission to decrypt with its KMS key: docs/operate/control-plane.md";
+
 /** @throws Error unless the stack's `contractVersion` is the one that this release reads. */
 export function requireContractVersion(version: unknown): void {
   if (version === CONTRACT_VERSION) return;
+  // Outputs that are exported under a name are a single secret, so Pulumi leaves out all of them or none.
+  if (version === undefined)
+    throw new Error(
+      "contractVersion: got undefined; no outputs of an etcd cluster were found. Check the names of the stack and the " +
+        `cluster, and that \`pulumi up\` has succeeded there. If Pulumi could not decrypt them, ${ALLOW_DECRYPTION}`,
+    );
   throw new Error(
     `contractVersion: got ${JSON.stringify(version)}; this reader supports only ${CONTRACT_VERSION}. ` +
       "Use the reader from the same release as the etcd stack, or run `pulumi up` on the etcd stack.",
@@ -133,6 +142,7 @@ export function requireContractVersion(version: unknown): void {
  */
 export function validateOutputs(raw: Readonly<Record<string, unknown>>): ClusterOutputs {
   requireContractVersion(raw.contractVersion);
+  requireDecrypted(raw, ["kubernetesKeyPem", "etcdClientKeyPem"]);
   const bad = Object.entries(SHAPES).filter(([name, isGood]) => !isGood(raw[name]));
   if (bad.length > 0) {
     const names = bad.map(([name]) => `${name} (${raw[name] === undefined ? "missing" : "wrong shape"})`);
@@ -147,6 +157,7 @@ export function validateOutputs(raw: Readonly<Record<string, unknown>>): Cluster
  * @throws Error if the etcd stack does not export it. The message never shows the value, which contains a private key.
  */
 export function validateSshAccess(raw: Readonly<Record<string, unknown>>): SshAccess[] {
+  requireDecrypted(raw, ["sshAccess"]);
   const { sshAccess } = raw;
   if (sshAccess === undefined) {
     throw new Error(
@@ -157,6 +168,16 @@ export function validateSshAccess(raw: Readonly<Record<string, unknown>>): SshAc
     throw notUsable("sshAccess (wrong shape)");
   }
   return sshAccess;
+}
+
+/** Pulumi does not fail on another stack's secret that it cannot decrypt, but puts an empty object in its place. */
+function requireDecrypted(raw: Readonly<Record<string, unknown>>, secrets: readonly string[]): void {
+  const isLeftOut = (value: unknown) => isObject(value) && Object.keys(value).length === 0;
+  const names = secrets.filter((name) => isLeftOut(raw[name]));
+  if (names.length === 0) return;
+  throw new Error(
+    `etcd stack outputs not usable: Pulumi could not decrypt ${names.join(", ")}; ${ALLOW_DECRYPTION}`,
+  );
 }
 
 function notUsable(what: string): Error {

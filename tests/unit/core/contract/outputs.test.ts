@@ -58,7 +58,6 @@ test.each([
   [2, "2"],
   ["1", '"1"'],
   [null, "null"],
-  [undefined, "undefined"],
 ])("contract version %j is refused before anything else", (contractVersion, shown) => {
   expect(() => validateOutputs({ contractVersion, memberList: 5 })).toThrow(
     new Error(
@@ -73,7 +72,8 @@ test.each(NAMES)("a missing %s is named in the error", (name) => {
 });
 
 const WRONG: [name: string, value: unknown][] = [
-  ...NAMES.flatMap((name): [string, unknown][] => [5, null, "", [], {}].map((value) => [name, value])),
+  ...NAMES.flatMap((name): [string, unknown][] => [5, null, "", [], { a: 1 }].map((value) => [name, value])),
+  ["certificateExpiry", {}],
   ["members", [MEMBER, "x"]],
   ["members", [MEMBER, null]],
   ["members", [{ ...MEMBER, id: "" }]],
@@ -145,7 +145,7 @@ describe("SSH access", () => {
   });
 
   test.each([
-    ["no list", { sshAccess: {} }],
+    ["no list", { sshAccess: { a: 1 } }],
     ["an empty list", { sshAccess: [] }],
     ["no connection", { sshAccess: [{ name: "controller-0" }] }],
     ["no host key", access({ ...endpoint, hostKey: "" })],
@@ -159,4 +159,14 @@ describe("SSH access", () => {
       ),
     );
   });
+});
+
+// Pulumi puts an empty object in the place of each secret that it cannot decrypt.
+test.each([
+  ["the keys", () => validateOutputs({ ...GOOD, kubernetesKeyPem: {}, etcdClientKeyPem: {} })],
+  ["sshAccess", () => validateSshAccess({ sshAccess: {} })],
+  ["all outputs, which are one secret under a name", () => validateOutputs({})],
+])("the error names the passphrase and the KMS key if Pulumi could not decrypt %s", (_, read) => {
+  expect(read).toThrow(/passphrase.*KMS key/);
+  expect(read).not.toThrow(/wrong shape|same release/);
 });
