@@ -85,6 +85,18 @@ test("the job that tests pull requests is read-only and keeps no credentials", (
   expect(job.steps?.[0]?.with).toMatchObject({ "persist-credentials": false });
 });
 
+test("the newest Pulumi packages are tested every week, without credentials and never as a check", () => {
+  const { on, jobs } = workflow("newest-pulumi.yml");
+  const job = jobs["newest-pulumi"] as Job;
+  expect(on).toEqual({
+    schedule: [{ cron: expect.stringMatching(/^\d+ \d+ \* \* \d$/) }],
+    workflow_dispatch: null,
+  });
+  expect([job.permissions, job.environment]).toEqual([{ contents: "read" }, undefined]);
+  expect(job.steps?.[0]?.with).toMatchObject({ "persist-credentials": false });
+  expect(runs(job)).toEqual(["npm run test:versions -- newest"]);
+});
+
 test("the login is keyless: no workflow uses a secret or a service account key", () => {
   for (const text of [...texts.values(), ACTION]) {
     expect(text).not.toMatch(/secrets\.|credentials_json/);
