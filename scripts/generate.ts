@@ -1,11 +1,12 @@
 import { Document, visit } from "yaml";
+import { KNOWN_VERSIONS } from "../core/etcd/releases";
 import { floorsInPython } from "../core/etcd/upgrades";
 import { SETTING_GROUPS, SETTINGS } from "../core/settings";
 import { EFFECTS } from "../core/settings/effects";
 import type { Setting } from "../core/settings/kinds";
 import { OUTPUT_RULES } from "../core/settings/outputRules";
 import { type GeneratedPart, htmlMarks, updateFiles } from "./generatedParts";
-import { renderDefects, renderVersions } from "./versionsTable";
+import { renderDefects, versionsTable } from "./versionsTable";
 
 type Row = readonly [name: string, setting: Setting];
 
@@ -17,7 +18,7 @@ export const GENERATED: readonly GeneratedPart[] = [
   { file: "Pulumi.yaml", marks: ["\nconfig:\n", ""], render: renderConfig },
   { file: "docs/operate/settings.md", marks: htmlMarks("settings"), render: renderTables },
   { file: "docs/operate/settings.md", marks: htmlMarks("output-rules"), render: renderOutputRules },
-  { file: "docs/operate/upgrade.md", marks: htmlMarks("versions"), render: renderVersions },
+  versionsTable(KNOWN_VERSIONS),
   { file: "docs/operate/upgrade.md", marks: htmlMarks("defects"), render: renderDefects },
   { file: "remote/cluster/versions.py", marks: ["# minors:begin", "# minors:end"], render: floorsInPython },
 ];

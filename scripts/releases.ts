@@ -3,6 +3,8 @@ import { join } from "node:path";
 import { OFFICIAL_DOWNLOAD_BASE_URL } from "../core/etcd/releases";
 import { refuseVersion } from "../core/etcd/upgrades";
 import { compareVersions, parseVersion, type Version } from "../core/etcd/version";
+import { updateFiles } from "./generatedParts";
+import { versionsTable } from "./versionsTable";
 
 const FILE = join(__dirname, "../core/etcd/checksums.json");
 const USAGE = "usage: npm run releases -- add VERSION [BASE-URL], such as: npm run releases -- add 3.6.14";
@@ -24,7 +26,7 @@ export async function run(
   if (fix) throw new Error(`VERSION: got ${version}; ${fix}`);
   const url = `${baseUrl.replace(/\/+$/, "")}/v${version}/SHA256SUMS`;
   const sums = sumsIn(await download(url), version, url);
-  const known = JSON.parse(readFileSync(file, "utf8")) as Sums;
+  const known = readSums(file);
   const before = known[version];
   if (before && (before.amd64 !== sums.amd64 || before.arm64 !== sums.arm64)) {
     throw new Error(
@@ -33,6 +35,10 @@ export async function run(
   }
   writeFileSync(file, `${JSON.stringify(sorted({ ...known, [version]: sums }), undefined, 2)}\n`);
   return `etcd ${version}: ${before ? "already known" : "added to core/etcd/checksums.json"}`;
+}
+
+function readSums(file: string): Sums {
+  return JSON.parse(readFileSync(file, "utf8")) as Sums;
 }
 
 async function download(url: string): Promise<string> {
@@ -65,8 +71,16 @@ function sorted(sums: Sums): Sums {
   return Object.fromEntries(Object.entries(sums).sort(([a], [b]) => compareVersions(version(a), version(b))));
 }
 
+async function main(args: readonly string[]): Promise<void> {
+  console.log(await run(args));
+  // Read the file again, because KNOWN_VERSIONS was loaded before the release was added.
+  const table = versionsTable(Object.keys(readSums(FILE)));
+  await updateFiles([table]);
+  console.log(`The table in ${table.file} is up to date. Set etcdVersion, and commit all changed files.`);
+}
+
 if (require.main === module) {
-  run(process.argv.slice(2)).then(console.log, (error: Error) => {
+  main(process.argv.slice(2)).catch((error: Error) => {
     console.error(`etcd releases: ${error.message}`);
     process.exitCode = 1;
   });

@@ -1,23 +1,33 @@
 import { DEFECTS, REMAINING_DEFECTS, SINGLE_MEMBER_OLDEST } from "../core/etcd/defects";
-import { KNOWN_VERSIONS } from "../core/etcd/releases";
 import { MINORS, refuseVersion } from "../core/etcd/upgrades";
 import { parseVersion } from "../core/etcd/version";
+import { type GeneratedPart, htmlMarks } from "./generatedParts";
 
 /** The releases in tests/e2e/harness/releases.js, plus the one that the lab always has. */
 const BUILT = ["3.4.10", "3.5.33", "3.6.14", "3.7.3"];
 /** The release that `lab/bin/lab build etcd` takes from Debian 12. */
 const FROM_DEBIAN = "3.4.23";
 
+/** The manual's table of releases, given the versions whose checksums are known. */
+export function versionsTable(knownVersions: readonly string[]): GeneratedPart {
+  return {
+    file: "docs/operate/upgrade.md",
+    marks: htmlMarks("versions"),
+    render: () => renderVersions(knownVersions),
+  };
+}
+
 /** Renders a row per minor version: how it is tested, which releases are refused, and when upstream support ends. */
-export function renderVersions(): string {
+function renderVersions(knownVersions: readonly string[]): string {
   const rows = Object.entries(MINORS).map(([minor, { oldest, problem, from, fixedUntil }]) => {
     const own = (version: string) => parseVersion(version)?.minor === Number(minor);
     const run = [
       ...BUILT.filter(own).map((version) => `${version}, built from its Go module`),
       ...[FROM_DEBIAN].filter(own).map((version) => `${version}, Debian's build`),
     ];
-    const known = KNOWN_VERSIONS.filter((version) => own(version) && refuseVersion(version) === undefined);
-    const sums = known.length > 0 ? `${known.length}, from ${known[0]} to ${known.at(-1)}` : "none yet";
+    const known = knownVersions.filter((version) => own(version) && refuseVersion(version) === undefined);
+    const sums =
+      known.length > 1 ? `${known.length}, from ${known[0]} to ${known.at(-1)}` : (known[0] ?? "none yet");
     const refused = [
       oldest ? (problem ?? `below ${oldest}: not tried`) : "",
       own(SINGLE_MEMBER_OLDEST) ? `a single member below ${SINGLE_MEMBER_OLDEST}: it can lose writes` : "",

@@ -1,5 +1,5 @@
-import { MINORS } from "./upgrades";
-import { isOlderThan, parseVersion, type Version } from "./version";
+import { MINORS, recommendedRelease } from "./upgrades";
+import { compareVersions, formatVersion, isOlderThan, parseVersion, type Version } from "./version";
 
 /** A known defect in some etcd releases. */
 interface Defect {
@@ -115,9 +115,17 @@ export function defectsOf(version: Version, members: number): string[] {
   );
 }
 
-/** Whether a release has a defect that the recommended releases do not. Only then does a warning leave something to do. */
-export function needsUpgrade(version: Version, members: number): boolean {
-  return defectsInCluster(version, members).some((defect) => !REMAINING_DEFECTS.includes(defect));
+/**
+ * Returns the release to upgrade to, if this one has a defect that the recommended releases do not. If there is no
+ * recommended release to go to, it returns the first release that fixes all such defects.
+ */
+export function neededUpgrade(version: Version, members: number): string | undefined {
+  const fixed = defectsInCluster(version, members)
+    .filter((defect) => !REMAINING_DEFECTS.includes(defect))
+    .flatMap(({ fixedIn }) => parseVersion(fixedIn[version.minor] ?? "") ?? [])
+    .sort(compareVersions)
+    .at(-1);
+  return fixed && (recommendedRelease(version.minor) ?? formatVersion(fixed));
 }
 
 /** Whether this release has a defect that makes defragmentation too risky to do at every start. */

@@ -6,8 +6,8 @@ interface Minor {
   readonly oldest?: string;
   readonly problem?: string;
   /**
-   * The release to upgrade to: the first in which unauthenticated TLS handshakes cannot exhaust a member's memory. 3.4
-   * has no such release, and no official checksum is known for 3.7 yet.
+   * The release to upgrade to. 3.4 has none, because unauthenticated TLS handshakes can exhaust a member's memory in all
+   * of its releases. To change it, follow docs/develop/add-an-etcd-minor.md.
    */
   readonly recommended?: string;
   /**

@@ -1,6 +1,5 @@
-import { defectsOf, needsUpgrade } from "../etcd/defects";
+import { defectsOf, neededUpgrade } from "../etcd/defects";
 import type { Architecture } from "../etcd/releases";
-import { recommendedRelease } from "../etcd/upgrades";
 import { parseVersion } from "../etcd/version";
 import { ACCESS } from "./access";
 import { BACKUPS } from "./backups";
@@ -128,14 +127,13 @@ function warningsOf(settings: Settings): string[] {
   const { controllerCount, etcdVersion, quotaBackendBytes, dataDiskSizeGb } = settings;
   const warnings: string[] = [];
   const version = parseVersion(etcdVersion);
-  if (version && needsUpgrade(version, controllerCount)) {
+  const to = version && neededUpgrade(version, controllerCount);
+  if (to) {
     const [worst, ...others] = defectsOf(version, controllerCount);
     const more = others.length > 0 ? `, and ${others.length} more in docs/operate/upgrade.md` : "";
-    const to = recommendedRelease(version.minor);
-    const fix = to
-      ? `Plan the upgrade to ${to}`
-      : "This program has no checksum for a fixed release yet; to use one, set etcdSha256 from its official SHA256SUMS";
-    warnings.push(`etcdVersion ${etcdVersion} has known defects: ${worst}${more}. ${fix}.`);
+    warnings.push(
+      `etcdVersion ${etcdVersion} has known defects: ${worst}${more}. Plan the upgrade to ${to}.`,
+    );
   }
   // Four copies must fit: the database, the two snapshots that are kept, and the one being written.
   const recommendedGb = requiredDiskGb(quotaBackendBytes, 4);

@@ -77,7 +77,7 @@ function checkVersion(etcdVersion: string, report: ReportProblem, all: Settings)
   const fix = refuseVersion(etcdVersion);
   if (fix) report(etcdVersion, fix);
   else if (all.etcdSha256 === "" && knownSha256(etcdVersion, all.architecture) === undefined) {
-    const add = `run 'npm run releases -- add ${etcdVersion}' and commit the table`;
+    const add = `run 'npm run releases -- add ${etcdVersion}' and commit its changes`;
     report(etcdVersion, `its checksum is not known; ${add}, or set etcdSha256`);
   }
 }

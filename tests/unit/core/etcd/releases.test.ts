@@ -42,6 +42,11 @@ const SUMS: [version: string, amd64: string, arm64: string][] = [
     "ffe840ff9295808e88cce2794a18a5ac87f12a5203c8314d0bf6aa119b41bac5",
     "fa1b80565ee6fc2df1ae6f57a508b221f3ecc7d591c317c581cd8281b0842b3e",
   ],
+  [
+    "3.7.1",
+    "e8cd3fa8064c98137c5dbd78b76f969417ace84efb83c481041d7a52ffdd8fb9",
+    "d7e25e08f694b6ed7792fc7b7a891fe2c3f3d3dccfe2f3bfdb1547b0eb75b6da",
+  ],
 ];
 
 test("the checksum table lists supported or known-bad releases, oldest first, each with two checksums", () => {
@@ -59,7 +64,7 @@ test.each(SUMS)("the checksums of %s", (version, amd64, arm64) => {
   expect(knownSha256(version, "arm64")).toBe(arm64);
 });
 
-test.each(["3.4.9", "3.7.1", "v3.4.10", "", "constructor", "__proto__"])("%j is not known", (version) => {
+test.each(["3.7.9999", "v3.4.10", "", "constructor", "__proto__"])("%j is not known", (version) => {
   expect(knownSha256(version, "amd64")).toBeUndefined();
 });
 

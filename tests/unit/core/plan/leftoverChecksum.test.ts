@@ -20,8 +20,8 @@ test.each<[string, Raw | undefined, Raw, RegExp]>([
   [
     "another official release",
     undefined,
-    { ...OFFICIAL, etcdVersion: "3.5.37" },
-    /of etcd 3.5.32 .*of 3.5.37 .*Set it/,
+    { ...OFFICIAL, etcdVersion: "3.5.9999" },
+    /of etcd 3.5.32 .*of 3.5.9999 .*Set it/,
   ],
   [
     "another architecture",

@@ -31,9 +31,10 @@ test.each([
   expect(problemsOf({ etcdVersion, etcdSha256: SHA })).toEqual([line]);
 });
 
-test.each(["3.4.45", "3.5.99", "3.6.99", "3.7.3"])("%s needs a checksum", (etcdVersion) => {
+// These releases will never exist. A real one could be added to the table at any time.
+test.each(["3.4.9999", "3.5.9999", "3.6.9999", "3.7.9999"])("%s needs a checksum", (etcdVersion) => {
   expect(problemsOf({ etcdVersion })).toEqual([
-    `etcdVersion: got "${etcdVersion}"; its checksum is not known; run 'npm run releases -- add ${etcdVersion}' and commit the table, or set etcdSha256`,
+    `etcdVersion: got "${etcdVersion}"; its checksum is not known; run 'npm run releases -- add ${etcdVersion}' and commit its changes, or set etcdSha256`,
   ]);
   expect(problemsOf({ etcdVersion, etcdSha256: SHA })).toEqual([]);
 });

@@ -53,15 +53,13 @@ test("a single member that can lose writes gets a warning, not an error, because
   expect(warningsAt("3.5.4", "3").join()).not.toContain(lost);
 });
 
-const NO_CHECKSUM =
-  "This program has no checksum for a fixed release yet; to use one, set etcdSha256 from its official SHA256SUMS";
 const EXHAUST = "anyone who can reach port 2379 or 2380 can exhaust a member's memory without a certificate";
 
 test.each([
   ["3.4.45", "3.5.33", "Plan the upgrade to 3.5.33"],
   ["3.5.32", "3.5.33", "Plan the upgrade to 3.5.33"],
   ["3.6.13", "3.6.14", "Plan the upgrade to 3.6.14"],
-  ["3.7.0", "3.7.1", NO_CHECKSUM],
+  ["3.7.0", "3.7.1", "Plan the upgrade to 3.7.1"],
 ])("the warning for %s names one release, and no older minor version", (version, fix, plan) => {
   expect(warningsAt(version)).toEqual([
     `etcdVersion ${version} has known defects: ${EXHAUST} (fixed in ${fix}), and 3 more in docs/operate/upgrade.md. ${plan}.`,
