@@ -41,7 +41,8 @@ type Credentials = Pick<ControllerVmArgs, "account" | "deployKey" | "osLogin">;
  *
  * @example
  * ```ts
- * const cluster = new EtcdCluster("etcd", { etcdVersion: "3.5.33", sshReach: "iap" });
+ * const etcdVersion = new pulumi.Config().require("etcdVersion");
+ * const cluster = new EtcdCluster("etcd", { etcdVersion, sshReach: "iap" });
  * export = cluster.outputs();
  * ```
  */

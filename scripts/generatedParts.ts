@@ -3,11 +3,12 @@ import { join } from "node:path";
 
 const ROOT = join(__dirname, "..");
 
-/** The text between two markers in a file, which `npm run generate` rewrites. */
+/** A part of a file that `npm run generate` rewrites. */
 export interface GeneratedPart {
   /** The path from the repository root. */
   readonly file: string;
-  readonly marks: readonly [string, string];
+  /** The markers around the part. Where markers would show, as in a code block, a pattern that matches the part. */
+  readonly marks: readonly [string, string] | RegExp;
   readonly render: () => string | Promise<string>;
 }
 
@@ -17,7 +18,11 @@ export function htmlMarks(name: string): [string, string] {
 
 /** Returns the file's contents, with this part brought up to date. */
 export async function updatedText({ file, marks, render }: GeneratedPart): Promise<string> {
-  return between(file, readFileSync(join(ROOT, file), "utf8"), marks, await render());
+  const text = readFileSync(join(ROOT, file), "utf8");
+  const part = await render();
+  if (!(marks instanceof RegExp)) return between(file, text, marks, part);
+  if (!text.match(marks)) throw new Error(`${file} has no match for ${marks}`);
+  return text.replace(marks, () => part);
 }
 
 export async function updateFiles(parts: readonly GeneratedPart[]): Promise<void> {

@@ -358,7 +358,7 @@ test("destroy leaves none of the stack's resources in the cloud", async () => {
   }
 });
 
-// The only change to either stack is that it uses the lab's API instead of Google's.
+// Either stack is changed only to use the lab's API instead of Google's, and a release that the lab's mirror has.
 test.each([
   ["dev", ["RouterNat", "e2-medium"]],
   ["prod", ["deletionProtection", "n2-standard-4"]],
@@ -366,6 +366,7 @@ test.each([
   const file = parse(lab.settings());
   const provider = Object.entries(file.config).filter(([name]) => name.startsWith("gcp:"));
   const { config } = parse(readFileSync(join(SHIPPED_STACKS, `Pulumi.${stack}.yaml`), "utf8"));
+  config["etcd-on-gce:etcdVersion"] = "3.5.33";
   lab.putSettings(stringify({ ...file, config: { ...config, ...Object.fromEntries(provider) } }));
   const { status, output } = await lab.run("pulumi", "preview", "--non-interactive", "--diff");
   expect([status, output]).toEqual([0, expect.stringMatching(/\+ \d+ to create/)]);

@@ -14,7 +14,11 @@ const lab = new Lab();
 const backups = new Backups(lab);
 const program = join(lab.dir, "own-program");
 const SUBNET = "projects/etcd-lab/regions/us-west1/subnetworks/shared";
-const MIRROR = { etcdDownloadBaseUrl: "http://10.240.0.1:8701/etcd", ...sumOf("3.5.33") };
+const MIRROR = {
+  etcdDownloadBaseUrl: "http://10.240.0.1:8701/etcd",
+  etcdVersion: "3.5.33",
+  ...sumOf("3.5.33"),
+};
 const preview = (...flags: string[]) =>
   lab.run("pulumi", "preview", "-C", program, "--non-interactive", ...flags);
 
@@ -25,18 +29,17 @@ async function tool(exitCode: number, command: string, ...args: string[]): Promi
   return output;
 }
 
-/** The README's snippet, with only the arguments added that point it at the lab's mirror. */
+/** The README's snippet, changed only to use the release in the lab's mirror. */
 function readmeSnippet(): string {
   const [, snippet = ""] =
     /^```ts\n(.*?)^```$/ms.exec(readFileSync(join(__dirname, "../../README.md"), "utf8")) ?? [];
-  return snippet.replace(/new EtcdCluster\("etcd", \{/, (start) => `${start} ...${JSON.stringify(MIRROR)},`);
+  return snippet.replace(/etcdVersion: "[\d.]+"/, `...${JSON.stringify(MIRROR)}`);
 }
 
 function writeProgram(accountId: string): void {
   const green = {
     ...MIRROR,
     controllerCount: 1,
-    etcdVersion: "3.5.33",
     namePrefix: "green",
     subnetwork: SUBNET,
     subnetCidr: "10.240.0.32/27",

@@ -3,6 +3,7 @@
 import re
 
 import pytest
+from cluster.versions import UPGRADE_FROM
 from fake_cluster import READY_TO_DOWNGRADE, client_url
 from fake_controller import DATABASE
 from phase_run import RESTARTED
@@ -68,7 +69,7 @@ class TestFirstMember:
         assert requests(run) == []
 
     @pytest.mark.parametrize(
-        "version, fix", [("3.5.31", "set etcdVersion 3.5.33"), ("3.4.27", "set etcdVersion 3.6.x")]
+        "version, fix", [("3.5.31", f"set etcdVersion {UPGRADE_FROM[6][1]}"), ("3.4.27", "set etcdVersion 3.6.x")]
     )
     def test_does_not_begin_for_a_version_that_is_too_old(self, node, version, fix):
         assert requests(node.converge(version).blocked_by(("UPGRADE_PATH", "at 3.6", version, fix))) == []

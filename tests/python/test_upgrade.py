@@ -1,6 +1,7 @@
 """Which versions a member may change to, and what is checked before and after it starts a new minor version."""
 
 import pytest
+from cluster.versions import UPGRADE_FROM
 from fake_cluster import client_url
 from fake_controller import DATABASE
 from phase_run import RESTARTED
@@ -47,7 +48,8 @@ class TestOneMinorVersionAtATime:
 class TestPatchVersionBefore36:
     @staticmethod
     def too_old(index, version):
-        return "UPGRADE_PATH", f"{client_url(index)} runs etcd {version}", "3.5.32 or later", "set etcdVersion 3.5.33"
+        fix = f"set etcdVersion {UPGRADE_FROM[6][1]}"
+        return "UPGRADE_PATH", f"{client_url(index)} runs etcd {version}", "3.5.32 or later", fix
 
     @pytest.fixture
     def node(self, deploy):

@@ -1,4 +1,5 @@
 import { judgePreview } from "../../cli/guard/judge";
+import { recommendedRelease } from "../../core/etcd/upgrades";
 import { breakStart, repairStart } from "../e2e/harness/brokenStart";
 import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
@@ -30,7 +31,9 @@ afterAll(() => lab.down());
 test("a downgrade by two minor versions is refused before anything restarts", async () => {
   const pids = await cluster.pids(HOSTS);
   const output = await lab.upRefused({ etcdVersion: "3.4.23" });
-  expect(output).toContain("from 3.6, etcd can only be downgraded to 3.5.32 or later; set it to 3.5.33");
+  expect(output).toContain(
+    `from 3.6, etcd can only be downgraded to 3.5.32 or later; set it to ${recommendedRelease(5)}`,
+  );
   expect(await cluster.pids(HOSTS)).toEqual(pids);
 });
 

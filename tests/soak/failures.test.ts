@@ -1,3 +1,4 @@
+import { recommendedRelease } from "../../core/etcd/upgrades";
 import { Lab } from "../e2e/harness/lab";
 
 const lab = new Lab();
@@ -20,7 +21,9 @@ describe("a first up that fails", () => {
     expect(status).not.toBe(0);
     expect(output).toContain("nothing was changed");
     expect(output).toContain("- controllerCount: got 4; use 1, 3, 5 or 7");
-    expect(output).toContain('- etcdVersion: got "3.5.1"; 3.5.0 to 3.5.2 corrupt data; use 3.5.33');
+    expect(output).toContain(
+      `- etcdVersion: got "3.5.1"; 3.5.0 to 3.5.2 corrupt data; use ${recommendedRelease(5)}`,
+    );
     expect(output).toContain('- sshReach: got "telnet"; use internal, iap, external or bastion');
     expect(output).toContain("- contollerCount: got a value; there is no such setting");
     expect(await lab.api("GET", "global/networks")).not.toHaveProperty("items");

@@ -57,7 +57,10 @@ exec pulumi "\${@/#--secrets-provider=gcpkms:*/--secrets-provider=passphrase}"`)
   symlinkSync(join(ROOT, "node_modules"), join(laptop.fork, "node_modules"));
   const { config } = parse(readFileSync(join(ROOT, "Pulumi.lab.yaml"), "utf8"));
   const labOnly = { ...config, "gcp:zone": undefined, "etcd-on-gce:etcdSha256": mirrorSums().get("3.5.33") };
-  laptop.editStackFile({}, { config: { ...labOnly, ...laptop.stackFile.config } });
+  laptop.editStackFile(
+    {},
+    { config: { ...labOnly, ...laptop.stackFile.config, "etcd-on-gce:etcdVersion": "3.5.33" } },
+  );
 
   const lab = new Lab();
   try {

@@ -30,6 +30,7 @@ beforeAll(async () => {
   const { config } = parse(readFileSync(join(ROOT, "Pulumi.lab.yaml"), "utf8"));
   config["etcd-on-gce:sshReach"] = "iap";
   config["etcd-on-gce:zones"] = ["us-west1-a", "us-west1-b", "us-west1-c"];
+  config["etcd-on-gce:etcdVersion"] = "3.5.33";
   config["etcd-on-gce:etcdSha256"] = mirrorSums().get("3.5.33");
   writeFileSync(settingsFile, stringify({ config }));
   // These belong to someone else, and must survive every clean-up.
@@ -45,7 +46,7 @@ afterAll(async () => {
 /** Starts a selftest whose folder goes into a new directory. */
 function start(project = ROOT, settings = settingsFile, moreFlags = "") {
   const dir = mkdtempSync(join(home, "run-"));
-  const flags = `--project etcd-lab --settings ${settings} ${moreFlags} --upgrade-sha256 ${mirrorSums().get("3.6.14")}`;
+  const flags = `--project etcd-lab --settings ${settings} ${moreFlags} --upgrade-to 3.6.14 --upgrade-sha256 ${mirrorSums().get("3.6.14")}`;
   const bin = join(project, project === ROOT ? "cli/bin.js" : "node_modules/etcd-on-gce/cli/bin.js");
   const child = onLaptop(lab, project, `exec node ${bin} selftest ${flags} --cwd ${dir} --yes`);
   let printed = "";

@@ -58,7 +58,8 @@ beforeAll(async () => {
     config: {
       ...config,
       ...(readYaml(join(ROOT, "Pulumi.lab.yaml")).config as object),
-      "etcd-on-gce:etcdSha256": sumOf(config["etcd-on-gce:etcdVersion"]).etcdSha256,
+      "etcd-on-gce:etcdVersion": "3.5.33",
+      "etcd-on-gce:etcdSha256": sumOf("3.5.33").etcdSha256,
       "etcd-on-gce:backupBucket": backups.bucket,
     },
   });

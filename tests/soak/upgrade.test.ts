@@ -1,3 +1,4 @@
+import { recommendedRelease } from "../../core/etcd/upgrades";
 import { breakStart, repairStart } from "../e2e/harness/brokenStart";
 import { CLIENTS_MAY_REACH, Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
@@ -29,7 +30,7 @@ describe("refused before anything restarts:", () => {
 
   test("skipping a minor version", async () => {
     const output = await lab.upRefused({ etcdVersion: "3.6.14" });
-    expect(output).toContain("minor versions cannot be skipped; set it to 3.5.33 first");
+    expect(output).toContain(`minor versions cannot be skipped; set it to ${recommendedRelease(5)} first`);
   });
 
   test("an upgrade while an alarm is raised", async () => {

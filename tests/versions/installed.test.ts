@@ -31,11 +31,13 @@ const cluster = new EtcdCluster("etcd", {
 export const etcd = cluster.outputs();
 `;
 
-/** Writes the program, with the lab's mirror and these settings added to the cluster's arguments. */
+/** Writes the program, with the lab's release, its mirror and these settings added to the cluster's arguments. */
 function writeProgram(settings: object = {}): void {
   const documented = /```ts\n(import \* as gcp.*?)```/s.exec(read("docs/operate/library.md"))?.[1] ?? "";
   const added = { etcdDownloadBaseUrl: "http://10.240.0.1:8701/etcd", ...sumOf("3.5.33"), ...settings };
-  const [before, after] = (usesSubnetwork ? documented : OWN_NETWORK).split('sshReach: "iap",');
+  const [before, after] = (usesSubnetwork ? documented : OWN_NETWORK)
+    .replace(/etcdVersion: "[\d.]+"/, 'etcdVersion: "3.5.33"')
+    .split('sshReach: "iap",');
   expect(after).toBeDefined();
   write("index.ts", `${before}sshReach: "iap", ...${JSON.stringify(added)},${after}`);
 }

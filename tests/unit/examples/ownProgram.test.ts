@@ -1,5 +1,6 @@
 import { runWithMocks } from "../../../components";
 import { CONTRACT_OUTPUTS } from "../../../core/contract/outputs";
+import { recommendedRelease } from "../../../core/etcd/upgrades";
 
 test("the example runs the recommended release without a warning, and exports what its next run reads", async () => {
   // The SDK takes a stack trace for each promise, which is slow under Jest.
@@ -8,7 +9,7 @@ test("the example runs the recommended release without a warning, and exports wh
   const { outputs } = await runWithMocks(() => import("../../../examples/own-program/index"), {
     config: { team: "platform" },
   });
-  expect(outputs.etcdVersion).toBe("3.5.33");
+  expect(outputs.etcdVersion).toBe(recommendedRelease());
   expect(Object.keys(outputs)).toEqual([
     ...CONTRACT_OUTPUTS,
     "settings",

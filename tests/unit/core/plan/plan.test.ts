@@ -1,3 +1,4 @@
+import { recommendedRelease } from "../../../../core/etcd/upgrades";
 import { declaredSettings } from "../../../../core/plan/changes";
 import type { Observed } from "../../../../core/plan/observed";
 import { planOf } from "../../../../core/plan/plan";
@@ -117,13 +118,13 @@ test.each<[string, Raw, Raw, string]>([
     "a skipped minor",
     { etcdVersion: "3.4.27" },
     { etcdVersion: "3.6.14" },
-    "minor versions cannot be skipped; set it to 3.5.33 first",
+    `minor versions cannot be skipped; set it to ${recommendedRelease(5)} first`,
   ],
   [
     "a minor from too old a patch",
     { etcdVersion: "3.5.20" },
     { etcdVersion: "3.6.14" },
-    "every member must run 3.5.32 or later before 3.6; set it to 3.5.33 first",
+    `every member must run 3.5.32 or later before 3.6; set it to ${recommendedRelease(5)} first`,
   ],
   [
     "a way back that etcd does not have",
@@ -135,7 +136,7 @@ test.each<[string, Raw, Raw, string]>([
     "a way back to too old a patch",
     { etcdVersion: "3.6.14" },
     { etcdVersion: "3.5.20" },
-    "from 3.6, etcd can only be downgraded to 3.5.32 or later; set it to 3.5.33",
+    `from 3.6, etcd can only be downgraded to 3.5.32 or later; set it to ${recommendedRelease(5)}`,
   ],
   [
     "a CA swapped at once",

@@ -1,3 +1,4 @@
+import { recommendedRelease } from "../../../../core/etcd/upgrades";
 import { SETTING_NAMES, SettingsError } from "../../../../core/settings";
 import { parseSettings } from "./parsed";
 import { problemsOf } from "./problemsOf";
@@ -153,7 +154,7 @@ test("all problems are reported in one error, which starts with their count", ()
     "contollerCount: got a value; there is no such setting; did you mean controllerCount?",
     'labels: got "x"; write a map of names to strings, such as team=infra',
     "controllerCount: got 4; use 1, 3, 5 or 7: an even number adds no fault tolerance",
-    'etcdVersion: got "3.5.1"; 3.5.0 to 3.5.2 corrupt data; use 3.5.33',
+    `etcdVersion: got "3.5.1"; 3.5.0 to 3.5.2 corrupt data; use ${recommendedRelease(5)}`,
     'sshReach: got "telnet"; use internal, iap, external or bastion',
   ];
   expect(problemsOf(raw)).toEqual(lines);

@@ -1,19 +1,20 @@
+import { recommendedRelease } from "../../../../core/etcd/upgrades";
 import { problemsOf } from "./problemsOf";
 
 const SHA = "a".repeat(64);
 const KNOWN = "3.4.10, 3.4.13, 3.4.24, 3.4.27, 3.5.26, 3.5.32, 3.5.33, 3.6.14";
-const FORM = "write MAJOR.MINOR.PATCH, such as 3.5.33";
+const FORM = `write MAJOR.MINOR.PATCH, such as ${recommendedRelease()}`;
 const MINOR = "use a release of 3.4, 3.5, 3.6 or 3.7";
 const URL = "write an http, https or gs URL without a query";
 const HEX = "write the tarball's sha256 as 64 lower-case hex digits";
-const CORRUPT = "3.5.0 to 3.5.2 corrupt data; use 3.5.33";
+const CORRUPT = `3.5.0 to 3.5.2 corrupt data; use ${recommendedRelease(5)}`;
 
 test.each([
   ["", FORM],
   ["3.4", FORM],
   ["3.5", FORM],
-  ["3.6", "write MAJOR.MINOR.PATCH, such as 3.6.14"],
-  ["3.6.x", "write MAJOR.MINOR.PATCH, such as 3.6.14"],
+  ["3.6", `write MAJOR.MINOR.PATCH, such as ${recommendedRelease(6)}`],
+  ["3.6.x", `write MAJOR.MINOR.PATCH, such as ${recommendedRelease(6)}`],
   ["3.7", FORM],
   ["3.4.10-rc.1", FORM],
   ["latest", FORM],

@@ -4,6 +4,15 @@ import { refuseVersion } from "../../../../core/etcd/upgrades";
 import { isOlderThan, parseVersion, type Version } from "../../../../core/etcd/version";
 import { parseSettings } from "./parsed";
 
+// Which releases get a warning depends on the recommended ones. Pin those, so that the cases outlast a newer choice.
+jest.mock("../../../../core/etcd/upgrades", () => {
+  const upgrades = jest.requireActual("../../../../core/etcd/upgrades");
+  upgrades.MINORS[5].recommended = "3.5.33";
+  upgrades.MINORS[6].recommended = "3.6.14";
+  upgrades.MINORS[7].recommended = undefined;
+  return upgrades;
+});
+
 const warningsAt = (etcdVersion: string, controllerCount = "3") =>
   parseSettings({ etcdVersion, controllerCount, etcdSha256: "a".repeat(64) }).warnings;
 
