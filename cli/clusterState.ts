@@ -13,7 +13,7 @@ import { clusterOutputs, type StateResource } from "../core/stackExport";
 /** What to do when the state is missing or empty. Advising only `pulumi up` would overwrite Pulumi's last backup of it. */
 export const IF_THE_CLUSTER_EXISTS =
   "If the cluster exists, do not run `pulumi stack init` or `pulumi up`. Check that you are logged in to the right backend, " +
-  "or recover the state: docs/operate/restore.md#recover-the-state";
+  "or recover the state: docs/operate/disasters.md#recover-the-state";
 
 export const NO_CONTROLLERS = `the stack's state has no controllers. For a new cluster, run \`pulumi up\` first.\n${IF_THE_CLUSTER_EXISTS}`;
 

@@ -42,7 +42,7 @@ main() {
     log "ERROR RESTORE_UNFINISHED: this data was restored from a backup, and the other members may not have it yet. Finish the restore with 'pulumi up', or abort it: docs/operate/restore.md"
     exit 1
   elif [[ -e $DATA_DIR/member/rolled-back ]]; then
-    log "ERROR DATA_ROLLED_BACK: the data disk is a snapshot or another copy, so this member must rejoin or be restored: docs/operate/incidents.md#recover-from-disk-snapshots"
+    log "ERROR DATA_ROLLED_BACK: the data disk is a snapshot or another copy, so this member must rejoin or be restored: docs/operate/disasters.md#recover-from-disk-snapshots"
     exit 1
   elif compgen -G "$DATA_DIR/member/wal/*.wal" >/dev/null; then
     rm -f "$PERMIT"

@@ -35,7 +35,7 @@ function rolledBack(name: string, evidence: Evidence): Diagnosis {
     id: "data-rolled-back",
     problem: `The data disk of ${name} is a snapshot or another copy, so etcd does not start on it.`,
     advice:
-      "It can rejoin once the other members have a quorum. If too few of them have their original disks, restore the cluster: docs/operate/incidents.md#recover-from-disk-snapshots",
+      "It can rejoin once the other members have a quorum. If too few of them have their original disks, restore the cluster: docs/operate/disasters.md#recover-from-disk-snapshots",
     command: hasQuorum(evidence) ? convergeAgain(name, evidence) : undefined,
   };
 }

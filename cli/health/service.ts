@@ -127,7 +127,7 @@ function majorityLost(evidence: Evidence): Finding {
     return {
       ...finding,
       advice:
-        "That data comes from disk snapshots. Stop the API servers, then restore the newest snapshot or the newest backup, whichever is later: docs/operate/incidents.md#recover-from-disk-snapshots",
+        "That data comes from disk snapshots. Stop the API servers, then restore the newest snapshot or the newest backup, whichever is later: docs/operate/disasters.md#recover-from-disk-snapshots",
       command: toolCommand("backup list", target),
     };
   if (newest)

@@ -36,7 +36,7 @@ export function unknownToStateProblem(
         `If Pulumi has just created this stack by mistake, it may have replaced the key in Pulumi.${stack}.yaml. Restore that file from Git first,`,
         "or the next run re-encrypts the real state with the new key: docs/operate/security.md#the-states-key",
         ...cleanUp("While you are still on this backend,"),
-        "Then switch to the backend that has the stack's state, or recover that state: docs/operate/restore.md#recover-the-state",
+        "Then switch to the backend that has the stack's state, or recover that state: docs/operate/disasters.md#recover-the-state",
         "If you renamed the EtcdCluster, give it its old name as an alias. For a second cluster, set namePrefix.",
       ];
   return lines.join("\n");

@@ -53,5 +53,5 @@ def is_rolled_back() -> bool:
 def require_quorum_to_rejoin(declared: Declared) -> None:
     if not or_default(lambda: healthy_other(declared), default=""):
         what = f"the data disk of {declared.name} is a snapshot or another copy, and there is no healthy quorum to rejoin; its data was kept, and etcd was not started"
-        fix = "If a majority of the members still have their original disks, bring those back. Otherwise restore from one of the disks: docs/operate/incidents.md#recover-from-disk-snapshots"
+        fix = "If a majority of the members still have their original disks, bring those back. Otherwise restore from one of the disks: docs/operate/disasters.md#recover-from-disk-snapshots"
         raise Refusal("DATA_ROLLED_BACK", what, fix)

@@ -9,7 +9,7 @@ import { blocksBelow } from "../e2e/harness/page";
 // Follows the runbook for a removed stack with the real Pulumi. What matters here is what its backend keeps and
 // overwrites, so a folder stands in for the bucket, and a program with one secret for the cluster. No lab is started.
 
-const RUNBOOK = "docs/operate/restore.md#recover-the-state";
+const RUNBOOK = "docs/operate/disasters.md#recover-the-state";
 const PROGRAM = `
 const pulumi = require("@pulumi/pulumi");
 if (process.env.REFUSE) throw new Error("refused");
@@ -64,7 +64,7 @@ test("a removed stack is recovered as documented, even after `stack init` and `u
   await shell("pulumi stack init prod && ! REFUSE=1 pulumi up --yes --skip-preview");
   expect(await status()).toContain(RUNBOOK);
 
-  const blocks = blocksBelow("restore.md", "The state, or its key, is lost");
+  const blocks = blocksBelow("disasters.md", "The state, or its key, is lost");
   const [list = "", copy = ""] = blocks.filter((block) => block.includes("/.pulumi/"));
   const copies = (await shell(list)).stdout.split("\n").map((line) => line.split(" "));
   const [, largest] = copies.toSorted(([a], [b]) => Number(b) - Number(a))[0] ?? [];

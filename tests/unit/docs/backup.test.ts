@@ -45,6 +45,16 @@ describe("the commands of backup.md, typed by an Owner", () => {
     expect(all).toContain("storage.objects.get");
   });
 
+  test("still work after a move-in, whose bucket only that Owner can read", async () => {
+    const [create = ""] = blocksBelow("restore.md", "Without a backup bucket");
+    const [, bucket] = /^BUCKET=(.*)/m.exec(blocksBelow("move-in.md", "Restore it").join("")) ?? [];
+    await world.laptop.must(create.replaceAll(/\bprod\b/g, "dev"));
+    expect(world.google.get(`buckets/${bucket}`).bindings).toEqual([
+      { role: "roles/storage.admin", members: [memberOf(YOU)] },
+    ]);
+    expect(await world.laptop.must(setUp)).toContain("you can read it");
+  });
+
   test("fail if the Owner has locked themselves out", async () => {
     const { exitCode, all } = await world.laptop.type(
       setUp.replace(/^ADMIN=.*/m, "ADMIN=group:others@example.com"),
@@ -70,8 +80,8 @@ describe("the commands of backup.md, typed by an Owner", () => {
   });
 });
 
-needs("Linux").test("restore.md enables the key version that it restores", async () => {
-  const [block = ""] = blocksBelow("restore.md", "The state, or its key, is lost");
+needs("Linux").test("disasters.md enables the key version that it restores", async () => {
+  const [block = ""] = blocksBelow("disasters.md", "The state, or its key, is lost");
   const { stdout } = await typeBlocks(tmpdir(), ['gcloud() { echo "$@"; }\n', block]);
   expect(stdout).toMatch(/^kms keys versions restore (.*)\nkms keys versions enable \1$/);
 });

@@ -10,7 +10,7 @@ import { blocksBelow } from "../../e2e/harness/page";
 // The runbook for a lost region. tests/soak/moveIn.test.ts restores onto a new stack in the lab.
 
 const [fence = "", newStack = "", listBackups = "", restoreBackup = ""] = blocksBelow(
-  "incidents.md",
+  "disasters.md",
   "The region is down",
 );
 const world = new World("quick");

@@ -2,9 +2,10 @@ import { FILES, read } from "../repository";
 import { anchorsOf, isPointer } from "./pages";
 
 /**
- * Links to the docs from the messages, stack files and alerts of every release up to version 0.3.0. They must keep
+ * Links to the docs from the messages, stack files and alerts of every release up to version 0.4.0. They must keep
  * working, because users of those releases read the current docs. After a release, add the links that
- * `git grep docs/operate/` finds, and those in the settings' effects.
+ * `git grep docs/operate/` finds, and those in the settings' effects. Sections that have moved to another page are
+ * listed too.
  */
 const RELEASED = [
   "backup.md",
@@ -25,6 +26,7 @@ const RELEASED = [
   "command-line.md#reboot-for-kernel-patches",
   "environments.md",
   "etcd-flags.md",
+  "findings.md#comparing-the-data",
   "findings.md#finding-ids",
   "first-cluster.md",
   "full-database.md",
@@ -36,15 +38,24 @@ const RELEASED = [
   "incidents.md",
   "incidents.md#3-are-the-vms-running",
   "incidents.md#4-what-does-etcd-say",
+  "incidents.md#a-blocked-path",
   "incidents.md#a-full-disk",
   "incidents.md#a-lost-vm",
   "incidents.md#a-majority-is-down",
+  "incidents.md#a-split-cluster",
+  "incidents.md#an-unmounted-disk",
+  "incidents.md#broken-data",
+  "incidents.md#crashes",
+  "incidents.md#disk-space",
   "incidents.md#find-your-alert",
   "incidents.md#lost-data",
   "incidents.md#recover-from-disk-snapshots",
   "incidents.md#slow",
   "incidents.md#the-login-is-refused",
+  "incidents.md#the-members-data-differs",
+  "incidents.md#the-region-is-down",
   "killed-run.md",
+  "library.md#a-run-that-ends-early",
   "library.md#unit-test-your-program",
   "monitoring.md",
   "networks-and-ssh.md",
@@ -67,11 +78,15 @@ const RELEASED = [
   "replace-member.md#another-image-or-machine-type",
   "replace-member.md#smaller-or-other-data-disks",
   "restore.md",
+  "restore.md#a-controller-does-not-answer",
   "restore.md#abort-a-restore",
+  "restore.md#if-either-is-gone-for-good",
+  "restore.md#recover-the-key",
   "restore.md#recover-the-state",
   "restore.md#save-a-survivors-data",
   "restore.md#the-state-or-its-key-is-lost",
   "rotate-ca.md",
+  "security.md#the-states-key",
   "settings.md",
   "settings.md#tune-etcd",
   "troubleshooting.md",
@@ -79,6 +94,7 @@ const RELEASED = [
   "troubleshooting.md#authentication",
   "troubleshooting.md#codes",
   "troubleshooting.md#recover-from-a-killed-run",
+  "upgrade-program.md",
   "upgrade.md",
   "upgrade.md#if-your-stacks-share-one-pool",
   "upgrade.md#members-marked-as-removed",

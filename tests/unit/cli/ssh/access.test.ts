@@ -122,7 +122,7 @@ test("the error names what is missing from the state", () => {
   expect(() => accessOf(STATE, "controller-7", { outside: true })).toThrow(
     "controller: got controller-7; the stack has controller-1, controller-10",
   );
-  expect(() => accessOf([], "controller-0", { outside: true })).toThrow("restore.md#recover-the-state");
+  expect(() => accessOf([], "controller-0", { outside: true })).toThrow("disasters.md#recover-the-state");
   expect(() => accessOf(STATE, "controller-10", { outside: true })).toThrow(
     "controller-10-host-key is not in the stack's state",
   );

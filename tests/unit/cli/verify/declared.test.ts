@@ -55,7 +55,7 @@ test("an export without --show-secrets, or any other input, is rejected without 
   const hidden = JSON.stringify(stackExport()).replaceAll('"plaintext"', '"ciphertext"');
   expect(() => readStackExport(hidden)).toThrow("export it with --show-secrets");
   expect(() => readStackExport("hunter2")).toThrow(/^the stack export is not JSON$/);
-  expect(() => declaredCluster(readStackExport("{}"))).toThrow("restore.md#recover-the-state");
+  expect(() => declaredCluster(readStackExport("{}"))).toThrow("disasters.md#recover-the-state");
 });
 
 test("two clusters in a stack are not mistaken for one", () => {
