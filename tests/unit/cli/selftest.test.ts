@@ -4,6 +4,7 @@ import { diskLatencies, redacted, renderReport } from "../../../cli/selftest/rep
 import { scenarioOf } from "../../../cli/selftest/scenario";
 import { writesBetween } from "../../../cli/selftest/writer";
 import type { StatusReport } from "../../../cli/status/report";
+import { recommendedRelease } from "../../../core/etcd/upgrades";
 import { PROJECT, World } from "../../cannedGoogle/world";
 import { SHIPPED_STACKS } from "../../stacks";
 
@@ -13,6 +14,11 @@ test("a production stack's settings do not protect the throwaway cluster from it
   const { settings } = scenarioOf({ project, settings: join(SHIPPED_STACKS, "Pulumi.prod.yaml") });
   expect(settings).toMatchObject({ machineType: "n2-standard-4", deletionProtection: false });
   expect(settings.namePrefix).toMatch(/^st-[0-9a-f]{10}$/);
+});
+
+test("by default, the cluster starts on the recommended release and upgrades to that of the next minor version", () => {
+  const { settings, upgrade } = scenarioOf({ project });
+  expect([settings.etcdVersion, upgrade.etcdVersion]).toEqual([recommendedRelease(), recommendedRelease(6)]);
 });
 
 test.each([
