@@ -61,19 +61,25 @@ function decidingMembers({ backup, withDisk, answers }: RestoreRequest): [string
 
 /** The error for a run without consent, with the way to keep the data and the way to restore. */
 export function consentRefusal(
-  { backup, answers }: RestoreRequest,
+  { backup, withDisk, answers }: RestoreRequest,
   reasons: readonly string[],
   target: Target,
 ): string {
   const command = (words: string) => `\`${toolCommand(words, target)}\``;
-  const isUnfinished = [...answers.values()].some(({ inProgress }) => inProgress);
-  const keep = isUnfinished
-    ? `Someone may still be running a restore, so see ${command("status")} first.\nTo keep the data, run ${command("restore --abort")}`
-    : `To keep the data, remove restoreFrom from the settings or run ${command("restore --abort")}`;
+  const silent = withDisk.filter((name) => !answers.has(name));
+  const advice = [
+    silent.length > 0
+      ? `${silent.join(", ")} did not answer. If a VM is stopped or unreachable, first start it or repair SSH, and repeat this run.`
+      : "",
+    [...answers.values()].some(({ inProgress }) => inProgress)
+      ? `Someone may still be running a restore, so see ${command("status")} first.`
+      : "",
+    `To keep the data, run ${command("restore --abort")}, and repeat this run. If the abort does not reset restoreFrom, remove that setting yourself.`,
+    `To restore this backup, run ${command(`restore ${backup}`)}: docs/operate/restore.md#consent`,
+  ];
   return listed(
     `restoreFrom: ${backup} would replace the data of all members, but this run has no consent to that, so no VM was touched:`,
     reasons,
-    `${keep}, and then repeat this run.`,
-    `To restore this backup, run ${command(`restore ${backup}`)}: docs/operate/restore.md#consent`,
+    ...advice.filter(Boolean),
   );
 }

@@ -29,8 +29,6 @@ export interface Situation
   readonly bucketName?: string;
   readonly intervalMinutes?: number;
   readonly namePrefix?: string;
-  /** That setting in the stack file. */
-  readonly restoreFrom?: string;
 }
 
 export function evidenceOf(situation: Situation = {}): Evidence {
@@ -70,7 +68,7 @@ export function evidenceOf(situation: Situation = {}): Evidence {
     restore: restoreProgress({
       members: surveyed,
       facts: stateRecordsIn([]),
-      configured: situation.restoreFrom ?? "",
+      configured: "",
     }),
     unchecked: situation.unchecked ?? {},
   };

@@ -65,6 +65,8 @@ test("a defragmentation that is due is not drift, but a nearly full database is"
 describe("with --config-file", () => {
   const target = { stack: "prod", configFile: "other.yaml" };
   const BLANK = { ...STOPPED, data: "absent" } as const;
+  const inProgress = { backup: backupAt(1), source: backupAt(1), beganMs: 1, configKey: null, grant: null };
+  const restore = { inProgress, unstarted: "", history: [], fingerprint: "" };
 
   test("a fix runs Pulumi with the same file", () => {
     const disabled = differing("unit", "unit-state", "unit UnitFileState", "enabled", "disabled");
@@ -74,7 +76,7 @@ describe("with --config-file", () => {
   });
 
   test.each([
-    ["restore-unfinished", { members: [STOPPED, STOPPED, STOPPED], restoreFrom: backupAt(1) }],
+    ["restore-unfinished", { members: [STOPPED, STOPPED, { ...STOPPED, restore }] }],
     ["majority-data-lost", { members: [STOPPED, BLANK, BLANK] }],
   ])("%s says how to give that file to restore", (id, situation) => {
     const fixIn = ({ findings }: ReturnType<typeof verified>) => findings.find((each) => each.id === id)?.fix;

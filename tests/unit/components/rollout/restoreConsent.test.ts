@@ -118,7 +118,10 @@ describe("the program", () => {
     test("refuses if a member has served", async () =>
       expectRefused(await run(undefined, cloudOf(), members(true))));
 
-    test("refuses if a stopped VM may have served", async () =>
-      expectRefused(await run(undefined, cloudOf({}, { currentStatus: "TERMINATED" }), members(false))));
+    test("refuses if a stopped VM may have served, and says to start it", async () => {
+      const graph = await run(undefined, cloudOf({}, { currentStatus: "TERMINATED" }), members(false));
+      expectRefused(graph);
+      expect(graph.error).toMatch(/^controller-1 did not answer.*start it/m);
+    });
   });
 });
