@@ -1,14 +1,13 @@
-import { basename } from "node:path";
 import { at } from "../../core/json";
 import { printable } from "../../core/printable";
 import { deploymentIn, readStackExport, type StateResource, withOneCluster } from "../../core/stackExport";
 import type { Target } from "../../core/toolCommand";
-import { parseUrn } from "../../core/urn";
 import { NO_PULUMI, pulumi } from "../pulumi";
 import { progress } from "../terminal";
 import { configuredProject, findProject } from "./projectFiles";
 import { keyWarning } from "./secretsKey";
-import { CANNOT_DECRYPT, explainFailure, namedStack, otherStacksBackend } from "./wrongStack";
+import { identifyStack } from "./stackName";
+import { CANNOT_DECRYPT, explainFailure, otherStacksBackend } from "./wrongStack";
 
 // Every command reads the stack through this file, so this is where the tool decides whether it has the right one.
 
@@ -55,7 +54,7 @@ export function openAndAnnounce(target: Target): StateResource[] {
 /** Names the stack and its Google Cloud project on stderr, because every stack has a `controller-0`. */
 export function announceStack(exported: string, target: Target): void {
   const { resources, stackUrn } = deploymentIn(exported);
-  const stack = stackName(stackUrn, target);
+  const { stack } = identifyStack(stackUrn, target);
   const own = target.cluster ? withOneCluster(resources, target.cluster) : resources;
   const project = projectsIn(own).join(" and ") || projectInFile(stack, target) || "unknown";
   const cluster = target.cluster ? `, cluster ${target.cluster}` : "";
@@ -79,13 +78,8 @@ function exportState(target: Target, ...flags: string[]): string {
 function requireOwnBackend(exported: string, target: Target): void {
   const { resources, stackUrn } = deploymentIn(exported);
   if (resources.some(isInGoogleCloud)) return;
-  const advice = otherStacksBackend(target, stackName(stackUrn, target));
+  const advice = otherStacksBackend(target, identifyStack(stackUrn, target).stack);
   if (advice) throw new Error(`${advice}\nThis backend has a stack of that name too, but it has no cluster.`);
-}
-
-function stackName(stackUrn: string | undefined, target: Target): string {
-  if (stackUrn) return parseUrn(stackUrn).stack;
-  return namedStack(target) ?? basename(pulumi(target, ["stack", "--show-name"]).trim());
 }
 
 function isInGoogleCloud(resource: unknown): boolean {

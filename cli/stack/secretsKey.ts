@@ -5,9 +5,9 @@ import { at } from "../../core/json";
 import { printable } from "../../core/printable";
 import { deploymentIn } from "../../core/stackExport";
 import { pulumiCommand, type Target } from "../../core/toolCommand";
-import { parseUrn } from "../../core/urn";
 import { readYaml } from "../preflight/stackFile";
 import { findProject } from "./projectFiles";
+import { identifyStack, type StackName } from "./stackName";
 
 // Pulumi reads the state with the key that the state names, and writes it with the key in the stack's file. It never
 // says that the two differ, so an outdated or overwritten file silently moves every private key under another key.
@@ -35,14 +35,17 @@ type Key = { readonly url: string; readonly encryptedKey: string } | "a passphra
 export function keyMismatch(exported: string, target: Target): KeyMismatch | undefined {
   const { stackUrn, secretsProvider } = deploymentIn(exported);
   const inState = keyOfState(secretsProvider);
-  const path = stackUrn && stackFileOf(stackUrn, target);
-  if (!path || !inState) return undefined;
+  // An empty state has no secrets yet, but the first `up` would silently drop the KMS key that was chosen for them.
+  if (!inState || (!stackUrn && typeof inState !== "object")) return undefined;
+  const name = identifyStack(stackUrn, target);
+  const path = stackFileOf(name, target);
+  if (!path) return undefined;
   const inFile = existsSync(path) ? keyOfFile(readYaml(path)) : undefined;
   if (typeof inState !== "object" && typeof inFile !== "object") return undefined;
   if (describeKey(inFile) === describeKey(inState)) return undefined;
 
   const file = relative(".", path);
-  const onStack = { ...target, stack: target.stack ?? parseUrn(stackUrn).stack };
+  const onStack = { ...target, stack: target.stack ?? name.stack };
   const fixes = [
     [inFile, inState].includes("a passphrase") &&
       "A passphrase may be empty: anyone who can read a state that is or was under it then has the private keys.",
@@ -81,11 +84,10 @@ export function keyWarning(exported: string, target: Target): string | undefined
 }
 
 /** Undefined outside the stack's project, where a fully qualified name still opens the stack but no `up` can run. */
-function stackFileOf(stackUrn: string, { cwd = ".", configFile }: Target): string | undefined {
+function stackFileOf({ stack, project }: StackName, { cwd = ".", configFile }: Target): string | undefined {
   if (configFile) return resolve(cwd, configFile);
-  const { stack, project } = parseUrn(stackUrn);
   const found = findProject(cwd);
-  return found?.name === project ? found.stackFile(stack) : undefined;
+  return !project || found?.name === project ? found?.stackFile(stack) : undefined;
 }
 
 function keyOfState(provider: unknown): Key | undefined {
@@ -120,9 +122,9 @@ function editFor(inState: Key, target: Target): string {
 }
 
 /**
- * The stack's own resource has no provider, so refreshing it only rewrites the state. `change-secrets-provider` would
- * generate a third key, and has no `--config-file`.
+ * The stack's own resource has no provider, so refreshing it only rewrites the state, as does refreshing an empty one.
+ * `change-secrets-provider` would generate a third key, and has no `--config-file`.
  */
-function reEncryptCommand(stackUrn: string, target: Target): string {
-  return pulumiCommand(`refresh --yes --target ${shellQuote(stackUrn)}`, target);
+function reEncryptCommand(stackUrn: string | undefined, target: Target): string {
+  return pulumiCommand(stackUrn ? `refresh --yes --target ${shellQuote(stackUrn)}` : "refresh --yes", target);
 }

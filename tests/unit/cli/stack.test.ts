@@ -171,7 +171,8 @@ describe("comparing keys", () => {
   ])("a file with %s", (_, state, file, differs) => {
     write("Pulumi.prod.yaml", stringify(file));
     expect(keyMismatch(exported(state), { cwd: dir }) !== undefined).toBe(differs);
-    expect(keyMismatch(exported(state, []), { cwd: dir })).toBeUndefined();
+    // A state without resources is compared only if it has a KMS key.
+    expect(keyMismatch(exported(state, []), { cwd: dir }) !== undefined).toBe(differs && state === KMS_STATE);
   });
 
   test.each(["stackConfigDir", "config"])(
@@ -239,6 +240,38 @@ describe("with another key in the stack's file", () => {
     expect((await run("verify --config-file other.yaml")).stdout).toMatch(
       /^Not checked: the state's key: .*other.yaml/m,
     );
+  });
+});
+
+describe("before the first `up`, with a passphrase in the stack's file", () => {
+  const EMPTY = exported(KMS_STATE, []);
+  beforeEach(() => {
+    write("state", EMPTY);
+    write("Pulumi.prod.yaml", stringify(PASSPHRASE_FILE));
+  });
+
+  test.each(["preview", "guard --key-only --stack prod", "restore latest --yes"])(
+    "%s fails, and its way out needs no resource",
+    async (words) => {
+      const { result, stdout, stderr } = await run(words);
+      expect([result, stdout + stderr]).toEqual([1, expect.stringContaining(MISMATCH)]);
+      expect(stdout + stderr).toMatch(/pulumi refresh --yes --cwd .* --stack \S*prod/);
+    },
+  );
+
+  test.each([
+    ["acme/prod", "a passphrase"],
+    ["organization/etcd-on-gce/prod", "a passphrase"],
+    ["organization/control-plane/prod", undefined],
+    ["dev", undefined],
+  ])("the name %s selects the file to compare", (stack, inFile) => {
+    expect(keyMismatch(EMPTY, { cwd: dir, stack })?.inFile).toBe(inFile);
+    process.env.PULUMI_STACK = stack;
+    expect(keyMismatch(EMPTY, { cwd: dir })?.inFile).toBe(inFile);
+  });
+
+  test("a state that records no key is not compared", () => {
+    expect(keyMismatch(JSON.stringify({ deployment: {} }), { cwd: dir })).toBeUndefined();
   });
 });
 
