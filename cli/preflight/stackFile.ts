@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
-import { parse } from "yaml";
 import { isObject, record } from "../../core/json";
 import { resolveSettings, type Settings, settingsArgs } from "../../core/settings";
+import { parsePulumiYaml } from "./pulumiYaml";
 
 /** Settings by name, as a stack file has them. */
 export type RawSettings = Readonly<Record<string, unknown>>;
@@ -17,9 +17,9 @@ export const STARTER_SETTINGS = {
 } as const;
 
 /** Reads a YAML file. Every scalar is a string, because a checksum can look like a number. */
-export function readYaml(path: string): Readonly<Record<string, unknown>> {
+export function readYaml(path: string, parse = parsePulumiYaml): Readonly<Record<string, unknown>> {
   try {
-    return record(parse(readFileSync(path, "utf8"), { schema: "failsafe" }));
+    return record(parse(readFileSync(path, "utf8")));
   } catch (error) {
     // The parser's later lines quote the file, which may have a password in it.
     throw new Error(`cannot read ${path}: ${(error as Error).message.split("\n")[0]?.replace(/:$/, "")}`);

@@ -5,6 +5,7 @@ import { at } from "../../core/json";
 import { printable } from "../../core/printable";
 import { deploymentIn } from "../../core/stackExport";
 import { pulumiCommand, type Target } from "../../core/toolCommand";
+import { parseKeyFields } from "../preflight/pulumiYaml";
 import { readYaml } from "../preflight/stackFile";
 import { findProject } from "./projectFiles";
 import { identifyStack, type StackName } from "./stackName";
@@ -40,7 +41,7 @@ export function keyMismatch(exported: string, target: Target): KeyMismatch | und
   const name = identifyStack(stackUrn, target);
   const path = stackFileOf(name, target);
   if (!path) return undefined;
-  const inFile = existsSync(path) ? keyOfFile(readYaml(path)) : undefined;
+  const inFile = existsSync(path) ? keyOfFile(readYaml(path, parseKeyFields)) : undefined;
   if (typeof inState !== "object" && typeof inFile !== "object") return undefined;
   if (describeKey(inFile) === describeKey(inState)) return undefined;
 
@@ -101,7 +102,9 @@ function keyOfState(provider: unknown): Key | undefined {
 /** As in Pulumi, a provider's URL takes precedence over a salt. */
 function keyOfFile(file: Readonly<Record<string, unknown>>): Key | undefined {
   const url = String(file.secretsprovider ?? "");
-  if (url.includes("://")) return { url, encryptedKey: String(file.encryptedkey ?? "") };
+  // Pulumi's Base64 decoder skips line breaks, such as the one that ends a `>` block.
+  const encryptedKey = String(file.encryptedkey ?? "").replace(/[\r\n]/g, "");
+  if (url.includes("://")) return { url, encryptedKey };
   return file.encryptionsalt ? "a passphrase" : undefined;
 }
 

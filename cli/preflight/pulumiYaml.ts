@@ -1,0 +1,48 @@
+import { CST, Lexer, parseAllDocuments, parseDocument } from "yaml";
+
+// Pulumi's parser is more lenient than YAML 1.2. It ignores everything after the first document, and needs neither a
+// space before a comment nor indentation inside quotes and brackets. A file that deploys must be readable here too.
+
+/** The lexer's own tokens, which stand for no text. */
+const MARKERS: readonly string[] = [CST.DOCUMENT, CST.SCALAR];
+const CLOSED_QUOTE = /^("([^"\\]|\\.)*"|'([^']|'')*')$/s;
+const KEY_FIELD = /^\ufeff?["']?(secretsprovider|encryptedkey|encryptionsalt)["']? *:.*([\r\n]+ .*)*/gm;
+
+/** Parses YAML as Pulumi does, except that every scalar is a string. */
+export function parsePulumiYaml(source: string): unknown {
+  let text = source.replace(/\r\n?/g, "\n");
+  // The limit only ends the loop for a broken file that no space can repair.
+  for (let added = 0; added < source.length; added++) {
+    const at = missingSpace(text);
+    if (at === undefined) break;
+    text = `${text.slice(0, at)} ${text.slice(at)}`;
+  }
+  const [document] = parseAllDocuments(text, { schema: "failsafe", merge: true });
+  if (document?.errors[0]) throw document.errors[0];
+  return document?.toJS();
+}
+
+/** Falls back on the top-level lines that name the stack's key, so that no oddity elsewhere can block a restore. */
+export function parseKeyFields(source: string): unknown {
+  try {
+    return parsePulumiYaml(source);
+  } catch (error) {
+    const firstDocument = source.split(/^---/m).find((part) => /^\s*[^\s#%]/m.test(part));
+    const fields = parseDocument(firstDocument?.match(KEY_FIELD)?.join("\n") ?? "", { schema: "failsafe" });
+    if (!fields.contents || fields.errors.length > 0) throw error;
+    return fields.toJS();
+  }
+}
+
+/** The first offset at which YAML 1.2 needs another space. A space there changes no value. */
+function missingSpace(text: string): number | undefined {
+  let offset = 0;
+  for (const token of new Lexer().lex(text)) {
+    // The lexer ends brackets and quotes early, at a line that is not indented enough.
+    if (token === CST.FLOW_END) return text.lastIndexOf("\n", offset - 1) + 1;
+    if (token.startsWith("#") && /\S/.test(text.charAt(offset - 1))) return offset;
+    if (!MARKERS.includes(token)) offset += token.length;
+    if (/^["']/.test(token) && !CLOSED_QUOTE.test(token) && text[offset] === "\n") return offset + 1;
+  }
+  return undefined;
+}

@@ -1,0 +1,71 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { readLocalProject } from "../../../cli/init/localProject";
+import { keyMismatch } from "../../../cli/stack/secretsKey";
+
+const KEY_URL = "gcpkms://projects/acme/locations/us-west1/keyRings/pulumi/cryptoKeys/etcd";
+const KEY = `secretsprovider: ${KEY_URL}\nencryptedkey: Zmlyc3Q=\n`;
+const withValue = (value: string) => `config:\n  gcp:value: ${value}\n  gcp:project: acme\n${KEY}`;
+const CLEAN = withValue("a");
+
+let dir: string;
+const write = (text: string, name = "Pulumi.prod.yaml") => writeFileSync(join(dir, name), text);
+const readByInit = () => readLocalProject(dir, "prod").provider;
+
+function hasKey(encryptedkey: string): boolean {
+  const deployment = {
+    secrets_providers: { type: "cloud", state: { url: KEY_URL, encryptedkey } },
+    resources: [{ urn: "urn:pulumi:prod::etcd::pulumi:pulumi:Stack::etcd-prod" }],
+  };
+  return keyMismatch(JSON.stringify({ deployment }), { cwd: dir }) === undefined;
+}
+
+beforeEach(() => {
+  dir = mkdtempSync(join(tmpdir(), "etcd-stack-file-"));
+  write("name: etcd\n", "Pulumi.yaml");
+});
+afterEach(() => rmSync(dir, { recursive: true }));
+
+// Pulumi 3.259 accepts each of these files, and reads these values.
+test.each<[string, string, unknown]>([
+  ["a trailing ---", `${CLEAN}---\n`, "a"],
+  ["a second document", `# prod\n---\n${CLEAN}---\nencryptedkey: c2Vjb25k\n`, "a"],
+  ["a comment right after a quote", withValue('"100"# GB'), "100"],
+  ["comments right after a comma and a bracket", withValue("[a,# one\n    b]# two"), ["a", "b"]],
+  ["a list that continues at its key's indent", withValue("[a,\n  b]"), ["a", "b"]],
+  ["an unindented map", withValue("{\na: [b,\n\n# one\nc]\n}"), { a: ["b", "c"] }],
+  ["JSON that continues at its key's indent", withValue(`'{\n  "a": "#b"\n  }'`), '{ "a": "#b" }'],
+  ["a line that ends in an escaped quote", withValue('"[\\"a\\"\n  ]"'), '["a" ]'],
+  ["a key line inside a string", withValue("'a''\n\nencryptedkey: c2Vjb25k'"), "a'\nencryptedkey: c2Vjb25k"],
+  ["quotes and hashes in a block", withValue('|\n    "a"#b\n    \'[c'), '"a"#b\n\'[c\n'],
+  ["a merge key", CLEAN.replace("gcp:value: a", '<<: { "gcp:value": a }'), "a"],
+  ["a folded encryptedkey", CLEAN.replace("Zmly", ">\n  Zmly"), "a"],
+  ["an encryptedkey on two lines", CLEAN.replace("Zmly", "|\n  Zmly\n  "), "a"],
+])("a stack file with %s is read as Pulumi reads it", (_, text, value) => {
+  for (const saved of [text, `\ufeff${text.replaceAll("\n", "\r\n")}`]) {
+    write(saved);
+    expect([hasKey("Zmlyc3Q="), hasKey("c2Vjb25k")]).toEqual([true, false]);
+    expect(readByInit()).toEqual({ project: "acme", value });
+  }
+});
+
+test("Pulumi.yaml is read in the same way", () => {
+  write('name: "etcd"# ours\n---\n', "Pulumi.yaml");
+  expect(readLocalProject(dir, "prod").name).toBe("etcd");
+});
+
+test.each(["[hunter2", "'hunter2", "hunter2: b"])(
+  "the broken setting %s does not block the key check, and init refuses it without quoting it",
+  (value) => {
+    write(`# prod\n---\n${withValue(value)}---\nencryptedkey: c2Vjb25k\n`);
+    expect([hasKey("Zmlyc3Q="), hasKey("c2Vjb25k")]).toEqual([true, false]);
+    expect(readByInit).toThrow(/^cannot read .*Pulumi\.prod\.yaml: .* at line \d+/);
+    expect(readByInit).not.toThrow("hunter2");
+  },
+);
+
+test("the key check does not choose between two keys", () => {
+  write(`${CLEAN}encryptedkey: c2Vjb25k\n`);
+  expect(() => hasKey("Zmlyc3Q=")).toThrow(/^cannot read .* at line 6/);
+});
