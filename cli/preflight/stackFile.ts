@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { recommendedRelease } from "../../core/etcd/upgrades";
 import { isObject, record } from "../../core/json";
 import { resolveSettings, type Settings, settingsArgs } from "../../core/settings";
 import { parsePulumiYaml } from "./pulumiYaml";
@@ -11,7 +12,7 @@ export const STARTER_SETTINGS = {
   machineType: "e2-medium",
   dataDiskType: "pd-balanced",
   dataDiskSizeGb: "10",
-  etcdVersion: "3.5.33",
+  etcdVersion: recommendedRelease(),
   peerMembersOnly: "true",
   sshReach: "iap",
 } as const;
