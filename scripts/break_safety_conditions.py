@@ -172,6 +172,18 @@ BREAKS = [
         "!isBlocked(a, b) && !isBlocked(b, a)",
         "tests/unit/cli/health/paths.test.ts",
     ),
+    Break(
+        "components/rollout/schedule.ts",
+        "await requireConsent(plan, cluster, answers);",
+        "",
+        "tests/unit/components/rollout/restoreConsent.test.ts",
+    ),
+    Break(
+        "components/rollout/restoreConsent.ts",
+        "if (marked.length > 0)",
+        "if (false)",
+        "tests/unit/cli/restore/search.test.ts",
+    ),
     Break("cli/restore/source.ts", "if (hasQuorum)", "if (false)", "tests/unit/cli/restore/source.test.ts"),
     Break("cli/restore/run.ts", 'await confirm("Restore?", options);', "", "tests/unit/cli/restore/run.test.ts"),
 ]

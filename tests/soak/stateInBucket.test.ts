@@ -227,3 +227,18 @@ describe("after the state was moved off a leaked key, with the old stack file", 
     await inProd(0, "pulumi stack export --stack prod --show-secrets | grep -c 'PRIVATE KEY'", "reader");
   });
 });
+
+test("a stack without resources is refused with another stack's key, until its state has that key too", async () => {
+  const inDev = (exitCode: number, command: string) =>
+    fork.type(exitCode, `source Pulumi.dev.env\n${command}`);
+  const guard = `${TOOL} guard --key-only --stack dev`;
+  await inDev(0, guard);
+  const { secretsprovider, encryptedkey } = parse(committed);
+  fork.write(
+    "Pulumi.dev.yaml",
+    stringify({ ...parse(fork.read("Pulumi.dev.yaml")), secretsprovider, encryptedkey }),
+  );
+  await inDev(1, guard);
+  await inDev(0, keepFileKeyCommand(await inDev(1, `${TOOL} preview --stack dev`)));
+  await inDev(0, guard);
+});

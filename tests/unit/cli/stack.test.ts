@@ -60,15 +60,14 @@ afterEach(() => {
   rmSync(dir, { recursive: true });
 });
 
-test.each(["status", "verify"])(
-  "%s reads restoreFrom from the file that --config-file names",
-  async (name) => {
-    write("state", exported(KMS_STATE, [STACK, ...stackExport().deployment.resources]));
-    write("other.yaml", stringify(KMS_FILE));
-    await run(`${name} --config-file other.yaml`);
-    expect(readFileSync(join(dir, "calls"), "utf8")).toMatch(/^config get .*--config-file other\.yaml/m);
-  },
-);
+test("status reads restoreFrom from the file that --config-file names, and verify does not read it", async () => {
+  write("state", exported(KMS_STATE, [STACK, ...stackExport().deployment.resources]));
+  write("other.yaml", stringify(KMS_FILE));
+  expect((await run("verify --config-file other.yaml")).stdout).toContain("controller-0");
+  expect(pulumiCalls()).not.toContain("config get");
+  await run("status --config-file other.yaml");
+  expect(readFileSync(join(dir, "calls"), "utf8")).toMatch(/^config get .*--config-file other\.yaml/m);
+});
 
 test("status warns about a --config-file that does not exist in the project's directory", async () => {
   write("state", exported(KMS_STATE, [STACK, ...stackExport().deployment.resources]));
