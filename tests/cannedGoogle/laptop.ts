@@ -9,6 +9,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
+import { runInThisContext } from "node:vm";
 import execa from "execa";
 import { parse, stringify } from "yaml";
 import { main } from "../../cli/main";
@@ -148,14 +149,20 @@ export class Laptop {
   }
 }
 
+/** Under Jest, `process.env` is a copy, and a child process inherits this one by default. */
+const inheritedEnv: NodeJS.ProcessEnv = runInThisContext("process.env");
+
 /** Runs `npx --no etcd-on-gce …` in this process, which saves compiling the tool for each command. */
 async function runTool({ args, cwd, env }: Invocation): Promise<Ended> {
   const ownEnv = process.env;
+  const ownPath = inheritedEnv.PATH;
   process.env = env;
+  inheritedEnv.PATH = env.PATH;
   try {
     const { result: exitCode, ...output } = await captureOutput(() => main([...args.slice(2), "--cwd", cwd]));
     return { ...output, exitCode };
   } finally {
     process.env = ownEnv;
+    inheritedEnv.PATH = ownPath;
   }
 }

@@ -15,7 +15,8 @@ const RULES: readonly (readonly [files: RegExp, allowed: RegExp])[] = [
   [/^cli\/selftest\/program\.ts$/, /^(?!(lab|tests)\/)/],
   [/^cli\//, /^(?!(components|policy|scripts|lab|tests|examples|@pulumi)\/)/],
   [/^(policy|scripts)\//, /^(?!(lab|tests)\/)/],
-  // A package of its own.
+  // A package of its own, whose tests declare their needs like all others.
+  [/^lab\/tests\//, /^(tests\/needs$|(?!(components|client|cli|policy|scripts|tests|examples)\/))/],
   [/^lab\//, /^(?!(components|client|cli|policy|scripts|tests|examples)\/)/],
 ];
 
