@@ -13,8 +13,9 @@ import {
   stackSettings,
 } from "../../../../components";
 import { validateOutputs } from "../../../../core/contract/outputs";
+import { recommendedRelease } from "../../../../core/etcd/upgrades";
 
-const SMALL = { etcdVersion: "3.5.33", controllerCount: 1, sshReach: "iap" } as const;
+const SMALL = { etcdVersion: recommendedRelease(), controllerCount: 1, sshReach: "iap" } as const;
 const SUBNET = "projects/host-project/regions/us-west1/subnetworks/shared";
 const cluster = (args: EtcdClusterArgs = {}, opts: pulumi.ComponentResourceOptions = {}) =>
   new EtcdCluster("etcd", { ...SMALL, ...args }, opts).outputs();
