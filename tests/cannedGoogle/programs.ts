@@ -21,9 +21,11 @@ export type Program = (invocation: Invocation) => string | Promise<Ended>;
 
 /** Sends its name, directory, arguments and environment, each ended by NUL, and runs the reply. It starts no Node.js. */
 const relay = (port: number) => `#!/bin/bash
+# Without its environment, the tool would find this machine's own gcloud. Some builds of bash lack compgen.
+names=$(compgen -e) || exit
 exec 3<>/dev/tcp/127.0.0.1/${port}
 words=("\${0##*/}" "$PWD" $# "$@")
-for name in $(compgen -e); do words+=("$name=\${!name}"); done
+for name in $names; do words+=("$name=\${!name}"); done
 printf '%s\\0' "\${words[@]}" END >&3
 IFS= read -r -d '' reply <&3
 eval "$reply"
