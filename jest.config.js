@@ -5,9 +5,6 @@ const transform = {
   ],
 };
 
-// examples/own-program imports the package by its npm name.
-const moduleNameMapper = { "^etcd-on-gce$": "<rootDir>/components" };
-
 const project = (name, folders, globalSetup) => ({
   displayName: name,
   rootDir: __dirname,
@@ -15,7 +12,8 @@ const project = (name, folders, globalSetup) => ({
   testEnvironment: "node",
   transform,
   modulePathIgnorePatterns: ["<rootDir>/.lab"],
-  moduleNameMapper,
+  // examples/own-program imports the package by its npm name.
+  moduleNameMapper: { "^etcd-on-gce$": "<rootDir>/components" },
   ...(globalSetup ? { globalSetup: `<rootDir>/${globalSetup}` } : {}),
 });
 
@@ -31,10 +29,6 @@ module.exports = {
       // Reading a global is slow inside Jest's sandbox, and Pulumi's SDK does it for every Output. Keep this list short:
       // a module that declares one of these names itself fails to parse, as asn1js would with Boolean or Set.
       sandboxInjectedGlobals: ["Array", "Math", "Object", "Promise"],
-      moduleNameMapper: {
-        ...moduleNameMapper,
-        "/closure/(serializeClosure|codePaths)$": "<rootDir>/tests/unit/noClosures.js",
-      },
       setupFilesAfterEnv: ["<rootDir>/tests/unit/resetWorker.ts"],
     },
     project("conformance", ["lab/tests/conformance"]),
