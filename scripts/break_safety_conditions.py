@@ -161,10 +161,7 @@ BREAKS = [
         ]
     ),
     Break(
-        "components/clusterRun.ts",
-        "[this.registration.track]",
-        "[]",
-        "tests/unit/components/engine/failClosed.test.ts",
+        "components/clusterRun.ts", "[this.registration.track]", "[]", "tests/unit/components/engine/failClosed.test.ts"
     ),
     Break(
         "cli/health/paths.ts",

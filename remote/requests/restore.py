@@ -131,7 +131,7 @@ def disable_etcd(request: Claimed) -> None:
 
 def report_restore_state(_: Declared) -> answers.StateBeforeRestore:
     """The Pulumi program asks this before a restore, and again before it starts any member."""
-    state = {**restore_state(), "hasData": has_data(), "hasEtcdUnit": UNIT.exists()}
+    state: dict[str, object] = {**restore_state(), "hasData": has_data(), "hasEtcdUnit": UNIT.exists()}
     # mypy before 1.5 cannot check a TypedDict that is built by unpacking another.
     return cast(answers.StateBeforeRestore, state)
 
