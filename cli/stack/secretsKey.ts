@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { relative, resolve } from "node:path";
 import { shellQuote } from "../../core/controller/shell";
 import { at } from "../../core/json";
@@ -41,6 +41,8 @@ export function keyMismatch(exported: string, target: Target): KeyMismatch | und
   const name = identifyStack(stackUrn, target);
   const path = stackFileOf(name, target);
   if (!path) return undefined;
+  // Without a KMS key on either side there is nothing to compare, so the file need not be one that we can parse.
+  if (typeof inState !== "object" && !mentionsProvider(path)) return undefined;
   const inFile = existsSync(path) ? keyOfFile(readYaml(path, parseKeyFields)) : undefined;
   if (typeof inState !== "object" && typeof inFile !== "object") return undefined;
   if (describeKey(inFile) === describeKey(inState)) return undefined;
@@ -89,6 +91,10 @@ function stackFileOf({ stack, project }: StackName, { cwd = ".", configFile }: T
   if (configFile) return resolve(cwd, configFile);
   const found = findProject(cwd);
   return !project || found?.name === project ? found?.stackFile(stack) : undefined;
+}
+
+function mentionsProvider(path: string): boolean {
+  return existsSync(path) && readFileSync(path, "utf8").includes("secretsprovider");
 }
 
 function keyOfState(provider: unknown): Key | undefined {

@@ -8,6 +8,7 @@ const KEY_URL = "gcpkms://projects/acme/locations/us-west1/keyRings/pulumi/crypt
 const KEY = `secretsprovider: ${KEY_URL}\nencryptedkey: Zmlyc3Q=\n`;
 const withValue = (value: string) => `config:\n  gcp:value: ${value}\n  gcp:project: acme\n${KEY}`;
 const CLEAN = withValue("a");
+const RESOURCES = [{ urn: "urn:pulumi:prod::etcd::pulumi:pulumi:Stack::etcd-prod" }];
 
 let dir: string;
 const write = (text: string, name = "Pulumi.prod.yaml") => writeFileSync(join(dir, name), text);
@@ -16,7 +17,7 @@ const readByInit = () => readLocalProject(dir, "prod").provider;
 function hasKey(encryptedkey: string): boolean {
   const deployment = {
     secrets_providers: { type: "cloud", state: { url: KEY_URL, encryptedkey } },
-    resources: [{ urn: "urn:pulumi:prod::etcd::pulumi:pulumi:Stack::etcd-prod" }],
+    resources: RESOURCES,
   };
   return keyMismatch(JSON.stringify({ deployment }), { cwd: dir }) === undefined;
 }
@@ -68,4 +69,10 @@ test.each(["[hunter2", "'hunter2", "hunter2: b"])(
 test("the key check does not choose between two keys", () => {
   write(`${CLEAN}encryptedkey: c2Vjb25k\n`);
   expect(() => hasKey("Zmlyc3Q=")).toThrow(/^cannot read .* at line 6/);
+});
+
+test("an oddity does not block a stack on Pulumi Cloud, whose file has no key lines", () => {
+  write(`config:\n  gcp:value: "it\\'s"\n`);
+  const deployment = { secrets_providers: { type: "service" }, resources: RESOURCES };
+  expect(keyMismatch(JSON.stringify({ deployment }), { cwd: dir })).toBeUndefined();
 });
