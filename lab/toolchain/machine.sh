@@ -152,8 +152,11 @@ report() {
   check_keyring
 }
 
+# sudo resets the PATH, and would not find a Node.js that nvm or a similar tool has installed.
+SUDO="sudo env \"PATH=\$PATH\""
+
 remedy() {
-  log "sudo $1, on a disposable x86_64 Linux machine"
+  log "$SUDO $1, on a disposable x86_64 Linux machine"
 }
 
 explain() {
@@ -161,7 +164,7 @@ explain() {
   log "this machine cannot run the lab. It is missing:"
   while read -r line; do log "  - $line"; done <<<"$1"
   log "The lab runs real etcd. It installs system packages and runs as root, so use a disposable x86_64 Linux machine:"
-  log "  sudo $2"
+  log "  $SUDO $2"
   if [[ $(uname -s) == Linux && $(uname -m) == x86_64 ]]; then
     # The final shell keeps the container alive, and with it the lab.
     log "  or: docker run --privileged --rm -it -v \"\$PWD:/src\" -w /src node:22-bookworm bash -c '$2; exec bash'"

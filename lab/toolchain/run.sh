@@ -22,6 +22,8 @@ if [[ ! -e $bundle ]]; then
   work=$(mktemp "$bundles/.new.XXXXXX")
   "$root/node_modules/.bin/esbuild" "$root/$entry" --bundle --platform=node --format=cjs --external:ssh2 \
     --log-level=warning --allow-overwrite --outfile="$work" >&2
+  # After `sudo npm start`, the checkout's owner must still be able to read the bundle.
+  chmod 0644 "$work"
   mv "$work" "$bundle"
   find "$bundles" -name "${name%.ts}-*.cjs" ! -name "${bundle##*/}" -delete
 fi

@@ -2,6 +2,7 @@
 
 import json
 import os
+import shutil
 import socket
 import subprocess
 import tarfile
@@ -29,6 +30,8 @@ class RealCluster:
         tarball = next(MIRROR.glob(f"v{version}/etcd-*.tar.gz"), None)
         if not tarball:
             pytest.skip(f"etcd {version} is not in {MIRROR}; run 'lab/toolchain/steps/etcd.sh make {version}'")
+        if not shutil.which("curl"):
+            pytest.skip("it needs curl (on Debian or Ubuntu: sudo apt-get install curl)")
         self.directory, self.processes = directory, {}
         with tarfile.open(tarball) as archive:
             for entry in archive:

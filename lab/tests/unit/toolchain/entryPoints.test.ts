@@ -146,7 +146,7 @@ test("without a lab, test:all runs the rest and says what it left out", () => {
   for (const call of ["setup --without-hosts", ...WITHOUT_LAB, ...SLOW_CHECKS]) expect(calls).toContain(call);
   expect(calls).not.toContain("test:e2e");
   expect(stdout).toMatch(
-    /^not run: the end-to-end tests .* root: needed\. To run them: sudo npm run test:all$/m,
+    /^not run: the end-to-end tests .* \(root: needed\)\. To run them: sudo npm run test:all$/m,
   );
 });
 

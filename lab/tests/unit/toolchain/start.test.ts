@@ -58,13 +58,13 @@ needs("Linux").test.each([
   fakeSystem("Linux", architecture);
   const result = start();
   expect(result).toEqual({ status: 1, stdout: "resources\n", stderr: REFUSAL });
-  expect(result.stderr).toMatch(/disposable .*\n +sudo npm start$/m);
+  expect(result.stderr).toMatch(/disposable .*\n +sudo env "PATH=\$PATH" npm start$/m);
   expect(result.stderr.includes("docker run --privileged")).toBe(isOffered);
 });
 
 test("the one-line advice has the warning too", () => {
   const { stdout } = run(join(checkout, "lab/toolchain/machine.sh"), "remedy", "npm run test:all");
-  expect(stdout).toMatch(/^sudo npm run test:all.* disposable .*\n$/);
+  expect(stdout).toMatch(/^sudo env "PATH=\$PATH" npm run test:all.* disposable .*\n$/);
 });
 
 test.each([
@@ -82,6 +82,15 @@ test("npm start refuses an old Node.js before it runs anything", () => {
 
 test("on a Mac, the lab's commands say that they need Linux", () => {
   expect(run(join(ROOT, "lab/bin/lab"), "help")).toMatchObject({
+    status: 1,
+    stderr: expect.stringMatching(/^error: the lab needs Linux/),
+  });
+});
+
+test("on a Mac, setup refuses before it loads anything that needs a newer bash", () => {
+  cpSync(join(ROOT, "lab/bin/setup"), join(checkout, "lab/bin/setup"));
+  for (const name of ["progress", "go"]) fake(`lab/toolchain/${name}.sh`, "exit 99");
+  expect(run(join(checkout, "lab/bin/setup"))).toMatchObject({
     status: 1,
     stderr: expect.stringMatching(/^error: the lab needs Linux/),
   });

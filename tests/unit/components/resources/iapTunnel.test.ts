@@ -52,7 +52,14 @@ async function until(isSo: () => boolean): Promise<void> {
 
 const untilOver = (read: { isOver: boolean }) => until(() => read.isOver);
 const answered = <T extends { text: string }>(read: T) => until(() => read.text !== "").then(() => read);
-const isGone = (line: string | undefined) => !existsSync(`/proc/${Number.parseInt(line ?? "", 10)}`);
+
+function isGone(line: string | undefined): boolean {
+  try {
+    return !process.kill(Number.parseInt(line ?? "", 10), 0);
+  } catch {
+    return true;
+  }
+}
 
 /** A stack name unique to this process, because other tests listen on ports too. */
 const setStack = (isPreview = false) =>
