@@ -68,7 +68,7 @@ export function restoreFindings(evidence: Evidence): Finding[] {
   const action = choices.map(({ verb, command }) => `${verb} it with \`${command}\``).join(", or ");
   const command = choices.find(({ verb }) => verb === safestAction(restore))?.command;
   const beganMs = restore.marker?.beganMs;
-  const caution = restore.isUpUnsafe
+  const caution = restore.mayUpReplaceData
     ? "`pulumi up` from this checkout can replace the data with the backup in restoreFrom if etcd is disabled or every disk is lost, and is refused otherwise. "
     : "";
   const finding: Finding = {

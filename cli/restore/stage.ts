@@ -93,7 +93,7 @@ export interface RestoreProgress {
   /** Whether the stage is `stopped` only because a `pulumi up` has begun. That run may have left the data untouched. */
   readonly isStopAssumed: boolean;
   /** Whether a `pulumi up` from this checkout would try to restore over data that the restore has not touched yet. */
-  readonly isUpUnsafe: boolean;
+  readonly mayUpReplaceData: boolean;
 }
 
 export function restoreProgress(evidence: RestoreEvidence): RestoreProgress {
@@ -107,9 +107,9 @@ export function restoreProgress(evidence: RestoreEvidence): RestoreProgress {
   const explainsOutage =
     marker !== undefined && STAGES[stage].isPastStop && evidence.facts.lastRestoreFrom !== backup;
   const isStopAssumed = stage === "stopped" && !marker && !evidence.members.every(hasKnownRecords);
-  const isUpUnsafe = isSettingPending(evidence) && (!STAGES[stage].isPastStop || isStopAssumed);
+  const mayUpReplaceData = isSettingPending(evidence) && (!STAGES[stage].isPastStop || isStopAssumed);
   const source = marker?.source ?? backup;
-  return { stage, backup, source, marker, ownsAccess, explainsOutage, isStopAssumed, isUpUnsafe };
+  return { stage, backup, source, marker, ownsAccess, explainsOutage, isStopAssumed, mayUpReplaceData };
 }
 
 /** Whether the operator's choice of this source over any survivor's data still holds. */

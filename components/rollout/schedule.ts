@@ -113,17 +113,19 @@ export class Schedule {
       });
       const cluster = new DrivenCluster(plan, driver);
       this.cluster = cluster;
-      const backupToRestore = plan.backupToRestore && (await this.unlessRestored(plan, cluster));
+      const backupToRestore = plan.backupToRestore && (await this.admitRestore(plan, cluster));
       this.confirmRestore(backupToRestore);
       await rollOut({ ...plan, backupToRestore }, cluster);
     });
   }
 
   /**
+   * Returns the backup to restore, or "" if it has been restored already. A restore without consent ends the run.
+   *
    * Asks the members, because the outputs miss a restore if its run failed in the last phase or the state is outdated.
-   * One member is enough: none starts until all of them have the backup. A restore without consent ends the run.
+   * One member is enough: none starts until all of them have the backup.
    */
-  private async unlessRestored(plan: Plan, cluster: DrivenCluster): Promise<string> {
+  private async admitRestore(plan: Plan, cluster: DrivenCluster): Promise<string> {
     const backup = plan.backupToRestore;
     const answers = await cluster.restoreStates();
     const states = [...answers.values()];
