@@ -40,9 +40,14 @@ test("a member uploads a backup to Cloud Storage, and verify finds it recent", a
   expect((await lab.must("verify")).stdout).toMatch(/^backups +ok +ok +ok$/m);
 });
 
-test("a restore is refused while etcd is running, and changes nothing", async () => {
+test("a restore is refused while etcd is running, with or without consent, and changes nothing", async () => {
   const before = await cluster.pids(HOSTS);
   expect(await lab.upRefused({ restoreFrom })).toMatch(/no consent.*no VM was touched.*- ETCD_RUNS/s);
+  // This gives consent, and leaves etcd running.
+  for (const host of HOSTS) await lab.onHost(host, "systemctl", "disable", "etcd");
+  expect(await lab.upRefused()).toContain(
+    "ERROR ETCD_RUNS: refused for the reasons above; nothing was changed on",
+  );
   expect([await cluster.pids(HOSTS), await backups.valueOf("after")]).toEqual([before, "the backup"]);
 });
 
@@ -72,7 +77,6 @@ test("a restore gives the VMs the storage scope in the same run, but only once e
   await cluster.loseVm("controller-1", false);
   const serving = ["controller-0", "controller-2"];
   const before = await cluster.pids(serving);
-  // This gives consent, and leaves etcd running.
   for (const host of serving) await lab.onHost(host, "systemctl", "disable", "etcd");
   expect(await lab.upRefused({ restoreFrom }, "--refresh")).toMatch(
     /no further VM was touched:\n +- ETCD_RUNS/,
