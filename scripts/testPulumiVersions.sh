@@ -14,7 +14,7 @@ Without options, every combination of the first three runs. An option selects on
   --packages oldest|newest           the SDK and the providers' packages
   --engine oldest|newest|lab         the Pulumi CLI; `lab`, the one that lab/bin/setup chose, runs only on request
   --network own|subnetwork           the cluster's own network, or a subnet that the same program creates
-  --from tarball|git                 how the package is installed; by default git with an own network, else a tarball
+  --from tarball|git                 how the package is installed; by default git with its own network, else a tarball
 
 Each engine takes about ten minutes of CPU time to build, once. The newest packages may need a newer Node.js than the
 one on the PATH. If micromamba is installed, that Node.js is taken from conda-forge.

@@ -144,6 +144,7 @@ export async function lookUpVm(
       shieldedInstanceConfig: vm.shieldedInstanceConfigs?.[0],
       minCpuPlatform: vm.minCpuPlatform,
       enableDisplay: vm.enableDisplay,
+      // The provider's schema declares this field, but its lookup leaves it empty, so drift in it is not predicted.
       advancedMachineFeatures: vm.advancedMachineFeatures?.[0],
       bootDiskSizeGb: vm.bootDisks?.[0]?.initializeParams?.[0]?.size,
     }),

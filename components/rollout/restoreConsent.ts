@@ -78,7 +78,7 @@ export function consentRefusal(
     `To restore this backup, run ${command(`restore ${backup}`)}: docs/operate/restore.md#consent`,
   ];
   return listed(
-    `restoreFrom: ${backup} would replace the data of all members, but this run has no consent to that, so no VM was touched:`,
+    `restoreFrom: ${backup} would replace the data of all members, but this run has no consent to do that, so no VM was touched:`,
     reasons,
     ...advice.filter(Boolean),
   );
