@@ -62,12 +62,13 @@ export class ClusterRestore {
 
   /** Reports the restore and its consequences, unless an earlier run completed it and failed afterwards. */
   private async announce(component: pulumi.Resource | undefined): Promise<void> {
-    const [backup, { hasDisks }] = await Promise.all([this.args.schedule.backupToRestore, this.args.plan]);
+    const [backup, plan] = await Promise.all([this.args.schedule.backupToRestore, this.args.plan]);
     if (!backup) return;
     // A preview knows the stdout only of a Command that will not run.
     const stdouts = Object.values(this.commands).map(({ stdout }) => stdout);
     if (pulumi.runtime.isDryRun() && (await settled(stdouts)).isKnown) return;
-    if (hasDisks) void pulumi.log.info(listed(CHANGES_TITLE, [restoreLine(backup)]));
+    // After the loss of every disk, the backup in an old `restoreFrom` is rarely the newest one.
+    if (plan.hasDisks || plan.hasLastRun) void pulumi.log.info(listed(CHANGES_TITLE, [restoreLine(backup)]));
     const warning = revisionWarning(this.args.etcdVersion);
     if (warning) void pulumi.log.warn(warning, component);
   }

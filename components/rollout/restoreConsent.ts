@@ -59,7 +59,7 @@ function decidingMembers({ backup, withDisk, answers }: RestoreRequest): [string
   );
 }
 
-/** The error for a run without consent, with the way to keep the data and the way to restore. */
+/** The error for a run without consent, with the way to keep the data first, because people follow it from the top. */
 export function consentRefusal(
   { backup, withDisk, answers }: RestoreRequest,
   reasons: readonly string[],
@@ -68,14 +68,14 @@ export function consentRefusal(
   const command = (words: string) => `\`${toolCommand(words, target)}\``;
   const silent = withDisk.filter((name) => !answers.has(name));
   const advice = [
-    silent.length > 0
-      ? `${silent.join(", ")} did not answer. If a VM is stopped or unreachable, first start it or repair SSH, and repeat this run.`
-      : "",
     [...answers.values()].some(({ inProgress }) => inProgress)
       ? `Someone may still be running a restore, so see ${command("status")} first.`
       : "",
     `To keep the data, run ${command("restore --abort")}, and repeat this run. If the abort does not reset restoreFrom, remove that setting yourself.`,
-    `To restore this backup, run ${command(`restore ${backup}`)}: docs/operate/restore.md#consent`,
+    `To restore this backup, which discards every write since it was made, run ${command(`restore ${backup}`)}: docs/operate/restore.md#consent`,
+    silent.length > 0
+      ? `${silent.join(", ")} did not answer, so that command may ask you to start a VM, or to add --ignore-survivors.`
+      : "",
   ];
   return listed(
     `restoreFrom: ${backup} would replace the data of all members, but this run has no consent to do that, so no VM was touched:`,

@@ -67,7 +67,7 @@ export function leftoverProblem({ controllers }: Observed, settings: Settings): 
   const [name, { vm }] = other;
   return (
     `networkName, subnetName: got ${JSON.stringify(networkName)} and ${JSON.stringify(subnetName)}, but ${name} is in ` +
-    `${vm?.network} and ${vm?.subnet}; set them back, or run \`pulumi destroy\` first. For a second cluster, set namePrefix`
+    `${vm?.network} and ${vm?.subnet}; set them back. For a second cluster, set namePrefix. To delete this one with its data, run \`pulumi destroy\``
   );
 }
 
@@ -86,7 +86,7 @@ export function nameConflictProblem(
   return listed(
     "these resources already exist in the project, and do not belong to this stack:",
     taken,
-    "Delete them if they are not needed (with `pulumi destroy`, if a first run of this stack created them), or set namePrefix to give this cluster different names.",
+    "To keep them, set namePrefix, which gives this cluster different names. If neither they nor their data are needed, delete them (with `pulumi destroy`, if a first run of this stack created them).",
   );
 }
 

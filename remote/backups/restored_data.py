@@ -112,7 +112,7 @@ def require_room(size_bytes: int) -> None:
         raise Refusal(
             "DATA_DISK_FULL",
             f"the data disk has {free} MiB free, and the restore needs {need} MiB",
-            f"remove {DISK_MOUNT}/archive-* directories that you no longer need, or raise dataDiskSizeGb",
+            f"raise dataDiskSizeGb, or delete the old data in {DISK_MOUNT}/archive-* if you no longer need it",
         )
 
 

@@ -88,7 +88,7 @@ def restore_blockers(declared: Declared) -> Blockers:
         yield Refusal(
             "ETCD_RUNS",
             f"etcd is running at {endpoint}, and a restore would discard every write since the backup",
-            "run 'sudo systemctl disable --now etcd' on every controller, or abort the restore: docs/operate/restore.md",
+            "abort the restore to keep the data, or continue it to discard those writes: docs/operate/restore.md#abort-a-restore",
         )
 
 

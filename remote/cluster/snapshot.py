@@ -67,7 +67,7 @@ def disk_space_blockers(count: int, what: str, endpoints: Iterable[str]) -> Bloc
         yield Refusal(
             "DATA_DISK_FULL",
             f"the data disk has {free} MiB free, and {what} {need} MiB",
-            f"remove {DISK_MOUNT}/archive-* directories or snapshots that you no longer need, or raise dataDiskSizeGb",
+            f"raise dataDiskSizeGb, or delete snapshots and the old data in {DISK_MOUNT}/archive-* if you no longer need them",
         )
 
 

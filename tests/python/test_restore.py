@@ -171,7 +171,7 @@ class TestDataIsLeftAlone:
 
     def test_while_etcd_runs_anywhere(self, node, cluster):
         cluster[2].start()
-        restore(node).blocked_by(("ETCD_RUNS", client_url(2), "'sudo systemctl disable --now etcd'"))
+        restore(node).blocked_by(("ETCD_RUNS", client_url(2), "abort the restore to keep the data, or continue"))
         cluster[2].stop()
         node.etcd.crash_loop()
         restore(node).blocked_by(("ETCD_RUNS", "https://127.0.0.1:2379"))

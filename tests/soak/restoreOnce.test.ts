@@ -23,7 +23,8 @@ beforeAll(async () => {
 });
 afterAll(() => lab.down());
 
-const preview = async () => (await lab.must("pulumi", "preview", "--non-interactive")).output;
+const preview = async (...flags: string[]) =>
+  (await lab.must("pulumi", "preview", "--non-interactive", ...flags)).output;
 
 test("a targeted run does not record a pending restore as done", async () => {
   await backups.turnOff(HOSTS);
@@ -58,6 +59,7 @@ test("a state from before the restore does not repeat it, even with etcd stopped
 test("after every disk is lost, the backup that is still set is restored again, at a higher revision", async () => {
   const revision = await backups.revision(HOSTS);
   for (const host of HOSTS) await cluster.loseVm(host, true);
+  expect(await preview("--refresh")).toContain(LOSES_WRITES);
   await lab.mustUp({}, "--refresh");
   expect(await backups.valueOf("key")).toBe("in the backup");
   expect(await backups.revision(HOSTS)).toBeGreaterThan(revision);

@@ -1,5 +1,7 @@
+import * as pulumi from "@pulumi/pulumi";
 import type { AnswerTo } from "../../../../client/requests";
 import { missingConsent } from "../../../../components/rollout/restoreConsent";
+import { WRITES_LOST } from "../../../../core/plan/restore";
 import { build, cloudOf } from "../build";
 import { CLOUD, type Cloud, DISABLED_FOR_RESTORE, type Graph, type Scenario } from "../mocks";
 
@@ -92,6 +94,30 @@ describe("the program", () => {
   test("refuses a forgotten restoreFrom when only the disks are left", async () =>
     expectRefused(await run({}, onlyDisks)));
 
+  test("offers no step before the one that keeps the data, even if a VM is stopped", async () => {
+    const { error = "" } = await run({}, cloudOf({}, { currentStatus: "TERMINATED" }), {
+      answer: (_, request) =>
+        request === "restore-state" ? { ...DISABLED_FOR_RESTORE, ...ENABLED } : undefined,
+    });
+    const [keep, discard] = error.split("\n").filter((line) => /\b(run|start) (`|it)/.test(line));
+    expect([keep, discard]).toEqual([
+      expect.stringMatching(/^To keep the data, run `.* --abort`/),
+      expect.stringMatching(/^To restore this backup, which discards every write/),
+    ]);
+  });
+
+  test.each([
+    ["after the loss of every disk", {}, true],
+    ["of a new stack", undefined, false],
+  ])("a preview %s announces a rollback only if there was data", async (_, last, isAnnounced) => {
+    const info = jest.spyOn(pulumi.log, "info").mockClear();
+    await run(last, CLOUD, {
+      isPreview: true,
+      step: ({ name }) => (/^(controller|member)-/.test(name) ? "pending" : undefined),
+    });
+    expect(info.mock.calls.some(([message]) => message.includes(WRITES_LOST))).toBe(isAnnounced);
+  });
+
   test("does not check that in a preview", async () =>
     expect((await run({}, onlyDisks, { isPreview: true })).error).toBeUndefined());
 
@@ -118,10 +144,10 @@ describe("the program", () => {
     test("refuses if a member has served", async () =>
       expectRefused(await run(undefined, cloudOf(), members(true))));
 
-    test("refuses if a stopped VM may have served, and says to start it", async () => {
+    test("refuses if a stopped VM may have served, and names it", async () => {
       const graph = await run(undefined, cloudOf({}, { currentStatus: "TERMINATED" }), members(false));
       expectRefused(graph);
-      expect(graph.error).toMatch(/^controller-1 did not answer.*start it/m);
+      expect(graph.error).toMatch(/^controller-1 did not answer.*start a VM/m);
     });
   });
 });

@@ -193,7 +193,7 @@ test("a new stack is refused before it creates anything if its names are in use"
   });
   expect(planOf({ ...observed, isNetworkTaken: true }, settingsOf()).refusals).toEqual([
     expect.stringContaining(
-      "\n  - the network kubernetes-the-hard-way\n  - the VM controller-2\nDelete them",
+      "\n  - the network kubernetes-the-hard-way\n  - the VM controller-2\nTo keep them, set namePrefix",
     ),
   ]);
 });
