@@ -182,6 +182,12 @@ BREAKS = [
         "tests/unit/cli/restore/search.test.ts",
     ),
     Break("cli/restore/source.ts", "if (hasQuorum)", "if (false)", "tests/unit/cli/restore/source.test.ts"),
+    Break(
+        "cli/restore/survivors.ts", "...silentSurvivorAdvice(context), ", "", "tests/unit/cli/restore/advice.test.ts"
+    ),
+    Break(
+        "cli/restore/run.ts", "if (stopped.length === 0) return;", "return;", "tests/unit/cli/restore/advice.test.ts"
+    ),
     Break("cli/restore/run.ts", 'await confirm("Restore?", options);', "", "tests/unit/cli/restore/run.test.ts"),
 ]
 

@@ -45,7 +45,7 @@ Exit code: 0 if the cluster was restored and can be used, or the dry run or the 
         ).conflicts("dryRun"),
       )
       .option("--verbose", "show Pulumi's output")
-      .option("--ignore-survivors", "restore even though a member has newer data")
+      .option("--ignore-survivors", "restore even though a member or a data disk may have newer data")
       .option(
         "--allow-deletions",
         "also apply undeployed changes that delete a VM, a disk or a resource outside the cluster",

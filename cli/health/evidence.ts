@@ -1,17 +1,9 @@
 import type { DataHash } from "../../client/requests";
 import type { Route, Target } from "../../core/toolCommand";
 import type { StoredBackup } from "../backups/storage";
+import type { Machines } from "../members/machines";
 import type { Surveyed } from "../members/survey";
 import type { RestoreProgress } from "../restore/stage";
-
-/** What Google Cloud says about a controller. */
-export interface Machine {
-  readonly project: string;
-  readonly zone: string;
-  /** Such as `RUNNING` or `TERMINATED`. Null if the VM does not exist. */
-  readonly vmStatus: string | null;
-  readonly hasDisk: boolean;
-}
 
 /** The cluster's backup bucket. */
 export interface Bucket {
@@ -27,8 +19,8 @@ export interface Evidence {
   /** The stack that the suggested commands work on, and the route that was chosen to its controllers. */
   readonly target: Target & Route;
   readonly members: readonly Surveyed[];
-  /** By controller name. Google Cloud is only asked about controllers that did not answer. */
-  readonly machines: ReadonlyMap<string, Machine>;
+  /** Google Cloud is only asked about controllers that did not answer, or have not mounted their data disk. */
+  readonly machines: Machines;
   /** By controller name. Only `verify` asks for them. */
   readonly hashes?: Readonly<Record<string, DataHash>> | "too large";
   /** Undefined if backups are not set up. */

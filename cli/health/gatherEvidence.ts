@@ -1,15 +1,15 @@
-import { at, record } from "../../core/json";
-import { dataDiskName } from "../../core/plan/vmShape";
+import { record } from "../../core/json";
 import type { StateResource } from "../../core/stackExport";
 import { BucketNotFound, gcloudStorage, type Storage } from "../backups/storage";
-import { type ClusterState, clusterIn } from "../clusterState";
+import { clusterIn } from "../clusterState";
+import { lookUpMachines } from "../members/machines";
 import type { StackController } from "../members/stackController";
 import { reached, type Surveyed, surveyWithProbes } from "../members/survey";
-import { restoreProgress } from "../restore/stage";
+import { hasKnownRecords, restoreProgress } from "../restore/stage";
 import { stateRecordsIn } from "../restore/stateRecords";
 import { computeApi, type ReadResource } from "../verify/computeApi";
 import { hasMemberBehind } from "./consistency";
-import { type Bucket, checkOf, type Evidence, type Machine } from "./evidence";
+import { type Bucket, checkOf, type Evidence } from "./evidence";
 import { areAllPathsOpen, uncheckedPaths, withConfirmedPaths } from "./paths";
 import { pendingPhases } from "./pendingPhases";
 import { isSplit } from "./split";
@@ -42,23 +42,16 @@ export async function gatherEvidence(
 ): Promise<Evidence> {
   const cluster = clusterIn(state);
   const unchecked: Record<string, string> = {};
-  const machines = new Map<string, Machine>();
 
   const listing = contentsOf(cluster.backupBucket, google).catch((error: Error) => {
     unchecked["backup bucket"] = error.message;
     return "not checked" as const;
   });
   const members = await confirmedSurvey(controllers);
-  const silent = members.filter(({ status }) => !status).map(({ controller }) => controller.name);
-  await Promise.all(
-    silent.map(async (name) => {
-      try {
-        machines.set(name, await lookUpMachine(name, state, cluster, google.read));
-      } catch (error) {
-        unchecked["whether the VMs and disks exist"] = (error as Error).message;
-      }
-    }),
-  );
+  const unexamined = members.filter((member) => !hasKnownRecords(member));
+  const names = unexamined.map(({ controller }) => controller.name);
+  const { machines, error } = await lookUpMachines(names, state, google.read);
+  if (error !== undefined) unchecked["whether the VMs and disks exist"] = error;
   const contents = await listing;
 
   return {
@@ -112,24 +105,4 @@ async function contentsOf(bucket: string, { storage }: Google): Promise<Bucket["
     if (error instanceof BucketNotFound) return "missing";
     throw error;
   }
-}
-
-/** A refresh removes a deleted VM and disk from the state. Their project and zone are then known from elsewhere. */
-async function lookUpMachine(
-  name: string,
-  state: readonly StateResource[],
-  { outputs }: ClusterState,
-  read: ReadResource,
-): Promise<Machine> {
-  const own = state.filter((resource) => [name, `${name}-data`, `${name}-address`].includes(resource.name));
-  const recorded = (property: string) => own.map((resource) => resource.outputs[property]).find(Boolean);
-  const project = recorded("project");
-  const zone = recorded("zone") ?? at(outputs, "dataDisks", name, "zone");
-  if (typeof project !== "string" || typeof zone !== "string")
-    throw new Error(`the stack's state does not say where ${name} is`);
-  const [vm, disk] = await Promise.all([
-    read(`projects/${project}/zones/${zone}/instances/${name}`),
-    read(`projects/${project}/zones/${zone}/disks/${dataDiskName(name)}`),
-  ]);
-  return { project, zone, vmStatus: vm ? String(at(vm, "status")) : null, hasDisk: disk !== undefined };
 }

@@ -2,9 +2,10 @@
 
 import type { FailureKind } from "../../client/errors";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
+import { instanceCommand, isVmDown, type Machine, startCommand } from "../members/machines";
 import { type Reached, reached, type Surveyed } from "../members/survey";
 import { consistencyFindings } from "./consistency";
-import type { Evidence, Machine } from "./evidence";
+import type { Evidence } from "./evidence";
 import type { Diagnosis, Finding } from "./finding";
 import { diagnoseData, RESTORE_RECREATES } from "./memberData";
 import { hasQuorum, isMajorityDataLost, isNeverStarted, lockHolderOf } from "./service";
@@ -14,10 +15,13 @@ type Silent = Exclude<Surveyed, Reached>;
 
 /** One finding for each member that is down, unless the cluster's own finding already explains it. */
 export function memberFindings(evidence: Evidence): Finding[] {
-  return evidence.members.flatMap((member) => {
+  const findings = evidence.members.flatMap((member): Finding[] => {
     const diagnosis = diagnose(member, evidence);
     return diagnosis ? [{ ...diagnosis, severity: "warning", member: member.controller.name }] : [];
   });
+  // Starting a VM is the quickest repair, needs no checkout, and has to come before a restore.
+  const rank = ({ id }: Finding) => (id === "vm-not-running" ? 0 : 1);
+  return findings.sort((a, b) => rank(a) - rank(b));
 }
 
 function diagnose(member: Surveyed, evidence: Evidence): Diagnosis | undefined {
@@ -32,11 +36,11 @@ function diagnose(member: Surveyed, evidence: Evidence): Diagnosis | undefined {
       advice: "Wait for that run, and check again in a few minutes.",
       command: toolCommand("status", evidence.target),
     };
-  if (member.status) return diagnoseEtcd(member, evidence);
   const machine = evidence.machines.get(name);
-  return machine && machine.vmStatus !== "RUNNING"
-    ? diagnoseVm(name, machine, evidence)
-    : diagnoseSsh(member, machine, evidence);
+  if (machine && isVmDown(machine)) return diagnoseDownVm(name, machine, evidence);
+  if (machine && (machine.vmStatus === null || !machine.hasDisk))
+    return diagnoseLoss(name, machine, evidence);
+  return member.status ? diagnoseEtcd(member, evidence) : diagnoseSsh(member, machine, evidence);
 }
 
 function diagnoseEtcd(member: Reached, evidence: Evidence): Diagnosis | undefined {
@@ -70,32 +74,37 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Diagnosis | undefine
   };
 }
 
-function diagnoseVm(name: string, machine: Machine, evidence: Evidence): Diagnosis {
+function diagnoseDownVm(name: string, machine: Machine, { target }: Evidence): Diagnosis {
   const { vmStatus, hasDisk } = machine;
+  const start = startCommand(name, machine);
+  const afterStart = hasDisk ? "etcd starts by itself once the VM runs." : "Check again once the VM runs.";
+  return {
+    id: "vm-not-running",
+    problem: `The VM of ${name} is not running (${vmStatus}). Its data disk ${hasDisk ? "still exists" : "is gone"}.`,
+    advice: start ? afterStart : "Wait two minutes for Google, and check again.",
+    command: start ?? toolCommand("status", target),
+  };
+}
+
+/** The VM is gone, or its data disk, or both. */
+function diagnoseLoss(name: string, { vmStatus, hasDisk }: Machine, evidence: Evidence): Diagnosis {
   const recreate = {
     advice: "Pulumi recreates what is missing. Use the deployed commit: docs/operate/incidents.md#a-lost-vm",
     command: pulumiCommand("up --refresh", evidence.target),
   };
-  if (vmStatus === null && hasDisk)
+  if (hasDisk)
     return {
       id: "vm-missing",
       problem: `The VM of ${name} is gone. Its data disk still exists.`,
       ...recreate,
     };
-  if (vmStatus === null)
-    return {
-      id: "disk-missing",
-      problem: `The VM and the data disk of ${name} are gone.`,
-      ...(isMajorityDataLost(evidence) ? { advice: RESTORE_RECREATES } : recreate),
-    };
-  const verb = { TERMINATED: "start", SUSPENDED: "resume" }[vmStatus];
   return {
-    id: "vm-not-running",
-    problem: `The VM of ${name} is not running (${vmStatus}). Its data disk ${hasDisk ? "still exists" : "is gone"}.`,
-    advice: verb
-      ? "etcd starts by itself once the VM runs."
-      : "Wait two minutes for Google, and check again.",
-    command: verb ? instanceCommand(verb, name, machine) : toolCommand("status", evidence.target),
+    id: "disk-missing",
+    problem:
+      vmStatus === null
+        ? `The VM and the data disk of ${name} are gone.`
+        : `The data disk of ${name} is gone. Its VM is running.`,
+    ...(isMajorityDataLost(evidence) ? { advice: RESTORE_RECREATES } : recreate),
   };
 }
 
@@ -158,7 +167,3 @@ const ADVICE_BY_KIND: Partial<Record<FailureKind, string>> = {
   "invalid-answer": SEE_CONTROLLER,
   failed: SEE_CONTROLLER,
 };
-
-function instanceCommand(verb: string, name: string, { project, zone }: Machine): string {
-  return `gcloud compute instances ${verb} ${name} --project=${project} --zone=${zone}`;
-}

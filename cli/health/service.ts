@@ -3,8 +3,9 @@
 import { basename } from "node:path";
 import { toolCommand } from "../../core/toolCommand";
 import { formatTime } from "../format";
+import { isDiskGone, isVmDown } from "../members/machines";
 import { namesOf, newestFirst, reached, type Surveyed, serving } from "../members/survey";
-import { describeProgress, STAGES, safestAction } from "../restore/stage";
+import { describeProgress, hasKnownRecords, STAGES, safestAction } from "../restore/stage";
 import type { Evidence } from "./evidence";
 import type { Finding } from "./finding";
 
@@ -51,8 +52,9 @@ export function isNeverStarted({ members, pendingPhases, recordedExpiry }: Evide
 
 /** Data that etcd cannot read is no copy, and a disk that could not be examined may be one. */
 function mayHaveData({ members, machines }: Members): Surveyed[] {
-  return members.filter(({ controller, status }) =>
-    status ? ["readable", "unknown"].includes(status.data) : machines.get(controller.name)?.hasDisk !== false,
+  return members.filter(
+    ({ controller, status }) =>
+      ["readable", "unknown"].includes(status?.data ?? "unknown") && !isDiskGone(controller.name, machines),
   );
 }
 
@@ -61,12 +63,16 @@ export function restoreFindings(evidence: Evidence): Finding[] {
   const { restore, target } = evidence;
   if (restore.stage === "none") return [];
   const { onContinue, onAbort, isPastStop } = STAGES[restore.stage];
+  const safest = safestAction(restore) ?? (needsAbortFirst(evidence) ? "abort" : undefined);
+  const toAbort = `abort it with \`${toolCommand("restore --abort", target)}\``;
+  const toContinue = `continue it with \`${toolCommand("restore --continue", target)}\``;
   const choices = [
-    onContinue !== "refuse" && { verb: "continue", command: toolCommand("restore --continue", target) },
-    onAbort !== "refuse" && { verb: "abort", command: toolCommand("restore --abort", target) },
-  ].filter((choice) => choice !== false);
-  const action = choices.map(({ verb, command }) => `${verb} it with \`${command}\``).join(", or ");
-  const command = choices.find(({ verb }) => verb === safestAction(restore))?.command;
+    onAbort !== "refuse" && `${toAbort} to keep the data`,
+    onContinue === "restore" && `${toContinue} to replace the data`,
+    onContinue === "finish" && toContinue,
+  ].filter(Boolean);
+  const action = (safest === "continue" ? choices.reverse() : choices).join(", or ");
+  const command = safest && toolCommand(`restore --${safest}`, target);
   const beganMs = restore.marker?.beganMs;
   const caution = restore.mayUpReplaceData
     ? "`pulumi up` from this checkout can replace the data with the backup in restoreFrom if etcd is disabled or every disk is lost, and is refused otherwise. "
@@ -79,6 +85,12 @@ export function restoreFindings(evidence: Evidence): Finding[] {
     command,
   };
   return [withConfigFileStep(finding, evidence)];
+}
+
+/** The data may have survived the outage, but the `pulumi up` that brings it back is refused while `restoreFrom` is pending. */
+function needsAbortFirst(evidence: Evidence): boolean {
+  if (!evidence.restore.mayUpReplaceData || isNeverStarted(evidence)) return false;
+  return hasQuorum(evidence) === false && mayHaveData(evidence).some((member) => !hasKnownRecords(member));
 }
 
 /** `restore` would neither see nor change the `restoreFrom` in a file that `--config-file` names. */
@@ -122,6 +134,12 @@ function majorityLost(evidence: Evidence): Finding {
     return {
       ...finding,
       advice: `Bring ${namesOf(unexamined)} back first, then restore from the newest data: docs/operate/restore.md#save-a-survivors-data`,
+    };
+  const down = [...evidence.machines].flatMap(([name, machine]) => (isVmDown(machine) ? [name] : []));
+  if (down.length > 0)
+    return {
+      ...finding,
+      advice: `Start ${down.join(", ")} first, because a restore refuses a stopped VM. Then check again: docs/operate/restore.md#a-vm-is-stopped`,
     };
   if (newest?.status.isRolledBack && bucket)
     return {

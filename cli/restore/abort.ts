@@ -48,7 +48,7 @@ export async function abortRestore(context: RestoreContext): Promise<void> {
     progress(
       `warning: ${namesOf(silent)} did not answer. If a data disk still exists there, abort again when its VM is back.`,
     );
-  for (const advice of unmountedAdvice(context.members, options))
+  for (const advice of unmountedAdvice(context.members, context))
     progress(`warning: ${advice} Then abort again.`);
   const next = hasBegunUp(address, facts)
     ? `The restore had begun its \`pulumi up\`. Revert any other setting that you changed for it, then run: ${pulumiCommand("up --refresh", options)}`

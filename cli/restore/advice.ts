@@ -3,8 +3,9 @@
 import type { FailureKind } from "../../client/errors";
 import { shellQuote } from "../../core/controller/shell";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
+import { isDiskGone, type Machine, startCommand } from "../members/machines";
 import { namesOf, reached, type Surveyed } from "../members/survey";
-import type { RestoreContext, RestoreOptions } from "./context";
+import type { RestoreContext } from "./context";
 import { isSettingPending, STAGES } from "./stage";
 
 /** Deleting a VM does not help if it is gone already, or if SSH access has failed before reaching it. */
@@ -39,10 +40,27 @@ function silentAdvice(members: readonly Surveyed[]): string[] {
   ];
 }
 
+/** How to bring back a controller that does not answer, without touching its data disk. */
+export function bringBackAdvice(name: string, machine: Machine, { options }: RestoreContext): string {
+  if (machine.vmStatus === null)
+    return (
+      `The VM of ${name} is gone, but its data disk still exists. Recreate the VM with \`${pulumiCommand("up --refresh", options)}\`, ` +
+      "which may then fail for lack of a quorum: docs/operate/incidents.md#a-lost-vm"
+    );
+  if (machine.vmStatus === "RUNNING")
+    return `${name} did not answer, although its VM is running. Repair your SSH access, or reset the VM: docs/operate/restore.md#a-controller-does-not-answer`;
+  const start = startCommand(name, machine);
+  const advice = start ? `Start it with \`${start}\`.` : "Wait two minutes for Google.";
+  return `The VM of ${name} is not running (${machine.vmStatus}). ${advice}`;
+}
+
 /** The command mounts the disk without starting etcd, which a restore may have stopped. A new VM has no mount unit yet. */
-export function unmountedAdvice(members: readonly Surveyed[], options: RestoreOptions): string[] {
+export function unmountedAdvice(
+  members: readonly Surveyed[],
+  { options, machines }: RestoreContext,
+): string[] {
   return reached(members)
-    .filter(({ status }) => status.data === "unknown")
+    .filter(({ controller, status }) => status.data === "unknown" && !isDiskGone(controller.name, machines))
     .map(({ controller: { name }, status }) => {
       const mount = status.version
         ? toolCommand(`ssh ${name} sudo systemctl start var-lib-etcd.mount`, options)
@@ -52,8 +70,9 @@ export function unmountedAdvice(members: readonly Surveyed[], options: RestoreOp
 }
 
 /** Adds a line to an error's message for the controllers that may keep the restore from finishing. */
-export function withWayOut(message: string, { members, options }: RestoreContext): string {
+export function withWayOut(message: string, context: RestoreContext): string {
+  const { members } = context;
   // On a VM that has not been set up, continuing the restore mounts the disk.
   const setUp = members.filter(({ status }) => status?.version);
-  return [message, ...unmountedAdvice(setUp, options), ...silentAdvice(members)].join("\n");
+  return [message, ...unmountedAdvice(setUp, context), ...silentAdvice(members)].join("\n");
 }

@@ -1,9 +1,11 @@
 import type { Route, Target } from "../../core/toolCommand";
 import { bucketOf, type Storage } from "../backups/storage";
-import { survey } from "../members/survey";
+import type { Machines } from "../members/machines";
+import { type Surveyed, survey } from "../members/survey";
 import { withProgress } from "../terminal";
 import type { RestoreStack, StackFacts } from "./restoreStack";
 import {
+  hasKnownRecords,
   isSourceSettled,
   type Marker,
   newestMarker,
@@ -43,6 +45,8 @@ export interface RestoreIo {
 export interface RestoreContext extends RestoreIo, RestoreEvidence {
   readonly options: RestoreOptions & { readonly configKey: string };
   readonly facts: StackFacts;
+  /** What Google says about the controllers that did not answer, or have not mounted their data disk. */
+  readonly machines: Machines;
   readonly restore: RestoreProgress;
   readonly now: Date;
 }
@@ -61,7 +65,17 @@ export async function readContext(given: RestoreOptions, io: RestoreIo): Promise
   const restore = restoreProgress(evidence);
   // Consent to lose the survivors' data does not cover writes that they have accepted since.
   const ignoreSurvivors = isSourceSettled(restore) ? options.ignoreSurvivors : given.ignoreSurvivors;
-  return { ...io, ...evidence, options: { ...options, ignoreSurvivors }, restore, now: new Date() };
+  // An abort does not depend on the answer, so it does not wait for Google.
+  const names = given.abort ? [] : withUnexaminedDisk(members, facts);
+  const machines: Machines =
+    names.length > 0 ? await withProgress("Asking Google Cloud", io.stack.machines(names)) : new Map();
+  return { ...io, ...evidence, machines, options: { ...options, ignoreSurvivors }, restore, now: new Date() };
+}
+
+function withUnexaminedDisk(members: readonly Surveyed[], { diskOwners }: StackFacts): string[] {
+  const names = new Set([...members.map(({ controller }) => controller.name), ...diskOwners]);
+  for (const { controller } of members.filter(hasKnownRecords)) names.delete(controller.name);
+  return [...names];
 }
 
 /** Adds the options that a restore was begun with to those that were given now. */

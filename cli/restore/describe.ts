@@ -3,6 +3,7 @@ import { backupTime, revisionWarning } from "../../core/etcd/backup";
 import { toolCommand } from "../../core/toolCommand";
 import { bucketOf } from "../backups/storage";
 import { formatRelative, formatTime } from "../format";
+import { isDiskGone } from "../members/machines";
 import { namesOf, type Reached, reached, serving } from "../members/survey";
 import { quotaWarning } from "./checks";
 import type { RestoreContext } from "./context";
@@ -41,9 +42,11 @@ export function describeRestore(source: Source, pending: PendingChanges, context
 
 export function describeLosses(source: Source, limits: RestoreLimits, context: RestoreContext): string[] {
   const { address, survivor, file } = source;
-  const { members, now, restore } = context;
+  const { members, machines, now, restore } = context;
   const time = backupTime(address) ?? now;
-  const silent = members.filter(({ status }) => !status);
+  const silent = members.filter(
+    ({ controller, status }) => !status && !isDiskGone(controller.name, machines),
+  );
   const damaged = reached(members).filter(({ status }) => status.data === "unreadable");
   const lost = survivor
     ? `Writes that never reached ${survivor.controller.name} will be lost.`

@@ -1,5 +1,6 @@
 import { includesBackup } from "../../core/etcd/backup";
 import { toolCommand } from "../../core/toolCommand";
+import { bucketOf } from "../backups/storage";
 import { type Reached, reached, serving, survey } from "../members/survey";
 import { out, progress, withProgress } from "../terminal";
 import { claimControllers, endRestore } from "./claim";
@@ -45,7 +46,10 @@ export async function reportRestored(address: string, context: RestoreContext): 
       `nothing was changed: ${address} has already been restored, and ${later} has replaced it since. ` +
         "To restore it once more, add --again.",
     );
-  const text = `${address} has already been restored, so no data was changed. To restore it once more, add --again.`;
+  const list = toolCommand(`backup list --bucket ${bucketOf(address)}`, context.options);
+  const text =
+    `${address} has already been restored, so no data was changed. To restore it once more, add --again.\n` +
+    `A backup from before that restore may have newer data. \`${list}\` shows the backups, and you can restore one by its address.`;
   if (serving(context.members).length === 0)
     throw new Error(`no member is healthy: see \`${toolCommand("status", context.options)}\`.\n${text}`);
   // A restore onto new controllers leaves no marker, so it may have been killed before it revoked its access. That cannot

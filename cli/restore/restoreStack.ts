@@ -2,18 +2,20 @@ import { basename } from "node:path";
 import { z } from "zod";
 import type { RunOptions } from "../../client/runProgram";
 import type { RestoreLimits } from "../../core/controller/phases";
-import { at, jsonOf } from "../../core/json";
+import { at, jsonOf, record } from "../../core/json";
 import { ENDED_EARLY } from "../../core/plan/messages";
 import { CONFIRMED_BACKUP_VARIABLE } from "../../core/plan/restore";
 import type { StateResource } from "../../core/stackExport";
 import type { Route, Target } from "../../core/toolCommand";
 import { clusterIn } from "../clusterState";
 import { type Preview, readPreview } from "../guard/preview";
+import { lookUpMachines, type Machines } from "../members/machines";
 import { controllersIn, type StackController } from "../members/stackController";
 import { pulumi, runPulumi } from "../pulumi";
 import { pulumiConnectsInside } from "../ssh/access";
 import { configValue, openStack } from "../stack";
 import { err, progress } from "../terminal";
+import { computeApi } from "../verify/computeApi";
 import { withStackFileCopy } from "./stackFileCopy";
 import { type StateRecords, stateRecordsIn } from "./stateRecords";
 
@@ -31,11 +33,17 @@ export interface StackFacts extends StateRecords {
   readonly accounts: readonly string[];
   /** The settings of the last `pulumi up` that succeeded, if there was one. */
   readonly limits: RestoreLimits | undefined;
+  /** Whether any `pulumi up` has succeeded. The first releases did not record their settings. */
+  readonly hasFinishedUp: boolean;
+  /** The controllers that had a data disk after that run. A `destroy` that failed can leave a disk without a controller. */
+  readonly diskOwners: readonly string[];
 }
 
 /** What a restore does with Pulumi. Each method throws an Error with Pulumi's reason. Tests use a fake. */
 export interface RestoreStack {
   facts(): StackFacts;
+  /** Asks Google about the VMs and data disks of these controllers. It leaves out those that it could not look up. */
+  machines(names: readonly string[]): Promise<Machines>;
   config(key: string): string;
   /** An empty value removes the key. */
   setConfig(key: string, value: string): void;
@@ -68,6 +76,10 @@ export function pulumiStack(
   };
   return {
     facts: () => factsIn(openStack(target), target),
+    async machines(names) {
+      const state = openStack(target);
+      return (await lookUpMachines(names, state, computeApi(state))).machines;
+    },
     config: (key) => configValue(target, key),
     setConfig(key, value) {
       if (value) pulumi(target, ["config", "set", key, value, "--plaintext"]);
@@ -137,6 +149,8 @@ function factsIn(state: readonly StateResource[], route: Route): StackFacts {
     releaseUrl: String(at(outputs, "settings", "etcdDownloadBaseUrl") ?? ""),
     accounts: serviceAccounts,
     limits: Limits.safeParse(outputs.settings).data,
+    hasFinishedUp: Object.keys(outputs).length > 0,
+    diskOwners: Object.keys(record(outputs.dataDisks)),
     ...stateRecordsIn(state),
   };
 }

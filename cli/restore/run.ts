@@ -1,8 +1,10 @@
 import { tmpdir } from "node:os";
 import { toolCommand } from "../../core/toolCommand";
 import { withDownload } from "../backups/download";
+import { isVmDown } from "../members/machines";
+import { serving } from "../members/survey";
 import { confirm, out, withProgress } from "../terminal";
-import { commandTo, withWayOut } from "./advice";
+import { abortFirstAdvice, bringBackAdvice, commandTo, withWayOut } from "./advice";
 import { requireFileFits } from "./checks";
 import type { Claim } from "./claim";
 import type { RestoreContext } from "./context";
@@ -35,6 +37,7 @@ export async function runRestore(argument: string, context: RestoreContext): Pro
   requireReplaceable(context);
   requireRouteForPulumi(context);
   requireSameLatest(source, context);
+  if (!continuesAfterStop(source, context)) requireNoStoppedVm(context);
   requireBestSource(argument, source, context);
   return runAllSteps(source, context);
 }
@@ -124,6 +127,22 @@ function requireRouteForPulumi({ options, facts, stack }: RestoreContext): void 
   throw new Error(
     '--outside: a restore runs `pulumi up`, which cannot reach the controllers from outside the VPC while sshReach is "internal". ' +
       'Nothing was changed. Restore from inside the VPC, or set sshReach to "iap" first: docs/operate/networks-and-ssh.md#ssh-access',
+  );
+}
+
+/** `pulumi up` would boot the VM, whose etcd then starts and fails the restore after the other members have stopped. */
+function requireNoStoppedVm(context: RestoreContext): void {
+  const { machines, members, options } = context;
+  const stopped = [...machines].filter(([, machine]) => isVmDown(machine));
+  if (stopped.length === 0) return;
+  const mayHideSurvivor =
+    serving(members).length === 0 && [...machines.values()].some(({ hasDisk }) => hasDisk);
+  throw new Error(
+    "nothing was changed: a restore cannot run while a VM is stopped, because etcd would start as soon as Pulumi boots that VM.\n" +
+      (mayHideSurvivor ? abortFirstAdvice(context) : "") +
+      stopped.map(([name, machine]) => `${bringBackAdvice(name, machine, context)}\n`).join("") +
+      `Then run \`${toolCommand("status", options)}\`, because a member that comes back may make the restore unnecessary.\n` +
+      "If a VM does not start, delete it and keep its data disk. If its zone is down, restore to another stack: docs/operate/restore.md#a-vm-is-stopped",
   );
 }
 

@@ -7,7 +7,7 @@ import { inspectSnapshotFile, type SnapshotFile } from "../backups/snapshotFile"
 import { bucketOf, type StoredBackup } from "../backups/storage";
 import { type Reached, type Surveyed, serving } from "../members/survey";
 import { withProgress } from "../terminal";
-import { abortFirstAdvice, commandTo, unmountedAdvice } from "./advice";
+import { abortFirstAdvice, bringBackAdvice, commandTo, unmountedAdvice } from "./advice";
 import type { RestoreContext } from "./context";
 import { latestBackup, requireRecordedBackup } from "./latest";
 import {
@@ -66,9 +66,11 @@ export function isResumed({ address, survivor }: Source, { restore }: RestoreCon
 
 /** Refuses a source if better data may exist. */
 export function requireBestSource(argument: string, source: Source, context: RestoreContext): void {
+  const isSettled = isResumed(source, context) && isSourceSettled(context.restore);
+  // If the stop is only assumed, nothing records that anyone has agreed to lose the data that could not be checked.
+  if (!isSettled || context.restore.isStopAssumed) requireKnownData(context);
   // The members that the restore has stopped itself would count as survivors.
-  if (isResumed(source, context) && isSourceSettled(context.restore)) return;
-  requireKnownData(context);
+  if (isSettled) return;
   if (!source.survivor) requireNoSurvivor(context);
   if (argument === "latest") requireRecordedBackup(source.copyFrom ?? source.address, context);
 }
@@ -168,18 +170,22 @@ async function survivorSource(member: Surveyed, context: RestoreContext): Promis
       `the cluster has a quorum, so restoring it from ${name} would only cause an outage. ` +
         "To bring a member back, see docs/operate/replace-member.md",
     );
-  if (!member.status)
-    throw new Error(
-      `${name} did not answer: ${member.error}.\n${abortFirstAdvice(context)}` +
-        `If its data disk still exists, run \`${pulumiCommand("up --refresh", options)}\` before you restore from it. ` +
-        "That starts or recreates the VM, and then fails because there is no quorum",
-    );
+  const machine = context.machines.get(name);
+  if (machine?.hasDisk === false)
+    throw new Error(`${name} has no data to restore from: its data disk is gone`);
+  if (!member.status) {
+    const advice = machine
+      ? bringBackAdvice(name, machine, context)
+      : `If its data disk still exists, run \`${pulumiCommand("up --refresh", options)}\` before you restore from it. ` +
+        "That starts or recreates the VM, and then fails because there is no quorum";
+    throw new Error(`${name} did not answer: ${member.error}.\n${abortFirstAdvice(context)}${advice}`);
+  }
   if (isWaitingToStart(member))
     throw new Error(
       `an unfinished restore has replaced the data of ${name}. ` +
         `Finish that restore, or abort it: ${toolCommand("restore --abort", options)}`,
     );
-  const [unmounted] = unmountedAdvice([member], options);
+  const [unmounted] = unmountedAdvice([member], context);
   if (unmounted) throw new Error(`nothing was changed. ${abortFirstAdvice(context)}${unmounted}`);
   if (member.status.data === "absent" || !member.status.version)
     throw new Error(`${name} has no data to restore from`);

@@ -1,6 +1,6 @@
 import { toolCommand } from "../../core/toolCommand";
-import { namesOf, newestFirst, type Reached, type Surveyed, serving } from "../members/survey";
-import { abortFirstAdvice, unmountedAdvice } from "./advice";
+import { namesOf, newestFirst, type Reached, reached, type Surveyed, serving } from "../members/survey";
+import { abortFirstAdvice, bringBackAdvice, unmountedAdvice } from "./advice";
 import type { RestoreContext, RestoreOptions } from "./context";
 import { withOwnData } from "./stage";
 
@@ -10,15 +10,27 @@ function survivorsIn(members: readonly Surveyed[]): Reached[] {
   return withOwnData(members).filter(({ status }) => status.data === "readable");
 }
 
-/** A disk that is not mounted may have the newest data, and the restore would mount it and replace that. */
+/** A disk that nobody can read now may have the newest data, and the restore would mount it and replace that. */
 export function requireKnownData(context: RestoreContext): void {
   const { members, options } = context;
-  const advice = unmountedAdvice(members, options);
+  const advice = [...silentSurvivorAdvice(context), ...unmountedAdvice(members, context)];
   if (advice.length === 0 || options.ignoreSurvivors || serving(members).length > 0) return;
   throw new Error(
     `nothing was changed: a member may have newer data than this source.\n${abortFirstAdvice(context)}${advice.join("\n")}\n` +
-      "If you do not need that data, add --ignore-survivors.",
+      `Then run \`${toolCommand("status", options)}\`, which says whether you still need a restore, and from which source.\n` +
+      "To discard whatever data is there, add --ignore-survivors.",
   );
+}
+
+/** One line for each data disk that Google has and whose controller did not answer. */
+function silentSurvivorAdvice(context: RestoreContext): string[] {
+  const { facts, machines, members } = context;
+  // The disks of a stack in which no `up` has finished come from an earlier attempt to create the cluster.
+  if (!facts.hasFinishedUp) return [];
+  const answered = reached(members).map(({ controller }) => controller.name);
+  return [...machines]
+    .filter(([name, { hasDisk }]) => hasDisk && !answered.includes(name))
+    .map(([name, machine]) => bringBackAdvice(name, machine, context));
 }
 
 /** etcd never starts on a data disk that was recreated from a snapshot, although its data can be restored. */
@@ -43,7 +55,7 @@ export function requireNoSurvivor({ members, options }: RestoreContext): void {
   if (best.status.isRolledBack)
     throw new Error(
       `nothing was changed: the data on ${namesOf(survivors)} comes from disk snapshots, which may be older or newer than this source.\n` +
-        `Compare their times. If this source is newer, add --ignore-survivors. Otherwise run: ${restoreBest}`,
+        `Compare their times. To keep that data, run: ${restoreBest}\nIf this source is newer, add --ignore-survivors.`,
     );
   const instead = canRegainQuorum(members)
     ? "That is a majority, so start those members instead, which loses nothing: docs/operate/incidents.md#a-majority-is-down"
@@ -79,6 +91,6 @@ export async function requireNewestSurvivor(
       : "";
   throw new Error(
     `${newer} has newer data than ${name} (revision ${highest}, compared with ${own}). ` +
-      `Run \`${toolCommand(`restore ${newer}`, options)}\` instead, or add --ignore-survivors.${caution}`,
+      `Run \`${toolCommand(`restore ${newer}`, options)}\` instead. To discard the newer writes, add --ignore-survivors.${caution}`,
   );
 }

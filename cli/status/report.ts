@@ -28,9 +28,9 @@ export interface MemberReport {
   readonly id: string | null;
   readonly zone: string | null;
   readonly health: (typeof HEALTH)[keyof typeof HEALTH] | "unreachable";
-  /** Google's status of the VM, or `MISSING`. Google is only asked about an unreachable member. */
+  /** Google's status of the VM, or `MISSING`. Google is only asked if the member is unreachable or its disk is not mounted. */
   readonly vmStatus: string | null;
-  /** Whether the data disk exists. Google is only asked about an unreachable member. */
+  /** Whether the data disk exists. Null whenever `vmStatus` is. */
   readonly hasDisk: boolean | null;
   /** True for unreadable data too. */
   readonly hasData: boolean | null;
@@ -111,7 +111,7 @@ function memberReport({ controller, status }: Surveyed, evidence: Evidence): Mem
   const { name } = controller;
   const machine = evidence.machines.get(name);
   const listedIds = reached(evidence.members).map((other) => other.status.memberIds?.[name]);
-  const data = status?.data ?? (machine?.hasDisk === false ? "absent" : "unknown");
+  const data = machine?.hasDisk === false ? "absent" : (status?.data ?? "unknown");
   const ends = [status?.certificateExpiry, status?.caExpiry].flatMap((end) => end ?? []);
   return {
     name,

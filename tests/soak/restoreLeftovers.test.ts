@@ -1,6 +1,11 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers } from "../e2e/harness/cluster";
+import { untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
+import { blocksBelow } from "../e2e/harness/page";
+import { typeBlocks } from "../e2e/harness/typePage";
 
 // Restores that stay unfinished while something else goes wrong.
 
@@ -40,6 +45,56 @@ async function loseVm(host: string, withData: boolean): Promise<void> {
   await lab.api("POST", `zones/${zone}/instances/${host}/setDeletionProtection?deletionProtection=false`);
   await cluster.loseVm(host, withData);
 }
+
+describe("the manual's steps", () => {
+  const [status = ""] = blocksBelow("incidents.md", "# A member is unhealthy, or an alert fired");
+  const recreate =
+    blocksBelow("incidents.md", "Repairs").find((block) => block.startsWith("pulumi up")) ?? "";
+  const [restoreLatest = ""] = blocksBelow("restore.md", "Choose a backup");
+  const [restoreSurvivor = ""] = blocksBelow("restore.md", "Save a survivor's data");
+
+  async function type(block: string, succeeds: boolean): Promise<string> {
+    const { status, output } = await typeBlocks(lab.dir, [block]);
+    process.stderr.write(`\n$ ${block}${output.replace(/^.*^Diagnostics:/ms, "")}\n`);
+    expect(status === 0).toBe(succeeds);
+    return output;
+  }
+
+  test("start stopped VMs, which `restore` refuses before it changes anything", async () => {
+    await backUpAndWrite();
+    const roles = () => readFileSync(join(lab.dir, `${backups.bucket}.roles`), "utf8");
+    const surroundings = () => [roles(), lab.settings()];
+    const [before, pids] = [surroundings(), await cluster.pids(HOSTS.slice(0, 2))];
+    await lab.api("POST", "zones/us-west1-c/instances/controller-2/stop");
+    expect(await type(restoreLatest, false)).toContain("gcloud compute instances start controller-2");
+    expect(await cluster.pids(HOSTS.slice(0, 2))).toEqual(pids);
+
+    await lab.api("POST", "zones/us-west1-a/instances/controller-0/stop");
+    await lab.api("POST", "zones/us-west1-b/instances/controller-1/stop");
+    const START = /gcloud compute instances start (\S+) --project=etcd-lab --zone=([\w-]+)/g;
+    const starts = [...(await type(restoreLatest, false)).matchAll(START)];
+    expect(surroundings()).toEqual(before);
+    expect(await type(status, false)).toContain(`Next: ${starts[0]?.[0]}`);
+    for (const [, host, zone] of starts) await lab.api("POST", `zones/${zone}/instances/${host}/start`);
+    for (const host of HOSTS) await untilWell(lab, host);
+    expect(await backups.valueOf("key")).toBe("after the backup");
+  });
+
+  test("keep the data of the only disk that is left, which `restore latest` refuses to replace", async () => {
+    lab.allowsOverlappingStops("a restore stops the survivor");
+    await backUpAndWrite();
+    // The read makes every member apply the write.
+    await backups.revision(HOSTS);
+    for (const host of HOSTS) await loseVm(host, host !== "controller-2");
+    expect(await type(restoreLatest, false)).toMatch(/VM of controller-2 is gone.*--ignore-survivors/s);
+
+    expect(await type(status, false)).toMatch(/^controller-2 .* VM gone .*^Next: pulumi up --refresh/ms);
+    expect(await type(recreate, false)).toContain("NO_QUORUM");
+    expect(await type(status, false)).toMatch(/^Next: .* restore controller-2$/m);
+    await type(restoreSurvivor, true);
+    expect(await backups.valueOf("key")).toBe("after the backup");
+  });
+});
 
 test("a marker from a restore that was killed during its checks does not explain a later outage", async () => {
   const running = lab.start("tool", "restore", await backUpAndWrite(), "--yes");
@@ -120,8 +175,11 @@ describe("a forgotten restoreFrom is refused after the loss of every VM", () => 
     expect(await backups.valueOf("key")).toBe("after the backup");
   });
 
-  test("and the command restores that backup", async () => {
-    await tool(0, "restore", address, "--yes");
+  test("and the command restores that backup only if it is told to discard the disks' data", async () => {
+    expect(await tool(1, "restore", address, "--yes")).toMatch(
+      /restore --abort.*pulumi up --refresh.*--ignore-survivors/s,
+    );
+    await tool(0, "restore", address, "--yes", "--ignore-survivors");
     expect(await backups.valueOf("key")).toBe("in the backup");
   });
 });

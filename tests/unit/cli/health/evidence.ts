@@ -1,4 +1,5 @@
-import type { Evidence, Machine } from "../../../../cli/health/evidence";
+import type { Evidence } from "../../../../cli/health/evidence";
+import type { Machine } from "../../../../cli/members/machines";
 import type { StackController } from "../../../../cli/members/stackController";
 import type { Surveyed } from "../../../../cli/members/survey";
 import { restoreProgress } from "../../../../cli/restore/stage";

@@ -1,3 +1,4 @@
+import type { Machine } from "../../../../cli/members/machines";
 import { ControllerError } from "../../../../client/errors";
 import type { AnswerTo, MemberStatus, Request, RestoreState } from "../../../../client/requests";
 import { withBackup } from "../../../../core/etcd/backup";
@@ -14,6 +15,9 @@ export class Member {
   isRunning: boolean;
   /** It does not answer over SSH, and `pulumi up` cannot repair that. */
   isSilent = false;
+  isVmStopped = false;
+  /** Its data disk was detached and deleted. */
+  isDiskDeleted = false;
   isDisabled = false;
   /** The controllers that did not answer when its marker was written. */
   silentAtStart: string[] | null = null;
@@ -67,11 +71,43 @@ export class Member {
     Object.assign(this, {
       isLost: true,
       isSilent: false,
+      isVmStopped: false,
       isRunning: false,
       isDisabled: false,
       hasEtcdUnit: false,
       claimedBy: "",
     });
+  }
+
+  stopVm(): void {
+    Object.assign(this, { isVmStopped: true, isRunning: false, claimedBy: "" });
+  }
+
+  /** etcd starts with its VM, unless its unit is disabled or the start guard refuses. */
+  startVm(): void {
+    this.isVmStopped = false;
+    this.isRunning = !this.isDisabled && this.data !== "" && !this.unstarted;
+  }
+
+  deleteDisk(): void {
+    Object.assign(this, { isDiskDeleted: true, isRunning: false, data: "", marker: null, history: [] });
+  }
+
+  /** What `pulumi up --refresh` does to the VM and the disk, before any phase runs. */
+  recreate(): void {
+    Object.assign(this, { isLost: false, isDiskDeleted: false });
+    if (this.isVmStopped) this.startVm();
+  }
+
+  answers(): boolean {
+    return !this.isLost && !this.isSilent && !this.isVmStopped;
+  }
+
+  /** What Google says. */
+  machine(): Machine {
+    const vmStatus = this.isLost ? null : this.isVmStopped ? "TERMINATED" : "RUNNING";
+    const hasDisk = this.isLost ? this.data !== "" : !this.isDiskDeleted;
+    return { project: "my-project", zone: "us-west1-a", vmStatus, hasDisk };
   }
 
   /** `systemctl start etcd` leaves the unit disabled. The start guard refuses restored data. */

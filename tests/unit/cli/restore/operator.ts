@@ -98,6 +98,7 @@ export class Operator {
           ...world.facts(),
           controllers: world.members.map((member, index) => this.controller(member, index)),
         }),
+        machines: async (names) => world.machines(names),
         config: (key) =>
           ({ restoreFrom: this.configured, namePrefix: world.configuredPrefix, sshReach: world.sshReach })[
             key

@@ -134,15 +134,13 @@ class Trial {
     const { world } = this;
     if (!world.hasQuorum() || this.hasServedBackup) return this;
     victims.forEach(fail);
-    const { findings, nextCommand } = await this.status();
-    if (!findings.some(({ id }) => id === "no-quorum" || id === "member-unreachable"))
+    const { findings } = await this.status();
+    if (!findings.some(({ id }) => id === "no-quorum" || id === "vm-missing"))
       this.broken.add("a leftover marker hid an outage");
     const intact = world.members.filter(({ data }) => data === OWN_DATA);
     await this.type(upWith(OLD));
     if (intact.some(({ data }) => data !== OWN_DATA)) this.broken.add("pulumi up overwrote a survivor");
-    // Like a new restore, --continue can only warn of a disk without a VM. So status must not advise it at that disk's cost.
-    const isAdvised = nextCommand?.endsWith("--continue");
-    const survivors = world.members.filter(({ data, isLost }) => data === OWN_DATA && (isAdvised || !isLost));
+    const survivors = world.members.filter(({ data }) => data === OWN_DATA);
     await this.type(resume);
     if (survivors.some(({ data }) => data !== OWN_DATA)) this.broken.add("--continue overwrote a survivor");
     return this;
@@ -186,8 +184,8 @@ class Trial {
   }
 
   private async status(): Promise<Health> {
-    const { members, restore } = await new Operator(this.world).context({});
-    return assess({ ...HEALTHY_CLUSTER, members, restore });
+    const { members, machines, restore } = await new Operator(this.world).context({});
+    return assess({ ...HEALTHY_CLUSTER, members, machines, restore });
   }
 
   private async followStatus(): Promise<void> {

@@ -164,7 +164,7 @@ test("a survivor is refused if another has newer data", async () => {
 test("disks that were recreated from snapshots are restored from, and nothing advises starting them", async () => {
   const world = new World(...Array(3).fill({ ...STOPPED, isRolledBack: true }));
   await expect(world.restore(OLD)).rejects.toThrow(
-    /older or newer.*--ignore-survivors.*restore controller-0/s,
+    /older or newer.*restore controller-0.*--ignore-survivors/s,
   );
   await world.restore("controller-0");
   expect(printed()).not.toContain("Starting them again");

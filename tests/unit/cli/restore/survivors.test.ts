@@ -1,18 +1,19 @@
 import { assess } from "../../../../cli/health/health";
 import { capturedOutput } from "../commands/fakeControllers";
 import { step } from "../guard/steps";
-import { evidenceOf, type Situation } from "../health/evidence";
+import { evidenceOf } from "../health/evidence";
 import { NEW, OLD, World } from "./world";
 
 const printed = capturedOutput();
 const DOWN = { state: "stopped", revision: null } as const;
 const UNREADABLE = { ...DOWN, data: "unreadable" } as const;
 const UNMOUNTED = { ...DOWN, data: "unknown", dataDisk: null } as const;
+const IGNORE = { ignoreSurvivors: true };
 const BLANK = { ...DOWN, data: "absent" } as const;
 
-async function healthOf(world: World, situation?: Situation) {
-  const { members, restore } = await world.operator.context({});
-  return assess({ ...evidenceOf(situation), members, restore });
+async function healthOf(world: World) {
+  const { members, machines, restore } = await world.operator.context({});
+  return assess({ ...evidenceOf(), members, machines, restore });
 }
 
 describe("data that etcd cannot read", () => {
@@ -57,12 +58,12 @@ describe("a VM that is lost after `pulumi up` refused to restore", () => {
   });
 
   test("is recreated only after an abort", async () => {
-    const onlyTheDiskIsLeft = { machines: { 0: { vmStatus: null } } };
+    expect((await healthOf(world)).nextCommand).toContain("--abort");
     await expect(world.operator.up()).rejects.toThrow(/no consent.*restore --abort/s);
 
     await world.abort();
     expect(world.operator.configured).toBe("");
-    expect((await healthOf(world, onlyTheDiskIsLeft)).nextCommand).toContain("pulumi up --refresh");
+    expect((await healthOf(world)).nextCommand).toContain("pulumi up --refresh");
   });
 
   test("is not reported as stopped by the restore", async () => {
@@ -72,10 +73,16 @@ describe("a VM that is lost after `pulumi up` refused to restore", () => {
     );
   });
 
+  test("is protected from --continue, because the stop is only assumed", async () => {
+    await expect(world.restore()).rejects.toThrow(
+      /restore --abort.*pulumi up --refresh.*--ignore-survivors/s,
+    );
+  });
+
   test("does not let --continue replace its disk without --allow-deletions", async () => {
     world.pending = [step("replace", "disk", "controller-0-data")];
-    await expect(world.restore()).rejects.toThrow("--allow-deletions");
-    await world.restore(undefined, { allowDeletions: true });
+    await expect(world.restore(undefined, IGNORE)).rejects.toThrow("--allow-deletions");
+    await world.restore(undefined, { ...IGNORE, allowDeletions: true });
     expect(world.last).toBe(OLD);
   });
 });
@@ -142,4 +149,113 @@ describe("a data disk that is not mounted", () => {
     Object.assign(world.members[0] ?? {}, { status: UNMOUNTED, isRunning: false, history: [], marker: null });
     await expect(world.abort()).rejects.toThrow("may have started");
   });
+});
+
+describe("a data disk whose controller does not answer", () => {
+  /** Two VMs are gone with their disks. Only the disk of the third is left. */
+  function oneDiskLeft(): World {
+    const world = new World("lost", "lost", {});
+    world.members[2]?.deleteVm();
+    return world;
+  }
+
+  test.each(["latest", OLD])("refuses a restore of %s, and its dry run", async (source) => {
+    const world = oneDiskLeft();
+    for (const command of [world.restore, world.dryRun])
+      await expect(command(source)).rejects.toThrow(
+        /^(?!.*--abort).*VM of controller-2 is gone.*pulumi up --refresh.*--ignore-survivors/s,
+      );
+    expect(world.calls).toEqual([]);
+  });
+
+  test("refuses another member's data too, also if its VM is running", async () => {
+    const world = new World(DOWN, DOWN, "lost");
+    Object.assign(world.members[1] ?? {}, { isSilent: true });
+    await expect(world.restore("controller-0")).rejects.toThrow(
+      /controller-1 did not answer, although its VM is running.*--ignore-survivors/s,
+    );
+  });
+
+  test("is protected after a `destroy` that has left only that disk", async () => {
+    const world = Object.assign(new World(), { diskOwners: ["controller-0"] });
+    await expect(world.restore(OLD)).rejects.toThrow("VM of controller-0 is gone");
+  });
+
+  test.each([
+    ["with --ignore-survivors", {}, IGNORE],
+    ["if Google cannot be asked", { doesGoogleAnswer: false }, {}],
+    ["if no `up` has finished", { hasFinishedUp: false }, {}],
+  ])("is replaced after a warning %s", async (_, circumstances, options) => {
+    const world = Object.assign(oneDiskLeft(), circumstances);
+    await world.restore(OLD, options);
+    expect(world.last).toBe(OLD);
+    expect(printed()).toContain("controller-2 did not answer. A data disk that still exists there");
+  });
+
+  test("does not hold up a rollback while the others are serving", async () => {
+    const world = new World({}, {}, {});
+    world.members[2]?.deleteVm();
+    await world.restore(OLD);
+    expect(world.last).toBe(OLD);
+  });
+
+  test.each(["up", "bootstrap phase 1"])(
+    "does not hold up a restore that the other controllers record, after a kill before %s",
+    async (call) => {
+      const world = await new World({}, {}, {}).killRestoreBefore(call);
+      world.members[2]?.deleteVm();
+      await world.restore();
+      expect(world.last).toBe(OLD);
+    },
+  );
+});
+
+describe("a stopped VM", () => {
+  function withStopped(count: number): World {
+    const world = new World({}, {}, {});
+    for (const member of world.members.slice(0, count)) member.stopVm();
+    return world;
+  }
+
+  test.each([1, 3])(
+    "refuses a restore before anything changes, whatever its flags (%d stopped)",
+    async (count) => {
+      const world = withStopped(count);
+      await expect(world.restore(OLD, { ...IGNORE, allowDeletions: true })).rejects.toThrow(
+        /gcloud compute instances start controller-0 --project=my-project --zone=us-west1-a.*delete it and keep its data disk.*another stack/s,
+      );
+      expect(world.calls).toEqual([]);
+    },
+  );
+
+  test.each(["startVm", "deleteVm"] as const)("lets the restore run after %s", async (wayOut) => {
+    const world = withStopped(1);
+    world.members[0]?.[wayOut]();
+    await world.restore(OLD);
+    expect(world.last).toBe(OLD);
+  });
+
+  test("refuses --continue before the stop, but neither a dry run nor an abort", async () => {
+    const world = await new World({}, {}, {}).killRestoreBefore("prepare-restore 0");
+    world.members[2]?.stopVm();
+    Object.assign(world.operator, { configured: OLD });
+    await expect(world.restore()).rejects.toThrow(/^(?!.*--abort).*while a VM is stopped/s);
+    await world.dryRun(OLD);
+    await world.abort();
+    expect(printed()).toMatch(/This was a dry run.*Aborted the restore/s);
+  });
+
+  test("does not prolong the outage of a restore that has stopped etcd", async () => {
+    const world = await new World({}, {}, {}).killRestoreBefore("up");
+    world.members[2]?.stopVm();
+    await world.restore();
+    expect(world.last).toBe(OLD);
+  });
+});
+
+test("a backup that has already been restored points to the others, which may be newer", async () => {
+  const world = new World({}, {}, {});
+  await world.restore(OLD);
+  await world.restore(OLD);
+  expect(printed()).toMatch(/already been restored.*backup list --bucket bucket/s);
 });

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { bucketOf } from "../../../../cli/backups/storage";
 import type { Preview, PreviewStep } from "../../../../cli/guard/preview";
+import type { Machines } from "../../../../cli/members/machines";
 import type { StackFacts } from "../../../../cli/restore/restoreStack";
 import { ControllerError } from "../../../../client/errors";
 import type { AnswerTo, InputOf, MemberStatus, Request } from "../../../../client/requests";
@@ -73,6 +74,10 @@ export class World {
   /** The URNs in the state. */
   resources = new Set<string>();
   isLocked = false;
+  hasFinishedUp = true;
+  /** The controllers that the outputs list with a disk, although the state no longer has them. */
+  diskOwners: string[] = [];
+  doesGoogleAnswer = true;
   objects = [OLD, NEW];
   content = SNAPSHOT;
   backupBytes = 1;
@@ -129,8 +134,16 @@ export class World {
       lastRestoreFrom: this.last,
       restoredBackups: this.restoredBackups,
       limits: this.deployed,
+      hasFinishedUp: this.hasFinishedUp,
+      diskOwners: this.diskOwners,
       resources: [...this.resources].map((urn) => ({ name: parseUrn(urn).name, urn })),
     };
+  }
+
+  machines(names: readonly string[]): Machines {
+    const onlyDisk = { project: "my-project", zone: "us-west1-a", vmStatus: null, hasDisk: true };
+    const machineOf = (name: string) => this.members[Number(name.at(-1))]?.machine() ?? onlyDisk;
+    return new Map(this.doesGoogleAnswer ? names.map((name) => [name, machineOf(name)]) : []);
   }
 
   preview(backup: string): Preview {
@@ -165,17 +178,15 @@ export class World {
   }
 
   private hasRestored(backup: string): boolean {
-    return this.members.some(
-      ({ history, isSilent, isLost }) => !isSilent && !isLost && history.includes(backup),
-    );
+    return this.members.some((member) => member.answers() && member.history.includes(backup));
   }
 
   /** Applies the program's own rule. */
   private requireConsent(backup: string, confirmedBackup: string | undefined): void {
     const withDisk = this.members
       .map((member, index) => ({ member, name: `${this.prefix}controller-${index}` }))
-      .filter(({ member }) => !member.isLost || member.data !== "");
-    const answering = withDisk.filter(({ member }) => !member.isLost && !member.isSilent);
+      .filter(({ member }) => member.machine().hasDisk);
+    const answering = withDisk.filter(({ member }) => member.answers());
     const request = {
       backup,
       confirmedBackup,
@@ -191,7 +202,7 @@ export class World {
     const { members } = this;
     this.resources.add(stashOf(backup, "began"));
     if (members.length === 0) members.push(new Member({}, true));
-    for (const member of members) member.isLost = false;
+    for (const member of members) member.recreate();
     if (!this.hasRestored(backup)) await this.restorePhases(backup, step);
     for (const [index, member] of members.entries())
       await step(`bootstrap phase ${index}`, () => reach(member).bootstrap(backup));
@@ -281,6 +292,7 @@ export class World {
       ...HEALTHY,
       alarms,
       data: member.data ? "readable" : "absent",
+      ...(member.isDiskDeleted ? { data: "unknown", dataDisk: null } : {}),
       ...member.status,
       state,
       restore: member.records(),
@@ -289,6 +301,6 @@ export class World {
 }
 
 function reach(member: Member): Member {
-  if (member.isLost || member.isSilent) throw new ControllerError("timeout", "connection timed out");
+  if (!member.answers()) throw new ControllerError("timeout", "connection timed out");
   return member;
 }

@@ -1,0 +1,72 @@
+// What Google Cloud says about the controllers that cannot show their data themselves.
+
+import { at } from "../../core/json";
+import { dataDiskName } from "../../core/plan/vmShape";
+import { clusterOutputs, type StateResource } from "../../core/stackExport";
+import type { ReadResource } from "../verify/computeApi";
+
+/** A controller's VM and data disk. */
+export interface Machine {
+  readonly project: string;
+  readonly zone: string;
+  /** Such as `RUNNING` or `TERMINATED`. Null if the VM does not exist. */
+  readonly vmStatus: string | null;
+  readonly hasDisk: boolean;
+}
+
+/** By controller name. A controller is missing if Google was not asked about it, or did not answer. */
+export type Machines = ReadonlyMap<string, Machine>;
+
+/** Never rejects. `error` says why a controller is missing from the result. */
+export async function lookUpMachines(
+  names: readonly string[],
+  state: readonly StateResource[],
+  read: ReadResource,
+): Promise<{ machines: Machines; error: string | undefined }> {
+  const results = await Promise.allSettled(
+    names.map(async (name) => [name, await lookUpMachine(name, state, read)] as const),
+  );
+  return {
+    machines: new Map(results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []))),
+    error: results.find((result) => result.status === "rejected")?.reason.message,
+  };
+}
+
+/** A refresh removes a deleted VM and disk from the state. Their project and zone are then known from elsewhere. */
+async function lookUpMachine(
+  name: string,
+  state: readonly StateResource[],
+  read: ReadResource,
+): Promise<Machine> {
+  const own = state.filter((resource) => [name, `${name}-data`, `${name}-address`].includes(resource.name));
+  const recorded = (property: string) => own.map((resource) => resource.outputs[property]).find(Boolean);
+  const project = recorded("project");
+  const zone = recorded("zone") ?? at(clusterOutputs(state), "dataDisks", name, "zone");
+  if (typeof project !== "string" || typeof zone !== "string")
+    throw new Error(`the stack's state does not say where ${name} is`);
+  const [vm, disk] = await Promise.all([
+    read(`projects/${project}/zones/${zone}/instances/${name}`),
+    read(`projects/${project}/zones/${zone}/disks/${dataDiskName(name)}`),
+  ]);
+  return { project, zone, vmStatus: vm ? String(at(vm, "status")) : null, hasDisk: disk !== undefined };
+}
+
+/** Whether the VM exists, but does not run. */
+export function isVmDown({ vmStatus }: Machine): boolean {
+  return vmStatus !== null && vmStatus !== "RUNNING";
+}
+
+/** True only if Google says so. */
+export function isDiskGone(name: string, machines: Machines): boolean {
+  return machines.get(name)?.hasDisk === false;
+}
+
+/** Undefined while Google is stopping, starting or repairing the VM, when there is nothing to do but wait. */
+export function startCommand(name: string, machine: Machine): string | undefined {
+  const verb = { TERMINATED: "start", SUSPENDED: "resume" }[machine.vmStatus ?? ""];
+  return verb && instanceCommand(verb, name, machine);
+}
+
+export function instanceCommand(verb: string, name: string, { project, zone }: Machine): string {
+  return `gcloud compute instances ${verb} ${name} --project=${project} --zone=${zone}`;
+}
