@@ -1,11 +1,15 @@
+import { shellQuote } from "../../core/controller/shell";
+import { printable } from "../../core/printable";
+import { type Route, type Target, toolCommand } from "../../core/toolCommand";
 import { defineCommand, withRouteOptions } from "../command";
-import { etcdctlCommand } from "../ssh/etcdctl";
+import { etcdctlCommand, snapshotFileIn } from "../ssh/etcdctl";
 import { sshSession } from "../ssh/session";
+import { err } from "../terminal";
 
 export const etcdctl = defineCommand({
   name: "etcdctl",
   summary: "run etcdctl on a controller",
-  description: `Runs etcdctl on a controller, with its endpoint and certificates filled in. The options below must come first; everything after them is passed to etcdctl.
+  description: `Runs etcdctl on a controller, with its endpoint and certificates filled in. The options below must come first; everything after them is passed to etcdctl. Your own --endpoints replaces the default, which is that controller's member. Files, such as that of \`snapshot save\`, are on the controller.
 
 Exit code: etcdctl's own, 255 if ssh failed, 2 if the stack could not be read.`,
   flags: (line) =>
@@ -14,5 +18,20 @@ Exit code: etcdctl's own, 255 if ssh failed, 2 if the stack could not be read.`,
       .argument("<command...>", "such as: member list -w table")
       .allowUnknownOption()
       .passThroughOptions(),
-  run: (options, [words]) => sshSession(options, options.on, [etcdctlCommand(words)]),
+  run: (options, [words]) =>
+    sshSession(options, options.on, [etcdctlCommand(words)], (controller) => {
+      const file = snapshotFileIn(words);
+      if (file) err(`${printable(snapshotNotice(file, controller, options))}\n`);
+    }),
 });
+
+/** etcdctl only says "Snapshot saved", which reads as if the file were on this machine. */
+function snapshotNotice(file: string, controller: string, target: Target & Route): string {
+  const place = file.startsWith("/") ? file : `${file} in the SSH user's home directory`;
+  const remove = toolCommand(`ssh ${controller} ${shellQuote(`sudo rm -- ${shellQuote(file)}`)}`, target);
+  return (
+    `The snapshot is on ${controller}, not on this machine: ${place}. ` +
+    `It contains every secret in etcd, so delete it when you are done: \`${remove}\`. ` +
+    `To save a snapshot on this machine, run \`${toolCommand("backup --output FILE", target)}\`.`
+  );
+}

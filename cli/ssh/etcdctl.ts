@@ -1,17 +1,55 @@
+import { parseArgs } from "node:util";
 import { shellQuote } from "../../core/controller/shell";
 
 const ENVIRONMENT = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "ETCDCTL_API=3"];
 
-const FLAGS = [
-  "--endpoints=https://127.0.0.1:2379",
+const LOCAL_ENDPOINT = "--endpoints=https://127.0.0.1:2379";
+
+const CERTIFICATES = [
   "--cacert=/etc/etcd/ca.pem",
   "--cert=/etc/etcd/kubernetes.pem",
   "--key=/etc/etcd/kubernetes-key.pem",
 ];
 
+const WITH_VALUE = { type: "string" } as const;
+
+/** etcdctl's global flags that take a value. The word after one of them is neither a flag nor a command. */
+const GLOBAL_FLAGS = {
+  "auth-jwt-token": WITH_VALUE,
+  cacert: WITH_VALUE,
+  cert: WITH_VALUE,
+  "command-timeout": WITH_VALUE,
+  "dial-timeout": WITH_VALUE,
+  "discovery-srv": { ...WITH_VALUE, short: "d" },
+  "discovery-srv-name": WITH_VALUE,
+  endpoints: WITH_VALUE,
+  "keepalive-time": WITH_VALUE,
+  "keepalive-timeout": WITH_VALUE,
+  key: WITH_VALUE,
+  "max-recv-bytes": WITH_VALUE,
+  "max-request-bytes": WITH_VALUE,
+  password: WITH_VALUE,
+  user: WITH_VALUE,
+  "write-out": { ...WITH_VALUE, short: "w" },
+} as const;
+
 /** The shell command that runs etcdctl on a controller, with the flags of Kubernetes The Hard Way's verification. */
 export function etcdctlCommand(words: readonly string[]): string {
+  // A repeated --endpoints adds to the list, so ours would make `defrag` stall a member that the user did not name. For
+  // the other flags, etcdctl uses the last value.
+  const flags = "endpoints" in parse(words).values ? CERTIFICATES : [LOCAL_ENDPOINT, ...CERTIFICATES];
   // sudo may pass on /etc/environment. A proxy from there would get the calls to the other members, and etcdctl exits if
   // one of its flags is also set as a variable. So etcdctl starts with an empty environment.
-  return ["sudo", "env", "-i", ...ENVIRONMENT, "etcdctl", ...FLAGS, ...words].map(shellQuote).join(" ");
+  return ["sudo", "env", "-i", ...ENVIRONMENT, "etcdctl", ...flags, ...words].map(shellQuote).join(" ");
+}
+
+/** The file to which etcdctl saves a snapshot if it succeeds with these arguments. */
+export function snapshotFileIn(words: readonly string[]): string | undefined {
+  const { values, positionals } = parse(words);
+  const [command, subcommand, file] = positionals;
+  return command === "snapshot" && subcommand === "save" && !values.help && !values.h ? file : undefined;
+}
+
+function parse(words: readonly string[]): { values: Record<string, unknown>; positionals: string[] } {
+  return parseArgs({ args: [...words], options: GLOBAL_FLAGS, strict: false });
 }
