@@ -50,12 +50,40 @@ function paragraphs(sign: string, lines: readonly Line[], pageUrl?: PageUrl): st
   });
 }
 
-function comment(stack: string, ...blocks: readonly string[]): string {
-  const parts = [COMMENT_MARKER, `### etcd preview guard: \`${code(stack)}\``, ...blocks];
-  const text = `${parts.filter((part) => part !== "").join("\n\n")}\n`;
-  if (text.length <= MAX_CHARACTERS) return text;
-  // Cut between lines, because the text of a code span that has lost its end would be read as markup.
-  return `${text.slice(0, text.lastIndexOf("\n", MAX_CHARACTERS))}\n\nThe rest is too long for a comment.\n`;
+function comment(stack: string, verdict = "", ...details: readonly string[]): string {
+  const head = [COMMENT_MARKER, `### etcd preview guard: \`${code(stack)}\``];
+  const whole = joined(...head, verdict, ...details);
+  if (whole.length <= MAX_CHARACTERS) return whole;
+  const command = code(toolCommand("preview", { stack }));
+  const warning = `${SIGNS.incomplete} **This report is incomplete, because it is too long for a comment.** Its longest lines are left out. Before you approve, run \`${command}\` to see them.`;
+  const start = joined(...head, warning, verdict);
+  return `${start}\n${withoutLongestLines(joined(...details), MAX_CHARACTERS - start.length)}`;
+}
+
+function joined(...blocks: readonly string[]): string {
+  return `${blocks.filter((block) => block !== "").join("\n\n")}\n`;
+}
+
+/**
+ * Cutting off the end would let one long value hide every change after it. Lines are dropped whole, because the text
+ * of a code span that has lost its end would be read as markup. Fences and blank lines are kept.
+ */
+function withoutLongestLines(text: string, maxCharacters: number): string {
+  const lines = text.split("\n");
+  const longestFirst = [...lines.entries()]
+    .filter(([, line]) => line !== "" && !line.startsWith(FENCE))
+    .sort(([, one], [, other]) => other.length - one.length);
+  const dropped = new Set<number>();
+  let { length } = text;
+  for (const [index, line] of longestFirst) {
+    if (length <= maxCharacters) break;
+    dropped.add(index);
+    length -= line.length + 1;
+  }
+  return lines
+    .filter((_, index) => !dropped.has(index))
+    .join("\n")
+    .replace(/\n{3,}/g, "\n\n");
 }
 
 function resourcesBlock(report: GuardReport): string {

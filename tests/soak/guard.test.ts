@@ -36,7 +36,7 @@ test.each<[string, Record<string, string>]>([
 ])("changing %s is safe, and the comment describes the change", async (name, settings) => {
   expect(await judge(settings)).toEqual([
     0,
-    expect.stringMatching(new RegExp(`✅ .*Safe[^]*^- ${name} .* → `, "m")),
+    expect.stringMatching(new RegExp(`✅ .*Safe[^]*^- ${name} (adds |.* → )`, "m")),
   ]);
 });
 

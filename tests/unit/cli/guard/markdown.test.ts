@@ -54,3 +54,22 @@ test("a comment that is too long is not cut inside a code span, and says that it
   expect(text.includes("<h1>")).toBe(false);
   expect(text).toContain("too long");
 });
+
+test("a comment that is too long keeps the ranges that follow a long line, and warns before its verdict", () => {
+  const ranges = 'apiServerSourceRanges adds "172.16.0.0/12"';
+  const text = renderMarkdown(judgePreview(preview([stack()], changes("x".repeat(70_000), ranges))));
+  expect(text).toContain(`- ${ranges}\n`);
+  expect(text).toMatch(/^<!--.*\n\n###.*\n\n⚠️ .*incomplete.*etcd-on-gce preview --stack .*\n\n✅/);
+});
+
+test("a comment with very many lines fits, and keeps its verdict and its closing fence", () => {
+  const text = renderKeyMismatch("dev", "x\n".repeat(70_000));
+  expect(text.length).toBeLessThan(61_000);
+  expect(text).toMatch(/too long[\s\S]*Unsafe: .*\n\n```\n[x\n]+```\n$/);
+});
+
+test("a line that fits is never shortened", () => {
+  const line = `sshSourceRanges adds ${'"10.0.0.0/24", '.repeat(3000)}"172.16.0.0/12"`;
+  expect(commentOn(line)).toContain(`- ${line}\n`);
+  expect(commentOn(line)).not.toContain("too long");
+});
