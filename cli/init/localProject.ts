@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { settingNamed } from "../../core/settings";
 import {
@@ -9,6 +9,7 @@ import {
   readYaml,
 } from "../preflight/stackFile";
 import { findProject } from "../stack/projectFiles";
+import { readText } from "../stack/textFile";
 
 /** What the Pulumi project's files say about a stack. */
 export interface LocalProject {
@@ -57,7 +58,7 @@ export function readLocalProject(from: string, stack: string): LocalProject {
     settings: Object.fromEntries(own.filter(([key, value]) => !isProgramKey(key) && !isEncrypted(value))),
     provider: inNamespace(file.config, "gcp"),
     secretsProvider: (file.secretsprovider as string | undefined) ?? other,
-    envFile: existsSync(envPath) ? readFileSync(envPath, "utf8") : "",
+    envFile: existsSync(envPath) ? readText(envPath) : "",
   };
 }
 
@@ -65,5 +66,5 @@ export function readLocalProject(from: string, stack: string): LocalProject {
 function programSource(main: string): string {
   const dir = /\.[cm]?[jt]s$/.test(main) ? dirname(main) : main;
   const sources = existsSync(dir) ? readdirSync(dir).filter((name) => /\.[cm]?[jt]s$/.test(name)) : [];
-  return sources.map((name) => readFileSync(join(dir, name), "utf8")).join("\n");
+  return sources.map((name) => readText(join(dir, name))).join("\n");
 }

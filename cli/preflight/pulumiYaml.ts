@@ -1,4 +1,4 @@
-import { CST, Lexer, parseAllDocuments, parseDocument } from "yaml";
+import { CST, isScalar, Lexer, parseAllDocuments, parseDocument } from "yaml";
 
 // Pulumi's parser is more lenient than YAML 1.2. It ignores everything after the first document, and needs neither a
 // space before a comment nor indentation inside quotes and brackets. A file that deploys must be readable here too.
@@ -6,9 +6,10 @@ import { CST, Lexer, parseAllDocuments, parseDocument } from "yaml";
 /** The lexer's own tokens, which stand for no text. */
 const MARKERS: readonly string[] = [CST.DOCUMENT, CST.SCALAR];
 const CLOSED_QUOTE = /^("([^"\\]|\\.)*"|'([^']|'')*')$/s;
-const KEY_FIELD = /^\ufeff?["']?(secretsprovider|encryptedkey|encryptionsalt)["']? *:.*([\r\n]+ .*)*/gm;
+const NULL = /^(~|null|Null|NULL)?$/;
+const KEY_FIELD = /^["']?(secretsprovider|encryptedkey|encryptionsalt)["']? *:.*([\r\n]+ .*)*/gm;
 
-/** Parses YAML as Pulumi does, except that every scalar is a string. */
+/** Parses YAML as Pulumi does, except that every scalar is a string. An empty document is undefined. */
 export function parsePulumiYaml(source: string): unknown {
   let text = source.replace(/\r\n?/g, "\n");
   // The limit only ends the loop for a broken file that no space can repair.
@@ -19,7 +20,10 @@ export function parsePulumiYaml(source: string): unknown {
   }
   const [document] = parseAllDocuments(text, { schema: "failsafe", merge: true });
   if (document?.errors[0]) throw document.errors[0];
-  return document?.toJS();
+  const root = document?.contents;
+  return isScalar(root) && root.type === "PLAIN" && NULL.test(String(root.value))
+    ? undefined
+    : document?.toJS();
 }
 
 /** Falls back on the top-level lines that name the stack's key, so that no oddity elsewhere can block a restore. */

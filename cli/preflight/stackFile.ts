@@ -1,7 +1,7 @@
-import { readFileSync } from "node:fs";
 import { recommendedRelease } from "../../core/etcd/upgrades";
 import { isObject, record } from "../../core/json";
 import { resolveSettings, type Settings, settingsArgs } from "../../core/settings";
+import { readText } from "../stack/textFile";
 import { parsePulumiYaml } from "./pulumiYaml";
 
 /** Settings by name, as a stack file has them. */
@@ -17,10 +17,15 @@ export const STARTER_SETTINGS = {
   sshReach: "iap",
 } as const;
 
-/** Reads a YAML file. Every scalar is a string, because a checksum can look like a number. */
+/**
+ * Reads a YAML map. Every scalar is a string, because a checksum can look like a number. As in Pulumi, an empty file is
+ * an empty map.
+ */
 export function readYaml(path: string, parse = parsePulumiYaml): Readonly<Record<string, unknown>> {
   try {
-    return record(parse(readFileSync(path, "utf8")));
+    const content = parse(readText(path)) ?? {};
+    if (isObject(content)) return content;
+    throw new Error("it is not a YAML map; write `key: value` lines, and save the file as UTF-8");
   } catch (error) {
     // The parser's later lines quote the file, which may have a password in it.
     throw new Error(`cannot read ${path}: ${(error as Error).message.split("\n")[0]?.replace(/:$/, "")}`);

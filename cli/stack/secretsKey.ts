@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { relative, resolve } from "node:path";
 import { shellQuote } from "../../core/controller/shell";
 import { at } from "../../core/json";
@@ -9,6 +9,7 @@ import { parseKeyFields } from "../preflight/pulumiYaml";
 import { readYaml } from "../preflight/stackFile";
 import { findProject } from "./projectFiles";
 import { identifyStack, type StackName } from "./stackName";
+import { readText } from "./textFile";
 
 // Pulumi reads the state with the key that the state names, and writes it with the key in the stack's file. It never
 // says that the two differ, so an outdated or overwritten file silently moves every private key under another key.
@@ -94,7 +95,7 @@ function stackFileOf({ stack, project }: StackName, { cwd = ".", configFile }: T
 }
 
 function mentionsProvider(path: string): boolean {
-  return existsSync(path) && readFileSync(path, "utf8").includes("secretsprovider");
+  return existsSync(path) && readText(path).includes("secretsprovider");
 }
 
 function keyOfState(provider: unknown): Key | undefined {

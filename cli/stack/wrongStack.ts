@@ -1,10 +1,11 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { basename, relative, resolve } from "node:path";
 import { shellQuote } from "../../core/controller/shell";
 import type { Target } from "../../core/toolCommand";
 import { IF_THE_CLUSTER_EXISTS } from "../clusterState";
 import { recordedBackend } from "../init/envFile";
 import { configuredProject, findProject, type ProjectFiles } from "./projectFiles";
+import { canBeSourced, readText } from "./textFile";
 
 // Pulumi has no error codes, so these match its messages. They only choose the advice.
 const NO_PROJECT = /no Pulumi\.yaml|fully.qualified/;
@@ -76,14 +77,17 @@ function envFileAdvice(project: ProjectFiles, stack: string): string | undefined
   const problem = other
     ? `this shell has sourced the env file of stack ${other}, not that of ${stack}`
     : `this shell has not sourced the env file of stack ${stack}`;
-  return `${problem}. Run \`${sourceCommand(project, stack)}\`.`;
+  const run = canBeSourced(project.envFile(stack))
+    ? "Run"
+    : "A shell cannot read that file: save it as UTF-8 without a byte order mark and with LF line endings, then run";
+  return `${problem}. ${run} \`${sourceCommand(project, stack)}\`.`;
 }
 
 /** Undefined without an env file, or with only the template that a fork has even if it uses Pulumi Cloud. */
 function backendOf(project: ProjectFiles, stack: string): string | undefined {
   const [path, id] = [project.envFile(stack), configuredProject(project, stack)];
   if (!id || !existsSync(path)) return undefined;
-  return recordedBackend(readFileSync(path, "utf8"), id)?.replace(/\/$/, "");
+  return recordedBackend(readText(path), id)?.replace(/\/$/, "");
 }
 
 function sourcedStacks(project: ProjectFiles): string[] {

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readLocalProject } from "../../../cli/init/localProject";
 import { keyMismatch } from "../../../cli/stack/secretsKey";
+import { explainFailure } from "../../../cli/stack/wrongStack";
 
 const KEY_URL = "gcpkms://projects/acme/locations/us-west1/keyRings/pulumi/cryptoKeys/etcd";
 const KEY = `secretsprovider: ${KEY_URL}\nencryptedkey: Zmlyc3Q=\n`;
@@ -10,8 +11,17 @@ const withValue = (value: string) => `config:\n  gcp:value: ${value}\n  gcp:proj
 const CLEAN = withValue("a");
 const RESOURCES = [{ urn: "urn:pulumi:prod::etcd::pulumi:pulumi:Stack::etcd-prod" }];
 
+const ENV = 'export PROJECT=acme\nexport PULUMI_BACKEND_URL="gs://$PROJECT-état"\n';
+
+const asOnWindows = (text: string) => `\ufeff${text.replaceAll("\n", "\r\n")}`;
+const ENCODINGS = Object.entries({
+  "UTF-8": (text: string) => Buffer.from(asOnWindows(text)),
+  "UTF-16LE": (text: string) => Buffer.from(asOnWindows(text), "utf16le"),
+  "UTF-16BE": (text: string) => Buffer.from(asOnWindows(text), "utf16le").swap16(),
+});
+
 let dir: string;
-const write = (text: string, name = "Pulumi.prod.yaml") => writeFileSync(join(dir, name), text);
+const write = (text: string | Buffer, name = "Pulumi.prod.yaml") => writeFileSync(join(dir, name), text);
 const readByInit = () => readLocalProject(dir, "prod").provider;
 
 function hasKey(encryptedkey: string): boolean {
@@ -44,7 +54,7 @@ test.each<[string, string, unknown]>([
   ["a folded encryptedkey", CLEAN.replace("Zmly", ">\n  Zmly"), "a"],
   ["an encryptedkey on two lines", CLEAN.replace("Zmly", "|\n  Zmly\n  "), "a"],
 ])("a stack file with %s is read as Pulumi reads it", (_, text, value) => {
-  for (const saved of [text, `\ufeff${text.replaceAll("\n", "\r\n")}`]) {
+  for (const saved of [text, ...ENCODINGS.map(([, encode]) => encode(text))]) {
     write(saved);
     expect([hasKey("Zmlyc3Q="), hasKey("c2Vjb25k")]).toEqual([true, false]);
     expect(readByInit()).toEqual({ project: "acme", value });
@@ -76,3 +86,62 @@ test("an oddity does not block a stack on Pulumi Cloud, whose file has no key li
   const deployment = { secrets_providers: { type: "service" }, resources: RESOURCES };
   expect(keyMismatch(JSON.stringify({ deployment }), { cwd: dir })).toBeUndefined();
 });
+
+describe.each(ENCODINGS)("in %s with a byte order mark", (_, encode) => {
+  test("init reads every file as it does in plain UTF-8", () => {
+    const files = Object.entries({
+      "Pulumi.yaml": "name: etcd\nmain: index.ts\n",
+      "Pulumi.prod.yaml": withValue("é😀").replace("config:", "config:\n  etcd:controllerCount: 5"),
+      "Pulumi.prod.env": ENV,
+      "index.ts": "stackSettings()",
+    });
+    for (const [name, text] of files) write(text, name);
+    const plain = readLocalProject(dir, "prod");
+    expect(plain).toMatchObject({
+      settings: { controllerCount: "5" },
+      secretsProvider: KEY_URL,
+      envFile: ENV,
+    });
+    for (const [name, text] of files) write(encode(text), name);
+    expect(readLocalProject(dir, "prod")).toEqual(plain);
+  });
+
+  test("the file's KMS key is noticed when the state has a passphrase", () => {
+    write(encode(CLEAN));
+    const deployment = { secrets_providers: { type: "passphrase" }, resources: RESOURCES };
+    expect(keyMismatch(JSON.stringify({ deployment }), { cwd: dir })?.inFile).toContain(KEY_URL);
+  });
+
+  test("the advice to source an env file says that it must be converted first", () => {
+    const advice = () => explainFailure({ cwd: dir, stack: "prod" }, "no stack named 'prod' found");
+    write(CLEAN);
+    write(ENV, "Pulumi.prod.env");
+    expect(advice()).toMatch(/env file of stack prod\. Run `source \S+`\.\n/);
+    write(encode(ENV), "Pulumi.prod.env");
+    expect(advice()).toMatch(/env file of stack prod\. .*save it as UTF-8.*`source \S+`/);
+  });
+});
+
+test.each<[string, string | Buffer]>([
+  ["a word", "hunter2\n"],
+  ["a list", "- config: hunter2\n"],
+  ["a quoted null", '"null"\n'],
+  ["UTF-16 without a byte order mark", Buffer.from(withValue("hunter2"), "utf16le")],
+])("a file that is %s is refused by name, without quoting it", (_, content) => {
+  write(content);
+  expect(readByInit).toThrow(/^cannot read .*Pulumi\.prod\.yaml: .*not a YAML map/);
+  expect(readByInit).not.toThrow("hunter2");
+  expect(() => hasKey("Zmlyc3Q=")).toThrow(/^cannot read .*Pulumi\.prod\.yaml/);
+  write(content, "Pulumi.yaml");
+  expect(readByInit).toThrow(/^cannot read .*Pulumi\.yaml: .*not a YAML map/);
+});
+
+test.each(["", "\n", "# nothing yet\n", "---\n", "---\n# nothing yet\n...\n", "null\n", "~\n", "{}\n"])(
+  "the stack file %j has no settings, as for Pulumi",
+  (text) => {
+    for (const saved of [text, ...ENCODINGS.map(([, encode]) => encode(text))]) {
+      write(saved);
+      expect(readByInit()).toEqual({});
+    }
+  },
+);
