@@ -23,7 +23,9 @@ runs:
     - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
       with:
         node-version: 22
-        cache: npm
+        # Any job on the branch can write its cache, including one that runs unreviewed packages. Unpacking that cache
+        # here would let them run code with this job's login.
+        package-manager-cache: false
     # Skip install scripts. Although they run before the login, they could request the job's token themselves.
     - run: npm ci --ignore-scripts
       shell: bash
