@@ -186,7 +186,7 @@ BREAKS = [
         "cli/restore/survivors.ts", "...silentSurvivorAdvice(context), ", "", "tests/unit/cli/restore/advice.test.ts"
     ),
     Break(
-        "cli/restore/run.ts", "if (stopped.length === 0) return;", "return;", "tests/unit/cli/restore/advice.test.ts"
+        "cli/restore/run.ts", "if (inTheWay.length === 0) return;", "return;", "tests/unit/cli/restore/advice.test.ts"
     ),
     Break("cli/restore/run.ts", 'await confirm("Restore?", options);', "", "tests/unit/cli/restore/run.test.ts"),
 ]

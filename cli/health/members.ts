@@ -2,7 +2,7 @@
 
 import type { FailureKind } from "../../client/errors";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
-import { instanceCommand, isVmDown, type Machine, startCommand } from "../members/machines";
+import { instanceCommand, type Machine, stepByHand, vmsInTheWay } from "../members/machines";
 import { type Reached, reached, type Surveyed } from "../members/survey";
 import { consistencyFindings } from "./consistency";
 import type { Evidence } from "./evidence";
@@ -19,8 +19,12 @@ export function memberFindings(evidence: Evidence): Finding[] {
     const diagnosis = diagnose(member, evidence);
     return diagnosis ? [{ ...diagnosis, severity: "warning", member: member.controller.name }] : [];
   });
-  // Starting a VM is the quickest repair, needs no checkout, and has to come before a restore.
-  const rank = ({ id }: Finding) => (id === "vm-not-running" ? 0 : 1);
+  // A member that is back may be all that the others lack, so the VMs come before the members that are running.
+  const first = [
+    ...vmsInTheWay(evidence.machines).map(([name]) => name),
+    ...findings.flatMap(({ id, member }) => (id === "vm-missing" ? [member] : [])),
+  ];
+  const rank = ({ member }: Finding) => (first.includes(member) ? first.indexOf(member) : first.length);
   return findings.sort((a, b) => rank(a) - rank(b));
 }
 
@@ -37,9 +41,13 @@ function diagnose(member: Surveyed, evidence: Evidence): Diagnosis | undefined {
       command: toolCommand("status", evidence.target),
     };
   const machine = evidence.machines.get(name);
-  if (machine && isVmDown(machine)) return diagnoseDownVm(name, machine, evidence);
-  if (machine && (machine.vmStatus === null || !machine.hasDisk))
-    return diagnoseLoss(name, machine, evidence);
+  if (machine?.vmStatus === null) return diagnoseLostVm(name, machine, evidence);
+  if (machine && (machine.vmStatus !== "RUNNING" || !machine.hasDisk))
+    return {
+      id: machine.vmStatus === "RUNNING" ? "disk-missing" : "vm-not-running",
+      command: toolCommand("status", evidence.target),
+      ...stepByHand(name, machine),
+    };
   return member.status ? diagnoseEtcd(member, evidence) : diagnoseSsh(member, machine, evidence);
 }
 
@@ -74,20 +82,7 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Diagnosis | undefine
   };
 }
 
-function diagnoseDownVm(name: string, machine: Machine, { target }: Evidence): Diagnosis {
-  const { vmStatus, hasDisk } = machine;
-  const start = startCommand(name, machine);
-  const afterStart = hasDisk ? "etcd starts by itself once the VM runs." : "Check again once the VM runs.";
-  return {
-    id: "vm-not-running",
-    problem: `The VM of ${name} is not running (${vmStatus}). Its data disk ${hasDisk ? "still exists" : "is gone"}.`,
-    advice: start ? afterStart : "Wait two minutes for Google, and check again.",
-    command: start ?? toolCommand("status", target),
-  };
-}
-
-/** The VM is gone, or its data disk, or both. */
-function diagnoseLoss(name: string, { vmStatus, hasDisk }: Machine, evidence: Evidence): Diagnosis {
+function diagnoseLostVm(name: string, { hasDisk }: Machine, evidence: Evidence): Diagnosis {
   const recreate = {
     advice: "Pulumi recreates what is missing. Use the deployed commit: docs/operate/incidents.md#a-lost-vm",
     command: pulumiCommand("up --refresh", evidence.target),
@@ -100,10 +95,7 @@ function diagnoseLoss(name: string, { vmStatus, hasDisk }: Machine, evidence: Ev
     };
   return {
     id: "disk-missing",
-    problem:
-      vmStatus === null
-        ? `The VM and the data disk of ${name} are gone.`
-        : `The data disk of ${name} is gone. Its VM is running.`,
+    problem: `The VM and the data disk of ${name} are gone.`,
     ...(isMajorityDataLost(evidence) ? { advice: RESTORE_RECREATES } : recreate),
   };
 }

@@ -3,7 +3,7 @@
 import { basename } from "node:path";
 import { toolCommand } from "../../core/toolCommand";
 import { formatTime } from "../format";
-import { isDiskGone, isVmDown } from "../members/machines";
+import { isDiskGone, vmsInTheWay } from "../members/machines";
 import { namesOf, newestFirst, reached, type Surveyed, serving } from "../members/survey";
 import { describeProgress, hasKnownRecords, STAGES, safestAction } from "../restore/stage";
 import type { Evidence } from "./evidence";
@@ -135,11 +135,11 @@ function majorityLost(evidence: Evidence): Finding {
       ...finding,
       advice: `Bring ${namesOf(unexamined)} back first, then restore from the newest data: docs/operate/restore.md#save-a-survivors-data`,
     };
-  const down = [...evidence.machines].flatMap(([name, machine]) => (isVmDown(machine) ? [name] : []));
-  if (down.length > 0)
+  const inTheWay = vmsInTheWay(evidence.machines).map(([name]) => name);
+  if (inTheWay.length > 0)
     return {
       ...finding,
-      advice: `Start ${down.join(", ")} first, because a restore refuses a stopped VM. Then check again: docs/operate/restore.md#a-vm-is-stopped`,
+      advice: `A restore cannot begin while a VM lacks its data disk. Delete the VM of ${inTheWay.join(", ")}, and check again: docs/operate/restore.md`,
     };
   if (newest?.status.isRolledBack && bucket)
     return {

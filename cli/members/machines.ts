@@ -51,20 +51,47 @@ async function lookUpMachine(
   return { project, zone, vmStatus: vm ? String(at(vm, "status")) : null, hasDisk: disk !== undefined };
 }
 
-/** Whether the VM exists, but does not run. */
-export function isVmDown({ vmStatus }: Machine): boolean {
-  return vmStatus !== null && vmStatus !== "RUNNING";
+/**
+ * The VMs that need a step by hand before `pulumi up --refresh` or a restore, in the order of those steps:
+ *
+ * 1. One that is not running has to be started. In a restore, Pulumi would boot it, and etcd with it.
+ * 2. One that has lost its data disk has to be deleted. The program only sets up a new disk together with a new VM.
+ */
+export function vmsInTheWay(machines: Machines): (readonly [name: string, machine: Machine])[] {
+  const existing = [...machines].filter(([, { vmStatus }]) => vmStatus !== null);
+  return [
+    ...existing.filter(([, { vmStatus, hasDisk }]) => hasDisk && vmStatus !== "RUNNING"),
+    ...existing.filter(([, { hasDisk }]) => !hasDisk),
+  ];
+}
+
+/** What is wrong with one of {@link vmsInTheWay}, and the step to take. There is no command while Google is changing the VM. */
+export function stepByHand(
+  name: string,
+  machine: Machine,
+): { problem: string; advice: string; command?: string } {
+  const { vmStatus, hasDisk } = machine;
+  const state = vmStatus === "RUNNING" ? "is running" : `is not running (${vmStatus})`;
+  const problem = `The VM of ${name} ${state}. Its data disk ${hasDisk ? "still exists" : "is gone"}.`;
+  if (!hasDisk)
+    return {
+      problem,
+      advice:
+        "Delete the VM, which has no data, so that it can be recreated with a new disk: docs/operate/incidents.md#a-lost-vm",
+      command: instanceCommand("delete", name, machine),
+    };
+  const verb = { TERMINATED: "start", SUSPENDED: "resume" }[vmStatus ?? ""];
+  if (!verb) return { problem, advice: "Wait two minutes for Google, and check again." };
+  return {
+    problem,
+    advice: "etcd starts by itself once the VM runs.",
+    command: instanceCommand(verb, name, machine),
+  };
 }
 
 /** True only if Google says so. */
 export function isDiskGone(name: string, machines: Machines): boolean {
   return machines.get(name)?.hasDisk === false;
-}
-
-/** Undefined while Google is stopping, starting or repairing the VM, when there is nothing to do but wait. */
-export function startCommand(name: string, machine: Machine): string | undefined {
-  const verb = { TERMINATED: "start", SUSPENDED: "resume" }[machine.vmStatus ?? ""];
-  return verb && instanceCommand(verb, name, machine);
 }
 
 export function instanceCommand(verb: string, name: string, { project, zone }: Machine): string {

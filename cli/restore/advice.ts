@@ -3,18 +3,21 @@
 import type { FailureKind } from "../../client/errors";
 import { shellQuote } from "../../core/controller/shell";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
-import { isDiskGone, type Machine, startCommand } from "../members/machines";
+import { isDiskGone, type Machine, stepByHand } from "../members/machines";
 import { namesOf, reached, type Surveyed } from "../members/survey";
 import type { RestoreContext } from "./context";
-import { isSettingPending, STAGES } from "./stage";
+import { hasKnownRecords, isSettingPending, STAGES } from "./stage";
 
 /** Deleting a VM does not help if it is gone already, or if SSH access has failed before reaching it. */
 const FAILURES_OUTSIDE_VM: readonly FailureKind[] = ["no-vm", "local", "tunnel", "bastion"];
 
 /** Repeats the options that the marker normally supplies, because a restore onto lost VMs has no marker. */
-export function commandTo(action: "continue" | "abort", { options }: RestoreContext): string {
+export function commandTo(action: "continue" | "abort", { options, members }: RestoreContext): string {
   const key = options.configKey === "restoreFrom" ? "" : ` --config-key ${shellQuote(options.configKey)}`;
-  return toolCommand(`restore --${action}${key}${options.grant ? "" : " --no-grant"}`, options);
+  // Where a marker records this flag, it must lapse if the cluster serves again.
+  const ignores = action === "continue" && options.ignoreSurvivors && !members.some(hasKnownRecords);
+  const flags = `${key}${options.grant ? "" : " --no-grant"}${ignores ? " --ignore-survivors" : ""}`;
+  return toolCommand(`restore --${action}${flags}`, options);
 }
 
 /** The line that goes before any advice on reaching a member's data. It is empty unless the stack file requests a restore. */
@@ -40,18 +43,18 @@ function silentAdvice(members: readonly Surveyed[]): string[] {
   ];
 }
 
-/** How to bring back a controller that does not answer, without touching its data disk. */
+/** How to bring back a controller, without touching any data disk. */
 export function bringBackAdvice(name: string, machine: Machine, { options }: RestoreContext): string {
   if (machine.vmStatus === null)
     return (
       `The VM of ${name} is gone, but its data disk still exists. Recreate the VM with \`${pulumiCommand("up --refresh", options)}\`, ` +
       "which may then fail for lack of a quorum: docs/operate/incidents.md#a-lost-vm"
     );
-  if (machine.vmStatus === "RUNNING")
-    return `${name} did not answer, although its VM is running. Repair your SSH access, or reset the VM: docs/operate/restore.md#a-controller-does-not-answer`;
-  const start = startCommand(name, machine);
-  const advice = start ? `Start it with \`${start}\`.` : "Wait two minutes for Google.";
-  return `The VM of ${name} is not running (${machine.vmStatus}). ${advice}`;
+  // The cause may be on this machine, so nothing here may touch the VM. `status` can tell the causes apart.
+  if (machine.vmStatus === "RUNNING" && machine.hasDisk)
+    return `${name} did not answer, although its VM is running. \`${toolCommand("status", options)}\` says why.`;
+  const { problem, advice, command } = stepByHand(name, machine);
+  return [problem, command && `Run \`${command}\`.`, advice].filter(Boolean).join(" ");
 }
 
 /** The command mounts the disk without starting etcd, which a restore may have stopped. A new VM has no mount unit yet. */

@@ -1,7 +1,7 @@
 import { tmpdir } from "node:os";
 import { toolCommand } from "../../core/toolCommand";
 import { withDownload } from "../backups/download";
-import { isVmDown } from "../members/machines";
+import { vmsInTheWay } from "../members/machines";
 import { serving } from "../members/survey";
 import { confirm, out, withProgress } from "../terminal";
 import { abortFirstAdvice, bringBackAdvice, commandTo, withWayOut } from "./advice";
@@ -37,7 +37,7 @@ export async function runRestore(argument: string, context: RestoreContext): Pro
   requireReplaceable(context);
   requireRouteForPulumi(context);
   requireSameLatest(source, context);
-  if (!continuesAfterStop(source, context)) requireNoStoppedVm(context);
+  if (!continuesAfterStop(source, context)) requireNoVmInTheWay(context);
   requireBestSource(argument, source, context);
   return runAllSteps(source, context);
 }
@@ -130,17 +130,17 @@ function requireRouteForPulumi({ options, facts, stack }: RestoreContext): void 
   );
 }
 
-/** `pulumi up` would boot the VM, whose etcd then starts and fails the restore after the other members have stopped. */
-function requireNoStoppedVm(context: RestoreContext): void {
+/** Such a VM would make `pulumi up` fail, after the other members have been stopped. */
+function requireNoVmInTheWay(context: RestoreContext): void {
   const { machines, members, options } = context;
-  const stopped = [...machines].filter(([, machine]) => isVmDown(machine));
-  if (stopped.length === 0) return;
+  const inTheWay = vmsInTheWay(machines);
+  if (inTheWay.length === 0) return;
   const mayHideSurvivor =
     serving(members).length === 0 && [...machines.values()].some(({ hasDisk }) => hasDisk);
   throw new Error(
-    "nothing was changed: a restore cannot run while a VM is stopped, because etcd would start as soon as Pulumi boots that VM.\n" +
+    "nothing was changed: a restore needs each VM to be running with its data disk, or to be gone.\n" +
       (mayHideSurvivor ? abortFirstAdvice(context) : "") +
-      stopped.map(([name, machine]) => `${bringBackAdvice(name, machine, context)}\n`).join("") +
+      inTheWay.map(([name, machine]) => `${bringBackAdvice(name, machine, context)}\n`).join("") +
       `Then run \`${toolCommand("status", options)}\`, because a member that comes back may make the restore unnecessary.\n` +
       "If a VM does not start, delete it and keep its data disk. If its zone is down, restore to another stack: docs/operate/restore.md#a-vm-is-stopped",
   );

@@ -46,9 +46,9 @@ export function memberTable(members: readonly MemberReport[], now: Date, width?:
 
 function healthCell({ health, vmStatus, hasDisk, data }: MemberReport): string {
   if (health === "healthy") return paint("green", health);
-  if (vmStatus && !["RUNNING", "MISSING"].includes(vmStatus)) return paint("red", "VM down");
   if (hasDisk === false) return paint("red", "disk gone");
   if (vmStatus === "MISSING") return paint("red", "VM gone");
+  if (vmStatus && vmStatus !== "RUNNING") return paint("red", "VM down");
   if (data === "unreadable") return paint("red", "bad data");
   return paint("red", data === "absent" ? "no data" : health);
 }

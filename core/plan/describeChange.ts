@@ -52,7 +52,9 @@ function excerpt(text: string, other: string): string {
   const start = Math.max(0, same - EXCERPT_CONTEXT);
   const end = start + EXCERPT_LENGTH;
   const [before, after] = [start > 0 ? "…" : "", end < text.length ? "…" : ""];
-  return `${before}${quoted(text.slice(start, end))}${after} (${text.length} characters)`;
+  // Otherwise a harmless first difference could be taken for the whole change.
+  const more = other.endsWith(text.slice(end)) ? "" : ", with more changes than are shown";
+  return `${before}${quoted(text.slice(start, end))}${after} (${text.length} characters${more})`;
 }
 
 function quoted(value: unknown): string {

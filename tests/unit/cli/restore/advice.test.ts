@@ -36,7 +36,7 @@ async function nextCommandOfStatus(world: World): Promise<string | undefined> {
   return assess({ ...evidenceOf({ target: {}, bucket: [NEW] }), members, machines, restore }).nextCommand;
 }
 
-/** An abort, a start for each VM, `pulumi up`, and a restore. */
+/** An abort, a step by hand for each VM, `pulumi up`, and a restore. */
 const MAX_STEPS = 6;
 const RESTORE_LATEST = "npx --no etcd-on-gce restore latest";
 
@@ -59,12 +59,15 @@ function refresh(world: World): void {
     member.isRunning = member.data !== "";
   }
   if (world.hasQuorum())
-    for (const member of world.members) Object.assign(member, { data: OWN_DATA, isRunning: true });
+    for (const member of world.members.filter(({ isDiskDeleted }) => !isDiskDeleted))
+      Object.assign(member, { data: OWN_DATA, isRunning: true });
 }
 
 async function type(command: string, world: World): Promise<void> {
   const [, started] = /^gcloud compute instances start controller-(\d) /.exec(command) ?? [];
   const [, source] = /^npx --no etcd-on-gce restore (\S+)$/.exec(command) ?? [];
+  const [, deleted] = /^gcloud compute instances delete controller-(\d) /.exec(command) ?? [];
+  if (deleted) return world.members[Number(deleted)]?.deleteVm();
   if (started) return world.members[Number(started)]?.startVm();
   if (source) return source === "--abort" ? world.abort() : world.restore(source);
   expect(command).toBe("pulumi up --refresh");

@@ -95,7 +95,8 @@ export class Member {
 
   /** What `pulumi up --refresh` does to the VM and the disk, before any phase runs. */
   recreate(): void {
-    Object.assign(this, { isLost: false, isDiskDeleted: false });
+    // A new disk is only set up together with a new VM.
+    if (this.isLost) Object.assign(this, { isLost: false, isDiskDeleted: false });
     if (this.isVmStopped) this.startVm();
   }
 

@@ -172,8 +172,15 @@ describe("a data disk whose controller does not answer", () => {
     const world = new World(DOWN, DOWN, "lost");
     Object.assign(world.members[1] ?? {}, { isSilent: true });
     await expect(world.restore("controller-0")).rejects.toThrow(
-      /controller-1 did not answer, although its VM is running.*--ignore-survivors/s,
+      /^(?!.*(reset|delete)).*controller-1 did not answer, although its VM is running.*--ignore-survivors/s,
     );
+  });
+
+  test("does not refuse the command that a failed attempt prints", async () => {
+    const world = Object.assign(oneDiskLeft(), { failures: ["it failed"] });
+    await expect(world.restore(OLD, IGNORE)).rejects.toThrow(/--continue --ignore-survivors`.*--abort`/);
+    await world.restore(undefined, IGNORE);
+    expect(world.last).toBe(OLD);
   });
 
   test("is protected after a `destroy` that has left only that disk", async () => {
@@ -239,7 +246,7 @@ describe("a stopped VM", () => {
     const world = await new World({}, {}, {}).killRestoreBefore("prepare-restore 0");
     world.members[2]?.stopVm();
     Object.assign(world.operator, { configured: OLD });
-    await expect(world.restore()).rejects.toThrow(/^(?!.*--abort).*while a VM is stopped/s);
+    await expect(world.restore()).rejects.toThrow(/^(?!.*--abort).*controller-2 is not running/s);
     await world.dryRun(OLD);
     await world.abort();
     expect(printed()).toMatch(/This was a dry run.*Aborted the restore/s);

@@ -84,6 +84,11 @@ describe("a map", () => {
     );
   });
 
+  test("says so if an excerpt leaves out a later change", () => {
+    const [from, to] = ["old", "new"].map((word) => ({ script: `${word}${"z".repeat(600)}${word}` }));
+    expect(change("vmMetadata", from, to)).toContain("with more changes than are shown");
+  });
+
   test("never shows two different values in the same way, even where spaces collapse", () => {
     const piece = fc.constantFrom("a", " ", "\u00a0", "\u200b", "?", "`", "\n", "😀", "😁", "x".repeat(199));
     const text = fc.array(piece, { maxLength: 4 }).map((pieces) => pieces.join(""));
