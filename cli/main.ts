@@ -2,6 +2,7 @@ import { Command, CommanderError } from "@commander-js/extra-typings";
 import { TOOL, toolCommand } from "../core/toolCommand";
 import type { ToolCommand } from "./command";
 import { backup } from "./commands/backup";
+import { credentials } from "./commands/credentials";
 import { defrag } from "./commands/defrag";
 import { etcdctl } from "./commands/etcdctl";
 import { guard } from "./commands/guard";
@@ -23,6 +24,7 @@ export const COMMANDS: readonly ToolCommand[] = [
   // Get started.
   init,
   selftest,
+  credentials,
   // Look at a cluster.
   status,
   verify,

@@ -1,3 +1,6 @@
+import { copyFileSync } from "node:fs";
+import { join } from "node:path";
+import { parse } from "yaml";
 import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { ApiClient, ControlPlane } from "../e2e/harness/controlPlane";
@@ -56,6 +59,30 @@ test("real API servers start on the controllers, using only the etcd stack's out
   // Check that they store their data in this etcd cluster.
   const { stdout } = await lab.must("etcdctl", "get", "/registry/namespaces/", "--prefix", "--keys-only");
   expect(stdout).toContain("/registry/namespaces/kube-system");
+});
+
+test("etcd accepts the files that `credentials` writes, at each endpoint that it prints", async () => {
+  const directory = join(lab.dir, "credentials");
+  const { stdout } = await lab.must("tool", "credentials", "--output", directory);
+  const { endpoints } = parse(stdout).etcd.external;
+  expect(endpoints).toEqual(HOSTS.map((_host, index) => `https://10.240.0.1${index}:2379`));
+  const onHost = await lab.pathOn("controller-0", "/root");
+  const flags = Object.entries({ cacert: "ca.pem", cert: "client.pem", key: "client-key.pem" }).map(
+    ([flag, name]) => {
+      copyFileSync(join(directory, name), join(onHost, name));
+      return `--${flag}=/root/${name}`;
+    },
+  );
+  const health = await lab.onHost(
+    "controller-0",
+    "etcdctl",
+    `--endpoints=${endpoints}`,
+    ...flags,
+    "endpoint",
+    "health",
+    "--write-out=json",
+  );
+  expect(JSON.parse(health)).toMatchObject(HOSTS.map(() => ({ health: true })));
 });
 
 test("no private key is printed", () => {

@@ -101,6 +101,7 @@ test.each([
   ["ssh --stakc dev controller-0", 2, /Did you mean --stack/],
   ["etcdctl --on controller-1", 2, /missing .*'command'/],
   ["logs --since", 2, /--since.* missing/],
+  ["credentials --stack dev", 1, /required option .*--output/],
   ["reboot controller-1", 1, /too many arguments/],
   ["recover --nonsense", 1, /unknown option '--nonsense'/],
 ])("%s exits with code %i, and says why", async (words, exitCode, why) => {

@@ -1,0 +1,69 @@
+import { X509Certificate } from "node:crypto";
+import { statSync } from "node:fs";
+import { stringify } from "yaml";
+import { type ClusterOutputs, validateOutputs } from "../../core/contract/outputs";
+import { isSignedByAny } from "../../core/etcd/renewalDeadline";
+import { clusterOutputs } from "../../core/stackExport";
+import { defineCommand } from "../command";
+import { writePrivateFiles } from "../credentials/privateFiles";
+import { formatRelative, formatTime } from "../format";
+import { openAndAnnounce } from "../stack";
+import { out, progress } from "../terminal";
+
+/** Where docs/operate/control-plane.md copies the files on a control plane node. */
+const NODE_DIRECTORY = "/etc/kubernetes/etcd";
+
+export const credentials = defineCommand({
+  name: "credentials",
+  summary: "write the certificates and key that an API server needs",
+  description: `Writes ca.pem, client.pem and client-key.pem from the stack's outputs, readable only by you. It replaces existing files of those names: all three, or none if anything fails. Anyone with the key can read and write everything in etcd.
+
+It prints the \`etcd:\` block of kubeadm's configuration, and when the certificate expires. It does not connect to the cluster. Copy the files to ${NODE_DIRECTORY} on each control plane node yourself: docs/operate/control-plane.md
+
+Exit code: 0 done, 1 failed.`,
+  failureCode: 1,
+  flags: (line) =>
+    line.requiredOption("-o, --output <directory>", "where to write the files; it is created if necessary"),
+  async run(options) {
+    const { output } = options;
+    requireDirectory(output);
+    const outputs = validateOutputs(clusterOutputs(openAndAnnounce(options)));
+    const expiry = describeExpiry(outputs, new Date());
+    await writePrivateFiles(output, {
+      "ca.pem": outputs.caCertPem,
+      "client.pem": outputs.etcdClientCertPem,
+      "client-key.pem": outputs.etcdClientKeyPem,
+    });
+    progress(`Wrote ca.pem, client.pem and client-key.pem to ${output}. Keep the key safe.`);
+    // The expiry is a comment, so that all of stdout can be appended to a configuration file.
+    out(`# ${expiry}\n${kubeadmBlock(outputs.endpoints)}`);
+    return 0;
+  },
+});
+
+function requireDirectory(path: string): void {
+  const isMissing = path === "" || path.startsWith("-");
+  if (isMissing || statSync(path, { throwIfNoEntry: false })?.isDirectory() === false)
+    throw new Error(`--output: got "${path}"; give a directory`);
+}
+
+function kubeadmBlock(endpoints: readonly string[]): string {
+  const external = {
+    endpoints,
+    caFile: `${NODE_DIRECTORY}/ca.pem`,
+    certFile: `${NODE_DIRECTORY}/client.pem`,
+    keyFile: `${NODE_DIRECTORY}/client-key.pem`,
+  };
+  return stringify({ etcd: { external } });
+}
+
+/** A certificate stops working when its CA expires, so this names that date too if it comes first. */
+function describeExpiry({ etcdClientCertPem, caCertPem }: ClusterOutputs, now: Date): string {
+  const endOf = (pem: string) => new Date(new X509Certificate(pem).validTo);
+  const expires = (end: Date) =>
+    `${end > now ? "expires" : "expired"} at ${formatTime(end)} (${formatRelative(end, now)})`;
+  const end = endOf(etcdClientCertPem);
+  const issuer = caCertPem.split(/(?=-----BEGIN )/).find((pem) => isSignedByAny(etcdClientCertPem, pem));
+  const issuerNote = issuer && endOf(issuer) < end ? `, but its CA ${expires(endOf(issuer))}` : "";
+  return `The client certificate ${expires(end)}${issuerNote}.`;
+}
