@@ -53,7 +53,7 @@ function run(line: string) {
 }
 
 test("a quota set with the runbook's command is not ignored: the run prints the command that moves the setting", async () => {
-  expect(readFileSync(join(ROOT, "docs/operate/full-database.md"), "utf8")).toContain(`${COMMAND}\n`);
+  expect(readFileSync(join(ROOT, "docs/operate/full-database.md"), "utf8")).toContain(`${COMMAND} &&\n`);
   expect(await run(COMMAND)).toMatchObject({ exitCode: 0 });
   let output = "";
   for (const command of ["preview", "up --yes --skip-preview"]) {

@@ -4,7 +4,7 @@ import { blocksBelow, runBlock } from "../e2e/harness/page";
 
 // Runs the commands in docs/operate/full-database.md.
 
-const [SHRINK = ""] = blocksBelow("full-database.md", "Without Pulumi");
+const SHRINK = blocksBelow("full-database.md", "Without Pulumi").join("");
 const [RAISE = ""] = blocksBelow("full-database.md", "Raise the quota");
 const HOSTS = controllers(3);
 const SMALLEST = "67108864";

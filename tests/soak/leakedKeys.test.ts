@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { readStackExport } from "../../core/stackExport";
 import { Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
-import { blocksBelow, runBlock } from "../e2e/harness/page";
+import { blocksBelow, commandsOf, runBlock } from "../e2e/harness/page";
 import { enginesOwn, forgedBy, logIn, opensEtcd, type Pair } from "./harness/thief";
 
 /** Runs the commands in docs/operate/leaked-keys.md. After each rotation, a thief tries the keys stolen before it. */
@@ -59,10 +59,7 @@ test("after the deploy key is rotated, every controller rejects the old one, and
 
 test("the old host key is rejected as soon as the first command has run", async () => {
   const [block = ""] = blocksBelow("leaked-keys.md", "A host's key");
-  const [replace = "", ...after] = block
-    .replace(/^source .*\n/, "")
-    .trim()
-    .split("\n");
+  const [replace = "", ...after] = commandsOf(block);
   await runBlock(lab, replace);
   // The VM still presents the stolen key, as the thief would.
   expect((await lab.run("ssh", "controller-1", "true")).output).toContain("Host key verification failed");

@@ -43,7 +43,7 @@ export function testMonitoring(lab: Lab): void {
   });
 
   test("a stopped member and a full database fire alerts, which resolve after the repair", async () => {
-    const [shrink = ""] = blocksBelow("full-database.md", "Without Pulumi");
+    const shrink = blocksBelow("full-database.md", "Without Pulumi").join("");
     await etcd("stop", "controller-2");
     await cluster.fillDatabase("same-key");
     await prometheus.fires("etcdMembersDown", "etcdDatabaseQuotaLowSpace");

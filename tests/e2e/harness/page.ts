@@ -11,11 +11,18 @@ export function blocksBelow(page: string, heading: string): string[] {
   return blocks;
 }
 
+/** A block's commands, one per line, without those that find the state, project or zone: the lab has its own. */
+export function commandsOf(block: string): string[] {
+  return block
+    .trim()
+    .split("\n")
+    .map((line) => line.trim().replace(/ &&$/, ""))
+    .filter((line) => !/^(source |export |ZONE=)/.test(line));
+}
+
 /** Runs a block's Pulumi and VM commands against the lab's stack. */
 export async function runBlock(lab: Lab, block: string): Promise<void> {
-  for (const line of block.trim().split("\n")) {
-    // The lab has its own state and project.
-    if (/^(source|export) /.test(line)) continue;
+  for (const line of commandsOf(block)) {
     const [program = "", ...args] = line
       .replaceAll("'", "")
       .replace(/ --stack \w+/, "")

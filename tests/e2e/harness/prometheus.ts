@@ -4,7 +4,7 @@ import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type execa from "execa";
 import type { Lab } from "./lab";
-import { blocksBelow } from "./page";
+import { blocksBelow, commandsOf } from "./page";
 
 const ROOT = resolve(__dirname, "../../..");
 const PAGE = readFileSync(join(ROOT, "docs/operate/monitoring.md"), "utf8");
@@ -40,11 +40,11 @@ export class Prometheus {
     symlinkSync(mixin.trim(), join(dir, "etcd/contrib/mixin"));
     const { metricsTargets } = await lab.outputs();
     writeFileSync(join(dir, "etcd-targets.json"), JSON.stringify([{ targets: metricsTargets }]));
-    const [make = ""] = blocksBelow("monitoring.md", "Make the files");
+    const [, build = ""] = blocksBelow("monitoring.md", "Make the files");
     const [, source = ""] = /^```jsonnet\n(.*?)^```$/ms.exec(PAGE) ?? [];
     writeFileSync(join(dir, "etcd-alerts.jsonnet"), source);
-    const lines = make.split("\n").filter((line) => line.endsWith(">~/etcd-alerts.json"));
-    execFileSync("bash", ["-ec", lines.join("\n")], { env: { ...process.env, HOME: dir } });
+    const [buildAlerts = ""] = commandsOf(build);
+    execFileSync("bash", ["-ec", buildAlerts], { env: { ...process.env, HOME: dir } });
     const alerts = join(dir, "etcd-alerts.json");
     writeFileSync(alerts, faster(readFileSync(alerts, "utf8")));
     const [, config = ""] = /^```yaml\n(.*?)^```$/ms.exec(PAGE) ?? [];

@@ -2,6 +2,7 @@ import { spawnSync } from "node:child_process";
 import { needs } from "../../needs";
 import { SHIPPED_STACKS } from "../../stacks";
 import { FILES, GIT, ROOT, read } from "../repository";
+import { ignoredFailures } from "./ignoredFailures";
 
 /** A `sh` block of a page: what a person pastes into bash or zsh, on Linux or macOS. */
 interface Block {
@@ -73,10 +74,36 @@ test("no block relies on bash: zsh does not split a variable into words, and glo
   expect(bashOnly).toEqual([]);
 });
 
+/** Pages that the next test does not check yet. */
+const UNCHECKED =
+  /^(README|CONTRIBUTING|lab\/.*|docs\/develop\/.*|docs\/operate\/(backup|disasters|first-cluster|github-actions|incidents|restore|settings|troubleshooting|upgrade|upgrade-program))\.md:/;
+
+test("a block that overwrites, grants or deletes stops at its first failure", () => {
+  const problems = blocks
+    .filter(({ where }) => !UNCHECKED.test(where))
+    .flatMap(({ where, lines }) => ignoredFailures(lines.join("\n")).map((why) => `${where}: ${why}`));
+  expect(problems).toEqual([]);
+});
+
+test.each([
+  ["source Pulumi.prod.env\npulumi up", "join"],
+  ["pulumi config set a b; pulumi up", "join"],
+  ["KEYS=$(mktemp -d)\nrm -r x", "join"],
+  ["curl -f URL | gcloud storage cp - gs://b/o", "pipe"],
+  ["pulumi stack output | jq . >file", "pipe"],
+  ["A=$(curl -f URL | cut -c-64) &&\n  pulumi up", "pipe"],
+  ["pulumi stack output key >file", "empties"],
+  ['pulumi config set a "$(curl -f URL)"', "variable"],
+  ['for a in 1 2; do gcloud x delete "$a"; done', "loop"],
+  ["set -e\npulumi up", "join"],
+])("that test rejects %j", (block, why) => {
+  expect(ignoredFailures(block)).toEqual([expect.stringContaining(why)]);
+});
+
 test("every command on a stack names it", () => {
   const onStack =
     /^pulumi (up|preview|refresh|destroy|cancel|import|config|stack (output|export|import|tag))\b/;
-  const tools = /^(npm run (--silent )?|npx --no etcd-on-gce )(verify|preview|ssh|etcdctl) /;
+  const tools = /^(npm run (--silent )?|npx --no etcd-on-gce )(verify|preview|ssh|etcdctl|credentials) /;
   const all = [...commands(onStack), ...commands(tools)];
   expect(all).not.toEqual([]);
   expect(all.filter((command) => !/ (--stack|-s)[ =]\S/.test(command))).toEqual([]);
@@ -104,15 +131,15 @@ test("every page works in a new shell: it sets the state's bucket, and each vari
     const known = new Set(["HOME"]);
     const lines = blocks.filter(({ where }) => where.startsWith(`${page}:`)).flatMap((block) => block.lines);
     return lines.flatMap((line) => {
-      if (/^source Pulumi\.\w+\.env$/.test(line)) for (const name of OF_A_STACK) known.add(name);
+      if (/^ *source Pulumi\.\w+\.env( &&)?$/.test(line)) for (const name of OF_A_STACK) known.add(name);
       for (const [, name = ""] of line.matchAll(/(?:^|[\s;(])(?:for )?(\w+)(?:=| in )/g)) known.add(name);
       for (const name of /read -r ([\w ]+)/.exec(line)?.[1]?.split(" ") ?? []) known.add(name);
       const used = [...line.replace(/'[^']*'/g, "").matchAll(/\$\{?([A-Za-z]\w*\b)(?!:-)/g)];
       const names = used.map(([, name = ""]) => name);
       // The lab has its own state.
       if (
-        !/^(npm run lab|lab\/bin\/lab) /.test(line) &&
-        /(^| )(pulumi|(npm run (--silent )?|npx --no etcd-on-gce )(verify|preview|ssh|etcdctl|recover)) /.test(
+        !/^ *(npm run lab|lab\/bin\/lab) /.test(line) &&
+        /(^| )(pulumi|(npm run (--silent )?|npx --no etcd-on-gce )(verify|preview|ssh|etcdctl|recover|credentials)) /.test(
           line,
         )
       )
