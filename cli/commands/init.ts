@@ -24,6 +24,13 @@ Exit code: 0 ready, 1 a check found a problem, 2 it failed or was cancelled.`,
         "--os-login",
         "create a service account for OS Login, grant its roles, and set osLoginServiceAccount",
       )
+      .option("--backup-bucket <name>", "create a bucket for backups, and let the controllers add to it")
+      .option("--backup-project <id>", "the backup bucket's project, preferably not the cluster's")
+      .option("--backup-region <region>", "the backup bucket's region, which must not be the cluster's")
+      .option(
+        "--backup-admin <member>",
+        "who can read backups and manage their bucket, such as group:oncall@example.com (default: you)",
+      )
       .option("--dry-run", "print the commands instead of running them")
       .option("--force", "go ahead even if a check finds a problem")
       .addOption(formatOption())

@@ -1,3 +1,4 @@
+import { shellQuote } from "../../core/controller/shell";
 import { type CheckResult, callFailed } from "../preflight/checkResult";
 import { grantedOf, hasBinding } from "../preflight/iam";
 import type { Need } from "../preflight/permissions";
@@ -23,6 +24,17 @@ export interface Part {
   readonly results?: readonly CheckResult[];
   /** Permissions to check besides those of the actions. */
   readonly needs?: readonly Need[];
+  /** Settings that make the stack use this part. For a stack that has resources, `init` only prints their commands. */
+  readonly settings?: Readonly<Record<string, string>>;
+  /** Sentences to print at the end, above the next commands. */
+  readonly notes?: readonly string[];
+  /** Commands to print at the end, after `pulumi up`. */
+  readonly afterUp?: readonly string[];
+}
+
+/** Wraps a command that reads JSON from `"$FILE"`, because gcloud cannot read its files from a pipe. */
+export function withJsonFile(json: object, command: string): string {
+  return `FILE=$(mktemp) && printf '%s' ${shellQuote(JSON.stringify(json))} >"$FILE" && ${command} && rm "$FILE"`;
 }
 
 /** The problem that `init` cannot tell what exists, and so cannot tell what to create. */

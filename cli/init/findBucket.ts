@@ -5,7 +5,14 @@ import { isDenied, isNotFound } from "../preflight/googleErrors";
 export interface BucketDescription {
   readonly name: string;
   readonly projectNumber?: string;
+  readonly location?: string;
   readonly versioning?: { readonly enabled?: boolean };
+  readonly lifecycle?: { readonly rule?: readonly object[] };
+  readonly retentionPolicy?: object;
+  readonly iamConfiguration?: {
+    readonly uniformBucketLevelAccess?: { readonly enabled?: boolean };
+    readonly publicAccessPrevention?: string;
+  };
 }
 
 type FoundBucket =

@@ -2,6 +2,7 @@ import { prefixed } from "../../core/etcd/topology";
 import type { Settings } from "../../core/settings";
 import { type RawSettings, requireValidSettings, STARTER_SETTINGS } from "../preflight/stackFile";
 import { type Backend, type BackendFlags, bucketBackend, USE_ANOTHER_STACK } from "./backend";
+import { type BackupFlags, type BackupGoal, backupGoalOf } from "./backupFlags";
 import type { LocalProject } from "./localProject";
 import type { ListedStack } from "./stacks";
 
@@ -19,9 +20,10 @@ export interface Goal {
   readonly newSettings: RawSettings;
   /** Whether to create `osLoginServiceAccount` and grant its roles. */
   readonly setsUpOsLogin: boolean;
+  readonly backups: BackupGoal | undefined;
 }
 
-export interface Flags extends BackendFlags {
+export interface Flags extends BackendFlags, BackupFlags {
   readonly region?: string;
   readonly osLogin?: boolean;
 }
@@ -54,14 +56,16 @@ export function goalOf(local: LocalProject, flags: Flags, ownStack?: ListedStack
     region,
     zones: zones ?? [`${region}-b`],
   });
+  const backend = ownStack ?? bucketBackend(local, flags, settings.region);
   return {
     local,
     project,
-    backend: ownStack ?? bucketBackend(local, flags, settings.region),
+    backend,
     settings,
     zones: zones ? settings.zones : undefined,
     formerRegion: inFile === undefined || inFile === region ? undefined : String(inFile),
     newSettings,
     setsUpOsLogin: flags.osLogin === true,
+    backups: backupGoalOf(flags, settings.region, "bucket" in backend ? backend.bucket : undefined),
   };
 }

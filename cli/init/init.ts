@@ -113,11 +113,19 @@ async function run({ title, command, retryOn }: Action, goal: Goal, first: Inven
   });
 }
 
-function nextSteps(goal: Goal, { results, zones, hasResources }: Inventory): string {
-  const { local, settings, newSettings } = goal;
+function nextSteps(goal: Goal, found: Inventory): string {
+  const { local, settings } = goal;
+  const { results, zones, hasResources, newSettings = {} } = found;
   const { stack, dir, readsStackFile } = local;
   const { region, osLoginServiceAccount: account } = settings;
-  const args = Object.entries({ region, zones, sshReach: "iap", osLoginServiceAccount: account || undefined })
+  const { backupBucket } = newSettings;
+  const args = Object.entries({
+    region,
+    zones,
+    sshReach: "iap",
+    osLoginServiceAccount: account || undefined,
+    backupBucket,
+  })
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}: ${JSON.stringify(value)}`);
   const notes = [
@@ -127,16 +135,19 @@ function nextSteps(goal: Goal, { results, zones, hasResources }: Inventory): str
       !zones &&
       !hasResources &&
       `No zones were chosen. Check \`zones\` in Pulumi.${stack}.yaml.`,
+    ...(found.notes ?? []),
   ];
+  const leftToUser = ["osLoginServiceAccount", "backupBucket"].filter(
+    (name) =>
+      readsStackFile && hasResources && name in newSettings && newSettings[name] !== local.settings[name],
+  );
   const onStack = `--stack ${shellQuote(stackName(goal))}`;
   const commands = [
     relative(".", dir) !== "" && `cd ${shellQuote(dir)}`,
     `source ./Pulumi.${stack}.env`,
-    readsStackFile &&
-      hasResources &&
-      "osLoginServiceAccount" in newSettings &&
-      `pulumi config set ${onStack} ${local.name}:osLoginServiceAccount ${account}`,
+    ...leftToUser.map((name) => `pulumi config set ${onStack} ${local.name}:${name} ${newSettings[name]}`),
     `pulumi up ${onStack}`,
+    ...(found.afterUp ?? []),
   ];
   const lines = [
     `\nThe stack ${stack} is ready.`,

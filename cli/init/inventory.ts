@@ -5,10 +5,12 @@ import { clusterNeeds } from "../preflight/needs";
 import { checkPermissions } from "../preflight/permissions";
 import { checkAccess, checkCapacity, checkOrganisation } from "../preflight/preflight";
 import { apisFor, COMPUTE_API, IAM_API } from "../preflight/project";
+import type { RawSettings } from "../preflight/stackFile";
 import type { Login } from "../preflight/tools";
 import { clusterUses } from "../preflight/uses";
-import type { Action } from "./action";
+import type { Action, Part } from "./action";
 import { USE_ANOTHER_STACK } from "./backend";
+import { inspectBackups } from "./backups";
 import type { Goal } from "./goal";
 import { inspectOsLogin } from "./osLogin";
 import { stackActions } from "./stackActions";
@@ -24,6 +26,10 @@ export interface Inventory {
   readonly projectNumber?: string | undefined;
   readonly zones?: readonly string[] | undefined;
   readonly hasResources?: boolean;
+  /** The settings that the stack's file is to get: those of the goal, and those of the parts. */
+  readonly newSettings?: RawSettings;
+  readonly notes?: readonly string[];
+  readonly afterUp?: readonly string[];
 }
 
 /** Finds out what is missing, and what would stop `pulumi up`. Changes nothing. */
@@ -48,19 +54,23 @@ export async function takeInventory(goal: Goal): Promise<Inventory> {
         (state.unreadable ? `could not be read: ${state.unreadable.message}\n` : "does not have it. ") +
         `Nothing was changed. Give --bucket with the bucket that has the state, even if that is ${backend.bucket}. For a new stack, name the bucket to create it in`,
     );
-  const parts = [state, key ?? {}, osLogin];
   const hasResources = !!state.resources;
   if (hasResources && goal.formerRegion)
     throw new Error(
       `--region: got ${settings.region}, but stack ${local.stack} has resources in ${goal.formerRegion}. ${USE_ANOTHER_STACK}`,
     );
 
-  const capacity = await inspectCapacity(goal, hasResources, hasApi(COMPUTE_API));
+  const [capacity, backups] = await Promise.all([
+    inspectCapacity(goal, hasResources, hasApi(COMPUTE_API)),
+    inspectBackups(goal, login, hasResources),
+  ]);
+  const parts: Part[] = [state, key ?? {}, osLogin, backups];
+  const newSettings: RawSettings = Object.assign({}, goal.newSettings, ...parts.map((part) => part.settings));
   const zones = capacity.zones ?? goal.zones;
   const actions = [
     ...(enables.length > 0 ? [enableApis(enables, project)] : []),
     ...parts.flatMap((part) => part.actions ?? []),
-    ...stackActions(goal, state.resources, zones),
+    ...stackActions({ ...goal, newSettings }, state.resources, zones),
   ];
   const needs = [
     ...clusterNeeds(project, settings).filter(({ role }) => !actions.some(({ grants }) => grants === role)),
@@ -87,7 +97,9 @@ export async function takeInventory(goal: Goal): Promise<Inventory> {
     ...parts.flatMap((part) => part.results ?? []),
     ...uncheckedSettings(goal),
   ];
-  return { results, actions, enables, projectNumber, zones, hasResources };
+  const notes = parts.flatMap((part) => part.notes ?? []);
+  const afterUp = parts.flatMap((part) => part.afterUp ?? []);
+  return { results, actions, enables, projectNumber, zones, hasResources, newSettings, notes, afterUp };
 }
 
 async function inspectState(

@@ -9,7 +9,7 @@ import type { Goal } from "./goal";
 const CHECK = "OS Login";
 const ACCOUNT_ADMIN_ROLE = "roles/iam.serviceAccountAdmin";
 /** IAM needs up to a minute to learn of a new service account. */
-const UNKNOWN_ACCOUNT = /does not exist|may not exist|NOT_FOUND/;
+export const UNKNOWN_ACCOUNT = /does not exist|may not exist|NOT_FOUND/;
 
 /** Checks `osLoginServiceAccount` and its role. With `--os-login`, it returns actions for what is missing instead. */
 export async function inspectOsLogin(goal: Goal, login: Login, hasIamApi: boolean): Promise<Part> {
@@ -68,7 +68,7 @@ export async function inspectOsLogin(goal: Goal, login: Login, hasIamApi: boolea
 }
 
 /** Undefined if the account belongs to another project, or the project's accounts cannot be listed. */
-async function accountExists(email: string, project: string): Promise<boolean | undefined> {
+export async function accountExists(email: string, project: string): Promise<boolean | undefined> {
   if (projectOfAccount(email) !== project) return undefined;
   const list = gcloudJson<{ email: string }[]>("iam", "service-accounts", "list", `--project=${project}`);
   return (await list.catch(() => undefined))?.some((account) => account.email === email);

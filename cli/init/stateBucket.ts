@@ -2,7 +2,7 @@ import { type CheckResult, notChecked, problem, warning } from "../preflight/che
 import { grantCommand, onBucket, onProject } from "../preflight/iam";
 import type { Login } from "../preflight/tools";
 import { bucketUses } from "../preflight/uses";
-import { type Action, lookUpFailed, type Part, permissionsOn } from "./action";
+import { type Action, lookUpFailed, type Part, permissionsOn, withJsonFile } from "./action";
 import type { BucketBackend } from "./backend";
 import { type BucketDescription, findBucket } from "./findBucket";
 import type { Goal } from "./goal";
@@ -13,7 +13,7 @@ const ADMIN_ROLE = "roles/storage.admin";
 const STATE_ROLE = "roles/storage.objectAdmin";
 const [UPDATE, SET_POLICY] = ["storage.buckets.update", "storage.buckets.setIamPolicy"];
 /** What Google gives a new bucket: 7 days. */
-const SOFT_DELETE_SECONDS = 604_800;
+export const SOFT_DELETE_SECONDS = 604_800;
 const KEEP_OLD_STATES = {
   rule: [{ action: { type: "Delete" }, condition: { daysSinceNoncurrentTime: 90, numNewerVersions: 200 } }],
 };
@@ -120,8 +120,10 @@ function keepVersions(bucket: string, project: string): Action {
   return {
     title:
       "Keep old versions in the bucket for 90 days, and always the newest 200 (replaces its lifecycle rules)",
-    // gcloud cannot read this file from a pipe.
-    command: `RULES=$(mktemp) && echo '${JSON.stringify(KEEP_OLD_STATES)}' >"$RULES" && gcloud storage buckets update gs://${bucket} --versioning --lifecycle-file="$RULES" --project=${project} && rm "$RULES"`,
+    command: withJsonFile(
+      KEEP_OLD_STATES,
+      `gcloud storage buckets update gs://${bucket} --versioning --lifecycle-file="$FILE" --project=${project}`,
+    ),
   };
 }
 

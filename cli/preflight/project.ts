@@ -22,9 +22,14 @@ export interface Project {
 
 /** Returns a project ID as given. @throws Error unless it has the form of one. */
 export function projectId(text: string): string {
+  return requireProjectId("--project", text);
+}
+
+/** Like {@link projectId}, for another flag. */
+export function requireProjectId(flag: string, text: string): string {
   if (/^[a-z][a-z0-9-]{4,28}[a-z0-9]$/.test(text)) return text;
   throw new Error(
-    `--project: got ${JSON.stringify(text)}; give the project's ID, not its name or number. \`gcloud projects list\` shows it`,
+    `${flag}: got ${JSON.stringify(text)}; give the project's ID, not its name or number. \`gcloud projects list\` shows it`,
   );
 }
 

@@ -1,5 +1,6 @@
 import { blocksBelow } from "../e2e/harness/page";
 import { read } from "../unit/repository";
+import { setUpBackups } from "./backups";
 import { accountName, memberOf } from "./cloud";
 import type { Gcloud } from "./laptop";
 import { PROJECT, World, YOU } from "./world";
@@ -73,8 +74,7 @@ export function testLogins(gcloud: Gcloud): void {
     const { google, laptop } = world;
     google.grant(world.addProject("my-backup-project").name, memberOf(account), role);
     await laptop.must(up);
-    const setUp = blocksBelow("backup.md", "Set it up").join("");
-    await laptop.must(setUp.replaceAll(/\bprod\b/g, "dev"));
+    await setUpBackups(laptop, "dev");
     const list = await laptop.must("npx --no etcd-on-gce backup list --bucket my-etcd-backups");
     expect(list).toMatch(/-controller-0-3\.5\.33\.db/);
 

@@ -27,6 +27,22 @@ const accounts = ({ flags }: Context) => `/iam/v1/projects/${flags.project}/serv
 const described = (json: Json, flags: Context["flags"]) =>
   "raw" in flags ? json : { name: json.name, versioning_enabled: json.versioning?.enabled };
 
+/** The fields of a bucket that the flags of `buckets create` and `buckets update` set. */
+function bucketFields(flags: Context["flags"]): Json {
+  const [, count, unit] = /^(\d+)([ds])$/.exec(flags["retention-period"] ?? "") ?? [];
+  return {
+    iamConfiguration: {
+      ...("uniform-bucket-level-access" in flags ? { uniformBucketLevelAccess: { enabled: true } } : {}),
+      ...("public-access-prevention" in flags ? { publicAccessPrevention: "enforced" } : {}),
+    },
+    ...(count
+      ? { retentionPolicy: { retentionPeriod: String(Number(count) * (unit === "d" ? 86_400 : 1)) } }
+      : {}),
+    ...("versioning" in flags ? { versioning: { enabled: true } } : {}),
+    ...("lifecycle-file" in flags ? { lifecycle: readJson(flags["lifecycle-file"]) } : {}),
+  };
+}
+
 /** The requests that read and write an IAM policy, by gcloud's group of commands. */
 const POLICIES: Record<string, (context: Context, name: string) => [get: string, set: string]> = {
   projects: (_, id) => iamVerbs(`${project(id)}:`),
@@ -146,22 +162,16 @@ const COMMANDS: readonly (readonly [RegExp, (context: Context, ...groups: string
       api(`POST /storage/v1/b?project=${flags.project}`, {
         name,
         location: flags.location,
-        iamConfiguration: {
-          uniformBucketLevelAccess: { enabled: "uniform-bucket-level-access" in flags },
-          publicAccessPrevention: "public-access-prevention" in flags ? "enforced" : "inherited",
-        },
+        ...bucketFields(flags),
         encryption: { defaultKmsKeyName: flags["default-encryption-key"] },
         softDeletePolicy: { retentionDurationSeconds: flags["soft-delete-duration"]?.replace(/s$/, "") },
       }),
   ],
   [
     /^storage buckets update gs:..(\S+)$/,
-    ({ api, flags }, name) =>
-      api(`PATCH ${bucket(name)}`, {
-        ...("versioning" in flags ? { versioning: { enabled: true } } : {}),
-        lifecycle: readJson(flags["lifecycle-file"]),
-      }),
+    ({ api, flags }, name) => api(`PATCH ${bucket(name)}`, bucketFields(flags)),
   ],
+  [/^storage objects list gs:..([^/]+)\/\*\*$/, ({ api }, name) => api(`GET ${bucket(name)}/o`).items],
   [
     /^storage ls gs:..([^/]+)\/\*\*$/,
     (context, name) =>

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parse, stringify } from "yaml";
 import { backupName } from "../../core/etcd/backup";
-import { accountName, type Json } from "./cloud";
+import { accountName, type Json, Refusal } from "./cloud";
 import type { CannedGoogle } from "./google";
 import type { Invocation } from "./programs";
 
@@ -71,6 +71,11 @@ export class QuickPulumi {
     // A run takes long enough for IAM to learn of the account.
     this.google.unpropagated.delete(account);
     const name = backupName(new Date(), "controller-0", "3.5.33");
-    if (bucket) this.google.call(account, `POST /upload/storage/v1/b/${bucket}/o?name=${name}`);
+    try {
+      if (bucket) this.google.call(account, `POST /upload/storage/v1/b/${bucket}/o?name=${name}`);
+    } catch (error) {
+      // The real run also succeeds if the first backup fails.
+      if (!(error instanceof Refusal)) throw error;
+    }
   }
 }

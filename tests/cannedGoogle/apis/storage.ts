@@ -1,4 +1,4 @@
-import { type Json, Refusal } from "../cloud";
+import { type Json, Refusal, type Resource } from "../cloud";
 import { type Call, type Route, requireAllowed } from "./call";
 
 const DEFAULT_SOFT_DELETE_SECONDS = 604_800;
@@ -16,6 +16,8 @@ function createBucket(call: Call): Json {
     requireAllowed(project, "gcp.restrictNonCmekServices", "storage.googleapis.com");
   const softDelete = body.softDeletePolicy?.retentionDurationSeconds ?? DEFAULT_SOFT_DELETE_SECONDS;
   requireAllowed(project, "storage.softDeletePolicySeconds", String(softDelete));
+  const retention = body.retentionPolicy?.retentionPeriod ?? 0;
+  requireAllowed(project, "storage.retentionPolicySeconds", String(retention));
 
   const created = cloud.add(`buckets/${body.name}`, project, {
     ...body,
@@ -43,6 +45,35 @@ function getBucket(call: Call, name: string): Json {
   return { ...json, name, projectNumber: parent?.json.projectNumber };
 }
 
+/** PATCH merges objects, and replaces arrays. */
+function updateBucket(call: Call, name: string): Json {
+  const { json } = call.require("storage.buckets.update", bucket(call, name));
+  const iamConfiguration = { ...json.iamConfiguration, ...call.body.iamConfiguration };
+  return Object.assign(json, call.body, { iamConfiguration, metageneration: nextGeneration(json) });
+}
+
+const nextGeneration = (json: Json) => String(Number(json.metageneration ?? 1) + 1);
+
+/** A policy's etag is the bucket's metageneration as a protobuf field, so any update changes it. The first is `CAE=`. */
+const etagOf = ({ json }: Resource) => Buffer.from([8, Number(json.metageneration ?? 1)]).toString("base64");
+
+function getPolicy(call: Call, name: string): Json {
+  return {
+    ...call.iam("getIamPolicy", "storage.buckets", bucket(call, name)),
+    etag: etagOf(bucket(call, name)),
+  };
+}
+
+/** A policy without an etag overwrites whatever is there. */
+function setPolicy(call: Call, name: string): Json {
+  const resource = call.require("storage.buckets.setIamPolicy", bucket(call, name));
+  if (call.body.etag !== undefined && call.body.etag !== etagOf(resource))
+    throw new Refusal(412, "At least one of the pre-conditions you specified did not hold.");
+  const policy = call.iam("setIamPolicy", "storage.buckets", resource);
+  resource.json.metageneration = nextGeneration(resource.json);
+  return { ...policy, etag: etagOf(resource) };
+}
+
 function testBucket(call: Call, name: string): Json {
   const asked = call.query.getAll("permissions");
   const invalid = asked.find((one) => !one.startsWith("storage.") || /buckets\.(create|list)$/.test(one));
@@ -55,15 +86,9 @@ export const STORAGE_ROUTES: readonly Route[] = [
   [/^GET \/storage\/v1\/b$/, listBuckets],
   [/^POST \/storage\/v1\/b$/, createBucket],
   [/^GET \/storage\/v1\/b\/([^/]+)$/, getBucket],
-  [
-    /^PATCH \/storage\/v1\/b\/([^/]+)$/,
-    (call, name) => Object.assign(call.require("storage.buckets.update", bucket(call, name)).json, call.body),
-  ],
-  [
-    /^(GET|PUT) \/storage\/v1\/b\/([^/]+)\/iam$/,
-    (call, method, name) =>
-      call.iam(method === "GET" ? "getIamPolicy" : "setIamPolicy", "storage.buckets", bucket(call, name)),
-  ],
+  [/^PATCH \/storage\/v1\/b\/([^/]+)$/, updateBucket],
+  [/^GET \/storage\/v1\/b\/([^/]+)\/iam$/, getPolicy],
+  [/^PUT \/storage\/v1\/b\/([^/]+)\/iam$/, setPolicy],
   [/^GET \/storage\/v1\/b\/([^/]+)\/iam\/testPermissions$/, testBucket],
   [
     /^GET \/storage\/v1\/b\/([^/]+)\/o$/,

@@ -3,6 +3,7 @@ import { restore } from "../../../cli/commands/restore";
 import { inNamespace, requireValidSettings } from "../../../cli/preflight/stackFile";
 import { parseBackup } from "../../../core/etcd/backup";
 import { CONTROLLER_TAG, controllersOf } from "../../../core/etcd/topology";
+import { setUpBackups } from "../../cannedGoogle/backups";
 import { memberOf } from "../../cannedGoogle/cloud";
 import { INIT, World, YOU } from "../../cannedGoogle/world";
 import { blocksBelow } from "../../e2e/harness/page";
@@ -39,8 +40,8 @@ test("an Owner gets to a new stack and its backup without anything in the lost r
   const { google, laptop } = world;
   world.logIn(["roles/owner"]);
   google.grant(world.addProject("my-backup-project").name, memberOf(YOU), "roles/owner");
-  const setUpBackups = blocksBelow("backup.md", "Set it up").join("");
-  await laptop.must(`${INIT} --stack prod\nsource Pulumi.prod.env\npulumi up --stack prod\n${setUpBackups}`);
+  await laptop.must(`${INIT} --stack prod\nsource Pulumi.prod.env\npulumi up --stack prod`);
+  await setUpBackups(laptop, "prod");
   const old = settingsOf("prod");
   const inOldRegion = () =>
     [...google.resources.values()].filter(

@@ -1,0 +1,129 @@
+import { gcloudJson } from "../gcloud";
+import { attempt, type CheckResult, problem, problemsIn, warning } from "../preflight/checkResult";
+import { onProject } from "../preflight/iam";
+import { checkPolicies, type Use } from "../preflight/policies";
+import { checkBilling, checkProject, type Project } from "../preflight/project";
+import { bucketUses } from "../preflight/uses";
+import { type Action, type Part, withJsonFile } from "./action";
+import type { BackupGoal } from "./backupFlags";
+import { ADMIN_ROLE, type Policy } from "./backupPolicy";
+import { type BucketDescription, findBucket } from "./findBucket";
+import { SOFT_DELETE_SECONDS } from "./stateBucket";
+
+export const CHECK = "Backup bucket";
+const [RETENTION_DAYS, LIFETIME_DAYS] = [7, 30];
+const LIFECYCLE = { rule: [{ action: { type: "Delete" }, condition: { age: LIFETIME_DAYS } }] };
+/** The flags that a bucket is created with, each with a test of whether an existing bucket has that setting. */
+const SETTINGS: Readonly<Record<string, (bucket: BucketDescription) => unknown>> = {
+  "--uniform-bucket-level-access": (bucket) => bucket.iamConfiguration?.uniformBucketLevelAccess?.enabled,
+  "--public-access-prevention": (bucket) => bucket.iamConfiguration?.publicAccessPrevention === "enforced",
+  [`--retention-period=${RETENTION_DAYS}d`]: (bucket) => bucket.retentionPolicy,
+};
+
+interface BackupBucket extends Part {
+  /** Undefined if the bucket is yet to be created. */
+  readonly policy?: Policy;
+  readonly hasObjects?: boolean;
+}
+
+/** Finds out whose the bucket is, and which settings it lacks. @throws Error if it cannot be looked up. */
+export async function inspectBackupBucket(goal: BackupGoal): Promise<BackupBucket> {
+  const { bucket, project } = goal;
+  const seen = await checkProject(project).then(
+    (checked) => checked.project,
+    (error: Error) => error,
+  );
+  // A stranger who owns the bucket would get every Kubernetes secret.
+  const found = await findBucket(bucket, project, seen instanceof Error ? undefined : seen.projectNumber);
+  if (found?.owner === "this project") return existingBucket(goal, found.description);
+  if (found) {
+    const detail = `gs://${bucket} exists, and ${found.owner === "unknown" ? "may not be" : "is not"} in the project ${project}`;
+    const fix = `give --backup-bucket another name. If the bucket is yours, give its project with --backup-project, and get ${ADMIN_ROLE} there`;
+    return { results: [problem(CHECK, detail, fix)] };
+  }
+  if (seen instanceof Error) throw new Error(`the project ${project} cannot be read: ${seen.message}`);
+  return newBucket(goal, seen);
+}
+
+async function newBucket(goal: BackupGoal, { parent }: Project): Promise<BackupBucket> {
+  const { bucket, project, region } = goal;
+  const create: Action = {
+    title: `Create the bucket gs://${bucket} for backups, in ${region} in the project ${project}. It protects each backup for ${RETENTION_DAYS} days`,
+    command: `gcloud storage buckets create gs://${bucket} --location=${region} ${Object.keys(SETTINGS).join(" ")} --project=${project}`,
+    needs: {
+      on: onProject(project),
+      role: ADMIN_ROLE,
+      permissions: ["storage.buckets.create"],
+      isCertain: true,
+    },
+  };
+  // The inventory checks billing and organisation policies only in the cluster's project.
+  const checked = await Promise.all([
+    attempt(CHECK, () => checkBilling(project)),
+    parent ? checkPolicies(project, creationUses()) : [],
+  ]);
+  return {
+    actions: [create, update(goal, [], true)],
+    results: problemsIn(checked.flat()).map((result) => ({ ...result, check: `The project ${project}` })),
+  };
+}
+
+function creationUses(): Use[] {
+  const constraint = "storage.retentionPolicySeconds";
+  const fixWith = (flag: string) =>
+    `create the bucket yourself with \`--uniform-bucket-level-access ${flag}\`, and run init again`;
+  return [
+    ...bucketUses(SOFT_DELETE_SECONDS, fixWith).filter((use) => use.constraint !== constraint),
+    {
+      constraint,
+      forbids: `a retention period of ${RETENTION_DAYS} days`,
+      fix: ([seconds = "SECONDS"]) => fixWith(`--retention-period=${seconds}s`),
+      values: [[String(RETENTION_DAYS * 86_400)]],
+    },
+  ];
+}
+
+async function existingBucket(goal: BackupGoal, description: BucketDescription): Promise<BackupBucket> {
+  const [url, project] = [`gs://${goal.bucket}`, `--project=${goal.project}`];
+  const [policy, objects] = await Promise.all([
+    gcloudJson<Policy>("storage", "buckets", "get-iam-policy", url, project),
+    gcloudJson<unknown[]>("storage", "objects", "list", `${url}/**`, "--limit=1", project),
+  ]);
+  const hasObjects = objects.length > 0;
+  const flags = Object.entries(SETTINGS).flatMap(([flag, isSet]) => (isSet(description) ? [] : flag));
+  const lacksLifecycle = !description.lifecycle?.rule?.length;
+  const updates = flags.length > 0 || lacksLifecycle ? [update(goal, flags, lacksLifecycle)] : [];
+
+  const results: CheckResult[] = [];
+  const location = description.location?.toLowerCase();
+  if (location !== goal.region) {
+    const fix = "init does not move a bucket. Correct --backup-region, or give --backup-bucket a new name";
+    results.push(warning(CHECK, `${url} is in ${location}, not in ${goal.region}`, fix));
+  }
+  // A new lifecycle rule would at once delete backups that someone may have chosen to keep.
+  for (const { title, command } of hasObjects ? updates : [])
+    results.push(
+      warning(
+        CHECK,
+        `${url} holds objects, so init will not do this: ${title}`,
+        `if you want that, run:\n${command}`,
+      ),
+    );
+  return { policy, hasObjects, results, actions: hasObjects ? [] : updates };
+}
+
+function update({ bucket, project }: BackupGoal, flags: readonly string[], setsLifecycle: boolean): Action {
+  const command = ["gcloud storage buckets update", `gs://${bucket}`, ...flags, `--project=${project}`].join(
+    " ",
+  );
+  const changes = [
+    ...flags,
+    ...(setsLifecycle ? [`a rule that deletes objects after ${LIFETIME_DAYS} days`] : []),
+  ];
+  return {
+    title: `Give gs://${bucket} ${changes.join(", ")}`,
+    command: setsLifecycle ? withJsonFile(LIFECYCLE, `${command} --lifecycle-file="$FILE"`) : command,
+    // The administrator's role may have only just been granted.
+    retryOn: /storage\.buckets\.(get|update) access/,
+  };
+}

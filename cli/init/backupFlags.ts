@@ -1,0 +1,51 @@
+import { requireProjectId } from "../preflight/project";
+
+export interface BackupFlags {
+  readonly backupBucket?: string;
+  readonly backupProject?: string;
+  readonly backupRegion?: string;
+  readonly backupAdmin?: string;
+}
+
+/** The bucket for backups that `init` is to set up. */
+export interface BackupGoal {
+  readonly bucket: string;
+  readonly project: string;
+  readonly region: string;
+  /** As IAM names it. Undefined unless the user has chosen one. */
+  readonly admin: string | undefined;
+}
+
+const ADMIN = /^((user|group|serviceAccount):[^\s@,]+@[\w.-]+|principal(Set)?:\/\/\S+)$/;
+
+/** Returns undefined without `--backup-bucket`. @throws Error if a flag is missing or invalid. */
+export function backupGoalOf(
+  { backupBucket, backupProject, backupRegion, backupAdmin: admin }: BackupFlags,
+  clusterRegion: string,
+  stateBucket: string | undefined,
+): BackupGoal | undefined {
+  if ((backupBucket ?? backupProject ?? backupRegion ?? admin) === undefined) return undefined;
+  if (backupBucket === undefined || backupProject === undefined || backupRegion === undefined)
+    throw new Error(
+      "give --backup-bucket, --backup-project and --backup-region together. Choose another project and another region than the cluster's: docs/operate/backup.md#set-it-up",
+    );
+  const [bucket, region] = [backupBucket.replace(/^gs:\/\/|\/$/g, ""), backupRegion.toLowerCase()];
+  const invalid = (flag: string, value: string, fix: string) =>
+    new Error(`${flag}: got ${JSON.stringify(value)}; ${fix}`);
+  if (!/^[a-z0-9][-_.a-z0-9]{1,220}[a-z0-9]$/.test(bucket))
+    throw invalid("--backup-bucket", backupBucket, "give a bucket's name, such as my-etcd-backups");
+  if (bucket === stateBucket)
+    throw invalid("--backup-bucket", backupBucket, "that is the bucket for the state. Give another name");
+  // A zone ends in a single letter. Multi-regions and dual-regions, such as `us` and `nam4`, are valid.
+  if (!/^[a-z]+(\d+|-[a-z]+\d+)?$/.test(region))
+    throw invalid("--backup-region", backupRegion, "give a region, such as us-east1");
+  if (region === clusterRegion)
+    throw invalid(
+      "--backup-region",
+      backupRegion,
+      "that is the cluster's region. Give another one, so that you can restore while it is down",
+    );
+  if (admin !== undefined && !ADMIN.test(admin))
+    throw invalid("--backup-admin", admin, "write group:EMAIL, user:EMAIL or serviceAccount:EMAIL");
+  return { bucket, project: requireProjectId("--backup-project", backupProject), region, admin };
+}

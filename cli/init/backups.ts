@@ -1,0 +1,89 @@
+import { shellQuote } from "../../core/controller/shell";
+import { ownAccountId } from "../../core/plan/vmShape";
+import { type CheckResult, notChecked, problem, problemsIn, warning } from "../preflight/checkResult";
+import { grantCommand, onBucket } from "../preflight/iam";
+import type { Login } from "../preflight/tools";
+import { lookUpFailed, type Part } from "./action";
+import { CHECK, inspectBackupBucket } from "./backupBucket";
+import type { BackupGoal } from "./backupFlags";
+import { ADMIN_ROLE, type Grant, hasGrant, LISTER_ROLE, policyActions, WRITER_ROLE } from "./backupPolicy";
+import type { Goal } from "./goal";
+import { accountExists } from "./osLogin";
+import { stackName } from "./stackActions";
+
+/** Finds out what `--backup-bucket` has to create and grant. */
+export async function inspectBackups(goal: Goal, login: Login, hasResources: boolean): Promise<Part> {
+  const { backups, project, settings } = goal;
+  if (!backups) return {};
+  const admin = backups.admin ?? login.member;
+  if (!admin) return refused([problem(CHECK, "gcloud does not say who you are", "give --backup-admin")]);
+
+  const inProject = (id: string) => `${id}@${project}.iam.gserviceaccount.com`;
+  const controllers = settings.serviceAccountEmail || inProject(ownAccountId(settings.namePrefix));
+  const nightly = inProject("etcd-verify");
+  const [found, controllersExist, nightlyExists] = await Promise.all([
+    inspectBackupBucket(backups).catch((error: Error) => error),
+    accountExists(controllers, project),
+    accountExists(nightly, project),
+  ]);
+  if (found instanceof Error)
+    return refused([lookUpFailed(CHECK, found, `${ADMIN_ROLE} on the project ${backups.project}`)]);
+  const { policy, actions = [], results = [] } = found;
+  if (problemsIn(results).length > 0 && actions.length === 0) return refused(results);
+
+  const write: Grant = { role: WRITER_ROLE, member: `serviceAccount:${controllers}`, purpose: "add backups" };
+  const list: Grant = { role: LISTER_ROLE, member: `serviceAccount:${nightly}`, purpose: "list backups" };
+  const isInUse = settings.backupBucket === backups.bucket || hasGrant(policy ?? {}, write);
+  // A new policy would lock out the bucket's users, and `restore latest` could pick another cluster's backup.
+  if (found.hasObjects && !isInUse) {
+    const detail = `gs://${backups.bucket} already holds objects, and is not this stack's backupBucket`;
+    return refused([problem(CHECK, detail, "give --backup-bucket a new name")]);
+  }
+
+  const mayGrantWrite = controllersExist ?? (hasResources || !!settings.serviceAccountEmail);
+  const grants = [...(mayGrantWrite ? [write] : []), ...(nightlyExists ? [list] : [])];
+  const setPolicy = policyActions(backups, policy, admin, grants);
+  const grant = ({ member, role }: Grant) => grantCommand(onBucket(backups.bucket), member, role);
+  const caveats = [
+    backups.project === project &&
+      warning(
+        CHECK,
+        `gs://${backups.bucket} is in the cluster's own project, so whoever takes over that project also gets the backups`,
+        "give --backup-project another project",
+      ),
+    !goal.local.readsStackFile &&
+      notChecked(
+        CHECK,
+        `whether your program runs the controllers as ${controllers}`,
+        `with namePrefix or serviceAccountEmail, run:\n${grant({ ...write, member: "serviceAccount:EMAIL" })}`,
+      ),
+    nightlyExists === undefined &&
+      hasResources &&
+      !hasGrant(policy ?? {}, list) &&
+      notChecked(CHECK, `whether ${nightly} exists`, `if it does, run:\n${grant(list)}`),
+  ];
+  const tool = (command: string) => `npx --no etcd-on-gce ${command}`;
+  return {
+    // Updating a bucket changes the etag of its policy, so a policy that has been read is written first.
+    actions: policy ? [...setPolicy, ...actions] : [...actions, ...setPolicy],
+    results: [...results, ...caveats.filter((caveat) => caveat !== false)],
+    settings: { backupBucket: backups.bucket },
+    ...(mayGrantWrite
+      ? { afterUp: [tool(`backup --stack ${shellQuote(stackName(goal))}`)] }
+      : {
+          notes: [
+            `The controllers' account ${controllers} does not exist yet. Backups fail until you run init again, after \`pulumi up\`.`,
+          ],
+          afterUp: [tool(`init --stack ${goal.local.stack} --project ${project} ${flagsOf(backups)}`)],
+        }),
+  };
+}
+
+/** Has no action and no setting, so that not even `--force` sends backups to the bucket. */
+function refused(results: readonly CheckResult[]): Part {
+  return { results, notes: ["The backup bucket was not set up: --force does not override its problem."] };
+}
+
+function flagsOf({ bucket, project, region }: BackupGoal): string {
+  return `--backup-bucket ${bucket} --backup-project ${project} --backup-region ${region}`;
+}

@@ -1,0 +1,19 @@
+import { blocksBelow } from "../e2e/harness/page";
+import type { Laptop } from "./laptop";
+
+/** The commands that `init` prints after `Next:`. */
+export function nextCommands(output: string): string[] {
+  const [, lines = ""] = /^Next:\n((?: {2}.*\n?)*)/m.exec(output) ?? [];
+  return lines.split("\n").flatMap((line) => line.trim() || []);
+}
+
+/** Follows "Set it up" of backup.md for a deployed stack, and returns what its last block prints. */
+export async function setUpBackups(laptop: Laptop, stack: string): Promise<string> {
+  const [init = "", check = ""] = blocksBelow("backup.md", "Set it up").map((block) =>
+    block.replaceAll(/\bprod\b/g, stack),
+  );
+  const next = nextCommands(await laptop.must(`${init.trim()} --yes`));
+  // `backup` logs in to a controller, and the canned Google has none.
+  await laptop.must(next.filter((command) => !command.includes("etcd-on-gce backup ")).join("\n"));
+  return laptop.must(check);
+}
