@@ -1,6 +1,5 @@
 import { type Action, withJsonFile } from "./action";
 import type { BackupGoal } from "./backupFlags";
-import { UNKNOWN_ACCOUNT } from "./osLogin";
 
 export const ADMIN_ROLE = "roles/storage.admin";
 export const WRITER_ROLE = "roles/storage.objectCreator";
@@ -83,7 +82,8 @@ export function policyActions(
         { bindings: [...kept, ...added], etag },
         `gcloud storage buckets set-iam-policy gs://${goal.bucket} "$FILE" --project=${goal.project} --quiet`,
       ),
-      retryOn: UNKNOWN_ACCOUNT,
+      // IAM needs up to a minute to learn of a new service account. Waiting does not help with a misspelled user.
+      retryOn: /Service account \S+ does not exist/,
     },
   ];
 }

@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import {
   BACKUP_FLAGS,
@@ -89,6 +89,14 @@ test("only warns about the settings of a bucket that holds backups, with a comma
 
   await world.laptop.must(/^ +(FILE=.*)$/m.exec(output)?.[1] ?? "false");
   expect(json.lifecycle.rule).toHaveLength(1);
+});
+
+test("a program that does not read the stack's file is told which argument to add", async () => {
+  writeFileSync(join(world.laptop.fork, "index.ts"), 'new EtcdCluster("etcd", {});\n');
+  const output = await world.mustInit();
+  expect(output).toMatch(/^Give EtcdCluster .* backupBucket: "my-etcd-backups"$/m);
+  expect(output).toContain(`whether your program runs the controllers as ${CONTROLLERS}`);
+  expect(world.setting).toBeUndefined();
 });
 
 test("warns about a bucket in the cluster's own project", async () => {
