@@ -25,5 +25,5 @@ writeFileSync(
   FILE,
   text
     .replace(/^source: .*$/m, source)
-    .replace(/^ {2}([\w.]+):.*$/gm, (_, name: string) => `  ${name}: [${rolesWith(name).join(", ")}]`),
+    .replace(/^ {2}([\w./]+):[^\]]*\]$/gm, (_, name: string) => `  ${name}: [${rolesWith(name).join(", ")}]`),
 );

@@ -61,10 +61,12 @@ export class Cloud {
   readonly resources = new Map<string, Resource>();
   /** The requests that changed something. */
   readonly changes: string[] = [];
-  /** New service accounts. IAM is eventually consistent, so the first policy that names one is refused. */
+  /** New service accounts and identity pools. IAM is eventually consistent, so the first use of one is refused. */
   readonly unpropagated = new Set<string>();
   /** Whether some location cannot be reached. */
   hasOutage = false;
+  /** Whether `testIamPermissions` takes `iam.googleapis.com/…`, as the roles have it. Error messages use `iam.…`. */
+  acceptsLongPermissionNames = true;
 
   /** Adds a project as the console creates it: with billing, and with most APIs disabled. */
   addProject(id: string): Project {

@@ -3,12 +3,19 @@ import { createServer, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Call } from "./apis/call";
 import { COMPUTE_ROUTES } from "./apis/compute";
+import { IDENTITY_POOL_ROUTES } from "./apis/identityPools";
 import { KMS_ROUTES } from "./apis/kms";
 import { PROJECT_ROUTES } from "./apis/projects";
 import { STORAGE_ROUTES } from "./apis/storage";
 import { Cloud, type Json, Refusal } from "./cloud";
 
-const ROUTES = [...PROJECT_ROUTES, ...STORAGE_ROUTES, ...KMS_ROUTES, ...COMPUTE_ROUTES];
+const ROUTES = [
+  ...PROJECT_ROUTES,
+  ...STORAGE_ROUTES,
+  ...KMS_ROUTES,
+  ...COMPUTE_ROUTES,
+  ...IDENTITY_POOL_ROUTES,
+];
 const READS = /^GET |:(get|test|encrypt)\w*$|\/testIamPermissions$/;
 
 /** Google's REST APIs on a loopback port, in the format of their references. An access token is an email address. */

@@ -51,7 +51,8 @@ export async function installPrograms(dir: string, programs: Record<string, Prog
   return () => server.close();
 }
 
-async function run(program: Program, invocation: Invocation): Promise<Ended> {
+/** Runs a program in this process, and turns what it throws into its stderr. */
+export async function run(program: Program, invocation: Invocation): Promise<Ended> {
   try {
     const result = await program(invocation);
     return typeof result === "string" ? { stdout: result, stderr: "", exitCode: 0 } : result;

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Json } from "./cloud";
+import type { Binding, Json } from "./cloud";
 import type { CannedGoogle } from "./google";
 import type { Invocation } from "./programs";
 
@@ -24,6 +24,10 @@ const key = (context: Context, name = "") =>
   name.includes("/") ? `/cloudkms/v1/${name}` : `${keys(context)}/${name}`;
 const compute = ({ flags }: Context) => `/compute/v1/projects/${flags.project}`;
 const accounts = ({ flags }: Context) => `/iam/v1/projects/${flags.project}/serviceAccounts`;
+const pools = ({ flags }: Context) =>
+  `/iam/v1/projects/${flags.project}/locations/${flags.location}/workloadIdentityPools`;
+const providers = (context: Context) =>
+  `${pools(context)}/${context.flags["workload-identity-pool"]}/providers`;
 const described = (json: Json, flags: Context["flags"]) =>
   "raw" in flags ? json : { name: json.name, versioning_enabled: json.versioning?.enabled };
 
@@ -40,6 +44,17 @@ function bucketFields(flags: Context["flags"]): Json {
       : {}),
     ...("versioning" in flags ? { versioning: { enabled: true } } : {}),
     ...("lifecycle-file" in flags ? { lifecycle: readJson(flags["lifecycle-file"]) } : {}),
+  };
+}
+
+/** The fields of a provider that the flags of `create-oidc` and `update-oidc` set. */
+function providerFields(flags: Context["flags"]): Json {
+  if ("no-disabled" in flags) return { disabled: false };
+  const pairs = flags["attribute-mapping"]?.split(",").map((pair) => pair.split(/=(.*)/s)) ?? [];
+  return {
+    attributeMapping: Object.fromEntries(pairs),
+    attributeCondition: flags["attribute-condition"],
+    oidc: { issuerUri: flags["issuer-uri"] },
   };
 }
 
@@ -63,6 +78,13 @@ function iamPolicy(context: Context, group: string, verb: string, name: string, 
   if (verb === "set-iam-policy") return api(set, readJson(file));
   const policy = api(get);
   if (verb === "get-iam-policy") return policy;
+  if (verb === "remove-iam-policy-binding") {
+    const bindings = policy.bindings.map(({ role, members }: Binding) => ({
+      role,
+      members: members.filter((member) => role !== flags.role || member !== flags.member),
+    }));
+    return api(set, { bindings: bindings.filter(({ members }: Binding) => members.length > 0) });
+  }
   return api(set, { bindings: [...policy.bindings, { role: flags.role, members: [flags.member] }] });
 }
 
@@ -91,7 +113,7 @@ const COMMANDS: readonly (readonly [RegExp, (context: Context, ...groups: string
   [/^config get-value account$/, ({ env }) => env.CLOUDSDK_CORE_ACCOUNT],
   [/^auth print-access-token$/, ({ env }) => env.CLOUDSDK_AUTH_ACCESS_TOKEN],
   [/^auth application-default print-access-token$/, defaultCredentials],
-  [/^(.*) ((?:get|set|add)-iam-policy(?:-binding)?) (\S+) ?(.*)$/, iamPolicy],
+  [/^(.*) ((?:get|set|add|remove)-iam-policy(?:-binding)?) (\S+) ?(.*)$/, iamPolicy],
   [/^projects describe (\S+)$/, ({ api }, id) => api(`GET ${project(id)}`)],
   [
     /^billing projects describe (\S+)$/,
@@ -135,6 +157,40 @@ const COMMANDS: readonly (readonly [RegExp, (context: Context, ...groups: string
   [
     /^iam service-accounts create (\S+)$/,
     (context, accountId) => context.api(`POST ${accounts(context)}`, { accountId }),
+  ],
+  [
+    /^iam workload-identity-pools describe (\S+)$/,
+    (context, id) => context.api(`GET ${pools(context)}/${id}`),
+  ],
+  [
+    /^iam workload-identity-pools create (\S+)$/,
+    (context, id) => context.api(`POST ${pools(context)}?workloadIdentityPoolId=${id}`),
+  ],
+  [
+    /^iam workload-identity-pools providers list$/,
+    (context) =>
+      context.api(`GET ${providers(context)}?showDeleted=${"show-deleted" in context.flags}`)
+        .workloadIdentityPoolProviders ?? [],
+  ],
+  [
+    /^iam workload-identity-pools providers create-oidc (\S+)$/,
+    (context, id) =>
+      context.api(
+        `POST ${providers(context)}?workloadIdentityPoolProviderId=${id}`,
+        providerFields(context.flags),
+      ),
+  ],
+  [
+    /^iam workload-identity-pools providers update-oidc (\S+)$/,
+    (context, id) => context.api(`PATCH ${providers(context)}/${id}`, providerFields(context.flags)),
+  ],
+  [
+    /^iam workload-identity-pools providers delete (\S+)$/,
+    (context, id) => context.api(`DELETE ${providers(context)}/${id}`),
+  ],
+  [
+    /^iam workload-identity-pools providers undelete (\S+)$/,
+    (context, id) => context.api(`POST ${providers(context)}/${id}:undelete`),
   ],
   [/^kms keyrings list$/, (context) => context.api(`GET ${rings(context)}`).keyRings],
   [/^kms keyrings create (\S+)$/, (context, id) => context.api(`POST ${rings(context)}?keyRingId=${id}`)],
@@ -201,6 +257,8 @@ export function quickGcloud(google: CannedGoogle, { args, env }: Invocation): st
     google.call(env.CLOUDSDK_AUTH_ACCESS_TOKEN ?? "", request, body);
   try {
     const result = run({ api, flags, env, google }, ...(pattern.exec(line) ?? []).slice(1));
+    const field = /^value\((\w+)\)$/.exec(flags.format ?? "")?.[1];
+    if (field) return `${(result as Json)[field]}\n`;
     return `${typeof result === "string" ? result : JSON.stringify(result)}\n`;
   } catch (error) {
     const { status, message } = error as Error & { status?: string };

@@ -6,14 +6,19 @@ roles:
   - editor
   - viewer
   - cloudkms.admin
+  - cloudkms.cryptoKeyDecrypter
   - cloudkms.cryptoKeyEncrypterDecrypter
   - compute.admin
   - compute.networkUser
   - compute.osAdminLogin
   - compute.securityAdmin
+  - compute.viewer
   - iam.serviceAccountAdmin
   - iam.serviceAccountTokenCreator
   - iam.serviceAccountUser
+  - iam.serviceAccountViewer
+  - iam.workloadIdentityPoolAdmin
+  - iam.workloadIdentityUser
   - iap.tunnelResourceAccessor
   - resourcemanager.projectIamAdmin
   - serviceusage.serviceUsageAdmin
@@ -26,7 +31,7 @@ roles:
   - storage.objectCreator
   - storage.objectViewer
 permissions:
-  cloudkms.cryptoKeyVersions.useToDecrypt: [owner, cloudkms.cryptoKeyEncrypterDecrypter]
+  cloudkms.cryptoKeyVersions.useToDecrypt: [owner, cloudkms.cryptoKeyDecrypter, cloudkms.cryptoKeyEncrypterDecrypter]
   cloudkms.cryptoKeyVersions.useToEncrypt: [owner, cloudkms.cryptoKeyEncrypterDecrypter]
   cloudkms.cryptoKeys.create: [owner, editor, cloudkms.admin]
   cloudkms.cryptoKeys.get: [owner, editor, viewer, cloudkms.admin]
@@ -39,26 +44,26 @@ permissions:
   compute.addresses.createInternal: [owner, editor, compute.admin, compute.networkUser]
   compute.addresses.delete: [owner, editor, compute.admin]
   compute.addresses.deleteInternal: [owner, editor, compute.admin, compute.networkUser]
-  compute.addresses.get: [owner, editor, viewer, compute.admin, compute.networkUser]
-  compute.addresses.list: [owner, editor, viewer, compute.admin, compute.networkUser]
+  compute.addresses.get: [owner, editor, viewer, compute.admin, compute.networkUser, compute.viewer]
+  compute.addresses.list: [owner, editor, viewer, compute.admin, compute.networkUser, compute.viewer]
   compute.addresses.setLabels: [owner, editor, compute.admin]
   compute.addresses.use: [owner, editor, compute.admin]
   compute.addresses.useInternal: [owner, editor, compute.admin, compute.networkUser]
   compute.disks.create: [owner, editor, compute.admin]
   compute.disks.delete: [owner, editor, compute.admin]
-  compute.disks.get: [owner, editor, viewer, compute.admin]
-  compute.disks.list: [owner, editor, viewer, compute.admin]
+  compute.disks.get: [owner, editor, viewer, compute.admin, compute.viewer]
+  compute.disks.list: [owner, editor, viewer, compute.admin, compute.viewer]
   compute.disks.resize: [owner, editor, compute.admin]
   compute.disks.setLabels: [owner, editor, compute.admin]
   compute.disks.use: [owner, editor, compute.admin]
   compute.firewalls.create: [owner, editor, compute.admin, compute.securityAdmin]
   compute.firewalls.delete: [owner, editor, compute.admin, compute.securityAdmin]
-  compute.firewalls.get: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin]
-  compute.firewalls.list: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin]
+  compute.firewalls.get: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
+  compute.firewalls.list: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
   compute.firewalls.update: [owner, editor, compute.admin, compute.securityAdmin]
-  compute.globalOperations.get: [owner, editor, viewer, compute.admin, compute.securityAdmin]
-  compute.images.get: [owner, editor, viewer, compute.admin]
-  compute.images.getFromFamily: [owner, editor, viewer, compute.admin]
+  compute.globalOperations.get: [owner, editor, viewer, compute.admin, compute.securityAdmin, compute.viewer]
+  compute.images.get: [owner, editor, viewer, compute.admin, compute.viewer]
+  compute.images.getFromFamily: [owner, editor, viewer, compute.admin, compute.viewer]
   compute.images.useReadOnly: [owner, editor, viewer, compute.admin]
   compute.instances.addAccessConfig: [owner, editor, compute.admin]
   compute.instances.attachDisk: [owner, editor, compute.admin]
@@ -66,8 +71,8 @@ permissions:
   compute.instances.delete: [owner, editor, compute.admin]
   compute.instances.deleteAccessConfig: [owner, editor, compute.admin]
   compute.instances.detachDisk: [owner, editor, compute.admin]
-  compute.instances.get: [owner, editor, viewer, compute.admin, compute.osAdminLogin]
-  compute.instances.list: [owner, editor, viewer, compute.admin, compute.osAdminLogin, compute.securityAdmin]
+  compute.instances.get: [owner, editor, viewer, compute.admin, compute.osAdminLogin, compute.viewer]
+  compute.instances.list: [owner, editor, viewer, compute.admin, compute.osAdminLogin, compute.securityAdmin, compute.viewer]
   compute.instances.osAdminLogin: [owner, editor, compute.admin, compute.osAdminLogin]
   compute.instances.setDeletionProtection: [owner, editor, compute.admin]
   compute.instances.setLabels: [owner, editor, compute.admin]
@@ -81,78 +86,53 @@ permissions:
   compute.instances.stop: [owner, editor, compute.admin]
   compute.instances.update: [owner, editor, compute.admin]
   compute.instances.updateShieldedInstanceConfig: [owner, editor, compute.admin, compute.securityAdmin]
-  compute.machineTypes.list: [owner, editor, viewer, compute.admin]
+  compute.machineTypes.list: [owner, editor, viewer, compute.admin, compute.viewer]
   compute.networks.create: [owner, editor, compute.admin]
   compute.networks.delete: [owner, editor, compute.admin]
-  compute.networks.get: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin]
-  compute.networks.list: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin]
+  compute.networks.get: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
+  compute.networks.list: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
   compute.networks.updatePolicy: [owner, editor, compute.admin, compute.securityAdmin]
-  compute.projects.get:
-    [owner, editor, viewer, compute.admin, compute.networkUser, compute.osAdminLogin, compute.securityAdmin]
-  compute.regionOperations.get: [owner, editor, viewer, compute.admin, compute.securityAdmin]
-  compute.regions.list: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin]
+  compute.projects.get: [owner, editor, viewer, compute.admin, compute.networkUser, compute.osAdminLogin, compute.securityAdmin, compute.viewer]
+  compute.regionOperations.get: [owner, editor, viewer, compute.admin, compute.securityAdmin, compute.viewer]
+  compute.regions.list: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
   compute.routers.create: [owner, editor, compute.admin]
   compute.routers.delete: [owner, editor, compute.admin]
-  compute.routers.get: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin]
-  compute.routers.list: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin]
+  compute.routers.get: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
+  compute.routers.list: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
   compute.routers.update: [owner, editor, compute.admin]
   compute.subnetworks.create: [owner, editor, compute.admin]
   compute.subnetworks.delete: [owner, editor, compute.admin]
   compute.subnetworks.expandIpCidrRange: [owner, editor, compute.admin]
-  compute.subnetworks.get: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin]
-  compute.subnetworks.getIamPolicy: [owner, editor, viewer, compute.admin]
-  compute.subnetworks.list: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin]
+  compute.subnetworks.get: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
+  compute.subnetworks.getIamPolicy: [owner, editor, viewer, compute.admin, compute.viewer]
+  compute.subnetworks.list: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
   compute.subnetworks.setIamPolicy: [owner, compute.admin]
   compute.subnetworks.update: [owner, editor, compute.admin]
   compute.subnetworks.use: [owner, editor, compute.admin, compute.networkUser]
   compute.subnetworks.useExternalIp: [owner, editor, compute.admin, compute.networkUser]
-  compute.zoneOperations.get: [owner, editor, viewer, compute.admin, compute.securityAdmin]
+  compute.zoneOperations.get: [owner, editor, viewer, compute.admin, compute.securityAdmin, compute.viewer]
+  iam.googleapis.com/workloadIdentityPoolProviders.create: [owner, iam.workloadIdentityPoolAdmin]
+  iam.googleapis.com/workloadIdentityPoolProviders.delete: [owner, iam.workloadIdentityPoolAdmin]
+  iam.googleapis.com/workloadIdentityPoolProviders.list: [owner, editor, viewer, iam.workloadIdentityPoolAdmin]
+  iam.googleapis.com/workloadIdentityPoolProviders.undelete: [owner, iam.workloadIdentityPoolAdmin]
+  iam.googleapis.com/workloadIdentityPoolProviders.update: [owner, iam.workloadIdentityPoolAdmin]
+  iam.googleapis.com/workloadIdentityPools.create: [owner, iam.workloadIdentityPoolAdmin]
+  iam.googleapis.com/workloadIdentityPools.get: [owner, editor, viewer, iam.workloadIdentityPoolAdmin]
   iam.serviceAccounts.actAs: [owner, editor, iam.serviceAccountUser]
   iam.serviceAccounts.create: [owner, editor, iam.serviceAccountAdmin]
   iam.serviceAccounts.delete: [owner, editor, iam.serviceAccountAdmin]
-  iam.serviceAccounts.get:
-    [owner, editor, viewer, iam.serviceAccountAdmin, iam.serviceAccountTokenCreator, iam.serviceAccountUser]
-  iam.serviceAccounts.getAccessToken: [iam.serviceAccountTokenCreator]
-  iam.serviceAccounts.getIamPolicy: [owner, editor, viewer, iam.serviceAccountAdmin]
-  iam.serviceAccounts.list:
-    [owner, editor, viewer, iam.serviceAccountAdmin, iam.serviceAccountTokenCreator, iam.serviceAccountUser]
+  iam.serviceAccounts.get: [owner, editor, viewer, iam.serviceAccountAdmin, iam.serviceAccountTokenCreator, iam.serviceAccountUser, iam.serviceAccountViewer, iam.workloadIdentityUser]
+  iam.serviceAccounts.getAccessToken: [iam.serviceAccountTokenCreator, iam.workloadIdentityUser]
+  iam.serviceAccounts.getIamPolicy: [owner, editor, viewer, iam.serviceAccountAdmin, iam.serviceAccountViewer]
+  iam.serviceAccounts.list: [owner, editor, viewer, iam.serviceAccountAdmin, iam.serviceAccountTokenCreator, iam.serviceAccountUser, iam.serviceAccountViewer, iam.workloadIdentityUser]
   iam.serviceAccounts.setIamPolicy: [owner, iam.serviceAccountAdmin]
   iap.tunnelInstances.accessViaIAP: [owner, iap.tunnelResourceAccessor]
   orgpolicy.policy.get: [owner, editor, viewer, storage.admin, storage.objectAdmin, storage.objectCreator]
-  resourcemanager.projects.get:
-    [
-      owner,
-      editor,
-      viewer,
-      cloudkms.admin,
-      cloudkms.cryptoKeyEncrypterDecrypter,
-      compute.admin,
-      compute.networkUser,
-      compute.osAdminLogin,
-      compute.securityAdmin,
-      iam.serviceAccountAdmin,
-      iam.serviceAccountTokenCreator,
-      iam.serviceAccountUser,
-      resourcemanager.projectIamAdmin,
-      storage.admin,
-      storage.objectAdmin,
-      storage.objectCreator,
-      storage.objectViewer,
-    ]
+  resourcemanager.projects.get: [owner, editor, viewer, cloudkms.admin, cloudkms.cryptoKeyDecrypter, cloudkms.cryptoKeyEncrypterDecrypter, compute.admin, compute.networkUser, compute.osAdminLogin, compute.securityAdmin, compute.viewer, iam.serviceAccountAdmin, iam.serviceAccountTokenCreator, iam.serviceAccountUser, iam.serviceAccountViewer, iam.workloadIdentityPoolAdmin, resourcemanager.projectIamAdmin, storage.admin, storage.objectAdmin, storage.objectCreator, storage.objectViewer]
   resourcemanager.projects.getIamPolicy: [owner, editor, viewer, resourcemanager.projectIamAdmin]
   resourcemanager.projects.setIamPolicy: [owner, resourcemanager.projectIamAdmin]
   serviceusage.services.enable: [owner, editor, serviceusage.serviceUsageAdmin]
-  serviceusage.services.list:
-    [
-      owner,
-      editor,
-      viewer,
-      compute.admin,
-      compute.networkUser,
-      compute.osAdminLogin,
-      compute.securityAdmin,
-      serviceusage.serviceUsageAdmin,
-    ]
+  serviceusage.services.list: [owner, editor, viewer, compute.admin, compute.networkUser, compute.osAdminLogin, compute.securityAdmin, compute.viewer, serviceusage.serviceUsageAdmin]
   storage.buckets.create: [owner, editor, storage.admin]
   storage.buckets.delete: [owner, editor, storage.admin]
   storage.buckets.get: [storage.admin, storage.legacyBucketOwner, storage.legacyBucketReader]
@@ -160,22 +140,7 @@ permissions:
   storage.buckets.list: [owner, editor, viewer, storage.admin]
   storage.buckets.setIamPolicy: [storage.admin, storage.legacyBucketOwner]
   storage.buckets.update: [storage.admin, storage.legacyBucketOwner]
-  storage.objects.create:
-    [storage.admin, storage.legacyBucketOwner, storage.objectAdmin, storage.objectCreator]
+  storage.objects.create: [storage.admin, storage.legacyBucketOwner, storage.objectAdmin, storage.objectCreator]
   storage.objects.delete: [storage.admin, storage.legacyBucketOwner, storage.objectAdmin]
-  storage.objects.get:
-    [
-      storage.admin,
-      storage.legacyObjectOwner,
-      storage.legacyObjectReader,
-      storage.objectAdmin,
-      storage.objectViewer,
-    ]
-  storage.objects.list:
-    [
-      storage.admin,
-      storage.legacyBucketOwner,
-      storage.legacyBucketReader,
-      storage.objectAdmin,
-      storage.objectViewer,
-    ]
+  storage.objects.get: [storage.admin, storage.legacyObjectOwner, storage.legacyObjectReader, storage.objectAdmin, storage.objectViewer]
+  storage.objects.list: [storage.admin, storage.legacyBucketOwner, storage.legacyBucketReader, storage.objectAdmin, storage.objectViewer]

@@ -44,6 +44,9 @@ export class Call {
 
   /** The answer of `testIamPermissions`, which leaves out an empty list. */
   test(resource: Resource, asked: string[] = this.body.permissions): Json {
+    const long = asked.find((permission) => permission.includes("/"));
+    if (long && !this.cloud.acceptsLongPermissionNames)
+      throw new Refusal(400, `Permission ${long} is not valid for this resource.`);
     const permissions = asked.filter((permission) => this.allows(permission, resource));
     return permissions.length > 0 ? { permissions } : {};
   }
