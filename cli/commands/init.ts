@@ -1,3 +1,4 @@
+import { Option } from "@commander-js/extra-typings";
 import { defineCommand, formatOption, yesOption } from "../command";
 import { runInit } from "../init/init";
 import { projectId } from "../preflight/project";
@@ -8,6 +9,8 @@ export const init = defineCommand({
   description: `Prepares a Google Cloud project and a stack for the first \`pulumi up\`: the APIs, a bucket for the state, a KMS key for its secrets, the stack, and its region and zones. The stack is dev unless you give --stack. A stack that you have already created in Pulumi Cloud, or with a passphrase, stays where it is.
 
 First it checks your tools, billing, permissions, quotas and organisation policies, and lists everything that it finds with its fix. A problem stops it, and a warning does not. Then it shows what is missing and asks once. It creates no VMs, and you can run it again.
+
+With --github, it also uses gh to set up the stack for the workflows, and lets a job log in only once GitHub shows that it is protected. With --dry-run as well, it audits that setup.
 
 Exit code: 0 ready, 1 a check found a problem, 2 it failed or was cancelled.`,
   flags(line) {
@@ -30,6 +33,17 @@ Exit code: 0 ready, 1 a check found a problem, 2 it failed or was cancelled.`,
       .option(
         "--backup-admin <member>",
         "who can read backups and manage their bucket, such as group:oncall@example.com (default: you)",
+      )
+      .option("--github <repository>", "set up the stack for the workflows of OWNER/REPO on GitHub")
+      .option(
+        "--reviewer <reviewer>",
+        "a USER or ORG/TEAM who can approve the stack's jobs; can be repeated",
+        (name, earlier: string[] = []) => [...earlier, name],
+      )
+      .addOption(
+        new Option("--unreviewed", "trust everyone who can push with the stack's keys, as for dev").conflicts(
+          "reviewer",
+        ),
       )
       .option("--dry-run", "print the commands instead of running them")
       .option("--force", "go ahead even if a check finds a problem")

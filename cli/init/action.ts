@@ -1,6 +1,7 @@
 import { shellQuote } from "../../core/controller/shell";
 import { type CheckResult, callFailed } from "../preflight/checkResult";
-import { grantedOf, hasBinding } from "../preflight/iam";
+import { enableCommand } from "../preflight/googleErrors";
+import { grantedOf, hasBinding, onProject } from "../preflight/iam";
 import type { Need } from "../preflight/permissions";
 import type { Use } from "../preflight/policies";
 import type { Login } from "../preflight/tools";
@@ -16,12 +17,22 @@ export interface Action {
   readonly uses?: readonly Use[];
   /** An error that only means that an earlier change has not propagated yet. */
   readonly retryOn?: RegExp | undefined;
+  /** An error whose cause is known, and what to do about it. */
+  readonly fixFor?: readonly [error: RegExp, fix: string];
+  /** Runs before each attempt, and throws if the command would not be safe now. */
+  readonly before?: () => Promise<void>;
+  /** Throws if the command has succeeded without having its effect. */
+  readonly after?: () => Promise<void>;
+  /** Whether the command is safe only once earlier ones are known to have worked. `--dry-run` does not print it. */
+  readonly isEarly?: boolean;
 }
 
 /** The result of looking at one part of the setup, such as the state bucket. */
 export interface Part {
   readonly actions?: readonly Action[];
   readonly results?: readonly CheckResult[];
+  /** Whether a problem among the results stops `init` even with `--force`. */
+  readonly cannotBeForced?: boolean;
   /** Permissions to check besides those of the actions. */
   readonly needs?: readonly Need[];
   /** Settings that make the stack use this part. For a stack that has resources, `init` only prints their commands. */
@@ -35,6 +46,19 @@ export interface Part {
 /** Wraps a command that reads JSON from `"$FILE"`, because gcloud cannot read its files from a pipe. */
 export function withJsonFile(json: object, command: string): string {
   return `FILE=$(mktemp) && printf '%s' ${shellQuote(JSON.stringify(json))} >"$FILE" && ${command} && rm "$FILE"`;
+}
+
+export function enableApis(apis: readonly string[], project: string): Action {
+  return {
+    title: `Enable ${apis.join(", ")}`,
+    command: enableCommand(apis, project),
+    needs: {
+      on: onProject(project),
+      role: "roles/serviceusage.serviceUsageAdmin",
+      permissions: ["serviceusage.services.enable"],
+      isCertain: true,
+    },
+  };
 }
 
 /** The problem that `init` cannot tell what exists, and so cannot tell what to create. */

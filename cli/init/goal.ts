@@ -3,6 +3,7 @@ import type { Settings } from "../../core/settings";
 import { type RawSettings, requireValidSettings, STARTER_SETTINGS } from "../preflight/stackFile";
 import { type Backend, type BackendFlags, bucketBackend, USE_ANOTHER_STACK } from "./backend";
 import { type BackupFlags, type BackupGoal, backupGoalOf } from "./backupFlags";
+import { type GitHubFlags, type GitHubGoal, gitHubGoalOf } from "./github/goal";
 import type { LocalProject } from "./localProject";
 import type { ListedStack } from "./stacks";
 
@@ -21,9 +22,10 @@ export interface Goal {
   /** Whether to create `osLoginServiceAccount` and grant its roles. */
   readonly setsUpOsLogin: boolean;
   readonly backups: BackupGoal | undefined;
+  readonly github: GitHubGoal | undefined;
 }
 
-export interface Flags extends BackendFlags, BackupFlags {
+export interface Flags extends BackendFlags, BackupFlags, GitHubFlags {
   readonly region?: string;
   readonly osLogin?: boolean;
 }
@@ -66,6 +68,7 @@ export function goalOf(local: LocalProject, flags: Flags, ownStack?: ListedStack
     formerRegion: inFile === undefined || inFile === region ? undefined : String(inFile),
     newSettings,
     setsUpOsLogin: flags.osLogin === true,
+    github: gitHubGoalOf(local, flags, backend),
     backups: backupGoalOf(flags, settings.region, "bucket" in backend ? backend.bucket : undefined),
   };
 }

@@ -22,7 +22,6 @@ const PROPAGATION = {
 interface InitOptions extends Flags {
   readonly stack?: string;
   readonly cwd?: string;
-  readonly dryRun?: boolean;
   readonly force?: boolean;
   readonly yes?: boolean;
   readonly format: "text" | "json";
@@ -49,7 +48,13 @@ export async function runInit(options: InitOptions): Promise<0 | 1> {
   const first = await takeInventory(goal);
   err(`${renderCheckResults(first.results)}\n`);
   if (options.dryRun) {
-    const { actions = [], enables, results } = first;
+    const { actions: all = [], enables, results } = first;
+    const actions = all.filter(({ isEarly }) => !isEarly);
+    const early = all.filter(({ isEarly }) => isEarly);
+    if (early.length > 0)
+      err(
+        `These steps are left out, because init has not seen their protection yet. Run init again for them:\n${listOf(early)}\n`,
+      );
     const lines = actions.map(({ command }) => `${command}\n`);
     if (enables.length > 0)
       progress("After the first command, run init again: it can then choose the zones.\n");
@@ -59,7 +64,7 @@ export async function runInit(options: InitOptions): Promise<0 | 1> {
   const planned = allowedActions(first);
   if (!planned) return stop(first, []);
   if (planned.length > 0) {
-    err(`init creates no VMs. It will:\n${planned.map(({ title }) => `  - ${title}\n`).join("")}\n`);
+    err(`init creates no VMs. It will:\n${listOf(planned)}\n`);
     await confirm("Go ahead?", options);
   }
 
@@ -74,6 +79,10 @@ export async function runInit(options: InitOptions): Promise<0 | 1> {
   for (const action of rest) await run(action, goal, first);
   report(found, [...done, ...rest], nextSteps(goal, found));
   return 0;
+}
+
+function listOf(actions: readonly Action[]): string {
+  return actions.map(({ title }) => `  - ${title}\n`).join("");
 }
 
 /** Takes the inventory again once the APIs have been enabled, and prints what is new. */
@@ -96,21 +105,25 @@ function isPropagating(disabled: DisabledApi | undefined, { project }: Goal, fir
   return first.projectNumber === undefined || [project, first.projectNumber].includes(disabled.project);
 }
 
-async function run({ title, command, retryOn }: Action, goal: Goal, first: Inventory): Promise<void> {
+async function run(action: Action, goal: Goal, first: Inventory): Promise<void> {
+  const { title, command, retryOn, fixFor } = action;
   progress(title);
   const env = { ...process.env, ...NO_PROMPTS, PULUMI_SKIP_UPDATE_CHECK: "true" };
   const when = ({ message }: Error) =>
     isPropagating(disabledApiIn(message), goal, first) || !!retryOn?.test(message);
   await retry({ ...PROPAGATION, when }, async () => {
+    await action.before?.();
     const { exitCode, stderr } = await runProgram(["/bin/sh", "-c", command], { cwd: goal.local.dir, env });
     // Another user's stack was not visible until the role on the bucket was granted.
     if (/stack '.*' already exists/.test(stderr))
       throw new Error("the bucket already has this stack; run init again");
+    const fix = fixFor?.[0].test(stderr) ? `${fixFor[1]}\n` : "";
     if (exitCode !== 0)
       throw new Error(
-        `${errorIn(stderr)}\nThe command was: ${command}\nFix the cause, and run init again. It keeps what it has created.`,
+        `${errorIn(stderr)}\nThe command was: ${command}\n${fix}Fix the cause, and run init again. It keeps what it has created.`,
       );
   });
+  await action.after?.();
 }
 
 function nextSteps(goal: Goal, found: Inventory): string {

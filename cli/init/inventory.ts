@@ -1,6 +1,4 @@
 import { type CheckResult, notChecked, ok } from "../preflight/checkResult";
-import { enableCommand } from "../preflight/googleErrors";
-import { onProject } from "../preflight/iam";
 import { clusterNeeds } from "../preflight/needs";
 import { checkPermissions } from "../preflight/permissions";
 import { checkAccess, checkCapacity, checkOrganisation } from "../preflight/preflight";
@@ -8,9 +6,10 @@ import { apisFor, COMPUTE_API, IAM_API } from "../preflight/project";
 import type { RawSettings } from "../preflight/stackFile";
 import type { Login } from "../preflight/tools";
 import { clusterUses } from "../preflight/uses";
-import type { Action, Part } from "./action";
+import { type Action, enableApis, type Part } from "./action";
 import { USE_ANOTHER_STACK } from "./backend";
 import { inspectBackups } from "./backups";
+import { inspectGitHub } from "./github/github";
 import type { Goal } from "./goal";
 import { inspectOsLogin } from "./osLogin";
 import { stackActions } from "./stackActions";
@@ -19,7 +18,7 @@ import { inspectKey, KMS_API } from "./stateKey";
 
 export interface Inventory {
   readonly results: readonly CheckResult[];
-  /** Undefined if a problem, such as a missing login, prevents finding out what to do. */
+  /** Undefined if a problem, such as a missing login, prevents finding out what to do, or cannot be forced. */
   readonly actions?: readonly Action[];
   /** The APIs that the first action enables. Without them, some things could not be looked up. */
   readonly enables: readonly string[];
@@ -60,11 +59,13 @@ export async function takeInventory(goal: Goal): Promise<Inventory> {
       `--region: got ${settings.region}, but stack ${local.stack} has resources in ${goal.formerRegion}. ${USE_ANOTHER_STACK}`,
     );
 
-  const [capacity, backups] = await Promise.all([
+  const backupBucket = goal.backups?.bucket ?? settings.backupBucket;
+  const [capacity, github, backups] = await Promise.all([
     inspectCapacity(goal, hasResources, hasApi(COMPUTE_API)),
+    goal.github && inspectGitHub(goal.github, { settings, projectNumber, hasApi, backupBucket }),
     inspectBackups(goal, login, hasResources),
   ]);
-  const parts: Part[] = [state, key ?? {}, osLogin, backups];
+  const parts: Part[] = [state, key ?? {}, osLogin, github ?? {}, backups];
   const newSettings: RawSettings = Object.assign({}, goal.newSettings, ...parts.map((part) => part.settings));
   const zones = capacity.zones ?? goal.zones;
   const actions = [
@@ -97,6 +98,7 @@ export async function takeInventory(goal: Goal): Promise<Inventory> {
     ...parts.flatMap((part) => part.results ?? []),
     ...uncheckedSettings(goal),
   ];
+  if (parts.some((part) => part.cannotBeForced)) return { results, enables: [] };
   const notes = parts.flatMap((part) => part.notes ?? []);
   const afterUp = parts.flatMap((part) => part.afterUp ?? []);
   return { results, actions, enables, projectNumber, zones, hasResources, newSettings, notes, afterUp };
@@ -132,19 +134,6 @@ async function inspectCapacity(
     machineTypes: [settings.machineType],
     isGuess: !local.readsStackFile,
   });
-}
-
-function enableApis(apis: readonly string[], project: string): Action {
-  return {
-    title: `Enable ${apis.join(", ")}`,
-    command: enableCommand(apis, project),
-    needs: {
-      on: onProject(project),
-      role: "roles/serviceusage.serviceUsageAdmin",
-      permissions: ["serviceusage.services.enable"],
-      isCertain: true,
-    },
-  };
 }
 
 function uncheckedSettings({ local, settings }: Goal): CheckResult[] {

@@ -1,14 +1,25 @@
 import execa from "execa";
+import { testKills } from "../cannedGitHub/kills";
+import { testGitHubSetUp } from "../cannedGitHub/setUp";
 import { BackupWorld, testBackupBucket } from "../cannedGoogle/backupBucket";
 import { testLogins } from "../cannedGoogle/logins";
 import { needs } from "../needs";
 
-// The cases of tests/unit/cli/logins.test.ts and some of initBackups.test.ts, with the real gcloud. They need no lab.
+// The cases of logins.test.ts, github/setUp.test.ts and some of initBackups.test.ts in tests/unit/cli, with the real
+// gcloud and gh. They need no lab.
 
-needs({
-  what: "the real gcloud on the PATH",
-  isMet: () => execa.sync("sh", ["-c", "command -v gcloud"], { reject: false }).exitCode === 0,
-}).describe("with the real gcloud", () => {
+const real = (program: string) => ({
+  what: `the real ${program} on the PATH`,
+  isMet: () => execa.sync("sh", ["-c", `command -v ${program}`], { reject: false }).exitCode === 0,
+});
+
+needs(real("gcloud")).describe("with the real gcloud", () => {
   describe("init", () => testLogins("real"));
   describe("init --backup-bucket", () => testBackupBucket(new BackupWorld("real")));
 });
+
+needs(real("gcloud"), real("gh")).describe("init --github with the real gcloud and gh", () =>
+  testGitHubSetUp("real"),
+);
+
+describe("init --github with SIGKILL", () => testKills("process"));

@@ -1,123 +1,65 @@
-import { spawnSync } from "node:child_process";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { SHIPPED_STACKS } from "../../stacks";
+import { TEAM } from "../../cannedGitHub/state";
+import { accountOf, Workplace } from "../../cannedGitHub/workplace";
+import { memberOf } from "../../cannedGoogle/cloud";
+import { read } from "../repository";
 
-const read = (file: string) => readFileSync(join(__dirname, "../../..", file), "utf8");
 const page = read("docs/operate/github-actions.md");
-/** The page's commands, each on one line. */
-const commands = [...page.matchAll(/^ *```sh\n(.*?)^ *```/gms)].map(([, text = ""]) =>
-  text.replace(/\\\n\s*/g, ""),
-);
-const lines = commands.flatMap((text) => text.split("\n"));
-
-/** Read-only roles: see https://cloud.google.com/iam/docs/roles-permissions. */
-const READING = [
-  "roles/compute.viewer",
-  "roles/iam.serviceAccountViewer",
-  "roles/storage.objectViewer",
-  "roles/cloudkms.cryptoKeyDecrypter",
+const world = new Workplace("quick");
+const JOBS = ["preview", "verify", "up"];
+const PLACES = [
+  "projects/my-dev-project",
+  "buckets/my-dev-project-pulumi",
+  "projects/my-dev-project/locations/us-west1/keyRings/pulumi/cryptoKeys/etcd",
 ];
 
-describe("the accounts of previews and of verify", () => {
-  const grantedTo = (account: string) =>
-    lines
-      .filter((line) => line.includes(`--member="serviceAccount:${account}"`))
-      .map((line) => /--role=(\S+)/.exec(line)?.[1]?.replaceAll('"', ""));
+const inCode = (text = "") => [...text.matchAll(/`([^`]+)`/g)].map(([, name = ""]) => name);
 
-  test("get only read-only roles, because anyone who writes the state can run code in the next up", () => {
-    const loop = /for role in (.*); do/.exec(commands.join("\n"))?.[1]?.split(" ") ?? [];
-    const roles = grantedTo("$reader").flatMap((role) => (role === "$role" ? loop : [role]));
-    expect(roles.sort()).toEqual([...READING].sort());
-  });
-
-  test("only verify's account can reach the controllers, because a preview runs unreviewed code", () => {
-    expect(grantedTo("$VERIFY")).toEqual(["roles/iap.tunnelResourceAccessor"]);
-    expect(grantedTo("$PREVIEW")).toEqual([]);
-  });
+beforeEach(async () => {
+  world.logInAsOwner();
+  await world.mustInit("dev", `--reviewer ${TEAM}`);
 });
 
-test("each stack has a bucket, a key and accounts of its own", () => {
-  const granting = lines.filter((line) => / add-iam-policy-binding /.test(line));
-  expect(granting.length).toBeGreaterThan(5);
-  expect(granting.filter((line) => !line.includes('"$PROJECT"'))).toEqual([]);
-  expect(lines).toContain('may_be "$UP" "attribute.environment/$STACK"');
+test("the page lists the roles and the variables that init sets up", () => {
+  for (const job of JOBS) {
+    const cells = new RegExp(`^\\| \`etcd-${job}\` .*`, "m").exec(page)?.[0].split("|").slice(3, 6) ?? [];
+    const granted = PLACES.map((name) =>
+      world.google
+        .get(name)
+        .bindings.filter(({ members }) => members.includes(memberOf(accountOf(job, "dev"))))
+        .map(({ role }) => role.replace("roles/", "")),
+    );
+    expect(cells.map(inCode)).toEqual(granted);
+  }
+  expect(page.match(/\b[A-Z_]+_DEV\b/g)?.filter((name) => name !== "RUNNER_DEV")).toEqual(
+    Object.keys(world.github.variables),
+  );
 });
 
-describe("the set-up for prod, typed as the page says", () => {
-  // Steps 3 and 4 are repeated for prod. A page that repeats only the accounts' block leaves the pool in dev.
-  const [pool = "", accounts = ""] = commands;
-  const forProd = (block: string) =>
-    block.replace("Pulumi.dev.env", "Pulumi.prod.env").replace("=dev", "=prod");
-  const repeated = (accounts.startsWith("source ") ? [accounts] : [pool, accounts]).map(forProd);
-  const fakes = `gh() { echo 1; }; sleep() { echo "sleep $1"; }
-    gcloud() { if [[ $2 == describe ]]; then echo "number-of-$3"; else echo "$*"; fi; }`;
-  const script = [fakes, `{ ${pool}${accounts} } >/dev/null`, ...repeated].join("\n");
-  const { stdout } = spawnSync("bash", ["-ec", script], {
-    cwd: SHIPPED_STACKS,
-    encoding: "utf8",
-  });
-  const calls = stdout.split("\n");
-
-  test("trusts only a pool in prod's own project, which no owner of dev can edit", () => {
-    const trusted = [...stdout.matchAll(/principalSet:\/\/[^/]+\/projects\/([^/]+)/g)].map(
-      ([, number]) => number,
+test("by Google's roles, each account has what permissions.md asks for, and only etcd-up can write", () => {
+  const [up = [], preview = []] = read("docs/operate/permissions.md")
+    .split(/## What a preview calls|## On the backup bucket/)
+    .map((text) =>
+      inCode(text).filter((name) => /^(compute|iam|iap|storage|cloudkms)\.\w+\.\w+$/.test(name)),
     );
-    expect(trusted).toEqual(Array(3).fill("number-of-my-prod-project"));
-    expect(stdout).toContain("workload-identity-pools create github --project=my-prod-project");
-  });
-
-  test("without required reviewers, loses every grant that a workflow gets by naming an environment", () => {
-    const removal = commands.find((block) => block.includes("remove-iam-policy-binding")) ?? "";
-    const removed = spawnSync("bash", ["-ec", `${fakes}\n${removal}`], {
-      cwd: SHIPPED_STACKS,
-      encoding: "utf8",
-    });
-    const granted = calls.filter((call) => call.includes("/attribute.environment/"));
-    expect(removed.stdout.trim().split("\n")).toEqual(
-      granted.map((call) => call.replace(" add-", " remove-")),
+  const allowed = (job: string, permissions: string[]) =>
+    permissions.filter((permission) =>
+      PLACES.some((name) =>
+        world.google.allows(memberOf(accountOf(job, "dev")), permission, world.google.get(name)),
+      ),
     );
-  });
+  expect(preview).not.toEqual([]);
+  expect([allowed("up", up), allowed("preview", preview), allowed("verify", preview)]).toEqual([
+    up,
+    preview,
+    preview,
+  ]);
 
-  test("waits for the new service accounts before it grants them roles", () => {
-    const lastCreated = calls.findLastIndex((call) => call.includes("service-accounts create"));
-    expect(calls[lastCreated + 1]).toBe("sleep 60");
-  });
-});
-
-/** Maps a token as Google would, with the page's expression, which is valid JavaScript except for `has`. */
-function environmentOf(assertion: Record<string, string>): string {
-  const mapping = /attribute\.environment=([^"]*)"/.exec(page)?.[1] ?? "";
-  const has = (value: unknown) => value !== undefined;
-  return new Function("assertion", "has", `return ${mapping}`)(assertion, has) as string;
-}
-
-describe("a token stands for", () => {
-  const MAIN = "refs/heads/main";
-  test.each([
-    ["up on main", { ref: MAIN, environment: "prod" }, "prod"],
-    ["a branch whose workflow names prod", { ref: "refs/heads/evil", environment: "prod" }, ""],
-    ["a pull request whose workflow names prod", { ref: "refs/pull/7/merge", environment: "prod" }, ""],
-    ["a tag called main", { ref: "refs/tags/main", environment: "prod" }, ""],
-    ["a preview", { ref: "refs/pull/7/merge", environment: "preview-prod" }, "preview-prod"],
-    ["nightly on main", { ref: MAIN }, ""],
-  ])("%s", (_what, assertion, expected) => {
-    expect(environmentOf(assertion as unknown as Record<string, string>)).toBe(expected);
-  });
-
-  test("this repository only, by its ID, because someone else could take over its name", () => {
-    const condition = /--attribute-condition="([^"]*)"/.exec(page)?.[1];
-    expect(condition).toBe(
-      "assertion.repository_id == '$REPOSITORY_ID' && assertion.repository == '$REPOSITORY'",
-    );
-  });
-
-  test("no one by the repository's name: each binding is to an environment, or to main", () => {
-    const bindings = lines.flatMap((line) => /^may_be "\$\w+" "?([^"]*)"?$/.exec(line)?.[1] ?? []);
-    expect(bindings).toEqual([
-      "attribute.environment/preview-$STACK",
-      "attribute.ref/refs/heads/main",
-      "attribute.environment/$STACK",
-    ]);
-  });
+  // Anyone who writes the state can run code in the next up, and a preview runs unreviewed code.
+  const beyondReading = up.filter(
+    (name) => !/\.(get|list|getFromFamily|useToDecrypt|useReadOnly)$/.test(name),
+  );
+  expect([allowed("preview", beyondReading), allowed("verify", beyondReading)]).toEqual([
+    [],
+    ["iap.tunnelInstances.accessViaIAP"],
+  ]);
 });

@@ -1,0 +1,62 @@
+import { runProgram } from "../client/runProgram";
+import { shellQuote } from "../core/controller/shell";
+import { at, jsonOf } from "../core/json";
+
+/** The host is named because GH_HOST could select a server whose tokens Google is not told to trust. */
+const API = ["gh", "api", "--hostname", "github.com"];
+const TIME_LIMIT_MS = 120_000;
+/** The largest page that every list allows. */
+const PAGE_SIZE = 30;
+
+/** gh failed. The message is GitHub's or gh's own, on one line. */
+export class GhError extends Error {
+  /** @param status the HTTP status, if GitHub answered. */
+  constructor(
+    message: string,
+    readonly status?: number,
+  ) {
+    super(message);
+  }
+}
+
+/** Reads from GitHub's REST API. @throws GhError */
+export async function ghGet<T>(path: string): Promise<T> {
+  const { stdout, stderr, exitCode, problem } = await runProgram([...API, path], { limitMs: TIME_LIMIT_MS });
+  if (problem === "not-started") throw new GhError("gh is not on the PATH");
+  // A question with a yes or no, such as whether a team has access, is answered with an empty 204 or a 404.
+  const body = jsonOf(stdout || "{}");
+  if (exitCode === 0 && body !== undefined) return body as T;
+  const message = stderr.replace(/^gh: /, "").replace(/\s+/g, " ").trim() || "gh gave no answer";
+  const status = /HTTP (\d{3})/.exec(stderr)?.[1];
+  throw new GhError(`${path}: ${message}`, status ? Number(status) : undefined);
+}
+
+/** Like {@link ghGet}, but returns undefined for a 404. */
+export function ghFind<T>(path: string): Promise<T | undefined> {
+  return ghGet<T>(path).catch((error: GhError) => {
+    if (error.status !== 404) throw error;
+    return undefined;
+  });
+}
+
+/**
+ * Reads every page of a list. gh's own `--slurp` is newer than the gh of Debian 12 and Ubuntu 24.04.
+ *
+ * @param field the field that holds the list, unless the answer is the list itself.
+ */
+export async function ghList<T>(path: string, field?: string): Promise<T[]> {
+  const items: T[] = [];
+  for (let page = 1; ; page++) {
+    const body = await ghGet(`${path}?per_page=${PAGE_SIZE}&page=${page}`);
+    const more = field ? at(body, field) : body;
+    if (!Array.isArray(more)) throw new GhError(`${path}: the answer is not a list`);
+    items.push(...more);
+    if (more.length < PAGE_SIZE) return items;
+  }
+}
+
+/** The shell command for a change. The body is piped in, because gh's own flags pair nested fields wrongly. */
+export function ghCommand(method: "POST" | "PUT" | "PATCH" | "DELETE", path: string, body?: object): string {
+  const call = [...API, "--method", method, path].map(shellQuote).join(" ");
+  return body ? `printf '%s' ${shellQuote(JSON.stringify(body))} | ${call} --input -` : call;
+}

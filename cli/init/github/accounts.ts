@@ -1,0 +1,109 @@
+import { shellQuote } from "../../../core/controller/shell";
+import { gcloudJson } from "../../gcloud";
+import { type CheckResult, problem } from "../../preflight/checkResult";
+import { grantCommand, type IamResource, onProject, onServiceAccount } from "../../preflight/iam";
+import { TOKEN_CREATOR_ROLE } from "../../preflight/needs";
+import type { Action } from "../action";
+import { UNKNOWN_ACCOUNT } from "../osLogin";
+import type { GitHubGoal } from "./goal";
+import { accountOf, environmentOf, JOBS, type Job } from "./jobs";
+import { type Binding, readBindings } from "./policy";
+
+export const GRANTS = "Grants";
+export const ACCOUNT_ADMIN_ROLE = "roles/iam.serviceAccountAdmin";
+const LOG_IN_ROLE = "roles/iam.workloadIdentityUser";
+const POOL_MEMBER = /^principal(Set)?:\/\/.*\/workloadIdentityPools\//;
+
+/** A job's service account, and the grant that lets the job become it. */
+export interface Account {
+  readonly job: Job;
+  /** Undefined if the account exists. */
+  readonly create: Action | undefined;
+  /** Undefined if the grant exists. */
+  readonly grant: Action | undefined;
+  /** The command that removes the grant. */
+  readonly revoke: string;
+  /** A problem for everyone else who can become the account through a pool. */
+  readonly strangers: readonly CheckResult[];
+}
+
+/** Looks at all three accounts, because a grant works even if no workflow on `main` uses it. */
+export async function inspectAccounts(
+  goal: GitHubGoal,
+  pool: string,
+  hasIamApi: boolean,
+): Promise<Account[]> {
+  const { project } = goal;
+  const listed = hasIamApi
+    ? await gcloudJson<{ email: string }[]>("iam", "service-accounts", "list", `--project=${project}`)
+    : [];
+  const exists = (job: Job) => listed.some(({ email }) => email === accountOf(job, project));
+  return Promise.all(JOBS.map((job) => inspectAccount(goal, pool, job, exists(job))));
+}
+
+async function inspectAccount(
+  { project, stack }: GitHubGoal,
+  pool: string,
+  job: Job,
+  exists: boolean,
+): Promise<Account> {
+  const account = onServiceAccount(accountOf(job, project), project);
+  const environment = environmentOf(job, stack);
+  const attribute = environment ? `attribute.environment/${environment}` : "attribute.ref/refs/heads/main";
+  const own = { role: LOG_IN_ROLE, member: `principalSet://iam.googleapis.com/${pool}/${attribute}` };
+  const isOwn = ({ role, member }: Binding) => role === own.role && member === own.member;
+  const bindings = exists ? await readBindings(account) : [];
+  const needs = (permission: string) => ({
+    on: exists ? account : onProject(project),
+    role: ACCOUNT_ADMIN_ROLE,
+    permissions: [`iam.serviceAccounts.${permission}`],
+    isCertain: true,
+  });
+  const create = {
+    title: `Create the service account etcd-${job}`,
+    command: `gcloud iam service-accounts create etcd-${job} --project=${project}`,
+    needs: needs("create"),
+    uses: [
+      {
+        constraint: "iam.disableServiceAccountCreation",
+        forbids: "the workflows' service accounts",
+        fix: "ask for an exception for this project",
+      },
+    ],
+  };
+  const grant = {
+    title: `Let jobs ${environment ? `in the environment ${environment}` : "on main"} log in as etcd-${job}`,
+    command: grantCommand(account, own.member, own.role),
+    needs: needs("setIamPolicy"),
+    retryOn: exists ? /does not exist/ : UNKNOWN_ACCOUNT,
+  };
+  return {
+    job,
+    create: exists ? undefined : create,
+    grant: bindings.some(isOwn) ? undefined : grant,
+    revoke: revokeCommand(account, own),
+    strangers: bindings
+      .filter((one) => !isOwn(one) && (one.role === LOG_IN_ROLE || POOL_MEMBER.test(one.member)))
+      .map((one) => stranger(account, one)),
+  };
+}
+
+/** The accounts inherit the project's policy. */
+export function strangersInProject(project: string, bindings: readonly Binding[]): CheckResult[] {
+  return bindings
+    .filter(
+      ({ role, member }) => role === LOG_IN_ROLE || (role === TOKEN_CREATOR_ROLE && POOL_MEMBER.test(member)),
+    )
+    .map((one) => stranger(onProject(project), one));
+}
+
+function stranger(on: IamResource, binding: Binding): CheckResult {
+  const detail = `${binding.member} has ${binding.role} on ${on.label}, which init cannot show to be protected`;
+  return problem(GRANTS, detail, `remove it:\n${revokeCommand(on, binding)}`);
+}
+
+/** `--all` removes the binding whether or not it has a condition. */
+function revokeCommand({ gcloudGroup, gcloudArgs }: IamResource, { role, member }: Binding): string {
+  const args = [...gcloudArgs, `--member=${member}`, `--role=${role}`, "--all"];
+  return `gcloud ${gcloudGroup} remove-iam-policy-binding ${args.map(shellQuote).join(" ")}`;
+}

@@ -1,0 +1,163 @@
+import { ghCommand, ghFind, ghList } from "../../gh";
+import { type CheckResult, notChecked, problem, warning } from "../../preflight/checkResult";
+import type { Action } from "../action";
+import type { Repository } from "./repository";
+import { type Reviewer, withoutRepeats } from "./reviewers";
+import { NO_REVIEWERS_ON_PLAN, type Safeguard } from "./safeguard";
+
+const CHECK = "Environments";
+const MAX_REVIEWERS = 6;
+const NAMED_BRANCHES = { protected_branches: false, custom_branch_policies: true };
+
+/** The part of GitHub's environment that is used here. */
+interface Description {
+  readonly name: string;
+  readonly can_admins_bypass?: boolean;
+  readonly deployment_branch_policy?: typeof NAMED_BRANCHES | null;
+  readonly protection_rules?: readonly {
+    readonly type: string;
+    readonly wait_timer?: number;
+    readonly prevent_self_review?: boolean;
+    readonly reviewers?: readonly {
+      readonly type: Reviewer["type"];
+      readonly reviewer: { readonly id: number; readonly login?: string; readonly slug?: string };
+    }[];
+  }[];
+}
+
+export interface Environment {
+  readonly name: string;
+  readonly path: string;
+  /** Undefined if it does not exist. */
+  readonly found: Description | undefined;
+  readonly reviewers: readonly Reviewer[];
+  /** The branches and tags that may deploy. Undefined unless it has such a list. */
+  readonly patterns:
+    | readonly { readonly id: number; readonly name: string; readonly type?: string }[]
+    | undefined;
+}
+
+/** What to add to an environment. Whatever it has stays. */
+export interface EnvironmentRules {
+  /** Undefined for an unreviewed stack. */
+  readonly reviewers: readonly Reviewer[] | undefined;
+  readonly preventsSelfReview: boolean;
+  readonly isMainOnly: boolean;
+}
+
+export async function readEnvironment(repository: Repository, name: string): Promise<Environment> {
+  const path = `${repository.path}/environments/${name}`;
+  // On the Free plan, GitHub ignores whatever a private repository's environments still show.
+  const found = repository.hasBranchRules ? await ghFind<Description>(path) : undefined;
+  const reviewers = (ruleOf(found, "required_reviewers")?.reviewers ?? []).map(({ type, reviewer }) => ({
+    type,
+    id: reviewer.id,
+    name: reviewer.login ?? reviewer.slug ?? String(reviewer.id),
+  }));
+  const patterns: Environment["patterns"] = found?.deployment_branch_policy?.custom_branch_policies
+    ? await ghList(`${path}/deployment-branch-policies`, "branch_policies")
+    : undefined;
+  return { name, path, found, reviewers, patterns };
+}
+
+/** Finds out which of the rules an environment lacks. */
+export function inspectEnvironment(environment: Environment, rules: EnvironmentRules): Safeguard {
+  const { name, found } = environment;
+  const reviewers = withoutRepeats([...environment.reviewers, ...(rules.reviewers ?? [])]);
+  const isReviewed = rules.reviewers !== undefined;
+  const changes = [
+    reviewers.length > environment.reviewers.length &&
+      `require the approval of ${reviewers.map((one) => one.name).join(" or ")}`,
+    rules.preventsSelfReview &&
+      !ruleOf(found, "required_reviewers")?.prevent_self_review &&
+      "prevent self-review",
+    isReviewed && (!found || found.can_admins_bypass) && "let no administrator bypass it",
+    rules.isMainOnly && !environment.patterns && "limit it to named branches",
+  ].filter((change) => !!change);
+  const write = (title: string): Action => ({
+    title,
+    command: ghCommand("PUT", environment.path, bodyOf(environment, rules, reviewers)),
+    fixFor: [/billing plan/, NO_REVIEWERS_ON_PLAN],
+  });
+  const title = `${found ? "Change" : "Create"} the environment ${name}${changes.length > 0 ? ": " : ""}`;
+  const writes = !found || changes.length > 0 ? [write(title + changes.join(", "))] : [];
+  const branches = rules.isMainOnly ? inspectBranches(environment, isReviewed) : undefined;
+
+  const results: (CheckResult | false | undefined)[] = [
+    reviewers.length > MAX_REVIEWERS &&
+      problem(
+        CHECK,
+        `${name} would have ${reviewers.length} reviewers, and GitHub allows ${MAX_REVIEWERS}`,
+        "give --reviewer with a team instead",
+      ),
+    found &&
+      found.name !== name &&
+      warning(
+        CHECK,
+        `${name} is spelled ${found.name} on GitHub, so Google may reject its jobs`,
+        "if it does, disable the workflows, delete the environment, and run init again",
+      ),
+    isReviewed &&
+      found &&
+      found.can_admins_bypass === undefined &&
+      notChecked(CHECK, `whether administrators can bypass the reviewers of ${name}`),
+  ];
+  return {
+    actions: [...writes, ...(branches?.actions ?? [])],
+    results: [...results.filter((result) => !!result), ...(branches?.results ?? [])],
+    gaps: [
+      ...(environment.reviewers.length > 0 ? [] : [`${name} has no reviewers`]),
+      ...(branches?.gaps ?? []),
+    ],
+    confirmation:
+      writes.length > 0
+        ? undefined
+        : write(`Save the environment ${name} unchanged, which fails if your plan ignores its reviewers`),
+  };
+}
+
+function inspectBranches({ name, path, patterns }: Environment, isReviewed: boolean): Safeguard {
+  const list = `${path}/deployment-branch-policies`;
+  const others = (patterns ?? []).filter((one) => one.name !== "main" || one.type === "tag");
+  const allowMain = {
+    title: `Let main deploy to ${name}`,
+    command: ghCommand("POST", list, { name: "main", type: "branch" }),
+  };
+  return {
+    actions: (patterns ?? []).length > others.length ? [] : [allowMain],
+    results: others.map((one) =>
+      (isReviewed ? problem : warning)(
+        CHECK,
+        `${name} also accepts the ${one.type ?? "branch"} ${JSON.stringify(one.name)}`,
+        `remove that rule:\n${ghCommand("DELETE", `${list}/${one.id}`)}`,
+      ),
+    ),
+    gaps: patterns && others.length === 0 ? [] : [`${name} is not limited to main`],
+  };
+}
+
+/**
+ * GitHub does not say whether it keeps the fields that are left out, so every rule that exists is sent again. A rule
+ * that is not in use is left out, because a plan without it refuses even an empty value.
+ */
+function bodyOf({ found }: Environment, rules: EnvironmentRules, reviewers: readonly Reviewer[]): object {
+  const preventsSelfReview =
+    rules.preventsSelfReview || ruleOf(found, "required_reviewers")?.prevent_self_review;
+  // This field is missing from GitHub's API reference, so it is not sent to an environment that does not show it.
+  const forbidsBypass = rules.reviewers
+    ? !found || found.can_admins_bypass !== undefined
+    : found?.can_admins_bypass === false;
+  return {
+    ...(reviewers.length > 0 && {
+      reviewers: reviewers.map(({ type, id }) => ({ type, id })),
+      prevent_self_review: !!preventsSelfReview,
+    }),
+    can_admins_bypass: forbidsBypass ? false : undefined,
+    wait_timer: ruleOf(found, "wait_timer")?.wait_timer || undefined,
+    deployment_branch_policy: rules.isMainOnly ? NAMED_BRANCHES : (found?.deployment_branch_policy ?? null),
+  };
+}
+
+function ruleOf(found: Description | undefined, type: string) {
+  return found?.protection_rules?.find((rule) => rule.type === type);
+}

@@ -1,0 +1,150 @@
+import type { Settings } from "../../../core/settings";
+import { GhError } from "../../gh";
+import { asWarning, type CheckResult, ok, problem, problemsIn } from "../../preflight/checkResult";
+import { disabledApis, IAM_API } from "../../preflight/project";
+import { type Action, enableApis, lookUpFailed, type Part } from "../action";
+import { KMS_API } from "../stateKey";
+import { ACCOUNT_ADMIN_ROLE, type Account, GRANTS, inspectAccounts, strangersInProject } from "./accounts";
+import { protectFirst, type Step } from "./gate";
+import type { GitHubGoal } from "./goal";
+import { inspectPool, POOL_ADMIN_ROLE, poolName } from "./pool";
+import { inspectProtection, type Protection } from "./protection";
+import { readRepository, Unusable } from "./repository";
+import { findReviewer, readCaller } from "./reviewers";
+import { inspectRoles } from "./roles";
+import { inspectVariables } from "./variables";
+import { inspectWorkflows } from "./workflows";
+
+const CHECK = "GitHub";
+/** The APIs that exchange a job's token for an account's. */
+const LOGIN_APIS = ["iamcredentials.googleapis.com", "sts.googleapis.com"];
+const ROLES = `${POOL_ADMIN_ROLE}, ${ACCOUNT_ADMIN_ROLE}, roles/resourcemanager.projectIamAdmin and the admin roles of the state's bucket and key`;
+
+/** What `init` already knows about the stack. */
+interface Known {
+  readonly settings: Settings;
+  readonly projectNumber: string | undefined;
+  readonly hasApi: (api: string) => boolean;
+  /** The bucket that the stack uses for backups, or that this run sets up. Empty if there is none. */
+  readonly backupBucket: string;
+}
+
+/** Finds out what the workflows lack to serve a stack, and whether a grant is exposed. What cannot be read stops `init`. */
+export async function inspectGitHub(goal: GitHubGoal, known: Known): Promise<Part> {
+  try {
+    return await inspect(goal, known);
+  } catch (error) {
+    return { results: [failure(error as Error)], cannotBeForced: true };
+  }
+}
+
+function failure(error: Error): CheckResult {
+  if (error instanceof Unusable) return problem(CHECK, error.message, error.fix);
+  if (!(error instanceof GhError)) return lookUpFailed("The workflows' accounts", error, ROLES);
+  const fix =
+    "install gh from https://cli.github.com, and `gh auth login` as an administrator of the repository";
+  return problem(CHECK, error.message, fix);
+}
+
+async function inspect(
+  goal: GitHubGoal,
+  { settings, projectNumber, hasApi, backupBucket }: Known,
+): Promise<Part> {
+  const { project, jobs } = goal;
+  if (!projectNumber) throw new Error(`the number of the project ${project} could not be read`);
+  const [repository, caller] = await Promise.all([readRepository(goal.repository), readCaller()]);
+  const people = {
+    caller,
+    reviewers: await Promise.all(goal.reviewers.map((one) => findReviewer(one, repository))),
+  };
+  const hasIamApi = hasApi(IAM_API);
+  const [protection, variables, workflows, pool, accounts, roles, apis] = await Promise.all([
+    inspectProtection(goal, repository, people),
+    inspectVariables(goal, repository, poolName(projectNumber)),
+    inspectWorkflows(goal, repository),
+    inspectPool(project, repository, hasIamApi),
+    inspectAccounts(goal, poolName(projectNumber), hasIamApi),
+    inspectRoles(goal, settings.serviceAccountEmail, { key: hasApi(KMS_API), accounts: hasIamApi }),
+    disabledApis(project, LOGIN_APIS),
+  ]);
+
+  const wanted = accounts.filter(({ job }) => jobs.includes(job));
+  const granted = accounts.filter(({ grant }) => !grant);
+  // An older grant comes to life with whatever it still lacks.
+  const revived = granted.map(({ job }) => job);
+  const steps: Step[] = [
+    [apis.length > 0 ? enableApis(apis, project) : undefined, revived],
+    [pool.createPool, []],
+    ...wanted.map(({ create }): Step => [create, []]),
+    [pool.createProvider, revived],
+    ...wanted.flatMap(({ job, grant }) => roles.missing[job].map((role): Step => [role, grant ? [] : [job]])),
+    ...(variables.actions ?? []).map((action): Step => [action, []]),
+    ...wanted.map(({ job, grant }): Step => [grant, [job]]),
+    ...(workflows.actions ?? []).map((action): Step => [action, revived]),
+  ];
+  // Without the IAM API, older grants cannot be seen. `init` looks again once it has enabled the API.
+  const isBlind = goal.isReviewed && !hasIamApi;
+  const early = (action: Action | undefined) => (action && isBlind ? { ...action, isEarly: true } : action);
+
+  const trust = [
+    ...protection.results,
+    ...pool.results,
+    ...accounts.flatMap(({ strangers }) => strangers),
+    ...strangersInProject(project, roles.projectBindings),
+  ];
+  const isRepaired = ({ job }: Account) => jobs.includes(job) && problemsIn(trust).length === 0;
+  const exposed = granted.filter(({ job }) => protection.gaps[job].length > 0);
+  const unlistedBucket = wanted.some(({ job, create }) => job === "verify" && create) ? backupBucket : "";
+  return {
+    actions: protectFirst(
+      goal,
+      repository,
+      people,
+      protection,
+      steps.map(([action, admits]) => [early(action), admits]),
+    ),
+    results: [
+      ok(CHECK, `logged in as ${caller.name}, an administrator of ${repository.name}`),
+      ...trust,
+      ...exposed.map((account) => exposure(goal, account, protection, isRepaired(account))),
+      ...(variables.results ?? []),
+      ...(workflows.results ?? []),
+    ],
+    cannotBeForced: goal.isReviewed && (problemsIn(trust).length > 0 || !exposed.every(isRepaired)),
+    notes: notesOf(goal, settings, unlistedBucket),
+  };
+}
+
+/** A run that is about to add the protection only warns, because a problem would keep it from doing so. */
+function exposure(
+  goal: GitHubGoal,
+  { job, revoke }: Account,
+  { gaps }: Protection,
+  isRepaired: boolean,
+): CheckResult {
+  const detail = `jobs can log in as etcd-${job} without the protection that the keys of ${goal.stack} need: ${gaps[job].join("; ")}`;
+  const fix = isRepaired
+    ? "let init add the protection, or revoke the grant"
+    : "revoke the grant until it is protected";
+  const result = problem(GRANTS, detail, `${fix}:\n${revoke}`);
+  return isRepaired && !goal.isAudit ? asWarning(result) : result;
+}
+
+/** @param unlistedBucket the backup bucket, if `etcd-verify` is too new to have a role on it. Otherwise empty. */
+function notesOf(
+  { stack, checks }: GitHubGoal,
+  { sshReach, subnetwork, osLoginServiceAccount }: Settings,
+  unlistedBucket: string,
+): string[] {
+  return [
+    unlistedBucket !== "" &&
+      `So that etcd-verify can list the backups, run init again with --backup-bucket ${unlistedBucket}, --backup-project and --backup-region.`,
+    sshReach !== "iap" &&
+      "Without sshReach iap, the jobs need your own runners: docs/operate/github-actions.md#runners",
+    (subnetwork !== "" || osLoginServiceAccount !== "") &&
+      "With a Shared VPC or OS Login, the workflows' accounts need more roles: docs/operate/networks-and-ssh.md",
+    `Merge Pulumi.${stack}.yaml and Pulumi.${stack}.env into main. After the first merge, unless you have already:`,
+    "  - Name the owners of every file in .github/CODEOWNERS, as in: * @my-org/etcd",
+    `  - Require these status checks for main: ${checks.join(", ")}`,
+  ].filter((note) => note !== false);
+}

@@ -1,0 +1,109 @@
+import { type Backend, type BucketBackend, secretsProviderOf } from "../backend";
+import { recordedBackend } from "../envFile";
+import { type LocalProject, readLocalProject } from "../localProject";
+import { JOBS, type Job, stacksNamedFor } from "./jobs";
+
+export const REPOSITORY_NAME = /^\w[\w-]*\/(?!\.\.?$)[\w.-]+$/;
+const REVIEWER_NAME = /^\w[\w-]*(\/\w[\w.-]*)?$/;
+export const OWN_PROJECT =
+  "Give each stack its own project, state bucket and key: docs/operate/production.md";
+
+export interface GitHubFlags {
+  readonly project: string;
+  readonly github?: string;
+  readonly reviewer?: readonly string[];
+  readonly unreviewed?: boolean;
+  readonly dryRun?: boolean;
+}
+
+/** What `--github` is to set up. */
+export interface GitHubGoal {
+  readonly stack: string;
+  readonly project: string;
+  readonly backend: BucketBackend;
+  /** `OWNER/REPO`, as it was typed. */
+  readonly repository: string;
+  /** The values of `--reviewer`. */
+  readonly reviewers: readonly string[];
+  /** False only if the user has chosen to trust everyone who can push. */
+  readonly isReviewed: boolean;
+  /** Whether this run changes nothing, so that whatever is exposed stays exposed. */
+  readonly isAudit: boolean;
+  /** The jobs whose workflows name the stack. */
+  readonly jobs: readonly Job[];
+  /** The status checks that a pull request should have to pass. */
+  readonly checks: readonly string[];
+}
+
+/** Undefined without `--github`. @throws Error if a flag is invalid, or if the workflows cannot serve the stack. */
+export function gitHubGoalOf(
+  local: LocalProject,
+  flags: GitHubFlags,
+  backend: Backend,
+): GitHubGoal | undefined {
+  const { github: repository, reviewer: reviewers = [], project } = flags;
+  const { stack, dir } = local;
+  if (repository === undefined) {
+    if (reviewers.length > 0 || flags.unreviewed)
+      throw new Error("--reviewer and --unreviewed need --github OWNER/REPO");
+    return undefined;
+  }
+  if (!REPOSITORY_NAME.test(repository))
+    throw new Error(
+      `--github: got ${JSON.stringify(repository)}; write OWNER/REPO, for a repository on github.com. init cannot set up GitHub Enterprise Server`,
+    );
+  const invalid = reviewers.find((name) => !REVIEWER_NAME.test(name));
+  if (invalid !== undefined)
+    throw new Error(`--reviewer: got ${JSON.stringify(invalid)}; write a user's login, or ORG/TEAM`);
+
+  if (!("bucket" in backend))
+    throw refusal(
+      `the workflows need the state in a bucket and its secrets under a KMS key, but stack ${stack} is in Pulumi Cloud or has a passphrase`,
+      "Give --stack with a new name, or move the stack's state to a bucket and a KMS key first",
+    );
+  if (!/^[a-z0-9_]+$/.test(stack))
+    throw refusal(
+      `the stack's name becomes part of the names of GitHub's variables and environments, and ${stack} cannot`,
+      "Use a name of lower-case letters, digits and underscores",
+    );
+  const jobs = JOBS.filter((job) => stacksNamedFor(job, dir).includes(stack));
+  if (jobs.length === 0)
+    throw refusal(
+      `none of preview.yml, up.yml and nightly.yml in .github/workflows names the stack ${stack}`,
+      "Add it to them first: docs/operate/production.md#add-a-stack",
+    );
+  refuseSharing(local, project, backend);
+  return {
+    stack,
+    project,
+    backend,
+    repository,
+    reviewers,
+    isReviewed: !flags.unreviewed,
+    isAudit: flags.dryRun === true,
+    jobs,
+    checks: ["test", ...stacksNamedFor("preview", dir).map((name) => `preview (${name})`)],
+  };
+}
+
+/** The accounts have fixed names and roles on the whole project, bucket and key, so one stack's jobs could take over the other. */
+function refuseSharing({ stack, dir }: LocalProject, project: string, backend: BucketBackend): void {
+  const { bucket } = backend;
+  for (const name of new Set(JOBS.flatMap((job) => stacksNamedFor(job, dir)))) {
+    if (name === stack) continue;
+    const { provider, envFile, secretsProvider } = readLocalProject(dir, name);
+    if (provider.project === project)
+      throw refusal(`the stacks ${stack} and ${name} would share the accounts of ${project}`, OWN_PROJECT);
+    if (recordedBackend(envFile, String(provider.project))?.replace(/\/$/, "") === `gs://${bucket}`)
+      throw refusal(`the jobs of ${stack} could read the state of ${name} in gs://${bucket}`, OWN_PROJECT);
+    if (secretsProvider === secretsProviderOf(backend))
+      throw refusal(
+        `the jobs of ${stack} could decrypt the secrets of ${name}, which has the same key`,
+        OWN_PROJECT,
+      );
+  }
+}
+
+function refusal(reason: string, fix: string): Error {
+  return new Error(`--github: ${reason}. Nothing was changed. ${fix}`);
+}

@@ -1,0 +1,151 @@
+import { isDeepStrictEqual } from "node:util";
+import { shellQuote } from "../../../core/controller/shell";
+import { baseName, gcloudJson } from "../../gcloud";
+import { type CheckResult, ok, problem } from "../../preflight/checkResult";
+import { isNotFound } from "../../preflight/googleErrors";
+import { onProject } from "../../preflight/iam";
+import type { Need } from "../../preflight/permissions";
+import type { Action } from "../action";
+import type { Repository } from "./repository";
+
+export const POOL_ADMIN_ROLE = "roles/iam.workloadIdentityPoolAdmin";
+const CHECK = "Identity pool";
+const POOLS = "gcloud iam workload-identity-pools";
+const ISSUER = "https://token.actions.githubusercontent.com";
+/** Outside `main`, a job can claim only a preview's environment, whatever the environments' own rules allow. */
+const MAPPING = {
+  "google.subject": "assertion.sub",
+  "attribute.ref": "assertion.ref",
+  "attribute.environment":
+    "has(assertion.environment) && (assertion.ref == 'refs/heads/main' || assertion.environment.startsWith('preview-')) ? assertion.environment : ''",
+};
+
+interface Pool {
+  readonly name: string;
+  readonly state?: string;
+  readonly disabled?: boolean;
+}
+
+interface Provider extends Pool {
+  readonly attributeMapping?: object;
+  readonly attributeCondition?: string;
+  readonly oidc?: { readonly issuerUri?: string; readonly jwksJson?: string };
+}
+
+export interface PoolPart {
+  readonly createPool?: Action | undefined;
+  /** This lets jobs use every binding that already names the pool. */
+  readonly createProvider?: Action | undefined;
+  readonly results: readonly CheckResult[];
+}
+
+export function poolName(projectNumber: string): string {
+  return `projects/${projectNumber}/locations/global/workloadIdentityPools/github`;
+}
+
+/** Finds out whether the project has a pool that accepts this repository's tokens, and no others. */
+export async function inspectPool(
+  project: string,
+  repository: Repository,
+  hasIamApi: boolean,
+): Promise<PoolPart> {
+  const place = [`--project=${project}`, "--location=global"];
+  const inPool = [...place, "--workload-identity-pool=github"];
+  const read = <T>(...args: string[]) => gcloudJson<T>("iam", "workload-identity-pools", ...args);
+  const pool = hasIamApi
+    ? await read<Pool>("describe", "github", ...place).catch((error: Error) => {
+        if (!isNotFound(error)) throw error;
+      })
+    : undefined;
+  const onPool = (verb: string) => `${POOLS} ${verb} github ${place.join(" ")}`;
+  if (pool?.state === "DELETED")
+    return { results: [repairedBy("the pool github is deleted", onPool("undelete"))] };
+
+  const providers = pool ? await read<Provider[]>("providers", "list", "--show-deleted", ...inPool) : [];
+  const onProvider = (verb: string, id = "github") =>
+    `${POOLS} providers ${verb} ${shellQuote(id)} ${inPool.join(" ")}`;
+  const own = providers.find(({ name }) => baseName(name) === "github");
+  // The ID outlives a rename, after which someone else could take the name.
+  const condition = `assertion.repository_id == '${repository.id}' && assertion.repository == '${repository.name}'`;
+  const mapping = Object.entries(MAPPING).map((pair) => pair.join("="));
+  // Neither text has a character that is special within double quotes.
+  const flags = `--issuer-uri=${ISSUER} --attribute-mapping="${mapping.join(",")}" --attribute-condition="${condition}"`;
+  const differences = own ? differencesOf(own, condition) : [];
+  const problems = [
+    pool?.disabled && repairedBy("the pool github is disabled", `${onPool("update")} --no-disabled`),
+    own?.state === "DELETED" && repairedBy("the provider github is deleted", onProvider("undelete")),
+    own?.disabled &&
+      repairedBy("the provider github is disabled", `${onProvider("update-oidc")} --no-disabled`),
+    differences.length > 0 &&
+      repairedBy(
+        `the provider github has ${differences.join(", and ")}`,
+        `${onProvider("update-oidc")} ${flags}`,
+      ),
+    own?.oidc?.jwksJson &&
+      problem(
+        CHECK,
+        "the provider github has uploaded signing keys, whose holder can log in as any job",
+        "remove the JWK file from the provider in the Google Cloud console",
+      ),
+    ...providers
+      .filter((one) => one !== own && one.state !== "DELETED")
+      .map(({ name }) =>
+        problem(
+          CHECK,
+          `the pool has a second provider, ${baseName(name)}, whose tokens can claim to be any job`,
+          `move its users to a pool of their own, and run:\n${onProvider("delete", baseName(name))}`,
+        ),
+      ),
+  ].filter((result) => !!result) as CheckResult[];
+
+  const createPool = {
+    title: "Create the workload identity pool github",
+    command: onPool("create"),
+    needs: mayCreate("workloadIdentityPools", project),
+  };
+  const createProvider = {
+    title: `Let the pool accept the tokens of ${repository.name}`,
+    command: `${onProvider("create-oidc")} ${flags}`,
+    needs: mayCreate("workloadIdentityPoolProviders", project),
+    uses: [
+      {
+        constraint: "iam.workloadIdentityPoolProviders",
+        forbids: "GitHub as an identity provider",
+        fix: `ask for ${ISSUER} to be allowed in this project`,
+        values: [[ISSUER]],
+      },
+    ],
+    // gcloud does not wait until the pool has been created.
+    retryOn: /NOT_FOUND/,
+  };
+  return {
+    createPool: pool ? undefined : createPool,
+    createProvider: own ? undefined : createProvider,
+    results: own && problems.length === 0 ? [ok(CHECK, `accepts only ${repository.name}`)] : problems,
+  };
+}
+
+function differencesOf(
+  { attributeMapping, attributeCondition, oidc }: Provider,
+  condition: string,
+): string[] {
+  return [
+    oidc?.issuerUri?.replace(/\/$/, "") !== ISSUER && "a different issuer",
+    !isDeepStrictEqual({ ...attributeMapping }, MAPPING) && "a different attribute mapping",
+    attributeCondition !== condition && `the condition ${JSON.stringify(attributeCondition ?? "")}`,
+  ].filter((difference) => difference !== false);
+}
+
+function repairedBy(detail: string, command: string): CheckResult {
+  const fix = `find out why, and fix any problem with a grant first, because this can let jobs log in:\n${command}`;
+  return problem(CHECK, detail, fix);
+}
+
+/** Google spells these permissions in two ways. The label keeps them in a request of their own, in case it rejects this one. */
+function mayCreate(collection: string, project: string): Need {
+  return {
+    on: { ...onProject(project), label: `the identity pools of ${project}` },
+    role: POOL_ADMIN_ROLE,
+    permissions: [`iam.googleapis.com/${collection}.create`],
+  };
+}

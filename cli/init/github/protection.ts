@@ -1,0 +1,146 @@
+import { type CheckResult, notChecked, ok, problem, warning } from "../../preflight/checkResult";
+import type { Action } from "../action";
+import { type Environment, inspectEnvironment, readEnvironment } from "./environments";
+import type { GitHubGoal } from "./goal";
+import type { Job } from "./jobs";
+import { checkStatusChecks, inspectMain, readMainRules } from "./mainBranch";
+import type { Repository } from "./repository";
+import { isSameReviewer, type Reviewer } from "./reviewers";
+import { NO_REVIEWERS_ON_PLAN, type Safeguard } from "./safeguard";
+
+const CHECK = "Reviews";
+const OR_UNREVIEWED = "For a stack whose keys everyone who can push may read, such as dev, give --unreviewed";
+
+export interface People {
+  readonly caller: Reviewer;
+  /** Those of `--reviewer`. */
+  readonly reviewers: readonly Reviewer[];
+}
+
+/** What keeps unreviewed code away from a stack's accounts. */
+export interface Protection {
+  readonly actions: readonly Action[];
+  readonly results: readonly CheckResult[];
+  /** Why each job must not get its account yet. An unreviewed stack has no gaps. */
+  readonly gaps: Readonly<Record<Job, readonly string[]>>;
+  /** The writes that must succeed before a job's reviewers count, because the plan is not visible. */
+  readonly confirmations: Readonly<Partial<Record<Job, Action | undefined>>>;
+}
+
+/** Reads the environments and the rules for `main`, and finds out what they lack. */
+export async function inspectProtection(
+  goal: GitHubGoal,
+  repository: Repository,
+  people: People,
+): Promise<Protection> {
+  const { stack, jobs, isReviewed } = goal;
+  if (!repository.hasBranchRules) return onFreePlan(goal);
+  const [previewEnvironment, upEnvironment, rules] = await Promise.all([
+    readEnvironment(repository, `preview-${stack}`),
+    readEnvironment(repository, stack),
+    readMainRules(repository),
+  ]);
+  const used = <T>(preview: T, up: T) => [
+    ...(jobs.includes("preview") ? [preview] : []),
+    ...(jobs.includes("up") ? [up] : []),
+  ];
+  const environments = used(previewEnvironment, upEnvironment);
+  const everyone = [...people.reviewers, ...environments.flatMap(({ reviewers }) => reviewers)];
+  const isAlone = everyone.length > 0 && everyone.every((one) => isSameReviewer(one, people.caller));
+
+  const reviewers = isReviewed ? people.reviewers : undefined;
+  const preview = inspectEnvironment(previewEnvironment, {
+    reviewers,
+    preventsSelfReview: false,
+    isMainOnly: false,
+  });
+  const up = inspectEnvironment(upEnvironment, {
+    reviewers,
+    preventsSelfReview: isReviewed && !isAlone,
+    isMainOnly: true,
+  });
+  const main = isReviewed ? await inspectMain(repository, rules, !isAlone) : undefined;
+  const safeguards: Safeguard[] = [...used(preview, up), ...(main ? [main] : [])];
+  const common = {
+    actions: safeguards.flatMap(({ actions }) => actions),
+    results: [...safeguards.flatMap(({ results }) => results), ...checkStatusChecks(rules, goal.checks)],
+  };
+  if (!main) return unreviewed(goal, common);
+
+  const ignored = (job: Job): string[] => {
+    if (repository.hasReviewers === false) return ["your plan has no required reviewers"];
+    // `init` does not write to an environment that no workflow uses, so nothing can confirm its reviewers.
+    const isUnknown = repository.hasReviewers === undefined && !jobs.includes(job);
+    return isUnknown
+      ? ["no workflow needs this grant, and you cannot see whether the plan has reviewers"]
+      : [];
+  };
+  // Until the user has chosen between reviewers and --unreviewed, no grant counts as intended.
+  const undecided = environments.length > 0 && everyone.length === 0 ? [`${stack} has no reviewers`] : [];
+  return {
+    actions: common.actions,
+    results: [
+      ...common.results,
+      ...checkReviewers(repository, environments, people),
+      ...(isAlone ? [ALONE] : []),
+    ],
+    gaps: {
+      preview: [...ignored("preview"), ...preview.gaps],
+      verify: [...undecided, ...main.gaps],
+      up: [...ignored("up"), ...up.gaps, ...main.gaps],
+    },
+    confirmations:
+      repository.hasReviewers === undefined ? { preview: preview.confirmation, up: up.confirmation } : {},
+  };
+}
+
+const ALONE = warning(
+  CHECK,
+  "you are the only reviewer, so a pull request needs no approval, and everyone who can push can read this stack's keys",
+  "before anyone else gets write access, run init again with a second --reviewer",
+);
+
+function checkReviewers(
+  { hasReviewers }: Repository,
+  environments: readonly Environment[],
+  people: People,
+): CheckResult[] {
+  if (environments.length === 0) return [];
+  if (hasReviewers === false)
+    return [
+      problem(CHECK, "your plan has no required reviewers", `${NO_REVIEWERS_ON_PLAN}\n${OR_UNREVIEWED}`),
+    ];
+  return environments.flatMap(({ name, reviewers }) => {
+    const names = reviewers.map((one) => one.name).join(" or ");
+    if (reviewers.length === 0) {
+      const fix = `give --reviewer USER or --reviewer ORG/TEAM. ${OR_UNREVIEWED}`;
+      return people.reviewers.length > 0
+        ? []
+        : [problem(CHECK, `the environment ${name} has no reviewers`, fix)];
+    }
+    return hasReviewers
+      ? ok(CHECK, `${name} waits for ${names}`)
+      : notChecked(
+          CHECK,
+          `${name} lists ${names}, but GitHub ignores that without the Enterprise plan, and you cannot see the plan`,
+          "have an owner of the organisation run init with --dry-run",
+        );
+  });
+}
+
+function onFreePlan(goal: GitHubGoal): Protection {
+  const gap = "a private repository on the Free plan can protect neither main nor an environment";
+  if (!goal.isReviewed) {
+    const fix = "nothing, if everyone who can push may deploy this stack. Otherwise upgrade the plan";
+    return unreviewed(goal, { actions: [], results: [warning(CHECK, gap, fix)] });
+  }
+  const fix = `upgrade the plan, or run this stack by hand. The nightly check needs Pro or Team, and ${NO_REVIEWERS_ON_PLAN}\n${OR_UNREVIEWED}`;
+  const gaps = { preview: [gap], verify: [gap], up: [gap] };
+  return { actions: [], results: [problem(CHECK, gap, fix)], gaps, confirmations: {} };
+}
+
+function unreviewed({ stack }: GitHubGoal, found: Pick<Protection, "actions" | "results">): Protection {
+  const choice = ok(CHECK, `none required, so everyone who can push can read the keys of ${stack}`);
+  const gaps = { preview: [], verify: [], up: [] };
+  return { actions: found.actions, results: [choice, ...found.results], gaps, confirmations: {} };
+}

@@ -1,0 +1,95 @@
+import {
+  grantCommand,
+  type IamResource,
+  onBucket,
+  onKey,
+  onProject,
+  onServiceAccount,
+} from "../../preflight/iam";
+import type { Need } from "../../preflight/permissions";
+import type { Action } from "../action";
+import type { GitHubGoal } from "./goal";
+import { accountOf, type Job } from "./jobs";
+import { type Binding, readBindings } from "./policy";
+
+type Place = "project" | "bucket" | "key" | "vmAccount";
+type Roles = readonly (readonly [Place, role: string])[];
+
+const TUNNEL = ["project", "roles/iap.tunnelResourceAccessor"] as const;
+const ACT_AS = "roles/iam.serviceAccountUser";
+/** Anyone who can write the state can run code in the next `pulumi up`, so these only read. */
+const READ: Roles = [
+  ["project", "roles/compute.viewer"],
+  ["project", "roles/iam.serviceAccountViewer"],
+  ["bucket", "roles/storage.objectViewer"],
+  ["key", "roles/cloudkms.cryptoKeyDecrypter"],
+];
+const DEPLOY: Roles = [
+  ["project", "roles/compute.admin"],
+  TUNNEL,
+  ["bucket", "roles/storage.objectAdmin"],
+  ["key", "roles/cloudkms.cryptoKeyEncrypterDecrypter"],
+];
+/** These let `etcd-up` impersonate every account in the project. It needs them only to create the VMs' account. */
+const CREATE_VM_ACCOUNT: Roles = [
+  ["project", "roles/iam.serviceAccountAdmin"],
+  ["project", ACT_AS],
+];
+
+export interface RolesPart {
+  readonly missing: Readonly<Record<Job, readonly Action[]>>;
+  readonly projectBindings: readonly Binding[];
+}
+
+/**
+ * Finds the roles that each job's account lacks.
+ *
+ * @param vmAccount the setting `serviceAccountEmail`.
+ * @param canRead whether the APIs for keys and accounts are enabled.
+ */
+export async function inspectRoles(
+  { project, backend }: GitHubGoal,
+  vmAccount: string,
+  canRead: { readonly key: boolean; readonly accounts: boolean },
+): Promise<RolesPart> {
+  const resources: Record<Place, IamResource> = {
+    project: onProject(project),
+    bucket: onBucket(backend.bucket),
+    key: onKey(backend.key),
+    vmAccount: onServiceAccount(vmAccount, project),
+  };
+  const [inProject, bucket, key, onVmAccount] = await Promise.all([
+    readBindings(resources.project),
+    readBindings(resources.bucket),
+    canRead.key ? readBindings(resources.key) : [],
+    vmAccount && canRead.accounts ? readBindings(resources.vmAccount) : [],
+  ]);
+  // A role on the project also applies to its service accounts.
+  const bindings = { project: inProject, bucket, key, vmAccount: [...onVmAccount, ...inProject] };
+  const missingOf = (job: Job, roles: Roles): Action[] => {
+    const member = `serviceAccount:${accountOf(job, project)}`;
+    return roles
+      .filter(([place, role]) => !bindings[place].some((one) => one.role === role && one.member === member))
+      .map(([place, role]) => ({
+        title: `Grant etcd-${job} ${role} on ${place === "key" ? "the state's key" : resources[place].label}`,
+        command: grantCommand(resources[place], member, role),
+        ...(place === "project" && { needs: mayGrantOn(resources.project) }),
+        // IAM needs up to a minute to learn of a new account, which an earlier run may have created.
+        retryOn: /does not exist/,
+      }));
+  };
+  return {
+    missing: {
+      // A preview runs unreviewed code, so it gets no tunnel to the controllers.
+      preview: missingOf("preview", READ),
+      verify: missingOf("verify", [...READ, TUNNEL]),
+      up: missingOf("up", [...DEPLOY, ...(vmAccount ? [["vmAccount", ACT_AS] as const] : CREATE_VM_ACCOUNT)]),
+    },
+    projectBindings: inProject,
+  };
+}
+
+function mayGrantOn(on: IamResource): Need {
+  const permissions = ["resourcemanager.projects.setIamPolicy"];
+  return { on, role: "roles/resourcemanager.projectIamAdmin", permissions, isCertain: true };
+}

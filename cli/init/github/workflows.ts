@@ -1,0 +1,64 @@
+import { ghCommand, ghGet, ghList } from "../../gh";
+import { warning } from "../../preflight/checkResult";
+import type { Action, Part } from "../action";
+import type { GitHubGoal } from "./goal";
+import { WORKFLOW_OF } from "./jobs";
+import type { Repository } from "./repository";
+
+const CHECK = "Workflows";
+/** GitHub itself disables a scheduled workflow in a new fork, and after 60 days without activity. */
+const DISABLED_BY_GITHUB = ["disabled_fork", "disabled_inactivity"];
+
+interface Permissions {
+  readonly enabled: boolean;
+  readonly allowed_actions?: string;
+  readonly sha_pinning_required?: boolean;
+}
+
+/** Finds out what keeps the stack's workflows from running, or from opening issues. */
+export async function inspectWorkflows(
+  { jobs }: GitHubGoal,
+  { path, name, hasIssues }: Repository,
+): Promise<Part> {
+  const [{ enabled, allowed_actions, sha_pinning_required }, listed] = await Promise.all([
+    ghGet<Permissions>(`${path}/actions/permissions`),
+    ghList<{ path: string; state: string }>(`${path}/actions/workflows`, "workflows"),
+  ]);
+  const workflows = jobs.map((job) => {
+    const file = WORKFLOW_OF[job];
+    return { file, state: listed.find((one) => one.path === `.github/workflows/${file}`)?.state };
+  });
+  const enable = (file: string) => ghCommand("PUT", `${path}/actions/workflows/${file}/enable`);
+  const actions: (Action | false)[] = [
+    !hasIssues && {
+      title: "Turn on issues, which the workflows open when something needs attention",
+      command: ghCommand("PATCH", path, { has_issues: true }),
+    },
+    !enabled && {
+      title: "Turn on GitHub Actions",
+      command: ghCommand("PUT", `${path}/actions/permissions`, {
+        enabled: true,
+        allowed_actions,
+        sha_pinning_required,
+      }),
+    },
+    ...workflows.map(
+      ({ file, state = "" }) =>
+        DISABLED_BY_GITHUB.includes(state) && { title: `Enable the workflow ${file}`, command: enable(file) },
+    ),
+  ];
+  const unlisted = workflows.filter(({ state }) => !state || state === "deleted").map(({ file }) => file);
+  const click = `once they are on main, open https://github.com/${name}/actions, enable workflows if it asks, and run init again`;
+  return {
+    actions: actions.filter((action) => action !== false),
+    results: [
+      ...(unlisted.length > 0 ? [warning(CHECK, `GitHub does not list ${unlisted.join(", ")}`, click)] : []),
+      // A person disables `up` during an incident, when a run could do harm.
+      ...workflows
+        .filter(({ state }) => state === "disabled_manually")
+        .map(({ file }) =>
+          warning(CHECK, `someone has disabled ${file}`, `when it may run again:\n${enable(file)}`),
+        ),
+    ],
+  };
+}

@@ -1,0 +1,97 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { REPOSITORY, TEAM } from "./state";
+import { projectOf, type Stack, type Workplace } from "./workplace";
+
+/** The blocks of steps 3 and 4 in github-actions.md of version 0.5.0, unchanged. */
+const BLOCKS = readFileSync(join(__dirname, "setUp-0.5.0.txt"), "utf8");
+
+export interface Choices {
+  /** Step 1 does not say which of the two mechanisms to use. */
+  readonly mainBy?: "ruleset" | "classic";
+  /** The reviewer of prod's environments. Undefined follows "Without required reviewers". */
+  readonly reviewer?: string | undefined;
+  readonly isAlone?: boolean;
+}
+
+/** Follows "Set it up once" of version 0.5.0: it pastes the blocks, and makes the clicks. */
+export async function setUpByHand(
+  world: Workplace,
+  stacks: readonly Stack[],
+  choices: Choices = { reviewer: TEAM },
+): Promise<void> {
+  const { github, google, laptop } = world;
+  protectMain(world, choices);
+  for (const stack of stacks) {
+    const reviewers = stack === "prod" && choices.reviewer ? [choices.reviewer] : [];
+    const rules = { reviewers, adminsCanBypass: reviewers.length === 0 };
+    Object.assign(github.environment(`preview-${stack}`), rules);
+    Object.assign(github.environment(stack), rules, {
+      reviewers: [...reviewers],
+      preventsSelfReview: reviewers.length > 0 && !choices.isAlone,
+      branchPolicy: { protected_branches: false, custom_branch_policies: true },
+      patterns: [{ id: 500, name: "main", type: "branch" }],
+    });
+
+    const project = projectOf(stack);
+    await laptop.must(`npx --no etcd-on-gce init --stack ${stack} --project ${project} --yes`);
+    const blocks = BLOCKS.replace("Pulumi.dev.env", `Pulumi.${stack}.env`)
+      .replace("STACK=dev", `STACK=${stack}`)
+      .replace("my-org/etcd-on-gce", REPOSITORY)
+      // A person takes long enough to paste the next command for the pool to exist.
+      .replace(/^(?=gcloud iam workload-identity-pools providers)/m, "sleep 5\n");
+    const withoutEnvironments = blocks.replace(/^may_be "\$(PREVIEW|UP)".*\n/gm, "");
+    await laptop.must(stack === "prod" && !choices.reviewer ? withoutEnvironments : blocks);
+
+    const pool = `projects/${google.project(project).json.projectNumber}/locations/global/workloadIdentityPools/github`;
+    const suffix = stack.toUpperCase();
+    Object.assign(github.variables, {
+      [`GCP_WORKLOAD_IDENTITY_PROVIDER_${suffix}`]: `${pool}/providers/github`,
+      [`PULUMI_BACKEND_URL_${suffix}`]: `gs://${project}-pulumi`,
+      [`GCP_PREVIEW_SERVICE_ACCOUNT_${suffix}`]: `etcd-preview@${project}.iam.gserviceaccount.com`,
+      [`GCP_VERIFY_SERVICE_ACCOUNT_${suffix}`]: `etcd-verify@${project}.iam.gserviceaccount.com`,
+      [`GCP_UP_SERVICE_ACCOUNT_${suffix}`]: `etcd-up@${project}.iam.gserviceaccount.com`,
+    });
+  }
+  Object.assign(github.workflows, { "up.yml": "active", "nightly.yml": "active" });
+  github.hasIssues = true;
+  world.forgetChanges();
+}
+
+function protectMain({ github }: Workplace, { mainBy = "ruleset", isAlone = false }: Choices): void {
+  const contexts = ["test", "preview (dev)", "preview (prod)"];
+  github.hasCodeOwners = !isAlone;
+  if (mainBy === "classic") {
+    github.classicProtection = {
+      enforce_admins: { enabled: true },
+      required_status_checks: { contexts },
+      required_pull_request_reviews: {
+        required_approving_review_count: isAlone ? 0 : 1,
+        dismiss_stale_reviews: !isAlone,
+        require_code_owner_reviews: !isAlone,
+        require_last_push_approval: false,
+      },
+    };
+    return;
+  }
+  const parameters = {
+    required_approving_review_count: isAlone ? 0 : 1,
+    dismiss_stale_reviews_on_push: !isAlone,
+    require_code_owner_review: !isAlone,
+    require_last_push_approval: false,
+  };
+  github.rulesets.push({
+    name: "main",
+    target: "branch",
+    enforcement: "active",
+    bypass_actors: [],
+    conditions: { ref_name: { include: ["~DEFAULT_BRANCH"], exclude: [] } },
+    rules: [
+      { type: "pull_request", parameters },
+      {
+        type: "required_status_checks",
+        parameters: { required_status_checks: contexts.map((context) => ({ context })) },
+      },
+    ],
+  });
+}

@@ -1,0 +1,20 @@
+import { parseArgs } from "node:util";
+import type { Ended } from "../cannedGoogle/programs";
+import type { CannedGitHub } from "./github";
+
+/** `gh api`, as gh 2.102.0 behaves. tests/soak/logins.test.ts runs the shared cases with the real one. */
+export function quickGh(github: CannedGitHub, args: readonly string[], stdin: string): Ended {
+  const text = { type: "string" } as const;
+  const { values, positionals } = parseArgs({
+    args: [...args],
+    options: { hostname: text, method: text, input: text, jq: text },
+    allowPositionals: true,
+  });
+  const [command, path = "", ...rest] = positionals;
+  if (command !== "api" || rest.length > 0) throw new Error(`unknown command: gh ${args.join(" ")}`);
+  const method = values.method ?? (values.input ? "POST" : "GET");
+  const [status, body] = github.reply(method, path, values.input === "-" ? stdin : "");
+  if (status >= 300)
+    return { stdout: body, stderr: `gh: ${JSON.parse(body).message} (HTTP ${status})\n`, exitCode: 1 };
+  return { stdout: values.jq ? `${JSON.parse(body)[values.jq.slice(1)]}\n` : body, stderr: "", exitCode: 0 };
+}

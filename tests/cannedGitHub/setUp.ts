@@ -1,0 +1,121 @@
+import type { Json } from "../cannedGoogle/cloud";
+import type { Gcloud } from "../cannedGoogle/laptop";
+import { blocksBelow } from "../e2e/harness/page";
+import { read } from "../unit/repository";
+import { setUpByHand } from "./byHand";
+import { TEAM } from "./state";
+import { accountOf, Workplace } from "./workplace";
+
+/** The real gcloud takes a second or more for each of several hundred calls. */
+const TIME_LIMIT_MS = 40 * 60_000;
+
+const rolesIn = (text = "") => text.match(/roles\/[\w.]+\w/g) ?? [];
+const DOCUMENTED_ROLES = [
+  ...rolesIn(/^\| `init`, once .*/m.exec(read("docs/operate/first-cluster.md"))?.[0]),
+  ...rolesIn(/^\| every `pulumi up` [^;]*/m.exec(read("docs/operate/first-cluster.md"))?.[0]),
+  ...rolesIn(/you must be an Owner.*/.exec(read("docs/operate/github-actions.md"))?.[0]),
+];
+
+/** Everything that decides what a job can do, in an order that does not depend on how it was set up. */
+function stateOf({ google, github }: Workplace): Json {
+  const resources = [...google.resources.values()].map(({ name, json, bindings }) => [
+    name,
+    {
+      ...(name.includes("/workloadIdentityPools/") ? { json } : {}),
+      bindings: bindings.flatMap(({ role, members }) => members.map((member) => `${role} ${member}`)).sort(),
+    },
+  ]);
+  const { variables, workflows, hasIssues, actions } = github;
+  return structuredClone({
+    resources: Object.fromEntries(resources),
+    apis: google.projects().map(({ apis }) => [...apis].sort()),
+    environments: Object.fromEntries(github.environments.map((one) => [one.name, one])),
+    ...{ variables, workflows, hasIssues, actions },
+  });
+}
+
+/** The cases that run both with the quick stand-ins and with the real gh and gcloud. */
+export function testGitHubSetUp(tools: Gcloud): void {
+  const world = new Workplace(tools);
+  const [setUp = "", audit = ""] = blocksBelow("github-actions.md", "Set it up once");
+  let byHand: Json | undefined;
+
+  test(
+    "a setup made from the manual of 0.5.0 needs no change, until the audit finds faults in it",
+    async () => {
+      const { github, google } = world;
+      world.logInToBoth(DOCUMENTED_ROLES);
+      await setUpByHand(world, ["dev", "prod"]);
+      byHand = stateOf(world);
+      const clean = { exitCode: 0, commands: [], problems: [], warnings: [] };
+      expect(await world.audit("dev", "--unreviewed")).toMatchObject(clean);
+      expect(await world.audit("prod")).toMatchObject(clean);
+
+      const provider = google.get(`${world.poolOf()}/providers/github`);
+      provider.json.attributeCondition = provider.json.attributeCondition.toLowerCase();
+      google.add(`${world.poolOf()}/providers/other`, provider.parent, {
+        name: `${world.poolOf()}/providers/other`,
+        state: "ACTIVE",
+      });
+      const member = `principalSet://iam.googleapis.com/${world.poolOf("dev")}/*`;
+      google.grant(
+        `projects/my-prod-project/serviceAccounts/${accountOf("up")}`,
+        member,
+        "roles/iam.workloadIdentityUser",
+      );
+      github.environment("prod").patterns.push({ id: 9, name: "main", type: "tag" });
+      github.environment("preview-prod").reviewers = [];
+      const { exitCode, problems } = await world.audit("prod");
+      expect([exitCode, problems]).toEqual([
+        1,
+        [
+          'prod also accepts the tag "main"',
+          "the environment preview-prod has no reviewers",
+          "the provider github has the condition",
+          "the pool has a second provider, other",
+          `${member} has roles/iam.workloadIdentityUser`,
+          "jobs can log in as etcd-preview without the protection",
+          "jobs can log in as etcd-up without the protection",
+        ].map((text) => expect.stringContaining(text)),
+      ]);
+
+      await world.repair(problems);
+      expect(world.grants()).toEqual(["verify attribute.ref/refs/heads/main"]);
+      await world.mustInit("prod", `--reviewer ${TEAM}`);
+      google.resources.delete(`${world.poolOf()}/providers/other`);
+      expect(stateOf(world)).toEqual(byHand);
+    },
+    TIME_LIMIT_MS,
+  );
+
+  test(
+    "the manual's commands take new projects and a new fork to the same state, with the documented roles",
+    async () => {
+      world.logInToBoth(DOCUMENTED_ROLES);
+      const output = await world.laptop.must(setUp.replaceAll(" --github ", " --yes --github "));
+      expect(byHand).toBeDefined();
+      expect(stateOf(world)).toEqual(byHand);
+      expect([world.grants().length, world.exposedGrants()]).toEqual([3, []]);
+      expect(output).toMatch(/CODEOWNERS.*\n.*checks for main: test, preview \(dev\), preview \(prod\)/);
+
+      const { exitCode, stdout, stderr } = await world.laptop.type(audit);
+      expect([exitCode, stdout]).toEqual([0, ""]);
+      expect(stderr.match(/^ {2}(PROBLEM|warning) .*/gm)).toEqual([
+        expect.stringContaining("without these checks: test, preview (dev), preview (prod)"),
+      ]);
+    },
+    TIME_LIMIT_MS,
+  );
+
+  test("a plan without reviewers, which the caller cannot see, ends the run before any grant", async () => {
+    world.logInAsOwner();
+    Object.assign(world.github, { visibility: "private", plan: "team", callerOwnsOrganisation: false });
+    const { exitCode, all } = await world.init("prod", "--reviewer alice --force");
+    expect([exitCode, all]).toEqual([
+      2,
+      expect.stringContaining("github-actions.md#without-required-reviewers"),
+    ]);
+    expect(world.github.findEnvironment("preview-prod")).toMatchObject({ reviewers: [] });
+    expect(world.grants()).toEqual([]);
+  });
+}

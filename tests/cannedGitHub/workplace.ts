@@ -1,0 +1,180 @@
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { parse, stringify } from "yaml";
+import { accountName, type Json, memberOf } from "../cannedGoogle/cloud";
+import type { Gcloud } from "../cannedGoogle/laptop";
+import { type Ended, installPrograms, type Program } from "../cannedGoogle/programs";
+import { quickGcloud } from "../cannedGoogle/quickGcloud";
+import { World, YOU } from "../cannedGoogle/world";
+import { read } from "../unit/repository";
+import { isProtected } from "./exposure";
+import { CannedGitHub } from "./github";
+import { quickGh } from "./quickGh";
+import { shortcuts } from "./shortcuts";
+import { REPOSITORY } from "./state";
+
+// `init` pauses while a change propagates.
+jest.mock("node:timers/promises", () => ({ setTimeout: async () => undefined }));
+
+jest.mock("../../client/runProgram", () => require("./shortcuts").mockRunProgram());
+
+export type Stack = "dev" | "prod";
+export const projectOf = (stack: Stack): string => `my-${stack}-project`;
+export const accountOf = (job: string, stack: Stack = "prod"): string =>
+  `etcd-${job}@${projectOf(stack)}.iam.gserviceaccount.com`;
+
+/** The relay of {@link installPrograms} passes no stdin, so this puts it in a variable. */
+const QUICK_GH = `#!/bin/sh\ncase "$*" in *--input*) GH_STDIN=$(cat) ;; esac\nGH_STDIN=$GH_STDIN exec quick-gh "$@"\n`;
+
+/** Adds a fork on the canned GitHub, and a project for prod. With `real`, it also uses the gh on the PATH. */
+export class Workplace extends World {
+  github!: CannedGitHub;
+
+  /** Call this where `beforeEach` may be called. */
+  constructor(tools: Gcloud) {
+    super(tools);
+    let uninstall = () => {};
+    beforeEach(async () => {
+      this.github = new CannedGitHub();
+      this.addProject(projectOf("prod"));
+      this.nameStacks({});
+      if (tools === "real") await this.configureGh();
+      else uninstall = await this.installQuickGh();
+    });
+    afterEach(() => {
+      uninstall();
+      shortcuts.clear();
+      this.github.stop();
+      expect(this.github.unanswered).toEqual([]);
+    });
+  }
+
+  /** Logs in with these roles on both projects. */
+  logInToBoth(roles: readonly string[] = ["roles/owner"]): void {
+    this.logIn(roles);
+    this.google.grant(`projects/${projectOf("prod")}`, memberOf(YOU), ...roles);
+  }
+
+  /** Logs in as an Owner of projects whose APIs are on, in tests that are about something else. */
+  logInAsOwner(): void {
+    this.logInToBoth();
+    this.enableApis();
+    for (const api of this.project.apis) this.google.project(projectOf("prod")).apis.add(api);
+  }
+
+  /** Gives the fork this repository's workflows, with other lists of stacks. */
+  nameStacks({
+    preview = ["dev", "prod"],
+    up = preview,
+    nightly = ["dev", "prod"],
+  }: Record<string, string[]>): void {
+    const dir = join(this.laptop.fork, ".github/workflows");
+    mkdirSync(dir, { recursive: true });
+    const edit = (file: string, change: (jobs: Json) => void) => {
+      const workflow = parse(read(`.github/workflows/${file}`));
+      change(workflow.jobs);
+      writeFileSync(join(dir, file), stringify(workflow));
+    };
+    edit("preview.yml", (jobs) => Object.assign(jobs.preview.strategy.matrix, { stack: preview }));
+    edit("nightly.yml", (jobs) => Object.assign(jobs.verify.strategy.matrix, { stack: nightly }));
+    edit("up.yml", (jobs) => {
+      const deployments = Object.keys(jobs).filter((name) => jobs[name].with?.stack);
+      const model = jobs[deployments[0] ?? ""];
+      for (const name of deployments) delete jobs[name];
+      for (const stack of up) jobs[stack] = { ...model, with: { stack } };
+    });
+  }
+
+  command(stack: Stack, flags: string): string {
+    return `npx --no etcd-on-gce init --stack ${stack} --project ${projectOf(stack)} --github ${REPOSITORY} ${flags}`;
+  }
+
+  /** Runs `init --github`, and answers yes. */
+  init(stack: Stack, flags = ""): Promise<Ended & { all: string }> {
+    return this.laptop.type(this.command(stack, `--yes ${flags}`));
+  }
+
+  /** Like {@link init}, but returns all output, and throws it unless `init` succeeds. */
+  mustInit(stack: Stack, flags = ""): Promise<string> {
+    return this.laptop.must(this.command(stack, `--yes ${flags}`));
+  }
+
+  /** Runs `init --github --dry-run`. Each finding is one text: its detail, and its fix on the next lines. */
+  async audit(stack: Stack, flags = "") {
+    const { stdout, exitCode, all } = await this.init(stack, `--dry-run --format json ${flags}`);
+    if (exitCode > 1) throw new Error(all);
+    const { findings, commands } = JSON.parse(stdout) as Record<"findings" | "commands", Json[]>;
+    const withStatus = (wanted: string) =>
+      findings.filter(({ status }) => status === wanted).map(({ detail, fix }) => `${detail}\n${fix}`);
+    return {
+      exitCode,
+      commands: commands.map(({ command }): string => command),
+      problems: withStatus("problem"),
+      warnings: withStatus("warning"),
+      notChecked: withStatus("not checked"),
+    };
+  }
+
+  /** Runs the commands in the fixes of these findings. */
+  async repair(findings: readonly string[]): Promise<void> {
+    await this.laptop.must(findings.flatMap((text) => text.match(/^(gcloud|gh) .*/gm) ?? []).join("\n"));
+  }
+
+  get changes(): string[] {
+    return [...this.google.changes, ...this.github.changes];
+  }
+
+  forgetChanges(): void {
+    this.google.changes.length = 0;
+    this.github.changes.length = 0;
+  }
+
+  /** Who can log in as the stack's accounts, such as `up attribute.environment/prod`. */
+  grants(stack: Stack = "prod"): string[] {
+    return ["preview", "verify", "up"].flatMap((job) =>
+      (this.google.resources.get(accountName(accountOf(job, stack)))?.bindings ?? [])
+        .flatMap(({ members }) => members)
+        .map((member) => `${job} ${member.replace(/.*\/workloadIdentityPools\/github\//, "")}`),
+    );
+  }
+
+  /** The grants of prod that one person with write access could use alone. */
+  exposedGrants(): string[] {
+    return this.grants().filter((grant) => !isProtected(this.github, grant.replace(/^\w+ /, "")));
+  }
+
+  poolOf(stack: Stack = "prod"): string {
+    const { projectNumber } = this.google.project(projectOf(stack)).json;
+    return `projects/${projectNumber}/locations/global/workloadIdentityPools/github`;
+  }
+
+  editFile(name: string, change: (text: string) => string): void {
+    const path = join(this.laptop.fork, name);
+    writeFileSync(path, change(readFileSync(path, "utf8")));
+  }
+
+  private installQuickGh(): Promise<() => void> {
+    const bin = join(this.laptop.home, "bin");
+    writeFileSync(join(bin, "gh"), QUICK_GH, { mode: 0o755 });
+    const gh: Program = async ({ args, env }) => quickGh(this.github, args, env.GH_STDIN ?? "");
+    shortcuts
+      .set("gh", gh)
+      .set("gcloud", (invocation) => quickGcloud(this.google, invocation))
+      .set("pulumi", (invocation) => this.laptop.pulumi.run(invocation));
+    return installPrograms(bin, { "quick-gh": gh });
+  }
+
+  private async configureGh(): Promise<void> {
+    const [dir, socket] = [join(this.laptop.home, ".config/gh"), join(this.laptop.home, "github.sock")];
+    mkdirSync(dir, { recursive: true });
+    writeFileSync(
+      join(dir, "config.yml"),
+      stringify({ version: "1", http_unix_socket: socket, telemetry: "disabled" }),
+    );
+    writeFileSync(
+      join(dir, "hosts.yml"),
+      stringify({ "github.com": { user: "you", oauth_token: "canned" } }),
+    );
+    await this.github.listen(socket);
+  }
+}

@@ -1,0 +1,189 @@
+import { setUpByHand } from "../../../cannedGitHub/byHand";
+import { REPOSITORY, TEAM } from "../../../cannedGitHub/state";
+import { accountOf, Workplace } from "../../../cannedGitHub/workplace";
+import { accountName, type Json, memberOf } from "../../../cannedGoogle/cloud";
+
+const world = new Workplace("quick");
+const PROJECT = "projects/my-prod-project";
+const REVIEWED = `--reviewer ${TEAM}`;
+const provider = () => world.google.get(`${world.poolOf()}/providers/github`).json;
+
+describe("the provider", () => {
+  test("accepts only this repository, as GitHub spells it, and other environments than previews only on main", async () => {
+    world.logInAsOwner();
+    await world.laptop.must(
+      world.command("prod", `--yes ${REVIEWED}`).replace(REPOSITORY, REPOSITORY.toLowerCase()),
+    );
+    // The expressions are valid JavaScript, except for `has`.
+    const evaluate = (expression: string, assertion: Json) =>
+      new Function("assertion", "has", `return ${expression}`)(
+        assertion,
+        (value: unknown) => value !== undefined,
+      );
+    const accepts = (repository: string, id: number) =>
+      evaluate(provider().attributeCondition, { repository, repository_id: String(id) });
+    const { id } = world.github;
+    expect([accepts(REPOSITORY, id), accepts(REPOSITORY, id + 1), accepts("other/name", id)]).toEqual([
+      true,
+      false,
+      false,
+    ]);
+
+    for (const [ref, environment, expected] of [
+      ["refs/heads/main", "prod", "prod"],
+      ["refs/heads/evil", "prod", ""],
+      ["refs/pull/7/merge", "prod", ""],
+      ["refs/tags/main", "prod", ""],
+      ["refs/pull/7/merge", "preview-prod", "preview-prod"],
+      ["refs/heads/main", undefined, ""],
+    ])
+      expect([
+        ref,
+        evaluate(provider().attributeMapping["attribute.environment"], { ref, environment }),
+      ]).toEqual([ref, expected]);
+  });
+
+  test("stops even a forced run if it is not as init would create it, and has a repair", async () => {
+    world.logInAsOwner();
+    await setUpByHand(world, ["prod"]);
+    world.google.get(accountName(accountOf("up"))).bindings = [];
+    const sound = structuredClone(provider());
+    for (const [change, detail] of [
+      [
+        { attributeMapping: { ...sound.attributeMapping, "attribute.environment": "assertion.environment" } },
+        "mapping",
+      ],
+      [{ attributeCondition: undefined }, 'the condition ""'],
+      [{ oidc: { issuerUri: "https://example.com" } }, "a different issuer"],
+      [{ disabled: true }, "is disabled"],
+      [{ state: "DELETED" }, "is deleted"],
+    ] as const) {
+      Object.assign(provider(), change);
+      world.forgetChanges();
+      const { exitCode, stderr } = await world.init("prod", "--force");
+      expect([exitCode, stderr, world.changes]).toEqual([1, expect.stringContaining(detail), []]);
+      await world.askAdmin(stderr);
+      expect(provider()).toMatchObject(sound);
+      expect(provider().disabled).toBeFalsy();
+    }
+    provider().oidc.jwksJson = "{}";
+    expect((await world.audit("prod")).problems).toEqual([expect.stringContaining("uploaded signing keys")]);
+    world.google.get(world.poolOf()).json.state = "DELETED";
+    expect((await world.audit("prod")).problems).toEqual([expect.stringContaining("pools undelete github")]);
+  });
+
+  test("is refused beforehand if an organisation policy forbids GitHub", async () => {
+    world.logInAsOwner();
+    world.google.project("my-prod-project").policies["iam.workloadIdentityPoolProviders"] = {
+      listPolicy: { allValues: "DENY" },
+    };
+    const { exitCode, all } = await world.init("prod", REVIEWED);
+    expect([exitCode, all, world.changes]).toEqual([1, expect.stringContaining("forbids GitHub"), []]);
+  });
+});
+
+test("every other workload identity on an account or its project is a problem, and init revokes none", async () => {
+  world.logInAsOwner();
+  await setUpByHand(world, ["prod"]);
+  const inPool = (rest: string) => `principalSet://iam.googleapis.com/${world.poolOf()}/${rest}`;
+  const strangers = [
+    [accountName(accountOf("preview")), inPool("attribute.environment/preview-dev"), "workloadIdentityUser"],
+    [
+      accountName(accountOf("verify")),
+      inPool("attribute.x/'$(touch injected)'"),
+      "serviceAccountTokenCreator",
+    ],
+    [accountName(accountOf("up")), inPool("attribute.ref/refs/heads/main"), "workloadIdentityUser"],
+    [PROJECT, inPool("*"), "workloadIdentityUser"],
+  ] as const;
+  for (const [name, member, role] of strangers) world.google.grant(name, member, `roles/iam.${role}`);
+  world.google.resources.delete(`${world.poolOf()}/providers/github`);
+  expect([(await world.init("prod", "--force")).exitCode, world.changes]).toEqual([1, []]);
+  expect((await world.audit("prod", "--unreviewed")).exitCode).toBe(1);
+
+  const { problems } = await world.audit("prod");
+  expect(problems).toEqual(strangers.map(([, member]) => expect.stringContaining(member)));
+  await world.repair(problems);
+  await world.mustInit("prod");
+  expect([world.grants().length, world.exposedGrants()]).toEqual([3, []]);
+  expect(() => world.laptop.read("injected")).toThrow("ENOENT");
+});
+
+test("with serviceAccountEmail, etcd-up may act only as that account", async () => {
+  const { google } = world;
+  const email = "vms@my-dev-project.iam.gserviceaccount.com";
+  const vms = google.add(accountName(email), world.project, { email });
+  world.logInAsOwner();
+  world.laptop.editStackFile({ serviceAccountEmail: email });
+  await world.mustInit("dev", "--unreviewed");
+  const may = (permission: string, on = vms) =>
+    google.allows(memberOf(accountOf("up", "dev")), `iam.serviceAccounts.${permission}`, on);
+  expect([may("actAs"), may("get"), may("actAs", world.project), may("setIamPolicy")]).toEqual([
+    true,
+    true,
+    false,
+    false,
+  ]);
+  expect((await world.audit("dev", "--unreviewed")).commands).toEqual([]);
+});
+
+test.each([true, false])(
+  "an Editor is told which roles to ask for, if Google accepts the dump's name of a pool's permission: %s",
+  async (isAccepted) => {
+    world.logInToBoth(["roles/editor"]);
+    world.google.acceptsLongPermissionNames = isAccepted;
+    const { exitCode, all } = await world.init("prod", REVIEWED);
+    expect([exitCode, world.changes]).toEqual([1, []]);
+    expect(all).toMatch(/PROBLEM +Permissions: you lack resourcemanager.projects.setIamPolicy/);
+    expect(/(warning|not checked) .*identity pools/.exec(all)?.[1]).toBe(
+      isAccepted ? "warning" : "not checked",
+    );
+    await world.askAdmin(all);
+    await world.mustInit("prod", REVIEWED);
+    expect(world.grants()).toHaveLength(3);
+  },
+);
+
+test("someone who cannot read the pool is told the role, and cannot force the run", async () => {
+  world.logInAsOwner();
+  world.google.grant(PROJECT, "user:other@example.com", "roles/resourcemanager.projectIamAdmin");
+  world.laptop.logIn("other@example.com");
+  const { exitCode, all } = await world.init("prod", `${REVIEWED} --force`);
+  expect([exitCode, all, world.changes]).toEqual([
+    1,
+    expect.stringContaining("workloadIdentityPoolAdmin"),
+    [],
+  ]);
+});
+
+describe("etcd-verify may list the backups", () => {
+  const BACKUPS = "--backup-bucket my-backups --backup-project my-dev-project --backup-region us-east1";
+  const backups = `npx --no etcd-on-gce init --stack prod --project my-prod-project --yes ${BACKUPS}`;
+  const mayList = () =>
+    world.google.allows(
+      memberOf(accountOf("verify")),
+      "storage.objects.list",
+      world.google.get("buckets/my-backups"),
+    );
+  beforeEach(() => world.logInAsOwner());
+
+  test("after --github and then --backup-bucket", async () => {
+    expect(await world.mustInit("prod", REVIEWED)).not.toContain("--backup-bucket");
+    await world.laptop.must(backups);
+    expect(mayList()).toBe(true);
+  });
+
+  test.each(["in one run", "in the other order"])(
+    "after the run that init asks for, with both flags %s",
+    async (how) => {
+      if (how === "in the other order") await world.laptop.must(backups);
+      const output = await world.mustInit("prod", `${REVIEWED} ${how === "in one run" ? BACKUPS : ""}`);
+      expect([mayList(), output]).toEqual([
+        false,
+        expect.stringMatching(/etcd-verify .* again with --backup-bucket my-backups/),
+      ]);
+      await world.laptop.must(backups);
+      expect(mayList()).toBe(true);
+    },
+  );
+});

@@ -1,0 +1,424 @@
+import { setUpByHand } from "../../../cannedGitHub/byHand";
+import { CALLER, Failure, TEAM } from "../../../cannedGitHub/state";
+import { accountOf, Workplace } from "../../../cannedGitHub/workplace";
+import { accountName, type Json } from "../../../cannedGoogle/cloud";
+
+const world = new Workplace("quick");
+beforeEach(() => world.logInAsOwner());
+
+const containing = (...texts: string[]) => texts.map((text) => expect.stringContaining(text));
+const LOG_IN = /--role=roles\/iam\.workloadIdentityUser/;
+const reviewRule = () => world.github.rulesets.at(-1)?.rules[0].parameters;
+
+function expectProtectedGrants(): void {
+  expect([world.grants().length, world.exposedGrants()]).toEqual([3, []]);
+}
+
+async function expectStopped(flags: string, ...texts: string[]): Promise<void> {
+  const { exitCode, all } = await world.init("prod", `${flags} --force`);
+  for (const text of texts) expect(all).toContain(text);
+  expect([exitCode, world.changes]).toEqual([1, []]);
+}
+
+describe("the choice", () => {
+  test("without reviewers or --unreviewed, nothing is set up", () =>
+    expectStopped("", "give --reviewer USER", "give --unreviewed"));
+
+  test("without reviewers or --unreviewed, every grant is a problem, even with a protected main", async () => {
+    await setUpByHand(world, ["dev"]);
+    const { exitCode, problems } = await world.audit("dev");
+    const grants = problems.filter((text) => text.includes("remove-iam-policy-binding"));
+    expect([exitCode, grants]).toEqual([1, containing("as etcd-preview", "as etcd-verify", "as etcd-up")]);
+  });
+
+  test("--unreviewed adds no ruleset and no reviewer, and keeps those that exist", async () => {
+    Object.assign(world.github.environment("dev"), { reviewers: ["alice"], adminsCanBypass: false });
+    await world.mustInit("dev", "--unreviewed");
+    expect([world.github.rulesets, world.grants("dev").length]).toEqual([[], 3]);
+    expect(world.github.environments).toMatchObject([
+      { name: "dev", reviewers: ["alice"], adminsCanBypass: false, patterns: [{ name: "main" }] },
+      { name: "preview-dev", reviewers: [] },
+    ]);
+  });
+
+  test("someone who works alone needs no approval, is warned, and can add a second reviewer later", async () => {
+    expect(await world.mustInit("prod", `--reviewer ${CALLER}`)).toMatch(
+      /warning .*everyone who can push can read/,
+    );
+    expect(reviewRule()).toMatchObject({
+      required_approving_review_count: 0,
+      require_code_owner_review: false,
+    });
+    expect(world.github.environment("prod")).toMatchObject({
+      reviewers: [CALLER],
+      preventsSelfReview: false,
+    });
+    expect(await world.audit("prod")).toMatchObject({ exitCode: 0, commands: [] });
+
+    // The team has the same number as the caller.
+    await world.mustInit("prod", `--reviewer ${TEAM} --reviewer alice`);
+    expect(world.github.rulesets.map(({ name }) => name)).toEqual(["etcd-on-gce", "etcd-on-gce 2"]);
+    expect(world.github.environment("prod")).toMatchObject({
+      reviewers: [CALLER, TEAM, "alice"],
+      preventsSelfReview: true,
+    });
+    expectProtectedGrants();
+  });
+
+  test.each([
+    ["nobody", "does not exist"],
+    [TEAM, "has no access"],
+    ["alice", "has no access"],
+  ])("the reviewer %s is refused, because it %s", async (name, why) => {
+    Object.assign(world.github, { visibility: "private", plan: "enterprise" });
+    Object.assign(world.github.people[name] ?? {}, { access: "none" });
+    await expectStopped(`--reviewer ${name}`, `the reviewer ${name} ${why}`);
+  });
+
+  test("a seventh reviewer is refused", async () => {
+    for (let id = 10; id < 16; id++) {
+      world.github.people[`user${id}`] = { type: "User", id, access: "write" };
+      world.github.environment("prod").reviewers.push(`user${id}`);
+    }
+    await expectStopped("--reviewer alice", "prod would have 7 reviewers");
+  });
+});
+
+describe("protect first, grant last", () => {
+  test("--dry-run prints a grant only once the commands that it printed before have protected it", async () => {
+    const first = await world.audit("prod", `--reviewer ${TEAM}`);
+    expect([first.exitCode, world.changes]).toEqual([0, []]);
+    expect(first.commands.filter((command) => LOG_IN.test(command))).toEqual([]);
+    await world.laptop.must(first.commands.join("\nsleep 60\n"));
+    const second = await world.audit("prod");
+    expect(second.commands).toEqual(Array(3).fill(expect.stringMatching(LOG_IN)));
+    await world.laptop.must(second.commands.join("\n"));
+    expectProtectedGrants();
+  });
+
+  test.each([true, false])("if a reviewer with read access is kept: %s, so is the grant", async (isKept) => {
+    world.github.doubts.acceptsReadingReviewers = isKept;
+    Object.assign(world.github.people[TEAM] ?? {}, { access: "read" });
+    const { exitCode, all } = await world.init("prod", "--force --reviewer alice --reviewer my-org/etcd");
+    expect([exitCode, world.grants().length]).toEqual(isKept ? [0, 3] : [2, 0]);
+    expect(all.includes("did not keep them all")).toBe(!isKept);
+  });
+
+  test.each<[string, () => unknown, string[]]>([
+    ["preview-prod's reviewers", () => world.github.environment("preview-prod").reviewers.pop(), []],
+    ["the ruleset", () => world.github.rulesets.pop(), ["preview"]],
+    ["prod's reviewers", () => world.github.environment("prod").reviewers.pop(), ["preview", "verify"]],
+    [
+      "prod's limit to main",
+      () => Object.assign(world.github.environment("prod"), { branchPolicy: null }),
+      ["preview", "verify"],
+    ],
+    ["the public repository's rules", () => Object.assign(world.github, { visibility: "private" }), []],
+  ])(
+    "if someone removes %s during the run, the grant that relies on it is not made",
+    async (_, remove, jobs) => {
+      world.github.onRequest = (line) => {
+        if (line !== "POST ~/actions/variables") return;
+        remove();
+        world.github.onRequest = () => {};
+      };
+      const { exitCode } = await world.init("prod", `--force --reviewer ${TEAM}`);
+      expect([exitCode, world.grants().map((grant) => grant.split(" ")[0])]).toEqual([2, jobs]);
+      expect(world.exposedGrants()).toEqual([]);
+    },
+  );
+
+  test("what GitHub fails to show counts as unprotected", async () => {
+    world.github.onRequest = (line) => {
+      if (line.endsWith("/protection")) throw new Failure(502, "Server Error");
+    };
+    await expectStopped(`--reviewer ${TEAM}`, "Server Error");
+  });
+
+  test("an exposed grant is a problem in the audit, and a run adds its protection", async () => {
+    await setUpByHand(world, ["prod"]);
+    world.github.environment("preview-prod").reviewers = [];
+    expect(await world.audit("prod", `--reviewer ${TEAM}`)).toMatchObject({
+      exitCode: 1,
+      problems: containing("as etcd-preview without the protection"),
+    });
+    // A run whose repair GitHub drops must not succeed.
+    world.github.people.bob = { type: "User", id: 3, access: "none" };
+    expect((await world.init("prod", "--reviewer bob")).exitCode).toBe(2);
+    await world.mustInit("prod", `--reviewer ${TEAM}`);
+    expectProtectedGrants();
+  });
+
+  test.each<[string, RegExp, () => unknown]>([
+    ["provider", /create-oidc/, () => world.google.resources.delete(`${world.poolOf()}/providers/github`)],
+    [
+      "role",
+      /etcd-preview.*cryptoKeyDecrypter/,
+      () =>
+        world.google
+          .get("projects/my-prod-project/locations/us-west1/keyRings/pulumi/cryptoKeys/etcd")
+          .bindings.shift(),
+    ],
+    ["API", /enable sts/, () => world.google.project("my-prod-project").apis.delete("sts")],
+  ])(
+    "a missing %s, which would bring an older grant to life, waits for the protection",
+    async (_, command, remove) => {
+      await setUpByHand(world, ["prod"]);
+      remove();
+      expect((await world.audit("prod")).commands).toEqual([expect.stringMatching(command)]);
+      world.github.environment("preview-prod").reviewers = [];
+      await expectStopped("", "as etcd-preview without the protection");
+      expect((await world.audit("prod", `--reviewer ${TEAM}`)).commands).toEqual(
+        containing("environments/preview-prod"),
+      );
+
+      // The reviewer disappears again after init has read it back once.
+      let reads = 0;
+      world.github.onRequest = (line) => {
+        const { reviewers } = world.github.environment("preview-prod");
+        if (line === "GET ~/environments/preview-prod" && reviewers.length > 0 && ++reads === 2)
+          reviewers.pop();
+      };
+      const { exitCode, all } = await world.init("prod", `--force --reviewer ${TEAM}`);
+      expect([exitCode, all, world.google.changes]).toEqual([
+        2,
+        expect.stringContaining("no longer there"),
+        [],
+      ]);
+    },
+  );
+
+  test("while the IAM API is off, older grants cannot be seen, so --dry-run prints nothing that could revive them", async () => {
+    await setUpByHand(world, ["prod"]);
+    world.google.project("my-prod-project").apis.delete("iam");
+    expect((await world.audit("prod")).commands).toEqual(containing("services enable iam.googleapis.com"));
+  });
+});
+
+describe("an environment", () => {
+  test.each([true, false])(
+    "keeps its own rules, if a PUT keeps omitted fields: %s",
+    async (keepsOmittedFields) => {
+      const { github } = world;
+      Object.assign(github.doubts, { keepsOmittedFields });
+      const own = {
+        reviewers: ["alice"],
+        preventsSelfReview: true,
+        waitMinutes: 5,
+        branchPolicy: { protected_branches: false, custom_branch_policies: true },
+        patterns: [{ id: 1, name: "refs/pull/*/merge", type: "branch" }],
+      };
+      Object.assign(github.environment("preview-prod"), structuredClone(own));
+      github.environment("prod").branchPolicy = { protected_branches: true, custom_branch_policies: false };
+      await world.mustInit("prod", `--reviewer ${TEAM}`);
+      expect(github.environment("preview-prod")).toMatchObject({
+        ...own,
+        reviewers: ["alice", TEAM],
+        adminsCanBypass: false,
+      });
+      expectProtectedGrants();
+    },
+  );
+
+  test("can be set up once it exists, if GitHub has no field for the administrators' bypass", async () => {
+    world.github.doubts.hasBypassField = false;
+    expect([(await world.init("prod", `--reviewer ${TEAM}`)).exitCode, world.grants()]).toEqual([2, []]);
+    for (const name of ["prod", "preview-prod"]) world.github.environment(name);
+    expect(await world.mustInit("prod", `--reviewer ${TEAM}`)).toMatch(
+      /not checked .*administrators can bypass/,
+    );
+    expectProtectedGrants();
+  });
+
+  test("that also accepts other branches stops the run", async () => {
+    Object.assign(world.github.environment("prod"), {
+      branchPolicy: { protected_branches: false, custom_branch_policies: true },
+      patterns: [{ id: 4, name: "*", type: "branch" }],
+    });
+    await expectStopped(`--reviewer ${TEAM}`, 'also accepts the branch "*"', "deployment-branch-policies/4");
+  });
+});
+
+describe("main", () => {
+  const classic = () => world.github.classicProtection as Json;
+  const classicReviews = () => classic().required_pull_request_reviews;
+  const ruleset = () => world.github.rulesets[0] as Json;
+  const letBotsApprove = () =>
+    Object.assign(world.github.workflowPermissions, { can_approve_pull_request_reviews: true });
+  type Case = [what: string, object: () => Json, change: Json];
+  const WEAKNESSES: Record<"ruleset" | "classic", Case[]> = {
+    ruleset: [
+      ["a bypass", ruleset, { bypass_actors: [{ actor_type: "RepositoryRole", actor_id: 5 }] }],
+      ["a bypass list that cannot be seen", ruleset, { source_type: "Organization" }],
+      ["no enforcement", ruleset, { enforcement: "evaluate", name: "etcd-on-gce" }],
+      ["no approval", reviewRule, { required_approving_review_count: 0 }],
+      ["an approval that survives a push", reviewRule, { dismiss_stale_reviews_on_push: false }],
+      ["no code owner's review", reviewRule, { require_code_owner_review: false }],
+    ],
+    classic: [
+      ["a bypass for administrators", classic, { enforce_admins: { enabled: false } }],
+      [
+        "a bypass for a user",
+        classicReviews,
+        { bypass_pull_request_allowances: { users: [{ id: 2 }], teams: [] } },
+      ],
+      ["an approval that survives a push", classicReviews, { dismiss_stale_reviews: false }],
+      ["no code owner's review", classicReviews, { require_code_owner_reviews: false }],
+    ],
+  };
+
+  test.each(["ruleset", "classic"] as const)(
+    "each weakness of a %s is found, and closed by a new ruleset",
+    async (mainBy) => {
+      const { github } = world;
+      await setUpByHand(world, ["prod"], { mainBy, reviewer: TEAM });
+      letBotsApprove();
+      expect(await world.audit("prod")).toMatchObject({ exitCode: 0, commands: [], warnings: [] });
+      const rules = () =>
+        structuredClone({ rulesets: github.rulesets, classicProtection: github.classicProtection });
+      const sound = rules();
+      for (const [what, object, change] of WEAKNESSES[mainBy]) {
+        Object.assign(object(), change);
+        const weak = rules();
+        const { problems, commands } = await world.audit("prod");
+        expect([what, problems]).toEqual([what, containing("as etcd-verify without", "as etcd-up without")]);
+        await world.laptop.must(commands.join("\n"));
+        expect([what, world.exposedGrants()]).toEqual([what, []]);
+        github.rulesets.pop();
+        expect(rules()).toEqual(weak);
+        Object.assign(github, structuredClone(sound));
+      }
+    },
+  );
+
+  test("needs no code owners if workflows cannot approve, and an approval of the last push counts as renewed", async () => {
+    await setUpByHand(world, ["prod"]);
+    Object.assign(reviewRule(), {
+      require_code_owner_review: false,
+      dismiss_stale_reviews_on_push: false,
+      require_last_push_approval: true,
+    });
+    expect(await world.audit("prod")).toMatchObject({ exitCode: 0, commands: [] });
+    // If GitHub does not say whether they can, they can.
+    world.github.workflowPermissions = {};
+    expect((await world.audit("prod")).exitCode).toBe(1);
+  });
+
+  test("is not protected by a rule for code owners until there are some", async () => {
+    letBotsApprove();
+    await world.mustInit("prod", `--reviewer ${TEAM}`);
+    expect(world.github.workflowPermissions).toEqual({
+      default_workflow_permissions: "read",
+      can_approve_pull_request_reviews: false,
+    });
+    expectProtectedGrants();
+  });
+
+  test("as the manual of 0.5.0 had it for someone who works alone, needs no change", async () => {
+    await setUpByHand(world, ["prod"], { mainBy: "classic", reviewer: CALLER, isAlone: true });
+    expect(await world.audit("prod")).toMatchObject({ exitCode: 0, commands: [] });
+  });
+});
+
+describe("a private repository", () => {
+  const makePrivate = (fields: Json) => Object.assign(world.github, { visibility: "private", ...fields });
+  const onlyNightly = () => world.nameStacks({ preview: ["dev"] });
+
+  test.each([{ plan: "team" }, { plan: "pro", ownerType: "User" }, { plan: "free" }])(
+    "with %j is sent to the section for plans without reviewers",
+    async (fields) => {
+      makePrivate(fields);
+      await expectStopped("--reviewer alice", '"Without required reviewers"');
+    },
+  );
+
+  test("without reviewers gets only etcd-verify for a stack that only nightly.yml names", async () => {
+    makePrivate({ plan: "team" });
+    onlyNightly();
+    await world.mustInit("prod");
+    expect([world.grants(), world.exposedGrants()]).toEqual([["verify attribute.ref/refs/heads/main"], []]);
+    expect([world.github.environments, world.google.resources.has(accountName(accountOf("up")))]).toEqual([
+      [],
+      false,
+    ]);
+    expect(await world.audit("prod")).toMatchObject({ exitCode: 0, commands: [] });
+  });
+
+  test("that followed 0.5.0's section for plans without reviewers needs no change, but has a problem on Free", async () => {
+    await setUpByHand(world, ["prod"], { reviewer: undefined });
+    onlyNightly();
+    makePrivate({ plan: "team" });
+    expect(await world.audit("prod")).toMatchObject({ exitCode: 0, commands: [] });
+    makePrivate({ plan: "free" });
+    expect((await world.audit("prod")).problems).toEqual(containing("Free plan", "as etcd-verify without"));
+  });
+
+  test("on Free gets no grant for a stack that only nightly.yml names", async () => {
+    makePrivate({ plan: "free" });
+    onlyNightly();
+    await expectStopped("", "can protect neither main");
+  });
+
+  test.each([
+    [{ plan: "free" }, false],
+    [{ plan: "free" }, true],
+    [{ plan: "team" }, false],
+  ])("with %j serves an unreviewed stack, if environments are hidden: %s", async (fields, isHidden) => {
+    makePrivate(fields).doubts.hidesEnvironmentsOnFree = isHidden;
+    const output = await world.mustInit("dev", "--unreviewed");
+    expect([world.grants("dev").length, /warning .*Free plan/.test(output)]).toEqual([
+      3,
+      fields.plan === "free",
+    ]);
+  });
+
+  test.each([true, false])(
+    "that has lost its reviewers is found out, if GitHub still shows them: %s",
+    async (shows) => {
+      await setUpByHand(world, ["prod"]);
+      makePrivate({ plan: "team" }).doubts.showsIgnoredRules = shows;
+      onlyNightly();
+      const { problems } = await world.audit("prod");
+      expect(problems).toEqual(containing("as etcd-preview without", "as etcd-up without"));
+      await world.repair(problems);
+      expect([(await world.audit("prod")).exitCode, world.exposedGrants()]).toEqual([0, []]);
+    },
+  );
+
+  test("on a hidden plan has a problem with each grant to an environment that no workflow uses", async () => {
+    await setUpByHand(world, ["prod"]);
+    makePrivate({ plan: "team", callerOwnsOrganisation: false });
+    onlyNightly();
+    expect((await world.audit("prod")).problems).toEqual(
+      containing("as etcd-preview without", "as etcd-up without"),
+    );
+  });
+
+  test.each(["enterprise", "team"])(
+    "on a hidden %s plan has its reviewers confirmed by a write",
+    async (plan) => {
+      await setUpByHand(world, ["prod"]);
+      makePrivate({ plan, callerOwnsOrganisation: false });
+      const audit = await world.audit("prod");
+      expect(audit).toMatchObject({ exitCode: 0, commands: [] });
+      expect(audit.notChecked).toEqual(expect.arrayContaining(containing("preview-prod lists etcd")));
+
+      world.google.get(accountName(accountOf("up"))).bindings = [];
+      const before = structuredClone(world.github.environments);
+      expect((await world.audit("prod")).commands).toEqual(containing("environments/prod"));
+      const { exitCode } = await world.init("prod", "--force");
+      expect([exitCode, world.grants().length]).toEqual(plan === "enterprise" ? [0, 3] : [2, 2]);
+      expect(world.github.environments).toEqual(before);
+    },
+  );
+
+  test.each([{ visibility: "internal", callerOwnsOrganisation: false }, {}])(
+    "on Enterprise, as %j shows, needs no write",
+    async (fields) => {
+      await setUpByHand(world, ["prod"]);
+      makePrivate({ plan: "enterprise", ...fields });
+      world.google.get(accountName(accountOf("up"))).bindings = [];
+      expect((await world.audit("prod")).commands).toEqual([expect.stringMatching(LOG_IN)]);
+    },
+  );
+});

@@ -1,0 +1,5 @@
+import { testKills } from "../../../cannedGitHub/kills";
+import { testGitHubSetUp } from "../../../cannedGitHub/setUp";
+
+describe("the whole path", () => testGitHubSetUp("quick"));
+describe("a run that ends early", () => testKills("simulated"));
