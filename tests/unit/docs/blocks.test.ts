@@ -74,13 +74,10 @@ test("no block relies on bash: zsh does not split a variable into words, and glo
   expect(bashOnly).toEqual([]);
 });
 
-/** Pages that the next test does not check yet. */
-const UNCHECKED =
-  /^(README|CONTRIBUTING|lab\/.*|docs\/develop\/.*|docs\/operate\/(backup|disasters|first-cluster|github-actions|incidents|restore|settings|troubleshooting|upgrade|upgrade-program))\.md:/;
-
 test("a block that overwrites, grants or deletes stops at its first failure", () => {
   const problems = blocks
-    .filter(({ where }) => !UNCHECKED.test(where))
+    // The lab is disposable.
+    .filter(({ lines }) => !lines.some((line) => /^(npm run lab|lab\/bin\/lab) /.test(line)))
     .flatMap(({ where, lines }) => ignoredFailures(lines.join("\n")).map((why) => `${where}: ${why}`));
   expect(problems).toEqual([]);
 });

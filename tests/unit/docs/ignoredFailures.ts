@@ -16,7 +16,10 @@ const MISTAKES: readonly (readonly [RegExp, string])[] = [
     /(?<!\w=)\$\((?!\(|date |echo )/,
     "a failed $(…) becomes an empty argument, so assign it to a variable first",
   ],
-  [/\b(pulumi|gcloud|curl) [^&|\n]*\s>[^&]/, "a redirection empties its file even if the command then fails"],
+  [
+    /\b(pulumi|gcloud|curl) [^&|\n]*\s>(?!&|\/dev\/null)/,
+    "a redirection empties its file even if the command then fails",
+  ],
   [/(?<!\|\| exit); done/, "a loop goes on after a failure, so use `|| exit` in a subshell"],
 ];
 

@@ -81,7 +81,8 @@ if (SUPERSEDE.length > 0)
   });
 
 test("stopping merges as the incident guide says cancels every run that is not deploying", () => {
-  const [, run = ""] = /^gh workflow disable up\.yml\n(.*)/m.exec(read("docs/operate/incidents.md")) ?? [];
+  const [, run = ""] =
+    /^gh workflow disable up\.yml &&\n +(.*) &&/m.exec(read("docs/operate/incidents.md")) ?? [];
   expect(runSteps([{ run, env: { GH_TOKEN: "token" } }], { runs: RUNS })).toMatchObject({
     status: 0,
     changes: cancelled(102, 101, 11, 10, 9),
