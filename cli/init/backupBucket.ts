@@ -105,7 +105,7 @@ async function existingBucket(goal: BackupGoal, description: BucketDescription):
     results.push(
       warning(
         CHECK,
-        `${url} holds objects, so init will not do this: ${title}`,
+        `${url} holds objects, so init leaves out this step. ${title}`,
         `if you want that, run:\n${command}`,
       ),
     );
@@ -117,11 +117,11 @@ function update({ bucket, project }: BackupGoal, flags: readonly string[], setsL
     " ",
   );
   const changes = [
-    ...flags,
-    ...(setsLifecycle ? [`a rule that deletes objects after ${LIFETIME_DAYS} days`] : []),
+    ...flags.map((flag) => `set ${flag}`),
+    ...(setsLifecycle ? [`delete objects after ${LIFETIME_DAYS} days`] : []),
   ];
   return {
-    title: `Give gs://${bucket} ${changes.join(", ")}`,
+    title: `Update gs://${bucket}: ${changes.join("; ")}`,
     command: setsLifecycle ? withJsonFile(LIFECYCLE, `${command} --lifecycle-file="$FILE"`) : command,
     // The administrator's role may have only just been granted.
     retryOn: /storage\.buckets\.(get|update) access/,

@@ -31,8 +31,16 @@ export function hasGrant({ bindings = [] }: Policy, { role, member }: Grant): bo
 }
 
 /** Whether Google made this grant with the bucket, for the project's Viewers, Editors or Owners. */
-function isDefaultGrant(role: string, member: string): boolean {
-  return role.startsWith("roles/storage.legacy") && /^project(Viewer|Editor|Owner):/.test(member);
+function isDefaultGrant(role: string, member: string, project: string): boolean {
+  const [, named = ""] = /^project(?:Viewer|Editor|Owner):(.*)/.exec(member) ?? [];
+  // A policy may name a project by its number. Leaving the bucket open would be worse than closing it to another project.
+  return role.startsWith("roles/storage.legacy") && (named === project || /^\d+$/.test(named));
+}
+
+/** Whether any service account of this project may add backups. */
+export function hasWriterFrom({ bindings = [] }: Policy, project: string): boolean {
+  const isOwn = (member: string) => member.endsWith(`@${project}.iam.gserviceaccount.com`);
+  return bindings.some(({ role, members }) => role === WRITER_ROLE && members.some(isOwn));
 }
 
 /**
@@ -52,7 +60,9 @@ export function policyActions(
   const isOpenToProject =
     !policy ||
     bindings.some(({ role, members }) =>
-      members.some((member) => isDefaultGrant(role, member) && !member.startsWith("projectOwner:")),
+      members.some(
+        (member) => isDefaultGrant(role, member, goal.project) && !member.startsWith("projectOwner:"),
+      ),
     );
   const needsAdmin = goal.admin || isOpenToProject || !bindings.some(({ role }) => role === ADMIN_ROLE);
   const missing = [
@@ -66,7 +76,9 @@ export function policyActions(
   const kept = bindings
     .map((binding) => ({
       ...binding,
-      members: binding.members.filter((member) => !(isOpenToProject && isDefaultGrant(binding.role, member))),
+      members: binding.members.filter(
+        (member) => !(isOpenToProject && isDefaultGrant(binding.role, member, goal.project)),
+      ),
     }))
     .filter(({ members }) => members.length > 0);
   const added = missing.map(({ role, member }) => ({ role, members: [member] }));

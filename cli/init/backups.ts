@@ -6,7 +6,15 @@ import type { Login } from "../preflight/tools";
 import { lookUpFailed, type Part } from "./action";
 import { CHECK, inspectBackupBucket } from "./backupBucket";
 import type { BackupGoal } from "./backupFlags";
-import { ADMIN_ROLE, type Grant, hasGrant, LISTER_ROLE, policyActions, WRITER_ROLE } from "./backupPolicy";
+import {
+  ADMIN_ROLE,
+  type Grant,
+  hasGrant,
+  hasWriterFrom,
+  LISTER_ROLE,
+  policyActions,
+  WRITER_ROLE,
+} from "./backupPolicy";
 import type { Goal } from "./goal";
 import { accountExists } from "./osLogin";
 import { stackName } from "./stackActions";
@@ -33,7 +41,10 @@ export async function inspectBackups(goal: Goal, login: Login, hasResources: boo
 
   const write: Grant = { role: WRITER_ROLE, member: `serviceAccount:${controllers}`, purpose: "add backups" };
   const list: Grant = { role: LISTER_ROLE, member: `serviceAccount:${nightly}`, purpose: "list backups" };
-  const isInUse = settings.backupBucket === backups.bucket || hasGrant(policy ?? {}, write);
+  // A program that sets its arguments in code may run the controllers as another account, and name the bucket there.
+  const { readsStackFile } = goal.local;
+  const mayWrite = readsStackFile ? hasGrant(policy ?? {}, write) : hasWriterFrom(policy ?? {}, project);
+  const isInUse = settings.backupBucket === backups.bucket || mayWrite;
   // A new policy would lock out the bucket's users, and `restore latest` could pick another cluster's backup.
   if (found.hasObjects && !isInUse) {
     const detail = `gs://${backups.bucket} already holds objects, and is not this stack's backupBucket`;
@@ -51,7 +62,7 @@ export async function inspectBackups(goal: Goal, login: Login, hasResources: boo
         `gs://${backups.bucket} is in the cluster's own project, so whoever takes over that project also gets the backups`,
         "give --backup-project another project",
       ),
-    !goal.local.readsStackFile &&
+    !readsStackFile &&
       notChecked(
         CHECK,
         `whether your program runs the controllers as ${controllers}`,
@@ -68,7 +79,8 @@ export async function inspectBackups(goal: Goal, login: Login, hasResources: boo
     actions: policy ? [...setPolicy, ...actions] : [...actions, ...setPolicy],
     results: [...results, ...caveats.filter((caveat) => caveat !== false)],
     settings: { backupBucket: backups.bucket },
-    ...(mayGrantWrite
+    // In a deployed program of the user's own, the account is not late but has another name.
+    ...(mayGrantWrite || (hasResources && !readsStackFile)
       ? { afterUp: [tool(`backup --stack ${shellQuote(stackName(goal))}`)] }
       : {
           notes: [
@@ -79,9 +91,9 @@ export async function inspectBackups(goal: Goal, login: Login, hasResources: boo
   };
 }
 
-/** Has no action and no setting, so that not even `--force` sends backups to the bucket. */
+/** Not even `--force` may send backups to such a bucket. */
 function refused(results: readonly CheckResult[]): Part {
-  return { results, notes: ["The backup bucket was not set up: --force does not override its problem."] };
+  return { results, cannotBeForced: true };
 }
 
 function flagsOf({ bucket, project, region }: BackupGoal): string {

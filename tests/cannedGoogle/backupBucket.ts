@@ -120,6 +120,7 @@ export function testBackupBucket(world: BackupWorld): void {
         members: ["user:o'brien@example.com", `projectViewer:${PROJECT}`],
       },
       { role: "roles/storage.legacyBucketOwner", members: [`projectOwner:${BACKUP_PROJECT}`] },
+      { role: "roles/storage.legacyObjectReader", members: ["projectViewer:my-audit-project"] },
       {
         role: "roles/storage.legacyBucketReader",
         members: [memberOf(NIGHTLY)],
@@ -186,10 +187,8 @@ export function testBackupBucket(world: BackupWorld): void {
     const { exitCode, all } = await world.init();
     expect([exitCode, all, google.changes]).toEqual([1, expect.stringMatching(reason), []]);
 
-    const forced = await world.mustInit("--force");
-    expect(forced).toContain("The backup bucket was not set up");
-    expect(nextCommands(forced).join()).not.toContain("backup");
-    expect(google.changes.join()).not.toContain("my-etcd-backups");
+    expect(all).not.toContain("--force");
+    expect([(await world.init("--force")).exitCode, google.changes]).toEqual([1, []]);
     expect(world.setting).toBeUndefined();
   });
 }

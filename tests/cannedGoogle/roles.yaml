@@ -31,7 +31,8 @@ roles:
   - storage.objectCreator
   - storage.objectViewer
 permissions:
-  cloudkms.cryptoKeyVersions.useToDecrypt: [owner, cloudkms.cryptoKeyDecrypter, cloudkms.cryptoKeyEncrypterDecrypter]
+  cloudkms.cryptoKeyVersions.useToDecrypt:
+    [owner, cloudkms.cryptoKeyDecrypter, cloudkms.cryptoKeyEncrypterDecrypter]
   cloudkms.cryptoKeyVersions.useToEncrypt: [owner, cloudkms.cryptoKeyEncrypterDecrypter]
   cloudkms.cryptoKeys.create: [owner, editor, cloudkms.admin]
   cloudkms.cryptoKeys.get: [owner, editor, viewer, cloudkms.admin]
@@ -58,8 +59,10 @@ permissions:
   compute.disks.use: [owner, editor, compute.admin]
   compute.firewalls.create: [owner, editor, compute.admin, compute.securityAdmin]
   compute.firewalls.delete: [owner, editor, compute.admin, compute.securityAdmin]
-  compute.firewalls.get: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
-  compute.firewalls.list: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
+  compute.firewalls.get:
+    [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
+  compute.firewalls.list:
+    [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
   compute.firewalls.update: [owner, editor, compute.admin, compute.securityAdmin]
   compute.globalOperations.get: [owner, editor, viewer, compute.admin, compute.securityAdmin, compute.viewer]
   compute.images.get: [owner, editor, viewer, compute.admin, compute.viewer]
@@ -72,7 +75,8 @@ permissions:
   compute.instances.deleteAccessConfig: [owner, editor, compute.admin]
   compute.instances.detachDisk: [owner, editor, compute.admin]
   compute.instances.get: [owner, editor, viewer, compute.admin, compute.osAdminLogin, compute.viewer]
-  compute.instances.list: [owner, editor, viewer, compute.admin, compute.osAdminLogin, compute.securityAdmin, compute.viewer]
+  compute.instances.list:
+    [owner, editor, viewer, compute.admin, compute.osAdminLogin, compute.securityAdmin, compute.viewer]
   compute.instances.osAdminLogin: [owner, editor, compute.admin, compute.osAdminLogin]
   compute.instances.setDeletionProtection: [owner, editor, compute.admin]
   compute.instances.setLabels: [owner, editor, compute.admin]
@@ -89,23 +93,40 @@ permissions:
   compute.machineTypes.list: [owner, editor, viewer, compute.admin, compute.viewer]
   compute.networks.create: [owner, editor, compute.admin]
   compute.networks.delete: [owner, editor, compute.admin]
-  compute.networks.get: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
-  compute.networks.list: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
+  compute.networks.get:
+    [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
+  compute.networks.list:
+    [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
   compute.networks.updatePolicy: [owner, editor, compute.admin, compute.securityAdmin]
-  compute.projects.get: [owner, editor, viewer, compute.admin, compute.networkUser, compute.osAdminLogin, compute.securityAdmin, compute.viewer]
+  compute.projects.get:
+    [
+      owner,
+      editor,
+      viewer,
+      compute.admin,
+      compute.networkUser,
+      compute.osAdminLogin,
+      compute.securityAdmin,
+      compute.viewer,
+    ]
   compute.regionOperations.get: [owner, editor, viewer, compute.admin, compute.securityAdmin, compute.viewer]
-  compute.regions.list: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
+  compute.regions.list:
+    [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
   compute.routers.create: [owner, editor, compute.admin]
   compute.routers.delete: [owner, editor, compute.admin]
-  compute.routers.get: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
-  compute.routers.list: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
+  compute.routers.get:
+    [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
+  compute.routers.list:
+    [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
   compute.routers.update: [owner, editor, compute.admin]
   compute.subnetworks.create: [owner, editor, compute.admin]
   compute.subnetworks.delete: [owner, editor, compute.admin]
   compute.subnetworks.expandIpCidrRange: [owner, editor, compute.admin]
-  compute.subnetworks.get: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
+  compute.subnetworks.get:
+    [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
   compute.subnetworks.getIamPolicy: [owner, editor, viewer, compute.admin, compute.viewer]
-  compute.subnetworks.list: [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
+  compute.subnetworks.list:
+    [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
   compute.subnetworks.setIamPolicy: [owner, compute.admin]
   compute.subnetworks.update: [owner, editor, compute.admin]
   compute.subnetworks.use: [owner, editor, compute.admin, compute.networkUser]
@@ -113,7 +134,8 @@ permissions:
   compute.zoneOperations.get: [owner, editor, viewer, compute.admin, compute.securityAdmin, compute.viewer]
   iam.googleapis.com/workloadIdentityPoolProviders.create: [owner, iam.workloadIdentityPoolAdmin]
   iam.googleapis.com/workloadIdentityPoolProviders.delete: [owner, iam.workloadIdentityPoolAdmin]
-  iam.googleapis.com/workloadIdentityPoolProviders.list: [owner, editor, viewer, iam.workloadIdentityPoolAdmin]
+  iam.googleapis.com/workloadIdentityPoolProviders.list:
+    [owner, editor, viewer, iam.workloadIdentityPoolAdmin]
   iam.googleapis.com/workloadIdentityPoolProviders.undelete: [owner, iam.workloadIdentityPoolAdmin]
   iam.googleapis.com/workloadIdentityPoolProviders.update: [owner, iam.workloadIdentityPoolAdmin]
   iam.googleapis.com/workloadIdentityPools.create: [owner, iam.workloadIdentityPoolAdmin]
@@ -121,18 +143,72 @@ permissions:
   iam.serviceAccounts.actAs: [owner, editor, iam.serviceAccountUser]
   iam.serviceAccounts.create: [owner, editor, iam.serviceAccountAdmin]
   iam.serviceAccounts.delete: [owner, editor, iam.serviceAccountAdmin]
-  iam.serviceAccounts.get: [owner, editor, viewer, iam.serviceAccountAdmin, iam.serviceAccountTokenCreator, iam.serviceAccountUser, iam.serviceAccountViewer, iam.workloadIdentityUser]
+  iam.serviceAccounts.get:
+    [
+      owner,
+      editor,
+      viewer,
+      iam.serviceAccountAdmin,
+      iam.serviceAccountTokenCreator,
+      iam.serviceAccountUser,
+      iam.serviceAccountViewer,
+      iam.workloadIdentityUser,
+    ]
   iam.serviceAccounts.getAccessToken: [iam.serviceAccountTokenCreator, iam.workloadIdentityUser]
   iam.serviceAccounts.getIamPolicy: [owner, editor, viewer, iam.serviceAccountAdmin, iam.serviceAccountViewer]
-  iam.serviceAccounts.list: [owner, editor, viewer, iam.serviceAccountAdmin, iam.serviceAccountTokenCreator, iam.serviceAccountUser, iam.serviceAccountViewer, iam.workloadIdentityUser]
+  iam.serviceAccounts.list:
+    [
+      owner,
+      editor,
+      viewer,
+      iam.serviceAccountAdmin,
+      iam.serviceAccountTokenCreator,
+      iam.serviceAccountUser,
+      iam.serviceAccountViewer,
+      iam.workloadIdentityUser,
+    ]
   iam.serviceAccounts.setIamPolicy: [owner, iam.serviceAccountAdmin]
   iap.tunnelInstances.accessViaIAP: [owner, iap.tunnelResourceAccessor]
   orgpolicy.policy.get: [owner, editor, viewer, storage.admin, storage.objectAdmin, storage.objectCreator]
-  resourcemanager.projects.get: [owner, editor, viewer, cloudkms.admin, cloudkms.cryptoKeyDecrypter, cloudkms.cryptoKeyEncrypterDecrypter, compute.admin, compute.networkUser, compute.osAdminLogin, compute.securityAdmin, compute.viewer, iam.serviceAccountAdmin, iam.serviceAccountTokenCreator, iam.serviceAccountUser, iam.serviceAccountViewer, iam.workloadIdentityPoolAdmin, resourcemanager.projectIamAdmin, storage.admin, storage.objectAdmin, storage.objectCreator, storage.objectViewer]
+  resourcemanager.projects.get:
+    [
+      owner,
+      editor,
+      viewer,
+      cloudkms.admin,
+      cloudkms.cryptoKeyDecrypter,
+      cloudkms.cryptoKeyEncrypterDecrypter,
+      compute.admin,
+      compute.networkUser,
+      compute.osAdminLogin,
+      compute.securityAdmin,
+      compute.viewer,
+      iam.serviceAccountAdmin,
+      iam.serviceAccountTokenCreator,
+      iam.serviceAccountUser,
+      iam.serviceAccountViewer,
+      iam.workloadIdentityPoolAdmin,
+      resourcemanager.projectIamAdmin,
+      storage.admin,
+      storage.objectAdmin,
+      storage.objectCreator,
+      storage.objectViewer,
+    ]
   resourcemanager.projects.getIamPolicy: [owner, editor, viewer, resourcemanager.projectIamAdmin]
   resourcemanager.projects.setIamPolicy: [owner, resourcemanager.projectIamAdmin]
   serviceusage.services.enable: [owner, editor, serviceusage.serviceUsageAdmin]
-  serviceusage.services.list: [owner, editor, viewer, compute.admin, compute.networkUser, compute.osAdminLogin, compute.securityAdmin, compute.viewer, serviceusage.serviceUsageAdmin]
+  serviceusage.services.list:
+    [
+      owner,
+      editor,
+      viewer,
+      compute.admin,
+      compute.networkUser,
+      compute.osAdminLogin,
+      compute.securityAdmin,
+      compute.viewer,
+      serviceusage.serviceUsageAdmin,
+    ]
   storage.buckets.create: [owner, editor, storage.admin]
   storage.buckets.delete: [owner, editor, storage.admin]
   storage.buckets.get: [storage.admin, storage.legacyBucketOwner, storage.legacyBucketReader]
@@ -140,7 +216,22 @@ permissions:
   storage.buckets.list: [owner, editor, viewer, storage.admin]
   storage.buckets.setIamPolicy: [storage.admin, storage.legacyBucketOwner]
   storage.buckets.update: [storage.admin, storage.legacyBucketOwner]
-  storage.objects.create: [storage.admin, storage.legacyBucketOwner, storage.objectAdmin, storage.objectCreator]
+  storage.objects.create:
+    [storage.admin, storage.legacyBucketOwner, storage.objectAdmin, storage.objectCreator]
   storage.objects.delete: [storage.admin, storage.legacyBucketOwner, storage.objectAdmin]
-  storage.objects.get: [storage.admin, storage.legacyObjectOwner, storage.legacyObjectReader, storage.objectAdmin, storage.objectViewer]
-  storage.objects.list: [storage.admin, storage.legacyBucketOwner, storage.legacyBucketReader, storage.objectAdmin, storage.objectViewer]
+  storage.objects.get:
+    [
+      storage.admin,
+      storage.legacyObjectOwner,
+      storage.legacyObjectReader,
+      storage.objectAdmin,
+      storage.objectViewer,
+    ]
+  storage.objects.list:
+    [
+      storage.admin,
+      storage.legacyBucketOwner,
+      storage.legacyBucketReader,
+      storage.objectAdmin,
+      storage.objectViewer,
+    ]

@@ -10,7 +10,7 @@ import {
   testBackupBucket,
 } from "../../cannedGoogle/backupBucket";
 import { nextCommands } from "../../cannedGoogle/backups";
-import { memberOf } from "../../cannedGoogle/cloud";
+import { accountName, memberOf } from "../../cannedGoogle/cloud";
 import { INIT, PROJECT, YOU } from "../../cannedGoogle/world";
 
 const world = new BackupWorld("quick");
@@ -97,6 +97,32 @@ test("a program that does not read the stack's file is told which argument to ad
   expect(output).toMatch(/^Give EtcdCluster .* backupBucket: "my-etcd-backups"$/m);
   expect(output).toContain(`whether your program runs the controllers as ${CONTROLLERS}`);
   expect(world.setting).toBeUndefined();
+});
+
+test("such a program can run it again after its own account has made backups", async () => {
+  await world.deploy();
+  await world.mustInit();
+  writeFileSync(join(world.laptop.fork, "index.ts"), 'new EtcdCluster("etcd", { namePrefix: "blue" });\n');
+  world.google.resources.delete(accountName(CONTROLLERS));
+  const bucket = world.google.get(BUCKET);
+  bucket.bindings = bucket.bindings.filter(({ role }) => role === "roles/storage.admin");
+  world.addAccount(`blue-${CONTROLLERS}`);
+  world.google.grant(BUCKET, memberOf(`blue-${CONTROLLERS}`), "roles/storage.objectCreator");
+  world.addObject("backup.db");
+  world.addAccount(NIGHTLY);
+
+  expect(await world.mustInit()).not.toContain("does not exist yet");
+  expect(world.grants()).toContain(`roles/storage.legacyBucketReader ${memberOf(NIGHTLY)}`);
+});
+
+test("the commands of a dry run stop if the bucket exists by the time that they are pasted", async () => {
+  await world.deploy();
+  const { stdout: commands } = await world.init("--dry-run");
+  await world.laptop.must(commands);
+  world.google.grant(BUCKET, "group:oncall@example.com", "roles/storage.admin");
+  const grants = world.grants();
+  const { exitCode } = await world.laptop.type(commands);
+  expect([exitCode, world.grants()]).toEqual([1, grants]);
 });
 
 test("warns about a bucket in the cluster's own project", async () => {
