@@ -17,8 +17,8 @@ export interface Action {
   readonly uses?: readonly Use[];
   /** An error that only means that an earlier change has not propagated yet. */
   readonly retryOn?: RegExp | undefined;
-  /** An error whose cause is known, and what to do about it. */
-  readonly fixFor?: readonly [error: RegExp, fix: string];
+  /** The way out of each error that does not name one. */
+  readonly fixes?: readonly (readonly [error: RegExp, fix: string])[];
   /** Runs before each attempt, and throws if the command would not be safe now. */
   readonly before?: () => Promise<void>;
   /** Throws if the command has succeeded without having its effect. */

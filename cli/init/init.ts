@@ -53,12 +53,14 @@ export async function runInit(options: InitOptions): Promise<0 | 1> {
     const early = all.filter(({ isEarly }) => isEarly);
     if (early.length > 0)
       err(
-        `These steps are left out, because init has not seen their protection yet. Run init again for them:\n${listOf(early)}\n`,
+        `These steps are left out, because init has not seen their protection yet. Run init without --dry-run for them:\n${listOf(early)}\n`,
       );
-    const lines = actions.map(({ command }) => `${command}\n`);
+    const lines = [`cd ${shellQuote(local.dir)}`, ...actions.map(({ command }) => command)];
+    // These commands replace policies and make grants, which is only safe if every command before them has succeeded.
+    const script = lines.join(goal.backups || goal.github ? " &&\n" : "\n");
     if (enables.length > 0)
       progress("After the first command, run init again: it can then choose the zones.\n");
-    report(first, actions, lines.length > 0 ? `cd ${shellQuote(local.dir)}\n${lines.join("")}` : "");
+    report(first, actions, actions.length > 0 ? `${script}\n` : "");
     return problemsIn(results).length > 0 ? 1 : 0;
   }
   const planned = allowedActions(first);
@@ -106,7 +108,7 @@ function isPropagating(disabled: DisabledApi | undefined, { project }: Goal, fir
 }
 
 async function run(action: Action, goal: Goal, first: Inventory): Promise<void> {
-  const { title, command, retryOn, fixFor } = action;
+  const { title, command, retryOn, fixes = [] } = action;
   progress(title);
   const env = { ...process.env, ...NO_PROMPTS, PULUMI_SKIP_UPDATE_CHECK: "true" };
   const when = ({ message }: Error) =>
@@ -117,7 +119,7 @@ async function run(action: Action, goal: Goal, first: Inventory): Promise<void> 
     // Another user's stack was not visible until the role on the bucket was granted.
     if (/stack '.*' already exists/.test(stderr))
       throw new Error("the bucket already has this stack; run init again");
-    const fix = fixFor?.[0].test(stderr) ? `${fixFor[1]}\n` : "";
+    const fix = fixes.map(([error, text]) => (error.test(stderr) ? `${text}\n` : "")).join("");
     if (exitCode !== 0)
       throw new Error(
         `${errorIn(stderr)}\nThe command was: ${command}\n${fix}Fix the cause, and run init again. It keeps what it has created.`,

@@ -26,7 +26,10 @@ function mainNeedsApproval(github: GitHubState): boolean {
     ...(inClassic && !inClassic.bypass_pull_request_allowances?.users.length ? [inClassic] : []),
   ];
   const has = (...fields: string[]) => rules.some((rule) => fields.some((field) => rule[field]));
-  const ownersReview = github.hasCodeOwners && has("require_code_owner_review", "require_code_owner_reviews");
+  const ownersReview =
+    github.hasCodeOwners &&
+    !github.hasUnknownOwner &&
+    has("require_code_owner_review", "require_code_owner_reviews");
   return (
     github.planHasBranchRules &&
     has("required_approving_review_count") &&

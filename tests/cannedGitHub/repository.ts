@@ -83,7 +83,7 @@ export const REPOSITORY_ROUTES: readonly Route[] = [
     /^GET ~\/codeowners\/errors$/,
     ({ github }) => {
       if (!github.hasCodeOwners) throw notFound();
-      return { errors: [] };
+      return { errors: github.hasUnknownOwner ? [{ line: 1, kind: "Unknown owner" }] : [] };
     },
   ],
   [/^GET ~\/actions\/variables$/, (request) => request.variables(request.github.variables)],

@@ -64,6 +64,8 @@ export class GitHubState {
   defaultBranch = "main";
   hasIssues = false;
   hasCodeOwners = false;
+  /** Whether that file names an owner who does not exist or cannot write. GitHub skips such a line. */
+  hasUnknownOwner = false;
   readonly people: Record<string, Person> = {
     [CALLER]: { type: "User", id: 1, access: "admin" },
     alice: { type: "User", id: 2, access: "write" },

@@ -77,7 +77,13 @@ export function inspectEnvironment(environment: Environment, rules: EnvironmentR
   const write = (title: string): Action => ({
     title,
     command: ghCommand("PUT", environment.path, bodyOf(environment, rules, reviewers)),
-    fixFor: [/billing plan/, NO_REVIEWERS_ON_PLAN],
+    fixes: [
+      [/billing plan/, NO_REVIEWERS_ON_PLAN],
+      [
+        /can_admins_bypass/,
+        `Create the environment ${name} in the repository's settings, and turn off its bypass for administrators there.`,
+      ],
+    ],
   });
   const title = `${found ? "Change" : "Create"} the environment ${name}${changes.length > 0 ? ": " : ""}`;
   const writes = !found || changes.length > 0 ? [write(title + changes.join(", "))] : [];

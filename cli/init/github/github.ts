@@ -1,6 +1,13 @@
 import type { Settings } from "../../../core/settings";
 import { GhError } from "../../gh";
-import { asWarning, type CheckResult, ok, problem, problemsIn } from "../../preflight/checkResult";
+import {
+  asWarning,
+  type CheckResult,
+  notChecked,
+  ok,
+  problem,
+  problemsIn,
+} from "../../preflight/checkResult";
 import { disabledApis, IAM_API } from "../../preflight/project";
 import { type Action, enableApis, lookUpFailed, type Part } from "../action";
 import { KMS_API } from "../stateKey";
@@ -42,7 +49,9 @@ function failure(error: Error): CheckResult {
   if (error instanceof Unusable) return problem(CHECK, error.message, error.fix);
   if (!(error instanceof GhError)) return lookUpFailed("The workflows' accounts", error, ROLES);
   const fix =
-    "install gh from https://cli.github.com, and `gh auth login` as an administrator of the repository";
+    error.status === undefined
+      ? "install gh from https://cli.github.com, and `gh auth login` as an administrator of the repository"
+      : "check the repository's name, and that `gh auth status` shows one of its administrators. Then try again";
   return problem(CHECK, error.message, fix);
 }
 
@@ -107,6 +116,15 @@ async function inspect(
       ok(CHECK, `logged in as ${caller.name}, an administrator of ${repository.name}`),
       ...trust,
       ...exposed.map((account) => exposure(goal, account, protection, isRepaired(account))),
+      ...(hasIamApi
+        ? []
+        : [
+            notChecked(
+              GRANTS,
+              "who can log in as them, because the IAM API is off",
+              "enable it, and run init again",
+            ),
+          ]),
       ...(variables.results ?? []),
       ...(workflows.results ?? []),
     ],

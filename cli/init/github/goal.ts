@@ -1,3 +1,4 @@
+import { readdirSync } from "node:fs";
 import { type Backend, type BucketBackend, secretsProviderOf } from "../backend";
 import { recordedBackend } from "../envFile";
 import { type LocalProject, readLocalProject } from "../localProject";
@@ -86,21 +87,22 @@ export function gitHubGoalOf(
   };
 }
 
-/** The accounts have fixed names and roles on the whole project, bucket and key, so one stack's jobs could take over the other. */
+/** The accounts have fixed names and roles on the whole project, bucket and key, so one stack's jobs could take over another. */
 function refuseSharing({ stack, dir }: LocalProject, project: string, backend: BucketBackend): void {
   const { bucket } = backend;
-  for (const name of new Set(JOBS.flatMap((job) => stacksNamedFor(job, dir)))) {
+  const inWorkflows = JOBS.flatMap((job) => stacksNamedFor(job, dir));
+  // A stack that is run by hand has no accounts, but its state and its key must stay out of the jobs' reach too.
+  const withFile = readdirSync(dir).flatMap((file) => /^Pulumi\.(\w[\w.-]*)\.ya?ml$/.exec(file)?.[1] ?? []);
+  for (const name of new Set([...inWorkflows, ...withFile])) {
     if (name === stack) continue;
     const { provider, envFile, secretsProvider } = readLocalProject(dir, name);
-    if (provider.project === project)
-      throw refusal(`the stacks ${stack} and ${name} would share the accounts of ${project}`, OWN_PROJECT);
+    const fix = `${OWN_PROJECT}. If ${name} is gone, delete its files, and remove it from the workflows`;
+    if (inWorkflows.includes(name) && provider.project === project)
+      throw refusal(`the stacks ${stack} and ${name} would share the accounts of ${project}`, fix);
     if (recordedBackend(envFile, String(provider.project))?.replace(/\/$/, "") === `gs://${bucket}`)
-      throw refusal(`the jobs of ${stack} could read the state of ${name} in gs://${bucket}`, OWN_PROJECT);
+      throw refusal(`the jobs of ${stack} could read the state of ${name} in gs://${bucket}`, fix);
     if (secretsProvider === secretsProviderOf(backend))
-      throw refusal(
-        `the jobs of ${stack} could decrypt the secrets of ${name}, which has the same key`,
-        OWN_PROJECT,
-      );
+      throw refusal(`the jobs of ${stack} could decrypt the secrets of ${name}, which has the same key`, fix);
   }
 }
 

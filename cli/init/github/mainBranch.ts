@@ -113,14 +113,15 @@ async function inspectBotApproval(
   const setting = `${path}/actions/permissions/workflow`;
   const now = await ghGet<{ can_approve_pull_request_reviews?: boolean }>(setting);
   if (now.can_approve_pull_request_reviews === false) return undefined;
-  // A rule for code owners requires nothing until the file that names them has been merged.
-  if (await ghFind(`${path}/codeowners/errors`))
+  // A rule for code owners requires nothing until their file has been merged, and GitHub skips each line with an error.
+  const owners = await ghFind<{ errors?: unknown[] }>(`${path}/codeowners/errors`);
+  if (owners?.errors?.length === 0)
     return reviews.some((rule) => rule.require_code_owner_review)
       ? undefined
       : { actions: [], needsRuleset: true };
   const forbid = {
     title:
-      "Stop workflows from creating and approving pull requests, because main has no CODEOWNERS file yet",
+      "Stop workflows from creating and approving pull requests, because main has no CODEOWNERS file without errors",
     command: ghCommand("PUT", setting, { ...now, can_approve_pull_request_reviews: false }),
   };
   return { actions: [forbid], needsRuleset: false };

@@ -83,6 +83,7 @@ export async function inspectProtection(
       ...common.results,
       ...checkReviewers(repository, environments, people),
       ...(isAlone ? [ALONE] : []),
+      ...(everyone.length === 0 && environments.length === 0 && main.gaps.length > 0 ? [MAYBE_ALONE] : []),
     ],
     gaps: {
       preview: [...ignored("preview"), ...preview.gaps],
@@ -96,8 +97,15 @@ export async function inspectProtection(
 
 const ALONE = warning(
   CHECK,
-  "you are the only reviewer, so a pull request needs no approval, and everyone who can push can read this stack's keys",
+  "you are the only reviewer, so init requires no approval for a pull request, and everyone who can push can read this stack's keys",
   "before anyone else gets write access, run init again with a second --reviewer",
+);
+
+/** A stack that only the nightly check uses has no environment whose reviewers would show this. */
+const MAYBE_ALONE = warning(
+  CHECK,
+  "init assumes that someone else can approve your pull requests",
+  "if you work alone, give --reviewer with your own login on every run. Otherwise you could no longer merge",
 );
 
 function checkReviewers(
@@ -123,7 +131,7 @@ function checkReviewers(
       : notChecked(
           CHECK,
           `${name} lists ${names}, but GitHub ignores that without the Enterprise plan, and you cannot see the plan`,
-          "have an owner of the organisation run init with --dry-run",
+          "have an owner of the organisation run `gh auth refresh --scopes admin:org`, and then init with --dry-run",
         );
   });
 }

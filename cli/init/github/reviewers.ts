@@ -35,7 +35,7 @@ export async function findReviewer(name: string, repository: Repository): Promis
     );
   if (!(await (team ? teamHasAccess(path, repository) : userHasAccess(name, repository))))
     throw new Unusable(
-      `the reviewer ${name} has no access to ${repository.name}`,
+      `the reviewer ${name} has no write access to ${repository.name}`,
       `give ${name} write access in the repository's settings`,
     );
   return { type: team ? "Team" : "User", id: found.id, name };
@@ -45,7 +45,8 @@ async function teamHasAccess(team: string, { name }: Repository): Promise<boolea
   return (await ghFind(`${team}/repos/${name}`)) !== undefined;
 }
 
+/** Everyone can read a public repository, so read access does not tell a colleague from a mistyped login. */
 async function userHasAccess(login: string, { path }: Repository): Promise<boolean> {
   const access = await ghFind<{ permission: string }>(`${path}/collaborators/${login}/permission`);
-  return access !== undefined && access.permission !== "none";
+  return ["write", "admin"].includes(access?.permission ?? "");
 }

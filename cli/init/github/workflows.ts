@@ -35,7 +35,8 @@ export async function inspectWorkflows(
       command: ghCommand("PATCH", path, { has_issues: true }),
     },
     !enabled && {
-      title: "Turn on GitHub Actions",
+      title:
+        "Turn on GitHub Actions. This also lets jobs use the grants of every other stack, so audit those first",
       command: ghCommand("PUT", `${path}/actions/permissions`, {
         enabled: true,
         allowed_actions,

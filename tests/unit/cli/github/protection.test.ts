@@ -67,12 +67,17 @@ describe("the choice", () => {
 
   test.each([
     ["nobody", "does not exist"],
-    [TEAM, "has no access"],
-    ["alice", "has no access"],
+    [TEAM, "has no write access"],
+    ["alice", "has no write access"],
   ])("the reviewer %s is refused, because it %s", async (name, why) => {
     Object.assign(world.github, { visibility: "private", plan: "enterprise" });
     Object.assign(world.github.people[name] ?? {}, { access: "none" });
     await expectStopped(`--reviewer ${name}`, `the reviewer ${name} ${why}`);
+  });
+
+  test("a stranger is refused as the reviewer of a public repository, which everyone can read", async () => {
+    world.github.people.alicia = { type: "User", id: 3, access: "none" };
+    await expectStopped("--reviewer alicia", "the reviewer alicia has no write access");
   });
 
   test("a seventh reviewer is refused", async () => {
@@ -143,8 +148,8 @@ describe("protect first, grant last", () => {
       problems: containing("as etcd-preview without the protection"),
     });
     // A run whose repair GitHub drops must not succeed.
-    world.github.people.bob = { type: "User", id: 3, access: "none" };
-    expect((await world.init("prod", "--reviewer bob")).exitCode).toBe(2);
+    world.github.people["My-Org/readers"] = { type: "Team", id: 3, access: "read" };
+    expect((await world.init("prod", "--reviewer my-org/readers")).exitCode).toBe(2);
     await world.mustInit("prod", `--reviewer ${TEAM}`);
     expectProtectedGrants();
   });
@@ -191,7 +196,10 @@ describe("protect first, grant last", () => {
   test("while the IAM API is off, older grants cannot be seen, so --dry-run prints nothing that could revive them", async () => {
     await setUpByHand(world, ["prod"]);
     world.google.project("my-prod-project").apis.delete("iam");
-    expect((await world.audit("prod")).commands).toEqual(containing("services enable iam.googleapis.com"));
+    expect(await world.audit("prod")).toMatchObject({
+      commands: containing("services enable iam.googleapis.com"),
+      notChecked: expect.arrayContaining(containing("who can log in as them")),
+    });
   });
 });
 
@@ -222,7 +230,12 @@ describe("an environment", () => {
 
   test("can be set up once it exists, if GitHub has no field for the administrators' bypass", async () => {
     world.github.doubts.hasBypassField = false;
-    expect([(await world.init("prod", `--reviewer ${TEAM}`)).exitCode, world.grants()]).toEqual([2, []]);
+    const { exitCode, all } = await world.init("prod", `--reviewer ${TEAM}`);
+    expect([exitCode, all, world.grants()]).toEqual([
+      2,
+      expect.stringContaining("in the repository's settings"),
+      [],
+    ]);
     for (const name of ["prod", "preview-prod"]) world.github.environment(name);
     expect(await world.mustInit("prod", `--reviewer ${TEAM}`)).toMatch(
       /not checked .*administrators can bypass/,
@@ -304,15 +317,19 @@ describe("main", () => {
     expect((await world.audit("prod")).exitCode).toBe(1);
   });
 
-  test("is not protected by a rule for code owners until there are some", async () => {
-    letBotsApprove();
-    await world.mustInit("prod", `--reviewer ${TEAM}`);
-    expect(world.github.workflowPermissions).toEqual({
-      default_workflow_permissions: "read",
-      can_approve_pull_request_reviews: false,
-    });
-    expectProtectedGrants();
-  });
+  test.each([false, true])(
+    "is not protected by a rule for code owners without a valid file; there is one: %s",
+    async (hasFile) => {
+      Object.assign(world.github, { hasCodeOwners: hasFile, hasUnknownOwner: hasFile });
+      letBotsApprove();
+      await world.mustInit("prod", `--reviewer ${TEAM}`);
+      expect(world.github.workflowPermissions).toEqual({
+        default_workflow_permissions: "read",
+        can_approve_pull_request_reviews: false,
+      });
+      expectProtectedGrants();
+    },
+  );
 
   test("as the manual of 0.5.0 had it for someone who works alone, needs no change", async () => {
     await setUpByHand(world, ["prod"], { mainBy: "classic", reviewer: CALLER, isAlone: true });
@@ -351,6 +368,14 @@ describe("a private repository", () => {
     expect(await world.audit("prod")).toMatchObject({ exitCode: 0, commands: [] });
     makePrivate({ plan: "free" });
     expect((await world.audit("prod")).problems).toEqual(containing("Free plan", "as etcd-verify without"));
+  });
+
+  test("tells someone who works alone how to say so, as no environment shows it", async () => {
+    await setUpByHand(world, ["prod"], { mainBy: "classic", reviewer: undefined, isAlone: true });
+    onlyNightly();
+    makePrivate({ plan: "pro", ownerType: "User" });
+    expect((await world.audit("prod")).warnings).toContainEqual(expect.stringContaining("if you work alone"));
+    expect(await world.audit("prod", `--reviewer ${CALLER}`)).toMatchObject({ exitCode: 0, commands: [] });
   });
 
   test("on Free gets no grant for a stack that only nightly.yml names", async () => {

@@ -53,6 +53,14 @@ describe("init refuses", () => {
     await expectRefused(DEV, 2, "dev and prod would share the accounts");
   });
 
+  test("the state bucket of a stack that no workflow names", async () => {
+    world.nameStacks({ preview: ["dev"], nightly: ["dev"] });
+    world.editFile("Pulumi.prod.yaml", (text) => `${text}  gcp:project: my-dev-project\n`);
+    world.editFile("Pulumi.prod.env", (text) => text.replace("my-prod-project", "my-dev-project"));
+    await expectRefused(DEV, 2, "could read the state of prod");
+    await world.laptop.must(`${DEV} --bucket my-dev-project-own`);
+  });
+
   test("a project whose accounts another stack's variables name", () => {
     world.github.variables.GCP_UP_SERVICE_ACCOUNT_STAGING = accountOf("up", "dev");
     return expectRefused(DEV, 1, "GCP_UP_SERVICE_ACCOUNT_STAGING shows that another stack");
