@@ -28,6 +28,7 @@ class Break(NamedTuple):
 
 SIMULATION = "tests/unit/simulation/promise.test.ts"
 ROLLOUT = "components/rollout/rollout.ts"
+QUEUE = "components/rollout/queue.ts"
 STEPS = "components/rollout/controllerSteps.ts"
 STOP_RULE = "remote/cluster/stop_rule.py"
 VM_CHANGE = "a fault and a kill at any moment of a machine type, with 3"
@@ -55,9 +56,9 @@ SIMULATED_BREAKS = [
         (STEPS, 'return { answer: "no", reasons,', 'return { answer: "yes", reasons,', TWO_FAULTS),
         ("remote/cluster/blockers.py", "if not healthy]", "if not healthy and accepts_tcp(endpoint)]", VM_CHANGE),
         # Not waiting for the member. The stop rule still refuses the next stop, so it is the recovery that fails.
-        (ROLLOUT, "await recover([...earlier, controller], controller);", "", VM_CHANGE),
+        (ROLLOUT, "await recover([...earlier, stopped], stopped);", "", VM_CHANGE),
         # Putting a healthy member before one that is down. The same goes for this one.
-        (ROLLOUT, "serving: 5", "serving: -1", VM_CHANGE),
+        (QUEUE, "PLACES.indexOf(place)", '(place === "serving" ? -1 : PLACES.indexOf(place))', VM_CHANGE),
         # Deleting a disk without the majority check: the plan's, and the stop rule's.
         (
             "core/plan/controllerPlan.ts",
@@ -156,7 +157,7 @@ BREAKS = [
         Break(ROLLOUT, condition, replacement, "tests/unit/components/rollout/rollout.test.ts")
         for condition, replacement in [
             ("isRolling && haveRun.includes(true)", "false"),
-            ("splice(0)))) mustAsk = true;", "splice(0))));"),
+            ("if (!areServing)", "if (false)"),
             (' || member?.state === "unknown"', ""),
         ]
     ),

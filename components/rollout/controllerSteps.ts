@@ -3,7 +3,8 @@ import { describeReason } from "../../client/errors";
 import type { AnswerTo, Reason, Verdict } from "../../client/requests";
 import { listed } from "../../core/plan/messages";
 import { toolCommand } from "../../core/toolCommand";
-import type { ClusterSteps, ControllerSteps, MemberState, PlannedController, RolloutPlan } from "./rollout";
+import type { MemberState } from "./queue";
+import type { ClusterSteps, ControllerSteps, PlannedController, RolloutPlan } from "./rollout";
 
 // The steps of components/rollout/rollout.ts: whom they ask, how long they wait, and when they fail the run. They reach Pulumi,
 // SSH and the clock only through a driver, so that the simulation in tests/simulation can run them too.

@@ -1,5 +1,6 @@
 import type { ControllerPlan } from "../../core/plan/controllerPlan";
 import type { Plan } from "../../core/plan/plan";
+import { byUrgency, compareUrgency, isDown, type MemberState, needsRecovery } from "./queue";
 
 /**
  * The order in which a run changes controllers. Together with remote/cluster/stop_rule.py, it keeps this promise: the
@@ -20,15 +21,6 @@ export type PlannedController = Pick<
   ControllerPlan,
   "name" | "status" | "isMember" | "expectsStop" | "losesData" | "isUnfinished" | "lastBootstrapRun"
 > & { readonly vm?: { readonly isStopped: boolean } | undefined };
-
-/** What a controller says about its own member. `unknown` means that it did not answer. */
-export interface MemberState {
-  readonly state: "serving" | "stopped" | "no-quorum" | "unhealthy" | "unknown";
-  /** Null if its data disk is not mounted. */
-  readonly hasData: boolean | null;
-  /** Its member has been healthy at some time. */
-  readonly hasServed: boolean;
-}
 
 /** What the rollout can do with one controller. A step that cannot continue fails the run and never returns. */
 export interface ControllerSteps {
@@ -78,6 +70,131 @@ export async function rollOut(plan: RolloutPlan, cluster: ClusterSteps): Promise
   for (const { steps } of mayRestart ? byUrgency(await withMemberStates(all)) : all) await steps.converge();
 }
 
+/** What the controllers that have had their turn mean for those that are still in the queue. */
+interface Progress {
+  /**
+   * Which VMs need the stop rule's permission before Pulumi gets them.
+   *
+   * - `planned-stops`: only those that the plan expects to stop. A run starts like this, so that one without changes opens no
+   *   SSH connection.
+   * - `every-vm`: all of them, for the rest of the run. Once Pulumi has stopped one VM, it may do the same to each of the
+   *   others, whatever the plan says. And once a member has failed to come back, no other may stop unchecked.
+   */
+  checks: "planned-stops" | "every-vm";
+  /** Controllers that have had their turn, but whose members are not serving yet. */
+  recovering: readonly TargetWithState[];
+}
+
+/**
+ * The loop that keeps the promise. A VM can only stop in step 3, and only one controller is ever in that step. Before it,
+ * the stop rule has confirmed that every other member is healthy. After it, the next controller waits for this member.
+ *
+ * The exception is the first stop that the plan has not predicted. It skips step 2, and is only noticed in step 3.
+ */
+async function applyOneAtATime(all: readonly RolloutTarget[], plan: RolloutPlan): Promise<void> {
+  const progress = await startTogether(all.filter(startsFirst));
+  for (const controller of await queueOf(all, plan)) {
+    const { steps } = controller;
+
+    // 1. Wait for the members that earlier turns have left down.
+    if (waitsForRecovery(controller, progress)) await finishRecovery(progress);
+
+    // 2. Ask the stop rule, which also takes the cluster's stop lock. A refusal ends the run.
+    const holdsLock = needsPermission(controller, progress);
+    if (holdsLock) await steps.requirePermissionToStop();
+
+    // 3. Let Pulumi change the VM. One that is in the queue although it was not running gets a new disk, and so is replaced.
+    const hasStopped = (await steps.applyVm()) || controller.status !== "running";
+
+    // 4. Bring the member back. If it was serving before and fails to come back, the run ends.
+    if (hasStopped) await recoverAfterStop(controller, progress, holdsLock);
+    else if (needsRecovery(controller)) progress.recovering = [...progress.recovering, controller];
+
+    // 5. Let other runs stop a member again.
+    if (holdsLock) await steps.releaseLock();
+  }
+}
+
+/** Starts the VMs that do not run. They start together, because their members may need each other for a quorum. */
+async function startTogether(notRunning: readonly RolloutTarget[]): Promise<Progress> {
+  const hasStoppedAny = await applyTogether(notRunning);
+  // New controllers only join at the end of the run, so there is no member to wait for.
+  const started = await afterBoot(notRunning.filter(({ status }) => status !== "new"));
+  const isAnySilent = started.some(({ member }) => member?.state === "unknown");
+  return {
+    checks: hasStoppedAny || isAnySilent ? "every-vm" : "planned-stops",
+    recovering: started.filter(needsRecovery),
+  };
+}
+
+/** The controllers that {@link startTogether} has left, in the order of their turns. */
+async function queueOf(all: readonly RolloutTarget[], plan: RolloutPlan): Promise<TargetWithState[]> {
+  const waiting = all.filter((one) => !startsFirst(one));
+  // Without a sign of a change or a failure, the members are not asked, so that the run opens no SSH connection.
+  const mayOrderMatter =
+    !plan.isFounded ||
+    all.some((one) => one.expectsStop || one.isUnfinished || ["stopped", "missing"].includes(one.status));
+  return byUrgency(mayOrderMatter ? await withMemberStates(waiting) : waiting);
+}
+
+function needsPermission({ expectsStop }: TargetWithState, { checks }: Progress): boolean {
+  return expectsStop || checks === "every-vm";
+}
+
+/**
+ * A controller whose member may be serving always waits. One whose member is down may hold what the recovering members
+ * need for a quorum, so waiting could deadlock. It waits only if the stop rule is going to look at the other members.
+ */
+function waitsForRecovery(controller: TargetWithState, progress: Progress): boolean {
+  if (!isDown(controller)) return true;
+  // The stop rule lets a member that is already stopped through, unless its data is about to be deleted.
+  const isLetThrough = controller.member?.state === "stopped" && !controller.losesData;
+  return needsPermission(controller, progress) && !isLetThrough;
+}
+
+/** A member that stays down does not end the run. The stop rule then decides about each later VM. */
+async function finishRecovery(progress: Progress): Promise<void> {
+  const areServing = await recover(progress.recovering);
+  progress.recovering = [];
+  if (!areServing) progress.checks = "every-vm";
+}
+
+/** Brings back the member whose VM has just stopped, together with the recovering members that are at least as urgent. */
+async function recoverAfterStop(
+  stopped: TargetWithState,
+  progress: Progress,
+  holdsLock: boolean,
+): Promise<void> {
+  progress.checks = "every-vm";
+  // Less urgent members go on waiting, because they may need this one or a later one for a quorum.
+  const earlier = progress.recovering.filter((one) => compareUrgency(one, stopped) <= 0);
+  progress.recovering = progress.recovering.filter((one) => !earlier.includes(one));
+  // The stop that the lock covered has happened. If one of those members has to restart, it needs the lock itself.
+  if (holdsLock && earlier.length > 0) await stopped.steps.releaseLock();
+  await recover([...earlier, stopped], stopped);
+}
+
+/**
+ * Brings these controllers' members back, and returns whether all of them serve.
+ *
+ * @param stopped the controller whose VM this run has just stopped or replaced.
+ */
+async function recover(controllers: readonly TargetWithState[], stopped?: TargetWithState): Promise<boolean> {
+  await Promise.all(controllers.map(({ steps }) => steps.bootstrapped()));
+  for (const { steps } of byUrgency(controllers)) await steps.converge();
+  // Pulumi skips `converge` if its inputs are unchanged, so that it has finished says nothing about the member.
+  let areServing = true;
+  for (const controller of controllers) {
+    const { steps, status } = controller;
+    const hasBooted = controller === stopped || status !== "running";
+    const isServing = hasBooted
+      ? await steps.waitUntilServing(controller === stopped && !isDown(controller))
+      : (await steps.memberState()).state === "serving";
+    areServing &&= isServing;
+  }
+  return areServing;
+}
+
 /** Whether the disks may have data that clients have written. This only asks the controllers, and changes no VM. */
 export async function restoreMayLoseData(plan: RolloutPlan, cluster: ClusterSteps): Promise<boolean> {
   // A restore replaces the data on every disk, so no VM may be started in order to ask it.
@@ -122,52 +239,6 @@ async function applyWhileNoneServes(all: readonly RolloutTarget[]): Promise<void
   await afterBoot(all.filter(({ status }) => status === "stopped"));
 }
 
-async function applyOneAtATime(all: readonly RolloutTarget[], plan: RolloutPlan): Promise<void> {
-  // VMs that do not run start together, because their members may need each other for a quorum.
-  const notRunning = all.filter(startsFirst);
-  // Once Pulumi has stopped one VM unexpectedly, it may do the same to each of the others. And once a member has failed
-  // to come back, no other may stop unchecked.
-  let mustAsk = await applyTogether(notRunning);
-  // New controllers join at the end.
-  const started = await afterBoot(notRunning.filter(({ status }) => status !== "new"));
-  if (started.some(({ member }) => member?.state === "unknown")) mustAsk = true;
-  // Controllers that have been applied, but whose members are not serving yet.
-  let recovering = started.filter(needsRecovery);
-  const others = all.filter((one) => !notRunning.includes(one));
-  const queue = byUrgency(needsMemberStates(all, plan) ? await withMemberStates(others) : others);
-
-  for (const controller of queue) {
-    const { steps, status, member, expectsStop, losesData } = controller;
-    // A recovering member may need the bootstrap of a controller that is down too, so waiting before such a controller
-    // could deadlock. Wait there only if the stop rule is going to look at the other members.
-    const needsOthers = (expectsStop || mustAsk) && (member?.state !== "stopped" || losesData);
-    const waits = needsOthers || !isDown(controller);
-    if (waits && !(await recover(recovering.splice(0)))) mustAsk = true;
-
-    const asks = expectsStop || mustAsk;
-    if (asks) await steps.requirePermissionToStop();
-    // A controller in the queue that is not running gets a new disk, and so a new VM.
-    if ((await steps.applyVm()) || status !== "running") {
-      mustAsk = true;
-      // Less urgent members stay behind, because they may need this one or a later one for a quorum.
-      const earlier = recovering.filter((one) => placeInQueue(one) <= placeInQueue(controller));
-      recovering = recovering.filter((one) => !earlier.includes(one));
-      // Another member that has to restart would wait for this lock in vain. The stop that it covered has happened.
-      if (asks && earlier.length > 0) await steps.releaseLock();
-      await recover([...earlier, controller], controller);
-    } else if (needsRecovery(controller)) recovering.push(controller);
-    if (asks) await steps.releaseLock();
-  }
-}
-
-/** A run without changes opens no SSH connection. */
-function needsMemberStates(all: readonly RolloutTarget[], plan: RolloutPlan): boolean {
-  return (
-    !plan.isFounded ||
-    all.some((one) => one.expectsStop || one.isUnfinished || ["stopped", "missing"].includes(one.status))
-  );
-}
-
 function withMemberStates(controllers: readonly RolloutTarget[]): Promise<TargetWithState[]> {
   return Promise.all(controllers.map(async (one) => ({ ...one, member: await one.steps.memberState() })));
 }
@@ -176,52 +247,6 @@ function withMemberStates(controllers: readonly RolloutTarget[]): Promise<Target
 async function afterBoot(controllers: readonly RolloutTarget[]): Promise<TargetWithState[]> {
   await Promise.all(controllers.map(({ steps }) => steps.bootstrapped()));
   return Promise.all(controllers.map(async (one) => ({ ...one, member: await one.steps.settledState() })));
-}
-
-/** A controller that was not asked, or did not answer, may be serving. */
-function isDown({ member }: TargetWithState): boolean {
-  return member !== undefined && member.state !== "serving" && member.state !== "unknown";
-}
-
-function isWaitingToJoin({ isMember, member }: TargetWithState): boolean {
-  return !isMember && member?.hasData === false;
-}
-
-function needsRecovery(controller: TargetWithState): boolean {
-  return isDown(controller) && !isWaitingToJoin(controller);
-}
-
-/** Members that are down go first, because no other may stop before they are back. */
-function byUrgency(controllers: readonly TargetWithState[]): TargetWithState[] {
-  return controllers.toSorted((a, b) => placeInQueue(a) - placeInQueue(b));
-}
-
-function placeInQueue(controller: TargetWithState): number {
-  const { state = "serving", hasData } = controller.member ?? {};
-  if (isWaitingToJoin(controller)) return 6;
-  // A member without data can only join once the others are healthy. One without a quorum only lacks the others.
-  return { stopped: hasData === false ? 2 : 0, unhealthy: 1, "no-quorum": 3, unknown: 4, serving: 5 }[state];
-}
-
-/**
- * Brings these controllers' members back, and returns whether all of them serve.
- *
- * @param stopped the controller whose VM this run has just stopped or replaced.
- */
-async function recover(controllers: readonly TargetWithState[], stopped?: TargetWithState): Promise<boolean> {
-  await Promise.all(controllers.map(({ steps }) => steps.bootstrapped()));
-  for (const { steps } of byUrgency(controllers)) await steps.converge();
-  // Pulumi skips `converge` if its inputs are unchanged, so that it has finished says nothing about the member.
-  let areServing = true;
-  for (const controller of controllers) {
-    const { steps, status } = controller;
-    const hasBooted = controller === stopped || status !== "running";
-    const isServing = hasBooted
-      ? await steps.waitUntilServing(controller === stopped && !isDown(controller))
-      : (await steps.memberState()).state === "serving";
-    areServing &&= isServing;
-  }
-  return areServing;
 }
 
 /** No member starts before every controller has the backup, so waiting for each member in turn would deadlock. */

@@ -1,4 +1,5 @@
-import { type ControllerSteps, type MemberState, rollOut } from "../../../../components/rollout/rollout";
+import type { MemberState } from "../../../../components/rollout/queue";
+import { type ControllerSteps, rollOut } from "../../../../components/rollout/rollout";
 import type { Observed } from "../../../../core/plan/observed";
 import { planOf } from "../../../../core/plan/plan";
 import {
