@@ -99,12 +99,31 @@ export type MemberStatus = z.infer<typeof MemberStatus>;
 const DataHash = z.object({ revision: z.number(), compactRevision: z.number(), hash: z.number() });
 export type DataHash = z.infer<typeof DataHash>;
 
+/** The kinds of difference that a controller can report to `verify`. */
+export const NODE_DIFFERENCE_IDS = [
+  "wrong-vm",
+  "file-changed",
+  "unit-state",
+  "unit-drop-in",
+  "wrong-release",
+  "wrong-version",
+  "process-outdated",
+  "certificate-invalid",
+  "certificate-not-served",
+  "metadata-rule-missing",
+  "data-disk-unmounted",
+  "wal-missing",
+  "exited-as-removed",
+  "marked-as-removed",
+  "check-failed",
+] as const;
+
 /** What remote/requests/check.py reports. The IDs and the member list are empty if etcd does not answer. */
 const CheckReport = z.object({
   /** For each check: the ID of each difference, what differs, its declared value, and the value that was found. */
   differences: z.record(
     z.string(),
-    z.array(z.tuple([z.string().regex(/^[a-z-]{1,40}$/), z.string(), z.string(), z.string()])),
+    z.array(z.tuple([z.enum(NODE_DIFFERENCE_IDS), z.string(), z.string(), z.string()])),
   ),
   cluster: z.string(),
   leader: z.string(),

@@ -10,8 +10,25 @@ from errors import Refusal
 State = Literal["serving", "stopped", "no-quorum", "unhealthy"]
 Role = Literal["leader", "follower", "learner"]
 DataState = Literal["readable", "unreadable", "absent", "unknown"]
+DifferenceId = Literal[
+    "wrong-vm",
+    "file-changed",
+    "unit-state",
+    "unit-drop-in",
+    "wrong-release",
+    "wrong-version",
+    "process-outdated",
+    "certificate-invalid",
+    "certificate-not-served",
+    "metadata-rule-missing",
+    "data-disk-unmounted",
+    "wal-missing",
+    "exited-as-removed",
+    "marked-as-removed",
+    "check-failed",
+]
 # The ID of a kind of difference, what was checked, the declared value and the value found. The IDs never change.
-Difference = tuple[str, str, str, str]
+Difference = tuple[DifferenceId, str, str, str]
 
 
 class Reason(TypedDict):

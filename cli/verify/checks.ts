@@ -1,12 +1,13 @@
 import type { CheckReport } from "../../client/requests";
 import { isRenewalPending } from "../../core/etcd/renewalDeadline";
 import { type Target, toolCommand } from "../../core/toolCommand";
+import type { Check, DifferenceId } from "./checkTable";
 import type { DeclaredCluster, DeclaredMember } from "./declared";
 
 /** One difference between the declared and the running cluster. */
 export interface Difference {
   /** Names the kind of difference for scripts. Unlike the wording, it never changes. */
-  readonly id: string;
+  readonly id: DifferenceId;
   /** What was checked, such as `unit ActiveState`. */
   readonly what: string;
   readonly declared: string;
@@ -22,29 +23,14 @@ export interface LocatedDifference extends Difference {
   /** A controller's name, or `cluster`. */
   readonly where: string;
   /** The row of the table. */
-  readonly check: string;
+  readonly check: Check;
 }
-
-/** What remote/requests/check.py checks on each member. */
-export const NODE_CHECKS = [
-  // This comes first, because the next check fails if a missing routing rule keeps root from the metadata server.
-  "hardening",
-  "VM",
-  "files",
-  "unit",
-  "release",
-  "process",
-  "certificates",
-  "data disk",
-  "version",
-  "health",
-] as const;
 
 export const SEE_TROUBLESHOOTING = "see docs/operate/troubleshooting.md";
 
 /** The differences that a controller reports for one check. A check that it leaves out does not pass. */
 export function nodeDifferences(
-  check: string,
+  check: Check,
   { differences }: CheckReport,
   member: DeclaredMember,
   target: Target,
@@ -57,7 +43,7 @@ export function nodeDifferences(
 }
 
 /** Chooses the fix here, not on the node: root on a controller could otherwise trick an operator into running a command. */
-function fixOf(id: string, { controller }: DeclaredMember, target: Target): string | undefined {
+function fixOf(id: DifferenceId, { controller }: DeclaredMember, target: Target): string | undefined {
   switch (id) {
     case "unit-drop-in":
       return "remove the drop-in and run `systemctl daemon-reload`; `pulumi up` does not remove drop-ins";
@@ -85,7 +71,9 @@ export function clusterDifferences(nodes: ReadonlyMap<string, CheckReport>): Dif
     if (allAgree && isKnown) return [];
     const found = values.map(([controller, value]) => `${controller}: ${value}`).join(", ");
     const [id, what] =
-      name === "leader" ? ["leader-differs", "leader"] : ["cluster-id-differs", "cluster ID"];
+      name === "leader"
+        ? (["leader-differs", "leader"] as const)
+        : (["cluster-id-differs", "cluster ID"] as const);
     return [{ id, what, declared: "the same on every member", found, fix: SEE_TROUBLESHOOTING }];
   });
 }

@@ -2,6 +2,7 @@ import { record } from "../../core/json";
 import type { StateResource } from "../../core/stackExport";
 import { pulumiCommand, type Target } from "../../core/toolCommand";
 import type { Difference, LocatedDifference } from "./checks";
+import { type Check, checksWhere } from "./checkTable";
 import { cloudFix } from "./cloudFixes";
 import type { ReadResource } from "./computeApi";
 import { apiPathOf, COMPUTE_KINDS, type ComputeKind } from "./computeKinds";
@@ -16,13 +17,6 @@ export interface CloudResult {
 }
 
 const VM_TYPE = "gcp:compute:Instance";
-const METADATA = "metadata";
-
-/** The rows that these checks add to the table. */
-export const CLOUD_CHECKS: readonly string[] = [
-  ...new Set(Object.values(COMPUTE_KINDS).map(({ check }) => check)),
-  METADATA,
-];
 
 /** Compares the inputs that the state records for the cluster's Compute resources with Google's answers. */
 export async function checkCloud(
@@ -51,7 +45,7 @@ export async function checkCloud(
 /** The rows for which the stack has no resource, and the resources for which there is no row. */
 function notCompared(resources: readonly StateResource[]): Record<string, string> {
   const compared = resources.flatMap(({ type }) => checksOf(type));
-  const empty = CLOUD_CHECKS.filter((check) => !compared.includes(check));
+  const empty = checksWhere(({ by }, check) => by === "cloud" && !compared.includes(check));
   const others = resources.filter(({ type }) => !COMPUTE_KINDS[type]).map(({ name }) => name);
   return {
     ...Object.fromEntries(empty.map((check) => [check, "the stack manages no such resources"])),
@@ -61,9 +55,10 @@ function notCompared(resources: readonly StateResource[]): Record<string, string
   };
 }
 
-function checksOf(type: string): string[] {
+function checksOf(type: string): Check[] {
   const kind = COMPUTE_KINDS[type];
-  return kind ? [kind.check, ...(type === VM_TYPE ? [METADATA] : [])] : [];
+  if (!kind) return [];
+  return type === VM_TYPE ? [kind.check, "metadata"] : [kind.check];
 }
 
 async function checkResource(
@@ -74,7 +69,7 @@ async function checkResource(
 ): Promise<CloudResult> {
   const subject = `${kind.noun} ${resource.inputs.name}`;
   const checks = checksOf(resource.type);
-  const located = (check: string, difference: Difference): LocatedDifference => ({
+  const located = (check: Check, difference: Difference): LocatedDifference => ({
     where: controllerOf(resource) ?? "cluster",
     check,
     fix: refresh,
@@ -91,7 +86,7 @@ async function checkResource(
     };
   }
   if (!live) {
-    const what = (check: string): string => (check === METADATA ? `metadata of ${subject}` : subject);
+    const what = (check: Check): string => (check === "metadata" ? `metadata of ${subject}` : subject);
     const differences = checks.map((check) =>
       located(check, {
         id: "cloud-resource-deleted",
@@ -108,11 +103,11 @@ async function checkResource(
     kind.declared?.(resource) ?? resource.inputs;
   const { differences, unanswered } = compareInputs(inputs, live, kind.unset);
   const fix = cloudFix(resource, differences, refresh);
-  const ofMetadata = checks.includes(METADATA) ? metadataDifferences(subject, metadata, live.metadata) : [];
+  const ofMetadata = checks.includes("metadata") ? metadataDifferences(subject, metadata, live.metadata) : [];
   return {
     differences: [
       ...differences.map((difference) => located(kind.check, explain(difference, subject, fix))),
-      ...ofMetadata.map((difference) => located(METADATA, difference)),
+      ...ofMetadata.map((difference) => located("metadata", difference)),
     ],
     unchecked: unanswered.length > 0 ? { [subject]: `Google's answer has no ${unanswered.join(", ")}` } : {},
   };

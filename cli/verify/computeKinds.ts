@@ -1,5 +1,6 @@
 import { at, record } from "../../core/json";
 import type { StateResource } from "../../core/stackExport";
+import type { Check } from "./checkTable";
 import type { ReadResource } from "./computeApi";
 
 type Properties = Readonly<Record<string, unknown>>;
@@ -12,7 +13,7 @@ export interface ComputeKind {
   /** What a report calls it. */
   readonly noun: string;
   /** The row of the table. */
-  readonly check: string;
+  readonly check: Check;
   /** The value that a property has when it is left out: see `compareInputs`. cloudFixes.ts has those that Pulumi does not revert. */
   readonly unset: Properties;
   /** The inputs, with any aliases resolved. By default, they are compared as they are. */
@@ -160,7 +161,7 @@ const subnet: ComputeKind = {
   live: (answer) => ({ ...answer, logConfig: enabledLogging(answer) }),
 };
 
-/** The types that the program creates, in the order of the table's rows. */
+/** The types that the program creates, in the order in which their differences are listed. */
 export const COMPUTE_KINDS: Readonly<Record<string, ComputeKind>> = {
   "gcp:compute:Firewall": firewall,
   "gcp:compute:Network": { noun: "network", check: "network", unset: {} },

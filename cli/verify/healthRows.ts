@@ -3,31 +3,28 @@ import { type Finding, type FindingId, fixOf } from "../health/finding";
 import { BOOT_DISK_MIN_FREE_PERCENT, DATA_DISK_MIN_FREE_PERCENT } from "../health/limits";
 import { PATHS } from "../health/paths";
 import type { LocatedDifference } from "./checks";
+import type { Check } from "./checkTable";
 
-export const REACHED = "reached by SSH";
-export const BROUGHT_UP = "brought up";
-export const ONE_CLUSTER = "one cluster";
-export const EXPIRY = "expiry";
 export const CLUSTER = "cluster";
 
-type Row = readonly [check: string, what: string, declared: string];
+type Row = readonly [check: Check, what: string, declared: string];
 
-const SSH: Row = [REACHED, "SSH", "reached"];
+const SSH: Row = ["reached by SSH", "SSH", "reached"];
 const MEMBER: Row = ["health", "endpoint health", "healthy"];
 const QUORUM: Row = ["health", "quorum", "a majority of the members is healthy"];
 const ALARMS: Row = ["health", "alarms", "none"];
 const QUOTA: Row = ["database", "quota in use", "enough room"];
 const NEWEST_BACKUP: Row = ["backups", "newest good backup", "recent"];
 const BACKUP_TIMER: Row = ["backups", "backup timer", "on"];
-const CERTIFICATE: Row = [EXPIRY, "certificate", "not about to expire"];
+const CERTIFICATE: Row = ["expiry", "certificate", "not about to expire"];
 
 /** Where each finding of the health model goes in the table. */
 const ROWS: Readonly<Record<FindingId, Row | undefined>> = {
-  "cluster-split": [ONE_CLUSTER, "membership", "one cluster, with one leader"],
+  "cluster-split": ["one cluster", "membership", "one cluster, with one leader"],
   "no-quorum": QUORUM,
   "majority-data-lost": QUORUM,
   "restore-unfinished": QUORUM,
-  "up-unfinished": [BROUGHT_UP, "the last `pulumi up`", "succeeded"],
+  "up-unfinished": ["brought up", "the last `pulumi up`", "succeeded"],
   "vm-missing": SSH,
   "disk-missing": SSH,
   "vm-not-running": SSH,

@@ -7,7 +7,7 @@ export function memberDifferences(cluster: DeclaredCluster, list: string): Diffe
   const declared = declaredMembers(cluster);
   const live = list === "" ? [] : parseMemberList(list);
   const fix = list === "" ? "see docs/operate/troubleshooting.md" : peerUrlFixes(declared, live);
-  const difference = {
+  const difference: Difference = {
     id: "member-list-differs",
     what: "member list",
     declared: lines(declared),

@@ -4,8 +4,9 @@ import type { StateResource } from "../../core/stackExport";
 import { pulumiCommand, type Target } from "../../core/toolCommand";
 import { runPulumi } from "../pulumi";
 import type { LocatedDifference } from "./checks";
-import { CLOUD_CHECKS, type CloudResult } from "./cloud";
-import { BROUGHT_UP, CLUSTER } from "./healthRows";
+import { checksWhere } from "./checkTable";
+import type { CloudResult } from "./cloud";
+import { CLUSTER } from "./healthRows";
 
 // A refresh overwrites the inputs in the state with Google's values, and drops deleted resources. Until the next complete
 // `up`, comparing the state with Google proves nothing. Only the stack's history shows that this has happened.
@@ -49,7 +50,10 @@ export async function withRefreshes(
     const why = `${reason}; run \`${pulumiCommand("preview", target)}\``;
     return {
       differences: [...cloud.differences, ...differences],
-      unchecked: { ...Object.fromEntries(CLOUD_CHECKS.map((check) => [check, why])), ...cloud.unchecked },
+      unchecked: {
+        ...Object.fromEntries(checksWhere(({ by }) => by === "cloud").map((check) => [check, why])),
+        ...cloud.unchecked,
+      },
     };
   };
   let runs: Run[];
@@ -120,7 +124,7 @@ function refreshFinding({ startTime }: Run, target: Target): LocatedDifference {
   return {
     id: "state-refreshed",
     where: CLUSTER,
-    check: BROUGHT_UP,
+    check: "brought up",
     what: "Pulumi's state",
     declared: "as the last `pulumi up` left it",
     found: `a refresh at ${startTime} recorded changes that were made outside Pulumi`,

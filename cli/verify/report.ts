@@ -1,6 +1,5 @@
 import type { CheckReport } from "../../client/requests";
 import { pulumiCommand } from "../../core/toolCommand";
-import { SAME_DATA } from "../health/consistency";
 import { checkOf, type Evidence } from "../health/evidence";
 import { fixOf } from "../health/finding";
 import { assess } from "../health/health";
@@ -12,14 +11,14 @@ import {
   type Difference,
   type LocatedDifference,
   missingExpiry,
-  NODE_CHECKS,
   nodeDifferences,
   pendingRenewals,
   SEE_TROUBLESHOOTING,
 } from "./checks";
-import { CLOUD_CHECKS, type CloudResult } from "./cloud";
+import { CHECKS, type Check, checksWhere, type DifferenceId } from "./checkTable";
+import type { CloudResult } from "./cloud";
 import type { DeclaredCluster } from "./declared";
-import { asDifference, BROUGHT_UP, CLUSTER, EXPIRY, ONE_CLUSTER, REACHED } from "./healthRows";
+import { asDifference, CLUSTER } from "./healthRows";
 import { memberDifferences } from "./memberList";
 import type { Answer } from "./runChecks";
 
@@ -45,16 +44,21 @@ export interface VerifyReport {
 /** `due` is a reminder, not drift. `-` means that the check could not run. */
 export type Cell = "ok" | "DRIFT" | "due" | "-";
 
-const MEMBER_LIST = "member list";
-const API_SERVERS = "API servers";
-/** These rows compare the healthy members with each other. */
-const BETWEEN_MEMBERS = [PATHS, SAME_DATA];
-
 /** The rows whose health findings are listed before their symptoms, because the operator starts with the first fix. */
-const CAUSES = [ONE_CLUSTER, REACHED, "data disk", "boot disk", BROUGHT_UP];
+const CAUSES: readonly Check[] = ["one cluster", "reached by SSH", "data disk", "boot disk", "brought up"];
+
+/** The rows that fail while a firewall rule is missing or wrong. */
+const SYMPTOMS_OF_FIREWALL: readonly Check[] = [
+  "reached by SSH",
+  "version",
+  "health",
+  PATHS,
+  "member list",
+  "one cluster",
+];
 
 /** Running a member's phases again is the usual fix, but not for the symptoms of these findings. */
-const BLOCKS_PHASES = ["data-unreadable", "data-disk-unmounted"];
+const BLOCKS_PHASES: readonly DifferenceId[] = ["data-unreadable", "data-disk-unmounted"];
 
 /**
  * Compares the running cluster with what is declared.
@@ -65,7 +69,7 @@ export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 
   const { evidence, cloud } = live;
   const { nodes, failures } = reportsIn(cluster, live);
   const health = assess(evidence, expiryDays).findings.flatMap(asDifference);
-  const ofCluster = (check: string, differences: readonly Difference[]) =>
+  const ofCluster = (check: Check, differences: readonly Difference[]): LocatedDifference[] =>
     differences.map((difference) => ({ where: CLUSTER, check, ...difference }));
   const isCause = ({ id, check }: LocatedDifference) => CAUSES.includes(check) || BLOCKS_PHASES.includes(id);
   const blockingFix = ({ where, fix }: LocatedDifference) =>
@@ -78,9 +82,9 @@ export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 
       ({ id, where }) => !health.some((finding) => finding.id === id && finding.where === where),
     ),
     ...health.filter((finding) => !isCause(finding)),
-    ...ofCluster(ONE_CLUSTER, clusterDifferences(nodes)),
-    ...ofCluster(EXPIRY, missingExpiry(evidence.recordedExpiry)),
-    ...ofCluster(API_SERVERS, pendingRenewals(cluster, evidence.now)),
+    ...ofCluster("one cluster", clusterDifferences(nodes)),
+    ...ofCluster("expiry", missingExpiry(evidence.recordedExpiry)),
+    ...ofCluster("API servers", pendingRenewals(cluster, evidence.now)),
   ].map((finding) => ({
     isReminder: false,
     ...finding,
@@ -108,7 +112,7 @@ function reportsIn({ members }: DeclaredCluster, { evidence, answers }: LiveStat
       failures.push({
         id: "check-failed",
         where: controller,
-        check: REACHED,
+        check: "reached by SSH",
         what: "SSH",
         declared: "an answer",
         found: answer.error,
@@ -123,12 +127,14 @@ function reportedDifferences(
   nodes: ReadonlyMap<string, CheckReport>,
   { target }: Evidence,
 ): LocatedDifference[] {
-  return [...NODE_CHECKS, MEMBER_LIST].flatMap((check) =>
+  return checksWhere(({ by }, check) => by === "node" || check === "member list").flatMap((check) =>
     cluster.members.flatMap((member) => {
       const node = nodes.get(member.controller);
       if (!node) return [];
       const differences =
-        check === MEMBER_LIST ? listDifferences(cluster, node) : nodeDifferences(check, node, member, target);
+        check === "member list"
+          ? listDifferences(cluster, node)
+          : nodeDifferences(check, node, member, target);
       return differences.map((difference) => ({ where: member.controller, check, ...difference }));
     }),
   );
@@ -142,7 +148,7 @@ function listDifferences(cluster: DeclaredCluster, { members }: CheckReport): Di
     return [
       {
         id: "check-failed",
-        what: MEMBER_LIST,
+        what: "member list",
         declared: "a valid response",
         found,
         fix: SEE_TROUBLESHOOTING,
@@ -158,11 +164,11 @@ function fixFor(
 ): string {
   // Any other fix could discard the writes that only one part of a split cluster has.
   const [split] = splitFindings(evidence);
-  if (split && [MEMBER_LIST, ONE_CLUSTER].includes(finding.check)) return fixOf(split);
+  if (split && ["member list", "one cluster"].includes(finding.check)) return fixOf(split);
   // Running a member's phases again cannot help while a firewall rule is missing or wrong.
   const rule = cloud.differences.find(({ check }) => check === "firewall");
-  const isSymptom = [REACHED, "version", "health", PATHS, MEMBER_LIST, ONE_CLUSTER].includes(finding.check);
-  if (rule && isSymptom) return `first restore the ${rule.what}: ${rule.fix}`;
+  if (rule && SYMPTOMS_OF_FIREWALL.includes(finding.check))
+    return `first restore the ${rule.what}: ${rule.fix}`;
   if (finding.fix) return finding.fix;
   // An `up` that stopped halfway leaves differences on every member, and finishing it removes them all.
   if (evidence.pendingPhases.length > 0) return pulumiCommand("up", evidence.target);
@@ -177,32 +183,22 @@ function rowsOf(
   findings: readonly LocatedDifference[],
   { evidence, cloud }: LiveState,
 ): VerifyReport["rows"] {
-  const cell = (check: string, controller: string): Cell => {
+  const cell = (check: Check, controller: string): Cell => {
     const found = findings.filter((f) => f.check === check && [controller, CLUSTER].includes(f.where));
     if (found.length > 0) return found.every(({ isReminder }) => isReminder) ? "due" : "DRIFT";
-    if (CLOUD_CHECKS.includes(check)) return cloud.unchecked[check] === undefined ? "ok" : "-";
+    if (CHECKS[check].by === "cloud") return cloud.unchecked[check] === undefined ? "ok" : "-";
     const compared = (check === PATHS ? probedMembers : serving)(evidence.members).map(
       (each) => each.controller.name,
     );
     const isCompared = compared.length > 1 && compared.includes(controller) && !(check in evidence.unchecked);
-    if (BETWEEN_MEMBERS.includes(check) && !isCompared) return "-";
+    if (CHECKS[check].by === "members" && !isCompared) return "-";
     return nodes.has(controller) && !(checkOf(check, controller) in evidence.unchecked) ? "ok" : "-";
   };
-  const checks = [
-    REACHED,
-    ...NODE_CHECKS.flatMap((check) => (check === "data disk" ? [check, "database"] : [check])),
-    "crashes",
-    "boot disk",
-    ...(evidence.bucket ? ["backups"] : []),
-    "reboot",
-    MEMBER_LIST,
-    ONE_CLUSTER,
-    ...(cluster.members.length > 1 ? BETWEEN_MEMBERS : []),
-    BROUGHT_UP,
-    EXPIRY,
-    ...CLOUD_CHECKS,
-    ...(findings.some(({ check }) => check === API_SERVERS) ? [API_SERVERS] : []),
-  ];
+  const checks = checksWhere(({ by, onlyWith }, check) => {
+    if (onlyWith === "backups") return evidence.bucket !== undefined;
+    if (onlyWith === "findings") return findings.some((finding) => finding.check === check);
+    return by !== "members" || cluster.members.length > 1;
+  });
   return checks.map((check) => ({
     check,
     cells: cluster.members.map(({ controller }) => cell(check, controller)),

@@ -1,17 +1,18 @@
 import type { Target } from "../../core/toolCommand";
 import { KEY_GUIDE, keyMismatch } from "../stack/secretsKey";
+import type { LocatedDifference } from "./checks";
 import type { CloudResult } from "./cloud";
-import { BROUGHT_UP, CLUSTER } from "./healthRows";
+import { CLUSTER } from "./healthRows";
 
 /** Compares the key in the stack's file with the one that encrypts the exported state. */
 export function checkStackKey(exported: string, target: Target): CloudResult {
   try {
     const mismatch = keyMismatch(exported, target);
     if (!mismatch) return { differences: [], unchecked: {} };
-    const difference = {
+    const difference: LocatedDifference = {
       id: "state-key-differs",
       where: CLUSTER,
-      check: BROUGHT_UP,
+      check: "brought up",
       what: "the key that encrypts Pulumi's state",
       declared: `${mismatch.file} has ${mismatch.inFile}`,
       found: `the state has ${mismatch.inState}`,

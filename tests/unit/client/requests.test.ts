@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { z } from "zod";
+import { checksWhere } from "../../../cli/verify/checkTable";
 import type { Identity } from "../../../client/controller";
 import { Failure, REQUESTS } from "../../../client/requests";
 import { needs } from "../../needs";
@@ -38,5 +39,15 @@ needs("Linux", "python3").test(
       })),
       failure: typeOf(Failure),
     });
+  },
+);
+
+needs("Linux", "python3").test(
+  "each check that a controller makes has its row in the table of `verify`",
+  () => {
+    const script = "import json; from requests.check import CHECKS; print(json.dumps(list(CHECKS)))";
+    const options = { cwd: join(__dirname, "../../../remote"), encoding: "utf8" } as const;
+    const names = JSON.parse(execFileSync("python3", ["-B", "-c", script], options));
+    expect(names).toEqual(checksWhere(({ by }) => by === "node"));
   },
 );

@@ -1,4 +1,4 @@
-import { NODE_CHECKS } from "../../../../cli/verify/checks";
+import { checksWhere } from "../../../../cli/verify/checkTable";
 import type { CheckReport } from "../../../../client/requests";
 import { sentFiles } from "../../../../components/resources/sentFiles";
 import { renderEtcdEnv } from "../../../../core/controller/etcdEnv";
@@ -97,7 +97,7 @@ export function stackExport(
 /** The report of a node without drift, with `changed` applied. */
 export function report(changed: Partial<CheckReport> = {}): CheckReport {
   return {
-    differences: Object.fromEntries(NODE_CHECKS.map((check) => [check, []])),
+    differences: Object.fromEntries(checksWhere(({ by }) => by === "node").map((check) => [check, []])),
     cluster: "ef37ad9dc622abac",
     leader: IDS[1] as string,
     members: MEMBER_LIST.split("\n"),
@@ -108,7 +108,7 @@ export function report(changed: Partial<CheckReport> = {}): CheckReport {
 /** A node's report with one difference. */
 export function differing(
   check: string,
-  ...difference: [id: string, what: string, declared: string, found: string]
+  ...difference: CheckReport["differences"][string][number]
 ): CheckReport {
   return report({ differences: { ...report().differences, [check]: [difference] } });
 }
