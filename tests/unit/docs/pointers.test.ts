@@ -2,7 +2,7 @@ import { FILES, read } from "../repository";
 import { anchorsOf, isPointer } from "./pages";
 
 /**
- * Links to the docs from the messages, stack files and alerts of every release up to version 0.4.0. They must keep
+ * Links to the docs from the messages, stack files and alerts of every release up to version 0.5.0. They must keep
  * working, because users of those releases read the current docs. After a release, add the links that
  * `git grep docs/operate/` finds, and those in the settings' effects. Sections that have moved to another page are
  * listed too.
@@ -24,6 +24,9 @@ const RELEASED = [
   "command-line.md#finding-ids",
   "command-line.md#log-in-to-a-controller",
   "command-line.md#reboot-for-kernel-patches",
+  "control-plane.md",
+  "disasters.md#recover-from-disk-snapshots",
+  "disasters.md#recover-the-state",
   "environments.md",
   "etcd-flags.md",
   "findings.md#comparing-the-data",
@@ -33,6 +36,8 @@ const RELEASED = [
   "full-database.md#raise-the-quota",
   "github-actions.md",
   "github-actions.md#if-your-stacks-share-one-pool",
+  "github-actions.md#outdated-runs",
+  "github-actions.md#set-it-up-once",
   "grow-and-shrink.md",
   "how-up-works.md#limits",
   "incidents.md",
@@ -55,6 +60,7 @@ const RELEASED = [
   "incidents.md#the-members-data-differs",
   "incidents.md#the-region-is-down",
   "killed-run.md",
+  "library.md",
   "library.md#a-run-that-ends-early",
   "library.md#unit-test-your-program",
   "monitoring.md",
@@ -80,6 +86,7 @@ const RELEASED = [
   "restore.md",
   "restore.md#a-controller-does-not-answer",
   "restore.md#abort-a-restore",
+  "restore.md#consent",
   "restore.md#if-either-is-gone-for-good",
   "restore.md#recover-the-key",
   "restore.md#recover-the-state",

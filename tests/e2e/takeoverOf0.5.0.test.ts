@@ -9,7 +9,7 @@ import { lastingParts } from "./harness/lasting";
 import { commitOf, PROGRAM, programOf, sumOf } from "./harness/releasedProgram";
 
 /** The latest release. The soak tests take over clusters of the earlier ones. */
-const RELEASED = commitOf("0.4.0");
+const RELEASED = commitOf("0.5.0");
 /** A commit whose index.ts still added the last outputs to the cluster itself. */
 const EARLIER = "f6a11969d1a8eced4d79225ffde7e2f664639ad2";
 
