@@ -7,7 +7,7 @@ import { updateFiles } from "./generatedParts";
 import { versionsTable } from "./versionsTable";
 
 const FILE = join(__dirname, "../core/etcd/checksums.json");
-const USAGE = "usage: npm run releases -- add VERSION [BASE-URL], such as: npm run releases -- add 3.6.14";
+const USAGE = "usage: npm run releases -- add VERSION [BASE-URL], such as: npm run releases -- add 3.6.17";
 
 type Sums = Record<string, { readonly amd64: string; readonly arm64: string }>;
 

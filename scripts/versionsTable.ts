@@ -4,7 +4,7 @@ import { parseVersion } from "../core/etcd/version";
 import { type GeneratedPart, htmlMarks } from "./generatedParts";
 
 /** The releases in tests/e2e/harness/releases.js, plus the one that the lab always has. */
-const BUILT = ["3.4.10", "3.5.33", "3.6.14", "3.7.3"];
+const BUILT = ["3.4.10", "3.5.33", "3.6.17", "3.7.3"];
 /** The release that `lab/bin/lab build etcd` takes from Debian 12. */
 const FROM_DEBIAN = "3.4.23";
 

@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
-import { MINORS, refuseUpgrade } from "../../core/etcd/upgrades";
+import { OFFICIAL_DOWNLOAD_BASE_URL } from "../../core/etcd/releases";
+import { MINORS, NEW_CLUSTER_MINOR, recommendedRelease, refuseUpgrade } from "../../core/etcd/upgrades";
 import { parseVersion } from "../../core/etcd/version";
 import { noSuchSetting, type Settings, settingNamed } from "../../core/settings";
 import {
@@ -30,6 +31,9 @@ const IGNORED = [
   "caTrusted",
 ];
 
+/** The selftest starts one minor version below new clusters, so that its upgrade ends on the one that they run. */
+const FIRST_RELEASE = { etcdVersion: recommendedRelease(NEW_CLUSTER_MINOR - 1) };
+
 export interface ScenarioFlags {
   readonly project: string;
   readonly region?: string;
@@ -53,7 +57,7 @@ export interface Footprint {
 }
 
 export interface Scenario extends Footprint {
-  /** The settings to start with, as given. */
+  /** The settings to start with, as a stack file has them. */
   readonly raw: RawSettings;
   readonly settings: Settings;
   /** The configuration of Google's provider. */
@@ -71,14 +75,21 @@ export function scenarioOf(request: ScenarioFlags): Scenario {
   const { project } = request;
   const { given, provider } = readSettings(request.settings);
   const prefix = `st-${randomBytes(5).toString("hex")}`;
-  const raw: Record<string, unknown> = { ...STARTER_SETTINGS, ...given, namePrefix: prefix };
-  if (request.region) raw.region = request.region;
-  const region = String(raw.region ?? "us-west1");
+  const wanted: Record<string, unknown> = {
+    ...STARTER_SETTINGS,
+    ...FIRST_RELEASE,
+    ...given,
+    namePrefix: prefix,
+  };
+  if (request.region) wanted.region = request.region;
   // The zones are chosen later, once Google has said which ones exist.
-  const valid = { zones: [`${region}-b`], ...raw };
+  const zones = [`${wanted.region ?? "us-west1"}-b`];
+  const ownUpgrade = upgradeToOwnRelease({ zones, ...wanted }, request);
+  const raw = ownUpgrade ? { ...wanted, ...FIRST_RELEASE, etcdSha256: "" } : wanted;
+  const valid = { zones, ...raw };
   const settings = requireValidSettings(valid);
   requireSupported(settings);
-  const upgrade = upgradeOf(settings, request);
+  const upgrade = ownUpgrade ?? upgradeOf(settings, request);
   const resizeTo =
     request.resizeTo ?? (settings.machineType === "e2-standard-2" ? "e2-medium" : "e2-standard-2");
   if (resizeTo === settings.machineType)
@@ -139,6 +150,21 @@ function readSettings(path: string | undefined): { given: RawSettings; provider:
   return { given, provider };
 }
 
+/**
+ * Settings on the minor version of new clusters have no recommended release to upgrade to. Without `--upgrade-to`, their
+ * own release and its checksum are therefore where the upgrade ends. Returns `undefined` in every other case.
+ */
+function upgradeToOwnRelease(
+  raw: RawSettings,
+  { upgradeTo, upgradeSha256 }: ScenarioFlags,
+): Scenario["upgrade"] | undefined {
+  if (upgradeTo !== undefined) return undefined;
+  const { etcdVersion, etcdSha256 } = requireValidSettings(
+    upgradeSha256 ? { ...raw, etcdSha256: upgradeSha256 } : raw,
+  );
+  return parseVersion(etcdVersion)?.minor === NEW_CLUSTER_MINOR ? { etcdVersion, etcdSha256 } : undefined;
+}
+
 function upgradeOf(
   { etcdVersion }: Settings,
   { upgradeTo, upgradeSha256 = "" }: ScenarioFlags,
@@ -172,10 +198,14 @@ export function describeScenario({ project, prefix, bucket, settings, upgrade, r
     ...(settings.serviceAccountEmail ? [] : ["a service account without roles in the project"]),
     `the bucket gs://${bucket}, for backups`,
   ];
+  const mirror =
+    settings.etcdDownloadBaseUrl === OFFICIAL_DOWNLOAD_BASE_URL
+      ? ""
+      : `It downloads etcd from your etcdDownloadBaseUrl, which must have both ${settings.etcdVersion} and ${upgrade.etcdVersion}.\n`;
   return `The selftest creates these in the project ${project}, with ${prefix} in every name:
 ${items.map((item) => `  - ${item}\n`).join("")}${describeSharing(settings)}
 It upgrades etcd from ${settings.etcdVersion} to ${upgrade.etcdVersion}, changes the machine type, deletes one of its VMs and restores a backup.
-Then it deletes everything, also after a failure or Ctrl-C. Allow an hour. Google bills the resources for that time.
+${mirror}Then it deletes everything, also after a failure or Ctrl-C. Allow an hour. Google bills the resources for that time.
 `;
 }
 

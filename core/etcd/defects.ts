@@ -77,7 +77,7 @@ export const DEFECTS: readonly Defect[] = [
   { problem: "CVE-2021-28235, and no TLS 1.3", fixedIn: { 4: "3.4.25", 5: "3.5.8" } },
   { problem: "no snapshot restore with --bump-revision", fixedIn: { 4: "3.4.27", 5: "3.5.10" } },
   { problem: "no /livez and /readyz", fixedIn: { 4: "3.4.29", 5: "3.5.11" } },
-  // These are taken from etcd's source. They come last because the recommended releases have them too, and a warning
+  // These are taken from etcd's source. They come last because a recommended release has them too, and a warning
   // should first name what the recommended upgrade fixes.
   {
     problem: "a power loss soon after a defragmentation can bring back a member's old database file",
@@ -86,6 +86,22 @@ export const DEFECTS: readonly Defect[] = [
   {
     problem: "a request with an explicitly empty range_end reads or deletes all later keys too",
     fixedIn: { 4: "3.5.37", 5: "3.5.37", 6: "3.6.18", 7: "3.7.5" },
+  },
+  {
+    problem: "a member can fail to start after a power loss just after it caught up from a snapshot",
+    fixedIn: { 4: "3.5.35", 5: "3.5.35", 6: "3.6.15", 7: "3.7.2" },
+  },
+  {
+    problem: "a member takes minutes to notice that a connection it opened to a peer is dead",
+    fixedIn: { 5: "3.5.37", 6: "3.6.18", 7: "3.7.5" },
+  },
+  {
+    problem: "denial of service through gRPC and Go's TLS (CVE-2026-84304, CVE-2026-56862)",
+    fixedIn: { 4: "3.5.34", 5: "3.5.34", 6: "3.6.15", 7: "3.7.2" },
+  },
+  {
+    problem: `${RBAC_BYPASS} by a delete after the NOSPACE alarm is raised`,
+    fixedIn: { 4: "3.5.36", 5: "3.5.36" },
   },
 ];
 

@@ -35,13 +35,16 @@ export const MINORS: Readonly<Record<number, Minor>> = {
     fixedUntil: "8 July 2027",
   },
   // Below 3.5.32 a member promoted from learner may come back as a zombie after the upgrade.
-  6: { recommended: "3.6.14", from: "3.5.32", fixedUntil: "the release of 3.8.0" },
+  6: { recommended: "3.6.17", from: "3.5.32", fixedUntil: "the release of 3.8.0" },
   // Older 3.6 releases may be incompatible with a 3.7 member: https://etcd.io/docs/v3.7/upgrades/upgrade_3_7/
   7: { from: "3.6.11", fixedUntil: "the release of 3.9.0" },
 };
 
+/** The minor version that `init` and the shipped stacks start on. */
+export const NEW_CLUSTER_MINOR = 6;
+
 /** The recommended release of this minor version, or of the next that has one. Without an argument, of a new cluster. */
-export function recommendedRelease(from = 0): string | undefined {
+export function recommendedRelease(from = NEW_CLUSTER_MINOR): string | undefined {
   return Object.entries(MINORS).find(([minor, { recommended }]) => Number(minor) >= from && recommended)?.[1]
     .recommended;
 }
@@ -69,7 +72,7 @@ export function refuseVersion(text: string): string | undefined {
 
 /** The release to suggest for an incomplete version such as `3.6`. */
 function releaseLike(text: string): string | undefined {
-  const [, minor = "0"] = /^v?3\.(\d+)/.exec(text) ?? [];
+  const [, minor = NEW_CLUSTER_MINOR] = /^v?3\.(\d+)/.exec(text) ?? [];
   return recommendedRelease(Number(minor)) ?? recommendedRelease();
 }
 

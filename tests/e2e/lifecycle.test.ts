@@ -366,7 +366,7 @@ test.each([
   const file = parse(lab.settings());
   const provider = Object.entries(file.config).filter(([name]) => name.startsWith("gcp:"));
   const { config } = parse(readFileSync(join(SHIPPED_STACKS, `Pulumi.${stack}.yaml`), "utf8"));
-  config["etcd-on-gce:etcdVersion"] = "3.5.33";
+  config["etcd-on-gce:etcdVersion"] = "3.6.17";
   lab.putSettings(stringify({ ...file, config: { ...config, ...Object.fromEntries(provider) } }));
   const { status, output } = await lab.run("pulumi", "preview", "--non-interactive", "--diff");
   expect([status, output]).toEqual([0, expect.stringMatching(/\+ \d+ to create/)]);

@@ -14,11 +14,11 @@ const lab = new Lab();
 const backups = new Backups(lab);
 const program = join(lab.dir, "own-program");
 const SUBNET = "projects/etcd-lab/regions/us-west1/subnetworks/shared";
-const MIRROR = {
+const fromMirror = (etcdVersion: string) => ({
   etcdDownloadBaseUrl: "http://10.240.0.1:8701/etcd",
-  etcdVersion: "3.5.33",
-  ...sumOf("3.5.33"),
-};
+  etcdVersion,
+  ...sumOf(etcdVersion),
+});
 const preview = (...flags: string[]) =>
   lab.run("pulumi", "preview", "-C", program, "--non-interactive", ...flags);
 
@@ -33,12 +33,12 @@ async function tool(exitCode: number, command: string, ...args: string[]): Promi
 function readmeSnippet(): string {
   const [, snippet = ""] =
     /^```ts\n(.*?)^```$/ms.exec(readFileSync(join(__dirname, "../../README.md"), "utf8")) ?? [];
-  return snippet.replace(/etcdVersion: "[\d.]+"/, `...${JSON.stringify(MIRROR)}`);
+  return snippet.replace(/etcdVersion: "[\d.]+"/, `...${JSON.stringify(fromMirror("3.6.17"))}`);
 }
 
 function writeProgram(accountId: string): void {
   const green = {
-    ...MIRROR,
+    ...fromMirror("3.5.33"),
     controllerCount: 1,
     namePrefix: "green",
     subnetwork: SUBNET,
@@ -125,6 +125,7 @@ describe("the installed command-line tool", () => {
     expect([status, output]).toEqual([2, expect.stringMatching(/--cluster/)]);
     const fromReadme = await lab.must("tool", "status", "-C", program, "--cluster", "etcd");
     expect(fromReadme.stdout).toMatch(/^controller-2 /m);
+    expect(fromReadme.stdout).toMatch(/^etcd version: +3\.6\.17$/m);
     expect(await tool(0, "status")).toMatch(/^green-controller-0 .* leader /m);
   });
 

@@ -222,7 +222,7 @@ class Scenario:
 STEPS = "healthy_cluster paths_and_hashes lock leadership_transfer join_and_leave downgrade outage alarms authentication".split()
 
 
-@pytest.mark.parametrize("version", ["3.4.10", "3.5.33", "3.6.14", "3.7.3"])
+@pytest.mark.parametrize("version", ["3.4.10", "3.5.33", "3.6.17", "3.7.3"])
 def test_the_answers_that_the_fake_imitates(driver, version):
     scenario = Scenario(driver, version)
     for step in STEPS:

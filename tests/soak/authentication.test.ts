@@ -44,6 +44,6 @@ test("a join fails with permission denied until the certificates' user has the r
 });
 
 test("the next minor upgrade works with authentication enabled", async () => {
-  await lab.mustUp({ etcdVersion: "3.6.14" });
+  await lab.mustUp({ etcdVersion: "3.6.17" });
   await cluster.expectMembers(3);
 });

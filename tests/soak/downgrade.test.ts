@@ -22,7 +22,7 @@ let before: Record<string, string>;
 beforeAll(async () => {
   await lab.boot();
   await lab.mustUp({ ...CLIENTS_MAY_REACH, etcdVersion: "3.5.33" });
-  await lab.mustUp({ etcdVersion: "3.6.14" });
+  await lab.mustUp({ etcdVersion: "3.6.17" });
   before = await cluster.memberIds();
   clients = await startClients(lab);
 });
@@ -43,7 +43,7 @@ test("the guard allows a downgrade by one minor version", async () => {
   const { verdict, program } = judgePreview(JSON.parse(stdout));
   expect([verdict, program.changes.join()]).toEqual([
     "safe",
-    expect.stringContaining('etcdVersion "3.6.14" → "3.5.33"'),
+    expect.stringContaining('etcdVersion "3.6.17" → "3.5.33"'),
   ]);
 });
 
@@ -53,18 +53,18 @@ describe("a downgrade that fails at the second member", () => {
     const output = await lab.upRefused({ etcdVersion: "3.5.33" });
     expect(output).toContain("enabling the downgrade to 3.5");
     expect(output).toContain("the member is not healthy; the rollout stopped here");
-    expect(await cluster.versions(["controller-0", "controller-2"])).toEqual(["3.5.33", "3.6.14"]);
+    expect(await cluster.versions(["controller-0", "controller-2"])).toEqual(["3.5.33", "3.6.17"]);
     await lab.must("etcdctl", "put", "while-one-is-down", "yes");
     // The members are not all downgraded at once: the remaining one waits for the unhealthy one.
     expect(await lab.upRefused()).toContain("ERROR");
-    expect(await cluster.versions(["controller-0", "controller-2"])).toEqual(["3.5.33", "3.6.14"]);
+    expect(await cluster.versions(["controller-0", "controller-2"])).toEqual(["3.5.33", "3.6.17"]);
     await repairStart(lab, "controller-1");
     await lab.onHost("controller-1", "systemctl", "restart", "etcd");
   });
 
   test("is cancelled by setting the newer version again", async () => {
-    await lab.mustUp({ etcdVersion: "3.6.14" });
-    expect(await cluster.versions(HOSTS)).toEqual(all("3.6.14"));
+    await lab.mustUp({ etcdVersion: "3.6.17" });
+    expect(await cluster.versions(HOSTS)).toEqual(all("3.6.17"));
     // The first member cancels the downgrade, unless a leader on 3.5 has already ended it.
     const { stdout } = await lab.must("etcdctl", "endpoint", "status", "--cluster", "-w", "json");
     expect(stdout).toContain('"downgradeInfo"');
@@ -74,9 +74,9 @@ describe("a downgrade that fails at the second member", () => {
 
 test.each([
   [1, "3.5.33"],
-  [2, "3.6.14"],
+  [2, "3.6.17"],
   [3, "3.7.3"],
-  [4, "3.6.14"],
+  [4, "3.6.17"],
 ])("step %i, to %s, keeps every member ID", async (_step, version) => {
   const output = await lab.mustUp({ etcdVersion: version });
   expect(await cluster.versions(HOSTS)).toEqual(all(version));
@@ -86,6 +86,6 @@ test.each([
 });
 
 test("no acknowledged write is lost, and no member is marked as removed", async () => {
-  await expectNothingLost(clients, "3.6.14 to 3.5.33, up to 3.7.3, and back", { longestGapMs: "unlimited" });
+  await expectNothingLost(clients, "3.6.17 to 3.5.33, up to 3.7.3, and back", { longestGapMs: "unlimited" });
   await expectNobodyMarked(lab, HOSTS);
 });

@@ -4,7 +4,7 @@ import { type LocalEtcd, withLocalEtcd } from "./harness/localEtcd";
 
 // Tests every allowed flag with a real etcd of each minor version. It needs the lab's mirror, but no running lab.
 
-const VERSIONS = ["3.4.10", "3.4.23", "3.5.33", "3.6.14", "3.7.3"];
+const VERSIONS = ["3.4.10", "3.4.23", "3.5.33", "3.6.17", "3.7.3"];
 const root = makeRoot();
 const pki = { root, ca: issue(root) };
 

@@ -39,7 +39,7 @@ test("the runbook's commands raise the quota when live data fills the database",
   await cluster.fillDatabase("key-$i");
   await lab.onHost("controller-1", "bash", "-c", `set -e\n${SHRINK}`);
   await cluster.fillDatabase("more-$i");
-  expect(await lab.upRefused({ etcdVersion: "3.6.14" })).toContain("alarm:NOSPACE");
+  expect(await lab.upRefused({ etcdVersion: "3.6.17" })).toContain("alarm:NOSPACE");
   await lab.set({ etcdVersion: "3.5.33" });
   await runBlock(lab, RAISE);
   await expectWrites();

@@ -47,7 +47,7 @@ async function expectRepairedByVerify(id: string, words: string): Promise<void> 
 
 beforeAll(async () => {
   await backups.boot();
-  await lab.mustUp({ backupBucket: backups.bucket, etcdVersion: "3.6.14" });
+  await lab.mustUp({ backupBucket: backups.bucket, etcdVersion: "3.6.17" });
   await writeKeys("first");
   await lab.must("etcdctl", "put", "account", "balance=100");
 });

@@ -56,10 +56,10 @@ exec pulumi "\${@/#--secrets-provider=gcpkms:*/--secrets-provider=passphrase}"`)
   await execa("cp", ["-R", ...sources, laptop.fork], { cwd: ROOT });
   symlinkSync(join(ROOT, "node_modules"), join(laptop.fork, "node_modules"));
   const { config } = parse(readFileSync(join(ROOT, "Pulumi.lab.yaml"), "utf8"));
-  const labOnly = { ...config, "gcp:zone": undefined, "etcd-on-gce:etcdSha256": mirrorSums().get("3.5.33") };
+  const labOnly = { ...config, "gcp:zone": undefined, "etcd-on-gce:etcdSha256": mirrorSums().get("3.6.17") };
   laptop.editStackFile(
     {},
-    { config: { ...labOnly, ...laptop.stackFile.config, "etcd-on-gce:etcdVersion": "3.5.33" } },
+    { config: { ...labOnly, ...laptop.stackFile.config, "etcd-on-gce:etcdVersion": "3.6.17" } },
   );
 
   const lab = new Lab();

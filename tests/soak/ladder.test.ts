@@ -10,7 +10,7 @@ import { restore, takeSnapshot, upAfterRestore } from "../e2e/harness/restorePag
  */
 
 /** Upgrades, followed by downgrades with etcd's downgrade API. */
-const LADDER = ["3.5.33", "3.6.14", "3.7.3", "3.6.14", "3.5.33"];
+const LADDER = ["3.5.33", "3.6.17", "3.7.3", "3.6.17", "3.5.33"];
 
 interface Before {
   readonly what: string;

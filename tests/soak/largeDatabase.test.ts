@@ -33,8 +33,8 @@ test("a member joins, and the phase reports its progress", async () => {
 
 test("each member saves a snapshot before a minor upgrade", async () => {
   const hosts = controllers(3);
-  const output = await lab.mustUp({ etcdVersion: "3.6.14" });
-  expect(await cluster.versions(hosts)).toEqual(["3.6.14", "3.6.14", "3.6.14"]);
+  const output = await lab.mustUp({ etcdVersion: "3.6.17" });
+  expect(await cluster.versions(hosts)).toEqual(["3.6.17", "3.6.17", "3.6.17"]);
   for (const host of hosts) {
     expect(output).toContain(`${host}: converge: saved a snapshot to `);
     const size = await lab.onHost(host, "sh", "-c", "stat -c %s /mnt/disks/etcd/snapshots/*.db | tail -n 1");

@@ -12,7 +12,7 @@ const cluster = new Cluster(lab);
 beforeAll(() => lab.boot());
 afterAll(() => lab.down());
 
-test.each(["3.4.23", "3.5.33", "3.6.14", "3.7.3"])(
+test.each(["3.4.23", "3.5.33", "3.6.17", "3.7.3"])(
   "etcd %s starts on a nearly full data disk",
   async (etcdVersion) => {
     await lab.mustUp({ etcdVersion, controllerCount: "1" });

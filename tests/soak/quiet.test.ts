@@ -75,7 +75,7 @@ test("a restore gives the cluster a new ID, and marks no member as removed", asy
 
 test("an upgrade to 3.6 keeps the member IDs, and marks no member as removed", async () => {
   const before = await cluster.memberIds();
-  await lab.mustUp({ etcdVersion: "3.6.14" });
+  await lab.mustUp({ etcdVersion: "3.6.17" });
   await expectNobodyMarked(lab, controllers(3));
   expect(await cluster.memberIds()).toEqual(before);
 });

@@ -81,10 +81,10 @@ test("one up rolls back from 3.5 to 3.4, given the older version and a backup ma
 
 test("with restoreFrom still set, the cluster upgrades to 3.6 and grows to five members", async () => {
   await lab.mustUp({ etcdVersion: "3.5.33" });
-  await lab.mustUp({ etcdVersion: "3.6.14" });
+  await lab.mustUp({ etcdVersion: "3.6.17" });
   await backups.put("3.6", "kept");
   await lab.mustUp({ controllerCount: "5" });
-  await expectData({ 3.4: "kept", 3.6: "kept" }, 5, "3.6.14");
+  await expectData({ 3.4: "kept", 3.6: "kept" }, 5, "3.6.17");
 });
 
 test("a later backup is restored on five members, one of whose VMs is stopped", async () => {
@@ -93,7 +93,7 @@ test("a later backup is restored on five members, one of whose VMs is stopped", 
   await backups.turnOff(controllers(5));
   await lab.api("POST", "zones/us-west1-b/instances/controller-4/stop");
   await lab.mustUp({ restoreFrom: of36 });
-  await expectData({ 3.6: "kept", later: "" }, 5, "3.6.14");
+  await expectData({ 3.6: "kept", later: "" }, 5, "3.6.17");
 });
 
 test("a single-member clone in another region fails without the bucket, and the next up finishes it", async () => {
@@ -105,7 +105,7 @@ test("a single-member clone in another region fails without the bucket, and the 
     expect(await lab.onHost("controller-0", "sh", "-c", "pidof etcd || echo none")).toBe("none");
   });
   await lab.mustUp();
-  await expectData({ 3.6: "kept", later: "" }, 1, "3.6.14");
+  await expectData({ 3.6: "kept", later: "" }, 1, "3.6.17");
 });
 
 test("on 3.7 with three members, none starts until all have the restored data", async () => {

@@ -23,7 +23,7 @@ async function leaveLittle(): Promise<void> {
 test("without room for the snapshot, the upgrade is refused with the free and needed space, and nothing restarts", async () => {
   await leaveLittle();
   const before = await cluster.pids(HOSTS);
-  expect(await lab.upRefused({ etcdVersion: "3.6.14" })).toMatch(
+  expect(await lab.upRefused({ etcdVersion: "3.6.17" })).toMatch(
     /DATA_DISK_FULL: the data disk has (99|100) MiB free, and a snapshot needs 2\d\d MiB;/,
   );
   expect(await cluster.pids(HOSTS)).toEqual(before);
@@ -32,8 +32,8 @@ test("without room for the snapshot, the upgrade is refused with the free and ne
 
 test("with enough room, the upgrade succeeds", async () => {
   await lab.onHost("controller-0", "rm", `${DISK}/taken`);
-  await lab.mustUp({ etcdVersion: "3.6.14" });
-  expect(await cluster.versions(HOSTS)).toEqual(["3.6.14", "3.6.14", "3.6.14"]);
+  await lab.mustUp({ etcdVersion: "3.6.17" });
+  expect(await cluster.versions(HOSTS)).toEqual(["3.6.17", "3.6.17", "3.6.17"]);
   await cluster.expectMembers(3);
   await cluster.expectAsDeclared();
 });

@@ -46,7 +46,7 @@ afterAll(async () => {
 /** Starts a selftest whose folder goes into a new directory. */
 function start(project = ROOT, settings = settingsFile, moreFlags = "") {
   const dir = mkdtempSync(join(home, "run-"));
-  const flags = `--project etcd-lab --settings ${settings} ${moreFlags} --upgrade-to 3.6.14 --upgrade-sha256 ${mirrorSums().get("3.6.14")}`;
+  const flags = `--project etcd-lab --settings ${settings} ${moreFlags} --upgrade-to 3.6.17 --upgrade-sha256 ${mirrorSums().get("3.6.17")}`;
   const bin = join(project, project === ROOT ? "cli/bin.js" : "node_modules/etcd-on-gce/cli/bin.js");
   const child = onLaptop(lab, project, `exec node ${bin} selftest ${flags} --cwd ${dir} --yes`);
   let printed = "";

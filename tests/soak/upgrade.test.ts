@@ -29,7 +29,7 @@ describe("refused before anything restarts:", () => {
   });
 
   test("skipping a minor version", async () => {
-    const output = await lab.upRefused({ etcdVersion: "3.6.14" });
+    const output = await lab.upRefused({ etcdVersion: "3.6.17" });
     expect(output).toContain(`minor versions cannot be skipped; set it to ${recommendedRelease(5)} first`);
   });
 
@@ -77,9 +77,9 @@ test("a downgrade to 3.4 is refused once every member runs 3.5", async () => {
   expect(output).toContain("etcd cannot be downgraded from 3.5");
 });
 
-test("the cluster upgrades from 3.5.33 to 3.6.14", async () => {
-  await lab.mustUp({ etcdVersion: "3.6.14" });
-  expect(await cluster.versions(HOSTS)).toEqual(["3.6.14", "3.6.14", "3.6.14"]);
+test("the cluster upgrades from 3.5.33 to 3.6.17", async () => {
+  await lab.mustUp({ etcdVersion: "3.6.17" });
+  expect(await cluster.versions(HOSTS)).toEqual(["3.6.17", "3.6.17", "3.6.17"]);
 });
 
 test("an etcd setting restarts each member once, and other settings restart none", async () => {
@@ -94,5 +94,5 @@ test("an etcd setting restarts each member once, and other settings restart none
 test("the cluster and member IDs never change, and no acknowledged write is lost", async () => {
   expect(await cluster.clusterId()).toBe(clusterId);
   expect(Object.values(await cluster.memberIds())).toEqual(SEED_IDS);
-  await expectNothingLost(clients, "3.4.10 to 3.6.14", { longestGapMs: "unlimited" });
+  await expectNothingLost(clients, "3.4.10 to 3.6.17", { longestGapMs: "unlimited" });
 });

@@ -22,7 +22,7 @@ done >/dev/null`;
 
 describe.each([
   ["3.4.10", "3.5.33"],
-  ["3.6.14", "3.7.3"],
+  ["3.6.17", "3.7.3"],
 ])("on etcd %s", (etcdVersion, nextVersion) => {
   const lab = new Lab();
   const cluster = new Cluster(lab);

@@ -59,7 +59,7 @@ test("the data marks current members as removed", () => expect(marked.length).to
 
 test("the upgrade to 3.6 is refused without touching any member, and the error names the marked ones", async () => {
   const pids = await cluster.pids(HOSTS);
-  const output = await lab.upRefused({ etcdVersion: "3.6.14" });
+  const output = await lab.upRefused({ etcdVersion: "3.6.17" });
   expect(output).toContain("current members as removed");
   for (const host of marked) expect(output).toContain(`${host} (`);
   expect(await cluster.pids(HOSTS)).toEqual(pids);
@@ -68,8 +68,8 @@ test("the upgrade to 3.6 is refused without touching any member, and the error n
 
 test("if 3.6 was started anyway and quorum is lost, an up with 3.5 recovers the cluster", async () => {
   lab.allowsOverlappingStops("a failed upgrade is rolled back while other members are down");
-  await install("3.6.14");
-  await startOn("controller-0", "3.6.14");
+  await install("3.6.17");
+  await startOn("controller-0", "3.6.17");
   const hasExited = async (host: string) =>
     (await lab.onHost(host, "sh", "-c", "systemctl is-active etcd || true")).trim() === "inactive";
   await until(
@@ -94,8 +94,8 @@ test("rejoining clears the marks, and the upgrade to 3.6 then succeeds", async (
     await lab.onHost(host, "sh", "-c", aside);
     await lab.mustUp({}, "--replace", `**::member-${index}-converge`);
   }
-  await lab.mustUp({ etcdVersion: "3.6.14" });
-  expect(await cluster.versions(HOSTS)).toEqual(["3.6.14", "3.6.14", "3.6.14"]);
+  await lab.mustUp({ etcdVersion: "3.6.17" });
+  expect(await cluster.versions(HOSTS)).toEqual(["3.6.17", "3.6.17", "3.6.17"]);
   // Only the databases are checked, because the journals still contain errors from the earlier steps.
   const ids = Object.values(await cluster.memberIds());
   for (const host of HOSTS) expect((await marks(lab, host)).filter((id) => ids.includes(id))).toEqual([]);

@@ -4,12 +4,12 @@ const { join } = require("node:path");
 const LAB = join(__dirname, "../../../lab/bin/lab");
 
 /**
- * Adds the etcd releases that the tests upgrade to, if the lab's mirror lacks them. For the soak tests, also builds the
+ * Adds the etcd releases that the tests run, if the lab's mirror lacks them. For the soak tests, also builds the
  * Debian 13 image.
  */
 module.exports = function getReleases(_globals, { displayName }) {
   const isSoak = displayName?.name === "soak";
-  for (const version of isSoak ? ["3.4.23", "3.5.33", "3.6.14", "3.7.3"] : ["3.5.33"]) {
+  for (const version of isSoak ? ["3.4.23", "3.5.33", "3.6.17", "3.7.3"] : ["3.5.33", "3.6.17"]) {
     process.stderr.write(`etcd ${version}: adding it to the mirror if it is missing\n`);
     execFileSync(LAB, ["build", "etcd", version], { stdio: ["ignore", "ignore", "inherit"] });
   }

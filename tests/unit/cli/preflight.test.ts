@@ -1,6 +1,7 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { useOwnAccount } from "../../../cli/selftest/isolation";
+import { recommendedRelease } from "../../../core/etcd/upgrades";
 import { memberOf } from "../../cannedGoogle/cloud";
 import { PULUMI_CLOUD } from "../../cannedGoogle/quickPulumi";
 import { ADMIN, INIT, PROJECT, World, YOU } from "../../cannedGoogle/world";
@@ -174,6 +175,12 @@ describe("as an Owner", () => {
     rmSync(join(world.laptop.fork, "Pulumi.dev.env"));
     world.logIn(FOR_UP, "colleague@example.com");
     expect((await init()).stderr).toMatch(/could not be read: .*storage.objects.list.*Give --bucket/s);
+  });
+
+  test("a stack without settings starts on the release for new clusters", async () => {
+    world.laptop.editStackFile({}, { config: {} });
+    await ready();
+    expect(world.laptop.stackFile.config).toMatchObject({ "etcd-on-gce:etcdVersion": recommendedRelease() });
   });
 
   test("settings without the project's prefix are not overwritten", async () => {

@@ -16,9 +16,9 @@ test("a production stack's settings do not protect the throwaway cluster from it
   expect(settings.namePrefix).toMatch(/^st-[0-9a-f]{10}$/);
 });
 
-test("by default, the cluster starts on the recommended release and upgrades to that of the next minor version", () => {
+test("by default, the cluster starts on 3.5 and upgrades to the release that new clusters get", () => {
   const { settings, upgrade } = scenarioOf({ project });
-  expect([settings.etcdVersion, upgrade.etcdVersion]).toEqual([recommendedRelease(), recommendedRelease(6)]);
+  expect([settings.etcdVersion, upgrade.etcdVersion]).toEqual([recommendedRelease(5), recommendedRelease()]);
 });
 
 test.each([

@@ -6,6 +6,7 @@ import { gcloudJson } from "../../../cli/gcloud";
 import { checkIsolation } from "../../../cli/selftest/isolation";
 import { loginKeys } from "../../../cli/selftest/leftovers";
 import { describeScenario, scenarioOf } from "../../../cli/selftest/scenario";
+import { recommendedRelease } from "../../../core/etcd/upgrades";
 import { issue, makeRoot, ownCaSettings } from "../../companyPki";
 
 // `selftest --settings` with the stack file of a real cluster.
@@ -18,11 +19,11 @@ const SUBNET = "projects/host-project/regions/us-west1/subnetworks/backend";
 const dir = mkdtempSync(join(tmpdir(), "etcd-selftest-settings-"));
 afterAll(() => rmSync(dir, { recursive: true }));
 
-function planWith(settings: Record<string, unknown>) {
+function planWith(settings: Record<string, unknown>, flags = {}) {
   const own = Object.entries(settings).map(([name, value]) => [`etcd-on-gce:${name}`, value]);
   const file = join(dir, "Pulumi.prod.yaml");
   writeFileSync(file, stringify({ config: { "gcp:project": "prod-project", ...Object.fromEntries(own) } }));
-  return scenarioOf({ project: "test-project", settings: file });
+  return scenarioOf({ project: "test-project", settings: file, ...flags });
 }
 
 test("the real cluster's CA is not used, because its certificates would open the real etcd", () => {
@@ -49,6 +50,43 @@ test("the question before the start names every existing account and subnet that
   const [, sharing = ""] = describeScenario(planWith(shared)).split("uses what exists already");
   for (const name of Object.values(shared)) expect(sharing).toContain(name);
   expect(describeScenario(planWith({ machineType: "e2-medium" }))).not.toContain("exists already");
+});
+
+describe("the releases", () => {
+  const [OWN, OTHER] = ["a".repeat(64), "b".repeat(64)];
+  const [OF_35, OF_36] = [recommendedRelease(5), recommendedRelease(6)];
+
+  // Each row has the file, the flags, and the release and checksum before and after the upgrade.
+  test.each([
+    [{ machineType: "e2-medium" }, {}, [OF_35, ""], [OF_36, ""]],
+    [{ etcdVersion: "3.4.27" }, {}, ["3.4.27", ""], [OF_35, ""]],
+    [{ etcdVersion: "3.5.32", etcdSha256: OWN }, {}, ["3.5.32", OWN], [OF_36, ""]],
+    [{ etcdVersion: "3.6.17" }, {}, [OF_35, ""], ["3.6.17", ""]],
+    [{ etcdVersion: "v3.6.14" }, {}, [OF_35, ""], ["3.6.14", ""]],
+    [{ etcdVersion: "3.6.9999", etcdSha256: OWN }, {}, [OF_35, ""], ["3.6.9999", OWN]],
+    [{ etcdVersion: "3.6.9999" }, { upgradeSha256: OTHER }, [OF_35, ""], ["3.6.9999", OTHER]],
+    [{ etcdVersion: "3.6.17", etcdSha256: OWN }, { upgradeTo: "3.7.1" }, ["3.6.17", OWN], ["3.7.1", ""]],
+  ])("%j with %j goes from %j to %j", (file, flags, from, to) => {
+    const { raw, settings, upgrade } = planWith(file, flags);
+    expect([raw.etcdVersion, raw.etcdSha256 ?? ""]).toEqual(from);
+    expect([settings.etcdVersion, settings.etcdSha256]).toEqual(from);
+    expect([upgrade.etcdVersion, upgrade.etcdSha256]).toEqual(to);
+  });
+
+  test.each([
+    [{ etcdVersion: "3.6.9999" }, {}, 'got "3.6.9999"; its checksum is not known'],
+    [{ etcdVersion: "3.6.17" }, { upgradeTo: "3.6.17" }, "give a release of etcd 3.7"],
+    [{ etcdVersion: "3.7.1" }, {}, "start from an older minor version"],
+  ])("%j with %j is refused", (file, flags, message) => {
+    expect(() => planWith(file, flags)).toThrow(message);
+  });
+
+  test("the question before the start says that a mirror needs both, and does not show its password", () => {
+    const etcdDownloadBaseUrl = "https://user:hunter2@mirror.example/etcd";
+    const question = describeScenario(planWith({ etcdVersion: "3.6.17", etcdDownloadBaseUrl }));
+    expect(question).toContain(`etcdDownloadBaseUrl, which must have both ${OF_35} and 3.6.17`);
+    expect(question).not.toContain("hunter2");
+  });
 });
 
 describe("an OS Login account", () => {

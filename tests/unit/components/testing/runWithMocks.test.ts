@@ -76,7 +76,10 @@ test.each<[string, EtcdClusterArgs]>([
   ],
   [
     "a backup to restore",
-    { backupBucket: "backups", restoreFrom: "gs://backups/20260101T000000Z-controller-0-3.5.33.db" },
+    {
+      backupBucket: "backups",
+      restoreFrom: `gs://backups/20260101T000000Z-controller-0-${SMALL.etcdVersion}.db`,
+    },
   ],
   ["public addresses", { sshReach: "external", sshSourceRanges: ["198.51.100.7/32"] }],
   ["an existing subnet", { sshReach: "internal", subnetwork: SUBNET }],

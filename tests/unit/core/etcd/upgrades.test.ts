@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { knownSha256 } from "../../../../core/etcd/releases";
-import { MINORS, refuseUpgrade, refuseVersion } from "../../../../core/etcd/upgrades";
+import { MINORS, recommendedRelease, refuseUpgrade, refuseVersion } from "../../../../core/etcd/upgrades";
 import { parseVersion, type Version } from "../../../../core/etcd/version";
 
 const version = (text: string) => parseVersion(text) as Version;
@@ -28,6 +28,12 @@ test.each([
   ["3.6.14", "3.4.27", "downgrade"],
 ])("from %s to %s: %s", (from, to, refusal) => {
   expect(refuseUpgrade(version(from), version(to))).toBe(refusal);
+});
+
+test("a new cluster gets 3.6, a cluster on 3.4 is sent to 3.5, and 3.7 is not recommended", () => {
+  expect(recommendedRelease()).toMatch(/^3\.6\./);
+  expect(recommendedRelease(4)).toMatch(/^3\.5\./);
+  expect(recommendedRelease(7)).toBeUndefined();
 });
 
 test("each recommended release is supported, has a known checksum and can be upgraded to the next minor version", () => {

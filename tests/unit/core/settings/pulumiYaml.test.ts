@@ -32,12 +32,13 @@ test("the defaults in Pulumi.yaml match the settings of an empty stack", () => {
   expect(parseSettings(asRaw(Object.fromEntries(defaults)))).toEqual(parseSettings({}));
 });
 
-test("dev is small, and reachable from anywhere", () => {
+test("dev is small, is reachable from anywhere, and has the recommended release", () => {
   const { settings } = parseSettings(asRaw(configOf("tests/stacks/Pulumi.dev.yaml")));
   expect(settings).toMatchObject({
     sshReach: "iap",
     machineType: "e2-medium",
     deletionProtection: false,
+    etcdVersion: recommendedRelease(),
   });
 });
 

@@ -1,9 +1,11 @@
 import { recommendedRelease } from "../../../../core/etcd/upgrades";
+import { SETTINGS } from "../../../../core/settings";
 import { problemsOf } from "./problemsOf";
 
 const SHA = "a".repeat(64);
-const KNOWN = "3.4.10, 3.4.13, 3.4.24, 3.4.27, 3.5.26, 3.5.32, 3.5.33, 3.6.14";
+const KNOWN = "3.4.10, 3.4.13, 3.4.24, 3.4.27, 3.5.26, 3.5.32, 3.5.33, 3.6.14, 3.6.17";
 const FORM = `write MAJOR.MINOR.PATCH, such as ${recommendedRelease()}`;
+const FORM_OF_35 = `write MAJOR.MINOR.PATCH, such as ${recommendedRelease(5)}`;
 const MINOR = "use a release of 3.4, 3.5, 3.6 or 3.7";
 const URL = "write an http, https or gs URL without a query";
 const HEX = "write the tarball's sha256 as 64 lower-case hex digits";
@@ -11,12 +13,12 @@ const CORRUPT = `3.5.0 to 3.5.2 corrupt data; use ${recommendedRelease(5)}`;
 
 test.each([
   ["", FORM],
-  ["3.4", FORM],
-  ["3.5", FORM],
+  ["3.4", FORM_OF_35],
+  ["3.5", FORM_OF_35],
   ["3.6", `write MAJOR.MINOR.PATCH, such as ${recommendedRelease(6)}`],
   ["3.6.x", `write MAJOR.MINOR.PATCH, such as ${recommendedRelease(6)}`],
   ["3.7", FORM],
-  ["3.4.10-rc.1", FORM],
+  ["3.4.10-rc.1", FORM_OF_35],
   ["latest", FORM],
   ["2.3.8", MINOR],
   ["3.3.27", MINOR],
@@ -30,6 +32,11 @@ test.each([
   const line = `etcdVersion: got "${etcdVersion}"; ${fix}`;
   expect(problemsOf({ etcdVersion })).toEqual([line]);
   expect(problemsOf({ etcdVersion, etcdSha256: SHA })).toEqual([line]);
+});
+
+test("the default is 3.4.10, and its description does not send an existing cluster straight to 3.6", () => {
+  expect(SETTINGS.etcdVersion.default).toBe("3.4.10");
+  expect(SETTINGS.etcdVersion.description).toContain(`from 3.4 to ${recommendedRelease(5)} first`);
 });
 
 // These releases will never exist. A real one could be added to the table at any time.

@@ -8,7 +8,7 @@ import { parseSettings } from "./parsed";
 jest.mock("../../../../core/etcd/upgrades", () => {
   const upgrades = jest.requireActual("../../../../core/etcd/upgrades");
   upgrades.MINORS[5].recommended = "3.5.33";
-  upgrades.MINORS[6].recommended = "3.6.14";
+  upgrades.MINORS[6].recommended = "3.6.17";
   upgrades.MINORS[7].recommended = undefined;
   return upgrades;
 });
@@ -42,6 +42,19 @@ test.each([
     "3.5.37",
   ],
   ["a request with an explicitly empty range_end reads or deletes all later keys too", "3.6.17", "3.6.18"],
+  [
+    "a member can fail to start after a power loss just after it caught up from a snapshot",
+    "3.5.34",
+    "3.5.35",
+  ],
+  [
+    "a member can fail to start after a power loss just after it caught up from a snapshot",
+    "3.6.14",
+    "3.6.15",
+  ],
+  ["a member takes minutes to notice that a connection it opened to a peer is dead", "3.6.17", "3.6.18"],
+  ["denial of service through gRPC and Go's TLS (CVE-2026-84304, CVE-2026-56862)", "3.7.1", "3.7.2"],
+  [`${BYPASS} by a delete after the NOSPACE alarm is raised`, "3.5.35", "3.5.36"],
 ])("%s: with %s, not with %s", (problem, last, first) => {
   const known = (version: string) => defectsOf(parseVersion(version) as Version, 3);
   expect(known(last)).toContain(`${problem} (fixed in ${first})`);
@@ -51,7 +64,7 @@ test.each([
 test("the warning names the worst defect, and the page that lists the others", () => {
   expect(warningsAt("3.4.10")).toEqual([
     "etcdVersion 3.4.10 has known defects: defragmentation can corrupt the data of a member that is catching up " +
-      "(fixed in 3.4.38), and 13 more in docs/operate/upgrade.md. Plan the upgrade to 3.5.33.",
+      "(fixed in 3.4.38), and 16 more in docs/operate/upgrade.md. Plan the upgrade to 3.5.33.",
   ]);
 });
 
@@ -65,17 +78,17 @@ test("a single member that can lose writes gets a warning, not an error, because
 const EXHAUST = "anyone who can reach port 2379 or 2380 can exhaust a member's memory without a certificate";
 
 test.each([
-  ["3.4.45", "3.5.33", "Plan the upgrade to 3.5.33"],
-  ["3.5.32", "3.5.33", "Plan the upgrade to 3.5.33"],
-  ["3.6.13", "3.6.14", "Plan the upgrade to 3.6.14"],
-  ["3.7.0", "3.7.1", "Plan the upgrade to 3.7.1"],
-])("the warning for %s names one release, and no older minor version", (version, fix, plan) => {
+  ["3.4.45", "3.5.33", 6, "Plan the upgrade to 3.5.33"],
+  ["3.5.32", "3.5.33", 7, "Plan the upgrade to 3.5.33"],
+  ["3.6.13", "3.6.14", 6, "Plan the upgrade to 3.6.17"],
+  ["3.7.0", "3.7.1", 6, "Plan the upgrade to 3.7.1"],
+])("the warning for %s names one release, and no older minor version", (version, fix, more, plan) => {
   expect(warningsAt(version)).toEqual([
-    `etcdVersion ${version} has known defects: ${EXHAUST} (fixed in ${fix}), and 3 more in docs/operate/upgrade.md. ${plan}.`,
+    `etcdVersion ${version} has known defects: ${EXHAUST} (fixed in ${fix}), and ${more} more in docs/operate/upgrade.md. ${plan}.`,
   ]);
 });
 
-test("every supported release that is older than the recommended one gets a warning", () => {
+test("every supported release before 3.5.33 and 3.6.14 gets a warning", () => {
   const older = KNOWN_VERSIONS.filter((text) => {
     const version = parseVersion(text) as Version;
     return !refuseVersion(text) && isOlderThan(version, version.minor < 6 ? "3.5.33" : "3.6.14");
@@ -95,7 +108,8 @@ test.each([
   );
 });
 
-test.each(["3.5.33", "3.5.34", "3.5.37", "3.6.14", "3.6.18", "3.7.1", "3.7.5"])(
+// 3.6.14 has defects that 3.6.17 does not, but the recommended release of 3.5 has them too.
+test.each(["3.5.33", "3.5.34", "3.5.37", "3.6.14", "3.6.17", "3.6.18", "3.7.1", "3.7.5"])(
   "%s gets no warning",
   (version) => {
     expect(warningsAt(version)).toEqual([]);
