@@ -7,7 +7,7 @@ config:
   etcd-on-gce:dataDiskType: pd-balanced
   etcd-on-gce:dataDiskSizeGb: 10
   # Keep this the same as in prod, so that dev tests what prod runs.
-  etcd-on-gce:etcdVersion: 3.5.33
+  etcd-on-gce:etcdVersion: 3.6.17
   # Accept only member certificates on the peer port.
   etcd-on-gce:peerMembersOnly: true
   # Connect from anywhere through an IAP tunnel, using gcloud: docs/operate/networks-and-ssh.md.
