@@ -85,8 +85,8 @@ describe("a map", () => {
   });
 
   test("says so if an excerpt leaves out a later change", () => {
-    const [from, to] = ["old", "new"].map((word) => ({ script: `${word}${"z".repeat(600)}${word}` }));
-    expect(change("vmMetadata", from, to)).toContain("with more changes than are shown");
+    const script = (word: string) => ({ script: `${word}${"z".repeat(600)}${word}` });
+    expect(change("vmMetadata", script("old"), script("new"))).toContain("with more changes than are shown");
   });
 
   test("never shows two different values in the same way, even where spaces collapse", () => {
