@@ -19,7 +19,7 @@ Exit code: 0 passed, 1 a step failed, 2 not started, 3 the clean-up did not fini
       .option("--settings <file>", "a stack file to take settings from, such as Pulumi.dev.yaml")
       .option(
         "--upgrade-to <version>",
-        "the etcd release to upgrade to (default: the release in --settings if it is of 3.6, or else the next minor version)",
+        "the etcd release to upgrade to (default: the release in --settings if that is a 3.6 release, or else the next minor version)",
       )
       .option("--upgrade-sha256 <sum>", "that release's checksum, if it is unknown or your own build")
       .option("--resize-to <type>", "the machine type to change to (default: e2-standard-2)")

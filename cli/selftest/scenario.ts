@@ -84,7 +84,7 @@ export function scenarioOf(request: ScenarioFlags): Scenario {
   if (request.region) wanted.region = request.region;
   // The zones are chosen later, once Google has said which ones exist.
   const zones = [`${wanted.region ?? "us-west1"}-b`];
-  const ownUpgrade = upgradeToOwnRelease({ zones, ...wanted }, request);
+  const ownUpgrade = upgradeToOwnMinor({ zones, ...wanted }, request);
   const raw = ownUpgrade ? { ...wanted, ...FIRST_RELEASE, etcdSha256: "" } : wanted;
   const valid = { zones, ...raw };
   const settings = requireValidSettings(valid);
@@ -151,18 +151,20 @@ function readSettings(path: string | undefined): { given: RawSettings; provider:
 }
 
 /**
- * Settings on the minor version of new clusters have no recommended release to upgrade to. Without `--upgrade-to`, their
- * own release and its checksum are therefore where the upgrade ends. Returns `undefined` in every other case.
+ * Settings on the minor version of new clusters have no recommended release to upgrade to, so the upgrade ends on their
+ * minor version instead: on their own release, or on the one that `--upgrade-to` names. Returns `undefined` otherwise.
  */
-function upgradeToOwnRelease(
+function upgradeToOwnMinor(
   raw: RawSettings,
-  { upgradeTo, upgradeSha256 }: ScenarioFlags,
+  { upgradeTo, upgradeSha256 = "" }: ScenarioFlags,
 ): Scenario["upgrade"] | undefined {
-  if (upgradeTo !== undefined) return undefined;
+  const isOwnMinor = (version: string) => parseVersion(version)?.minor === NEW_CLUSTER_MINOR;
   const { etcdVersion, etcdSha256 } = requireValidSettings(
-    upgradeSha256 ? { ...raw, etcdSha256: upgradeSha256 } : raw,
+    upgradeSha256 && upgradeTo === undefined ? { ...raw, etcdSha256: upgradeSha256 } : raw,
   );
-  return parseVersion(etcdVersion)?.minor === NEW_CLUSTER_MINOR ? { etcdVersion, etcdSha256 } : undefined;
+  if (!isOwnMinor(etcdVersion)) return undefined;
+  if (upgradeTo === undefined) return { etcdVersion, etcdSha256 };
+  return isOwnMinor(upgradeTo) ? { etcdVersion: upgradeTo, etcdSha256: upgradeSha256 } : undefined;
 }
 
 function upgradeOf(

@@ -65,6 +65,7 @@ describe("the releases", () => {
     [{ etcdVersion: "v3.6.14" }, {}, [OF_35, ""], ["3.6.14", ""]],
     [{ etcdVersion: "3.6.9999", etcdSha256: OWN }, {}, [OF_35, ""], ["3.6.9999", OWN]],
     [{ etcdVersion: "3.6.9999" }, { upgradeSha256: OTHER }, [OF_35, ""], ["3.6.9999", OTHER]],
+    [{ etcdVersion: "3.6.17", etcdSha256: OWN }, { upgradeTo: "3.6.14" }, [OF_35, ""], ["3.6.14", ""]],
     [{ etcdVersion: "3.6.17", etcdSha256: OWN }, { upgradeTo: "3.7.1" }, ["3.6.17", OWN], ["3.7.1", ""]],
   ])("%j with %j goes from %j to %j", (file, flags, from, to) => {
     const { raw, settings, upgrade } = planWith(file, flags);
@@ -75,7 +76,7 @@ describe("the releases", () => {
 
   test.each([
     [{ etcdVersion: "3.6.9999" }, {}, 'got "3.6.9999"; its checksum is not known'],
-    [{ etcdVersion: "3.6.17" }, { upgradeTo: "3.6.17" }, "give a release of etcd 3.7"],
+    [{ etcdVersion: "3.6.17" }, { upgradeTo: "3.5.33" }, "give a release of etcd 3.7"],
     [{ etcdVersion: "3.7.1" }, {}, "start from an older minor version"],
   ])("%j with %j is refused", (file, flags, message) => {
     expect(() => planWith(file, flags)).toThrow(message);
