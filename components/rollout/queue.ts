@@ -19,7 +19,7 @@ interface Queued {
 
 /** The places in the queue, from first to last. */
 const PLACES = [
-  // These two can come back by themselves, and the next two depend on them.
+  // These two can come back without the others, and the next two depend on them.
   "stopped",
   "unhealthy",
   // It can only join again once the others are healthy.

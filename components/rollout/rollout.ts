@@ -65,6 +65,7 @@ export async function rollOut(plan: RolloutPlan, cluster: ClusterSteps): Promise
   // Every controller has the new release and certificates before the first member restarts for them. Founders, expired
   // certificates and a failed upgrade also need every bootstrap before any member can become healthy.
   const haveRun = await Promise.all(all.map(({ steps }) => steps.bootstrapped()));
+  // `converge` asks the same stop rule, on the controller, before it restarts etcd.
   // A member only restarts after its bootstrap has run. Otherwise the order does not matter, and no SSH is needed.
   const mayRestart = isRolling && haveRun.includes(true);
   for (const { steps } of mayRestart ? byUrgency(await withMemberStates(all)) : all) await steps.converge();
@@ -86,10 +87,12 @@ interface Progress {
 }
 
 /**
- * The loop that keeps the promise. A VM can only stop in step 3, and only one controller is ever in that step. Before it,
- * the stop rule has confirmed that every other member is healthy. After it, the next controller waits for this member.
+ * The loop that keeps the promise. The VM of a serving member can only stop in step 3, and only one controller is ever in
+ * that step. Before it, the stop rule has confirmed that every other member is healthy. After it, the run waits until this
+ * member serves again.
  *
- * The exception is the first stop that the plan has not predicted. It skips step 2, and is only noticed in step 3.
+ * There are two exceptions. A member that is already down may go ahead while others are down too, because stopping it takes
+ * nothing away. And the first stop that the plan has not predicted skips step 2, because it only shows in step 3.
  */
 async function applyOneAtATime(all: readonly RolloutTarget[], plan: RolloutPlan): Promise<void> {
   const progress = await startTogether(all.filter(startsFirst));
@@ -103,14 +106,15 @@ async function applyOneAtATime(all: readonly RolloutTarget[], plan: RolloutPlan)
     const holdsLock = needsPermission(controller, progress);
     if (holdsLock) await steps.requirePermissionToStop();
 
-    // 3. Let Pulumi change the VM. One that is in the queue although it was not running gets a new disk, and so is replaced.
-    const hasStopped = (await steps.applyVm()) || controller.status !== "running";
+    // 3. Let Pulumi change the VM. A VM that is not running is only in the queue if a new disk is going to replace it.
+    const isReplacedAnyway = controller.status !== "running";
+    const hasStopped = (await steps.applyVm()) || isReplacedAnyway;
 
     // 4. Bring the member back. If it was serving before and fails to come back, the run ends.
     if (hasStopped) await recoverAfterStop(controller, progress, holdsLock);
     else if (needsRecovery(controller)) progress.recovering = [...progress.recovering, controller];
 
-    // 5. Let other runs stop a member again.
+    // 5. Let other runs stop a member again. It does no harm if step 4 has released the lock already.
     if (holdsLock) await steps.releaseLock();
   }
 }
@@ -148,8 +152,8 @@ function needsPermission({ expectsStop }: TargetWithState, { checks }: Progress)
 function waitsForRecovery(controller: TargetWithState, progress: Progress): boolean {
   if (!isDown(controller)) return true;
   // The stop rule lets a member that is already stopped through, unless its data is about to be deleted.
-  const isLetThrough = controller.member?.state === "stopped" && !controller.losesData;
-  return needsPermission(controller, progress) && !isLetThrough;
+  const dependsOnOthers = controller.member?.state !== "stopped" || controller.losesData;
+  return needsPermission(controller, progress) && dependsOnOthers;
 }
 
 /** A member that stays down does not end the run. The stop rule then decides about each later VM. */
@@ -186,9 +190,11 @@ async function recover(controllers: readonly TargetWithState[], stopped?: Target
   let areServing = true;
   for (const controller of controllers) {
     const { steps, status } = controller;
+    // A VM that this run has started needs time to boot. Any other member has had its time.
     const hasBooted = controller === stopped || status !== "running";
+    const wasTakenDown = controller === stopped && !isDown(controller);
     const isServing = hasBooted
-      ? await steps.waitUntilServing(controller === stopped && !isDown(controller))
+      ? await steps.waitUntilServing(wasTakenDown)
       : (await steps.memberState()).state === "serving";
     areServing &&= isServing;
   }
