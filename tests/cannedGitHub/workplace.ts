@@ -115,9 +115,10 @@ export class Workplace extends World {
     };
   }
 
-  /** Runs the commands in the fixes of these findings. */
+  /** Runs the commands in the fixes of these findings, and answers yes if gcloud asks. */
   async repair(findings: readonly string[]): Promise<void> {
-    await this.laptop.must(findings.flatMap((text) => text.match(/^(gcloud|gh) .*/gm) ?? []).join("\n"));
+    const commands = findings.flatMap((text) => text.match(/^(gcloud|gh) .*/gm) ?? []);
+    await this.laptop.must(["export CLOUDSDK_CORE_DISABLE_PROMPTS=1", ...commands].join("\n"));
   }
 
   get changes(): string[] {

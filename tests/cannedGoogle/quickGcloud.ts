@@ -186,7 +186,11 @@ const COMMANDS: readonly (readonly [RegExp, (context: Context, ...groups: string
   ],
   [
     /^iam workload-identity-pools providers delete (\S+)$/,
-    (context, id) => context.api(`DELETE ${providers(context)}/${id}`),
+    (context, id) => {
+      if (!context.env.CLOUDSDK_CORE_DISABLE_PROMPTS)
+        throw new Error("This prompt could not be answered because you are not in an interactive session.");
+      return context.api(`DELETE ${providers(context)}/${id}`);
+    },
   ],
   [
     /^iam workload-identity-pools providers undelete (\S+)$/,
