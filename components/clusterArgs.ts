@@ -7,7 +7,7 @@ import {
   type SettingValues,
   settingNamed,
 } from "../core/settings";
-import { type OutputRule, placeholderLike } from "../core/settings/outputRules";
+import { NOT_KNOWN, type OutputRule, placeholderLike } from "../core/settings/outputRules";
 import { applyCheck, endRun, runError } from "./engine/endRun";
 import { missingMockHint } from "./engine/mockRun";
 import { settled } from "./engine/settled";
@@ -155,13 +155,27 @@ async function resolveOutputs(
         return endRun(`${name}: got an output that is empty; omit the argument instead${missingMockHint()}`);
     }
     if (isKnown) known[name] = value;
-    else placeholders[name] = placeholderLike(settingNamed(name)?.default);
+    else placeholders[name] = await placeholderFor(name, given);
   }
   try {
     return { settings: { ...check(known), ...placeholders }, unknown: Object.keys(placeholders) };
   } catch (error) {
     return endRun((error as Error).message);
   }
+}
+
+/** Keeps the known entries of a list or map, so that the preview shows them although another entry is unknown. */
+async function placeholderFor(name: string, given: unknown): Promise<unknown> {
+  const setting = settingNamed(name);
+  // The entries have not been validated, so they are left out of a value that the plan acts on.
+  if (isOutput(given) || setting?.output === "planned") return placeholderLike(setting?.default);
+  const entries = await Promise.all(
+    Object.entries(given as Values).map(async ([key, entry]) => {
+      const { isKnown, value } = await settled(asOutput(entry));
+      return [key, isKnown ? String(value) : NOT_KNOWN] as const;
+    }),
+  );
+  return Array.isArray(given) ? entries.map(([, value]) => value) : Object.fromEntries(entries);
 }
 
 function isEmpty(value: unknown): boolean {

@@ -157,6 +157,21 @@ describe("in a preview, with a resource that does not exist yet", () => {
     expect(graph.error).toBeUndefined();
   });
 
+  test.each<[string, () => EtcdClusterArgs]>([
+    [
+      'apiServerSourceRanges [] → ["not known yet","172.16.0.0/12","10.3.0.0/24"]',
+      () => ({ apiServerSourceRanges: [unknown(), "172.16.0.0/12", output("10.3.0.0/24")] }),
+    ],
+    [
+      'vmMetadata {} → {"owner":"not known yet","team":"storage"}',
+      () => ({ vmMetadata: { owner: unknown(), team: "storage" } }),
+    ],
+  ])("an unknown entry does not hide the known ones: %s", async (change, args) => {
+    const graph = await onRunningCluster(args);
+    expect(pulumi.log.info).toHaveBeenCalledWith(expect.stringContaining(change));
+    expect(graph.error).toBeUndefined();
+  });
+
   test("a running cluster refuses an unknown image", async () => {
     const { error } = await onRunningCluster(() => ({ image: unknown() }));
     expect(error).toContain("image: its value is unknown");
