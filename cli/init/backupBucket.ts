@@ -23,7 +23,8 @@ const SETTINGS: Readonly<Record<string, (bucket: BucketDescription) => unknown>>
 interface BackupBucket extends Part {
   /** Undefined if the bucket is yet to be created. */
   readonly policy?: Policy;
-  readonly hasObjects?: boolean;
+  /** The URL of the bucket's first object, unless it is empty. */
+  readonly firstObject?: string | undefined;
 }
 
 /** Finds out whose the bucket is, and which settings it lacks. @throws Error if it cannot be looked up. */
@@ -85,11 +86,11 @@ function creationUses(): Use[] {
 
 async function existingBucket(goal: BackupGoal, description: BucketDescription): Promise<BackupBucket> {
   const [url, project] = [`gs://${goal.bucket}`, `--project=${goal.project}`];
-  const [policy, objects] = await Promise.all([
+  const [policy, [object]] = await Promise.all([
     gcloudJson<Policy>("storage", "buckets", "get-iam-policy", url, project),
-    gcloudJson<unknown[]>("storage", "objects", "list", `${url}/**`, "--limit=1", project),
+    gcloudJson<{ name: string }[]>("storage", "objects", "list", `${url}/**`, "--limit=1", project),
   ]);
-  const hasObjects = objects.length > 0;
+  const firstObject = object && `${url}/${object.name}`;
   const flags = Object.entries(SETTINGS).flatMap(([flag, isSet]) => (isSet(description) ? [] : flag));
   const lacksLifecycle = !description.lifecycle?.rule?.length;
   const updates = flags.length > 0 || lacksLifecycle ? [update(goal, flags, lacksLifecycle)] : [];
@@ -101,7 +102,7 @@ async function existingBucket(goal: BackupGoal, description: BucketDescription):
     results.push(warning(CHECK, `${url} is in ${location}, not in ${goal.region}`, fix));
   }
   // A new lifecycle rule would at once delete backups that someone may have chosen to keep.
-  for (const { title, command } of hasObjects ? updates : [])
+  for (const { title, command } of firstObject ? updates : [])
     results.push(
       warning(
         CHECK,
@@ -109,7 +110,7 @@ async function existingBucket(goal: BackupGoal, description: BucketDescription):
         `if you want that, run:\n${command}`,
       ),
     );
-  return { policy, hasObjects, results, actions: hasObjects ? [] : updates };
+  return { policy, firstObject, results, actions: firstObject ? [] : updates };
 }
 
 function update({ bucket, project }: BackupGoal, flags: readonly string[], setsLifecycle: boolean): Action {

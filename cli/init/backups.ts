@@ -1,4 +1,5 @@
 import { shellQuote } from "../../core/controller/shell";
+import { parseBackup } from "../../core/etcd/backup";
 import { ownAccountId } from "../../core/plan/vmShape";
 import { type CheckResult, notChecked, problem, problemsIn, warning } from "../preflight/checkResult";
 import { grantCommand, onBucket } from "../preflight/iam";
@@ -36,17 +37,19 @@ export async function inspectBackups(goal: Goal, login: Login, hasResources: boo
   ]);
   if (found instanceof Error)
     return refused([lookUpFailed(CHECK, found, `${ADMIN_ROLE} on the project ${backups.project}`)]);
-  const { policy, actions = [], results = [] } = found;
+  const { policy, firstObject = "", actions = [], results = [] } = found;
   if (problemsIn(results).length > 0 && actions.length === 0) return refused(results);
 
   const write: Grant = { role: WRITER_ROLE, member: `serviceAccount:${controllers}`, purpose: "add backups" };
   const list: Grant = { role: LISTER_ROLE, member: `serviceAccount:${nightly}`, purpose: "list backups" };
   // A program that sets its arguments in code may run the controllers as another account, and name the bucket there.
   const { readsStackFile } = goal.local;
-  const mayWrite = readsStackFile ? hasGrant(policy ?? {}, write) : hasWriterFrom(policy ?? {}, project);
-  const isInUse = settings.backupBucket === backups.bucket || mayWrite;
+  const isWrittenTo = readsStackFile
+    ? hasGrant(policy ?? {}, write)
+    : hasResources && hasWriterFrom(policy ?? {}, project) && parseBackup(firstObject) !== undefined;
+  const isInUse = settings.backupBucket === backups.bucket || isWrittenTo;
   // A new policy would lock out the bucket's users, and `restore latest` could pick another cluster's backup.
-  if (found.hasObjects && !isInUse) {
+  if (firstObject && !isInUse) {
     const detail = `gs://${backups.bucket} already holds objects, and is not this stack's backupBucket`;
     return refused([problem(CHECK, detail, "give --backup-bucket a new name")]);
   }

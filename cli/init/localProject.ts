@@ -11,6 +11,8 @@ import {
 import { findProject } from "../stack/projectFiles";
 import { readText } from "../stack/textFile";
 
+export const STACK_NAME = /^\w[\w.-]*$/;
+
 /** What the Pulumi project's files say about a stack. */
 export interface LocalProject {
   readonly dir: string;
@@ -30,7 +32,7 @@ export interface LocalProject {
 
 /** Finds the project as Pulumi does, in a directory or above it. @throws Error if there is none. */
 export function readLocalProject(from: string, stack: string): LocalProject {
-  if (!/^\w[\w.-]*$/.test(stack))
+  if (!STACK_NAME.test(stack))
     throw new Error(
       `--stack: got ${JSON.stringify(stack)}; use letters, digits, hyphens, underscores and dots`,
     );

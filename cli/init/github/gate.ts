@@ -56,7 +56,9 @@ export function protectFirst(
     ...writes.map((action) => (action === writes.at(-1) ? { ...action, after: requireKept } : action)),
     ...steps.flatMap(([action, admits]) => {
       if (!action || admits.length === 0) return action ?? [];
-      const isEarly = admits.some((job) => protection.gaps[job].length > 0 || protection.confirmations[job]);
+      const isEarly = admits.some(
+        (job) => protection.gaps[job].length > 0 || job in protection.confirmations,
+      );
       return { ...action, isEarly: isEarly || !!action.isEarly, before: () => requireProtected(admits) };
     }),
   ];

@@ -1,13 +1,13 @@
-import { readdirSync } from "node:fs";
+import { findProject } from "../../stack/projectFiles";
 import { type Backend, type BucketBackend, secretsProviderOf } from "../backend";
 import { recordedBackend } from "../envFile";
-import { type LocalProject, readLocalProject } from "../localProject";
+import { type LocalProject, readLocalProject, STACK_NAME } from "../localProject";
 import { JOBS, type Job, stacksNamedFor } from "./jobs";
 
 export const REPOSITORY_NAME = /^\w[\w-]*\/(?!\.\.?$)[\w.-]+$/;
 const REVIEWER_NAME = /^\w[\w-]*(\/\w[\w.-]*)?$/;
 export const OWN_PROJECT =
-  "Give each stack its own project, state bucket and key: docs/operate/production.md";
+  "Give each stack its own project, state bucket and key: docs/operate/production.md#add-a-stack";
 
 export interface GitHubFlags {
   readonly project: string;
@@ -92,7 +92,7 @@ function refuseSharing({ stack, dir }: LocalProject, project: string, backend: B
   const { bucket } = backend;
   const inWorkflows = JOBS.flatMap((job) => stacksNamedFor(job, dir));
   // A stack that is run by hand has no accounts, but its state and its key must stay out of the jobs' reach too.
-  const withFile = readdirSync(dir).flatMap((file) => /^Pulumi\.(\w[\w.-]*)\.ya?ml$/.exec(file)?.[1] ?? []);
+  const withFile = findProject(dir)?.stacks.filter((name) => STACK_NAME.test(name)) ?? [];
   for (const name of new Set([...inWorkflows, ...withFile])) {
     if (name === stack) continue;
     const { provider, envFile, secretsProvider } = readLocalProject(dir, name);

@@ -23,7 +23,10 @@ export interface Protection {
   readonly results: readonly CheckResult[];
   /** Why each job must not get its account yet. An unreviewed stack has no gaps. */
   readonly gaps: Readonly<Record<Job, readonly string[]>>;
-  /** The writes that must succeed before a job's reviewers count, because the plan is not visible. */
+  /**
+   * The jobs whose reviewers count only after a write has succeeded, because the plan is not visible. Each has that
+   * write, unless `actions` already changes its environment.
+   */
   readonly confirmations: Readonly<Partial<Record<Job, Action | undefined>>>;
 }
 

@@ -108,11 +108,20 @@ test("such a program can run it again after its own account has made backups", a
   bucket.bindings = bucket.bindings.filter(({ role }) => role === "roles/storage.admin");
   world.addAccount(`blue-${CONTROLLERS}`);
   world.google.grant(BUCKET, memberOf(`blue-${CONTROLLERS}`), "roles/storage.objectCreator");
-  world.addObject("backup.db");
+  world.addObject("20261230T120000Z-blue-controller-0-3.6.17.db");
   world.addAccount(NIGHTLY);
 
   expect(await world.mustInit()).not.toContain("does not exist yet");
   expect(world.grants()).toContain(`roles/storage.legacyBucketReader ${memberOf(NIGHTLY)}`);
+});
+
+test("such a program is not given a bucket to which its project uploads other files", async () => {
+  await world.deploy();
+  await world.mustInit();
+  writeFileSync(join(world.laptop.fork, "index.ts"), 'new EtcdCluster("etcd", {});\n');
+  world.addObject("invoice.pdf");
+  const { exitCode, all } = await world.init();
+  expect([exitCode, all]).toEqual([1, expect.stringContaining("already holds objects")]);
 });
 
 test("the commands of a dry run stop if the bucket exists by the time that they are pasted", async () => {

@@ -437,6 +437,14 @@ describe("a private repository", () => {
     },
   );
 
+  test("on a hidden plan gets no grant from a dry run that also changes its environment", async () => {
+    await setUpByHand(world, ["prod"]);
+    makePrivate({ plan: "team", callerOwnsOrganisation: false });
+    world.google.get(accountName(accountOf("up"))).bindings = [];
+    Object.assign(world.github.environment("prod"), { adminsCanBypass: true });
+    expect((await world.audit("prod")).commands).toEqual(containing("environments/prod"));
+  });
+
   test.each([{ visibility: "internal", callerOwnsOrganisation: false }, {}])(
     "on Enterprise, as %j shows, needs no write",
     async (fields) => {

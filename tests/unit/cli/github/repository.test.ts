@@ -61,6 +61,15 @@ describe("init refuses", () => {
     await world.laptop.must(`${DEV} --bucket my-dev-project-own`);
   });
 
+  test("the state bucket of such a stack, if the stack files have a directory of their own", async () => {
+    world.nameStacks({ preview: ["dev"], nightly: ["dev"] });
+    world.editFile("Pulumi.prod.yaml", (text) => `${text}  gcp:project: my-dev-project\n`);
+    world.editFile("Pulumi.prod.env", (text) => text.replace("my-prod-project", "my-dev-project"));
+    world.editFile("Pulumi.yaml", (text) => `stackConfigDir: stacks\n${text}`);
+    await world.laptop.must("mkdir stacks && mv Pulumi.dev.yaml Pulumi.prod.yaml stacks/");
+    await expectRefused(DEV, 2, "could read the state of prod");
+  });
+
   test("a project whose accounts another stack's variables name", () => {
     world.github.variables.GCP_UP_SERVICE_ACCOUNT_STAGING = accountOf("up", "dev");
     return expectRefused(DEV, 1, "GCP_UP_SERVICE_ACCOUNT_STAGING shows that another stack");
