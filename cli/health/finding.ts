@@ -75,6 +75,6 @@ export interface Finding {
 export type Diagnosis = Omit<Finding, "severity" | "member">;
 
 /** The advice and the command on one line. */
-export function fixOf({ advice, command }: Finding): string {
+export function fixOf({ advice, command }: Pick<Finding, "advice" | "command">): string {
   return command ? `Run \`${command}\`. ${advice}` : advice;
 }

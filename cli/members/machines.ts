@@ -78,7 +78,7 @@ export function stepByHand(
       problem,
       advice:
         "Delete the VM, which has no data, so that it can be recreated with a new disk: docs/operate/incidents.md#a-lost-vm",
-      command: instanceCommand("delete", name, machine),
+      command: `${instanceCommand("update", name, machine)} --no-deletion-protection && ${instanceCommand("delete", name, machine)}`,
     };
   const verb = { TERMINATED: "start", SUSPENDED: "resume" }[vmStatus ?? ""];
   if (!verb) return { problem, advice: "Wait two minutes for Google, and check again." };

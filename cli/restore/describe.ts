@@ -9,7 +9,7 @@ import { quotaWarning } from "./checks";
 import type { RestoreContext } from "./context";
 import type { PendingChanges } from "./pendingChanges";
 import { isResumed, type Source } from "./source";
-import { canRegainQuorum } from "./survivors";
+import { canRegainQuorum, survivorsIn } from "./survivors";
 
 /** What the operator reads before confirming: the source, what will be lost, what else changes, and the steps. */
 export function describeRestore(source: Source, pending: PendingChanges, context: RestoreContext): string {
@@ -48,6 +48,9 @@ export function describeLosses(source: Source, limits: RestoreLimits, context: R
     ({ controller, status }) => !status && !isDiskGone(controller.name, machines),
   );
   const damaged = reached(members).filter(({ status }) => status.data === "unreadable");
+  // The members that this restore has stopped itself are no survivors.
+  const isPassingOver = !survivor && serving(members).length === 0 && !isResumed(source, context);
+  const passedOver = isPassingOver ? survivorsIn(members) : [];
   const lost = survivor
     ? `Writes that never reached ${survivor.controller.name} will be lost.`
     : `Every write since ${formatTime(time)} (${formatRelative(time, now)}) will be lost.`;
@@ -59,6 +62,8 @@ export function describeLosses(source: Source, limits: RestoreLimits, context: R
     survivor &&
       canRegainQuorum(members) &&
       "A majority of the members still has data. Starting them again loses nothing, and needs no restore.",
+    passedOver.length > 0 &&
+      `The cluster's data still exists on ${namesOf(passedOver)}, and may be newer than this source.`,
     silent.length > 0 &&
       `${namesOf(silent)} did not answer. A data disk that still exists there may have newer data.`,
     damaged.length > 0 &&

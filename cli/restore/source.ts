@@ -18,7 +18,7 @@ import {
   needsOnlyFinishing,
   safestAction,
 } from "./stage";
-import { requireKnownData, requireNoSurvivor } from "./survivors";
+import { bestSurvivor, requireKnownData, requireNoSurvivor } from "./survivors";
 
 /** Folders of the bucket for what this command puts there. `latest` looks only at the top level. */
 const FILES = "imported";
@@ -67,10 +67,14 @@ export function isResumed({ address, survivor }: Source, { restore }: RestoreCon
 /** Refuses a source if better data may exist. */
 export function requireBestSource(argument: string, source: Source, context: RestoreContext): void {
   const isSettled = isResumed(source, context) && isSourceSettled(context.restore);
-  // If the stop is only assumed, nothing records that anyone has agreed to lose the data that could not be checked.
-  if (!isSettled || context.restore.isStopAssumed) requireKnownData(context);
   // The members that the restore has stopped itself would count as survivors.
-  if (isSettled) return;
+  if (isSettled) {
+    // If the stop is only assumed, nothing records that anyone has agreed to lose the data that could not be checked.
+    if (context.restore.isStopAssumed) requireKnownData(context);
+    return;
+  }
+  const best = bestSurvivor(context.members);
+  requireKnownData(context, best?.controller === source.survivor?.controller ? undefined : best);
   if (!source.survivor) requireNoSurvivor(context);
   if (argument === "latest") requireRecordedBackup(source.copyFrom ?? source.address, context);
 }

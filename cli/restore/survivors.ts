@@ -6,19 +6,32 @@ import { withOwnData } from "./stage";
 
 // The newest data wins. These checks refuse a source while a member is known to have newer data.
 
-function survivorsIn(members: readonly Surveyed[]): Reached[] {
+export function survivorsIn(members: readonly Surveyed[]): Reached[] {
   return withOwnData(members).filter(({ status }) => status.data === "readable");
 }
 
-/** A disk that nobody can read now may have the newest data, and the restore would mount it and replace that. */
-export function requireKnownData(context: RestoreContext): void {
+/** The member whose data is most worth restoring, if any has data. */
+export function bestSurvivor(members: readonly Surveyed[]): Reached | undefined {
+  return newestFirst(survivorsIn(members))[0] ?? withOwnData(members)[0];
+}
+
+/**
+ * A disk that nobody can read now may have the newest data, and the restore would mount it and replace that.
+ *
+ * @param better a member that is a better source. The refusal names it, because the same flag discards its data too.
+ */
+export function requireKnownData(context: RestoreContext, better?: Reached): void {
   const { members, options } = context;
   const advice = [...silentSurvivorAdvice(context), ...unmountedAdvice(members, context)];
   if (advice.length === 0 || options.ignoreSurvivors || serving(members).length > 0) return;
+  const name = better?.controller.name;
+  const keepBetter = name
+    ? `${name} has data too. To keep that, and discard only the data that cannot be checked, run: ${toolCommand(`restore ${name} --ignore-survivors`, options)}\n`
+    : "";
   throw new Error(
     `nothing was changed: a member may have newer data than this source.\n${abortFirstAdvice(context)}${advice.join("\n")}\n` +
       `Then run \`${toolCommand("status", options)}\`, which says whether you still need a restore, and from which source.\n` +
-      "To discard whatever data is there, add --ignore-survivors.",
+      `${keepBetter}To discard whatever data these members have, add --ignore-survivors.`,
   );
 }
 
@@ -44,7 +57,7 @@ export function canRegainQuorum(members: readonly Surveyed[]): boolean {
  */
 export function requireNoSurvivor({ members, options }: RestoreContext): void {
   const survivors = newestFirst(survivorsIn(members));
-  const best = survivors[0] ?? withOwnData(members)[0];
+  const best = bestSurvivor(members);
   if (!best || options.ignoreSurvivors || serving(members).length > 0) return;
   const restoreBest = toolCommand(`restore ${best.controller.name}`, options);
   if (best.status.data === "unreadable")

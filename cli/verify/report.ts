@@ -5,6 +5,7 @@ import { fixOf } from "../health/finding";
 import { assess } from "../health/health";
 import { PATHS, probedMembers } from "../health/paths";
 import { splitFindings } from "../health/split";
+import { stepByHand } from "../members/machines";
 import { reached, serving } from "../members/survey";
 import {
   clusterDifferences,
@@ -165,6 +166,9 @@ function fixFor(
   // Any other fix could discard the writes that only one part of a split cluster has.
   const [split] = splitFindings(evidence);
   if (split && ["member list", "one cluster"].includes(finding.check)) return fixOf(split);
+  // Pulumi would give a VM that has lost its data disk a new one, which nothing sets up.
+  const machine = evidence.machines.get(finding.where);
+  if (machine?.vmStatus && !machine.hasDisk) return fixOf(stepByHand(finding.where, machine));
   // Running a member's phases again cannot help while a firewall rule is missing or wrong.
   const rule = cloud.differences.find(({ check }) => check === "firewall");
   if (rule && SYMPTOMS_OF_FIREWALL.includes(finding.check))

@@ -66,7 +66,7 @@ function refresh(world: World): void {
 async function type(command: string, world: World): Promise<void> {
   const [, started] = /^gcloud compute instances start controller-(\d) /.exec(command) ?? [];
   const [, source] = /^npx --no etcd-on-gce restore (\S+)$/.exec(command) ?? [];
-  const [, deleted] = /^gcloud compute instances delete controller-(\d) /.exec(command) ?? [];
+  const [, deleted] = / && gcloud compute instances delete controller-(\d) /.exec(command) ?? [];
   if (deleted) return world.members[Number(deleted)]?.deleteVm();
   if (started) return world.members[Number(started)]?.startVm();
   if (source) return source === "--abort" ? world.abort() : world.restore(source);

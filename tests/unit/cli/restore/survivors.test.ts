@@ -168,6 +168,18 @@ describe("a data disk whose controller does not answer", () => {
     expect(world.calls).toEqual([]);
   });
 
+  test("does not hide a member that answers, whose data the same flag would discard", async () => {
+    const world = new World(DOWN, BLANK, BLANK);
+    world.members[1]?.deleteVm();
+    await expect(world.restore("latest")).rejects.toThrow(
+      /VM of controller-1 is gone.*restore controller-0 --ignore-survivors.*add --ignore-survivors/s,
+    );
+    await expect(world.restore("controller-0")).rejects.toThrow(/^(?!.*restore controller-0).*is gone/s);
+
+    await world.restore("latest", IGNORE);
+    expect(printed()).toContain("warning: The cluster's data still exists on controller-0");
+  });
+
   test("refuses another member's data too, also if its VM is running", async () => {
     const world = new World(DOWN, DOWN, "lost");
     Object.assign(world.members[1] ?? {}, { isSilent: true });

@@ -45,6 +45,37 @@ test.each([
   ]);
 });
 
+test("every difference of a VM whose data disk was deleted has the fix that status gives", () => {
+  const reports = [
+    report(),
+    differing("unit", "unit-state", "unit ActiveState", "active", "failed"),
+    report(),
+  ];
+  const deleted = {
+    id: "cloud-resource-deleted",
+    where: "controller-1",
+    check: "disks",
+    what: "disk controller-1-data",
+    declared: "exists",
+    found: "deleted",
+    fix: "pulumi up --refresh --stack prod",
+  } as const;
+  const { findings } = verified({
+    members: [{}, { ...STOPPED, data: "unknown", dataDisk: null }, {}],
+    machines: { 1: { hasDisk: false } },
+    cloud: { differences: [deleted], unchecked: {} },
+    reports,
+  });
+  const fix = expect.stringMatching(
+    /--no-deletion-protection && gcloud compute instances delete controller-1 /,
+  );
+  expect(findings).toMatchObject([
+    { id: "cloud-resource-deleted", fix },
+    { id: "disk-missing", fix },
+    { id: "unit-state", fix },
+  ]);
+});
+
 test("a check that a node omits does not pass", () => {
   const { differences } = report();
   delete differences.files;
