@@ -8,8 +8,8 @@ import { namesOf, type Reached, reached, serving } from "../members/survey";
 import { quotaWarning } from "./checks";
 import type { RestoreContext } from "./context";
 import type { PendingChanges } from "./pendingChanges";
-import { isResumed, type Source } from "./source";
-import { canRegainQuorum, survivorsIn } from "./survivors";
+import { isResumed, passedOverBy, type Source } from "./source";
+import { canRegainQuorum } from "./survivors";
 
 /** What the operator reads before confirming: the source, what will be lost, what else changes, and the steps. */
 export function describeRestore(source: Source, pending: PendingChanges, context: RestoreContext): string {
@@ -42,15 +42,16 @@ export function describeRestore(source: Source, pending: PendingChanges, context
 
 export function describeLosses(source: Source, limits: RestoreLimits, context: RestoreContext): string[] {
   const { address, survivor, file } = source;
-  const { members, machines, now, restore } = context;
+  const { members, machines, now, options, restore } = context;
   const time = backupTime(address) ?? now;
   const silent = members.filter(
     ({ controller, status }) => !status && !isDiskGone(controller.name, machines),
   );
   const damaged = reached(members).filter(({ status }) => status.data === "unreadable");
-  // The members that this restore has stopped itself are no survivors.
-  const isPassingOver = !survivor && serving(members).length === 0 && !isResumed(source, context);
-  const passedOver = isPassingOver ? survivorsIn(members) : [];
+  // Without the flag, the command refuses to replace newer data.
+  const passedOver = options.ignoreSurvivors
+    ? passedOverBy(source, context).filter(({ status }) => status.data === "readable")
+    : [];
   const lost = survivor
     ? `Writes that never reached ${survivor.controller.name} will be lost.`
     : `Every write since ${formatTime(time)} (${formatRelative(time, now)}) will be lost.`;

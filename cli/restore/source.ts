@@ -17,8 +17,9 @@ import {
   lastRestoredOn,
   needsOnlyFinishing,
   safestAction,
+  withOwnData,
 } from "./stage";
-import { bestSurvivor, requireKnownData, requireNoSurvivor } from "./survivors";
+import { requireKnownData, requireNoSurvivor } from "./survivors";
 
 /** Folders of the bucket for what this command puts there. `latest` looks only at the top level. */
 const FILES = "imported";
@@ -64,17 +65,26 @@ export function isResumed({ address, survivor }: Source, { restore }: RestoreCon
   return address === restore.backup || survivor?.controller.name === restore.source;
 }
 
+/** Whether the operator has already chosen this source over any survivor's data. */
+function isSettled(source: Source, context: RestoreContext): boolean {
+  return isResumed(source, context) && isSourceSettled(context.restore);
+}
+
+/** The members of a cluster that is down whose data this source would replace. */
+export function passedOverBy(source: Source, context: RestoreContext): Reached[] {
+  const { members } = context;
+  // The members that the restore has stopped itself are no survivors.
+  if (isSettled(source, context) || serving(members).length > 0) return [];
+  return withOwnData(members).filter(({ controller }) => controller !== source.survivor?.controller);
+}
+
 /** Refuses a source if better data may exist. */
 export function requireBestSource(argument: string, source: Source, context: RestoreContext): void {
-  const isSettled = isResumed(source, context) && isSourceSettled(context.restore);
+  const isChosen = isSettled(source, context);
+  // If the stop is only assumed, nothing records that anyone has agreed to lose the data that could not be checked.
+  if (!isChosen || context.restore.isStopAssumed) requireKnownData(context, passedOverBy(source, context));
   // The members that the restore has stopped itself would count as survivors.
-  if (isSettled) {
-    // If the stop is only assumed, nothing records that anyone has agreed to lose the data that could not be checked.
-    if (context.restore.isStopAssumed) requireKnownData(context);
-    return;
-  }
-  const best = bestSurvivor(context.members);
-  requireKnownData(context, best?.controller === source.survivor?.controller ? undefined : best);
+  if (isChosen) return;
   if (!source.survivor) requireNoSurvivor(context);
   if (argument === "latest") requireRecordedBackup(source.copyFrom ?? source.address, context);
 }

@@ -6,33 +6,39 @@ import { withOwnData } from "./stage";
 
 // The newest data wins. These checks refuse a source while a member is known to have newer data.
 
-export function survivorsIn(members: readonly Surveyed[]): Reached[] {
+function survivorsIn(members: readonly Surveyed[]): Reached[] {
   return withOwnData(members).filter(({ status }) => status.data === "readable");
-}
-
-/** The member whose data is most worth restoring, if any has data. */
-export function bestSurvivor(members: readonly Surveyed[]): Reached | undefined {
-  return newestFirst(survivorsIn(members))[0] ?? withOwnData(members)[0];
 }
 
 /**
  * A disk that nobody can read now may have the newest data, and the restore would mount it and replace that.
  *
- * @param better a member that is a better source. The refusal names it, because the same flag discards its data too.
+ * @param passedOver the members that answer and have data. The refusal names them, because the same flag discards that too.
  */
-export function requireKnownData(context: RestoreContext, better?: Reached): void {
+export function requireKnownData(context: RestoreContext, passedOver: readonly Reached[]): void {
   const { members, options } = context;
   const advice = [...silentSurvivorAdvice(context), ...unmountedAdvice(members, context)];
   if (advice.length === 0 || options.ignoreSurvivors || serving(members).length > 0) return;
-  const name = better?.controller.name;
-  const keepBetter = name
-    ? `${name} has data too. To keep that, and discard only the data that cannot be checked, run: ${toolCommand(`restore ${name} --ignore-survivors`, options)}\n`
-    : "";
   throw new Error(
-    `nothing was changed: a member may have newer data than this source.\n${abortFirstAdvice(context)}${advice.join("\n")}\n` +
-      `Then run \`${toolCommand("status", options)}\`, which says whether you still need a restore, and from which source.\n` +
-      `${keepBetter}To discard whatever data these members have, add --ignore-survivors.`,
+    [
+      "nothing was changed: a member may have newer data than this source.",
+      `${abortFirstAdvice(context)}${advice.join("\n")}`,
+      `Then run \`${toolCommand("status", options)}\`, which says whether you still need a restore, and from which source.`,
+      ...passedOverAdvice(passedOver, context),
+      "To restore this source anyway, and discard the data of every member named above, add --ignore-survivors.",
+    ].join("\n"),
   );
+}
+
+/** --ignore-survivors also skips the comparison of the members' data, so only a sole, intact survivor is recommended. */
+function passedOverAdvice(passedOver: readonly Reached[], { members, options }: RestoreContext): string[] {
+  const [first] = passedOver;
+  if (!first) return [];
+  const where = `The cluster's data also exists on ${namesOf(passedOver)}, and may be newer than this source.`;
+  const isIntact = first.status.data === "readable" && !first.status.isRolledBack;
+  if (!isIntact || withOwnData(members).length > 1) return [where];
+  const command = toolCommand(`restore ${first.controller.name} --ignore-survivors`, options);
+  return [where, `To keep it, and discard only the data that cannot be checked, run: ${command}`];
 }
 
 /** One line for each data disk that Google has and whose controller did not answer. */
@@ -57,7 +63,7 @@ export function canRegainQuorum(members: readonly Surveyed[]): boolean {
  */
 export function requireNoSurvivor({ members, options }: RestoreContext): void {
   const survivors = newestFirst(survivorsIn(members));
-  const best = bestSurvivor(members);
+  const best = survivors[0] ?? withOwnData(members)[0];
   if (!best || options.ignoreSurvivors || serving(members).length > 0) return;
   const restoreBest = toolCommand(`restore ${best.controller.name}`, options);
   if (best.status.data === "unreadable")

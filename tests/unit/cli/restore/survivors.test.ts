@@ -180,6 +180,40 @@ describe("a data disk whose controller does not answer", () => {
     expect(printed()).toContain("warning: The cluster's data still exists on controller-0");
   });
 
+  test("does not choose among several members that answer, because the flag skips their comparison", async () => {
+    const world = new World({ ...DOWN, revision: 5 }, DOWN, DOWN, "lost", "lost");
+    world.members[2]?.deleteVm();
+    await expect(world.restore("latest")).rejects.toThrow(
+      /^(?!.*restore controller-).*also exists on controller-0 and controller-1,/s,
+    );
+    await expect(world.restore("controller-1")).rejects.toThrow(
+      /^(?!.*restore controller-).*also exists on controller-0,/s,
+    );
+    await expect(world.restore("controller-0")).rejects.toThrow("also exists on controller-1,");
+
+    await world.restore("controller-0", IGNORE);
+    expect(printed()).toContain("warning: The cluster's data still exists on controller-1,");
+  });
+
+  test.each([
+    ["etcd cannot read", UNREADABLE],
+    ["comes from a disk snapshot", { ...DOWN, isRolledBack: true }],
+  ])("names, but does not recommend, a member whose data %s", async (_, status) => {
+    const world = new World(status, BLANK, BLANK);
+    world.members[1]?.deleteVm();
+    await expect(world.restore("latest")).rejects.toThrow(
+      /^(?!.*restore controller-).*also exists on controller-0,/s,
+    );
+  });
+
+  test("does not hide a member that answers if `restoreFrom` already names the source", async () => {
+    const world = new World(DOWN, BLANK, BLANK);
+    world.operator.configured = OLD;
+    world.members[1]?.deleteVm();
+    await world.restore(OLD, IGNORE);
+    expect(printed()).toContain("warning: The cluster's data still exists on controller-0,");
+  });
+
   test("refuses another member's data too, also if its VM is running", async () => {
     const world = new World(DOWN, DOWN, "lost");
     Object.assign(world.members[1] ?? {}, { isSilent: true });
@@ -227,6 +261,11 @@ describe("a data disk whose controller does not answer", () => {
       expect(world.last).toBe(OLD);
     },
   );
+});
+
+test("a survivor gets no warning about the others while their data is compared with its own", async () => {
+  await new World({ ...DOWN, revision: 5 }, DOWN, "lost").restore("controller-0");
+  expect(printed()).not.toContain("may be newer than this source");
 });
 
 describe("a stopped VM", () => {
