@@ -72,9 +72,9 @@ function isSettled(source: Source, context: RestoreContext): boolean {
 
 /** The members of a cluster that is down whose data this source would replace. */
 export function passedOverBy(source: Source, context: RestoreContext): Reached[] {
-  const { members } = context;
-  // The members that the restore has stopped itself are no survivors.
-  if (isSettled(source, context) || serving(members).length > 0) return [];
+  const { members, restore } = context;
+  const isStoppedByRestore = isSettled(source, context) && !restore.isStopAssumed;
+  if (isStoppedByRestore || serving(members).length > 0) return [];
   return withOwnData(members).filter(({ controller }) => controller !== source.survivor?.controller);
 }
 

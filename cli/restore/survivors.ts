@@ -24,21 +24,20 @@ export function requireKnownData(context: RestoreContext, passedOver: readonly R
       "nothing was changed: a member may have newer data than this source.",
       `${abortFirstAdvice(context)}${advice.join("\n")}`,
       `Then run \`${toolCommand("status", options)}\`, which says whether you still need a restore, and from which source.`,
-      ...passedOverAdvice(passedOver, context),
+      ...passedOverAdvice(passedOver),
       "To restore this source anyway, and discard the data of every member named above, add --ignore-survivors.",
     ].join("\n"),
   );
 }
 
-/** --ignore-survivors also skips the comparison of the members' data, so only a sole, intact survivor is recommended. */
-function passedOverAdvice(passedOver: readonly Reached[], { members, options }: RestoreContext): string[] {
-  const [first] = passedOver;
-  if (!first) return [];
-  const where = `The cluster's data also exists on ${namesOf(passedOver)}, and may be newer than this source.`;
-  const isIntact = first.status.data === "readable" && !first.status.isRolledBack;
-  if (!isIntact || withOwnData(members).length > 1) return [where];
-  const command = toolCommand(`restore ${first.controller.name} --ignore-survivors`, options);
-  return [where, `To keep it, and discard only the data that cannot be checked, run: ${command}`];
+/** This recommends no member, because the revisions of stopped members are not known yet. */
+function passedOverAdvice(passedOver: readonly Reached[]): string[] {
+  if (passedOver.length === 0) return [];
+  return [
+    `The cluster's data also exists on ${namesOf(passedOver)}, and may be newer than this source.`,
+    "If you cannot bring the others back but want to keep a member's data, give its name as the source. " +
+      "That needs --ignore-survivors too, which skips the check that it has the newest data: docs/operate/restore.md#save-a-survivors-data",
+  ];
 }
 
 /** One line for each data disk that Google has and whose controller did not answer. */

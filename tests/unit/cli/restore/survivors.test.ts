@@ -79,6 +79,19 @@ describe("a VM that is lost after `pulumi up` refused to restore", () => {
     );
   });
 
+  test("does not hide another member's data from --continue", async () => {
+    world = new World({}, {}, {});
+    world.operator.configured = OLD;
+    for (const member of world.members) member.isDisabled = true;
+    await expect(world.operator.up()).rejects.toThrow("ETCD_RUNS");
+    for (const member of world.members) member.isRunning = false;
+    for (const member of world.members.slice(1)) member.deleteVm();
+
+    await expect(world.restore()).rejects.toThrow("also exists on controller-0,");
+    await world.restore(undefined, IGNORE);
+    expect(printed()).toContain("warning: The cluster's data still exists on controller-0,");
+  });
+
   test("does not let --continue replace its disk without --allow-deletions", async () => {
     world.pending = [step("replace", "disk", "controller-0-data")];
     await expect(world.restore(undefined, IGNORE)).rejects.toThrow("--allow-deletions");
@@ -172,9 +185,9 @@ describe("a data disk whose controller does not answer", () => {
     const world = new World(DOWN, BLANK, BLANK);
     world.members[1]?.deleteVm();
     await expect(world.restore("latest")).rejects.toThrow(
-      /VM of controller-1 is gone.*restore controller-0 --ignore-survivors.*add --ignore-survivors/s,
+      /VM of controller-1 is gone.*also exists on controller-0,.*give its name as the source.*add --ignore-survivors/s,
     );
-    await expect(world.restore("controller-0")).rejects.toThrow(/^(?!.*restore controller-0).*is gone/s);
+    await expect(world.restore("controller-0")).rejects.toThrow(/^(?!.*also exists).*is gone/s);
 
     await world.restore("latest", IGNORE);
     expect(printed()).toContain("warning: The cluster's data still exists on controller-0");
@@ -184,7 +197,7 @@ describe("a data disk whose controller does not answer", () => {
     const world = new World({ ...DOWN, revision: 5 }, DOWN, DOWN, "lost", "lost");
     world.members[2]?.deleteVm();
     await expect(world.restore("latest")).rejects.toThrow(
-      /^(?!.*restore controller-).*also exists on controller-0 and controller-1,/s,
+      /^(?!.*restore controller-).*also exists on controller-0 and controller-1,.*give its name as the source/s,
     );
     await expect(world.restore("controller-1")).rejects.toThrow(
       /^(?!.*restore controller-).*also exists on controller-0,/s,
