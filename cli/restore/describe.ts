@@ -48,10 +48,11 @@ export function describeLosses(source: Source, limits: RestoreLimits, context: R
     ({ controller, status }) => !status && !isDiskGone(controller.name, machines),
   );
   const damaged = reached(members).filter(({ status }) => status.data === "unreadable");
-  // Without the flag, the command refuses to replace newer data.
-  const passedOver = options.ignoreSurvivors
-    ? passedOverBy(source, context).filter(({ status }) => status.data === "readable")
-    : [];
+  // After the stop, the command refuses a survivor if another has newer data, unless it has --ignore-survivors.
+  const willCompareSurvivors = survivor && !options.ignoreSurvivors;
+  const passedOver = willCompareSurvivors
+    ? []
+    : passedOverBy(source, context).filter(({ status }) => status.data === "readable");
   const lost = survivor
     ? `Writes that never reached ${survivor.controller.name} will be lost.`
     : `Every write since ${formatTime(time)} (${formatRelative(time, now)}) will be lost.`;

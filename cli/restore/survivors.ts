@@ -35,7 +35,7 @@ function passedOverAdvice(passedOver: readonly Reached[]): string[] {
   if (passedOver.length === 0) return [];
   return [
     `The cluster's data also exists on ${namesOf(passedOver)}, and may be newer than this source.`,
-    "If you cannot bring the others back but want to keep a member's data, give its name as the source. " +
+    "If the other disks cannot be read, you can still keep one member's data: give its name as the source. " +
       "That needs --ignore-survivors too, which skips the check that it has the newest data: docs/operate/restore.md#save-a-survivors-data",
   ];
 }

@@ -79,7 +79,10 @@ describe("a VM that is lost after `pulumi up` refused to restore", () => {
     );
   });
 
-  test("does not hide another member's data from --continue", async () => {
+  test.each([
+    ["with --ignore-survivors", {}, IGNORE],
+    ["if Google cannot be asked", { doesGoogleAnswer: false }, {}],
+  ])("does not hide another member's data from --continue %s", async (_, circumstances, options) => {
     world = new World({}, {}, {});
     world.operator.configured = OLD;
     for (const member of world.members) member.isDisabled = true;
@@ -88,7 +91,7 @@ describe("a VM that is lost after `pulumi up` refused to restore", () => {
     for (const member of world.members.slice(1)) member.deleteVm();
 
     await expect(world.restore()).rejects.toThrow("also exists on controller-0,");
-    await world.restore(undefined, IGNORE);
+    await Object.assign(world, circumstances).restore(undefined, options);
     expect(printed()).toContain("warning: The cluster's data still exists on controller-0,");
   });
 
