@@ -16,16 +16,9 @@ const cluster = new Cluster(lab);
 beforeAll(async () => {
   await lab.boot();
   // The real gcloud takes over a second to start. One test below keeps that delay, and the others need not wait for it.
-  await setTunnels({ startMs: 0 });
+  await lab.setTunnels({ startMs: 0 });
 });
 afterAll(() => lab.down());
-
-/** Configures how the lab's `gcloud` handles tunnels from now on. */
-async function setTunnels(iap: object): Promise<void> {
-  const headers = ["Authorization: Bearer lab", "Content-Type: application/json"].flatMap((h) => ["-H", h]);
-  const change = ["-X", "PATCH", ...headers, "-d", JSON.stringify({ iap })];
-  await lab.inNetwork(["curl", "-fsS", ...change, "http://127.0.0.1:8700/lab/v1/conditions"]);
-}
 
 /** Returns the PIDs of the running tunnels. */
 function tunnels(): number[] {
@@ -83,7 +76,7 @@ test("switching from IAP to internal addresses and back restarts no member", asy
 
 test("a rolling restart works, and the next up reruns a phase whose tunnel was cut", async () => {
   const pids = await cluster.pids(HOSTS);
-  await setTunnels({ startMs: 1_200 });
+  await lab.setTunnels({ startMs: 1_200 });
   const refused = lab.upRefused({ quotaBackendBytes: "4294967296" });
   // Hold the phase while its tunnel is cut, so that it cannot finish first.
   const hold = "until p=$(pgrep -nf 'etcd-node [c]onverge'); do sleep 0.05; done; kill -STOP $p; echo $p";
@@ -92,7 +85,7 @@ test("a rolling restart works, and the next up reruns a phase whose tunnel was c
   expect(await refused).toContain("exited without exit status");
   await lab.onHost("controller-0", "sh", "-c", `kill -CONT ${phase} || true`);
   await lab.mustUp();
-  await setTunnels({ startMs: 0 });
+  await lab.setTunnels({ startMs: 0 });
   for (const [index, pid] of (await cluster.pids(HOSTS)).entries()) expect(pid).not.toBe(pids[index]);
   await cluster.expectAsDeclared();
 });
@@ -117,9 +110,9 @@ test("killing the engine leaves no tunnel behind, and the next up finishes the c
 describe("monitoring", () => testMonitoring(lab));
 
 test("the tool says why a tunnel cannot be opened", async () => {
-  await setTunnels({ startMs: 0, isRefused: true });
+  await lab.setTunnels({ startMs: 0, isRefused: true });
   expect((await lab.run("verify")).output).toContain("Error while connecting [4033: 'not authorized']");
-  await setTunnels({ startMs: 0 });
+  await lab.setTunnels({ startMs: 0 });
   await cluster.loseVm("controller-2");
   expect((await lab.run("verify")).output).toContain("The VM of controller-2 is gone.");
   expect((await lab.run("tool", "ssh", "controller-2", "true")).output).toContain(

@@ -287,6 +287,13 @@ export class Lab {
     return JSON.parse(stdout) as unknown;
   }
 
+  /** Configures how the lab's `gcloud` handles tunnels from now on. */
+  async setTunnels(iap: { startMs: number; isRefused?: boolean }): Promise<void> {
+    const headers = ["-H", "Authorization: Bearer lab", "-H", "Content-Type: application/json"];
+    const change = ["-X", "PATCH", ...headers, "-d", JSON.stringify({ iap })];
+    await this.inNetwork(["curl", "-fsS", ...change, "http://127.0.0.1:8700/lab/v1/conditions"]);
+  }
+
   /** Runs a program in the lab's network, where Pulumi runs. */
   inNetwork(argv: readonly string[], options: execa.Options = {}): execa.ExecaChildProcess {
     const [program = "", ...args] = inNetwork(this.netns, argv);
