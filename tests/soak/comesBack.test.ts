@@ -1,6 +1,7 @@
 import { CLIENTS_MAY_REACH, Cluster, etcdctlFor } from "../e2e/harness/cluster";
 import { untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 import { expectNothingLost, startClients } from "../e2e/harness/watched";
 import type { Workload } from "../e2e/harness/workload";
 
@@ -14,7 +15,7 @@ let clusterId: string;
 
 beforeAll(async () => {
   await lab.boot();
-  await lab.mustUp({ ...CLIENTS_MAY_REACH, etcdVersion: "3.5.33" });
+  await lab.mustUp({ ...CLIENTS_MAY_REACH, etcdVersion: RECOMMENDED });
   clusterId = await cluster.clusterId();
   clients = await startClients(lab);
 });

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 
 // Tests the status, backup, defrag and restore commands on one cluster.
 
@@ -38,7 +39,7 @@ async function expectRestored(value: string, servedBefore: number): Promise<void
 
 beforeAll(async () => {
   await backups.boot();
-  await lab.mustUp({ backupBucket: backups.bucket, etcdVersion: "3.5.33", quotaBackendBytes: "67108864" });
+  await lab.mustUp({ backupBucket: backups.bucket, etcdVersion: RECOMMENDED, quotaBackendBytes: "67108864" });
 });
 afterAll(() => lab.down());
 

@@ -5,6 +5,7 @@ import { readToolchain } from "../../lab/commands/shared/toolchain";
 import { issue, type KeyPair, LEAF_EXTENSIONS, makeRoot } from "../companyPki";
 import { CLIENTS_MAY_REACH, Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 import { keyLines, leaks } from "../e2e/harness/secrets";
 import { mustType } from "../e2e/harness/typePage";
 import { expectNothingLost, startClients } from "../e2e/harness/watched";
@@ -14,7 +15,7 @@ import type { Workload } from "../e2e/harness/workload";
 // clients write to it.
 
 const HOSTS = controllers(3);
-const RELEASE = "v3.5.33/etcd-v3.5.33-linux-amd64.tar.gz";
+const RELEASE = `v${RECOMMENDED}/etcd-v${RECOMMENDED}-linux-amd64.tar.gz`;
 
 const root = makeRoot();
 const ca = issue(root, { keyType: "P-384" });
@@ -62,7 +63,11 @@ async function curlAs(issuer: KeyPair, ...flags: string[]): Promise<string> {
 }
 
 test("the release comes from a private bucket, once the command in the error has granted access", async () => {
-  const settings = { ...CLIENTS_MAY_REACH, etcdVersion: "3.5.33", etcdDownloadBaseUrl: "gs://releases/etcd" };
+  const settings = {
+    ...CLIENTS_MAY_REACH,
+    etcdVersion: RECOMMENDED,
+    etcdDownloadBaseUrl: "gs://releases/etcd",
+  };
   const output = await lab.upRefused(settings);
   const [grant = ""] =
     /gcloud storage buckets add-iam-policy-binding .*?\.gserviceaccount\.com/.exec(output) ?? [];
@@ -72,7 +77,7 @@ test("the release comes from a private bucket, once the command in the error has
   ]);
   await mustType(lab.dir, [grant]);
   await lab.mustUp();
-  expect(await cluster.versions(HOSTS)).toEqual(Array(3).fill("3.5.33"));
+  expect(await cluster.versions(HOSTS)).toEqual(Array(3).fill(RECOMMENDED));
   clients = await startClients(lab, { clients: 2, rate: 10, seconds: 3000 });
 });
 

@@ -1,5 +1,6 @@
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 
 const lab = new Lab();
 const cluster = new Cluster(lab);
@@ -8,7 +9,7 @@ const NO_CHANGES = /Resources:\n +\d+ unchanged(\n|$)/;
 
 beforeAll(async () => {
   await lab.boot();
-  await lab.mustUp({ etcdVersion: "3.5.33", controllerCount: "1" });
+  await lab.mustUp({ etcdVersion: RECOMMENDED, controllerCount: "1" });
   await lab.must("etcdctl", "put", "kept", "value");
 });
 afterAll(() => lab.down());

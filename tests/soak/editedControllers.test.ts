@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 
 // What administrators and custom images commonly change on a controller.
 
@@ -10,7 +11,7 @@ const cluster = new Cluster(lab);
 
 beforeAll(async () => {
   await lab.boot();
-  await lab.mustUp({ etcdVersion: "3.5.33" });
+  await lab.mustUp({ etcdVersion: RECOMMENDED });
 });
 afterAll(() => lab.down());
 

@@ -1,4 +1,5 @@
 import { webcrypto } from "node:crypto";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 import "reflect-metadata";
 import * as x509 from "@peculiar/x509";
 import { readStackExport } from "../../core/stackExport";
@@ -14,7 +15,7 @@ let clusterId: string;
 
 beforeAll(async () => {
   await lab.boot();
-  await lab.mustUp({ ...CLIENTS_MAY_REACH, etcdVersion: "3.5.33" });
+  await lab.mustUp({ ...CLIENTS_MAY_REACH, etcdVersion: RECOMMENDED });
   await lab.must("etcdctl", "put", "kept", "value");
   clusterId = await cluster.clusterId();
 });

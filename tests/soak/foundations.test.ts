@@ -3,6 +3,7 @@ import { Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { ownProgram } from "../e2e/harness/ownProgram";
 import { blocksBelow, runBlock } from "../e2e/harness/page";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 import { sumOf } from "../e2e/harness/releasedProgram";
 import { restoreFromSurvivor } from "../e2e/harness/restorePage";
 
@@ -17,7 +18,7 @@ const backups = new Backups(lab);
 
 beforeAll(async () => {
   await backups.boot();
-  await lab.mustUp({ etcdVersion: "3.5.33", ...sumOf("3.5.33") });
+  await lab.mustUp({ etcdVersion: RECOMMENDED, ...sumOf(RECOMMENDED) });
   await backups.put("kept", "value");
 });
 afterAll(() => lab.down());

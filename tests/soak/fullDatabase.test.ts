@@ -1,6 +1,7 @@
 import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { blocksBelow, runBlock } from "../e2e/harness/page";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 
 // Runs the commands in docs/operate/full-database.md.
 
@@ -15,7 +16,7 @@ let clusterId: string;
 
 beforeAll(async () => {
   await lab.boot();
-  await lab.mustUp({ ...CLIENTS_MAY_REACH, etcdVersion: "3.5.33", quotaBackendBytes: SMALLEST });
+  await lab.mustUp({ ...CLIENTS_MAY_REACH, etcdVersion: RECOMMENDED, quotaBackendBytes: SMALLEST });
   clusterId = await cluster.clusterId();
 });
 afterAll(() => lab.down());
@@ -39,8 +40,8 @@ test("the runbook's commands raise the quota when live data fills the database",
   await cluster.fillDatabase("key-$i");
   await lab.onHost("controller-1", "bash", "-c", `set -e\n${SHRINK}`);
   await cluster.fillDatabase("more-$i");
-  expect(await lab.upRefused({ etcdVersion: "3.6.17" })).toContain("alarm:NOSPACE");
-  await lab.set({ etcdVersion: "3.5.33" });
+  expect(await lab.upRefused({ etcdVersion: "3.7.3" })).toContain("alarm:NOSPACE");
+  await lab.set({ etcdVersion: RECOMMENDED });
   await runBlock(lab, RAISE);
   await expectWrites();
 }, 900_000);

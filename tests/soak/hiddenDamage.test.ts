@@ -4,6 +4,7 @@ import { Backups } from "../e2e/harness/backups";
 import { addressOf, Cluster, controllers, etcdctlFor } from "../e2e/harness/cluster";
 import { untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 import { Advice } from "./harness/advice";
 import { damageBranchPages, editDatabase, overwriteAfter, skipEntries } from "./harness/damage";
 
@@ -47,7 +48,7 @@ async function expectRepairedByVerify(id: string, words: string): Promise<void> 
 
 beforeAll(async () => {
   await backups.boot();
-  await lab.mustUp({ backupBucket: backups.bucket, etcdVersion: "3.6.17" });
+  await lab.mustUp({ backupBucket: backups.bucket, etcdVersion: RECOMMENDED });
   await writeKeys("first");
   await lab.must("etcdctl", "put", "account", "balance=100");
 });

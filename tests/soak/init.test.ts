@@ -7,6 +7,7 @@ import { readToolchain } from "../../lab/commands/shared/toolchain";
 import { memberOf } from "../cannedGoogle/cloud";
 import { INIT, PROJECT, World, YOU } from "../cannedGoogle/world";
 import { Lab } from "../e2e/harness/lab";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 import { expectExit, onLaptop, ROOT } from "./harness/laptop";
 
 // Tests `etcd-on-gce init` with the real Pulumi. logins.test.ts tests it with the real gcloud.
@@ -56,10 +57,14 @@ exec pulumi "\${@/#--secrets-provider=gcpkms:*/--secrets-provider=passphrase}"`)
   await execa("cp", ["-R", ...sources, laptop.fork], { cwd: ROOT });
   symlinkSync(join(ROOT, "node_modules"), join(laptop.fork, "node_modules"));
   const { config } = parse(readFileSync(join(ROOT, "Pulumi.lab.yaml"), "utf8"));
-  const labOnly = { ...config, "gcp:zone": undefined, "etcd-on-gce:etcdSha256": mirrorSums().get("3.6.17") };
+  const labOnly = {
+    ...config,
+    "gcp:zone": undefined,
+    "etcd-on-gce:etcdSha256": mirrorSums().get(RECOMMENDED),
+  };
   laptop.editStackFile(
     {},
-    { config: { ...labOnly, ...laptop.stackFile.config, "etcd-on-gce:etcdVersion": "3.6.17" } },
+    { config: { ...labOnly, ...laptop.stackFile.config, "etcd-on-gce:etcdVersion": RECOMMENDED } },
   );
 
   const lab = new Lab();

@@ -2,6 +2,7 @@ import { breakStart, repairStart } from "../e2e/harness/brokenStart";
 import { Cluster } from "../e2e/harness/cluster";
 import { untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 
 // A cluster is bootstrapped only once, and the last copy of its data is never deleted without consent.
 
@@ -12,7 +13,7 @@ let hasQuorum = true;
 
 beforeAll(async () => {
   await lab.boot();
-  await lab.mustUp({ etcdVersion: "3.5.33" });
+  await lab.mustUp({ etcdVersion: RECOMMENDED });
   await lab.must("etcdctl", "put", "kept", "value");
 });
 afterAll(() => lab.down());

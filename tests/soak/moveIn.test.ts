@@ -4,6 +4,7 @@ import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { blocksBelow } from "../e2e/harness/page";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 import { mustType } from "../e2e/harness/typePage";
 
 const KEY = "/registry/namespaces/moved";
@@ -40,7 +41,7 @@ ls $HOME/*.db`;
 // The lab has no other machines, so the old clusters run on a VM from a stack that is destroyed afterwards.
 beforeAll(async () => {
   await backups.boot();
-  await lab.mustUp({ etcdVersion: "3.5.33", controllerCount: "1" });
+  await lab.mustUp({ etcdVersion: RECOMMENDED, controllerCount: "1" });
   await backups.turnOff(["controller-0"]);
   const inEtc = ["ca.pem", "kubernetes.pem", "kubernetes-key.pem"];
   await snapshotOfOldCluster(

@@ -3,6 +3,7 @@ import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 
 // What happens to one cluster between changes: a VM with other user IDs, crashes, a full boot disk, a colleague at the
 // console, and disks that are recreated from snapshots.
@@ -15,7 +16,7 @@ const backups = new Backups(lab);
 
 beforeAll(async () => {
   await backups.boot();
-  await lab.mustUp({ backupBucket: backups.bucket, etcdVersion: "3.5.33" });
+  await lab.mustUp({ backupBucket: backups.bucket, etcdVersion: RECOMMENDED });
 });
 afterAll(() => lab.down());
 

@@ -4,6 +4,7 @@ import { parse } from "yaml";
 import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers, etcdctlFor } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 import { mustType } from "../e2e/harness/typePage";
 
 // The `restore` command on a cluster that is serving: its refusals, the dry run, and restores that go wrong.
@@ -17,7 +18,7 @@ let address: string;
 
 beforeAll(async () => {
   await backups.boot();
-  await lab.mustUp({ backupBucket: backups.bucket, etcdVersion: "3.5.33", sshDialErrorLimit: "3" });
+  await lab.mustUp({ backupBucket: backups.bucket, etcdVersion: RECOMMENDED, sshDialErrorLimit: "3" });
   await backups.put("key", "in the backup");
   address = await backups.save("controller-1");
   await backups.put("key", "after the backup");

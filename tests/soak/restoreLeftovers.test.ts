@@ -5,6 +5,7 @@ import { Cluster, controllers } from "../e2e/harness/cluster";
 import { untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
 import { blocksBelow } from "../e2e/harness/page";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 import { typeBlocks } from "../e2e/harness/typePage";
 
 // Restores that stay unfinished while something else goes wrong.
@@ -18,7 +19,7 @@ beforeAll(async () => {
   await backups.boot();
   await lab.mustUp({
     backupBucket: backups.bucket,
-    etcdVersion: "3.5.33",
+    etcdVersion: RECOMMENDED,
     sshDialErrorLimit: "3",
     deletionProtection: "true",
   });

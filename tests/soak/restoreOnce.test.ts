@@ -2,6 +2,7 @@ import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 
 // Whatever the stack's outputs say, a restore is neither skipped nor repeated.
 
@@ -15,7 +16,7 @@ let stateBeforeRestore: string;
 beforeAll(async () => {
   await backups.boot();
   backups.grant("objectCreator", "objectViewer");
-  await lab.mustUp({ backupBucket: backups.bucket, etcdVersion: "3.5.33" });
+  await lab.mustUp({ backupBucket: backups.bucket, etcdVersion: RECOMMENDED });
   await backups.put("key", "in the backup");
   await lab.set({ restoreFrom: await backups.save("controller-0") });
   await backups.put("key", "after the backup");

@@ -1,5 +1,6 @@
 import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 import { expectNothingLost, startClients } from "../e2e/harness/watched";
 import type { Workload } from "../e2e/harness/workload";
 
@@ -10,7 +11,7 @@ let clusterId: string;
 
 beforeAll(async () => {
   await lab.boot();
-  await lab.mustUp({ ...CLIENTS_MAY_REACH, etcdVersion: "3.5.33", controllerCount: "1" });
+  await lab.mustUp({ ...CLIENTS_MAY_REACH, etcdVersion: RECOMMENDED, controllerCount: "1" });
   clusterId = await cluster.clusterId();
   clients = await startClients(lab);
 });

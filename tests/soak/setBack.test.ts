@@ -1,6 +1,7 @@
 import { breakStart, repairStart } from "../e2e/harness/brokenStart";
 import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 import { expectNothingLost, startClients } from "../e2e/harness/watched";
 import type { Workload } from "../e2e/harness/workload";
 
@@ -14,7 +15,7 @@ let clients: Workload;
 
 beforeAll(async () => {
   await lab.boot();
-  await lab.mustUp({ ...CLIENTS_MAY_REACH, etcdVersion: "3.5.33" });
+  await lab.mustUp({ ...CLIENTS_MAY_REACH, etcdVersion: RECOMMENDED });
   clients = await startClients(lab);
 });
 afterAll(() => lab.down());
@@ -55,5 +56,5 @@ test("no acknowledged write is lost, and clients are served throughout", () =>
 
 test("once the VMs match the settings again, the next up changes nothing", async () => {
   expect(await lab.mustUp()).toMatch(/Resources:\n +\d+ unchanged(\n|$)/);
-  expect(await cluster.versions(HOSTS)).toEqual(["3.5.33", "3.5.33", "3.5.33"]);
+  expect(await cluster.versions(HOSTS)).toEqual([RECOMMENDED, RECOMMENDED, RECOMMENDED]);
 });

@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 
 const [mine, other] = [new Lab(), new Lab()];
 
@@ -10,7 +11,7 @@ const ids = async (lab: Lab) => Object.values(await new Cluster(lab).memberIds()
 
 test("two labs run a cluster each, and taking one down does not affect the other", async () => {
   await Promise.all([mine.boot(), other.boot()]);
-  await Promise.all([mine.mustUp(), other.mustUp({ etcdVersion: "3.5.33", controllerCount: "1" })]);
+  await Promise.all([mine.mustUp(), other.mustUp({ etcdVersion: RECOMMENDED, controllerCount: "1" })]);
   expect(await ids(mine)).toEqual(SEED_IDS);
   expect(await ids(other)).toHaveLength(1);
 

@@ -8,6 +8,7 @@ import { Backups } from "../e2e/harness/backups";
 import { controllers, etcdctlFor } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { blocksBelow } from "../e2e/harness/page";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 import { sumOf } from "../e2e/harness/releasedProgram";
 import { Fork, type Login } from "./harness/fork";
 import { ROOT } from "./harness/laptop";
@@ -58,8 +59,8 @@ beforeAll(async () => {
     config: {
       ...config,
       ...(readYaml(join(ROOT, "Pulumi.lab.yaml")).config as object),
-      "etcd-on-gce:etcdVersion": "3.5.33",
-      "etcd-on-gce:etcdSha256": sumOf("3.5.33").etcdSha256,
+      "etcd-on-gce:etcdVersion": RECOMMENDED,
+      "etcd-on-gce:etcdSha256": sumOf(RECOMMENDED).etcdSha256,
       "etcd-on-gce:backupBucket": backups.bucket,
     },
   });

@@ -1,5 +1,6 @@
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 
 // The lock in etcd keeps two tools from each stopping a member. The lab's watcher fails a test if they do.
 
@@ -10,7 +11,7 @@ const cluster = new Cluster(lab);
 
 beforeAll(async () => {
   await lab.boot();
-  await lab.mustUp({ etcdVersion: "3.5.33" });
+  await lab.mustUp({ etcdVersion: RECOMMENDED });
 });
 afterAll(() => lab.down());
 
@@ -46,7 +47,7 @@ test("a VM change waits for a defrag that has stopped a member, although that me
   const first = HOSTS.find((host) => host !== leader) as string;
   const onLeader = async (...args: string[]) =>
     (await lab.must("etcdctl", `@${leader}`, ...args)).stdout.trim();
-  const tool = "/opt/etcd/v3.5.33/etcdutl";
+  const tool = `/opt/etcd/v${RECOMMENDED}/etcdutl`;
   const held = '#!/bin/sh\nwhile [ -e /run/hold ]; do sleep 0.2; done\nexec "$0.real" "$@"';
   const plant = `mv ${tool} ${tool}.real && printf %s "$0" >${tool} && chmod 755 ${tool} && touch /run/hold`;
   await lab.onHost(first, "sh", "-c", plant, held);

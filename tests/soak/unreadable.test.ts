@@ -1,6 +1,7 @@
 import { Cluster, etcdctlFor } from "../e2e/harness/cluster";
 import { untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 import { Advice } from "./harness/advice";
 
 // When etcd cannot start on a member's data, both verify and converge say so, and the fix they suggest works.
@@ -14,7 +15,7 @@ let clusterId: string;
 
 beforeAll(async () => {
   await lab.boot();
-  await lab.mustUp({ etcdVersion: "3.5.33" });
+  await lab.mustUp({ etcdVersion: RECOMMENDED });
   clusterId = await cluster.clusterId();
 });
 afterAll(() => lab.down());

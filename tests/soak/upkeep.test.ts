@@ -1,5 +1,6 @@
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 import { keyLines, leaks } from "../e2e/harness/secrets";
 
 // Tests docs/operate/command-line.md and full-database.md.
@@ -11,7 +12,7 @@ const cluster = new Cluster(lab);
 
 beforeAll(async () => {
   await lab.boot();
-  await lab.mustUp({ etcdVersion: "3.5.33", quotaBackendBytes: String(QUOTA_BYTES) });
+  await lab.mustUp({ etcdVersion: RECOMMENDED, quotaBackendBytes: String(QUOTA_BYTES) });
 });
 afterAll(() => lab.down());
 

@@ -1,5 +1,6 @@
 const { execFileSync } = require("node:child_process");
 const { join } = require("node:path");
+const { RECOMMENDED } = require("./recommended.ts");
 
 const LAB = join(__dirname, "../../../lab/bin/lab");
 
@@ -9,7 +10,8 @@ const LAB = join(__dirname, "../../../lab/bin/lab");
  */
 module.exports = function getReleases(_globals, { displayName }) {
   const isSoak = displayName?.name === "soak";
-  for (const version of isSoak ? ["3.4.23", "3.5.33", "3.6.17", "3.7.3"] : ["3.5.33", "3.6.17"]) {
+  const pinned = isSoak ? ["3.4.23", "3.5.33", "3.6.17", "3.7.3"] : ["3.5.33", "3.6.17"];
+  for (const version of new Set([...pinned, RECOMMENDED])) {
     process.stderr.write(`etcd ${version}: adding it to the mirror if it is missing\n`);
     execFileSync(LAB, ["build", "etcd", version], { stdio: ["ignore", "ignore", "inherit"] });
   }

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { mayGrowFileSystems } from "../../../lab/hosts/capabilities";
 import { CLIENTS_MAY_REACH } from "../../e2e/harness/cluster";
 import type { Lab, Ran } from "../../e2e/harness/lab";
+import { RECOMMENDED } from "../../e2e/harness/recommended";
 import { describeStop } from "../../e2e/harness/stopWatcher";
 import type { Transcript } from "./transcript";
 import { pathOf, withFailure } from "./walkFailures";
@@ -37,7 +38,7 @@ export class Walker {
   async begin(): Promise<void> {
     await this.transcript.must("boot");
     // Fewer attempts to connect make a run against a stopped VM fail in seconds instead of minutes.
-    const settings = { ...CLIENTS_MAY_REACH, etcdVersion: "3.5.33", sshDialErrorLimit: "12" };
+    const settings = { ...CLIENTS_MAY_REACH, etcdVersion: RECOMMENDED, sshDialErrorLimit: "12" };
     for (const [name, value] of Object.entries(settings)) await this.transcript.set(name, value);
     if ((await this.up([])).status !== 0) throw new Error("The first up failed.");
     await this.exportState();
