@@ -1,7 +1,7 @@
 import { parseArgs } from "node:util";
 import { shellQuote } from "../../core/controller/shell";
 
-const ENVIRONMENT = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "ETCDCTL_API=3"];
+const SEARCH_PATH = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 const LOCAL_ENDPOINT = "--endpoints=https://127.0.0.1:2379";
 
@@ -40,7 +40,7 @@ export function etcdctlCommand(words: readonly string[]): string {
   const flags = "endpoints" in parse(words).values ? CERTIFICATES : [LOCAL_ENDPOINT, ...CERTIFICATES];
   // sudo may pass on /etc/environment. A proxy from there would get the calls to the other members, and etcdctl exits if
   // one of its flags is also set as a variable. So etcdctl starts with an empty environment.
-  return ["sudo", "env", "-i", ...ENVIRONMENT, "etcdctl", ...flags, ...words].map(shellQuote).join(" ");
+  return ["sudo", "env", "-i", SEARCH_PATH, "etcdctl", ...flags, ...words].map(shellQuote).join(" ");
 }
 
 /** The file to which etcdctl saves a snapshot if it succeeds with these arguments. */

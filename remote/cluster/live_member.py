@@ -64,7 +64,6 @@ class LiveMember:
             "ExecStopPost=systemctl start --no-block etcd",
             # An etcd that started meanwhile would open the file that is about to be replaced, and write to it unseen.
             "Before=etcd.service",
-            "Environment=ETCDCTL_API=3",
         ]
         unit = ["systemd-run", "--quiet", "--wait", "--collect", f"--unit={DEFRAG_UNIT}"]
         as_etcd = ["setpriv", "--reuid=etcd", "--regid=etcd", "--clear-groups"]

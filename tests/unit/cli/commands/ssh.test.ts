@@ -17,7 +17,7 @@ test("etcdctl's arguments are quoted for the remote shell", () => {
   const [options, [words]] = etcdctl.parse(["-s", "dev", "--on=controller-1", "put", "a b", "-w=json"]);
   expect(options).toEqual({ stack: "dev", on: "controller-1" });
   expect(etcdctlCommand(words)).toBe(
-    `sudo env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin ETCDCTL_API=3 etcdctl ${FLAGS} put 'a b' -w=json`,
+    `sudo env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin etcdctl ${FLAGS} put 'a b' -w=json`,
   );
 });
 
