@@ -2,7 +2,7 @@ import { FILES, read } from "../repository";
 import { anchorsOf, isPointer } from "./pages";
 
 /**
- * Links to the docs from the messages, stack files and alerts of every release up to version 0.5.0. They must keep
+ * Links to the docs from the messages, stack files and alerts of every release up to version 0.6.0. They must keep
  * working, because users of those releases read the current docs. After a release, add the links that
  * `git grep docs/operate/` finds, and those in the settings' effects. Sections that have moved to another page are
  * listed too.
@@ -29,6 +29,7 @@ const RELEASED = [
   "disasters.md#recover-the-state",
   "environments.md",
   "etcd-flags.md",
+  "findings.md",
   "findings.md#comparing-the-data",
   "findings.md#finding-ids",
   "first-cluster.md",
@@ -37,7 +38,9 @@ const RELEASED = [
   "github-actions.md",
   "github-actions.md#if-your-stacks-share-one-pool",
   "github-actions.md#outdated-runs",
+  "github-actions.md#runners",
   "github-actions.md#set-it-up-once",
+  "github-actions.md#without-required-reviewers",
   "grow-and-shrink.md",
   "how-up-works.md#limits",
   "incidents.md",
@@ -75,6 +78,7 @@ const RELEASED = [
   "own-ca.md",
   "preview-guard.md",
   "production.md",
+  "production.md#add-a-stack",
   "reach-a-controller.md",
   "reach-a-controller.md#os-login",
   "reboot.md",
@@ -85,6 +89,7 @@ const RELEASED = [
   "replace-member.md#smaller-or-other-data-disks",
   "restore.md",
   "restore.md#a-controller-does-not-answer",
+  "restore.md#a-vm-is-stopped",
   "restore.md#abort-a-restore",
   "restore.md#consent",
   "restore.md#if-either-is-gone-for-good",
@@ -94,6 +99,7 @@ const RELEASED = [
   "restore.md#the-state-or-its-key-is-lost",
   "rotate-ca.md",
   "security.md#the-states-key",
+  "selftest.md",
   "settings.md",
   "settings.md#tune-etcd",
   "troubleshooting.md",
