@@ -5,7 +5,7 @@ import { runRestore } from "../../cli/restore/run";
 import { captureOutput } from "../captureOutput";
 import { NOW } from "../unit/cli/health/evidence";
 import { World } from "../unit/cli/restore/world";
-import { BACKUPS, BUCKET, MEMBER } from "./cluster";
+import { BACKUPS, BUCKET, MEMBER, VERSION } from "./cluster";
 
 export function backupList(): string {
   const listing = BACKUPS.map((address) => `${MEMBER.sizeBytes}  time  ${address}`).join("\n");
@@ -15,6 +15,8 @@ export function backupList(): string {
 async function outputOf(command: typeof runRestore): Promise<string> {
   const members = BACKUPS.map((last) => ({ ...MEMBER, backups: { ...MEMBER.backups, last } }));
   const world = new World(...members);
+  world.deployed.etcdVersion = VERSION;
+  world.declared.etcdVersion = VERSION;
   world.backupBucket = BUCKET;
   world.objects = [...BACKUPS];
   world.backupBytes = MEMBER.sizeBytes;
