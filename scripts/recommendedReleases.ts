@@ -7,8 +7,7 @@ import type { GeneratedPart } from "./generatedParts";
  */
 export const RECOMMENDED_RELEASES: readonly GeneratedPart[] = [
   releaseAfter("README.md", /etcdVersion: "/),
-  // Match only at the start of a line, because the test on that page uses a defective release on purpose.
-  releaseAfter("docs/operate/library.md", /\n +etcdVersion: "/),
+  releaseAfter("docs/operate/library.md", /etcdVersion: "/),
   releaseAfter("docs/operate/networks-and-ssh.md", /RELEASE=v|\/etcd-v/),
   releaseAfter("docs/operate/upgrade.md", /For a new cluster, use /),
   releaseAfter("docs/operate/upgrade.md", /For 3\.5, use /, 5),

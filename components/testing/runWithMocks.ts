@@ -36,6 +36,14 @@ export interface MockedStack {
  * Runs a program against Pulumi's mocks, as its first `pulumi up` in a new Google Cloud project. It needs no network,
  * `pulumi`, `gcloud` or SSH.
  *
+ * - The image, machine type, subnet and service accounts exist and fit, unless your `call` returns other properties for
+ *   them. A subnet that the program creates has the range that it declares.
+ * - A resource's project and region come from its arguments, its provider, or `gcp:project` and `gcp:region`, in that
+ *   order.
+ * - Networks, subnets, disks, images and KMS keys get an ID in Google's format, unless your `newResource` returns one
+ *   that starts with `projects/`.
+ * - Keys and certificates are placeholders.
+ *
  * @param program creates the resources and returns the stack's outputs, or imports a module that does.
  * @returns a promise that rejects if a cluster refuses the run, or if `program` throws.
  *

@@ -88,6 +88,8 @@ test("with Jest, the example's tests pass, and plain mocks fail with a message t
   ]);
 });
 
-test("library.md shows the example's test", () => {
-  expect(read("docs/operate/library.md")).toContain(read("examples/own-program/index.test.ts"));
+test("library.md quotes the example's test", () => {
+  const [, quoted] =
+    /^## Unit-test your program$.*?^```ts\n(.*?)^```$/ms.exec(read("docs/operate/library.md")) ?? [];
+  expect(read("examples/own-program/index.test.ts").replace(/^ {2}/gm, "")).toContain(quoted);
 });
