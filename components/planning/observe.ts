@@ -11,6 +11,7 @@ import type { Observed, ObservedController } from "../../core/plan/observed";
 import { hardwareOf } from "../../core/plan/vmHardware";
 import { dataDiskName, STACK_LABEL } from "../../core/plan/vmShape";
 import type { Settings } from "../../core/settings";
+import { relativeLink } from "../../core/settings/kinds";
 import { explicitProvider, providerRegion } from "../engine/providerSettings";
 import { settled } from "../engine/settled";
 import { ownStack, ownStackLabel } from "../engine/stackName";
@@ -53,16 +54,17 @@ export async function observe(
     Promise.all(
       Object.entries(last?.disks ?? {})
         .filter(([name]) => !controllers.some((controller) => controller.name === name))
-        .map(([name, { zone }]) => lookUpDisk(name, zone, component)),
+        .map(async ([name, { zone }]) => [name, await lookUpController(name, zone, component)] as const),
     ),
     settings.subnetwork ? undefined : rangeOfSubnet(last?.outputs?.subnetSelfLink, component),
   ]);
-  const disks = [...found.map((controller: ObservedController) => controller.disk), ...leaving];
+  const disks = [...found, ...leaving.map(([, one]) => one)].map(({ disk }: ObservedController) => disk);
   return {
     last,
     controllers: Object.fromEntries(
       controllers.map(({ name }, index) => [name, found[index] as ObservedController]),
     ),
+    leaving: Object.fromEntries(leaving),
     diskGenerations: disks.flatMap((disk) => (disk ? [generationOfDisk(disk, last)] : [])),
     ...lookups,
     isNetworkTaken,
@@ -132,6 +134,7 @@ export async function lookUpVm(
   const vm = await unlessNotFound(() => getInstance({ name, zone }, { parent }));
   if (!vm) return undefined;
   const [nic] = vm.networkInterfaces ?? [];
+  const bootDisk = vm.bootDisks?.[0]?.initializeParams?.[0];
   return {
     isStopped: !RUNNING_STATUSES.includes(vm.currentStatus ?? "RUNNING"),
     isSuspended: /^SUSPEND/.test(vm.currentStatus ?? ""),
@@ -146,8 +149,10 @@ export async function lookUpVm(
       enableDisplay: vm.enableDisplay,
       // The provider's schema declares this field, but its lookup leaves it empty, so drift in it is not predicted.
       advancedMachineFeatures: vm.advancedMachineFeatures?.[0],
-      bootDiskSizeGb: vm.bootDisks?.[0]?.initializeParams?.[0]?.size,
+      bootDiskSizeGb: bootDisk?.size,
     }),
+    image: bootDisk?.image && relativeLink(bootDisk.image),
+    isProtected: vm.deletionProtection === true,
     fingerprint: fingerprintOn(vm),
     isOfAnotherStack: (vm.labels?.[STACK_LABEL] ?? ownStackLabel()) !== ownStackLabel(),
     network: lastSegment(nic?.network),

@@ -1,4 +1,5 @@
 import { contentHash } from "../controller/contentHash";
+import type { Settings } from "../settings";
 import { listed } from "./messages";
 
 /** The properties of a controller's data disk. */
@@ -18,9 +19,17 @@ export const DISK_SOURCES = ["snapshot", "sourceInstantSnapshot", "sourceDisk", 
 
 /** Whether this change cannot be made in place, and so needs a new, empty disk. */
 export function isReplaced(was: DataDisk, now: DataDisk): boolean {
-  return (
-    was.zone !== now.zone || was.type !== now.type || was.kmsKey !== now.kmsKey || now.sizeGb < was.sizeGb
-  );
+  return replacingSettings(was, now).length > 0;
+}
+
+/** The settings behind the differences that need a new disk. */
+export function replacingSettings(was: DataDisk, now: DataDisk): (keyof Settings)[] {
+  const causes: (keyof Settings)[] = [];
+  if (was.zone !== now.zone) causes.push("zones");
+  if (was.type !== now.type) causes.push("dataDiskType");
+  if (was.kmsKey !== now.kmsKey) causes.push("diskKmsKey");
+  if (now.sizeGb < was.sizeGb) causes.push("dataDiskSizeGb");
+  return causes;
 }
 
 /** Returns one line per disk that would be replaced, with its current and its new properties. */

@@ -27,6 +27,10 @@ export interface ObservedVm {
   readonly project: string;
   readonly zone: string;
   readonly hardware: VmHardware;
+  /** The image that its boot disk was created from, as `projects/PROJECT/global/images/NAME`. */
+  readonly image?: string | undefined;
+  /** Compute Engine refuses to delete it. */
+  readonly isProtected?: boolean;
   /** The fingerprint of the settings that were last applied to the VM. See `vmFingerprint`. */
   readonly fingerprint: string | undefined;
   /** Its label names another stack. */
@@ -44,6 +48,8 @@ export interface Observed {
   readonly last: LastRun | undefined;
   /** By controller name. */
   readonly controllers: Readonly<Record<string, ObservedController>>;
+  /** The last run's controllers that the settings no longer have, by name. */
+  readonly leaving?: Readonly<Record<string, ObservedController>>;
   /** The generation of each data disk that exists, including those of controllers that are about to leave. */
   readonly diskGenerations: readonly number[];
   /** One line for each thing that the VMs need, such as an image, and that is not available in Google Cloud. */

@@ -13,6 +13,7 @@ import type { LastRun } from "./lastRun";
 import { listed } from "./messages";
 import type { Observed } from "./observed";
 import { ownCaProblems } from "./ownCa";
+import { protectionProblem } from "./protection";
 import { regionProblem } from "./region";
 import { pendingBackup, restoreOverDisksProblem, restoreProblem } from "./restore";
 import { stepProblems } from "./steps";
@@ -30,7 +31,7 @@ export function refusalsOf(
   if (moved) return [moved];
   const backup = pendingBackup(observed, settings);
   const clusterProblems = last
-    ? runningClusterProblems(last, settings, disks, backup !== "")
+    ? runningClusterProblems({ ...observed, last }, settings, disks, backup !== "")
     : [
         regionProblem(observed, settings),
         nameConflictProblem(observed, settings),
@@ -40,6 +41,7 @@ export function refusalsOf(
         settings.controllerCount === 1 && Object.values(observed.controllers).some(({ vm }) => vm)
           ? dataLossProblem(disks.present, disks.declared, settings.acceptDataLoss)
           : "",
+        protectionProblem(observed, settings),
       ];
   const restore = restoreProblem(backup, settings);
   const ownCa = ownCaProblems(observed, settings, new Date());
@@ -60,11 +62,12 @@ function suspendedVmProblems({ controllers }: Observed): string[] {
 
 /** Returns the refusals that apply only to an existing cluster. */
 function runningClusterProblems(
-  last: LastRun,
+  observed: Observed & { last: LastRun },
   settings: Settings,
   { present, declared }: { present: DataDisks; declared: DataDisks },
   isRestoring: boolean,
 ): string[] {
+  const { last } = observed;
   const fixed = immutableSettingsProblem(last, settings);
   // A new region would also replace every data disk. Return early, because `acceptDataLoss` cannot allow that.
   if (fixed) return [fixed];
@@ -79,6 +82,7 @@ function runningClusterProblems(
     isRestoring
       ? restoreOverDisksProblem(replacedDisks(present, declared))
       : dataLossProblem(present, declared, settings.acceptDataLoss, last.disks),
+    protectionProblem(observed, settings),
   ];
 }
 

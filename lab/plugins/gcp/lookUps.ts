@@ -39,14 +39,16 @@ function inZone(
 
 /** The properties that the look-up of a VM reads in the same way as its resource does. */
 const INSTANCE_EXTRAS = Object.fromEntries(
-  Object.entries(FIELDS).filter(([name]) => ["metadata", "minCpuPlatform", "enableDisplay"].includes(name)),
+  Object.entries(FIELDS).filter(([name]) =>
+    ["metadata", "minCpuPlatform", "enableDisplay", "deletionProtection"].includes(name),
+  ),
 );
 
 /** The official plugin reads the boot disk too. */
-async function bootDiskSize({ disks }: JsonObject, compute: Api): Promise<number | undefined> {
+async function bootDiskOf({ disks }: JsonObject, compute: Api): Promise<Props> {
   const boot = (disks as JsonObject[]).find((disk) => disk.boot === true);
   const disk = await compute.find(relativeLink(boot?.source));
-  return disk && Number(disk.sizeGb);
+  return disk ? { size: Number(disk.sizeGb), image: String(disk.sourceImage ?? "") } : {};
 }
 
 /** Every lookup that this program makes. Add new ones here. */
@@ -60,7 +62,7 @@ const LOOK_UPS: Readonly<Record<string, LookUp>> = {
       serviceAccounts: (vm.serviceAccounts ?? []) as Props[],
       shieldedInstanceConfigs: vm.shieldedInstanceConfig ? [vm.shieldedInstanceConfig as Props] : [],
       ...fromRest(INSTANCE_EXTRAS, vm),
-      bootDisks: [{ initializeParams: [{ size: await bootDiskSize(vm, compute) }] }],
+      bootDisks: [{ initializeParams: [await bootDiskOf(vm, compute)] }],
       instanceId: id as string,
       networkInterfaces: (networkInterfaces as JsonObject[]).map(
         ({ network, subnetwork, accessConfigs = [] }) => ({

@@ -46,6 +46,7 @@ export function cloudOf(raw: Raw = {}, changed: Record<string, unknown> = {}): C
         ...asked,
         currentStatus: "RUNNING",
         machineType: settings.machineType,
+        deletionProtection: settings.deletionProtection,
         metadata: { [FINGERPRINT_KEY]: marks[name] },
         networkInterfaces: [
           { accessConfigs: settings.sshReach === "external" ? [{ natIp: `live-${name}` }] : [] },

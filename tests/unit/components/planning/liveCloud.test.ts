@@ -237,3 +237,22 @@ test("disks that were recreated from snapshots are kept, get their label back, a
   expect(graph.one("controller-0-data").inputs.labels).toEqual({ "etcd-generation": "2" });
   expect(graph.one("member-0-install").inputs.stdin).toContain(`"copied": "${DISK_CREATED_AT}"`);
 });
+
+describe("with deletion protection", () => {
+  const on = { deletionProtection: "true" };
+
+  test("the VMs that would leave are looked up too", async () => {
+    await build(on, { ...on, controllerCount: "5" });
+    expect(ended()[0]).toContain("controllerCount: got 3, which deletes controller-3, controller-4");
+  });
+
+  test("a pinned image is compared with the one that each boot disk was created from", async () => {
+    const bootDisks = [
+      { initializeParams: [{ size: 20, image: `https://www.googleapis.com/compute/v1/${IMAGE}` }] },
+    ];
+    await build({ ...on, image: IMAGE }, on, cloudOf(on, { bootDisks }));
+    expect(ended()).toEqual([]);
+    await build({ ...on, image: IMAGE.replace("1111", "1209") }, on, cloudOf(on, { bootDisks }));
+    expect(ended()[0]).toMatch(/- image: got .*, which replaces controller-1$/m);
+  });
+});

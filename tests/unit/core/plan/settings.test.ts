@@ -133,9 +133,20 @@ function bastionAt(host: string): string {
   return JSON.stringify({ host, user: "ops", hostKey: `ssh-ed25519 ${"A".repeat(68)}` });
 }
 
+/** The changes above that replace VMs or data disks. */
+const REPLACING = ["zones", "image", "bootDiskSizeGb", "dataDiskType", "diskKmsKey"];
+
 describe.each(Object.entries(CHANGES))("changing %s", (name, { from = {}, to, says, refuses }) => {
   test("is allowed on a new stack", () => {
     expect(planOf(NOTHING, settingsOf(to))).toMatchObject({ refusals: [], changes: [], hasDisks: false });
+  });
+
+  test(`is ${REPLACING.includes(name) ? "" : "not "}stopped by deletion protection`, () => {
+    const on = { deletionProtection: "true" };
+    const { refusals } = planOf(runningCluster({ ...from, ...on }), settingsOf({ ...to, ...on }));
+    expect(refusals.filter((text) => text.startsWith("deletionProtection: "))).toEqual(
+      REPLACING.includes(name) ? [expect.stringContaining(`\n  - ${name}: got `)] : [],
+    );
   });
 
   test.each([

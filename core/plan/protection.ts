@@ -1,0 +1,113 @@
+// Deletion protection makes a run fail only when it gets to the deletion, and a preview does not always notice. This
+// refuses such a run at the start, but only if it is certain to fail. cli/guard/protection.ts explains the other cases.
+
+import { type Controller, controllersOf } from "../etcd/topology";
+import type { Settings } from "../settings";
+import { seriesOf } from "../settings/machineSeries";
+import { replacingSettings } from "./dataDisks";
+import { mayBeSameImage } from "./image";
+import { listed } from "./messages";
+import type { Observed, ObservedController, ObservedVm } from "./observed";
+import { hardwareHash } from "./vmHardware";
+import { declaredDisk, isFingerprintOf } from "./vmShape";
+
+/** How to make a change that `deletionProtection` prevents. */
+export const PROTECTION_ADVICE: readonly string[] = [
+  "First set deletionProtection to false in a run of its own, without this change. Then make the change, and turn the protection back on once that run has succeeded.",
+  "If that first run cannot succeed, or leaves a VM protected, see docs/operate/replace-member.md#deletion-protection",
+];
+
+type SettingName = keyof Settings;
+
+/** Refuses a change of settings that would delete or replace a protected VM or its data disk. */
+export function protectionProblem(observed: Observed, settings: Settings): string {
+  const declared = controllersOf(settings);
+  const vmsBySetting = new Map<SettingName, string[]>();
+  for (const [name, { vm }] of Object.entries({ ...observed.controllers, ...observed.leaving })) {
+    if (!vm?.isProtected || (!observed.last && vm.isOfAnotherStack)) continue;
+    const controller = declared.find((one) => one.name === name);
+    const causes = controller
+      ? causesOfReplacement(vm, controller, observed, settings)
+      : (["controllerCount"] as const);
+    for (const cause of causes) vmsBySetting.set(cause, [...(vmsBySetting.get(cause) ?? []), name]);
+  }
+  return listed(
+    "deletionProtection: this change would delete VMs that are protected:",
+    [...vmsBySetting].map(([setting, vms]) => {
+      const verb = setting === "controllerCount" ? "deletes" : "replaces";
+      return `${setting}: got ${JSON.stringify(settings[setting])}, which ${verb} ${vms.join(", ")}`;
+    }),
+    ...PROTECTION_ADVICE,
+  );
+}
+
+/**
+ * Returns the settings that replace this VM. Each must differ from its deployed value, or the difference is only drift.
+ * It must also differ from what Google shows, or the change only adopts what was done by hand.
+ */
+function causesOfReplacement(
+  vm: ObservedVm,
+  controller: Controller,
+  { last, controllers }: Observed,
+  settings: Settings,
+): SettingName[] {
+  if (isFingerprintOf(vm.fingerprint, settings, controller)) return [];
+  const { disk } = controllers[controller.name] ?? {};
+  const shown = asShown(vm, disk, settings);
+  const deployed = { ...shown, ...last?.settings };
+  const isAsDeployed = isFingerprintOf(vm.fingerprint, deployed, { ...controller, zone: vm.zone });
+  // If no run has recorded its settings, only the fingerprint can show that this VM has not drifted.
+  if (last?.settings.machineType === undefined && !isAsDeployed) return [];
+
+  const changed = replacingChanges(deployed, settings, controller);
+  const missing = replacingChanges(shown, settings, controller);
+  // If the last run itself left the VM different from its settings, a transform overrides those settings.
+  const isAsApplied = hardwareHash(vm.hardware) === last?.vms[controller.name]?.hardware;
+  const overridden = isAsApplied ? replacingVmChanges(shown, deployed) : [];
+  return [
+    ...changed.filter((setting) => missing.includes(setting) && !overridden.includes(setting)),
+    ...(isAsDeployed && needsOtherImage(vm, deployed.image, settings.image) ? (["image"] as const) : []),
+  ];
+}
+
+/** The settings that describe this VM and its disk as Google shows them. What it does not show is left as declared. */
+function asShown(
+  { hardware, zone }: ObservedVm,
+  disk: ObservedController["disk"],
+  settings: Settings,
+): Settings {
+  return {
+    ...settings,
+    zones: [zone],
+    machineType: hardware.machineType || settings.machineType,
+    bootDiskSizeGb: Number(hardware.bootDiskSizeGb) || settings.bootDiskSizeGb,
+    ...(disk && {
+      dataDiskType: disk.type as Settings["dataDiskType"],
+      dataDiskSizeGb: disk.sizeGb,
+      diskKmsKey: disk.kmsKey,
+    }),
+  };
+}
+
+/** The differences that need a new VM, apart from the image. A new data disk needs one too. */
+function replacingChanges(from: Settings, to: Settings, controller: Controller): SettingName[] {
+  const before = controllersOf(from)[controller.index] ?? controller;
+  return [
+    ...replacingVmChanges(from, to),
+    ...replacingSettings(declaredDisk(from, before), declaredDisk(to, controller)),
+  ];
+}
+
+/** This mirrors the VM's `replacementTrigger` and `replaceOnChanges` in components/resources/controllerVm.ts. */
+function replacingVmChanges(from: Settings, to: Settings): SettingName[] {
+  const causes: SettingName[] = [];
+  if (seriesOf(from.machineType)?.lineage !== seriesOf(to.machineType)?.lineage) causes.push("machineType");
+  if (from.bootDiskSizeGb !== to.bootDiskSizeGb) causes.push("bootDiskSizeGb");
+  return causes;
+}
+
+/** Pinning the image that a VM already has replaces nothing, and neither does a setting that a transform overrides. */
+function needsOtherImage(vm: ObservedVm, deployed: string, wanted: string): boolean {
+  const current = vm.image || deployed;
+  return mayBeSameImage(current, deployed) && !mayBeSameImage(current, wanted);
+}
