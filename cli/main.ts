@@ -16,6 +16,7 @@ import { selftest } from "./commands/selftest";
 import { ssh } from "./commands/ssh";
 import { status } from "./commands/status";
 import { verify } from "./commands/verify";
+import { surviveLostOutput } from "./lostOutput";
 import { packageVersion } from "./ownPackage";
 import { err } from "./terminal";
 
@@ -84,12 +85,6 @@ export function overview(): Command {
 
 /** Runs the tool on this process's arguments. */
 export async function start(): Promise<void> {
-  // A reader that has seen enough, as in `verify | head`, is not an error. The command still runs to completion, because
-  // exiting here would abandon a restore halfway and replace a failing exit code.
-  process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-    if (error.code === "EPIPE") return;
-    err(`error: cannot write the output: ${error.message}\n`);
-    process.exit(USAGE_ERROR);
-  });
+  surviveLostOutput();
   process.exitCode = await main(process.argv.slice(2));
 }

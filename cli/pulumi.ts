@@ -1,6 +1,7 @@
 import execa from "execa";
 import { type Finished, type RunOptions, runProgram } from "../client/runProgram";
 import type { Target } from "../core/toolCommand";
+import { err } from "./terminal";
 
 export const NO_PULUMI = "pulumi is not on the PATH; install it: https://www.pulumi.com/docs/install/";
 
@@ -29,9 +30,16 @@ export function pulumi(target: Target, words: readonly string[], input = ""): st
   throw new Error(`\`pulumi ${words.slice(0, 2).join(" ")}\` failed: ${reason}`);
 }
 
-/** Runs Pulumi with exactly these arguments, and shows its stderr. Returns its stdout, or undefined if it is not installed. */
-export function pulumiInTerminal(args: readonly string[]): string | undefined {
-  return runSync(args, { stdio: ["inherit", "pipe", "inherit"] })?.stdout;
+/**
+ * Runs Pulumi with exactly these arguments, and returns its stdout, or undefined if it is not installed. Its stderr is
+ * copied to ours, because Pulumi would be killed if it wrote to a closed pipe itself.
+ */
+export async function pulumiInTerminal(args: readonly string[]): Promise<string | undefined> {
+  const { stdout, problem } = await runProgram(["pulumi", ...args], {
+    env: environment(),
+    onOutput: (text, stream) => stream === "stderr" && err(text),
+  });
+  return problem === "not-started" ? undefined : stdout;
 }
 
 /** The flags that point Pulumi at the target's project and stack. */

@@ -60,9 +60,15 @@ export async function confirm(
       "nothing was changed: there is no terminal to ask for confirmation. Add --yes to go ahead.",
     );
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
+  // On a terminal that has closed, reading fails, and so does leaving raw mode.
+  const failed = new Promise<string>((resolve) => terminal.on("error", () => resolve("")));
   // Ctrl-C and Ctrl-D close the prompt without an answer.
   const closed = new Promise<string>((resolve) => terminal.once("close", () => resolve("")));
-  const answer = await Promise.race([terminal.question(`${question} [y/N] `).catch(() => ""), closed]);
+  const answer = await Promise.race([
+    terminal.question(`${question} [y/N] `).catch(() => ""),
+    closed,
+    failed,
+  ]);
   terminal.close();
   if (!/^y(es)?$/i.test(answer.trim())) throw new Error("cancelled; nothing was changed");
 }

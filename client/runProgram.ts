@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import type { Readable } from "node:stream";
+import { isAfterHangUp } from "./interruption";
 
 /** How long an interrupted program may finish its running steps. */
 const GRACE_MS = 60_000;
@@ -46,7 +47,9 @@ export function runProgram(
   options: RunOptions = {},
 ): Promise<Finished> {
   const { input = "", cwd, env, onOutput, limitMs, maxOutputChars = 2 ** 28, signal, onStart } = options;
-  const child = spawn(program, args, { cwd, env, detached: signal !== undefined });
+  // A closed terminal sends SIGHUP to our process group twice: from the shell, and from the kernel when the shell exits.
+  // The second one must not kill the programs that clean up after the first.
+  const child = spawn(program, args, { cwd, env, detached: signal !== undefined || isAfterHangUp() });
   const output = { stdout: "", stderr: "" };
   const timers: NodeJS.Timeout[] = [];
   let problem: Finished["problem"];

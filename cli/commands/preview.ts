@@ -23,7 +23,7 @@ const SURVEY_LIMIT_S = 10;
 /** The command's I/O, which tests replace. */
 export interface PreviewIo {
   /** Runs Pulumi with its stderr shown, and returns its stdout; `undefined` if Pulumi is not installed. */
-  readonly pulumi: (args: readonly string[]) => string | undefined;
+  readonly pulumi: (args: readonly string[]) => Promise<string | undefined>;
   readonly out: (text: string) => void;
   readonly err: (text: string) => void;
   readonly isColoured: boolean;
@@ -51,7 +51,7 @@ Exit code: 0 safe, 1 unsafe, 2 if the preview failed or is incomplete.`,
       out(`${paint("red", "✗ Unsafe:")} ${describeMismatch(mismatch)}\n`);
       return 1;
     }
-    const exitCode = runPreview(options, pulumiOptions, {
+    const exitCode = await runPreview(options, pulumiOptions, {
       pulumi: pulumiInTerminal,
       out,
       err,
@@ -83,17 +83,17 @@ function previewedTarget(target: Target, pulumiOptions: string[]): Target {
 }
 
 /** Runs `pulumi preview`, prints the guard's verdict and returns the exit code. */
-export function runPreview(
+export async function runPreview(
   options: Target & { readonly allow?: readonly string[] },
   pulumiOptions: readonly string[],
   io: PreviewIo,
-): 0 | 1 | 2 {
+): Promise<0 | 1 | 2> {
   const overrides = options.allow ?? [];
   const refuse = (problem: string) => {
     io.err(`etcd preview guard: ${problem}\n`);
     return 2 as const;
   };
-  const text = io.pulumi([
+  const text = await io.pulumi([
     "preview",
     "--json",
     "--non-interactive",

@@ -1,4 +1,4 @@
-import { constants } from "node:os";
+import { exitCodeFor, onInterrupt } from "../../client/interruption";
 import { err } from "../terminal";
 import type { RestoreIo } from "./context";
 
@@ -9,7 +9,7 @@ export class Interrupted extends Error {
 
   constructor(signal: NodeJS.Signals) {
     super(`Interrupted by ${signal}.`);
-    this.exitCode = 128 + constants.signals[signal];
+    this.exitCode = exitCodeFor(signal);
   }
 }
 
@@ -20,16 +20,15 @@ export class Interrupted extends Error {
 export function handleInterrupts(): Pick<RestoreIo, "signal" | "beginChanges"> {
   const controller = new AbortController();
   let hasChanges = false;
-  for (const name of ["SIGHUP", "SIGINT", "SIGTERM"] as const)
-    process.on(name, () => {
-      const reason = new Interrupted(name);
-      if (!hasChanges) {
-        err("\nInterrupted. Nothing was changed.\n");
-        process.exit(reason.exitCode);
-      }
-      err("\nStopping, which can take up to two minutes...\n");
-      controller.abort(reason);
-    });
+  onInterrupt((name) => {
+    const reason = new Interrupted(name);
+    if (!hasChanges) {
+      err("\nInterrupted. Nothing was changed.\n");
+      process.exit(reason.exitCode);
+    }
+    err("\nStopping, which can take up to two minutes...\n");
+    controller.abort(reason);
+  });
   return {
     signal: controller.signal,
     beginChanges: () => {

@@ -1,6 +1,6 @@
+import { onInterrupt } from "../../client/interruption";
 import { progress } from "../terminal";
 
-const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 /** npm passes Ctrl-C on to its child, which then gets it twice. */
 const REPEAT_MS = 2_000;
 
@@ -14,21 +14,14 @@ export class Interruption {
   readonly test = this.testing.signal;
   readonly cleanUp = this.cleaning.signal;
 
-  constructor() {
-    for (const signal of SIGNALS) process.on(signal, this.onSignal);
-    // Ctrl-C also ends a `| tee`, and a closed terminal takes no output. Neither may end the clean-up.
-    process.stderr.on("error", () => undefined);
-  }
+  /** Lets a signal end the process again. */
+  readonly end = onInterrupt((signal) => this.onSignal(signal));
 
   beginCleanUp(): void {
     this.isCleaning = true;
   }
 
-  end(): void {
-    for (const signal of SIGNALS) process.off(signal, this.onSignal);
-  }
-
-  private readonly onSignal = (signal: NodeJS.Signals): void => {
+  private onSignal(signal: NodeJS.Signals): void {
     const isRepeat = Date.now() - this.lastMs < REPEAT_MS;
     if (isRepeat) return;
     this.lastMs = Date.now();
@@ -40,5 +33,5 @@ export class Interruption {
       this.cleaning.abort();
       progress("\nSkipping the clean-up. Waiting for the current command to exit.");
     }
-  };
+  }
 }

@@ -7,11 +7,11 @@ import { ROOT } from "../../repository";
 import { changes, preview, refusal, stack, step } from "../guard/steps";
 import { fakeControllers } from "./fakeControllers";
 
-function run(args: string[], printed: string | undefined, isColoured = false) {
+async function run(args: string[], printed: string | undefined, isColoured = false) {
   const said = { out: "", err: "", asked: [] as readonly string[] };
   const [options, [pulumiOptions]] = command.parse(args);
-  const code = runPreview(options, pulumiOptions, {
-    pulumi: (given) => {
+  const code = await runPreview(options, pulumiOptions, {
+    pulumi: async (given) => {
       said.asked = given;
       return printed;
     },
@@ -29,44 +29,44 @@ function run(args: string[], printed: string | undefined, isColoured = false) {
 const safe = JSON.stringify(preview([stack()], changes("quota: members restart")));
 const unsafe = JSON.stringify(preview([stack(), step("replace", "disk", "controller-1-data")]));
 
-test("passes every flag that is not the guard's to pulumi preview", () => {
-  const { asked, code } = run(
+test("passes every flag that is not the guard's to pulumi preview", async () => {
+  const { asked, code } = await run(
     ["--stack", "prod", "--allow", "data-disk-replaced:controller-1", "-c", "a=b"],
     unsafe,
   );
   expect(asked).toEqual(["preview", "--json", "--non-interactive", "--stack", "prod", "-c", "a=b"]);
   expect(code).toBe(0);
-  expect(run(["--allow=data-disk-replaced:controller-1"], unsafe).code).toBe(0);
-  expect(run([], unsafe).code).toBe(1);
+  expect((await run(["--allow=data-disk-replaced:controller-1"], unsafe)).code).toBe(0);
+  expect((await run([], unsafe)).code).toBe(1);
 });
 
-test("shows the program's plan", () => {
-  expect(run([], safe)).toMatchObject({
+test("shows the program's plan", async () => {
+  expect(await run([], safe)).toMatchObject({
     code: 0,
     err: "",
     out: expect.stringContaining("✓ Safe: nothing changes.\nWhat this run does to the cluster:\n  - quota"),
   });
 });
 
-test("a refusal is printed once", () => {
-  expect(run([], JSON.stringify(preview([stack()], refusal("no way"))))).toMatchObject({
+test("a refusal is printed once", async () => {
+  expect(await run([], JSON.stringify(preview([stack()], refusal("no way"))))).toMatchObject({
     code: 1,
     err: "",
     out: expect.stringContaining("\nno way\n"),
   });
 });
 
-test("colours appear only on a terminal, and do not change the text", () => {
-  const coloured = run([], unsafe, true).out;
+test("colours appear only on a terminal, and do not change the text", async () => {
+  const coloured = (await run([], unsafe, true)).out;
   expect(coloured).toContain("\x1b[1;31m✗ Unsafe: ");
   // biome-ignore lint/suspicious/noControlCharactersInRegex: the test looks for escape sequences
-  expect(coloured.replace(/\x1b\[[\d;]+m/g, "")).toBe(run([], unsafe).out);
+  expect(coloured.replace(/\x1b\[[\d;]+m/g, "")).toBe((await run([], unsafe)).out);
 });
 
-test("an unexpected error makes the verdict incomplete, and is not quoted", () => {
+test("an unexpected error makes the verdict incomplete, and is not quoted", async () => {
   let err = "";
-  const code = runPreview({}, [], {
-    pulumi: () => safe,
+  const code = await runPreview({}, [], {
+    pulumi: async () => safe,
     out: () => {
       throw new Error("key: abc");
     },
@@ -78,9 +78,9 @@ test("an unexpected error makes the verdict incomplete, and is not quoted", () =
   expect({ code, err }).toEqual({ code: 2, err: "etcd preview guard: unexpected error\n" });
 });
 
-test("an error in the preview is shown, and the verdict is incomplete", () => {
+test("an error in the preview is shown, and the verdict is incomplete", async () => {
   const json = JSON.parse(safe) as object;
-  const { code, out, err } = run(
+  const { code, out, err } = await run(
     [],
     JSON.stringify({ ...json, diagnostics: [{ severity: "error", message: "bad\x1b quota" }] }),
   );
@@ -94,8 +94,8 @@ test.each([
   ["", "Pulumi printed no preview"],
   ["error: no stack", "Pulumi printed no preview"],
   ["{}", "neither steps nor a changeSummary"],
-])("output that is not a preview exits with code 2: %j", (printed, problem) => {
-  expect(run([], printed)).toMatchObject({ code: 2, out: "", err: expect.stringContaining(problem) });
+])("output that is not a preview exits with code 2: %j", async (printed, problem) => {
+  expect(await run([], printed)).toMatchObject({ code: 2, out: "", err: expect.stringContaining(problem) });
 });
 
 test("warns of a nearly full database as status does, and not of a reminder or an unreachable controller", async () => {
