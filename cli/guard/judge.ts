@@ -5,6 +5,7 @@ import { type Change, changesIn, TYPES } from "./changes";
 import { applyOverrides, type OverrideResult, overridesFor } from "./overrides";
 import { readPreview } from "./preview";
 import { messagesIn, type ProgramMessages } from "./program";
+import { protectedResourcesIn } from "./protection";
 import { clusterRules } from "./rules/cluster";
 import { commandRules } from "./rules/commands";
 import { exposureRules } from "./rules/exposure";
@@ -25,6 +26,8 @@ export interface GuardReport extends OverrideResult {
   readonly program: ProgramMessages;
   /** The number of other errors in the preview. Their text is left out because it may contain secrets. */
   readonly previewErrors: number;
+  /** The names of the protected resources that the run would fail to delete or replace. No override allows that. */
+  readonly protectedResources: readonly string[];
   readonly resources: readonly Pick<Change, "op" | "type" | "name">[];
 }
 
@@ -56,7 +59,9 @@ export function judgePreview(json: unknown, inputs: GuardInputs = {}): GuardRepo
   const judged = applyOverrides(violations, inputs.overrides ?? [], inBody, isRefused);
   const isUnsafe = isRefused || judged.refused.length > 0 || judged.overrideProblems.length > 0;
   const isIncomplete = errors.length > 0 || program.settingsProblems.length > 0;
-  const verdict = isUnsafe ? "unsafe" : isIncomplete ? "incomplete" : "safe";
+  const protectedResources = protectedResourcesIn({ steps, diagnostics }, changes);
+  const ifComplete = protectedResources.length > 0 ? "unsafe" : "safe";
+  const verdict = isUnsafe ? "unsafe" : isIncomplete ? "incomplete" : ifComplete;
   return {
     reportVersion: 2,
     stack,
@@ -65,6 +70,7 @@ export function judgePreview(json: unknown, inputs: GuardInputs = {}): GuardRepo
     program,
     ...judged,
     previewErrors: errors.length,
+    protectedResources,
     resources: changes
       .filter(({ op, old, new: now }) => op !== "same" && (now ?? old)?.custom !== false)
       .map(({ op, type, name }) => ({ op, type, name })),

@@ -13,6 +13,7 @@ const ResourceState = z.object({
   custom: z.boolean().optional(),
   /** True for a leftover of an earlier, interrupted replacement. */
   delete: z.boolean().optional(),
+  retainOnDelete: z.boolean().optional(),
   inputs: Values.optional(),
   outputs: Values.optional(),
 });

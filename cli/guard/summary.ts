@@ -1,4 +1,5 @@
 import { CHANGES_TITLE } from "../../core/plan/messages";
+import { PROTECTION_ADVICE } from "../../core/plan/protection";
 import { WRITES_LOST } from "../../core/plan/restore";
 import type { GuardReport } from "./judge";
 import { overrideOf } from "./overrides";
@@ -30,6 +31,7 @@ export function summaryOf(report: GuardReport, wording: Wording): Line[] {
   return [
     { kind: "verdict", text: verdictOf(report) },
     ...asPrinted([...program.refusals, ...program.settingsProblems]),
+    ...protectionOf(report),
     ...(program.changes.length > 0 ? [...text(CHANGES_TITLE), ...asPrinted(program.changes)] : []),
     ...items(refused.map(({ rule, reason, safeWay }) => `\`${rule}\`: ${reason}. Fix: ${safeWay}.`)),
     ...(overrides.length > 0 ? [...text(wording.toAllow), ...overrides] : []),
@@ -41,6 +43,14 @@ export function summaryOf(report: GuardReport, wording: Wording): Line[] {
     ...warningsOf(report),
     ...(previewErrors > 0 ? text(wording.whereErrorsAre) : []),
   ];
+}
+
+function protectionOf({ protectedResources }: GuardReport): Line[] {
+  if (protectedResources.length === 0) return [];
+  return text(
+    `This run would delete or replace protected resources: ${protectedResources.join(", ")}. The setting deletionProtection protects the VMs, the data disks and the active CA's key.`,
+    ...PROTECTION_ADVICE,
+  );
 }
 
 function warningsOf({ program: { warnings, providerWarnings } }: GuardReport): Line[] {
@@ -63,6 +73,8 @@ function verdictOf(report: GuardReport): string {
     const reasons = refused.length === 1 ? "1 reason" : `${refused.length} reasons`;
     return `Unsafe: the guard refuses this run for ${reasons}. Nothing was changed.`;
   }
+  if (report.protectedResources.length > 0)
+    return `${verdict === "unsafe" ? "Unsafe" : "Incomplete"}: deletion protection would make this run fail. Nothing was changed.`;
   if (verdict === "unsafe") return "Unsafe: an override is invalid.";
   if (program.settingsProblems.length > 0)
     return "Incomplete: the settings are invalid. Nothing was changed.";

@@ -1,0 +1,53 @@
+import { judgePreview } from "../../../../cli/guard/judge";
+import { renderMarkdown } from "../../../../cli/guard/markdown";
+import { preview, stack, step } from "./steps";
+
+// tests/e2e/prodStack.test.ts gets these previews from the real engine.
+
+const vm = (op: string, deletionProtection: boolean, state = {}) =>
+  step(op, "vm", "controller-2", { outputs: { deletionProtection }, ...state });
+const { urn } = step("delete", "disk", "controller-2-data");
+const errorOnDisk = (message: string) => ({ severity: "error", urn, message: `error: ${message} hunter2\n` });
+const WAY_OUT = "(https://example.com/docs/operate/replace-member.md#deletion-protection)";
+
+function judge(...parts: Parameters<typeof preview>) {
+  const report = judgePreview(preview(...parts), { overrides: ["protected-deleted:controller-2"] });
+  return { ...report, comment: renderMarkdown(report, (page) => `https://example.com/${page}`) };
+}
+
+test.each(["replace", "delete"])(
+  "a preview that would %s a protected VM is unsafe, although it succeeds",
+  (op) => {
+    const { exitCode, comment } = judge([stack(), vm(op, true)]);
+    expect(exitCode).toBe(1);
+    expect(comment).toMatch(/\*\*Unsafe: deletion protection.*controller-2.*deletionProtection/s);
+    expect(comment).toContain(WAY_OUT);
+  },
+);
+
+test.each([
+  `unable to replace resource "${urn}"\nas it is currently marked for protection.`,
+  `Preview failed: resource "${urn}" cannot be deleted\nbecause it is protected.`,
+])("a preview that fails on a protected resource is explained without the error's text", (message) => {
+  const report = judge([stack()], errorOnDisk(message));
+  expect(report.exitCode).toBe(2);
+  expect(report.comment).toMatch(
+    /\*\*Incomplete: deletion protection.*controller-2-data.*deletionProtection/s,
+  );
+  expect(report.comment).toContain(WAY_OUT);
+  expect(JSON.stringify(report)).not.toContain("hunter2");
+});
+
+test("another error is not blamed on the protection", () => {
+  expect(judge([stack()], errorOnDisk("Error 403")).comment).not.toContain("deletionProtection");
+});
+
+test.each([
+  ["is only updated", [vm("update", true)]],
+  ["is not protected", [vm("replace", false)]],
+  ["was unprotected by hand, as a refresh has found", [vm("update", true), vm("replace", false)]],
+  ["is gone, as a refresh has found", [vm("delete", true), vm("create", true)]],
+  ["only leaves the state", [vm("delete", true, { retainOnDelete: true })]],
+])("a VM that %s is safe", (_what, steps) => {
+  expect(judge([stack(), ...steps]).verdict).toBe("safe");
+});
