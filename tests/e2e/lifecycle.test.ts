@@ -358,17 +358,13 @@ test("destroy leaves none of the stack's resources in the cloud", async () => {
   }
 });
 
-// Either stack is changed only to use the lab's API instead of Google's, and a release that the lab's mirror has.
-test.each([
-  ["dev", ["RouterNat", "e2-medium"]],
-  ["prod", ["deletionProtection", "n2-standard-4"]],
-])("the preview of stack %s succeeds", async (stack, expected) => {
+// The stack is changed only to use the lab's API instead of Google's. prodStack.test.ts deploys the other one.
+test("the preview of the dev stack succeeds", async () => {
   const file = parse(lab.settings());
   const provider = Object.entries(file.config).filter(([name]) => name.startsWith("gcp:"));
-  const { config } = parse(readFileSync(join(SHIPPED_STACKS, `Pulumi.${stack}.yaml`), "utf8"));
-  config["etcd-on-gce:etcdVersion"] = "3.6.17";
+  const { config } = parse(readFileSync(join(SHIPPED_STACKS, "Pulumi.dev.yaml"), "utf8"));
   lab.putSettings(stringify({ ...file, config: { ...config, ...Object.fromEntries(provider) } }));
   const { status, output } = await lab.run("pulumi", "preview", "--non-interactive", "--diff");
   expect([status, output]).toEqual([0, expect.stringMatching(/\+ \d+ to create/)]);
-  for (const text of expected) expect(output).toContain(text);
+  for (const text of ["RouterNat", "e2-medium"]) expect(output).toContain(text);
 });

@@ -1,8 +1,5 @@
-import { join, resolve } from "node:path";
-import execa from "execa";
 import { Lab } from "../e2e/harness/lab";
-
-const ROOT = resolve(__dirname, "../..");
+import { commentOnChange } from "../e2e/harness/pullRequest";
 
 const lab = new Lab();
 
@@ -13,16 +10,8 @@ beforeAll(async () => {
 afterAll(() => lab.down());
 
 /** The guard's exit code and comment for a real preview of the existing stack. */
-async function judge(settings: Record<string, string>, ...flags: string[]): Promise<[number, string]> {
-  await lab.set(settings);
-  const preview = await lab.run("pulumi", "preview", "--json", "--non-interactive");
-  await lab.unset(...new Set(Object.keys(settings).map((name) => name.replace(/\[.*/, ""))));
-  const guard = ["guard", ...flags];
-  const ran = await execa(join(ROOT, "cli/bin.js"), guard, {
-    input: preview.stdout,
-    reject: false,
-  });
-  return [ran.exitCode, ran.stdout];
+function judge(settings: Record<string, string>, ...guardFlags: string[]): Promise<[number, string]> {
+  return commentOnChange(lab, settings, { guardFlags });
 }
 
 test.each<[string, Record<string, string>]>([

@@ -87,9 +87,10 @@ export class Cluster {
     expect(output).not.toMatch(/^Not checked: (?!IAM: |.*manages no such resources$)/m);
   }
 
-  /** Deletes a controller's VM outside Pulumi, and optionally its data disk. */
+  /** Deletes a controller's VM outside Pulumi, even if it is protected, and optionally its data disk. */
   async loseVm(host: string, withData = false): Promise<void> {
-    const zone = `zones/us-west1-${"abc"[Number(host.split("-")[1]) % 3]}`;
+    const zone = `zones/${zoneOf(host)}`;
+    await this.lab.api("POST", `${zone}/instances/${host}/setDeletionProtection?deletionProtection=false`);
     await this.lab.api("DELETE", `${zone}/instances/${host}`);
     if (withData) await this.lab.api("DELETE", `${zone}/disks/${host}-etcd-data`);
   }
@@ -129,6 +130,11 @@ export class Cluster {
 /** A controller's internal address. */
 export function addressOf(host: string): string {
   return `10.240.0.1${host.split("-")[1]}`;
+}
+
+/** A controller's zone, with the default `zones`. */
+export function zoneOf(host: string): string {
+  return `us-west1-${"abc"[Number(host.split("-")[1]) % 3]}`;
 }
 
 /** Returns the names of the first `count` controllers. */

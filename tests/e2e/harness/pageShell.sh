@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Runs documented commands unchanged in bash: `pulumi` and `npm run` go to the lab, and `gcloud storage` works on the
-# lab's buckets. typePage.ts sets its variables. Any other command of these tools is an error.
+# Runs documented commands unchanged in bash: `pulumi` and `npm run` go to the lab, and `gcloud` works on the lab's
+# buckets and VMs. typePage.ts sets its variables. Any other command of these tools is an error.
 
 # shellcheck disable=SC2034 # The pages use these variables.
 source() { PROJECT=etcd-lab REGION=us-west1; }
@@ -36,11 +36,13 @@ npx() {
 }
 
 gcloud() {
-  local word words=() role='' member='' bucket='' buckets=$ETCD_LAB_DIR/buckets
+  local word words=() role='' member='' zone='' bucket='' buckets=$ETCD_LAB_DIR/buckets
   for word in "$@"; do
     case $word in
       --role=*) role=${word#--role=roles/storage.} ;;
       --member=*) member=${word#--member=serviceAccount:} ;;
+      --zone=*) zone=${word#--zone=} ;;
+      --no-deletion-protection) words+=("$word") ;;
       --*) ;;
       gs://*) bucket=${word#gs://} && words+=("$buckets/$bucket") ;;
       *) words+=("$word") ;;
@@ -48,6 +50,9 @@ gcloud() {
   done
   local roles=$ETCD_LAB_DIR/$bucket.roles
   case "${words[*]}" in
+    "compute instances update "*" --no-deletion-protection")
+      "$LAB" api POST "zones/$zone/instances/${words[3]}/setDeletionProtection?deletionProtection=false" >/dev/null
+      ;;
     "storage buckets add-iam-policy-binding "*) printf '\n%s %s\n' "$member" "$role" >>"$roles" ;;
     "storage buckets remove-iam-policy-binding "*) grep -qxF "$member $role" "$roles" && sed -i "/^$member $role$/d" "$roles" ;;
     "storage ls") find "$buckets" -mindepth 1 -maxdepth 1 -type d -printf 'gs://%f/\n' ;;

@@ -14,7 +14,7 @@ import { sumOf } from "./releasedProgram";
 export async function bootAsProduction(lab: Lab, backups: Backups): Promise<void> {
   const { config } = parse(readFileSync(join(SHIPPED_STACKS, "Pulumi.prod.yaml"), "utf8"));
   await backups.boot();
-  // The real gcloud takes over a second to open each tunnel. tests/e2e/iap.test.ts has a test that keeps that delay.
+  // The real gcloud takes over a second to open each tunnel. tests/e2e/prodStack.test.ts has a test that keeps that delay.
   await lab.setTunnels({ startMs: 0 });
   await lab.set({
     ...CLIENTS_MAY_REACH,

@@ -4,21 +4,29 @@ import { enginesOf } from "../../lab/commands/shared/engine";
 import { ROOT } from "../../lab/commands/shared/paths";
 import { processesWith, signal } from "../../lab/commands/shared/processes";
 import { PROMETHEUS_MAY_REACH, testMonitoring } from "./cases/monitoring";
+import { Backups } from "./harness/backups";
 import { Cluster, controllers, SEED_IDS } from "./harness/cluster";
 import { recoverCloud } from "./harness/killMatrix";
 import { Lab, UP } from "./harness/lab";
+import { bootAsProduction } from "./harness/production";
+import { commentOnChange } from "./harness/pullRequest";
+import { RECOMMENDED } from "./harness/recommended";
+
+// The shipped production stack, with backups. Everything reaches its controllers through IAP.
 
 const HOSTS = controllers(3);
 const NOTHING = /Resources:\n +\d+ unchanged(\n|$)/;
 const lab = new Lab();
 const cluster = new Cluster(lab);
+const backups = new Backups(lab);
 
-beforeAll(async () => {
-  await lab.boot();
-  // The real gcloud takes over a second to start. One test below keeps that delay, and the others need not wait for it.
-  await lab.setTunnels({ startMs: 0 });
-});
+beforeAll(() => bootAsProduction(lab, backups));
 afterAll(() => lab.down());
+
+async function verify(): Promise<void> {
+  await backups.retryFailed(HOSTS);
+  await cluster.expectAsDeclared();
+}
 
 /** Returns the PIDs of the running tunnels. */
 function tunnels(): number[] {
@@ -38,12 +46,46 @@ async function untilGone(): Promise<void> {
   expect(tunnels()).toEqual([]);
 }
 
-test("a first up works through IAP, and a second one changes nothing", async () => {
-  await lab.mustUp({ sshReach: "iap", exportSshAccess: "true", ...PROMETHEUS_MAY_REACH });
+test("a first up deploys the stack, and a second one changes nothing", async () => {
+  await lab.mustUp({ exportSshAccess: "true", ...PROMETHEUS_MAY_REACH });
   expect(tunnels()).toEqual([]);
   await cluster.expectMembers(3);
-  await cluster.expectAsDeclared();
+  await verify();
   expect(await lab.mustUp()).toMatch(NOTHING);
+  expect(await cluster.versions(HOSTS)).toEqual(HOSTS.map(() => RECOMMENDED));
+  expect(backups.objects()).not.toEqual([]);
+});
+
+test("etcdctl prints no warning, either for the program or for the tool", async () => {
+  expect((await lab.must("etcdctl", "put", "key", "value")).output).toBe("OK");
+  expect(lab.printed.join("\n")).not.toContain("unrecognized environment variable");
+});
+
+describe("deletion protection", () => {
+  const off = { deletionProtection: "false" };
+
+  test("the plan refuses to replace the VMs in the run that turns the protection off", async () => {
+    expect(await commentOnChange(lab, { ...off, bootDiskSizeGb: "30" })).toEqual([
+      1,
+      expect.stringMatching(/the program refuses.*deletionProtection: .*bootDiskSizeGb: got 30/s),
+    ]);
+  });
+
+  test.each([
+    ["a protected disk", "Disk::controller-0-data", {}, /Unsafe.*protected resources: .*controller-0-data/s],
+    [
+      "a VM that the state still protects",
+      "Instance::controller-0",
+      off,
+      /Unsafe: deletion protection.*resources: controller-0\./s,
+    ],
+  ])("the guard explains why --replace would fail on %s", async (_what, name, settings, explanation) => {
+    const pulumiFlags = ["--replace", `**:${name}`];
+    expect(await commentOnChange(lab, settings, { pulumiFlags })).toEqual([
+      1,
+      expect.stringMatching(explanation),
+    ]);
+  });
 });
 
 /** A stack that reads the etcd stack as examples/control-plane does. */
@@ -69,7 +111,7 @@ test("another stack connects to the controllers using the etcd stack's outputs",
 test("switching from IAP to internal addresses and back restarts no member", async () => {
   const pids = await cluster.pids(HOSTS);
   await lab.mustUp({ sshReach: "internal" });
-  await cluster.expectAsDeclared();
+  await verify();
   await lab.mustUp({ sshReach: "iap" });
   expect(await cluster.pids(HOSTS)).toEqual(pids);
 });
@@ -87,7 +129,7 @@ test("a rolling restart works, and the next up reruns a phase whose tunnel was c
   await lab.mustUp();
   await lab.setTunnels({ startMs: 0 });
   for (const [index, pid] of (await cluster.pids(HOSTS)).entries()) expect(pid).not.toBe(pids[index]);
-  await cluster.expectAsDeclared();
+  await verify();
 });
 
 test("a lost VM is recreated", async () => {
@@ -104,7 +146,7 @@ test("killing the engine leaves no tunnel behind, and the next up finishes the c
   await running.ended;
   await untilGone();
   await lab.mustUp({}, ...(await recoverCloud(lab)));
-  await cluster.expectAsDeclared();
+  await verify();
 });
 
 describe("monitoring", () => testMonitoring(lab));

@@ -1,0 +1,165 @@
+import { recommendedRelease } from "../../core/etcd/upgrades";
+import { Backups } from "../e2e/harness/backups";
+import { Cluster, controllers, zoneOf } from "../e2e/harness/cluster";
+import { Lab } from "../e2e/harness/lab";
+import { blocksBelow } from "../e2e/harness/page";
+import { bootAsProduction } from "../e2e/harness/production";
+import { commentOnChange, commentOnPreview } from "../e2e/harness/pullRequest";
+import { RECOMMENDED } from "../e2e/harness/recommended";
+import { mustType } from "../e2e/harness/typePage";
+import { expectNothingLost, RATE_OF_A_MATRIX, startClients } from "../e2e/harness/watched";
+import type { Workload } from "../e2e/harness/workload";
+
+// The shipped production stack goes through the manual's planned changes while clients write to it.
+
+jest.setTimeout(1_800_000);
+
+type Change = Record<string, string>;
+
+const HOSTS = controllers(3);
+const [UNPROTECT_VM = "", UNPROTECT_STATE = "", APPLY = ""] = blocksBelow(
+  "replace-member.md",
+  "Deletion protection",
+);
+
+const lab = new Lab();
+const cluster = new Cluster(lab);
+const backups = new Backups(lab);
+let clients: Workload;
+
+beforeAll(async () => {
+  await bootAsProduction(lab, backups);
+  await deploy({});
+  clients = await startClients(lab, { rate: RATE_OF_A_MATRIX, seconds: 10_800 });
+});
+afterAll(() => lab.down());
+
+async function verify(): Promise<void> {
+  await backups.retryFailed(Object.keys(await cluster.memberIds()));
+  await cluster.expectAsDeclared();
+}
+
+/** Does what the workflows do with a change: preview, guard, `up` and `verify`. */
+async function deploy(change: Change): Promise<void> {
+  await lab.set(change);
+  expect(await commentOnPreview(lab)).toEqual([0, expect.stringContaining("✅ **Safe")]);
+  await lab.mustUp();
+  await verify();
+}
+
+/** Expects the comment and an `up` without a preview to refuse a change, even if it also turns the protection off. */
+async function expectRefused(change: Change, reason: string): Promise<void> {
+  const [deployed, members] = [lab.settings(), await cluster.memberIds()];
+  const refusal = expect.stringMatching(`deletionProtection: [^]*- ${reason}[^]*deletion-protection`);
+  for (const settings of [change, { ...change, deletionProtection: "false" }]) {
+    expect(await commentOnChange(lab, settings)).toEqual([1, refusal]);
+    expect(await lab.upRefused(settings)).toEqual(refusal);
+    lab.putSettings(deployed);
+  }
+  expect([lab.stops(), await cluster.memberIds()]).toEqual([[], members]);
+}
+
+async function deployInThreeRuns(change: Change): Promise<void> {
+  await deploy({ deletionProtection: "false" });
+  expect(lab.stops()).toEqual([]);
+  await deploy(change);
+  await deploy({ deletionProtection: "true" });
+}
+
+async function unprotectByHand(hosts: readonly string[]): Promise<void> {
+  for (const host of hosts)
+    await mustType(lab.dir, [UNPROTECT_VM.replace("controller-0", host).replace("us-west1-a", zoneOf(host))]);
+}
+
+/** Reads one field of each of the first three VMs, or of their boot disks, from the API. */
+function fieldOf(collection: "instances" | "disks", field: string): Promise<unknown[]> {
+  const get = (host: string) => lab.api("GET", `zones/${zoneOf(host)}/${collection}/${host}`);
+  return Promise.all(HOSTS.map(async (host) => ((await get(host)) as Record<string, unknown>)[field]));
+}
+
+test("another machine type, with the VMs' own image pinned, restarts the VMs and replaces none", async () => {
+  const [ids, [image]] = [await fieldOf("instances", "id"), await fieldOf("disks", "sourceImage")];
+  await deploy({ machineType: "n2d-standard-4", image: String(image) });
+  expect(lab.membersTakenDown().toSorted()).toEqual(HOSTS);
+  expect(await fieldOf("instances", "id")).toEqual(ids);
+});
+
+test("larger boot disks are refused, and succeed in the three runs that the refusal names", async () => {
+  await expectRefused({ bootDiskSizeGb: "30" }, `bootDiskSizeGb: got 30, which replaces ${HOSTS.join(", ")}`);
+  await deployInThreeRuns({ bootDiskSizeGb: "30" });
+  expect(await fieldOf("disks", "sizeGb")).toEqual(["30", "30", "30"]);
+  expect(await fieldOf("instances", "deletionProtection")).toEqual([true, true, true]);
+});
+
+test("the cluster grows to five members", async () => {
+  await deploy({ controllerCount: "5" });
+  await cluster.expectMembers(5);
+});
+
+test("shrinking is refused, and succeeds in the three runs that the refusal names", async () => {
+  await expectRefused(
+    { controllerCount: "3" },
+    "controllerCount: got 3, which deletes controller-3, controller-4",
+  );
+  await deployInThreeRuns({ controllerCount: "3" });
+  await cluster.expectMembers(3);
+});
+
+test("the CA is rotated", async () => {
+  const { caCertPem } = await lab.outputs();
+  for (const step of [{ caTrusted: "1,2" }, { caActive: "2" }, { caTrusted: "2" }] as Change[]) {
+    await deploy(step);
+    await clients.refreshCredentials();
+  }
+  expect((await lab.outputs()).caCertPem).not.toContain(caCertPem);
+});
+
+test("defrag takes every member down once", async () => {
+  await lab.must("tool", "defrag", "--yes");
+  expect(lab.membersTakenDown().toSorted()).toEqual(HOSTS);
+  await verify();
+});
+
+test("reboot restarts every controller that needs it", async () => {
+  for (const host of HOSTS) await lab.onHost(host, "touch", "/run/reboot-required");
+  await lab.must("reboot");
+  expect(lab.membersTakenDown().toSorted()).toEqual(HOSTS);
+  await verify();
+});
+
+test.each([recommendedRelease(5) as string, RECOMMENDED])(
+  "the cluster moves to etcd %s",
+  async (etcdVersion) => {
+    await deploy({ etcdVersion });
+    expect(await cluster.versions(HOSTS)).toEqual(HOSTS.map(() => etcdVersion));
+  },
+);
+
+describe("with one VM lost, and the protection removed by hand", () => {
+  test("the VMs are replaced in one run", async () => {
+    await cluster.loseVm("controller-1");
+    expect(await lab.upRefused({ bootDiskSizeGb: "20" }, "--refresh")).toContain(
+      "replaces controller-0, controller-2",
+    );
+    await unprotectByHand(["controller-0", "controller-2"]);
+    await mustType(lab.dir, [APPLY]);
+    expect(await fieldOf("disks", "sizeGb")).toEqual(["20", "20", "20"]);
+    await verify();
+  });
+
+  test("the cluster shrinks in one run, once the state is unprotected too", async () => {
+    await deploy({ deletionProtection: "true", controllerCount: "5" });
+    await cluster.loseVm("controller-1");
+    await unprotectByHand(controllers(5).filter((host) => host !== "controller-1"));
+    await lab.set({ controllerCount: "3" });
+    expect(
+      await commentOnChange(lab, { deletionProtection: "false" }, { pulumiFlags: ["--refresh"] }),
+    ).toEqual([2, expect.stringMatching(/Incomplete: deletion protection.*controller-[34]/s)]);
+    await mustType(lab.dir, [UNPROTECT_STATE, APPLY]);
+    await cluster.expectMembers(3);
+    await deploy({ deletionProtection: "true" });
+  });
+});
+
+test("no acknowledged write is lost", () =>
+  expectNothingLost(clients, "production", { longestGapMs: "unlimited" }));
