@@ -3,29 +3,24 @@ import { join } from "node:path";
 import { programFiles } from "../../client/remoteFiles";
 import { installInto } from "../installed";
 import { testCertificates } from "./cases/certificates";
-import { CLIENTS_MAY_REACH, Cluster } from "./harness/cluster";
+import { Backups } from "./harness/backups";
+import { Cluster, controllers } from "./harness/cluster";
 import { Lab, UP } from "./harness/lab";
 import { lastingParts } from "./harness/lasting";
-import { commitOf, PROGRAM, programOf, sumOf } from "./harness/releasedProgram";
+import { bootAsProduction } from "./harness/production";
+import { commitOf, PROGRAM, programOf } from "./harness/releasedProgram";
 
 /** The latest release. The soak tests take over clusters of the earlier ones. */
-const RELEASED = commitOf("0.5.0");
+const RELEASED = commitOf("0.6.0");
 /** A commit whose index.ts still added the last outputs to the cluster itself. */
 const EARLIER = "f6a11969d1a8eced4d79225ffde7e2f664639ad2";
 
 const lab = new Lab();
 const cluster = new Cluster(lab);
+const backups = new Backups(lab);
 
 beforeAll(async () => {
-  await lab.boot();
-  await lab.set({
-    ...CLIENTS_MAY_REACH,
-    ...sumOf("3.5.33"),
-    etcdVersion: "3.5.33",
-    deletionProtection: "true",
-    "labels.team": "platform",
-    quotaBackendBytes: "3221225472",
-  });
+  await bootAsProduction(lab, backups);
   await lab.must(...UP, "-C", programOf(RELEASED, lab, [...PROGRAM, "client"]));
   await lab.must("etcdctl", "put", "written", "before");
 });
@@ -41,6 +36,7 @@ test("one up takes over the cluster, without replacing or restarting anything", 
   await lab.mustUp();
   expect(await lastingParts(lab)).toEqual(before);
   expect((await lab.must("etcdctl", "get", "written", "--print-value-only")).stdout.trim()).toBe("before");
+  await backups.retryFailed(controllers(3));
   await cluster.expectAsDeclared();
   const installed = await lab.onHost("controller-0", "find", "/usr/local/lib", "-path", "*/etcd-node*.py");
   const modules = Object.keys(programFiles()).map((name) => `/usr/local/lib/etcd-node/${name}`);
