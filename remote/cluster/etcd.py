@@ -48,6 +48,11 @@ class Member:
         """Identifies the member by its peer URL, which it cannot choose itself."""
         return client_url(self.peer_url)
 
+    @property
+    def label(self) -> str:
+        """Names the member in a message. One that was added and has never started has no name."""
+        return f"{self.name or self.peer_url} ({self.id:x})"
+
     def __str__(self) -> str:
         """Formats the member as `etcdctl member list` prints it."""
         state = "started" if self.name else "unstarted"

@@ -49,7 +49,7 @@ def remove_member(declared: Declared, member: Member, at: str, asked: Sequence[s
     if not change("member", "remove", f"{member.id:x}", at=at) and not wait_until(
         10, "the member is no longer listed", is_removed
     ):
-        raise Refusal("MEMBER_CHANGE_REFUSED", f"the cluster refused to remove {member.name}")
+        raise Refusal("MEMBER_CHANGE_REFUSED", f"the cluster refused to remove {member.label}")
 
 
 def archive_data() -> None:
@@ -81,6 +81,18 @@ def is_interrupted_join(declared: Declared, member: Member) -> bool:
     return member.is_learner and not member.has_started and member.peer_url in declared.peer_urls.values()
 
 
+def learner_in_the_way(learner: Member) -> Refusal:
+    """etcd accepts one learner at a time. No run starts one that is not declared, so waiting for it does not help."""
+    remove = f"'etcdctl member remove {learner.id:x}'"
+    if learner.has_started:
+        what = f"{learner.label} is still joining; run 'pulumi up' again when it is a full member"
+        fix = f"If it has lost its data too, or if this run removes it or replaces its data disk, first run {remove}"
+    else:
+        what = f"the learner {learner.label} has never started, and is not a declared controller; nothing was changed"
+        fix = f"Only one member can join at a time, so remove it with {remove}, and run 'pulumi up' again"
+    return Refusal("JOIN_UNFINISHED", what, fix)
+
+
 def join_cluster(declared: Declared, members: Sequence[Member]) -> None:
     """`members` is empty if no other member answered."""
     if not members or not or_default(lambda: healthy_other(declared), default=""):
@@ -89,9 +101,7 @@ def join_cluster(declared: Declared, members: Sequence[Member]) -> None:
         raise Refusal("NO_QUORUM", what, MEMBER_DOWN_ADVICE)
     for other in others_in(members, declared):
         if other.is_learner and not is_interrupted_join(declared, other):
-            what = f"{other.name} is still joining; run 'pulumi up' again when it is a full member"
-            fix = f"If it has lost its data too, or if this run removes it or replaces its data disk, first run 'etcdctl member remove {other.id:x}'"
-            raise Refusal("JOIN_UNFINISHED", what, fix)
+            raise learner_in_the_way(other)
     refuse_on(declared, version_blockers(declared))
     refuse_on(declared, join_version_blockers(declared))
     refuse_on(declared, quota_blockers(declared, healthy_other(declared)))

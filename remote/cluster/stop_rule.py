@@ -143,12 +143,12 @@ def current_blockers(cluster: Cluster, stop: Stop) -> Iterator[Refusal]:
     if not stop.deletes_data and runs_without(target, members, unhealthy):
         return
     for member in others:
-        if member.is_learner:
-            yield Refusal("JOIN_UNFINISHED", "a new member is still joining")
-        elif not member.has_started:
-            yield Refusal(
-                "JOIN_UNFINISHED", f"{member.client_url} was added as a member, and its etcd has not started yet"
-            )
+        if not member.has_started:
+            what = f"{member.label} was added as a member, and its etcd has not started yet"
+            fix = f"If it is not one of this stack's controllers, run 'etcdctl member remove {member.id:x}'"
+            yield Refusal("JOIN_UNFINISHED", what, fix)
+        elif member.is_learner:
+            yield Refusal("JOIN_UNFINISHED", f"{member.label} is still joining")
         elif member in unhealthy:
             yield Refusal("MEMBER_UNHEALTHY", f"{member.client_url} is not healthy")
     # A join removes the lost member before it adds a learner. In between, the two remaining members pass every check

@@ -76,11 +76,11 @@ def remove(member: Member, declared: Declared) -> None:
     # etcd removes a member only when the others have been connected for 5 s. One may just have restarted or left.
     clock.sleep(5)
     if not all_become_healthy(declared):
-        raise Refusal("MEMBER_UNHEALTHY", "a declared member is not healthy", f"not removing {member.name}")
+        raise Refusal("MEMBER_UNHEALTHY", "a declared member is not healthy", f"not removing {member.label}")
     if status()["Leader"] == member.id and not move_leader(LOCAL, at=member.client_url):
         what = f"{member.name} is the leader, and the leadership transfer failed; nothing was removed"
         raise Refusal("LEADER_STAYS", what, "Run 'pulumi up' again")
-    log(f"removing {member.name} ({member.id:x}), which is no longer declared")
+    log(f"removing {member.label}, which is no longer declared")
     remove_member(declared, member, LOCAL, asked=declared.endpoints)
 
 

@@ -4,7 +4,7 @@ import re
 
 import pki
 import pytest
-from fake_cluster import client_url, initial_cluster
+from fake_cluster import client_url, initial_cluster, peer_url
 from fake_controller import DISK, ETCD_ENV, OTHER_ENV
 from phase_run import RESTARTED, RUN_ID, STARTED
 
@@ -137,9 +137,11 @@ class TestRestartIsRefused:
         cluster[3].member.is_learner = True
         node.converge().blocked_by("JOIN_UNFINISHED")
 
-    def test_while_a_member_has_never_started(self, node, cluster):
-        cluster.add(3)
-        node.converge().blocked_by(("JOIN_UNFINISHED", client_url(3)))
+    @pytest.mark.parametrize("learner", [False, True])
+    def test_while_a_member_has_never_started(self, node, cluster, learner):
+        added = cluster.add(3, learner=learner)
+        run = node.converge().blocked_by(("JOIN_UNFINISHED", peer_url(3)))
+        assert f"etcdctl member remove {added.id:x}" in run.stderr
 
     def test_while_an_undeclared_member_is_unhealthy(self, node, cluster):
         cluster.grow([3])

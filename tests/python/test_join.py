@@ -248,8 +248,9 @@ class TestJoinIsRefused:
         node.converge(size=5).refused("JOIN_UNFINISHED", "controller-3", "etcdctl member remove").untouched()
 
     def test_while_a_learner_that_somebody_else_has_added_has_yet_to_start(self, node, cluster):
-        cluster.add(3, learner=True)
-        node.converge().refused("JOIN_UNFINISHED").untouched()
+        remove = f"etcdctl member remove {cluster.add(3, learner=True).id:x}"
+        run = node.converge().refused("JOIN_UNFINISHED", peer_url(3), "has never started", remove).untouched()
+        assert "still joining" not in run.stderr
 
     def test_while_the_data_disk_is_not_mounted(self, node):
         node.is_mounted = False
