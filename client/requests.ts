@@ -51,6 +51,8 @@ const MemberStatus = z.object({
   alarms: z.array(z.string()).nullable(),
   /** Who holds the stop lock, or an empty string if it is free. */
   lockHolder: z.string().nullable(),
+  /** etcd's authentication is on, and does not let the members' user read the stop lock. */
+  isAccessDenied: z.boolean().optional(),
   /** How long it took to sync the write-ahead log, since etcd started. */
   walFsync: z.object({ p99Ms: z.number().nonnegative(), samples: z.number().nonnegative() }).nullable(),
   /** etcd's crashes in the last `windowHours`. remote/host/crashes.py explains each part. */

@@ -175,6 +175,7 @@ class MemberStatus(TypedDict):
     quotaBytes: Optional[int]
     alarms: Optional[list[str]]
     lockHolder: Optional[str]
+    isAccessDenied: bool
     walFsync: Optional[WalFsync]
     crashes: Optional[Crashes]
     bootDisk: Optional[DiskUse]

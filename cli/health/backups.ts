@@ -10,6 +10,7 @@ import { backupAgeLimitMs, memberBackupAgeLimitMs } from "./limits";
 import { convergeAgain } from "./memberData";
 
 const DOCS = "docs/operate/backup.md#when-a-backup-fails";
+const UNDELETE_DOCS = "docs/operate/backup.md#recover-deleted-backups";
 
 /** A backup is named by the controller's clock, which may be a little ahead of this machine's. */
 const CLOCK_SKEW_MS = 10 * 60_000;
@@ -59,7 +60,7 @@ function clusterFindings(bucket: Bucket, evidence: Evidence): Finding[] {
         id: "backup-bucket-missing",
         severity: "warning",
         problem: `The backup bucket gs://${bucket.name} does not exist.`,
-        advice: "Create it, or correct backupBucket: docs/operate/backup.md#set-it-up",
+        advice: `If it was deleted recently, recover it with \`gcloud storage restore\`, which a new bucket of that name would prevent. Otherwise create it, or correct backupBucket: ${UNDELETE_DOCS}`,
       },
     ];
   // A member that did not answer may have made the newest backup.
@@ -70,6 +71,10 @@ function clusterFindings(bucket: Bucket, evidence: Evidence): Finding[] {
     bucket.contents === "not checked"
       ? `No member has a record of a backup in gs://${bucket.name}.`
       : `There is no backup of this cluster in gs://${bucket.name}.`;
+  const undelete =
+    newest || bucket.contents === "not checked"
+      ? ""
+      : `If backups were deleted recently, \`gcloud storage restore\` can recover them (${UNDELETE_DOCS}). `;
   return [
     {
       id: newest ? "backup-too-old" : "backup-missing",
@@ -77,7 +82,7 @@ function clusterFindings(bucket: Bucket, evidence: Evidence): Finding[] {
       problem: newest
         ? `The newest backup was made ${formatRelative(newest.time, now)}. One is due every ${bucket.intervalMinutes} minutes.`
         : none,
-      advice: `If a new backup fails, its error says why: ${DOCS}`,
+      advice: `${undelete}If a new backup fails, its error says why: ${DOCS}`,
       command: toolCommand("backup", target),
     },
   ];

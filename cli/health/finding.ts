@@ -5,6 +5,7 @@ export const FINDING_IDS = [
   "majority-data-lost",
   "restore-unfinished",
   "up-unfinished",
+  "access-denied",
   "vm-missing",
   "disk-missing",
   "vm-not-running",

@@ -45,6 +45,7 @@ export function assess(evidence: Evidence, expiryDays = 0): Health {
   const findings = [
     ...repairs,
     ...reached(members).flatMap((member) => crashFindings(member, evidence)),
+    ...authenticationFindings(evidence),
     ...databaseFindings(evidence),
     ...backupFindings(evidence),
     ...certificateFindings(evidence, expiryDays),
@@ -88,6 +89,21 @@ function unfinishedUpFindings({ pendingPhases, target }: Evidence): Finding[] {
       problem: `The last \`pulumi up\` has failed or is still running. Phases left: ${pendingPhases.join(", ")}.`,
       advice: "A new run continues where the last one stopped, once the cause of its failure is fixed.",
       command: pulumiCommand("up", target),
+    },
+  ];
+}
+
+/** This is only a reminder, because the API servers have their own user, which may have all the access that it needs. */
+function authenticationFindings({ members }: Evidence): Finding[] {
+  if (!reached(members).some(({ status }) => status.isAccessDenied)) return [];
+  return [
+    {
+      id: "access-denied",
+      severity: "reminder",
+      problem:
+        "etcd's authentication is on, and denies access to the members' user, so backups and membership changes fail. The API servers may be denied too.",
+      advice:
+        "Grant the root role to the members' user, and check the API servers' user: docs/operate/troubleshooting.md#authentication",
     },
   ];
 }

@@ -25,6 +25,7 @@ const ROWS: Readonly<Record<FindingId, Row | undefined>> = {
   "majority-data-lost": QUORUM,
   "restore-unfinished": QUORUM,
   "up-unfinished": ["brought up", "the last `pulumi up`", "succeeded"],
+  "access-denied": ["health", "etcd's authentication", "off, or the members' user has the root role"],
   "vm-missing": SSH,
   "disk-missing": SSH,
   "vm-not-running": SSH,

@@ -44,7 +44,7 @@ Value = TypeVar("Value")
 def or_null(read: Callable[[], Value]) -> Optional[Value]:
     try:
         return read()
-    except (Unknown, LockUnavailable, OSError, ValueError, LookupError):
+    except (Unknown, OSError, ValueError, LookupError):
         return None
 
 
@@ -63,6 +63,7 @@ def report_status(declared: Declared) -> answers.MemberStatus:
     # A frozen etcd would make every further request wait for its timeout.
     running = None if state == "stopped" else or_null(lambda: versions().server)
     status = or_null(own_status) if running else None
+    lock_holder, is_denied = read_lock() if state == "serving" else (None, False)
     return {
         "state": state,
         "version": running or linked_version(),
@@ -76,7 +77,8 @@ def report_status(declared: Declared) -> answers.MemberStatus:
         "inUseBytes": status.usage.in_use if status else None,
         "quotaBytes": or_null(quota_in_use),
         "alarms": or_null(alarms) if running and state != "no-quorum" else None,
-        "lockHolder": or_null(lambda: stop_lock.read(LOCAL).holder) if state == "serving" else None,
+        "lockHolder": lock_holder,
+        "isAccessDenied": is_denied,
         "walFsync": or_null(wal_fsync) if running else None,
         "crashes": or_null(crashes),
         "bootDisk": or_null(lambda: disk(BOOT_MOUNT)),
@@ -90,6 +92,14 @@ def report_status(declared: Declared) -> answers.MemberStatus:
         "isRolledBack": or_null(is_rolled_back),
         "restore": restore_state(),
     }
+
+
+def read_lock() -> tuple[Optional[str], bool]:
+    """Returns who holds the stop lock, and whether etcd refused to say. Only authentication makes it refuse a read."""
+    try:
+        return or_null(lambda: stop_lock.read(LOCAL).holder), False
+    except LockUnavailable:
+        return None, True
 
 
 def data_state() -> answers.DataState:

@@ -210,6 +210,8 @@ class Scenario:
         self.driver.revoke_permissions(self.etcdctl)
         assert etcd.has_authentication(self.urls[0])
         with pytest.raises(LockUnavailable):
+            stop_lock.read(self.urls[0])
+        with pytest.raises(LockUnavailable):
             stop_lock.take("a", self.urls[0])
         with pytest.raises(Unknown, match="lacks the root role"):
             consistency.hash_of(self.urls[0], consistency.CURRENT)

@@ -16,9 +16,11 @@ def test_a_healthy_member_reports_who_holds_the_stop_lock(node, cluster):
     assert node.status()["lockHolder"] == "defrag-1/controller-2"
 
 
-def test_a_lock_that_authentication_hides_is_unknown(node, cluster):
-    cluster.role = "none"
-    assert node.status()["lockHolder"] is None
+@pytest.mark.parametrize("role, holder, is_denied", [("none", None, True), ("root", "", False)])
+def test_a_member_reports_whether_authentication_denies_it_access(node, cluster, role, holder, is_denied):
+    cluster.role = role
+    report = node.status()
+    assert (report["state"], report["lockHolder"], report["isAccessDenied"]) == ("serving", holder, is_denied)
 
 
 def test_a_member_without_a_quorum_reports_its_revision_and_the_ids_of_all_members(deploy):

@@ -17,6 +17,11 @@ async function turnOn(): Promise<void> {
   await lab.must("etcdctl", "user", "add", "etcd-member", "--no-password");
 }
 
+/** Fails unless `status` exits with code 0. */
+async function statusReport(): Promise<string> {
+  return (await lab.must("tool", "status", "--format=json")).stdout;
+}
+
 test("with authentication enabled, the upgrade from 3.4 is refused, even if the certificates' user has the root role", async () => {
   await turnOn();
   await lab.must("etcdctl", "user", "grant-role", "etcd-member", "root");
@@ -28,9 +33,10 @@ test("with authentication enabled, the upgrade from 3.4 is refused, even if the 
   await cluster.expectMembers(3);
 });
 
-test("a join fails with permission denied until the certificates' user has the root role", async () => {
+test("status gives a reminder, and a join fails with permission denied, until the certificates' user has the root role", async () => {
   await lab.must("etcdctl", "user", "revoke-role", "etcd-member", "root");
   await lab.must("etcdctl", "auth", "enable");
+  expect(await statusReport()).toContain('"access-denied"');
   await lab.must("wipe", "controller-1");
   const before = await cluster.memberIds();
   const output = await lab.upRefused({}, "--replace", "**::member-1-converge");
@@ -41,6 +47,7 @@ test("a join fails with permission denied until the certificates' user has the r
   await lab.mustUp({}, "--replace", "**::member-1-converge");
   await cluster.expectMembers(3);
   await cluster.expectAsDeclared();
+  expect(await statusReport()).not.toContain('"access-denied"');
 });
 
 test("the next minor upgrade works with authentication enabled", async () => {

@@ -29,6 +29,14 @@ test("a healthy cluster has no findings", () => {
   expect(judged({})).toMatchObject({ acceptsWrites: true, isHealthy: true, ids: [], next: undefined });
 });
 
+test("authentication that denies the members access is one reminder, and the cluster still counts as healthy", () => {
+  expect(judged({ members: Array(3).fill({ isAccessDenied: true, lockHolder: null }) })).toMatchObject({
+    isHealthy: true,
+    findings: [{ id: "access-denied", severity: "reminder" }],
+    text: expect.stringMatching(/authentication is on.*troubleshooting.md#authentication/),
+  });
+});
+
 test.each<[string, Situation, boolean | null]>([
   ["one member is down", { members: [{}, STOPPED, {}] }, true],
   ["NOSPACE is raised", { members: [{ alarms: ["NOSPACE"] }, {}, {}] }, false],
@@ -245,6 +253,11 @@ test.each([
 describe("backups", () => {
   const remembering = (hoursAgo: number) => ({
     backups: { ...OWN_BACKUPS, last: backupAt(hoursAgo), ageSeconds: hoursAgo * 3600 },
+  });
+
+  test("a bucket or backups that are gone may only be soft-deleted", () => {
+    expect(judged({ bucket: "missing" }).text).toMatch(/`gcloud storage restore`.*Otherwise create it/);
+    expect(judged({ bucket: [] }).text).toContain("`gcloud storage restore`");
   });
 
   test.each<[string, NonNullable<Situation["bucket"]>, string[]]>([
