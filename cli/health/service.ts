@@ -62,7 +62,7 @@ function mayHaveData({ members, machines }: Members): Surveyed[] {
 export function restoreFindings(evidence: Evidence): Finding[] {
   const { restore, target } = evidence;
   if (restore.stage === "none") return [];
-  const { onContinue, onAbort, isPastStop } = STAGES[restore.stage];
+  const { onContinue, onAbort, hasStoppedEtcd } = STAGES[restore.stage];
   const safest = safestAction(restore) ?? (needsAbortFirst(evidence) ? "abort" : undefined);
   const toAbort = `abort it with \`${toolCommand("restore --abort", target)}\``;
   const toContinue = `continue it with \`${toolCommand("restore --continue", target)}\``;
@@ -79,7 +79,7 @@ export function restoreFindings(evidence: Evidence): Finding[] {
     : "";
   const finding: Finding = {
     id: "restore-unfinished",
-    severity: isPastStop && hasQuorum(evidence) === false ? "critical" : "warning",
+    severity: hasStoppedEtcd !== "no" && hasQuorum(evidence) === false ? "critical" : "warning",
     problem: describeProgress(restore) + (beganMs ? ` It began at ${formatTime(new Date(beganMs))}.` : ""),
     advice: `${caution}Unless someone is still running the restore, ${action}: docs/operate/restore.md#abort-a-restore`,
     command,

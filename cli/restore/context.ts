@@ -6,12 +6,12 @@ import { withProgress } from "../terminal";
 import type { RestoreStack, StackFacts } from "./restoreStack";
 import {
   hasKnownRecords,
-  isSourceSettled,
   type Marker,
   newestMarker,
   type RestoreEvidence,
   type RestoreProgress,
   restoreProgress,
+  STAGES,
 } from "./stage";
 
 export interface RestoreOptions extends Target, Route {
@@ -64,7 +64,8 @@ export async function readContext(given: RestoreOptions, io: RestoreIo): Promise
   const evidence = { facts, members, configured: io.stack.config(options.configKey) };
   const restore = restoreProgress(evidence);
   // Consent to lose the survivors' data does not cover writes that they have accepted since.
-  const ignoreSurvivors = isSourceSettled(restore) ? options.ignoreSurvivors : given.ignoreSurvivors;
+  const ignoreSurvivors =
+    STAGES[restore.stage].protects === "nothing" ? options.ignoreSurvivors : given.ignoreSurvivors;
   // An abort does not depend on the answer, so it does not wait for Google.
   const names = given.abort ? [] : withUnexaminedDisk(members, facts);
   const machines: Machines =

@@ -103,10 +103,11 @@ async function runLastSteps(context: RestoreContext): Promise<void> {
 
 /** Without a marker, someone may just have set `restoreFrom` by hand while the cluster is down. */
 function continuesAfterStop(source: Source, context: RestoreContext): boolean {
-  const { stage, marker, isStopAssumed } = context.restore;
-  if (isStopAssumed) return false;
+  const { stage, marker } = context.restore;
   return (
-    STAGES[stage].isPastStop && isResumed(source, context) && Boolean(marker || context.options.continue)
+    STAGES[stage].hasStoppedEtcd === "yes" &&
+    isResumed(source, context) &&
+    Boolean(marker || context.options.continue)
   );
 }
 

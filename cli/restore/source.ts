@@ -12,10 +12,11 @@ import type { RestoreContext } from "./context";
 import { latestBackup, requireRecordedBackup } from "./latest";
 import {
   hasStartedOn,
-  isSourceSettled,
   isWaitingToStart,
   lastRestoredOn,
   needsOnlyFinishing,
+  STAGES,
+  type StageRules,
   safestAction,
   withOwnData,
 } from "./stage";
@@ -65,26 +66,25 @@ export function isResumed({ address, survivor }: Source, { restore }: RestoreCon
   return address === restore.backup || survivor?.controller.name === restore.source;
 }
 
-/** Whether the operator has already chosen this source over any survivor's data. */
-function isSettled(source: Source, context: RestoreContext): boolean {
-  return isResumed(source, context) && isSourceSettled(context.restore);
+/** What the operator agreed to lose for an unfinished restore does not carry over to another source. */
+function protectedFrom(source: Source, context: RestoreContext): StageRules["protects"] {
+  return isResumed(source, context) ? STAGES[context.restore.stage].protects : "all data";
 }
 
 /** The members of a cluster that is down whose data this source would replace. */
 export function passedOverBy(source: Source, context: RestoreContext): Reached[] {
-  const { members, restore } = context;
-  const isStoppedByRestore = isSettled(source, context) && !restore.isStopAssumed;
-  if (isStoppedByRestore || serving(members).length > 0) return [];
+  const { members } = context;
+  if (protectedFrom(source, context) === "nothing" || serving(members).length > 0) return [];
   return withOwnData(members).filter(({ controller }) => controller !== source.survivor?.controller);
 }
 
 /** Refuses a source if better data may exist. */
 export function requireBestSource(argument: string, source: Source, context: RestoreContext): void {
-  const isChosen = isSettled(source, context);
-  // If the stop is only assumed, nothing records that anyone has agreed to lose the data that could not be checked.
-  if (!isChosen || context.restore.isStopAssumed) requireKnownData(context, passedOverBy(source, context));
+  const protects = protectedFrom(source, context);
+  if (protects === "nothing") return;
+  requireKnownData(context, passedOverBy(source, context));
   // The members that the restore has stopped itself would count as survivors.
-  if (isChosen) return;
+  if (protects === "unchecked disks") return;
   if (!source.survivor) requireNoSurvivor(context);
   if (argument === "latest") requireRecordedBackup(source.copyFrom ?? source.address, context);
 }

@@ -6,7 +6,7 @@ import { includesBackup } from "../../core/etcd/backup";
 import { type Reached, reached, type Surveyed, serving } from "../members/survey";
 import { isPartOfRestore, type StateRecords } from "./stateRecords";
 
-interface StageRules {
+export interface StageRules {
   /** Completes the sentence "The restore of BACKUP ...". */
   readonly summary: string;
   /** `restore` runs the checks, stops etcd and replaces the data. `finish` begins at `pulumi up`, and stops nothing. */
@@ -14,48 +14,71 @@ interface StageRules {
   /** `undo` puts back whatever the restore has changed so far. */
   readonly onAbort: "undo" | "nothing" | "refuse";
   /** Whether the restore has stopped etcd. From then on, refusing its other changes would only prolong the outage. */
-  readonly isPastStop: boolean;
+  readonly hasStoppedEtcd: "no" | "maybe" | "yes";
+  /** Where `--continue` still looks for data that may be newer than the source, and that nobody has agreed to lose. */
+  readonly protects: "all data" | "unchecked disks" | "nothing";
 }
 
 /** What `--continue` and `--abort` do at each stage. `status` offers the commands that are not refused. */
 export const STAGES = {
-  none: { summary: "is not in progress", onContinue: "refuse", onAbort: "nothing", isPastStop: false },
+  none: {
+    summary: "is not in progress",
+    onContinue: "refuse",
+    onAbort: "nothing",
+    hasStoppedEtcd: "no",
+    protects: "all data",
+  },
   requested: {
     summary: "is requested in this checkout's stack file, but no controller reports it",
     onContinue: "restore",
     onAbort: "undo",
-    isPastStop: false,
+    hasStoppedEtcd: "no",
+    protects: "all data",
   },
   begun: {
     summary: "has begun, and the cluster is serving its old data",
     onContinue: "restore",
     onAbort: "undo",
-    isPastStop: false,
+    hasStoppedEtcd: "no",
+    protects: "nothing",
   },
   calledOff: {
     summary: "is recorded on only some controllers, and the cluster is serving its old data",
     onContinue: "refuse",
     onAbort: "undo",
-    isPastStop: false,
+    hasStoppedEtcd: "no",
+    protects: "all data",
   },
   // The marker may be weeks old, and the members may have taken writes that nobody has agreed to lose.
   downAnyway: {
     summary: "is unfinished, but does not appear to have caused this outage",
     onContinue: "restore",
     onAbort: "undo",
-    isPastStop: false,
+    hasStoppedEtcd: "no",
+    protects: "all data",
+  },
+  // Its `pulumi up` has begun, but may have left the data untouched. No controller records the restore.
+  maybeStopped: {
+    summary:
+      "is unfinished: it may have stopped etcd, but a disk that could not be checked may still have its data",
+    onContinue: "restore",
+    onAbort: "undo",
+    hasStoppedEtcd: "maybe",
+    protects: "unchecked disks",
   },
   stopped: {
     summary: "is unfinished: it has stopped etcd, and no member has started on the restored data",
     onContinue: "restore",
     onAbort: "undo",
-    isPastStop: true,
+    hasStoppedEtcd: "yes",
+    protects: "nothing",
   },
   started: {
     summary: "is unfinished, and it is too late to abort it: members have started on the restored data",
     onContinue: "finish",
     onAbort: "refuse",
-    isPastStop: true,
+    hasStoppedEtcd: "yes",
+    protects: "nothing",
   },
   // It is either `stopped` with the backup on every disk, or `started`. Only finishing is safe in both.
   unknown: {
@@ -63,7 +86,8 @@ export const STAGES = {
       "is unfinished, and a controller that could not be checked may have started on the restored data",
     onContinue: "finish",
     onAbort: "refuse",
-    isPastStop: true,
+    hasStoppedEtcd: "yes",
+    protects: "nothing",
   },
 } as const satisfies Record<string, StageRules>;
 
@@ -90,8 +114,6 @@ export interface RestoreProgress {
   readonly ownsAccess: boolean;
   /** Whether members are down because of this restore, so that they need no diagnosis of their own. */
   readonly explainsOutage: boolean;
-  /** Whether the stage is `stopped` only because a `pulumi up` has begun. That run may have left the data untouched. */
-  readonly isStopAssumed: boolean;
   /** Whether a `pulumi up` from this checkout would try to restore over data that the restore has not touched yet. */
   readonly mayUpReplaceData: boolean;
 }
@@ -100,21 +122,16 @@ export function restoreProgress(evidence: RestoreEvidence): RestoreProgress {
   const marker = newestMarker(evidence.members);
   const backup = marker?.backup ?? (isSettingPending(evidence) ? evidence.configured : "");
   const stage = stageOf(backup, marker, evidence);
+  const { hasStoppedEtcd } = STAGES[stage];
   // Nothing records who granted the access if a restore had no controller to write to, or an earlier release began it.
   const mayBeRecordedElsewhere = marker !== undefined && !evidence.members.every(hasKnownRecords);
-  const ownsAccess = marker?.grant ?? (STAGES[stage].isPastStop && !mayBeRecordedElsewhere);
+  const ownsAccess = marker?.grant ?? (hasStoppedEtcd !== "no" && !mayBeRecordedElsewhere);
   // Once its `pulumi up` has succeeded, the restore has started every member again.
   const explainsOutage =
-    marker !== undefined && STAGES[stage].isPastStop && evidence.facts.lastRestoreFrom !== backup;
-  const isStopAssumed = stage === "stopped" && !marker && !evidence.members.every(hasKnownRecords);
-  const mayUpReplaceData = isSettingPending(evidence) && (!STAGES[stage].isPastStop || isStopAssumed);
+    marker !== undefined && hasStoppedEtcd === "yes" && evidence.facts.lastRestoreFrom !== backup;
+  const mayUpReplaceData = isSettingPending(evidence) && hasStoppedEtcd !== "yes";
   const source = marker?.source ?? backup;
-  return { stage, backup, source, marker, ownsAccess, explainsOutage, isStopAssumed, mayUpReplaceData };
-}
-
-/** Whether the operator's choice of this source over any survivor's data still holds. */
-export function isSourceSettled({ stage }: RestoreProgress): boolean {
-  return stage === "begun" || STAGES[stage].isPastStop;
+  return { stage, backup, source, marker, ownsAccess, explainsOutage, mayUpReplaceData };
 }
 
 /** What `status` advises as the next command, if anything. */
@@ -122,7 +139,7 @@ export function safestAction({ stage, marker }: RestoreProgress): "continue" | "
   // A stack file can be out of date, so it takes a data disk's record to make a restore the next command.
   if (!marker && stage !== "started") return undefined;
   // Before the stop, the operator may have cancelled the restore on purpose, and only aborting loses nothing.
-  return STAGES[stage].isPastStop ? "continue" : "abort";
+  return STAGES[stage].hasStoppedEtcd === "yes" ? "continue" : "abort";
 }
 
 /**
@@ -139,11 +156,8 @@ export function needsOnlyFinishing(backup: string, restore: RestoreProgress): bo
   return backup === restore.backup && STAGES[restore.stage].onContinue === "finish";
 }
 
-export function describeProgress({ source, stage, isStopAssumed }: RestoreProgress): string {
-  const summary = isStopAssumed
-    ? "is unfinished: it may have stopped etcd, but a disk that could not be checked may still have its data"
-    : STAGES[stage].summary;
-  return `The restore of ${source} ${summary}.`;
+export function describeProgress({ source, stage }: RestoreProgress): string {
+  return `The restore of ${source} ${STAGES[stage].summary}.`;
 }
 
 function stageOf(backup: string, marker: Marker | undefined, evidence: RestoreEvidence): Stage {
@@ -151,7 +165,7 @@ function stageOf(backup: string, marker: Marker | undefined, evidence: RestoreEv
   if (!backup) return "none";
   if (hasStartedOn(backup, evidence)) return "started";
   if (mayHaveStartedOn(backup, evidence)) return "unknown";
-  if (!marker) return isStoppedWithoutMarker(backup, evidence) ? "stopped" : "requested";
+  if (!marker) return stageWithoutMarker(backup, evidence);
   if (serving(members).length === 0) return hasStoppedCluster(members) ? "stopped" : "downAnyway";
   return serving(members).every(({ status }) => status.restore.inProgress) ? "begun" : "calledOff";
 }
@@ -185,11 +199,12 @@ function isStoppedForRestore(member: Surveyed): boolean {
 }
 
 /** A pull request, an earlier release and a restore onto lost VMs write no marker. Silence alone does not show a stop. */
-function isStoppedWithoutMarker(backup: string, { facts, members }: RestoreEvidence): boolean {
+function stageWithoutMarker(backup: string, { facts, members }: RestoreEvidence): Stage {
   if (reached(members).some((member) => member.status.data !== "absent" && !isStoppedForRestore(member)))
-    return false;
+    return "requested";
   const haveAllAnswered = members.length > 0 && members.every(({ status }) => status);
-  return haveAllAnswered || hasBegunUp(backup, facts);
+  if (!haveAllAnswered && !hasBegunUp(backup, facts)) return "requested";
+  return members.every(hasKnownRecords) ? "stopped" : "maybeStopped";
 }
 
 /** Whether a `pulumi up` has begun to restore this backup. */
