@@ -4,6 +4,7 @@ import type { FailureKind } from "../../client/errors";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { instanceCommand, type Machine, stepByHand, vmsInTheWay } from "../members/machines";
 import { type Reached, reached, type Surveyed } from "../members/survey";
+import { IF_ACCESS_WORKS, IF_NO_CAPACITY, ifMemberIsDown } from "../members/vmAdvice";
 import { consistencyFindings } from "./consistency";
 import type { Evidence } from "./evidence";
 import type { Diagnosis, Finding } from "./finding";
@@ -42,12 +43,15 @@ function diagnose(member: Surveyed, evidence: Evidence): Diagnosis | undefined {
     };
   const machine = evidence.machines.get(name);
   if (machine?.vmStatus === null) return diagnoseLostVm(name, machine, evidence);
-  if (machine && (machine.vmStatus !== "RUNNING" || !machine.hasDisk))
+  if (machine && (machine.vmStatus !== "RUNNING" || !machine.hasDisk)) {
+    const step = stepByHand(name, machine);
     return {
       id: machine.vmStatus === "RUNNING" ? "disk-missing" : "vm-not-running",
       command: toolCommand("status", evidence.target),
-      ...stepByHand(name, machine),
+      ...step,
+      advice: machine.hasDisk ? `${step.advice} ${IF_NO_CAPACITY}` : step.advice,
     };
+  }
   return member.status ? diagnoseEtcd(member, evidence) : diagnoseSsh(member, machine, evidence);
 }
 
@@ -84,7 +88,7 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Diagnosis | undefine
 
 function diagnoseLostVm(name: string, { hasDisk }: Machine, evidence: Evidence): Diagnosis {
   const recreate = {
-    advice: "Pulumi recreates what is missing. Use the deployed commit: docs/operate/incidents.md#a-lost-vm",
+    advice: `Pulumi recreates what is missing. Use the deployed commit (docs/operate/incidents.md#a-lost-vm). ${IF_NO_CAPACITY}`,
     command: pulumiCommand("up --refresh", evidence.target),
   };
   if (hasDisk)
@@ -136,14 +140,17 @@ function diagnoseSsh(member: Silent, machine: Machine | undefined, evidence: Evi
     return {
       ...finding,
       advice:
-        "No controller answered, so this machine probably has no SSH access to them. From outside the VPC, add --outside: docs/operate/command-line.md#log-in-to-a-controller",
+        "No controller answered, so this machine probably has no SSH access to them. " +
+        `From outside the VPC, add --outside (docs/operate/command-line.md#log-in-to-a-controller). ${IF_ACCESS_WORKS}`,
       // If a route was chosen already, `verify` shows whether a firewall rule has changed.
       command: toolCommand(target.inside || target.outside ? "verify" : "status --outside", target),
     };
+  const recreate = evidence.restore.explainsOutage
+    ? "continue the restore"
+    : `run \`${pulumiCommand("up --refresh", target)}\``;
   return {
     ...finding,
-    advice:
-      "It may be starting, or hung. Its console says which: docs/operate/incidents.md#4-what-does-etcd-say",
+    advice: `It may be starting, or hung. ${ifMemberIsDown(recreate)}`,
     command: readConsole,
   };
 }

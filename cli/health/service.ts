@@ -5,6 +5,7 @@ import { toolCommand } from "../../core/toolCommand";
 import { formatTime } from "../format";
 import { isDiskGone, vmsInTheWay } from "../members/machines";
 import { namesOf, newestFirst, reached, type Surveyed, serving } from "../members/survey";
+import { backToServiceAdvice } from "../restore/advice";
 import { describeProgress, hasKnownRecords, STAGES, safestAction } from "../restore/stage";
 import type { Evidence } from "./evidence";
 import type { Finding } from "./finding";
@@ -77,11 +78,14 @@ export function restoreFindings(evidence: Evidence): Finding[] {
   const caution = restore.mayUpReplaceData
     ? "`pulumi up` from this checkout can replace the data with the backup in restoreFrom if etcd is disabled or every disk is lost, and is refused otherwise. "
     : "";
+  const ifItFails =
+    safest === "continue" ? backToServiceAdvice(evidence, toolCommand("restore --abort", target)) : [];
+  const steps = [`Unless someone is still running the restore, ${action}.`, ...ifItFails].join(" ");
   const finding: Finding = {
     id: "restore-unfinished",
     severity: hasStoppedEtcd !== "no" && hasQuorum(evidence) === false ? "critical" : "warning",
     problem: describeProgress(restore) + (beganMs ? ` It began at ${formatTime(new Date(beganMs))}.` : ""),
-    advice: `${caution}Unless someone is still running the restore, ${action}: docs/operate/restore.md#abort-a-restore`,
+    advice: `${caution}${steps} See docs/operate/restore.md#abort-a-restore`,
     command,
   };
   return [withConfigFileStep(finding, evidence)];
@@ -115,7 +119,7 @@ export function quorumFindings(evidence: Evidence): Finding[] {
       id: "no-quorum",
       severity: "critical",
       problem: `A quorum needs ${needed} of the ${members.length} members. ${whereTheDataIs(evidence)}`,
-      advice: "Bring the members back, and delete nothing: docs/operate/incidents.md#a-majority-is-down",
+      advice: "Bring the members back, and delete no data disk: docs/operate/incidents.md#a-majority-is-down",
     },
   ];
 }

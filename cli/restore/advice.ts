@@ -1,15 +1,33 @@
-// How to go on with an unfinished restore.
+// How to go on after a restore was refused, or has not finished.
 
-import type { FailureKind } from "../../client/errors";
 import { shellQuote } from "../../core/controller/shell";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { isDiskGone, type Machine, stepByHand } from "../members/machines";
 import { namesOf, reached, type Surveyed } from "../members/survey";
+import {
+  IF_ACCESS_WORKS,
+  IF_NO_CAPACITY,
+  ifMemberIsDown,
+  mayBeHung,
+  needsCapacity,
+} from "../members/vmAdvice";
 import type { RestoreContext } from "./context";
 import { hasKnownRecords, isSettingPending, STAGES } from "./stage";
 
-/** Deleting a VM does not help if it is gone already, or if SSH access has failed before reaching it. */
-const FAILURES_OUTSIDE_VM: readonly FailureKind[] = ["no-vm", "local", "tunnel", "bastion"];
+/** The command that the operator typed, with another source. It leaves out `--yes`, so that the new command asks. */
+export function commandFor(source: string, { options }: RestoreContext): string {
+  const { bucket, bucketProject, configKey } = options;
+  const flags = [
+    options.dryRun && "--dry-run",
+    options.again && "--again",
+    options.ignoreSurvivors && "--ignore-survivors",
+    options.allowDeletions && "--allow-deletions",
+    bucket && bucketProject && `--bucket ${shellQuote(bucket)} --bucket-project ${shellQuote(bucketProject)}`,
+    configKey !== "restoreFrom" && `--config-key ${shellQuote(configKey)}`,
+    !options.grant && "--no-grant",
+  ].filter(Boolean);
+  return toolCommand(["restore", shellQuote(source), ...flags].join(" "), options);
+}
 
 /** Repeats the options that the marker normally supplies, because a restore onto lost VMs has no marker. */
 export function commandTo(action: "continue" | "abort", { options, members }: RestoreContext): string {
@@ -29,28 +47,69 @@ export function abortFirstAdvice(context: RestoreContext): string {
   );
 }
 
-/** A restore needs every controller. Its `pulumi up` recreates a VM that is gone, but cannot repair one that hangs. */
-function silentAdvice(members: readonly Surveyed[]): string[] {
-  const silent = members.filter((member) => !member.status && !FAILURES_OUTSIDE_VM.includes(member.kind));
-  if (silent.length === 0) return [];
-  if (members.length > 1 && reached(members).length === 0)
-    return [
-      "No controller answered when this command began. If their VMs were running, check your SSH access: docs/operate/networks-and-ssh.md#ssh-access",
-    ];
+/** A restore needs every VM, but the old cluster needs only a majority. Empty unless an abort would end the outage. */
+export function backToServiceAdvice(
+  { members, machines, restore }: Pick<RestoreContext, "members" | "machines" | "restore">,
+  abortCommand: string,
+): string[] {
+  const withoutVm = members.filter((member) => needsCapacity(member, machines));
+  const canStart = reached(members).filter(
+    ({ status }) => status.data === "readable" && !status.isRolledBack,
+  );
+  if (withoutVm.length === 0 || STAGES[restore.stage].onAbort === "refuse") return [];
+  if (canStart.length <= members.length / 2) return [];
   return [
-    `If ${namesOf(silent)} cannot be brought back, delete ${silent.length === 1 ? "its" : "each"} VM, keep the data disk, ` +
-      "and continue the restore, which recreates the VM: docs/operate/restore.md#a-controller-does-not-answer",
+    `If no VM can be started for ${namesOf(withoutVm)}, \`${abortCommand}\` brings the cluster back into service, on its old data.`,
   ];
 }
 
-/** How to bring back a controller, without touching any data disk. */
-export function bringBackAdvice(name: string, machine: Machine, { options }: RestoreContext): string {
+/** A restore needs every controller. Its `pulumi up` recreates a VM that is gone, but cannot repair one that hangs. */
+function silentAdvice({ members, machines, options }: RestoreContext): string[] {
+  const silent = members.filter((member) => !member.status && !needsCapacity(member, machines));
+  if (silent.length === 0) return [];
+  if (reached(members).length === 0)
+    return [
+      "No controller answered when this command began. If their VMs were running, check your SSH access: docs/operate/networks-and-ssh.md#ssh-access",
+      IF_ACCESS_WORKS,
+    ];
+  const hung = silent.filter((member) => mayBeHung(member, members));
+  return [
+    hung.length > 0
+      ? `${namesOf(hung)} did not answer. ${ifMemberIsDown("continue the restore")}`
+      : `${namesOf(silent)} did not answer. \`${toolCommand("status", options)}\` says why.`,
+  ];
+}
+
+/** How to bring these controllers back without touching a data disk: a line for each, and then what to do if that fails. */
+export function bringBackAdvice(
+  controllers: readonly (readonly [name: string, machine: Machine])[],
+  context: RestoreContext,
+): string[] {
+  return [
+    ...controllers.map(([name, machine]) => firstStep(name, machine, context)),
+    ...new Set(controllers.flatMap(([name, machine]) => ifFirstStepFails(name, machine, context) ?? [])),
+  ];
+}
+
+function ifFirstStepFails(
+  name: string,
+  machine: Machine,
+  { members, options }: RestoreContext,
+): string | undefined {
+  if (!machine.hasDisk) return undefined;
+  if (machine.vmStatus !== "RUNNING") return IF_NO_CAPACITY;
+  return members.some((member) => member.controller.name === name && mayBeHung(member, members))
+    ? ifMemberIsDown(`run \`${pulumiCommand("up --refresh", options)}\``)
+    : IF_ACCESS_WORKS;
+}
+
+function firstStep(name: string, machine: Machine, { options }: RestoreContext): string {
   if (machine.vmStatus === null)
     return (
       `The VM of ${name} is gone, but its data disk still exists. Recreate the VM with \`${pulumiCommand("up --refresh", options)}\`, ` +
       "which may then fail for lack of a quorum: docs/operate/incidents.md#a-lost-vm"
     );
-  // The cause may be on this machine, so nothing here may touch the VM. `status` can tell the causes apart.
+  // The cause may be on this machine, so the first step must not touch the VM. `status` can tell the causes apart.
   if (machine.vmStatus === "RUNNING" && machine.hasDisk)
     return `${name} did not answer, although its VM is running. \`${toolCommand("status", options)}\` says why.`;
   const { problem, advice, command } = stepByHand(name, machine);
@@ -74,8 +133,14 @@ export function unmountedAdvice(
 
 /** Adds a line to an error's message for the controllers that may keep the restore from finishing. */
 export function withWayOut(message: string, context: RestoreContext): string {
-  const { members } = context;
+  const { members, machines } = context;
   // On a VM that has not been set up, continuing the restore mounts the disk.
   const setUp = members.filter(({ status }) => status?.version);
-  return [message, ...unmountedAdvice(setUp, context), ...silentAdvice(members)].join("\n");
+  return [
+    message,
+    ...unmountedAdvice(setUp, context),
+    ...silentAdvice(context),
+    ...backToServiceAdvice(context, commandTo("abort", context)),
+    ...(members.some((member) => needsCapacity(member, machines)) ? [IF_NO_CAPACITY] : []),
+  ].join("\n");
 }

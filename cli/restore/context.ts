@@ -18,6 +18,7 @@ export interface RestoreOptions extends Target, Route {
   readonly bucket?: string | undefined;
   readonly bucketProject?: string | undefined;
   readonly etcdVersion?: string | undefined;
+  readonly dryRun?: boolean | undefined;
   readonly again?: boolean | undefined;
   readonly ignoreSurvivors?: boolean | undefined;
   readonly allowDeletions?: boolean | undefined;

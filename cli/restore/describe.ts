@@ -1,10 +1,11 @@
 import type { RestoreLimits } from "../../core/controller/phases";
 import { backupTime, revisionWarning } from "../../core/etcd/backup";
-import { toolCommand } from "../../core/toolCommand";
+import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { bucketOf } from "../backups/storage";
 import { formatRelative, formatTime } from "../format";
 import { isDiskGone } from "../members/machines";
 import { namesOf, type Reached, reached, serving } from "../members/survey";
+import { isVmGone, VM_GUIDE } from "../members/vmAdvice";
 import { quotaWarning } from "./checks";
 import type { RestoreContext } from "./context";
 import type { PendingChanges } from "./pendingChanges";
@@ -42,15 +43,14 @@ export function describeRestore(source: Source, pending: PendingChanges, context
 
 export function describeLosses(source: Source, limits: RestoreLimits, context: RestoreContext): string[] {
   const { address, survivor, file } = source;
-  const { members, machines, now, options, restore } = context;
+  const { members, machines, now, restore } = context;
   const time = backupTime(address) ?? now;
   const silent = members.filter(
     ({ controller, status }) => !status && !isDiskGone(controller.name, machines),
   );
   const damaged = reached(members).filter(({ status }) => status.data === "unreadable");
-  // After the stop, the command refuses a survivor if another has newer data, unless it has --ignore-survivors.
-  const willCompareSurvivors = survivor && !options.ignoreSurvivors;
-  const passedOver = willCompareSurvivors
+  // A survivor's data is compared with that of the others after the stop.
+  const passedOver = survivor
     ? []
     : passedOverBy(source, context).filter(({ status }) => status.data === "readable");
   const lost = survivor
@@ -61,6 +61,7 @@ export function describeLosses(source: Source, limits: RestoreLimits, context: R
       !isResumed(source, context) &&
       `This takes the place of the unfinished restore of ${restore.source}.`,
     serving(members).length > 0 && "The cluster is serving now, and will be down until the restore is done.",
+    ...missingVmWarnings(context),
     survivor &&
       canRegainQuorum(members) &&
       "A majority of the members still has data. Starting them again loses nothing, and needs no restore.",
@@ -79,6 +80,19 @@ export function describeLosses(source: Source, limits: RestoreLimits, context: R
       : `This replaces the data of all members. ${lost}`,
     ...warnings.map((warning) => `warning: ${warning}`),
   ];
+}
+
+/** The restore creates VMs only after it has stopped etcd, so a zone without capacity would cause an outage. */
+function missingVmWarnings({ members, machines, options, restore }: RestoreContext): string[] {
+  if (serving(members).length === 0) return [];
+  const run = restore.stage === "none" ? "Run" : "Abort the unfinished restore, and run";
+  return members
+    .filter((member) => isVmGone(member, machines))
+    .map(
+      ({ controller }) =>
+        `The VM of ${controller.name} is gone. If the restore cannot recreate it, etcd stays stopped until you abort. ` +
+        `${run} \`${pulumiCommand("up --refresh", options)}\` first, while the cluster is serving: ${VM_GUIDE}`,
+    );
 }
 
 export function describeNextSteps(

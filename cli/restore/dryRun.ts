@@ -8,7 +8,7 @@ import { type CheckedSource, checkHere, checkSurvivor, requireFileFits, requireW
 import type { RestoreContext } from "./context";
 import { describeLosses } from "./describe";
 import { ReadAccess } from "./readAccess";
-import { requireBestSource, resolveSource, type Source } from "./source";
+import { requireBestSource, resolveSource, type Source, withLatestPinned } from "./source";
 import { hasStartedOn } from "./stage";
 import { longStep, onEach } from "./steps";
 
@@ -26,7 +26,13 @@ export async function dryRunRestore(argument: string, context: RestoreContext): 
       "--dry-run needs a cluster to test the backup on, and no `pulumi up` has finished on this stack",
     );
   const resolved = await resolveSource(argument, context);
-  requireBestSource(argument, resolved, context);
+  await withLatestPinned(resolved, context, () => {
+    requireBestSource(argument, resolved, context);
+    return runDrill(resolved, limits, context);
+  });
+}
+
+async function runDrill(resolved: Source, limits: RestoreLimits, context: RestoreContext): Promise<void> {
   // The copy that `--again` would make is not needed for a test.
   const source = resolved.copyFrom?.startsWith("gs://")
     ? { ...resolved, address: resolved.copyFrom }

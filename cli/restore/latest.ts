@@ -31,8 +31,13 @@ export async function latestBackup(bucket: string, context: RestoreContext): Pro
 /**
  * Clusters in different projects can have the same controller names. Each member records its last good backup, so a
  * newer one with its name is either another cluster's or a snapshot, which members do not record.
+ *
+ * @returns why `latest` must not stand for this backup, if there is a reason.
  */
-export function requireRecordedBackup(address: string, { members, facts }: RestoreContext): void {
+export function unrecordedBackupRefusal(
+  address: string,
+  { members, facts }: RestoreContext,
+): string | undefined {
   const name = backupSource(address);
   const recorded = reached(members)
     .flatMap(({ status }) => status.backups?.last || [])
@@ -41,12 +46,12 @@ export function requireRecordedBackup(address: string, { members, facts }: Resto
   // A controller that is not in this cluster has no record of its own, so compare with the records of all members.
   const isMember = facts.controllers.some((controller) => controller.name === name);
   const own = recorded.findLast((last) => !isMember || backupSource(last) === name);
-  if (own === undefined || timeOf(address) <= timeOf(own)) return;
-  throw new Error(
+  if (own === undefined || timeOf(address) <= timeOf(own)) return undefined;
+  return (
     `nothing was changed: the newest backup is ${address}, but no member of this cluster has a record of it. ` +
-      "It is either a snapshot from before an upgrade or a membership change, or a backup of another cluster with the same names.\n" +
-      "If no other cluster uses this bucket, give that address instead of `latest`. " +
-      `Otherwise give the newest backup that this cluster has recorded: ${recorded.at(-1)}`,
+    "It is either a snapshot from before an upgrade or a membership change, or a backup of another cluster with the same names.\n" +
+    "If no other cluster uses this bucket, give that address instead of `latest`. " +
+    `Otherwise give the newest backup that this cluster has recorded: ${recorded.at(-1)}`
   );
 }
 

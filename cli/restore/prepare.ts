@@ -21,7 +21,7 @@ export interface ConfirmedRestore {
 
 /** Does everything that can fail while etcd still serves. After a failure, it undoes what this run has done. */
 export async function prepareRestore(confirmed: ConfirmedRestore, context: RestoreContext): Promise<Claim> {
-  const { address, copyFrom, latest } = confirmed.source;
+  const { address, copyFrom } = confirmed.source;
   const { stack, storage, options, restore } = context;
   let claim: Claim | undefined;
   try {
@@ -41,10 +41,7 @@ export async function prepareRestore(confirmed: ConfirmedRestore, context: Resto
     const earlier = restore.marker
       ? ` An earlier restore is still unfinished: see \`${toolCommand("status", options)}\`.`
       : "";
-    const retry = latest
-      ? `\nA newer backup may appear, so to try this one again, give ${latest} instead of \`latest\`.`
-      : "";
-    const message = `${(error as Error).message}\n${unchanged}${earlier}${retry}`;
+    const message = `${(error as Error).message}\n${unchanged}${earlier}`;
     throw new Error(restore.explainsOutage ? withWayOut(message, context) : message);
   }
 }

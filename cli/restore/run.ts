@@ -13,7 +13,14 @@ import { finishRestore, reportRestored } from "./finish";
 import { previewRestore, requireNoDeletions } from "./pendingChanges";
 import { prepareRestore } from "./prepare";
 import { ReadAccess } from "./readAccess";
-import { isResumed, requireBestSource, requireSameLatest, resolveSource, type Source } from "./source";
+import {
+  isResumed,
+  requireBestSource,
+  requireSameLatest,
+  resolveSource,
+  type Source,
+  withLatestPinned,
+} from "./source";
 import {
   describeProgress,
   hasStartedOn,
@@ -24,7 +31,7 @@ import {
 } from "./stage";
 import { isPartOfRestore } from "./stateRecords";
 import { longStep, onEach } from "./steps";
-import { requireNewestSurvivor } from "./survivors";
+import { requireNewestSurvivor, SourceDeclined } from "./survivors";
 
 // The Pulumi program does the restore itself: `restoreFrom` chooses the revision, and restores a backup only once. This runs
 // the steps around it. Everything that can fail while etcd still serves comes first, and every step can be repeated.
@@ -34,12 +41,15 @@ export async function runRestore(argument: string, context: RestoreContext): Pro
   const source = await resolveSource(argument, context);
   if (needsOnlyFinishing(source.address, context.restore)) return runLastSteps(context);
   if (hasStartedOn(source.address, context)) return reportRestored(source.address, context);
-  requireReplaceable(context);
-  requireRouteForPulumi(context);
-  requireSameLatest(source, context);
-  if (!continuesAfterStop(source, context)) requireNoVmInTheWay(context);
-  requireBestSource(argument, source, context);
-  return runAllSteps(source, context);
+  const prepared = await withLatestPinned(source, context, () => {
+    requireReplaceable(context);
+    requireRouteForPulumi(context);
+    requireSameLatest(source, context);
+    if (!continuesAfterStop(source, context)) requireNoVmInTheWay(context);
+    requireBestSource(argument, source, context);
+    return confirmAndPrepare(source, context);
+  });
+  return replaceData(source, prepared, context);
 }
 
 /** The argument of the command that began the restore in progress. */
@@ -58,7 +68,13 @@ export function argumentToContinue({ restore, members, options }: RestoreContext
   return source;
 }
 
-async function runAllSteps(source: Source, context: RestoreContext): Promise<void> {
+/** What a restore holds once it has passed its checks. */
+interface Prepared {
+  readonly claim: Claim;
+  readonly access: ReadAccess;
+}
+
+async function confirmAndPrepare(source: Source, context: RestoreContext): Promise<Prepared> {
   const { options } = context;
   const { address, file } = source;
   const pending = await previewRestore(address, context);
@@ -70,10 +86,20 @@ async function runAllSteps(source: Source, context: RestoreContext): Promise<voi
 
   const access = new ReadAccess(address, context);
   const claim = await prepareRestore({ source, limits: pending.limits, access }, context);
+  return { claim, access };
+}
+
+async function replaceData(
+  source: Source,
+  { claim, access }: Prepared,
+  context: RestoreContext,
+): Promise<void> {
+  const { address } = source;
   try {
     await stopAndCollect(source, claim, context);
     await access.grantIfDenied(() => up(address, earlierAttempts(address, context), context));
   } catch (error) {
+    if (error instanceof SourceDeclined) throw error;
     const message =
       `${(error as Error).message}\nThe restore has not finished, and etcd may be stopped. ` +
       `Continue it with \`${commandTo("continue", context)}\`, or abort it with \`${commandTo("abort", context)}\`.`;
@@ -139,11 +165,10 @@ function requireNoVmInTheWay(context: RestoreContext): void {
   const mayHideSurvivor =
     serving(members).length === 0 && [...machines.values()].some(({ hasDisk }) => hasDisk);
   throw new Error(
-    "nothing was changed: a restore needs each VM to be running with its data disk, or to be gone.\n" +
+    "nothing was changed: a restore needs each VM to be running with its data disk.\n" +
       (mayHideSurvivor ? abortFirstAdvice(context) : "") +
-      inTheWay.map(([name, machine]) => `${bringBackAdvice(name, machine, context)}\n`).join("") +
-      `Then run \`${toolCommand("status", options)}\`, because a member that comes back may make the restore unnecessary.\n` +
-      "If a VM does not start, delete it and keep its data disk. If its zone is down, restore to another stack: docs/operate/restore.md#a-vm-is-stopped",
+      `${bringBackAdvice(inTheWay, context).join("\n")}\n` +
+      `Then run \`${toolCommand("status", options)}\`, because a member that comes back may make the restore unnecessary.`,
   );
 }
 
@@ -152,7 +177,7 @@ async function stopAndCollect(
   { run, members }: Claim,
   context: RestoreContext,
 ): Promise<void> {
-  const { storage, options } = context;
+  const { storage } = context;
   // The program checks for itself that no etcd runs, including on controllers that did not answer here.
   if (members.length > 0)
     await withProgress(
@@ -160,11 +185,7 @@ async function stopAndCollect(
       onEach(members, (controller) => controller.ask("disable-etcd", { run })),
     );
   if (!survivor) return;
-  await longStep(
-    "Reading the surviving data",
-    () => requireNewestSurvivor(survivor, members, options),
-    context,
-  );
+  await requireNewestSurvivor(survivor, members, context);
   await longStep(
     `Copying the data of ${survivor.controller.name} to the bucket`,
     () => withDownload(survivor.controller, tmpdir(), (path) => storage.copy(path, address)),

@@ -7,9 +7,9 @@ import { inspectSnapshotFile, type SnapshotFile } from "../backups/snapshotFile"
 import { bucketOf, type StoredBackup } from "../backups/storage";
 import { type Reached, type Surveyed, serving } from "../members/survey";
 import { withProgress } from "../terminal";
-import { abortFirstAdvice, bringBackAdvice, commandTo, unmountedAdvice } from "./advice";
+import { abortFirstAdvice, bringBackAdvice, commandFor, commandTo, unmountedAdvice } from "./advice";
 import type { RestoreContext } from "./context";
-import { latestBackup, requireRecordedBackup } from "./latest";
+import { latestBackup, unrecordedBackupRefusal } from "./latest";
 import {
   hasStartedOn,
   isWaitingToStart,
@@ -86,24 +86,53 @@ export function requireBestSource(argument: string, source: Source, context: Res
   // The members that the restore has stopped itself would count as survivors.
   if (protects === "unchecked disks") return;
   if (!source.survivor) requireNoSurvivor(context);
-  if (argument === "latest") requireRecordedBackup(source.copyFrom ?? source.address, context);
+  const refusal =
+    argument === "latest" && unrecordedBackupRefusal(source.copyFrom ?? source.address, context);
+  if (refusal) throw new Error(refusal);
+}
+
+/**
+ * Runs steps that can refuse a restore, and adds the command with the backup's URL to their error. A VM that comes back makes
+ * the backup that it has missed, so by the next attempt `latest` may mean a backup of the damaged data.
+ */
+export async function withLatestPinned<T>(
+  source: Source,
+  context: RestoreContext,
+  steps: () => Promise<T>,
+): Promise<T> {
+  try {
+    return await steps();
+  } catch (error) {
+    const { latest } = source;
+    // A URL would get past these two checks.
+    if (!latest || movedLatestRefusal(source, context) || unrecordedBackupRefusal(latest, context))
+      throw error;
+    throw new Error(
+      `${(error as Error).message}\n\`latest\` may soon mean a newer backup. To try this one again, run: ${commandFor(latest, context)}`,
+    );
+  }
+}
+
+export function requireSameLatest(source: Source, context: RestoreContext): void {
+  const refusal = movedLatestRefusal(source, context);
+  if (refusal) throw new Error(refusal);
 }
 
 /**
  * The timer may have backed up the damaged data since the unfinished restore began. Anyone who repeats `restore latest` does
  * not mean that backup. The marker does not say whether `latest` was typed, so this covers any backup of that bucket.
  */
-export function requireSameLatest(source: Source, context: RestoreContext): void {
+function movedLatestRefusal(source: Source, context: RestoreContext): string | undefined {
   const { backup } = context.restore;
   const action = safestAction(context.restore);
   const { latest } = source;
-  if (!latest || !action || isResumed(source, context)) return;
+  if (!latest || !action || isResumed(source, context)) return undefined;
   const original = `gs://${bucketOf(latest)}/${basename(backup)}`;
-  if (backup !== original && !isCopyOf(original, backup)) return;
-  throw new Error(
+  if (backup !== original && !isCopyOf(original, backup)) return undefined;
+  return (
     `nothing was changed: the restore of ${backup} is unfinished, and \`latest\` now means ${latest}, ` +
-      "which may be a backup of the data that you want to replace.\n" +
-      `Give a URL instead of \`latest\`, or ${action} that restore: ${commandTo(action, context)}`,
+    "which may be a backup of the data that you want to replace.\n" +
+    `Give a URL instead of \`latest\`, or ${action} that restore: ${commandTo(action, context)}`
   );
 }
 
@@ -189,7 +218,7 @@ async function survivorSource(member: Surveyed, context: RestoreContext): Promis
     throw new Error(`${name} has no data to restore from: its data disk is gone`);
   if (!member.status) {
     const advice = machine
-      ? bringBackAdvice(name, machine, context)
+      ? bringBackAdvice([[name, machine]], context).join("\n")
       : `If its data disk still exists, run \`${pulumiCommand("up --refresh", options)}\` before you restore from it. ` +
         "That starts or recreates the VM, and then fails because there is no quorum";
     throw new Error(`${name} did not answer: ${member.error}.\n${abortFirstAdvice(context)}${advice}`);

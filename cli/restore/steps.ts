@@ -4,16 +4,20 @@ import { withProgress } from "../terminal";
 import type { RestoreContext, RestoreIo } from "./context";
 
 /** Names a step that can take long. An interrupt ends the wait, but not the work that a controller has begun. */
-export async function longStep<T>(name: string, work: () => Promise<T>, { signal }: RestoreIo): Promise<T> {
+export async function longStep<T>(name: string, work: () => Promise<T>, io: RestoreIo): Promise<T> {
+  return withProgress(name, untilInterrupted(work, io));
+}
+
+/** Waits for `work`, but rejects as soon as the command is interrupted. */
+export function untilInterrupted<T>(work: () => Promise<T>, { signal }: RestoreIo): Promise<T> {
   signal.throwIfAborted();
-  const untilInterrupted = new Promise<T>((resolve, reject) => {
+  return new Promise<T>((resolve, reject) => {
     const interrupt = () => reject(signal.reason);
     signal.addEventListener("abort", interrupt);
     work()
       .then(resolve, reject)
       .finally(() => signal.removeEventListener("abort", interrupt));
   });
-  return withProgress(name, untilInterrupted);
 }
 
 /**

@@ -1,8 +1,10 @@
 import { toolCommand } from "../../core/toolCommand";
 import { namesOf, newestFirst, type Reached, reached, type Surveyed, serving } from "../members/survey";
-import { abortFirstAdvice, bringBackAdvice, unmountedAdvice } from "./advice";
-import type { RestoreContext, RestoreOptions } from "./context";
+import { confirm, progress } from "../terminal";
+import { abortFirstAdvice, bringBackAdvice, commandFor, commandTo, unmountedAdvice } from "./advice";
+import type { RestoreContext } from "./context";
 import { withOwnData } from "./stage";
+import { longStep, untilInterrupted } from "./steps";
 
 // The newest data wins. These checks refuse a source while a member is known to have newer data.
 
@@ -36,19 +38,18 @@ function passedOverAdvice(passedOver: readonly Reached[]): string[] {
   return [
     `The cluster's data also exists on ${namesOf(passedOver)}, and may be newer than this source.`,
     "If the other disks cannot be read, you can still keep one member's data: give its name as the source. " +
-      "That needs --ignore-survivors too, which skips the check that it has the newest data: docs/operate/restore.md#save-a-survivors-data",
+      "That needs --ignore-survivors too: docs/operate/restore.md#save-a-survivors-data",
   ];
 }
 
-/** One line for each data disk that Google has and whose controller did not answer. */
+/** How to reach each data disk that Google has and whose controller did not answer. */
 function silentSurvivorAdvice(context: RestoreContext): string[] {
   const { facts, machines, members } = context;
   // The disks of a stack in which no `up` has finished come from an earlier attempt to create the cluster.
   if (!facts.hasFinishedUp) return [];
   const answered = reached(members).map(({ controller }) => controller.name);
-  return [...machines]
-    .filter(([name, { hasDisk }]) => hasDisk && !answered.includes(name))
-    .map(([name, machine]) => bringBackAdvice(name, machine, context));
+  const silent = [...machines].filter(([name, { hasDisk }]) => hasDisk && !answered.includes(name));
+  return bringBackAdvice(silent, context);
 }
 
 /** etcd never starts on a data disk that was recreated from a snapshot, although its data can be restored. */
@@ -60,11 +61,12 @@ export function canRegainQuorum(members: readonly Surveyed[]): boolean {
  * Refuses a backup or file after the loss of the quorum if a member has survived. With a quorum, the operator is rolling
  * back on purpose.
  */
-export function requireNoSurvivor({ members, options }: RestoreContext): void {
+export function requireNoSurvivor(context: RestoreContext): void {
+  const { members, options } = context;
   const survivors = newestFirst(survivorsIn(members));
   const best = survivors[0] ?? withOwnData(members)[0];
   if (!best || options.ignoreSurvivors || serving(members).length > 0) return;
-  const restoreBest = toolCommand(`restore ${best.controller.name}`, options);
+  const restoreBest = commandFor(best.controller.name, context);
   if (best.status.data === "unreadable")
     throw new Error(
       `nothing was changed: etcd cannot start on its data on ${namesOf(withOwnData(members))}, but if only the write-ahead log is damaged, the database is probably newer than this source.\n` +
@@ -84,31 +86,77 @@ export function requireNoSurvivor({ members, options }: RestoreContext): void {
   );
 }
 
-/** Compares the members' database files. This waits until etcd is stopped, because a member without a quorum may not answer. */
+/** The operator does not want to go on with this source. The message has the commands to run instead. */
+export class SourceDeclined extends Error {}
+
+/**
+ * Compares the members' database files. This waits until etcd is stopped, because a member without a quorum may not answer.
+ * With `--ignore-survivors`, newer data leads to a question, because the flag may be meant only for a silent disk.
+ */
 export async function requireNewestSurvivor(
   source: Reached,
   members: readonly Surveyed[],
-  options: RestoreOptions,
+  context: RestoreContext,
 ): Promise<void> {
-  const revisionOf = async ({ controller }: Reached) =>
-    (await controller.ask("stored-revision")).revision ?? 0;
+  const { options } = context;
   const { name } = source.controller;
-  const own = await revisionOf(source);
-  if (!own) throw new Error(`the database of ${name} is damaged; restore another member or a backup`);
-  if (options.ignoreSurvivors) return;
+  const found = await longStep(
+    "Reading the surviving data",
+    () => findNewer(source, members, context),
+    context,
+  );
+  if (!found) return;
+  const newer = found.member.controller.name;
+  const caution =
+    found.member.status.data === "unreadable"
+      ? ` But etcd crashes on the data of ${newer}, so ${name} is the safe choice unless only the write-ahead log is damaged.`
+      : "";
+  const problem = `${newer} has newer data than ${name} (revision ${found.revision}, compared with ${found.sourceRevision}).${caution}`;
+  if (!options.ignoreSurvivors)
+    throw new Error(
+      `${problem}\nTo keep the newer writes, run \`${commandFor(newer, context)}\` instead. To discard them, add --ignore-survivors.`,
+    );
+  progress(`warning: ${problem}`);
+  await untilInterrupted(
+    () => confirm(`Restore ${name} anyway, and lose the newer writes?`, options),
+    context,
+  ).catch(() => {
+    throw new SourceDeclined(
+      "cancelled. This run has replaced no data, but etcd is stopped.\n" +
+        `To restore the newer data, run: ${commandFor(newer, context)}\n` +
+        `To abort the restore and start the members again, run: ${commandTo("abort", context)}`,
+    );
+  });
+}
+
+/** Returns the member with the newest database, unless that is the source. */
+async function findNewer(
+  source: Reached,
+  members: readonly Surveyed[],
+  context: RestoreContext,
+): Promise<{ member: Reached; revision: number; sourceRevision: number } | undefined> {
+  const { name } = source.controller;
+  const sourceRevision = (await source.controller.ask("stored-revision")).revision;
+  if (!sourceRevision)
+    throw new Error(`the database of ${name} is damaged; restore another member or a backup`);
   // A member that crashes on its write-ahead log can still have the newest database.
   const others = withOwnData(members).filter(({ controller }) => controller.name !== name);
-  const revisions = await Promise.all(others.map(revisionOf));
-  const highest = Math.max(own, ...revisions);
-  if (highest === own) return;
-  const newest = others[revisions.indexOf(highest)];
-  const newer = newest?.controller.name;
-  const caution =
-    newest?.status.data === "unreadable"
-      ? `\netcd crashes on the data of ${newer}, so --ignore-survivors is the safe choice unless only its write-ahead log is damaged.`
-      : "";
-  throw new Error(
-    `${newer} has newer data than ${name} (revision ${highest}, compared with ${own}). ` +
-      `Run \`${toolCommand(`restore ${newer}`, options)}\` instead. To discard the newer writes, add --ignore-survivors.${caution}`,
-  );
+  const revisions = await Promise.all(others.map((other) => revisionToCompare(other, context)));
+  const revision = Math.max(...revisions);
+  const member = others[revisions.indexOf(revision)];
+  return member && revision > sourceRevision ? { member, revision, sourceRevision } : undefined;
+}
+
+/** Warns and returns 0 if the database is damaged. With `--ignore-survivors`, it does the same if the request fails. */
+async function revisionToCompare({ controller }: Reached, { options }: RestoreContext): Promise<number> {
+  let reason = "its database cannot be read";
+  try {
+    const { revision } = await controller.ask("stored-revision");
+    if (revision !== null) return revision;
+  } catch (error) {
+    if (!options.ignoreSurvivors) throw error;
+    reason = (error as Error).message;
+  }
+  progress(`warning: the data of ${controller.name} could not be compared, and may be newer: ${reason}`);
+  return 0;
 }

@@ -141,8 +141,8 @@ test.each([
     expect(await tool(1, "restore", address, "--yes")).toMatch(/no member was started.*restore --continue/s);
     await lab.onHost("controller-2", "systemctl", "stop", "ssh");
     for (const flag of ["--abort", "--continue"])
-      expect(await tool(1, "restore", flag, "--yes")).toContain(
-        "If controller-2 cannot be brought back, delete its VM",
+      expect(await tool(1, "restore", flag, "--yes")).toMatch(
+        /controller-2 did not answer.*delete the VM.*continue the restore/,
       );
 
     await loseVm("controller-2", withData);

@@ -64,7 +64,7 @@ describe("a backup that the timer makes during `restore latest`", () => {
 
   test("is warned of if the checks fail, which leaves no marker", async () => {
     const world = Object.assign(serving(), { isLocked: true });
-    await expect(world.restore("latest")).rejects.toThrow(`give ${NEW} instead of \`latest\``);
+    await expect(world.restore("latest")).rejects.toThrow(`restore ${NEW}`);
   });
 });
 
@@ -72,7 +72,9 @@ test("every refusal names the way out if a controller stays silent after its res
   const world = await serving().killRestoreBefore("bootstrap phase 0");
   Object.assign(world.members[2] ?? {}, { isSilent: true });
   for (const command of [() => world.restore(), () => world.abort(), () => world.restore(NEW)])
-    await expect(command()).rejects.toThrow("If controller-2 cannot be brought back, delete");
+    await expect(command()).rejects.toThrow(
+      /controller-2 did not answer.*delete the VM.*continue the restore/,
+    );
   world.members[2]?.deleteVm();
   await world.restore();
   expect(world.last).toBe(OLD);
@@ -85,13 +87,13 @@ test("a broken tunnel is no reason to delete a VM", async () => {
     error: "not authorized",
     kind: "tunnel" as const,
   }));
-  expect(withWayOut("it failed", { ...context, members })).toBe("it failed");
+  expect(withWayOut("it failed", { ...context, members })).not.toMatch(/reset|delete/);
 });
 
 test("if no controller answers, the advice is to check SSH access", async () => {
   const world = await serving().killRestoreBefore("bootstrap phase 0");
   for (const member of world.members) member.isSilent = true;
-  await expect(world.abort()).rejects.toThrow(/No controller answered[^\n]*$/);
+  await expect(world.abort()).rejects.toThrow(/^(?!.*delete).*No controller answered.*SSH access/s);
 });
 
 test("a member that an abort has missed does not explain why the others have lost their data", async () => {

@@ -1,5 +1,5 @@
 import type { Machine } from "../../../../cli/members/machines";
-import { ControllerError } from "../../../../client/errors";
+import { ControllerError, type FailureKind } from "../../../../client/errors";
 import type { AnswerTo, MemberStatus, Request, RestoreState } from "../../../../client/requests";
 import { withBackup } from "../../../../core/etcd/backup";
 
@@ -15,6 +15,8 @@ export class Member {
   isRunning: boolean;
   /** It does not answer over SSH, and `pulumi up` cannot repair that. */
   isSilent = false;
+  /** How a request fails while it does not answer. */
+  failureKind: FailureKind = "timeout";
   isVmStopped = false;
   /** Its data disk was detached and deleted. */
   isDiskDeleted = false;

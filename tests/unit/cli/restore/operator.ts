@@ -34,7 +34,7 @@ export class Operator {
   }
 
   async dryRun(source: string): Promise<void> {
-    await dryRunRestore(source, await this.context({}));
+    await dryRunRestore(source, await this.context({ dryRun: true }));
   }
 
   async abort(): Promise<void> {

@@ -122,7 +122,8 @@ class Trial {
     if (world.hasQuorum()) return;
     await this.followStatus();
     for (const [index, member] of world.members.entries())
-      if (this.lastError.includes(`If controller-${index} cannot be brought back, delete`)) member.deleteVm();
+      if (new RegExp(`^controller-${index} did not answer.*delete the VM`, "m").test(this.lastError))
+        member.deleteVm();
     await this.followStatus();
     // Only the new VM shows that an abort has put the old data back there, and the error says to run the restore again.
     if (this.lastError.includes("not every controller has the data")) await this.followStatus();

@@ -301,6 +301,6 @@ export class World {
 }
 
 function reach(member: Member): Member {
-  if (!member.answers()) throw new ControllerError("timeout", "connection timed out");
+  if (!member.answers()) throw new ControllerError(member.failureKind, "connection timed out");
   return member;
 }
