@@ -211,7 +211,7 @@ async function survivorSource(member: Surveyed, context: RestoreContext): Promis
   if (hasQuorum)
     throw new Error(
       `the cluster has a quorum, so restoring it from ${name} would only cause an outage. ` +
-        "To bring a member back, see docs/operate/replace-member.md",
+        `If a member is down, \`${toolCommand("status", options)}\` says how to bring it back: docs/operate/incidents.md`,
     );
   const machine = context.machines.get(name);
   if (machine?.hasDisk === false)

@@ -150,7 +150,9 @@ test("setting restoreFrom by hand does not skip the check for a running survivor
 
 test("a survivor is refused while the cluster has a quorum", async () => {
   const world = new World({}, {}, "lost");
-  await expect(world.restore("controller-0")).rejects.toThrow("the cluster has a quorum");
+  await expect(world.restore("controller-0")).rejects.toThrow(
+    /has a quorum.*etcd-on-gce status.*incidents.md/,
+  );
   expect(world.calls).toEqual([]);
 });
 
