@@ -1,3 +1,4 @@
+import { homedir } from "node:os";
 import {
   Command,
   type CommandUnknownOpts,
@@ -70,8 +71,16 @@ export function formatOption() {
 /** `--config-file`, for a command that reads the stack file's key or its `restoreFrom`. */
 export function configFileOption() {
   return new Option("--config-file <file>", "the stack's file, if you give Pulumi this flag too").argParser(
-    nonEmpty,
+    nonEmptyPath,
   );
+}
+
+/**
+ * Parses a path on this machine. A shell does not expand the `~` in `--output=~/keys`, so the files would end up in a
+ * folder named `~`. After a short flag, as in `-o=~/keys`, the value includes the `=`.
+ */
+export function localPath(text: string): string {
+  return text.replace(/^=?~(?=\/|$)/, () => homedir());
 }
 
 /** `--yes`, for a command that calls `confirm`. */
@@ -98,7 +107,7 @@ function commonLine(name: string, description: string, allowsEmptyStack: boolean
   return new Command(`${TOOL} ${name}`)
     .description(description)
     .option("-s, --stack <stack>", "the Pulumi stack (default: the selected stack)", stack)
-    .option("-C, --cwd <directory>", "the Pulumi project (default: the current directory)", nonEmpty)
+    .option("-C, --cwd <directory>", "the Pulumi project (default: the current directory)", nonEmptyPath)
     .option("--cluster <name>", "the cluster, if the stack has several", nonEmpty)
     .helpOption("-h, --help", "show this help")
     .configureOutput({ outputError: (text) => err(withoutFlagValue(text)) })
@@ -134,6 +143,10 @@ function nonEmpty(text: string): string {
   const value = text.replace(/^=/, "");
   if (value === "") throw new InvalidArgumentError("Give a value, or leave the flag out.");
   return value;
+}
+
+function nonEmptyPath(text: string): string {
+  return localPath(nonEmpty(text));
 }
 
 /** The value of an unknown flag may be a password, as in etcdctl's `--user=root:secret`. */

@@ -7,7 +7,7 @@ import { bucketOption } from "../backups/bucketOption";
 import { withDownload } from "../backups/download";
 import { gcloudStorage, type Storage, type StoredBackup } from "../backups/storage";
 import { clusterIn } from "../clusterState";
-import { defineCommand, formatOption, withRouteOptions } from "../command";
+import { defineCommand, formatOption, localPath, withRouteOptions } from "../command";
 import { formatRelative, formatSize, formatTable, formatTime } from "../format";
 import { controllersIn, type StackController } from "../members/stackController";
 import { leaderLast, namesOf, requireControllers, serving, survey } from "../members/survey";
@@ -33,7 +33,7 @@ Exit code: 0 done, 1 failed.`,
     withRouteOptions(line)
       .addArgument(new Argument("[list]", "list the backups instead of making one").choices(["list"]))
       .option("--on <controller>", "the member to back up (default: a healthy follower)")
-      .option("-o, --output <file>", "save a snapshot to this new file instead of the bucket")
+      .option("-o, --output <file>", "save a snapshot to this new file instead of the bucket", localPath)
       .addOption(bucketOption("for `list`: the bucket"))
       .addOption(formatOption()),
   async run(options, [list]) {

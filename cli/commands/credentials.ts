@@ -4,7 +4,7 @@ import { stringify } from "yaml";
 import { type ClusterOutputs, validateOutputs } from "../../core/contract/outputs";
 import { isSignedByAny } from "../../core/etcd/renewalDeadline";
 import { clusterOutputs } from "../../core/stackExport";
-import { defineCommand } from "../command";
+import { defineCommand, localPath } from "../command";
 import { writePrivateFiles } from "../credentials/privateFiles";
 import { formatRelative, formatTime } from "../format";
 import { openAndAnnounce } from "../stack";
@@ -23,7 +23,11 @@ It prints the \`etcd:\` block of kubeadm's configuration, and when the certifica
 Exit code: 0 done, 1 failed.`,
   failureCode: 1,
   flags: (line) =>
-    line.requiredOption("-o, --output <directory>", "where to write the files; it is created if necessary"),
+    line.requiredOption(
+      "-o, --output <directory>",
+      "where to write the files; it is created if necessary",
+      localPath,
+    ),
   async run(options) {
     const { output } = options;
     requireDirectory(output);

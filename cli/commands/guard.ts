@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { Option } from "@commander-js/extra-typings";
 import { isObject, jsonOf } from "../../core/json";
 import type { Target } from "../../core/toolCommand";
-import { configFileOption, defineCommand } from "../command";
+import { configFileOption, defineCommand, localPath } from "../command";
 import { judgePreview } from "../guard/judge";
 import { type PageUrl, pageUrlIn } from "../guard/manualLinks";
 import { renderKeyMismatch, renderMarkdown, renderUnjudged } from "../guard/markdown";
@@ -32,7 +32,7 @@ Exit code: 0 safe, 1 unsafe, 2 if the input is invalid, the state cannot be read
   ignoresSelectedStack: true,
   flags: (line) =>
     line
-      .argument("[file]", "the preview; - is stdin", "-")
+      .argument("[file]", "the preview; - is stdin", localPath, "-")
       .addOption(
         new Option("--format <format>", "output format").choices(["markdown", "json"]).default("markdown"),
       )
@@ -43,10 +43,12 @@ Exit code: 0 safe, 1 unsafe, 2 if the input is invalid, the state cannot be read
       .option(
         "--pr-body-file <file>",
         "allow what a pull request's description lists as `etcd-guard-allow: STACK RULE:SUBJECT`",
+        localPath,
       )
       .option(
         "--pull-request <file>",
         "like --pr-body-file, but reads the pull request's JSON from GitHub's API",
+        localPath,
       )
       .addOption(
         new Option(

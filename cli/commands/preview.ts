@@ -2,7 +2,7 @@ import { parseArgs } from "node:util";
 import { jsonOf } from "../../core/json";
 import { printableLines } from "../../core/printable";
 import type { Target } from "../../core/toolCommand";
-import { defineCommand, withRouteOptions } from "../command";
+import { defineCommand, localPath, withRouteOptions } from "../command";
 import { judgePreview } from "../guard/judge";
 import { readPreview } from "../guard/preview";
 import { messagesIn } from "../guard/program";
@@ -41,7 +41,7 @@ Exit code: 0 safe, 1 unsafe, 2 if the preview failed or is incomplete.`,
         ...all,
         one,
       ])
-      .argument("[pulumi-options...]")
+      .argument("[pulumi-options...]", "", addPulumiOption)
       .allowUnknownOption(),
   async run(options, [pulumiOptions]) {
     // This comes first, because `pulumi preview` writes a new key into a stack file that has none.
@@ -62,6 +62,12 @@ Exit code: 0 safe, 1 unsafe, 2 if the preview failed or is incomplete.`,
     return exitCode;
   },
 });
+
+/** Pulumi does not expand `~` either, as in `--config-file=~/prod.yaml`. */
+function addPulumiOption(word: string, earlier: string[] = []): string[] {
+  const flag = /^--[\w-]+=/.exec(word)?.[0] ?? "";
+  return [...earlier, flag + localPath(word.slice(flag.length))];
+}
 
 /** The options that are passed on to Pulumi can name another stack file or, after `--`, another stack. */
 function previewedTarget(target: Target, pulumiOptions: string[]): Target {

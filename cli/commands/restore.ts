@@ -4,7 +4,7 @@ import { formatVersion, parseVersion } from "../../core/etcd/version";
 import type { Target } from "../../core/toolCommand";
 import { bucketOption } from "../backups/bucketOption";
 import { gcloudStorage } from "../backups/storage";
-import { defineCommand, withRouteOptions, yesOption } from "../command";
+import { defineCommand, localPath, withRouteOptions, yesOption } from "../command";
 import { abortRestore } from "../restore/abort";
 import { readContext } from "../restore/context";
 import { dryRunRestore } from "../restore/dryRun";
@@ -32,7 +32,7 @@ Exit code: 0 if the cluster was restored and can be used, or the dry run or the 
   failureCode: 1,
   flags: (line) =>
     withRouteOptions(line)
-      .argument("[source]", "controller-N, latest, a gs:// address or a file")
+      .argument("[source]", "controller-N, latest, a gs:// address or a file", localPath)
       .addOption(yesOption())
       .option("--dry-run", "test the backup on one controller, and leave the cluster running")
       .addOption(

@@ -1,5 +1,5 @@
 import { Option } from "@commander-js/extra-typings";
-import { defineCommand, formatOption, yesOption } from "../command";
+import { defineCommand, formatOption, localPath, yesOption } from "../command";
 import { projectId } from "../preflight/project";
 import { runCleanUp, runSelftest } from "../selftest/selftest";
 
@@ -16,7 +16,7 @@ Exit code: 0 passed, 1 a step failed, 2 not started, 3 the clean-up did not fini
     return line
       .option("--project <id>", "the Google Cloud project", projectId)
       .option("--region <region>", "the region (default: us-west1)")
-      .option("--settings <file>", "a stack file to take settings from, such as Pulumi.dev.yaml")
+      .option("--settings <file>", "a stack file to take settings from, such as Pulumi.dev.yaml", localPath)
       .option(
         "--upgrade-to <version>",
         "the etcd release to upgrade to (default: the release in --settings if that is a 3.6 release, or else the next minor version)",
@@ -25,7 +25,9 @@ Exit code: 0 passed, 1 a step failed, 2 not started, 3 the clean-up did not fini
       .option("--resize-to <type>", "the machine type to change to (default: e2-standard-2)")
       .option("--force", "start even if a check finds a problem")
       .addOption(
-        new Option("--clean-up <folder>", "only finish the clean-up of an earlier run").conflicts("project"),
+        new Option("--clean-up <folder>", "only finish the clean-up of an earlier run")
+          .argParser(localPath)
+          .conflicts("project"),
       )
       .addOption(formatOption())
       .addOption(yesOption());
