@@ -1,27 +1,60 @@
+// The plan cannot see that protection will stop a run if the cause is a flag, an edit of the program, or a state that
+// differs from Google Cloud. This finds those cases in the preview.
+
+import { PROTECTION_ADVICE } from "../../core/plan/protection";
 import { parseUrn } from "../../core/urn";
 import { type Change, TYPES } from "./changes";
-import type { Preview } from "./preview";
-
-/** The engine's errors for replacing and for deleting a resource with `protect`. They have no code or other field. */
-const PROTECT_ERROR = /is currently marked for protection|cannot be deleted\s+because it is protected/;
+import type { Preview, PreviewStep } from "./preview";
 
 /**
- * Names the protected resources that this run would have to delete or replace. The plan cannot see them if the cause is
- * a flag, an edit of the program, or a state that differs from Google Cloud.
+ * The engine's errors for replacing and for deleting a resource with `protect`, which have no code. Only their text has
+ * that resource's URN: the diagnostic's own may be of another resource, whose replacement would delete it.
  */
+const PROTECT_ERROR =
+  /resource "(urn:[^"]+)".*\s(?:as it is currently marked for protection|because it is protected)/;
+
+/** The names of the resources that `deletionProtection` protects. */
+const PROTECTED_BY_SETTING = /(^|-)(controller-\d+(-data)?|pki-ca-\d+-key)$/;
+
+/** Names the protected resources that this run would have to delete or replace. */
 export function protectedResourcesIn(
   { steps = [], diagnostics }: Preview,
   changes: readonly Change[],
 ): string[] {
-  const refusedByEngine = diagnostics.flatMap(({ severity, message = "", urn }) =>
-    severity === "error" && urn && PROTECT_ERROR.test(message) ? [parseUrn(urn).name] : [],
-  );
-  // The provider checks a VM's own protection only when it deletes the VM, so the preview succeeds.
-  const refusedByProvider = changes.filter(({ type, op, urn }) => {
-    if (type !== TYPES.vm || (op !== "delete" && op !== "replace")) return false;
-    // With --refresh, only the last step has the refreshed state.
-    const recorded = steps.findLast((step) => step.urn === urn && step.oldState)?.oldState;
-    return (recorded?.outputs ?? recorded?.inputs)?.deletionProtection === true && !recorded?.retainOnDelete;
-  });
-  return [...new Set([...refusedByEngine, ...refusedByProvider.map(({ name }) => name)])].sort();
+  const urns = [
+    ...diagnostics.flatMap(({ severity, message = "" }) =>
+      severity === "error" ? (PROTECT_ERROR.exec(message)?.[1] ?? []) : [],
+    ),
+    ...changes.filter((change) => deletesProtectedVm(change, steps)).map(({ urn }) => urn),
+  ];
+  return [...new Set(urns.map((urn) => parseUrn(urn).name))].sort();
+}
+
+/** The provider checks a VM's own protection only when it deletes the VM, so such a preview succeeds. */
+function deletesProtectedVm({ type, op, urn }: Change, steps: readonly PreviewStep[]): boolean {
+  if (type !== TYPES.vm || (op !== "delete" && op !== "replace")) return false;
+  const own = steps.filter((step) => step.urn === urn && step.oldState);
+  // With --refresh, a resource's first step is what the refresh found. If that is `delete`, the VM is already gone.
+  if (own[0]?.op === "delete" && steps.some((step) => step.op === "refresh")) return false;
+  const recorded = own.at(-1)?.oldState;
+  return (recorded?.outputs ?? recorded?.inputs)?.deletionProtection === true && !recorded?.retainOnDelete;
+}
+
+/** Says what protects these resources and how to lift it, in paragraphs. */
+export function explainProtection(names: readonly string[]): string[] {
+  const bySetting = names.filter((name) => PROTECTED_BY_SETTING.test(name));
+  const byProgram = names.filter((name) => !bySetting.includes(name));
+  const paragraphs: string[] = [];
+  if (bySetting.length > 0)
+    paragraphs.push(
+      `This run would delete or replace resources that deletionProtection protects: ${bySetting.join(", ")}.`,
+      ...PROTECTION_ADVICE,
+      "If the new settings only adopt a change that was made by hand, run `pulumi up --refresh` instead.",
+    );
+  if (byProgram.length > 0)
+    paragraphs.push(
+      `This run would delete or replace resources that your program protects: ${byProgram.join(", ")}. ` +
+        "First remove their protection, such as the resource option `protect`, in a run of its own.",
+    );
+  return paragraphs;
 }

@@ -1,8 +1,8 @@
 import { CHANGES_TITLE } from "../../core/plan/messages";
-import { PROTECTION_ADVICE } from "../../core/plan/protection";
 import { WRITES_LOST } from "../../core/plan/restore";
 import type { GuardReport } from "./judge";
 import { overrideOf } from "./overrides";
+import { explainProtection } from "./protection";
 
 /** One line of the summary. Markdown and the terminal format each kind differently. */
 export interface Line {
@@ -31,7 +31,7 @@ export function summaryOf(report: GuardReport, wording: Wording): Line[] {
   return [
     { kind: "verdict", text: verdictOf(report) },
     ...asPrinted([...program.refusals, ...program.settingsProblems]),
-    ...protectionOf(report),
+    ...text(...explainProtection(report.protectedResources)),
     ...(program.changes.length > 0 ? [...text(CHANGES_TITLE), ...asPrinted(program.changes)] : []),
     ...items(refused.map(({ rule, reason, safeWay }) => `\`${rule}\`: ${reason}. Fix: ${safeWay}.`)),
     ...(overrides.length > 0 ? [...text(wording.toAllow), ...overrides] : []),
@@ -43,14 +43,6 @@ export function summaryOf(report: GuardReport, wording: Wording): Line[] {
     ...warningsOf(report),
     ...(previewErrors > 0 ? text(wording.whereErrorsAre) : []),
   ];
-}
-
-function protectionOf({ protectedResources }: GuardReport): Line[] {
-  if (protectedResources.length === 0) return [];
-  return text(
-    `This run would delete or replace protected resources: ${protectedResources.join(", ")}. The setting deletionProtection protects the VMs, the data disks and the active CA's key.`,
-    ...PROTECTION_ADVICE,
-  );
 }
 
 function warningsOf({ program: { warnings, providerWarnings } }: GuardReport): Line[] {

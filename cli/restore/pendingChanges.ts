@@ -7,6 +7,7 @@ import {
   restoreStashName,
 } from "../../core/controller/phases";
 import { listed } from "../../core/plan/messages";
+import { PROTECTION_GUIDE } from "../../core/plan/protection";
 import { restoreLine } from "../../core/plan/restore";
 import { printableLines } from "../../core/printable";
 import { type Change, changesIn, TYPES } from "../guard/changes";
@@ -34,7 +35,7 @@ export async function previewRestore(address: string, context: RestoreContext): 
   );
   const changes = changesIn(preview.steps ?? []);
   const others = changes.filter((change) => change.op !== "same" && !isRoutine(change, context));
-  const { program, refused } = judgePreview(preview);
+  const { program, refused, protectedResources } = judgePreview(preview);
   const effects = program.changes
     .map((line) => line.replace(/^ *- /, ""))
     .filter((line) => !line.startsWith("restoreFrom ") && line !== restoreLine(address));
@@ -42,6 +43,10 @@ export async function previewRestore(address: string, context: RestoreContext): 
     listed("`pulumi up` will also make these changes:", [...effects, ...others.map(describeChange).sort()]) ||
       "`pulumi up` will change no other setting or cloud resource.",
     ...refused.map(({ reason }) => `warning: ${reason}.`),
+    ...protectedResources.map(
+      (name) =>
+        `warning: ${name} is protected from deletion, so \`pulumi up\` will fail while etcd is stopped. First remove the protection by hand: ${PROTECTION_GUIDE}`,
+    ),
   ];
   return {
     limits: limitsIn(changes, address, context),

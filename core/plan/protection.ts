@@ -11,15 +11,20 @@ import type { Observed, ObservedController, ObservedVm } from "./observed";
 import { hardwareHash } from "./vmHardware";
 import { declaredDisk, isFingerprintOf } from "./vmShape";
 
+export const PROTECTION_GUIDE = "docs/operate/replace-member.md#deletion-protection";
+
 /** How to make a change that `deletionProtection` prevents. */
 export const PROTECTION_ADVICE: readonly string[] = [
   "First set deletionProtection to false in a run of its own, without this change. Then make the change, and turn the protection back on once that run has succeeded.",
-  "If that first run cannot succeed, or leaves a VM protected, see docs/operate/replace-member.md#deletion-protection",
+  `If that first run cannot succeed, or leaves a VM protected, see ${PROTECTION_GUIDE}`,
 ];
 
 type SettingName = keyof Settings;
 
-/** Refuses a change of settings that would delete or replace a protected VM or its data disk. */
+/**
+ * Refuses a change of settings that would delete or replace a protected VM or its data disk. A VM that a failed run has
+ * added is not among the leaving ones: it may be missing from the state, and then Pulumi would not delete it.
+ */
 export function protectionProblem(observed: Observed, settings: Settings): string {
   const declared = controllersOf(settings);
   const vmsBySetting = new Map<SettingName, string[]>();

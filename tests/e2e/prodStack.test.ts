@@ -72,12 +72,12 @@ describe("deletion protection", () => {
   });
 
   test.each([
-    ["a protected disk", "Disk::controller-0-data", {}, /Unsafe.*protected resources: .*controller-0-data/s],
+    ["a protected disk", "Disk::controller-0-data", {}, /Unsafe.*protects: .*controller-0-data/s],
     [
       "a VM that the state still protects",
       "Instance::controller-0",
       off,
-      /Unsafe: deletion protection.*resources: controller-0\./s,
+      /Unsafe: deletion protection.*protects: controller-0\./s,
     ],
   ])("the guard explains why --replace would fail on %s", async (_what, name, settings, explanation) => {
     const pulumiFlags = ["--replace", `**:${name}`];

@@ -1,11 +1,10 @@
-import { recommendedRelease } from "../../core/etcd/upgrades";
 import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers, zoneOf } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { blocksBelow } from "../e2e/harness/page";
 import { bootAsProduction } from "../e2e/harness/production";
 import { commentOnChange, commentOnPreview } from "../e2e/harness/pullRequest";
-import { RECOMMENDED } from "../e2e/harness/recommended";
+import { PREVIOUS_MINOR, RECOMMENDED } from "../e2e/harness/recommended";
 import { mustType } from "../e2e/harness/typePage";
 import { expectNothingLost, RATE_OF_A_MATRIX, startClients } from "../e2e/harness/watched";
 import type { Workload } from "../e2e/harness/workload";
@@ -127,13 +126,10 @@ test("reboot restarts every controller that needs it", async () => {
   await verify();
 });
 
-test.each([recommendedRelease(5) as string, RECOMMENDED])(
-  "the cluster moves to etcd %s",
-  async (etcdVersion) => {
-    await deploy({ etcdVersion });
-    expect(await cluster.versions(HOSTS)).toEqual(HOSTS.map(() => etcdVersion));
-  },
-);
+test.each([PREVIOUS_MINOR, RECOMMENDED])("the cluster moves to etcd %s", async (etcdVersion) => {
+  await deploy({ etcdVersion });
+  expect(await cluster.versions(HOSTS)).toEqual(HOSTS.map(() => etcdVersion));
+});
 
 describe("with one VM lost, and the protection removed by hand", () => {
   test("the VMs are replaced in one run", async () => {

@@ -1,6 +1,6 @@
 const { execFileSync } = require("node:child_process");
 const { join } = require("node:path");
-const { RECOMMENDED } = require("./recommended.ts");
+const { PREVIOUS_MINOR, RECOMMENDED } = require("./recommended.ts");
 
 const LAB = join(__dirname, "../../../lab/bin/lab");
 
@@ -11,7 +11,7 @@ const LAB = join(__dirname, "../../../lab/bin/lab");
 module.exports = function getReleases(_globals, { displayName }) {
   const isSoak = displayName?.name === "soak";
   const pinned = isSoak ? ["3.4.23", "3.5.33", "3.6.17", "3.7.3"] : ["3.5.33", "3.6.17"];
-  for (const version of new Set([...pinned, RECOMMENDED])) {
+  for (const version of new Set([...pinned, PREVIOUS_MINOR, RECOMMENDED])) {
     process.stderr.write(`etcd ${version}: adding it to the mirror if it is missing\n`);
     execFileSync(LAB, ["build", "etcd", version], { stdio: ["ignore", "ignore", "inherit"] });
   }

@@ -11,7 +11,7 @@ const errorOnDisk = (message: string) => ({ severity: "error", urn, message: `er
 const WAY_OUT = "(https://example.com/docs/operate/replace-member.md#deletion-protection)";
 
 function judge(...parts: Parameters<typeof preview>) {
-  const report = judgePreview(preview(...parts), { overrides: ["protected-deleted:controller-2"] });
+  const report = judgePreview(preview(...parts));
   return { ...report, comment: renderMarkdown(report, (page) => `https://example.com/${page}`) };
 }
 
@@ -20,7 +20,7 @@ test.each(["replace", "delete"])(
   (op) => {
     const { exitCode, comment } = judge([stack(), vm(op, true)]);
     expect(exitCode).toBe(1);
-    expect(comment).toMatch(/\*\*Unsafe: deletion protection.*controller-2.*deletionProtection/s);
+    expect(comment).toMatch(/\*\*Unsafe: deletion protection.*deletionProtection protects: controller-2\./s);
     expect(comment).toContain(WAY_OUT);
   },
 );
@@ -32,10 +32,23 @@ test.each([
   const report = judge([stack()], errorOnDisk(message));
   expect(report.exitCode).toBe(2);
   expect(report.comment).toMatch(
-    /\*\*Incomplete: deletion protection.*controller-2-data.*deletionProtection/s,
+    /\*\*Incomplete: deletion protection.*deletionProtection protects: controller-2-data\./s,
   );
   expect(report.comment).toContain(WAY_OUT);
   expect(JSON.stringify(report)).not.toContain("hunter2");
+});
+
+test("the protected resource is named, not the one whose replacement would delete it", () => {
+  const message = `unable to replace resource "${vm("same", true).urn}" as part of replacing "${urn}" as it is currently marked for protection.`;
+  expect(judge([stack()], errorOnDisk(message)).protectedResources).toEqual(["controller-2"]);
+});
+
+test("a resource that the user's own program protects is not blamed on the setting", () => {
+  const own = step("delete", "bucket", "orders").urn;
+  const message = `resource "${own}" cannot be deleted\nbecause it is protected.`;
+  const { comment } = judge([stack()], { severity: "error", urn: own, message });
+  expect(comment).toContain("that your program protects: orders.");
+  expect(comment).not.toContain("deletionProtection");
 });
 
 test("another error is not blamed on the protection", () => {
@@ -47,6 +60,7 @@ test.each([
   ["is not protected", [vm("replace", false)]],
   ["was unprotected by hand, as a refresh has found", [vm("update", true), vm("replace", false)]],
   ["is gone, as a refresh has found", [vm("delete", true), vm("create", true)]],
+  ["leaves, and is already gone", [step("refresh", "vm", "controller-0"), vm("delete", true)]],
   ["only leaves the state", [vm("delete", true, { retainOnDelete: true })]],
 ])("a VM that %s is safe", (_what, steps) => {
   expect(judge([stack(), ...steps]).verdict).toBe("safe");
