@@ -58,7 +58,10 @@ type TargetWithState = RolloutTarget & { readonly member?: MemberState };
 /** Applies the changes of an `up` to all controllers, in a safe order. */
 export async function rollOut(plan: RolloutPlan, cluster: ClusterSteps): Promise<void> {
   const all = targetsOf(plan, cluster);
-  const isRolling = plan.hasDisks && !plan.backupToRestore && (plan.isFounded || (await looksFounded(all)));
+  const isRolling =
+    plan.hasDisks &&
+    !plan.backupToRestore &&
+    (plan.isFounded || (await mayBeFounded(all)) || (await startVmsAndAskIfFounded(all)));
   if (isRolling) await applyOneAtATime(all, plan);
   else if (plan.hasDisks && plan.backupToRestore) await applyForRestore(all, cluster);
   else await applyWhileNoneServes(all);
@@ -203,9 +206,11 @@ async function recover(controllers: readonly TargetWithState[], stopped?: Target
 
 /** Whether the disks may have data that clients have written. This only asks the controllers, and changes no VM. */
 export async function restoreMayLoseData(plan: RolloutPlan, cluster: ClusterSteps): Promise<boolean> {
-  // A restore replaces the data on every disk, so no VM may be started in order to ask it.
-  const all = targetsOf(plan, cluster).map((one) => ({ ...one, losesData: true }));
-  return plan.hasDisks && (plan.isFounded || (await looksFounded(all)));
+  if (!plan.hasDisks) return false;
+  if (plan.isFounded) return true;
+  // A restore replaces the data on every disk, so any disk that cannot be read counts.
+  const all = await withMemberStates(targetsOf(plan, cluster));
+  return all.some((one) => mayHaveServed(one) || mayHideData(one));
 }
 
 function targetsOf(plan: RolloutPlan, cluster: ClusterSteps): RolloutTarget[] {
@@ -219,19 +224,27 @@ function targetsOf(plan: RolloutPlan, cluster: ClusterSteps): RolloutTarget[] {
  * False if a first `up` failed before any member served clients, so that there is no availability to protect. The
  * outputs cannot tell, because a stack may have lost them.
  */
-async function looksFounded(all: readonly RolloutTarget[]): Promise<boolean> {
-  if ((await withMemberStates(all)).some(mayHaveServed)) return true;
-  // Before a disk is deleted as a leftover, the controllers that keep theirs are started, so that they can be asked too.
+async function mayBeFounded(all: readonly RolloutTarget[]): Promise<boolean> {
+  const asked = await withMemberStates(all);
+  return asked.some((one) => mayHaveServed(one) || (one.losesData && mayHideData(one)));
+}
+
+/** Before a disk is deleted as a leftover, the controllers that keep theirs are started, so that they can be asked too. */
+async function startVmsAndAskIfFounded(all: readonly RolloutTarget[]): Promise<boolean> {
   const unasked = all.filter(startsFirst);
   if (unasked.length === 0 || !all.some(({ losesData }) => losesData)) return false;
   await applyTogether(unasked);
   return (await afterBoot(unasked)).some(mayHaveServed);
 }
 
-/** A running VM that does not answer may be serving. A stopped VM or an unmounted disk may have data. */
-function mayHaveServed({ vm, member, losesData }: TargetWithState): boolean {
-  const mayHaveData = vm?.isStopped === true || member?.hasData === null;
-  return member?.hasServed || member?.state === "unknown" || (losesData && mayHaveData);
+/** A running VM that does not answer may be serving. */
+function mayHaveServed({ member }: TargetWithState): boolean {
+  return member?.hasServed || member?.state === "unknown";
+}
+
+/** The disk of a stopped VM cannot be read, and neither can one that is not mounted. */
+function mayHideData({ vm, member }: TargetWithState): boolean {
+  return vm?.isStopped === true || member?.hasData === null;
 }
 
 /** Its VM does not run and its disk stays, so applying it cannot take anything away. */
