@@ -1,16 +1,10 @@
-import { z } from "zod";
 import { shellQuote } from "../../core/controller/shell";
 import { backupTime, parseBackup } from "../../core/etcd/backup";
 import { formatVersion } from "../../core/etcd/version";
 import { type GcloudError, gcloudWith } from "../gcloud";
+import { bindingsIn, Policy } from "../iamPolicy";
 
 const READER_ROLE = "roles/storage.objectViewer";
-
-const Policy = z.object({
-  bindings: z
-    .array(z.object({ role: z.string(), members: z.array(z.string()), condition: z.unknown().optional() }))
-    .default([]),
-});
 
 /** A backup in a bucket. */
 export interface StoredBackup {
@@ -81,11 +75,12 @@ export function backupsIn(listing: string): StoredBackup[] {
     .sort((a, b) => a.time.getTime() - b.time.getTime());
 }
 
-/** Reads the output of `gcloud storage buckets get-iam-policy`. A binding with a condition is a different binding. */
+/** Reads the output of `gcloud storage buckets get-iam-policy`. */
 export function readersIn(policy: string): string[] {
-  return Policy.parse(JSON.parse(policy))
-    .bindings.filter(({ role, condition }) => role === READER_ROLE && !condition)
-    .flatMap(({ members }) => members.flatMap((member) => /^serviceAccount:(.*)/.exec(member)?.[1] ?? []));
+  // A restore only adds and removes the binding without a condition. Any other binding is the user's own.
+  return bindingsIn(Policy.parse(JSON.parse(policy)), { countConditional: false })
+    .filter(({ role }) => role === READER_ROLE)
+    .flatMap(({ member }) => /^serviceAccount:(.*)/.exec(member)?.[1] ?? []);
 }
 
 export function revokeCommand(bucket: string, account: string): string {

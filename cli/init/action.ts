@@ -1,7 +1,8 @@
 import { shellQuote } from "../../core/controller/shell";
+import { hasBinding } from "../iamPolicy";
 import { type CheckResult, callFailed } from "../preflight/checkResult";
 import { enableCommand } from "../preflight/googleErrors";
-import { grantedOf, hasBinding, onProject } from "../preflight/iam";
+import { grantedOf, onProject, readPolicy } from "../preflight/iam";
 import type { Need } from "../preflight/permissions";
 import type { Use } from "../preflight/policies";
 import type { Login } from "../preflight/tools";
@@ -81,7 +82,10 @@ export async function permissionsOn(
     const granted = await grantedOf(login, use.on, [...use.permissions, ...manage]);
     return { mayUse: use.permissions.every((permission) => granted.includes(permission)), granted };
   } catch {
-    const mayUse = await hasBinding(use.on, login.member, use.role).catch(() => undefined);
-    return { mayUse: mayUse === true, granted: mayUse === undefined ? [] : manage };
+    const policy = await readPolicy(use.on).catch(() => undefined);
+    if (!policy) return { mayUse: false, granted: [] };
+    const binding = { role: use.role, member: login.member ?? "" };
+    // Ignoring a conditional binding would make `init` grant the role again without the administrator's condition.
+    return { mayUse: hasBinding(policy, binding, { countConditional: true }), granted: manage };
   }
 }

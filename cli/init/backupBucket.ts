@@ -1,12 +1,13 @@
 import { gcloudJson } from "../gcloud";
+import type { Policy } from "../iamPolicy";
 import { attempt, type CheckResult, problem, problemsIn, warning } from "../preflight/checkResult";
-import { onProject } from "../preflight/iam";
+import { onBucket, onProject, readPolicy } from "../preflight/iam";
 import { checkPolicies, type Use } from "../preflight/policies";
 import { checkBilling, checkProject, type Project } from "../preflight/project";
 import { bucketUses } from "../preflight/uses";
 import { type Action, type Part, withJsonFile } from "./action";
 import type { BackupGoal } from "./backupFlags";
-import { ADMIN_ROLE, type Policy } from "./backupPolicy";
+import { ADMIN_ROLE } from "./backupPolicy";
 import { type BucketDescription, findBucket } from "./findBucket";
 import { SOFT_DELETE_SECONDS } from "./stateBucket";
 
@@ -87,7 +88,7 @@ function creationUses(): Use[] {
 async function existingBucket(goal: BackupGoal, description: BucketDescription): Promise<BackupBucket> {
   const [url, project] = [`gs://${goal.bucket}`, `--project=${goal.project}`];
   const [policy, [object]] = await Promise.all([
-    gcloudJson<Policy>("storage", "buckets", "get-iam-policy", url, project),
+    readPolicy(onBucket(goal.bucket), project),
     gcloudJson<{ name: string }[]>("storage", "objects", "list", `${url}/**`, "--limit=1", project),
   ]);
   const firstObject = object && `${url}/${object.name}`;

@@ -1,3 +1,5 @@
+import { type Binding, bindingsIn, hasBinding, type Policy } from "../iamPolicy";
+import { ACCOUNT_NOT_PROPAGATED } from "../preflight/googleErrors";
 import { type Action, withJsonFile } from "./action";
 import type { BackupGoal } from "./backupFlags";
 
@@ -6,28 +8,14 @@ export const WRITER_ROLE = "roles/storage.objectCreator";
 /** This role shows the names and sizes of objects, but does not allow reading them. */
 export const LISTER_ROLE = "roles/storage.legacyBucketReader";
 
-interface Binding {
-  readonly role: string;
-  readonly members: readonly string[];
-  readonly condition?: object;
-}
-
-/** A bucket's IAM policy. One that has not been read from a bucket has no etag. */
-export interface Policy {
-  readonly bindings?: readonly Binding[];
-  readonly etag?: string;
-}
-
-export interface Grant {
-  readonly role: string;
-  readonly member: string;
+export interface Grant extends Binding {
   /** What the role lets the member do, for the list of actions. */
   readonly purpose: string;
 }
 
-export function hasGrant({ bindings = [] }: Policy, { role, member }: Grant): boolean {
-  const isMember = (one: string) => one.toLowerCase() === member.toLowerCase();
-  return bindings.some((one) => one.role === role && !one.condition && one.members.some(isMember));
+/** A conditional binding does not count: it may have expired, and backups and restores must work at any time. */
+export function hasGrant(policy: Policy, grant: Grant): boolean {
+  return hasBinding(policy, grant, { countConditional: false });
 }
 
 /** Whether Google made this grant with the bucket, for the project's Viewers, Editors or Owners. */
@@ -38,9 +26,12 @@ function isDefaultGrant(role: string, member: string, project: string): boolean 
 }
 
 /** Whether any service account of this project may add backups. */
-export function hasWriterFrom({ bindings = [] }: Policy, project: string): boolean {
+export function hasWriterFrom(policy: Policy, project: string): boolean {
   const isOwn = (member: string) => member.endsWith(`@${project}.iam.gserviceaccount.com`);
-  return bindings.some(({ role, members }) => role === WRITER_ROLE && members.some(isOwn));
+  // Even a conditional binding shows whose backups the bucket is for.
+  return bindingsIn(policy, { countConditional: true }).some(
+    ({ role, member }) => role === WRITER_ROLE && isOwn(member),
+  );
 }
 
 /**
@@ -57,14 +48,14 @@ export function policyActions(
   accounts: readonly Grant[],
 ): Action[] {
   const { bindings = [], etag } = policy ?? {};
+  // A conditional binding can leave the bucket open too, and shows that someone has chosen its administrator.
+  const existing = bindingsIn({ bindings }, { countConditional: true });
   const isOpenToProject =
     !policy ||
-    bindings.some(({ role, members }) =>
-      members.some(
-        (member) => isDefaultGrant(role, member, goal.project) && !member.startsWith("projectOwner:"),
-      ),
+    existing.some(
+      ({ role, member }) => isDefaultGrant(role, member, goal.project) && !member.startsWith("projectOwner:"),
     );
-  const needsAdmin = goal.admin || isOpenToProject || !bindings.some(({ role }) => role === ADMIN_ROLE);
+  const needsAdmin = goal.admin || isOpenToProject || !existing.some(({ role }) => role === ADMIN_ROLE);
   const missing = [
     ...accounts,
     ...(needsAdmin
@@ -94,8 +85,7 @@ export function policyActions(
         { bindings: [...kept, ...added], etag },
         `gcloud storage buckets set-iam-policy gs://${goal.bucket} "$FILE" --project=${goal.project} --quiet`,
       ),
-      // IAM needs up to a minute to learn of a new service account. Waiting does not help with a misspelled user.
-      retryOn: /Service account \S+ does not exist/,
+      retryOn: ACCOUNT_NOT_PROPAGATED.amongOtherMembers,
     },
   ];
 }

@@ -1,6 +1,8 @@
 import { gcloudJson } from "../gcloud";
+import { hasBinding } from "../iamPolicy";
 import { callFailed, problem, warning } from "../preflight/checkResult";
-import { grantCommand, hasBinding, onProject, onServiceAccount, projectOfAccount } from "../preflight/iam";
+import { ACCOUNT_NOT_PROPAGATED } from "../preflight/googleErrors";
+import { grantCommand, onProject, onServiceAccount, projectOfAccount, readPolicy } from "../preflight/iam";
 import { IMPERSONATE, LOGIN_ROLE, TOKEN_CREATOR_ROLE } from "../preflight/needs";
 import type { Login } from "../preflight/tools";
 import { type Action, type Part, permissionsOn } from "./action";
@@ -8,8 +10,6 @@ import type { Goal } from "./goal";
 
 const CHECK = "OS Login";
 const ACCOUNT_ADMIN_ROLE = "roles/iam.serviceAccountAdmin";
-/** IAM needs up to a minute to learn of a new service account. */
-export const UNKNOWN_ACCOUNT = /does not exist|may not exist|NOT_FOUND/;
 
 /** Checks `osLoginServiceAccount` and its role. With `--os-login`, it returns actions for what is missing instead. */
 export async function inspectOsLogin(goal: Goal, login: Login, hasIamApi: boolean): Promise<Part> {
@@ -19,7 +19,11 @@ export async function inspectOsLogin(goal: Goal, login: Login, hasIamApi: boolea
   const [member, on] = [`serviceAccount:${email}`, onProject(project)];
   const [exists, mayLogIn] = await Promise.all([
     hasIamApi ? accountExists(email, project) : undefined,
-    hasBinding(on, member, LOGIN_ROLE).catch((error: Error) => error),
+    readPolicy(on).then(
+      // An administrator may have limited the role to some VMs, and `init` must not widen it.
+      (policy) => hasBinding(policy, { role: LOGIN_ROLE, member }, { countConditional: true }),
+      (error: Error) => error,
+    ),
   ]);
   const grantLogin = grantCommand(on, member, LOGIN_ROLE);
   if (!setsUpOsLogin) {
@@ -34,7 +38,7 @@ export async function inspectOsLogin(goal: Goal, login: Login, hasIamApi: boolea
   const account = onServiceAccount(email, project);
   const impersonate = { on: account, role: TOKEN_CREATOR_ROLE, permissions: [IMPERSONATE] };
   const mayImpersonate = !isNew && (await permissionsOn(login, impersonate, [])).mayUse;
-  const retryOn = isNew ? UNKNOWN_ACCOUNT : undefined;
+  const retryOn = isNew ? ACCOUNT_NOT_PROPAGATED.justCreated : undefined;
   const actions: (Action | false)[] = [
     isNew && {
       title: `Create the service account ${email}, as which Pulumi logs in to the controllers`,

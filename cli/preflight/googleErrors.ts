@@ -23,3 +23,16 @@ export function isDenied({ message }: Error): boolean {
 export function isNotFound({ message }: Error): boolean {
   return /NOT_FOUND|not found: 404/.test(message);
 }
+
+/** IAM needs up to a minute to learn of a new service account. Until then, the error depends on how a command uses it. */
+export const ACCOUNT_NOT_PROPAGATED = {
+  /** The command grants a role to one member whose name we chose: the account, or a new identity pool. */
+  asMember: /does not exist/,
+  /** The command also adds a member that the user typed, and waiting does not help with a misspelled one. */
+  amongOtherMembers: /Service account \S+ does not exist/,
+  /**
+   * The command may change the account's own policy. Google's "may not exist" is also its answer to a missing permission,
+   * so use this only for an account that the same run creates.
+   */
+  justCreated: /does not exist|may not exist|NOT_FOUND/,
+};

@@ -1,6 +1,7 @@
 import { shellQuote } from "../../core/controller/shell";
 import { at } from "../../core/json";
 import { gcloudJson } from "../gcloud";
+import { Policy } from "../iamPolicy";
 import type { Login } from "./tools";
 
 /** The addresses of the APIs that are called directly, in the form of gcloud's `api_endpoint_overrides`. */
@@ -95,17 +96,12 @@ export function grantCommand(
   return `gcloud ${gcloudGroup} add-iam-policy-binding ${[...args, ...condition].map(shellQuote).join(" ")}`;
 }
 
-/** Whether the resource's own policy grants the role to this very member. Groups and inherited roles do not show. */
-export async function hasBinding(
-  resource: IamResource,
-  member: string | undefined,
-  role: string,
-): Promise<boolean> {
-  type Policy = { readonly bindings?: readonly { role: string; members: string[] }[] };
-  const get = [...resource.gcloudGroup.split(" "), "get-iam-policy", ...resource.gcloudArgs];
-  const { bindings = [] } = await gcloudJson<Policy>(...get);
-  const isMember = (one: string) => one.toLowerCase() === member?.toLowerCase();
-  return bindings.some((binding) => binding.role === role && binding.members.some(isMember));
+/** Reads the resource's own policy. @param flags more flags for gcloud. */
+export async function readPolicy(
+  { gcloudGroup, gcloudArgs }: IamResource,
+  ...flags: string[]
+): Promise<Policy> {
+  return Policy.parse(await gcloudJson(...gcloudGroup.split(" "), "get-iam-policy", ...gcloudArgs, ...flags));
 }
 
 /** Which of the permissions the login has. This calls the API directly, because gcloud has no command for it. */

@@ -1,13 +1,14 @@
 import { shellQuote } from "../../../core/controller/shell";
 import { gcloudJson } from "../../gcloud";
+import type { Binding } from "../../iamPolicy";
 import { type CheckResult, problem } from "../../preflight/checkResult";
+import { ACCOUNT_NOT_PROPAGATED } from "../../preflight/googleErrors";
 import { grantCommand, type IamResource, onProject, onServiceAccount } from "../../preflight/iam";
 import { TOKEN_CREATOR_ROLE } from "../../preflight/needs";
 import type { Action } from "../action";
-import { UNKNOWN_ACCOUNT } from "../osLogin";
 import type { GitHubGoal } from "./goal";
 import { accountOf, environmentOf, JOBS, type Job } from "./jobs";
-import { type Binding, readBindings } from "./policy";
+import { readBindings } from "./policy";
 
 export const GRANTS = "Grants";
 export const ACCOUNT_ADMIN_ROLE = "roles/iam.serviceAccountAdmin";
@@ -75,7 +76,7 @@ async function inspectAccount(
     title: `Let jobs ${environment ? `in the environment ${environment}` : "on main"} log in as etcd-${job}`,
     command: grantCommand(account, own.member, own.role),
     needs: needs("setIamPolicy"),
-    retryOn: exists ? /does not exist/ : UNKNOWN_ACCOUNT,
+    retryOn: exists ? ACCOUNT_NOT_PROPAGATED.asMember : ACCOUNT_NOT_PROPAGATED.justCreated,
   };
   return {
     job,

@@ -1,23 +1,12 @@
-import { gcloudJson } from "../../gcloud";
+import { type Binding, bindingsIn } from "../../iamPolicy";
 import { isNotFound } from "../../preflight/googleErrors";
-import type { IamResource } from "../../preflight/iam";
+import { type IamResource, readPolicy } from "../../preflight/iam";
 
-/** One member's role in a policy. */
-export interface Binding {
-  readonly role: string;
-  readonly member: string;
-}
-
-/** Reads a resource's own policy. A resource that is yet to be created has no bindings. */
-export async function readBindings({ gcloudGroup, gcloudArgs }: IamResource): Promise<Binding[]> {
-  type Policy = { readonly bindings?: readonly { role: string; members: string[] }[] };
+/** A resource that is yet to be created has no bindings. */
+export async function readBindings(resource: IamResource): Promise<Binding[]> {
   try {
-    const { bindings = [] } = await gcloudJson<Policy>(
-      ...gcloudGroup.split(" "),
-      "get-iam-policy",
-      ...gcloudArgs,
-    );
-    return bindings.flatMap(({ role, members }) => members.map((member) => ({ role, member })));
+    // The audit must see every grant that could let a job in, and `init` must not widen one that has been restricted.
+    return bindingsIn(await readPolicy(resource), { countConditional: true });
   } catch (error) {
     if (isNotFound(error as Error)) return [];
     throw error;

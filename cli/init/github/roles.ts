@@ -1,3 +1,5 @@
+import type { Binding } from "../../iamPolicy";
+import { ACCOUNT_NOT_PROPAGATED } from "../../preflight/googleErrors";
 import {
   grantCommand,
   type IamResource,
@@ -10,7 +12,7 @@ import type { Need } from "../../preflight/permissions";
 import type { Action } from "../action";
 import type { GitHubGoal } from "./goal";
 import { accountOf, type Job } from "./jobs";
-import { type Binding, readBindings } from "./policy";
+import { readBindings } from "./policy";
 
 type Place = "project" | "bucket" | "key" | "vmAccount";
 type Roles = readonly (readonly [Place, role: string])[];
@@ -74,8 +76,8 @@ export async function inspectRoles(
         title: `Grant etcd-${job} ${role} on ${place === "key" ? "the state's key" : resources[place].label}`,
         command: grantCommand(resources[place], member, role),
         ...(place === "project" && { needs: mayGrantOn(resources.project) }),
-        // IAM needs up to a minute to learn of a new account, which an earlier run may have created.
-        retryOn: /does not exist/,
+        // An earlier run may have created the account moments ago.
+        retryOn: ACCOUNT_NOT_PROPAGATED.asMember,
       }));
   };
   return {
