@@ -45,6 +45,12 @@ function getBucket(call: Call, name: string): Json {
   return { ...json, name, projectNumber: parent?.json.projectNumber };
 }
 
+/** https://cloud.google.com/storage/docs/json_api/v1/buckets/getStorageLayout */
+function getLayout(call: Call, name: string): Json {
+  const { json } = call.require("storage.objects.list", bucket(call, name));
+  return { bucket: name, location: json.location, locationType: "region" };
+}
+
 /** PATCH merges objects, and replaces arrays. */
 function updateBucket(call: Call, name: string): Json {
   const { json } = call.require("storage.buckets.update", bucket(call, name));
@@ -87,6 +93,7 @@ export const STORAGE_ROUTES: readonly Route[] = [
   [/^POST \/storage\/v1\/b$/, createBucket],
   [/^GET \/storage\/v1\/b\/([^/]+)$/, getBucket],
   [/^PATCH \/storage\/v1\/b\/([^/]+)$/, updateBucket],
+  [/^GET \/storage\/v1\/b\/([^/]+)\/storageLayout$/, getLayout],
   [/^GET \/storage\/v1\/b\/([^/]+)\/iam$/, getPolicy],
   [/^PUT \/storage\/v1\/b\/([^/]+)\/iam$/, setPolicy],
   [/^GET \/storage\/v1\/b\/([^/]+)\/iam\/testPermissions$/, testBucket],
