@@ -5,6 +5,9 @@ import { err } from "./terminal";
 
 export const NO_PULUMI = "pulumi is not on the PATH; install it: https://www.pulumi.com/docs/install/";
 
+/** Keeps the notice about a newer Pulumi, and colours that the user has forced, out of the output that we parse. */
+export const PULUMI_ENV = { PULUMI_SKIP_UPDATE_CHECK: "true", PULUMI_OPTION_COLOR: "never" };
+
 /**
  * Runs a Pulumi command that may take long, or that needs options, and never rejects.
  *
@@ -17,7 +20,7 @@ export function runPulumi(
 ): Promise<Finished> {
   return runProgram(["pulumi", ...argumentsFor(target, words)], {
     ...options,
-    env: environment(options.env),
+    env: { ...(options.env ?? process.env), ...PULUMI_ENV },
   });
 }
 
@@ -36,7 +39,7 @@ export function pulumi(target: Target, words: readonly string[], input = ""): st
  */
 export async function pulumiInTerminal(args: readonly string[]): Promise<string | undefined> {
   const { stdout, problem } = await runProgram(["pulumi", ...args], {
-    env: environment(),
+    env: { ...process.env, ...PULUMI_ENV },
     onOutput: (text, stream) => stream === "stderr" && err(text),
   });
   return problem === "not-started" ? undefined : stdout;
@@ -51,7 +54,7 @@ export function pulumiFlags({ stack, cwd }: Target): string[] {
 function runSync(args: readonly string[], options: execa.SyncOptions) {
   const ran = execa.sync("pulumi", args, {
     ...options,
-    env: environment(),
+    env: { ...process.env, ...PULUMI_ENV },
     reject: false,
     maxBuffer: 2 ** 30,
   });
@@ -60,9 +63,4 @@ function runSync(args: readonly string[], options: execa.SyncOptions) {
 
 function argumentsFor(target: Target, words: readonly string[]): string[] {
   return [...words, "--non-interactive", ...pulumiFlags(target)];
-}
-
-/** The notice about a newer Pulumi would end up in error messages. */
-function environment(base = process.env): NodeJS.ProcessEnv {
-  return { ...base, PULUMI_SKIP_UPDATE_CHECK: "true" };
 }

@@ -1,9 +1,11 @@
 import { relative } from "node:path";
 import { runProgram } from "../../client/runProgram";
 import { shellQuote } from "../../core/controller/shell";
-import { errorIn, NO_PROMPTS } from "../gcloud";
+import { errorIn, GCLOUD_ENV } from "../gcloud";
+import { GH_ENV } from "../gh";
 import { problemsIn, renderCheckResults } from "../preflight/checkResult";
 import { type DisabledApi, disabledApiIn } from "../preflight/googleErrors";
+import { PULUMI_ENV } from "../pulumi";
 import { retry } from "../retry";
 import { confirm, err, printReport, progress } from "../terminal";
 import type { Action } from "./action";
@@ -57,7 +59,7 @@ export async function runInit(options: InitOptions): Promise<0 | 1> {
       );
     const lines = [`cd ${shellQuote(local.dir)}`, ...actions.map(({ command }) => command)];
     // These commands replace policies and make grants, which is only safe if every command before them has succeeded.
-    const script = lines.join(goal.backups || goal.github ? " &&\n" : "\n");
+    const script = lines.join(" &&\n");
     if (enables.length > 0)
       progress("After the first command, run init again: it can then choose the zones.\n");
     report(first, actions, actions.length > 0 ? `${script}\n` : "");
@@ -110,7 +112,7 @@ function isPropagating(disabled: DisabledApi | undefined, { project }: Goal, fir
 async function run(action: Action, goal: Goal, first: Inventory): Promise<void> {
   const { title, command, retryOn, fixes = [] } = action;
   progress(title);
-  const env = { ...process.env, ...NO_PROMPTS, PULUMI_SKIP_UPDATE_CHECK: "true" };
+  const env = { ...process.env, ...GCLOUD_ENV, ...GH_ENV, ...PULUMI_ENV };
   const when = ({ message }: Error) =>
     isPropagating(disabledApiIn(message), goal, first) || !!retryOn?.test(message);
   await retry({ ...PROPAGATION, when }, async () => {

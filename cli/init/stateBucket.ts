@@ -50,8 +50,7 @@ export async function inspectBucket(
       return { ...existing, results: [warning(CHECK, detail, fix), ...(existing.results ?? [])] };
     }
     const fix = `give --bucket with another name, or with ${bucket} if it belongs to your organisation`;
-    // With --force, creating the bucket fails, so no state is ever written to it.
-    return { ...newBucket(goal, bucket, login), results: [problem(CHECK, detail, fix)] };
+    return { results: [problem(CHECK, detail, fix)], cannotBeForced: true };
   } catch (error) {
     return {
       ...newBucket(goal, bucket, login),

@@ -1,9 +1,9 @@
 import { parseArgs } from "node:util";
-import type { Ended } from "../cannedGoogle/programs";
+import type { Ended, Invocation } from "../cannedGoogle/programs";
 import type { CannedGitHub } from "./github";
 
 /** `gh api`, as gh 2.102.0 behaves. tests/soak/logins.test.ts runs the shared cases with the real one. */
-export function quickGh(github: CannedGitHub, args: readonly string[], stdin: string): Ended {
+export function quickGh(github: CannedGitHub, { args, env }: Invocation, stdin: string): Ended {
   const text = { type: "string" } as const;
   const { values, positionals } = parseArgs({
     args: [...args],
@@ -16,5 +16,7 @@ export function quickGh(github: CannedGitHub, args: readonly string[], stdin: st
   const [status, body] = github.reply(method, path, values.input === "-" ? stdin : "");
   if (status >= 300)
     return { stdout: body, stderr: `gh: ${JSON.parse(body).message} (HTTP ${status})\n`, exitCode: 1 };
-  return { stdout: values.jq ? `${JSON.parse(body)[values.jq.slice(1)]}\n` : body, stderr: "", exitCode: 0 };
+  const isColoured = !["", "0"].includes(env.CLICOLOR_FORCE ?? "") || (env.GH_FORCE_TTY && !env.NO_COLOR);
+  const json = isColoured ? body.replace(/^[{[]/, "\x1b[1;37m$&\x1b[m") : body;
+  return { stdout: values.jq ? `${JSON.parse(body)[values.jq.slice(1)]}\n` : json, stderr: "", exitCode: 0 };
 }

@@ -107,6 +107,21 @@ export function testGitHubSetUp(tools: Gcloud): void {
     TIME_LIMIT_MS,
   );
 
+  test(
+    "the user's display settings for gh and gcloud do not change the audit",
+    async () => {
+      world.logInAsOwner();
+      const command = world.command("dev", "--unreviewed --dry-run");
+      const settings = [
+        "CLICOLOR_FORCE=1 GH_FORCE_TTY=1 GH_DEBUG=api",
+        "CLOUDSDK_CORE_FORMAT=json CLOUDSDK_CORE_USER_OUTPUT_ENABLED=false CLOUDSDK_CORE_VERBOSITY=none",
+        "CLOUDSDK_CORE_SHOW_STRUCTURED_LOGS=always CLOUDSDK_CORE_CONSOLE_LOG_FORMAT=detailed CLOUDSDK_CORE_LOG_HTTP=true",
+      ].join(" ");
+      expect(await world.laptop.must(`${settings} ${command}`)).toBe(await world.laptop.must(command));
+    },
+    TIME_LIMIT_MS,
+  );
+
   test("a plan without reviewers, which the caller cannot see, ends the run before any grant", async () => {
     world.logInAsOwner();
     Object.assign(world.github, { visibility: "private", plan: "team", callerOwnsOrganisation: false });

@@ -157,7 +157,7 @@ export class Workplace extends World {
   private installQuickGh(): Promise<() => void> {
     const bin = join(this.laptop.home, "bin");
     writeFileSync(join(bin, "gh"), QUICK_GH, { mode: 0o755 });
-    const gh: Program = async ({ args, env }) => quickGh(this.github, args, env.GH_STDIN ?? "");
+    const gh: Program = async (one) => quickGh(this.github, one, one.env.GH_STDIN ?? "");
     shortcuts
       .set("gh", gh)
       .set("gcloud", (invocation) => quickGcloud(this.google, invocation))

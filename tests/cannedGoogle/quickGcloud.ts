@@ -241,8 +241,11 @@ const COMMANDS: readonly (readonly [RegExp, (context: Context, ...groups: string
   ],
   [
     /^storage cat gs:..([^/]+)\/\*\*$/,
-    (context, name) =>
-      objects(context, name).map((one) => context.api(`GET ${bucket(name)}/o/${one.name}?alt=media`)),
+    (context, name) => {
+      // gcloud 588 asks for the layout before it downloads.
+      context.api(`GET ${bucket(name)}/storageLayout`);
+      return objects(context, name).map((one) => context.api(`GET ${bucket(name)}/o/${one.name}?alt=media`));
+    },
   ],
 ];
 
@@ -261,10 +264,12 @@ export function quickGcloud(google: CannedGoogle, { args, env }: Invocation): st
     google.call(env.CLOUDSDK_AUTH_ACCESS_TOKEN ?? "", request, body);
   try {
     const result = run({ api, flags, env, google }, ...(pattern.exec(line) ?? []).slice(1));
+    if (env.CLOUDSDK_CORE_USER_OUTPUT_ENABLED === "false") return "";
     const field = /^value\((\w+)\)$/.exec(flags.format ?? "")?.[1];
     if (field) return `${(result as Json)[field]}\n`;
     return `${typeof result === "string" ? result : JSON.stringify(result)}\n`;
   } catch (error) {
+    if (env.CLOUDSDK_CORE_VERBOSITY === "none") throw new Error("");
     const { status, message } = error as Error & { status?: string };
     throw new Error(`ERROR: (gcloud.${args[0]}) ${status ? `${status}: ` : ""}${message}`);
   }

@@ -192,11 +192,21 @@ describe("as an Owner", () => {
   test("a bucket in another project is used only if --bucket names it, even if anyone may write to it", async () => {
     const { name } = world.google.add(`buckets/${PROJECT}-pulumi`, world.addProject("another-project"));
     world.google.grant(name, memberOf(YOU), "roles/storage.admin");
-    await refused();
+    expect(await init("--dry-run")).toMatchObject({ exitCode: 1, stdout: "" });
+    expect(await refused()).not.toContain("--force");
+    await refused("--force");
     expect(await ready(`--bucket ${PROJECT}-pulumi`)).toMatch(
       /warning +State bucket: .* is in another project/,
     );
     expect(world.google.get(name).json).toEqual({});
+  });
+
+  test("a dry run's script stops if a stranger has taken the bucket's name since", async () => {
+    const { stdout: script } = await init("--dry-run");
+    const bucket = world.google.add(`buckets/${PROJECT}-pulumi`, world.addProject("another-project"));
+    world.google.grant(bucket.name, memberOf(YOU), "roles/storage.admin");
+    const { exitCode } = await world.laptop.type(script);
+    expect([exitCode, bucket.json, world.laptop.pulumi.stacks]).toEqual([1, {}, []]);
   });
 
   test("a key that is not a setting is accepted only if the program has keys of its own", async () => {
