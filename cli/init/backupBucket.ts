@@ -14,9 +14,10 @@ import { SOFT_DELETE_SECONDS } from "./stateBucket";
 export const CHECK = "Backup bucket";
 const [RETENTION_DAYS, LIFETIME_DAYS] = [7, 30];
 const LIFECYCLE = { rule: [{ action: { type: "Delete" }, condition: { age: LIFETIME_DAYS } }] };
+const UNIFORM_ACCESS = "--uniform-bucket-level-access";
 /** The flags that a bucket is created with, each with a test of whether an existing bucket has that setting. */
 const SETTINGS: Readonly<Record<string, (bucket: BucketDescription) => unknown>> = {
-  "--uniform-bucket-level-access": (bucket) => bucket.iamConfiguration?.uniformBucketLevelAccess?.enabled,
+  [UNIFORM_ACCESS]: (bucket) => bucket.iamConfiguration?.uniformBucketLevelAccess?.enabled,
   "--public-access-prevention": (bucket) => bucket.iamConfiguration?.publicAccessPrevention === "enforced",
   [`--retention-period=${RETENTION_DAYS}d`]: (bucket) => bucket.retentionPolicy,
 };
@@ -101,6 +102,11 @@ async function existingBucket(goal: BackupGoal, description: BucketDescription):
   if (location !== goal.region) {
     const fix = "init does not move a bucket. Correct --backup-region, or give --backup-bucket a new name";
     results.push(warning(CHECK, `${url} is in ${location}, not in ${goal.region}`, fix));
+  }
+  if (firstObject && flags.includes(UNIFORM_ACCESS)) {
+    const detail = `${url} uses object ACLs, which by default let the Viewers, Editors and Owners of ${goal.project} read every backup, whatever the bucket's policy says`;
+    const fix = `after init has finished, turn ACLs off:\n${update(goal, [UNIFORM_ACCESS], false).command}`;
+    results.push(warning(CHECK, detail, fix));
   }
   // A new lifecycle rule would at once delete backups that someone may have chosen to keep.
   for (const { title, command } of firstObject ? updates : [])

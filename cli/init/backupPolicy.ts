@@ -74,7 +74,9 @@ export function policyActions(
     .filter(({ members }) => members.length > 0);
   const added = missing.map(({ role, member }) => ({ role, members: [member] }));
   const changes = [
-    ...(isOpenToProject ? [`remove the access of the Viewers, Editors and Owners of ${goal.project}`] : []),
+    ...(isOpenToProject
+      ? [`remove the default roles of the Viewers, Editors and Owners of ${goal.project}`]
+      : []),
     ...missing.map(({ member, purpose }) => `let ${member} ${purpose}`),
   ];
   return [

@@ -59,6 +59,14 @@ export async function inspectBackups(goal: Goal, login: Login, hasResources: boo
   const setPolicy = policyActions(backups, policy, admin, grants);
   const grant = ({ member, role }: Grant) => grantCommand(onBucket(backups.bucket), member, role);
   const caveats = [
+    !policy &&
+      hasResources &&
+      isInUse &&
+      warning(
+        CHECK,
+        `gs://${backups.bucket} is this stack's backupBucket, but does not exist`,
+        "if it was deleted in the last 7 days, stop here, and recover it and its backups with `gcloud storage restore`. A new bucket of that name would block this: docs/operate/backup.md#recover-deleted-backups",
+      ),
     backups.project === project &&
       warning(
         CHECK,

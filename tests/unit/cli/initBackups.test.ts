@@ -91,6 +91,28 @@ test("only warns about the settings of a bucket that holds backups, with a comma
   expect(json.lifecycle.rule).toHaveLength(1);
 });
 
+test("warns that ACLs keep backups readable without uniform access, with a command that works", async () => {
+  await world.deploy();
+  await world.laptop.must(
+    `gcloud storage buckets create gs://my-etcd-backups --project=${BACKUP_PROJECT} --location=us-east1`,
+  );
+  world.laptop.editStackFile({ backupBucket: "my-etcd-backups" });
+  world.addObject("backup.db");
+  const warning = /warning .*ACLs.*Viewers.*\n.*\n +(gcloud .*)/;
+  const output = await world.mustInit();
+  expect(output).toMatch(warning);
+
+  await world.laptop.must(warning.exec(output)?.[1] ?? "false");
+  expect(await world.mustInit()).not.toContain("ACLs");
+});
+
+test("names soft delete before it creates a deployed stack's missing bucket again", async () => {
+  await world.deploy();
+  expect((await world.init("--dry-run")).all).not.toContain("storage restore");
+  world.laptop.editStackFile({ backupBucket: "my-etcd-backups" });
+  expect(await world.mustInit()).toMatch(/gcloud storage restore.*It will:/s);
+});
+
 test("a program that does not read the stack's file is told which argument to add", async () => {
   writeFileSync(join(world.laptop.fork, "index.ts"), 'new EtcdCluster("etcd", {});\n');
   const output = await world.mustInit();
