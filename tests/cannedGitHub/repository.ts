@@ -63,7 +63,11 @@ export const REPOSITORY_ROUTES: readonly Route[] = [
   ],
   [
     /^GET orgs\/([^/]+)\/teams\/([^/]+)$/,
-    (request, org, slug) => ({ slug, id: person(request, `${org}/${slug}`).id }),
+    (request, org, slug) => ({
+      slug,
+      id: person(request, `${org}/${slug}`).id,
+      members_count: request.github.teamSize,
+    }),
   ],
   [
     /^GET orgs\/([^/]+)\/teams\/([^/]+)\/~$/,

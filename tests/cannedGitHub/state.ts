@@ -72,6 +72,8 @@ export class GitHubState {
     // Users and teams are numbered separately.
     [TEAM]: { type: "Team", id: 1, access: "write" },
   };
+  /** The number of members in each team. */
+  teamSize = 2;
   readonly environments: Environment[] = [];
   /** As they are posted. An organisation's ruleset also has `source_type: "Organization"`. */
   readonly rulesets: Json[] = [];

@@ -60,10 +60,22 @@ export async function readEnvironment(repository: Repository, name: string): Pro
   return { name, path, found, reviewers, patterns };
 }
 
+/** Who can approve the environment's jobs once `init` has added the rules. */
+export function withRules(
+  { found, reviewers }: Environment,
+  rules: EnvironmentRules,
+): { reviewers: Reviewer[]; preventsSelfReview: boolean } {
+  return {
+    reviewers: withoutRepeats([...reviewers, ...(rules.reviewers ?? [])]),
+    preventsSelfReview:
+      rules.preventsSelfReview || !!ruleOf(found, "required_reviewers")?.prevent_self_review,
+  };
+}
+
 /** Finds out which of the rules an environment lacks. */
 export function inspectEnvironment(environment: Environment, rules: EnvironmentRules): Safeguard {
   const { name, found } = environment;
-  const reviewers = withoutRepeats([...environment.reviewers, ...(rules.reviewers ?? [])]);
+  const { reviewers } = withRules(environment, rules);
   const isReviewed = rules.reviewers !== undefined;
   const changes = [
     reviewers.length > environment.reviewers.length &&
@@ -76,7 +88,7 @@ export function inspectEnvironment(environment: Environment, rules: EnvironmentR
   ].filter((change) => !!change);
   const write = (title: string): Action => ({
     title,
-    command: ghCommand("PUT", environment.path, bodyOf(environment, rules, reviewers)),
+    command: ghCommand("PUT", environment.path, bodyOf(environment, rules)),
     fixes: [
       [/billing plan/, NO_REVIEWERS_ON_PLAN],
       [
@@ -146,9 +158,9 @@ function inspectBranches({ name, path, patterns }: Environment, isReviewed: bool
  * GitHub does not say whether it keeps the fields that are left out, so every rule that exists is sent again. A rule
  * that is not in use is left out, because a plan without it refuses even an empty value.
  */
-function bodyOf({ found }: Environment, rules: EnvironmentRules, reviewers: readonly Reviewer[]): object {
-  const preventsSelfReview =
-    rules.preventsSelfReview || ruleOf(found, "required_reviewers")?.prevent_self_review;
+function bodyOf(environment: Environment, rules: EnvironmentRules): object {
+  const { found } = environment;
+  const { reviewers, preventsSelfReview } = withRules(environment, rules);
   // This field is missing from GitHub's API reference, so it is not sent to an environment that does not show it.
   const forbidsBypass = rules.reviewers
     ? !found || found.can_admins_bypass !== undefined
@@ -156,7 +168,7 @@ function bodyOf({ found }: Environment, rules: EnvironmentRules, reviewers: read
   return {
     ...(reviewers.length > 0 && {
       reviewers: reviewers.map(({ type, id }) => ({ type, id })),
-      prevent_self_review: !!preventsSelfReview,
+      prevent_self_review: preventsSelfReview,
     }),
     can_admins_bypass: forbidsBypass ? false : undefined,
     wait_timer: ruleOf(found, "wait_timer")?.wait_timer || undefined,

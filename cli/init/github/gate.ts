@@ -1,3 +1,4 @@
+import { GhError, ghAdvice } from "../../gh";
 import { problemsIn } from "../../preflight/checkResult";
 import type { Action } from "../action";
 import type { GitHubGoal } from "./goal";
@@ -23,10 +24,21 @@ export function protectFirst(
   if (!goal.isReviewed) return [...protection.actions, ...steps.flatMap(([action]) => action ?? [])];
 
   async function readAgain(): Promise<Protection> {
-    const now = await readRepository(repository.name);
-    if (now.id !== repository.id || now.hasReviewers !== repository.hasReviewers)
-      throw new Error(`${repository.name} or its plan has changed since init looked at it. Run init again.`);
-    return inspectProtection(goal, now, people);
+    try {
+      const now = await readRepository(repository.name);
+      if (now.id !== repository.id || now.hasReviewers !== repository.hasReviewers)
+        throw new Error(
+          `${repository.name} or its plan has changed since init looked at it. Run init again.`,
+        );
+      return await inspectProtection(goal, now, people);
+    } catch (error) {
+      if (!(error instanceof GhError)) throw error;
+      throw stopped(
+        "the protection could not be read back",
+        [error.message],
+        `Fix: ${ghAdvice(error)}. Then run init again.`,
+      );
+    }
   }
   async function requireKept(): Promise<void> {
     const { actions, results } = await readAgain();

@@ -1,5 +1,5 @@
 import type { Settings } from "../../../core/settings";
-import { GhError } from "../../gh";
+import { GhError, ghAdvice } from "../../gh";
 import {
   asWarning,
   type CheckResult,
@@ -16,7 +16,7 @@ import { protectFirst, type Step } from "./gate";
 import type { GitHubGoal } from "./goal";
 import { inspectPool, POOL_ADMIN_ROLE, poolName } from "./pool";
 import { inspectProtection, type Protection } from "./protection";
-import { readRepository, Unusable } from "./repository";
+import { type Repository, readRepository, Unusable } from "./repository";
 import { findReviewer, readCaller } from "./reviewers";
 import { inspectRoles } from "./roles";
 import { inspectVariables } from "./variables";
@@ -48,11 +48,7 @@ export async function inspectGitHub(goal: GitHubGoal, known: Known): Promise<Par
 function failure(error: Error): CheckResult {
   if (error instanceof Unusable) return problem(CHECK, error.message, error.fix);
   if (!(error instanceof GhError)) return lookUpFailed("The workflows' accounts", error, ROLES);
-  const fix =
-    error.status === undefined
-      ? "install gh from https://cli.github.com, and `gh auth login` as an administrator of the repository"
-      : "check the repository's name, and that `gh auth status` shows one of its administrators. Then try again";
-  return problem(CHECK, error.message, fix);
+  return problem(CHECK, error.message, `${ghAdvice(error)}. Then run init again`);
 }
 
 async function inspect(
@@ -129,7 +125,7 @@ async function inspect(
       ...(workflows.results ?? []),
     ],
     cannotBeForced: goal.isReviewed && (problemsIn(trust).length > 0 || !exposed.every(isRepaired)),
-    notes: notesOf(goal, settings, unlistedBucket),
+    notes: [...notesOf(settings, unlistedBucket), ...mergeNotes(goal, repository, caller.name)],
   };
 }
 
@@ -150,7 +146,6 @@ function exposure(
 
 /** @param unlistedBucket the backup bucket, if `etcd-verify` is too new to have a role on it. Otherwise empty. */
 function notesOf(
-  { stack, checks }: GitHubGoal,
   { sshReach, subnetwork, osLoginServiceAccount }: Settings,
   unlistedBucket: string,
 ): string[] {
@@ -161,8 +156,17 @@ function notesOf(
       "Without sshReach iap, the jobs need your own runners: docs/operate/github-actions.md#runners",
     (subnetwork !== "" || osLoginServiceAccount !== "") &&
       "With a Shared VPC or OS Login, the workflows' accounts need more roles: docs/operate/networks-and-ssh.md",
-    `Merge Pulumi.${stack}.yaml and Pulumi.${stack}.env into main. After the first merge, unless you have already:`,
-    "  - Name the owners of every file in .github/CODEOWNERS, as in: * @my-org/etcd",
-    `  - Require these status checks for main: ${checks.join(", ")}`,
   ].filter((note) => note !== false);
+}
+
+function mergeNotes({ stack, checks }: GitHubGoal, repository: Repository, login: string): string[] {
+  const merge = `Merge Pulumi.${stack}.yaml and Pulumi.${stack}.env into main of ${repository.name}.`;
+  // A plan without rules for branches can require neither code owners nor status checks.
+  if (!repository.hasBranchRules) return [merge];
+  const owners = repository.isInOrganisation ? `@${repository.owner}/TEAM` : `@${login} @OTHER_REVIEWER`;
+  return [
+    `${merge} After the first merge, unless you have already:`,
+    `  - Name the owners of every file in .github/CODEOWNERS, as in: * ${owners}`,
+    `  - Require these status checks for main: ${checks.join(", ")}`,
+  ];
 }

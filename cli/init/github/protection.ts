@@ -3,6 +3,7 @@ import type { Action } from "../action";
 import { type Environment, inspectEnvironment, readEnvironment } from "./environments";
 import type { GitHubGoal } from "./goal";
 import type { Job } from "./jobs";
+import { checkJobLockout, checkMergeLockout } from "./lockout";
 import { checkStatusChecks, inspectMain, readMainRules } from "./mainBranch";
 import type { Repository } from "./repository";
 import { isSameReviewer, type Reviewer } from "./reviewers";
@@ -52,16 +53,10 @@ export async function inspectProtection(
   const isAlone = everyone.length > 0 && everyone.every((one) => isSameReviewer(one, people.caller));
 
   const reviewers = isReviewed ? people.reviewers : undefined;
-  const preview = inspectEnvironment(previewEnvironment, {
-    reviewers,
-    preventsSelfReview: false,
-    isMainOnly: false,
-  });
-  const up = inspectEnvironment(upEnvironment, {
-    reviewers,
-    preventsSelfReview: isReviewed && !isAlone,
-    isMainOnly: true,
-  });
+  const previewRules = { reviewers, preventsSelfReview: false, isMainOnly: false };
+  const upRules = { reviewers, preventsSelfReview: isReviewed && !isAlone, isMainOnly: true };
+  const preview = inspectEnvironment(previewEnvironment, previewRules);
+  const up = inspectEnvironment(upEnvironment, upRules);
   const main = isReviewed ? await inspectMain(repository, rules, !isAlone) : undefined;
   const safeguards: Safeguard[] = [...used(preview, up), ...(main ? [main] : [])];
   const common = {
@@ -80,12 +75,17 @@ export async function inspectProtection(
   };
   // Until the user has chosen between reviewers and --unreviewed, no grant counts as intended.
   const undecided = environments.length > 0 && everyone.length === 0 ? [`${stack} has no reviewers`] : [];
+  const lockouts = used(
+    await checkJobLockout(repository, previewEnvironment, previewRules),
+    await checkJobLockout(repository, upEnvironment, upRules),
+  );
   return {
     actions: common.actions,
     results: [
       ...common.results,
       ...checkReviewers(repository, environments, people),
-      ...(isAlone ? [ALONE] : []),
+      ...lockouts.flat(),
+      ...(isAlone ? [ALONE, ...checkMergeLockout(rules)] : []),
       ...(everyone.length === 0 && environments.length === 0 && main.gaps.length > 0 ? [MAYBE_ALONE] : []),
     ],
     gaps: {
@@ -100,8 +100,8 @@ export async function inspectProtection(
 
 const ALONE = warning(
   CHECK,
-  "you are the only reviewer, so init requires no approval for a pull request, and everyone who can push can read this stack's keys",
-  "before anyone else gets write access, run init again with a second --reviewer",
+  "you are the only reviewer, so init adds no rule that pull requests need an approval. Without one, everyone who can push can read this stack's keys",
+  "when a colleague joins, give them write access, and then run init with their login as --reviewer right away",
 );
 
 /** A stack that only the nightly check uses has no environment whose reviewers would show this. */

@@ -19,6 +19,7 @@ export interface Repository {
   readonly name: string;
   /** Where its part of the API starts. */
   readonly path: string;
+  readonly owner: string;
   readonly isInOrganisation: boolean;
   readonly hasIssues: boolean;
   /** Whether its plan can protect `main`, and limit an environment to a branch. */
@@ -60,6 +61,7 @@ export async function readRepository(typed: string): Promise<Repository> {
     id,
     name,
     path,
+    owner: found.owner.login,
     isInOrganisation: found.owner.type === "Organization",
     hasIssues: found.has_issues,
     hasBranchRules,

@@ -1,14 +1,24 @@
-import { type GhError, ghCommand, ghList } from "../../gh";
-import { problem } from "../../preflight/checkResult";
+import { type GhError, ghAdvice, ghCommand, ghList } from "../../gh";
+import { type CheckResult, notChecked, problem } from "../../preflight/checkResult";
 import type { Part } from "../action";
 import { type GitHubGoal, OWN_PROJECT } from "./goal";
 import { accountOf, environmentOf, JOBS } from "./jobs";
 import { type Repository, Unusable } from "./repository";
 
+const CHECK = "Variables";
+
 interface Variable {
   readonly name: string;
   readonly value: string;
 }
+
+interface Listing {
+  readonly variables: readonly Variable[];
+  /** Set if there may be variables that GitHub refused to show. */
+  readonly unread?: CheckResult;
+}
+
+const NONE: Listing = { variables: [] };
 
 /** Finds the variables that the stack's jobs lack. @throws Unusable if another stack's variables name its accounts. */
 export async function inspectVariables(
@@ -27,10 +37,10 @@ export async function inspectVariables(
   const environments = jobs.flatMap((job) => environmentOf(job, stack) ?? []);
   const [own, inherited, ...overrides] = await Promise.all([
     ghList<Variable>(`${path}/actions/variables`, "variables"),
-    repository.isInOrganisation ? listIfAny(`${path}/actions/organization-variables`) : [],
+    repository.isInOrganisation ? listIfAny(`${path}/actions/organization-variables`) : NONE,
     ...environments.map((name) => listIfAny(`${path}/environments/${name}/variables`)),
   ]);
-  const effective = [...own, ...inherited];
+  const effective = [...own, ...inherited.variables];
   const shared = effective.find(({ name, value }) => {
     const [, ofStack] = /^GCP_[A-Z]+_SERVICE_ACCOUNT_(.*)$/.exec(name) ?? [];
     return (
@@ -58,24 +68,31 @@ export async function inspectVariables(
             : ghCommand("POST", `${path}/actions/variables`, variable),
       };
     }),
-    results: environments.flatMap((environment, index) =>
-      (overrides[index] ?? [])
-        .filter(differs)
-        .map(({ name }) =>
-          problem(
-            "Variables",
-            `the environment ${environment} overrides ${name} with another value`,
-            `remove that variable:\n${ghCommand("DELETE", `${path}/environments/${environment}/variables/${name}`)}`,
+    results: [
+      ...[inherited, ...overrides].flatMap(({ unread }) => unread ?? []),
+      ...environments.flatMap((environment, index) =>
+        (overrides[index]?.variables ?? [])
+          .filter(differs)
+          .map(({ name }) =>
+            problem(
+              CHECK,
+              `the environment ${environment} overrides ${name} with another value`,
+              `remove that variable:\n${ghCommand("DELETE", `${path}/environments/${environment}/variables/${name}`)}`,
+            ),
           ),
-        ),
-    ),
+      ),
+    ],
   };
 }
 
 /** The environment may not exist yet, and some plans do not have these variables. */
-function listIfAny(path: string): Promise<Variable[]> {
-  return ghList<Variable>(path, "variables").catch((error: GhError) => {
-    if (![403, 404, 422].includes(error.status ?? 0)) throw error;
-    return [];
-  });
+function listIfAny(path: string): Promise<Listing> {
+  return ghList<Variable>(path, "variables").then(
+    (variables) => ({ variables }),
+    (error: GhError) => {
+      if (![403, 404, 422].includes(error.status ?? 0)) throw error;
+      const isRefused = error.status === 403 && !error.message.includes("Upgrade to GitHub");
+      return isRefused ? { ...NONE, unread: notChecked(CHECK, error.message, ghAdvice(error)) } : NONE;
+    },
+  );
 }

@@ -1,5 +1,5 @@
 import { ghCommand, ghGet, ghList } from "../../gh";
-import { warning } from "../../preflight/checkResult";
+import { type CheckResult, notChecked, warning } from "../../preflight/checkResult";
 import type { Action, Part } from "../action";
 import type { GitHubGoal } from "./goal";
 import { WORKFLOW_OF } from "./jobs";
@@ -8,6 +8,8 @@ import type { Repository } from "./repository";
 const CHECK = "Workflows";
 /** GitHub itself disables a scheduled workflow in a new fork, and after 60 days without activity. */
 const DISABLED_BY_GITHUB = ["disabled_fork", "disabled_inactivity"];
+/** The actions from other repositories that the workflows use, in the form of GitHub's allow list. */
+const ACTIONS = "actions/checkout@*, actions/setup-node@*, google-github-actions/auth@*, pulumi/actions@*";
 
 interface Permissions {
   readonly enabled: boolean;
@@ -53,6 +55,7 @@ export async function inspectWorkflows(
   return {
     actions: actions.filter((action) => action !== false),
     results: [
+      ...checkAllowedActions(allowed_actions),
       ...(unlisted.length > 0 ? [warning(CHECK, `GitHub does not list ${unlisted.join(", ")}`, click)] : []),
       // A person disables `up` during an incident, when a run could do harm.
       ...workflows
@@ -62,4 +65,16 @@ export async function inspectWorkflows(
         ),
     ],
   };
+}
+
+function checkAllowedActions(allowed: string | undefined): CheckResult[] {
+  const fix = `under Settings → Actions → General, allow ${ACTIONS}`;
+  if (allowed === "local_only")
+    return [
+      warning(CHECK, "the repository allows only its owner's actions, so the workflows cannot start", fix),
+    ];
+  // The list can also admit an action through a wildcard, or because its creator is verified.
+  if (allowed === "selected")
+    return [notChecked(CHECK, "whether the repository's allow list has the workflows' actions", fix)];
+  return [];
 }

@@ -43,7 +43,7 @@ describe("the choice", () => {
 
   test("someone who works alone needs no approval, is warned, and can add a second reviewer later", async () => {
     expect(await world.mustInit("prod", `--reviewer ${CALLER}`)).toMatch(
-      /warning .*everyone who can push can read/,
+      /warning .*everyone who can push can read.*\n.*write access, and then/,
     );
     expect(reviewRule()).toMatchObject({
       required_approving_review_count: 0,
@@ -86,6 +86,43 @@ describe("the choice", () => {
       world.github.environment("prod").reviewers.push(`user${id}`);
     }
     await expectStopped("--reviewer alice", "prod would have 7 reviewers");
+  });
+});
+
+describe("a lockout", () => {
+  const NO_APPROVER = "nobody can approve a job in prod";
+
+  test("is reported if one colleague is the only reviewer, until a second is added", async () => {
+    expect(await world.mustInit("prod", "--reviewer alice")).toMatch(
+      /warning .*nobody can approve a job in prod that alice starts/,
+    );
+    expect((await world.audit("prod", `--reviewer ${CALLER}`)).warnings.join()).not.toContain(NO_APPROVER);
+  });
+
+  test("is reported if the reviewing team has one member left", async () => {
+    await setUpByHand(world, ["prod"]);
+    world.github.teamSize = 1;
+    expect(await world.audit("prod")).toMatchObject({ exitCode: 0, warnings: containing(NO_APPROVER) });
+  });
+
+  test("is reported to the last reviewer, until the manual's steps have been taken", async () => {
+    const { github } = world;
+    await world.mustInit("prod", `--reviewer ${CALLER} --reviewer alice`);
+    for (const environment of github.environments) environment.reviewers = [CALLER];
+    expect(await world.audit("prod")).toMatchObject({
+      exitCode: 0,
+      warnings: expect.arrayContaining(containing(NO_APPROVER, "you cannot merge")),
+    });
+
+    github.environment("prod").preventsSelfReview = false;
+    Object.assign(reviewRule(), {
+      required_approving_review_count: 0,
+      require_last_push_approval: false,
+      require_code_owner_review: false,
+    });
+    const after = await world.audit("prod");
+    expect(after).toMatchObject({ exitCode: 0, commands: [] });
+    expect(after.warnings.join()).not.toMatch(/nobody can approve|cannot merge/);
   });
 });
 
@@ -138,6 +175,14 @@ describe("protect first, grant last", () => {
       if (line.endsWith("/protection")) throw new Failure(502, "Server Error");
     };
     await expectStopped(`--reviewer ${TEAM}`, "Server Error");
+  });
+
+  test("if GitHub fails while the protection is read back, the advice is to run init again", async () => {
+    world.github.onRequest = (line) => {
+      if (line === "GET ~" && world.github.changes.length > 0) throw new Failure(502, "Server Error");
+    };
+    const { exitCode, all } = await world.init("prod", `--reviewer ${TEAM}`);
+    expect([exitCode, all, world.grants()]).toEqual([2, expect.stringMatching(/502.*run init again/s), []]);
   });
 
   test("an exposed grant is a problem in the audit, and a run adds its protection", async () => {
@@ -391,6 +436,7 @@ describe("a private repository", () => {
   ])("with %j serves an unreviewed stack, if environments are hidden: %s", async (fields, isHidden) => {
     makePrivate(fields).doubts.hidesEnvironmentsOnFree = isHidden;
     const output = await world.mustInit("dev", "--unreviewed");
+    expect(/status checks|CODEOWNERS/.test(output)).toBe(fields.plan !== "free");
     expect([world.grants("dev").length, /warning .*Free plan/.test(output)]).toEqual([
       3,
       fields.plan === "free",

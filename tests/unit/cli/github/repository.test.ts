@@ -1,11 +1,12 @@
-import { writeFileSync } from "node:fs";
+import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setUpByHand } from "../../../cannedGitHub/byHand";
 import { shortcuts } from "../../../cannedGitHub/shortcuts";
-import { CALLER, REPOSITORY } from "../../../cannedGitHub/state";
+import { CALLER, Failure, REPOSITORY } from "../../../cannedGitHub/state";
 import { accountOf, Workplace } from "../../../cannedGitHub/workplace";
 import { PULUMI_CLOUD } from "../../../cannedGoogle/quickPulumi";
 import { INIT } from "../../../cannedGoogle/world";
+import { ROOT, read } from "../../repository";
 
 const world = new Workplace("quick");
 beforeEach(() => world.logInAsOwner());
@@ -152,4 +153,59 @@ test("the user is told of what stays with them: runners, and an environment in a
   const output = await world.laptop.must(DEV);
   expect(output).toContain("github-actions.md#runners");
   expect(output).toMatch(/warning .*dev is spelled Dev/);
+});
+
+test.each([
+  ["local_only", "warnings"],
+  ["selected", "notChecked"],
+] as const)(
+  "with allowed_actions %s, the audit names every action that the workflows use",
+  async (value, status) => {
+    const used = readdirSync(join(ROOT, ".github"), { recursive: true, encoding: "utf8" })
+      .filter((file) =>
+        /(actions\/pulumi\/action|workflows\/(preview|up|up-stack|nightly|test))\.yml$/.test(file),
+      )
+      .flatMap((file) => read(`.github/${file}`).match(/(?<=uses: )[\w/-]+@/g) ?? []);
+    world.github.actions.allowed_actions = value;
+    const audit = await world.audit("dev", "--unreviewed");
+    expect([audit.exitCode, audit[status].join().match(/[\w/-]+@(?=\*)/g)]).toEqual([
+      0,
+      [...new Set(used)].sort(),
+    ]);
+  },
+);
+
+const NO_PERMISSION = "Resource not accessible by personal access token";
+const RATE_LIMIT = "API rate limit exceeded for user ID 1.";
+
+test.each([
+  ["environments/dev/variables", NO_PERMISSION, "Environments"],
+  ["actions/organization-variables", NO_PERMISSION, "Variables"],
+  ["environments/dev/variables", RATE_LIMIT, "wait"],
+])("%s are not checked after the answer: %s", async (path, message, fix) => {
+  world.github.onRequest = (line) => {
+    if (line === `GET ~/${path}`) throw new Failure(403, message);
+  };
+  const { exitCode, notChecked } = await world.audit("dev", "--unreviewed");
+  expect([exitCode, notChecked.join()]).toEqual([0, expect.stringMatching(`${path}.*\n.*${fix}`)]);
+});
+
+test.each([
+  [403, RATE_LIMIT, "wait until"],
+  [429, "You have exceeded a secondary rate limit.", "wait until"],
+  [403, NO_PERMISSION, "fine-grained token"],
+  [401, "Bad credentials", "gh auth login"],
+  [502, "Server Error", "githubstatus"],
+  [404, "Not Found", "the repository's name"],
+])("the advice fits HTTP %i: %s", async (status, message, fix) => {
+  world.github.onRequest = () => {
+    throw new Failure(status, message);
+  };
+  const { problems } = await world.audit("dev", "--unreviewed");
+  expect(problems).toEqual([expect.stringMatching(`\n.*${fix}.*run init again`)]);
+});
+
+test("a personal account, which has no teams, is told to name users as code owners", async () => {
+  world.github.ownerType = "User";
+  expect(await world.laptop.must(DEV)).toMatch(/CODEOWNERS, as in: \* @you /);
 });

@@ -1,0 +1,43 @@
+import { ghGet } from "../../gh";
+import { type CheckResult, warning } from "../../preflight/checkResult";
+import { type Environment, type EnvironmentRules, withRules } from "./environments";
+import type { MainRules } from "./mainBranch";
+import type { Repository } from "./repository";
+import type { Reviewer } from "./reviewers";
+
+// Rules that nobody can satisfy expose nothing, so they are only warnings.
+
+const CHECK = "Reviews";
+const FIX =
+  "run init again with a second --reviewer, or if you work alone, relax the rules: docs/operate/github-actions.md#remove-a-reviewer";
+
+/** Warns if only one person can approve an environment's jobs, and may not approve their own. */
+export async function checkJobLockout(
+  repository: Repository,
+  environment: Environment,
+  rules: EnvironmentRules,
+): Promise<CheckResult[]> {
+  const { reviewers, preventsSelfReview } = withRules(environment, rules);
+  const [only, second] = reviewers;
+  if (!preventsSelfReview || !only || second || !(await isOnePerson(repository, only))) return [];
+  const who = only.type === "Team" ? `the one member of ${only.name}` : only.name;
+  const detail = `nobody can approve a job in ${environment.name} that ${who} starts, because it has no other reviewer and prevents self-review`;
+  return [warning(CHECK, detail, FIX)];
+}
+
+/** Warns someone who works alone of a rule for `main` that needs a second person. */
+export function checkMergeLockout({ reviews }: MainRules): CheckResult[] {
+  if (!reviews.some((rule) => rule.required_approving_review_count || rule.require_last_push_approval))
+    return [];
+  const detail =
+    "a rule for main requires an approval, so you cannot merge your pull requests unless someone else has write access";
+  return [warning(CHECK, detail, FIX)];
+}
+
+/** A team that cannot be read is assumed to have several members. */
+async function isOnePerson({ owner }: Repository, { type, name }: Reviewer): Promise<boolean> {
+  if (type === "User") return true;
+  const path = `orgs/${owner}/teams/${name.split("/").at(-1)}`;
+  const team = await ghGet<{ members_count?: number }>(path).catch(() => undefined);
+  return team?.members_count === 1;
+}
