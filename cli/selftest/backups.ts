@@ -1,5 +1,7 @@
 import { at, jsonOf } from "../../core/json";
 import { ownAccountId } from "../../core/plan/vmShape";
+import { bindingsIn, Policy } from "../iamPolicy";
+import { ACCOUNT_NOT_PROPAGATED } from "../preflight/googleErrors";
 import { retry } from "../retry";
 import { CommandError } from "./runChild";
 import type { Scenario } from "./scenario";
@@ -40,7 +42,7 @@ export class Backups {
     ];
     await workspace.gcloud(["storage", "buckets", "create", url, ...options], { signal });
     const binding = [`--member=${this.member}`, "--role=roles/storage.objectCreator"];
-    await retry({ ...IAM_PROPAGATION, signal, when: printed(/does not exist/) }, () =>
+    await retry({ ...IAM_PROPAGATION, signal, when: printed(ACCOUNT_NOT_PROPAGATED.asMember) }, () =>
       workspace.gcloud(["storage", "buckets", "add-iam-policy-binding", url, ...binding], { signal }),
     );
   }
@@ -51,7 +53,8 @@ export class Backups {
     const made = await this.backUp();
     const address = String(at(jsonOf(made), "address"));
     const listing = await workspace.tool(["backup", "list", "--format=json"], { signal });
-    if (!listIn(listing, "backups").some((backup) => at(backup, "address") === address))
+    const listed = [at(jsonOf(listing), "backups") ?? []].flat();
+    if (!listed.some((backup) => at(backup, "address") === address))
       throw new Error(`\`backup\` saved ${address}, but \`backup list\` does not show it`);
     return address;
   }
@@ -71,18 +74,15 @@ export class Backups {
     const policy = await workspace.gcloud(["storage", "buckets", "get-iam-policy", url, "--format=json"], {
       signal,
     });
-    const roles = listIn(policy, "bindings")
-      .filter((binding) => [at(binding, "members")].flat().includes(member))
-      .map((binding) => at(binding, "role"));
+    // Nobody else uses this bucket, so any other binding is a leftover, with or without a condition.
+    const roles = bindingsIn(Policy.parse(JSON.parse(policy)), { countConditional: true })
+      .filter((binding) => binding.member === member)
+      .map(({ role }) => role);
     if (roles.join() !== "roles/storage.objectCreator")
       throw new Error(
         `after the restore, the controllers should only be able to add backups, but have ${roles.join(", ") || "no role"} on the bucket`,
       );
   }
-}
-
-function listIn(json: string, field: string): unknown[] {
-  return [at(jsonOf(json), field) ?? []].flat();
 }
 
 function printed(pattern: RegExp): (error: Error) => boolean {

@@ -55,15 +55,15 @@ async function checkLoginAccount(scenario: Scenario, user: string | undefined): 
 /** A sentence, followed by the commands that give the selftest an OS Login account of its own. */
 export function useOwnAccount(project: string, user: string | undefined): string {
   const email = `etcd-selftest@${project}.iam.gserviceaccount.com`;
-  return [
-    `create an account for the selftest, and set osLoginServiceAccount to ${email} in a copy of the file for --settings:`,
+  const script = [
     `gcloud services enable ${[IAM_API, ...OS_LOGIN_APIS].join(" ")} --project=${project}`,
     `gcloud iam service-accounts create etcd-selftest --project=${project}`,
     // IAM takes up to a minute to learn of a new account.
     "sleep 60",
     grantCommand(onProject(project), `serviceAccount:${email}`, LOGIN_ROLE),
     grantCommand(onServiceAccount(email, project), user, TOKEN_CREATOR_ROLE),
-  ].join("\n");
+  ].join(" &&\n");
+  return `create an account for the selftest, and set osLoginServiceAccount to ${email} in a copy of the file for --settings:\n${script}`;
 }
 
 /** Each cluster reserves its controllers' addresses, even while a VM is missing. A new network has no reservations. */

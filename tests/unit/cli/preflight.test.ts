@@ -251,7 +251,7 @@ describe("as an Owner", () => {
 
   test("the commands that the selftest prints create an account for OS Login that passes the checks", async () => {
     const [, ...commands] = useOwnAccount(PROJECT, memberOf(YOU)).split("\n");
-    expect(commands[2]).toBe("sleep 60");
+    expect(commands[2]).toBe("sleep 60 &&");
     await world.laptop.must(commands.join("\n"));
     world.laptop.editStackFile({ osLoginServiceAccount: `etcd-selftest@${PROJECT}.iam.gserviceaccount.com` });
     expect(await ready("--dry-run")).not.toMatch(/warning|services enable/);
