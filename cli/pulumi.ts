@@ -5,8 +5,14 @@ import { err } from "./terminal";
 
 export const NO_PULUMI = "pulumi is not on the PATH; install it: https://www.pulumi.com/docs/install/";
 
-/** Keeps the notice about a newer Pulumi, and colours that the user has forced, out of the output that we parse. */
-export const PULUMI_ENV = { PULUMI_SKIP_UPDATE_CHECK: "true", PULUMI_OPTION_COLOR: "never" };
+/** Keeps the notice about a newer Pulumi, and the user's display settings, out of the output that we parse. */
+export const PULUMI_ENV = {
+  PULUMI_SKIP_UPDATE_CHECK: "true",
+  PULUMI_OPTION_COLOR: "never",
+  // These must be unset: Pulumi counts any value as a flag, and refuses `--json` together with `--output`.
+  PULUMI_OPTION_JSON: undefined,
+  PULUMI_OPTION_OUTPUT: undefined,
+};
 
 /**
  * Runs a Pulumi command that may take long, or that needs options, and never rejects.
