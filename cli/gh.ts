@@ -35,7 +35,7 @@ export function ghAdvice({ message, status }: GhError): string {
   if (status >= 500) return "wait a few minutes, or check https://www.githubstatus.com";
   if (status === 401) return `unset GH_TOKEN and GITHUB_TOKEN, and ${logIn}`;
   if (status === 403)
-    return "give the token in `gh auth status` access. It may need your organisation's authorisation, and a fine-grained token needs permissions such as Administration, Actions, Environments and Variables";
+    return "check the access of the token that `gh auth status` shows. It may need your organisation's authorisation, and a fine-grained token needs permissions such as Administration, Actions, Environments and Variables";
   return "check the repository's name, and that `gh auth status` shows one of its administrators";
 }
 
