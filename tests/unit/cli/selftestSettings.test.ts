@@ -107,7 +107,7 @@ describe("an OS Login account", () => {
           status: "problem",
           detail: expect.stringContaining("root on that cluster"),
           fix: expect.stringContaining(
-            "\ngcloud iam service-accounts create etcd-selftest --project=test-project\n",
+            "\ngcloud iam service-accounts create etcd-selftest --project=test-project &&\n",
           ),
         },
       ],
