@@ -71,20 +71,17 @@ describe("deletion protection", () => {
     ]);
   });
 
-  test.each([
-    ["a protected disk", "Disk::controller-0-data", {}, /Unsafe.*protects: .*controller-0-data/s],
-    [
-      "a VM that the state still protects",
-      "Instance::controller-0",
-      off,
-      /Unsafe: deletion protection.*protects: controller-0\./s,
-    ],
-  ])("the guard explains why --replace would fail on %s", async (_what, name, settings, explanation) => {
-    const pulumiFlags = ["--replace", `**:${name}`];
-    expect(await commentOnChange(lab, settings, { pulumiFlags })).toEqual([
-      1,
-      expect.stringMatching(explanation),
+  test("the guard explains a preview that fails because --replace names a protected disk", async () => {
+    expect(await commentOnChange(lab, {}, { pulumiFlags: ["--replace", "**::controller-0-data"] })).toEqual([
+      2,
+      expect.stringMatching(/Incomplete: deletion protection.*protects: controller-0, controller-0-data\./s),
     ]);
+  });
+
+  test("the guard refuses a preview that succeeds, but replaces a VM that is still protected", async () => {
+    expect(
+      await commentOnChange(lab, off, { pulumiFlags: ["--replace", "**:Instance::controller-0"] }),
+    ).toEqual([1, expect.stringMatching(/Unsafe: deletion protection.*protects: controller-0\./s)]);
   });
 });
 
