@@ -48,11 +48,13 @@ gcloud() {
       *) words+=("$word") ;;
     esac
   done
-  local roles=$ETCD_LAB_DIR/$bucket.roles
+  local roles=$ETCD_LAB_DIR/$bucket.roles vm=zones/$zone/instances/${words[3]-}
   case "${words[*]}" in
+    "compute instances start "* | "compute instances reset "*) "$LAB" api POST "$vm/${words[2]}" >/dev/null ;;
     "compute instances update "*" --no-deletion-protection")
-      "$LAB" api POST "zones/$zone/instances/${words[3]}/setDeletionProtection?deletionProtection=false" >/dev/null
+      "$LAB" api POST "$vm/setDeletionProtection?deletionProtection=false" >/dev/null
       ;;
+    "compute instances delete "*) "$LAB" api DELETE "$vm" >/dev/null ;;
     "storage buckets add-iam-policy-binding "*) printf '\n%s %s\n' "$member" "$role" >>"$roles" ;;
     "storage buckets remove-iam-policy-binding "*) grep -qxF "$member $role" "$roles" && sed -i "/^$member $role$/d" "$roles" ;;
     "storage ls") find "$buckets" -mindepth 1 -maxdepth 1 -type d -printf 'gs://%f/\n' ;;
