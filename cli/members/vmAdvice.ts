@@ -7,30 +7,23 @@ import { reached, type Surveyed } from "./survey";
 
 export const VM_GUIDE = "docs/operate/incidents.md#a-vm-does-not-come-back";
 
-export const IF_NO_CAPACITY = `If the zone has no capacity for the VM, switch to another machineType, or wait: ${VM_GUIDE}`;
+export const IF_NO_CAPACITY = `If the zone has no capacity for the VM, wait, or choose a machineType that it can switch to in place, which restarts every member in turn: ${VM_GUIDE}`;
 
 export const IF_ACCESS_WORKS = `If your access is not the cause, read the VMs' consoles: ${VM_GUIDE}`;
 
 /** @param recreate the step that creates a new VM, such as "continue the restore". */
 export function ifMemberIsDown(recreate: string): string {
   return (
-    "If the VM's console or its peers show that the member is down, reset the VM. " +
+    "If the VM is running, but its console or its peers show that the member is down, reset the VM. " +
     `If that does not help, delete the VM, which keeps its data disk, and ${recreate}: ${VM_GUIDE}`
   );
 }
 
-const ACCESS_FAILURES: readonly FailureKind[] = [
-  "no-vm",
-  "local",
-  "tunnel",
-  "bastion",
-  "key-refused",
-  "sudo-refused",
-];
+const SIGNS_OF_A_HANG: readonly FailureKind[] = ["timeout", "port-closed", "disconnected", "time-limit"];
 
 /** A failure of the user's own login or route is no reason to touch a VM. If no controller answers, that is the likely cause. */
 export function mayBeHung(member: Surveyed, members: readonly Surveyed[]): boolean {
-  return !member.status && !ACCESS_FAILURES.includes(member.kind) && reached(members).length > 0;
+  return !member.status && SIGNS_OF_A_HANG.includes(member.kind) && reached(members).length > 0;
 }
 
 /** Without an answer from Google, this goes by the stack's state. */

@@ -49,18 +49,26 @@ export function abortFirstAdvice(context: RestoreContext): string {
 
 /** A restore needs every VM, but the old cluster needs only a majority. Empty unless an abort would end the outage. */
 export function backToServiceAdvice(
-  { members, machines, restore }: Pick<RestoreContext, "members" | "machines" | "restore">,
+  { members, restore }: Pick<RestoreContext, "members" | "restore">,
   abortCommand: string,
 ): string[] {
-  const withoutVm = members.filter((member) => needsCapacity(member, machines));
+  const silent = members.filter(({ status }) => !status);
   const canStart = reached(members).filter(
     ({ status }) => status.data === "readable" && !status.isRolledBack,
   );
-  if (withoutVm.length === 0 || STAGES[restore.stage].onAbort === "refuse") return [];
+  if (silent.length === 0 || STAGES[restore.stage].onAbort === "refuse") return [];
   if (canStart.length <= members.length / 2) return [];
   return [
-    `If no VM can be started for ${namesOf(withoutVm)}, \`${abortCommand}\` brings the cluster back into service, on its old data.`,
+    `If ${namesOf(silent)} cannot be brought back, \`${abortCommand}\` brings the cluster back into service, on its old data.`,
   ];
+}
+
+/** For a `pulumi up` that has failed. Empty unless it had to create or start a VM. */
+export function capacityAdvice({ members, machines }: RestoreContext): string[] {
+  const withoutVm = members.filter((member) => needsCapacity(member, machines));
+  return withoutVm.length > 0
+    ? [`This run had to start a VM for ${namesOf(withoutVm)}. ${IF_NO_CAPACITY}`]
+    : [];
 }
 
 /** A restore needs every controller. Its `pulumi up` recreates a VM that is gone, but cannot repair one that hangs. */
@@ -133,7 +141,7 @@ export function unmountedAdvice(
 
 /** Adds a line to an error's message for the controllers that may keep the restore from finishing. */
 export function withWayOut(message: string, context: RestoreContext): string {
-  const { members, machines } = context;
+  const { members } = context;
   // On a VM that has not been set up, continuing the restore mounts the disk.
   const setUp = members.filter(({ status }) => status?.version);
   return [
@@ -141,6 +149,5 @@ export function withWayOut(message: string, context: RestoreContext): string {
     ...unmountedAdvice(setUp, context),
     ...silentAdvice(context),
     ...backToServiceAdvice(context, commandTo("abort", context)),
-    ...(members.some((member) => needsCapacity(member, machines)) ? [IF_NO_CAPACITY] : []),
   ].join("\n");
 }

@@ -61,7 +61,7 @@ export function describeLosses(source: Source, limits: RestoreLimits, context: R
       !isResumed(source, context) &&
       `This takes the place of the unfinished restore of ${restore.source}.`,
     serving(members).length > 0 && "The cluster is serving now, and will be down until the restore is done.",
-    ...missingVmWarnings(context),
+    ...outageWarnings(context),
     survivor &&
       canRegainQuorum(members) &&
       "A majority of the members still has data. Starting them again loses nothing, and needs no restore.",
@@ -82,16 +82,18 @@ export function describeLosses(source: Source, limits: RestoreLimits, context: R
   ];
 }
 
-/** The restore creates VMs only after it has stopped etcd, so a zone without capacity would cause an outage. */
-function missingVmWarnings({ members, machines, options, restore }: RestoreContext): string[] {
+/** The restore needs every controller, but finds out whether one comes back only after it has stopped etcd. */
+function outageWarnings({ members, machines, options, restore }: RestoreContext): string[] {
   if (serving(members).length === 0) return [];
   const run = restore.stage === "none" ? "Run" : "Abort the unfinished restore, and run";
   return members
-    .filter((member) => isVmGone(member, machines))
-    .map(
-      ({ controller }) =>
-        `The VM of ${controller.name} is gone. If the restore cannot recreate it, etcd stays stopped until you abort. ` +
-        `${run} \`${pulumiCommand("up --refresh", options)}\` first, while the cluster is serving: ${VM_GUIDE}`,
+    .filter(({ status }) => !status)
+    .map((member) =>
+      isVmGone(member, machines)
+        ? `The VM of ${member.controller.name} is gone. If the restore cannot recreate it, etcd stays stopped until you abort. ` +
+          `${run} \`${pulumiCommand("up --refresh", options)}\` first, while the cluster is serving: ${VM_GUIDE}`
+        : `${member.controller.name} did not answer. If the restore cannot reach it either, etcd stays stopped until you abort. ` +
+          `Follow \`${toolCommand("status", options)}\` first, while the cluster is serving: ${VM_GUIDE}`,
     );
 }
 

@@ -12,7 +12,10 @@ export async function latestBackup(bucket: string, context: RestoreContext): Pro
   const backups = (await context.storage.list(bucket)).filter(
     ({ address }) => address === `gs://${bucket}/${basename(address)}`,
   );
-  if (backups.length === 0) throw new Error(`gs://${bucket} has no backups`);
+  if (backups.length === 0)
+    throw new Error(
+      `gs://${bucket} has no backups. If they were deleted, see docs/operate/backup.md#recover-deleted-backups`,
+    );
   // The list is sorted oldest first, so the map keeps the newest backup of each cluster.
   const newest = new Map(backups.map((backup) => [prefixOf(backupSource(backup.address)), backup]));
   const own = ownPrefix(context);

@@ -4,7 +4,7 @@ import { withDownload } from "../backups/download";
 import { vmsInTheWay } from "../members/machines";
 import { serving } from "../members/survey";
 import { confirm, out, withProgress } from "../terminal";
-import { abortFirstAdvice, bringBackAdvice, commandTo, withWayOut } from "./advice";
+import { abortFirstAdvice, bringBackAdvice, capacityAdvice, commandTo, withWayOut } from "./advice";
 import { requireFileFits } from "./checks";
 import type { Claim } from "./claim";
 import type { RestoreContext } from "./context";
@@ -204,11 +204,11 @@ function earlierAttempts(address: string, { stack }: RestoreContext): string[] {
     .map(({ urn }) => urn);
 }
 
-async function up(
-  address: string,
-  replaced: readonly string[],
-  { stack, signal }: RestoreContext,
-): Promise<void> {
+async function up(address: string, replaced: readonly string[], context: RestoreContext): Promise<void> {
+  const { stack, signal } = context;
   signal.throwIfAborted();
-  await withProgress("Running `pulumi up --refresh`", stack.up(address, replaced));
+  await withProgress("Running `pulumi up --refresh`", stack.up(address, replaced)).catch((error: Error) => {
+    if (!signal.aborted) error.message = [error.message, ...capacityAdvice(context)].join("\n");
+    throw error;
+  });
 }

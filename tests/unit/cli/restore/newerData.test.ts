@@ -8,7 +8,12 @@ import { NEW, OLD, World } from "./world";
 
 const mockQuestion = jest.fn<Promise<string>, [string]>();
 jest.mock("node:readline/promises", () => ({
-  createInterface: () => ({ question: mockQuestion, once: () => undefined, close: () => undefined }),
+  createInterface: () => ({
+    question: mockQuestion,
+    on: () => undefined,
+    once: () => undefined,
+    close: () => undefined,
+  }),
 }));
 
 capturedOutput();
@@ -28,21 +33,25 @@ function answer(...answers: string[]): void {
 
 describe("`restore latest` prints the command with the backup's URL", () => {
   test.each<[string, (world: World) => unknown, string]>([
-    ["a VM is stopped", (world) => world.members[2]?.stopVm(), "y"],
-    ["a disk may have newer data", (world) => world.members.map((member) => member.deleteVm()), "y"],
+    ["a VM is stopped", (world) => world.members[2]?.stopVm(), "is not running"],
+    [
+      "a disk may have newer data",
+      (world) => world.members.map((member) => member.deleteVm()),
+      "--ignore-survivors",
+    ],
     [
       "a disk would be replaced",
       (world) => world.pending.push(step("replace", "disk", "controller-0-data")),
-      "y",
+      "--allow-deletions",
     ],
-    ["the stack is locked", (world) => Object.assign(world, { isLocked: true }), "y"],
-    ["the operator declines", () => undefined, "n"],
-  ])("if %s", async (_, change, reply) => {
+    ["the stack is locked", (world) => Object.assign(world, { isLocked: true }), "lock"],
+    ["the operator declines", () => undefined, "cancelled"],
+  ])("if %s", async (_, change, reason) => {
     const world = new World({}, {}, {});
     change(world);
-    answer(reply);
+    answer(reason === "cancelled" ? "n" : "y");
     await expect(world.restore("latest", { yes: false, stack: "prod", grant: false })).rejects.toThrow(
-      `npx --no etcd-on-gce restore --stack prod ${NEW} --no-grant`,
+      new RegExp(`${reason}.*npx --no etcd-on-gce restore --stack prod ${NEW} --no-grant$`, "s"),
     );
   });
 

@@ -52,6 +52,9 @@ describe("VMs that run but do not answer", () => {
     ["bastion", 2, 3],
     ["key-refused", 2, 3],
     ["sudo-refused", 2, 3],
+    ["host-key", 2, 3],
+    ["failed", 2, 3],
+    ["invalid-answer", 2, 3],
     ["timeout", 3, 3],
     ["timeout", 1, 1],
   ])("are left alone after the failure %s on %d of %d", async (kind, count, size) => {
@@ -64,6 +67,18 @@ describe("VMs that run but do not answer", () => {
       await errorOf(unfinished.restore(undefined, { ignoreSurvivors: true })),
     ];
     expect(texts.join("\n")).not.toMatch(/reset|delete (?!no data disk)/i);
+  });
+
+  test("get a warning before a serving cluster is stopped, and the abort is named as the way back", async () => {
+    const world = silence(new World({}, {}, {}), 1, "timeout");
+    const error = await errorOf(world.restore(OLD));
+    expect(printed()).toMatch(
+      /^warning: controller-2 did not answer.*while the cluster is serving.*^Steps:/ms,
+    );
+    for (const text of [error, (await statusOf(world)).advice])
+      expect(text).toMatch(/controller-2.*restore --abort` brings the cluster back into service/);
+    await world.abort();
+    expect(world.hasQuorum()).toBe(true);
   });
 
   test("still lead to the guide if none answers", async () => {
@@ -110,6 +125,11 @@ describe("in a zone without capacity", () => {
     }
     await world.abort();
     expect([world.hasQuorum(), world.members[0]?.data]).toEqual([true, OWN_DATA]);
+  });
+
+  test("a failure before `pulumi up` is not blamed on capacity", async () => {
+    const world = new World({ revision: 5 }, { revision: 6 }, "lost", "lost", "lost");
+    expect(await errorOf(world.restore("controller-0"))).toMatch(/^(?!.*capacity).*has newer data/s);
   });
 
   test.each([
