@@ -131,7 +131,7 @@ class TestWhileEtcdServes:
         assert state(node)["inProgress"] is None
 
     def test_a_restore_does_not_begin_if_etcd_runs_where_it_cannot_be_stopped(self, node, cluster):
-        begin(node, "controller-2").refused("ETCD_RUNS", "controller-2")
+        begin(node, "controller-2").refused("ETCD_RUNS", "controller-2", "repair your SSH access")
         assert (state(node)["inProgress"], cluster.lock_holder) == (None, "")
         cluster[2].stop()
         begin(node, "controller-2").ok()
