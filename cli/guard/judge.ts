@@ -26,7 +26,7 @@ export interface GuardReport extends OverrideResult {
   readonly program: ProgramMessages;
   /** The number of other errors in the preview. Their text is left out because it may contain secrets. */
   readonly previewErrors: number;
-  /** The names of the protected resources that the run would fail to delete or replace. No override allows that. */
+  /** The URNs of the protected resources that the run would fail to delete or replace. No override allows that. */
   readonly protectedResources: readonly string[];
   readonly resources: readonly Pick<Change, "op" | "type" | "name">[];
 }

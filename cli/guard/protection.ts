@@ -13,10 +13,7 @@ import type { Preview, PreviewStep } from "./preview";
 const PROTECT_ERROR =
   /resource "(urn:[^"]+)".*\s(?:as it is currently marked for protection|because it is protected)/;
 
-/** The names of the resources that `deletionProtection` protects. */
-const PROTECTED_BY_SETTING = /(^|-)(controller-\d+(-data)?|pki-ca-\d+-key)$/;
-
-/** Names the protected resources that this run would have to delete or replace. */
+/** Returns the URNs of the protected resources that this run would have to delete or replace. */
 export function protectedResourcesIn(
   { steps = [], diagnostics }: Preview,
   changes: readonly Change[],
@@ -27,7 +24,7 @@ export function protectedResourcesIn(
     ),
     ...changes.filter((change) => deletesProtectedVm(change, steps)).map(({ urn }) => urn),
   ];
-  return [...new Set(urns.map((urn) => parseUrn(urn).name))].sort();
+  return [...new Set(urns)];
 }
 
 /** The provider checks a VM's own protection only when it deletes the VM, so such a preview succeeds. */
@@ -41,9 +38,10 @@ function deletesProtectedVm({ type, op, urn }: Change, steps: readonly PreviewSt
 }
 
 /** Says what protects these resources and how to lift it, in paragraphs. */
-export function explainProtection(names: readonly string[]): string[] {
-  const bySetting = names.filter((name) => PROTECTED_BY_SETTING.test(name));
-  const byProgram = names.filter((name) => !bySetting.includes(name));
+export function explainProtection(urns: readonly string[]): string[] {
+  const namesIn = (some: string[]) => some.map((urn) => parseUrn(urn).name).sort();
+  const bySetting = namesIn(urns.filter(isProtectedBySetting));
+  const byProgram = namesIn(urns.filter((urn) => !isProtectedBySetting(urn)));
   const paragraphs: string[] = [];
   if (bySetting.length > 0)
     paragraphs.push(
@@ -57,4 +55,11 @@ export function explainProtection(names: readonly string[]): string[] {
         "First remove their protection, such as the resource option `protect`, in a run of its own.",
     );
   return paragraphs;
+}
+
+/** `deletionProtection` protects the cluster's VMs, its data disks and its CA's key. */
+function isProtectedBySetting(urn: string): boolean {
+  const { type, name } = parseUrn(urn);
+  if (!urn.includes(`${TYPES.cluster}$`)) return false;
+  return type === TYPES.vm || type === TYPES.disk || /-pki-ca-\d+-key$/.test(name);
 }

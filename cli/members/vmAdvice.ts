@@ -7,7 +7,7 @@ import { reached, type Surveyed } from "./survey";
 
 export const VM_GUIDE = "docs/operate/incidents.md#a-vm-does-not-come-back";
 
-export const IF_NO_CAPACITY = `If the zone has no capacity for the VM, wait, or choose a machineType that it can switch to in place, which restarts every member in turn: ${VM_GUIDE}`;
+export const IF_NO_CAPACITY = `If the zone has no capacity, wait, or choose a machineType that the VM can switch to in place. Changing it causes a rolling restart: ${VM_GUIDE}`;
 
 export const IF_ACCESS_WORKS = `If your access is not the cause, read the VMs' consoles: ${VM_GUIDE}`;
 

@@ -59,7 +59,7 @@ export function backToServiceAdvice(
   if (silent.length === 0 || STAGES[restore.stage].onAbort === "refuse") return [];
   if (canStart.length <= members.length / 2) return [];
   return [
-    `If ${namesOf(silent)} cannot be brought back, \`${abortCommand}\` brings the cluster back into service, on its old data.`,
+    `If ${namesOf(silent)} cannot be brought back, \`${abortCommand}\` brings the cluster back into service on its old data, as long as no member has started on the restored data.`,
   ];
 }
 
@@ -67,7 +67,7 @@ export function backToServiceAdvice(
 export function capacityAdvice({ members, machines }: RestoreContext): string[] {
   const withoutVm = members.filter((member) => needsCapacity(member, machines));
   return withoutVm.length > 0
-    ? [`This run had to start a VM for ${namesOf(withoutVm)}. ${IF_NO_CAPACITY}`]
+    ? [`${namesOf(withoutVm)} had no running VM when this run began. ${IF_NO_CAPACITY}`]
     : [];
 }
 

@@ -92,8 +92,8 @@ function outageWarnings({ members, machines, options, restore }: RestoreContext)
       isVmGone(member, machines)
         ? `The VM of ${member.controller.name} is gone. If the restore cannot recreate it, etcd stays stopped until you abort. ` +
           `${run} \`${pulumiCommand("up --refresh", options)}\` first, while the cluster is serving: ${VM_GUIDE}`
-        : `${member.controller.name} did not answer. If the restore cannot reach it either, etcd stays stopped until you abort. ` +
-          `Follow \`${toolCommand("status", options)}\` first, while the cluster is serving: ${VM_GUIDE}`,
+        : `${member.controller.name} did not answer, so the restore may refuse to begin, or leave etcd stopped until you abort. ` +
+          `Run \`${toolCommand("status", options)}\` and follow its advice first, while the cluster is serving: ${VM_GUIDE}`,
     );
 }
 

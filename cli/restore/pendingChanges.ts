@@ -10,6 +10,7 @@ import { listed } from "../../core/plan/messages";
 import { PROTECTION_GUIDE } from "../../core/plan/protection";
 import { restoreLine } from "../../core/plan/restore";
 import { printableLines } from "../../core/printable";
+import { parseUrn } from "../../core/urn";
 import { type Change, changesIn, TYPES } from "../guard/changes";
 import { judgePreview } from "../guard/judge";
 import { UNKNOWN_VALUE } from "../guard/preview";
@@ -44,8 +45,8 @@ export async function previewRestore(address: string, context: RestoreContext): 
       "`pulumi up` will change no other setting or cloud resource.",
     ...refused.map(({ reason }) => `warning: ${reason}.`),
     ...protectedResources.map(
-      (name) =>
-        `warning: ${name} is protected from deletion, so \`pulumi up\` will fail while etcd is stopped. First remove the protection by hand: ${PROTECTION_GUIDE}`,
+      (urn) =>
+        `warning: ${parseUrn(urn).name} is protected from deletion, so \`pulumi up\` will fail while etcd is stopped. First remove the protection by hand: ${PROTECTION_GUIDE}`,
     ),
   ];
   return {

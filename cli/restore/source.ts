@@ -108,7 +108,7 @@ export async function withLatestPinned<T>(
     if (!latest || movedLatestRefusal(source, context) || unrecordedBackupRefusal(latest, context))
       throw error;
     throw new Error(
-      `${(error as Error).message}\n\`latest\` may soon mean a newer backup. If you still need this one afterwards, run: ${commandFor(latest, context)}`,
+      `${(error as Error).message}\n\`latest\` may soon mean a newer backup. To restore the same backup later, run: ${commandFor(latest, context)}`,
     );
   }
 }

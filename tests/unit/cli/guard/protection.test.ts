@@ -40,14 +40,14 @@ test.each([
 
 test("the protected resource is named, not the one whose replacement would delete it", () => {
   const message = `unable to replace resource "${vm("same", true).urn}" as part of replacing "${urn}" as it is currently marked for protection.`;
-  expect(judge([stack()], errorOnDisk(message)).protectedResources).toEqual(["controller-2"]);
+  expect(judge([stack()], errorOnDisk(message)).protectedResources).toEqual([vm("same", true).urn]);
 });
 
 test("a resource that the user's own program protects is not blamed on the setting", () => {
-  const own = step("delete", "bucket", "orders").urn;
+  const own = "urn:pulumi:dev::own::gcp:compute/instance:Instance::ingress-controller-1";
   const message = `resource "${own}" cannot be deleted\nbecause it is protected.`;
   const { comment } = judge([stack()], { severity: "error", urn: own, message });
-  expect(comment).toContain("that your program protects: orders.");
+  expect(comment).toContain("that your program protects: ingress-controller-1.");
   expect(comment).not.toContain("deletionProtection");
 });
 
