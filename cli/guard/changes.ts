@@ -20,6 +20,7 @@ export interface Change {
 export const TYPES = {
   stack: "pulumi:pulumi:Stack",
   cluster: "etcd-on-gce:index:EtcdCluster",
+  controller: "etcd-on-gce:index:ControllerVm",
   vm: "gcp:compute/instance:Instance",
   disk: "gcp:compute/disk:Disk",
   address: "gcp:compute/address:Address",

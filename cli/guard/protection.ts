@@ -24,7 +24,7 @@ export function protectedResourcesIn(
     ),
     ...changes.filter((change) => deletesProtectedVm(change, steps)).map(({ urn }) => urn),
   ];
-  return [...new Set(urns)];
+  return [...new Set(urns)].sort();
 }
 
 /** The provider checks a VM's own protection only when it deletes the VM, so such a preview succeeds. */
@@ -60,6 +60,6 @@ export function explainProtection(urns: readonly string[]): string[] {
 /** `deletionProtection` protects the cluster's VMs, its data disks and its CA's key. */
 function isProtectedBySetting(urn: string): boolean {
   const { type, name } = parseUrn(urn);
-  if (!urn.includes(`${TYPES.cluster}$`)) return false;
-  return type === TYPES.vm || type === TYPES.disk || /-pki-ca-\d+-key$/.test(name);
+  if (type === TYPES.vm || type === TYPES.disk) return urn.includes(`${TYPES.controller}$`);
+  return urn.includes(`${TYPES.cluster}$`) && /-pki-ca-\d+-key$/.test(name);
 }

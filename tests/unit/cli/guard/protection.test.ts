@@ -43,8 +43,11 @@ test("the protected resource is named, not the one whose replacement would delet
   expect(judge([stack()], errorOnDisk(message)).protectedResources).toEqual([vm("same", true).urn]);
 });
 
-test("a resource that the user's own program protects is not blamed on the setting", () => {
-  const own = "urn:pulumi:dev::own::gcp:compute/instance:Instance::ingress-controller-1";
+test.each([
+  ["beside", ""],
+  ["under", "etcd-on-gce:index:EtcdCluster$"],
+])("the user's own protected VM %s the cluster is not blamed on the setting", (_where, parent) => {
+  const own = `urn:pulumi:dev::own::${parent}gcp:compute/instance:Instance::ingress-controller-1`;
   const message = `resource "${own}" cannot be deleted\nbecause it is protected.`;
   const { comment } = judge([stack()], { severity: "error", urn: own, message });
   expect(comment).toContain("that your program protects: ingress-controller-1.");

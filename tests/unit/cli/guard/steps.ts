@@ -23,8 +23,9 @@ type Kind = keyof typeof TYPES;
 export type Inputs = Record<string, unknown>;
 
 function urn(kind: Kind, name: string): string {
-  const parent = kind === "stack" ? "" : "etcd-on-gce:index:EtcdCluster$";
-  return `urn:pulumi:dev::etcd-on-gce::${parent}${TYPES[kind]}::${name}`;
+  const cluster = kind === "stack" ? "" : "etcd-on-gce:index:EtcdCluster$";
+  const controller = kind === "vm" || kind === "disk" ? "etcd-on-gce:index:ControllerVm$" : "";
+  return `urn:pulumi:dev::etcd-on-gce::${cluster}${controller}${TYPES[kind]}::${name}`;
 }
 
 /** One step in the shape of the engine's PreviewStep. */
