@@ -60,6 +60,6 @@ export function explainProtection(urns: readonly string[]): string[] {
 /** `deletionProtection` protects the cluster's VMs, its data disks and its CA's key. */
 function isProtectedBySetting(urn: string): boolean {
   const { type, name } = parseUrn(urn);
-  if (type === TYPES.vm || type === TYPES.disk) return urn.includes(`${TYPES.controller}$`);
+  if (type === TYPES.vm || type === TYPES.disk) return urn.includes(`${TYPES.controller}$${type}::`);
   return urn.includes(`${TYPES.cluster}$`) && /-pki-ca-\d+-key$/.test(name);
 }

@@ -1,3 +1,4 @@
+import { TYPES } from "../../../../cli/guard/changes";
 import { judgePreview } from "../../../../cli/guard/judge";
 import { renderMarkdown } from "../../../../cli/guard/markdown";
 import { preview, stack, step } from "./steps";
@@ -46,12 +47,21 @@ test("the protected resource is named, not the one whose replacement would delet
 test.each([
   ["beside", ""],
   ["under", "etcd-on-gce:index:EtcdCluster$"],
+  ["under a VM of", `${TYPES.cluster}$${TYPES.controller}$${TYPES.vm}$`],
 ])("the user's own protected VM %s the cluster is not blamed on the setting", (_where, parent) => {
   const own = `urn:pulumi:dev::own::${parent}gcp:compute/instance:Instance::ingress-controller-1`;
   const message = `resource "${own}" cannot be deleted\nbecause it is protected.`;
   const { comment } = judge([stack()], { severity: "error", urn: own, message });
   expect(comment).toContain("that your program protects: ingress-controller-1.");
   expect(comment).not.toContain("deletionProtection");
+});
+
+test("protected resources are sorted, whatever the order of the engine's steps", () => {
+  const steps = ["controller-3", "controller-4"].map((name) =>
+    step("delete", "vm", name, { outputs: { deletionProtection: true } }),
+  );
+  const sorted = steps.map(({ urn }) => urn);
+  expect(judge([stack(), ...steps.reverse()]).protectedResources).toEqual(sorted);
 });
 
 test("another error is not blamed on the protection", () => {
