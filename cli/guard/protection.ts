@@ -52,7 +52,8 @@ export function explainProtection(urns: readonly string[]): string[] {
   if (byProgram.length > 0)
     paragraphs.push(
       `This run would delete or replace resources that your program protects: ${byProgram.join(", ")}. ` +
-        "First remove their protection, such as the resource option `protect`, in a run of its own.",
+        "First remove their protection, such as the resource option `protect`, in a run of its own. " +
+        "A resource inherits `protect` from its parent unless it sets `protect: false`.",
     );
   return paragraphs;
 }
@@ -60,6 +61,7 @@ export function explainProtection(urns: readonly string[]): string[] {
 /** `deletionProtection` protects the cluster's VMs, its data disks and its CA's key. */
 function isProtectedBySetting(urn: string): boolean {
   const { type, name } = parseUrn(urn);
-  if (type === TYPES.vm || type === TYPES.disk) return urn.includes(`${TYPES.controller}$${type}::`);
+  if (type === TYPES.vm || type === TYPES.disk)
+    return urn.includes(`${TYPES.controller}$`) && /controller-\d+(-data)?$/.test(name);
   return urn.includes(`${TYPES.cluster}$`) && /-pki-ca-\d+-key$/.test(name);
 }

@@ -47,13 +47,23 @@ test("the protected resource is named, not the one whose replacement would delet
 test.each([
   ["beside", ""],
   ["under", "etcd-on-gce:index:EtcdCluster$"],
-  ["under a VM of", `${TYPES.cluster}$${TYPES.controller}$${TYPES.vm}$`],
 ])("the user's own protected VM %s the cluster is not blamed on the setting", (_where, parent) => {
   const own = `urn:pulumi:dev::own::${parent}gcp:compute/instance:Instance::ingress-controller-1`;
   const message = `resource "${own}" cannot be deleted\nbecause it is protected.`;
   const { comment } = judge([stack()], { severity: "error", urn: own, message });
   expect(comment).toContain("that your program protects: ingress-controller-1.");
   expect(comment).not.toContain("deletionProtection");
+});
+
+test.each([
+  ["cluster.vms[0]", TYPES.controller],
+  ["cluster.vms[0].instance", `${TYPES.controller}$${TYPES.vm}`],
+])("the user's own disk under %s gets advice for its own and for inherited protection", (_parent, types) => {
+  const own = `urn:pulumi:dev::own::${TYPES.cluster}$${types}$${TYPES.disk}::controller-0-logs`;
+  const message = `resource "${own}" cannot be deleted\nbecause it is protected.`;
+  const { comment } = judge([stack()], { severity: "error", urn: own, message });
+  expect(comment).toContain("that your program protects: controller-0-logs.");
+  expect(comment).toContain("protect: false");
 });
 
 test("protected resources are sorted, whatever the order of the engine's steps", () => {
