@@ -1,4 +1,5 @@
 import { spawn } from "node:child_process";
+import { signal } from "../../lab/hosts/signal";
 import { Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { RECOMMENDED } from "../e2e/harness/recommended";
@@ -25,7 +26,7 @@ test("two labs run a cluster each, and taking one down does not affect the other
 
 test("`down --all` cleans up another lab whose processes were all killed, and keeps its files", async () => {
   const hosts = (await mine.must("status")).output;
-  for (const pid of mine.processes()) process.kill(pid, "SIGKILL");
+  for (const pid of mine.processes()) signal(pid, "SIGKILL");
   await other.boot();
   // This process holds a copy of all mounts, as a third lab's engine would.
   const holder = spawn("unshare", ["--mount", "sleep", "60"]);
@@ -39,6 +40,6 @@ test("`down --all` cleans up another lab whose processes were all killed, and ke
 });
 
 test("`down` cleans up its own lab after all its processes were killed", async () => {
-  for (const pid of mine.processes()) process.kill(pid, "SIGKILL");
+  for (const pid of mine.processes()) signal(pid, "SIGKILL");
   await mine.down();
 });
