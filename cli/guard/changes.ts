@@ -46,11 +46,16 @@ export function changesIn(steps: readonly PreviewStep[]): Change[] {
       urn,
       type,
       name,
-      member: belongsToMember ? /^((?:.*-)?controller-\d+)(-data|-address)?$/.exec(name)?.[1] : undefined,
+      member: belongsToMember ? memberOf(name) : undefined,
       old: own.find(({ oldState }) => oldState)?.oldState,
       new: own.findLast(({ newState }) => newState)?.newState,
     };
   });
+}
+
+/** Returns the controller that a VM, data disk or address with this logical name belongs to, if any. */
+export function memberOf(name: string): string | undefined {
+  return /^((?:.*-)?controller-\d+)(-data|-address)?$/.exec(name)?.[1];
 }
 
 function overallOp(ops: readonly string[]): ChangeOp {

@@ -3,7 +3,7 @@
 
 import { PROTECTION_ADVICE } from "../../core/plan/protection";
 import { parseUrn } from "../../core/urn";
-import { type Change, TYPES } from "./changes";
+import { type Change, memberOf, TYPES } from "./changes";
 import type { Preview, PreviewStep } from "./preview";
 
 /**
@@ -62,6 +62,6 @@ export function explainProtection(urns: readonly string[]): string[] {
 function isProtectedBySetting(urn: string): boolean {
   const { type, name } = parseUrn(urn);
   if (type === TYPES.vm || type === TYPES.disk)
-    return urn.includes(`${TYPES.controller}$`) && /controller-\d+(-data)?$/.test(name);
+    return urn.includes(`${TYPES.controller}$`) && memberOf(name) !== undefined;
   return urn.includes(`${TYPES.cluster}$`) && /-pki-ca-\d+-key$/.test(name);
 }
