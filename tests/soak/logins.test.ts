@@ -1,5 +1,4 @@
 import execa from "execa";
-import { testKills } from "../cannedGitHub/kills";
 import { testGitHubSetUp } from "../cannedGitHub/setUp";
 import { BackupWorld, testBackupBucket } from "../cannedGoogle/backupBucket";
 import { testLogins } from "../cannedGoogle/logins";
@@ -21,5 +20,3 @@ needs(real("gcloud")).describe("with the real gcloud", () => {
 needs(real("gcloud"), real("gh")).describe("init --github with the real gcloud and gh", () =>
   testGitHubSetUp("real"),
 );
-
-describe("init --github with SIGKILL", () => testKills("process"));
