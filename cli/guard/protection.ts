@@ -62,6 +62,6 @@ export function explainProtection(urns: readonly string[]): string[] {
 function isProtectedBySetting(urn: string): boolean {
   const { type, name } = parseUrn(urn);
   if (type === TYPES.vm || type === TYPES.disk)
-    return urn.includes(`${TYPES.controller}$`) && memberOf(name) !== undefined;
+    return urn.includes(`${TYPES.controller}$${type}::`) && memberOf(name) !== undefined;
   return urn.includes(`${TYPES.cluster}$`) && /-pki-ca-\d+-key$/.test(name);
 }

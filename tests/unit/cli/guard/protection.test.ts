@@ -47,6 +47,7 @@ test("the protected resource is named, not the one whose replacement would delet
 test.each([
   ["beside", ""],
   ["under", "etcd-on-gce:index:EtcdCluster$"],
+  ["under a VM of", `${TYPES.cluster}$${TYPES.controller}$${TYPES.vm}$`],
 ])("the user's own protected VM %s the cluster is not blamed on the setting", (_where, parent) => {
   const own = `urn:pulumi:dev::own::${parent}gcp:compute/instance:Instance::ingress-controller-1`;
   const message = `resource "${own}" cannot be deleted\nbecause it is protected.`;
