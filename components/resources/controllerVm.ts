@@ -319,6 +319,9 @@ export class ControllerVm extends pulumi.ComponentResource {
         dependsOn: args.turn.then<pulumi.Resource[], never>(() => args.osLogin?.prerequisites ?? []),
         // The provider would resize the disk in place, but the file system would not grow until the next boot.
         replaceOnChanges: ["bootDisk.initializeParams.size"],
+        // The program sets neither property. If a refresh finds a value in one, the provider would replace the VM to
+        // remove it, and on a protected VM that would fail every `up --refresh`.
+        ignoreChanges: ["keyRevocationActionType", "networkInterfaces[0].nicType"],
         // Compute Engine rejects an in-place change between machine lineages, after the provider has stopped the VM.
         replacementTrigger: seriesOf(args.machineType)?.lineage,
         // A new data disk with the same name does not change the VM's inputs, so the VM would keep its stale mount.

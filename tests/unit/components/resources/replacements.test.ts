@@ -1,9 +1,10 @@
+import type * as pulumi from "@pulumi/pulumi";
 import { EtcdCluster } from "../../../../components/etcdCluster";
 import { build, cloudOf, outputsOf } from "../build";
 import { type Cloud, type Graph, graphOf } from "../mocks";
 
-// What keeps Pulumi from replacing the data, the network and the CA: resource options in an `up`, and refusals in a
-// preview.
+// What keeps Pulumi from replacing the data, the VMs, the network and the CA: resource options in an `up`, and refusals
+// in a preview.
 
 const DISKS = [0, 1, 2].map((index) => `controller-${index}-data`);
 const SECOND_VM_STOPPED = cloudOf({}, { currentStatus: "TERMINATED" });
@@ -58,6 +59,25 @@ describe("a data disk", () => {
   test("that holds one of the last copies is refused in the preview", async () => {
     const { error } = await previewReplacing("controller-0-data", {}, SECOND_VM_STOPPED);
     expect(error).toMatch(/controller-0.*Pulumi would replace its data disk/);
+  });
+});
+
+describe("a VM", () => {
+  test("is not replaced for a key revocation action or a NIC type that a refresh finds, and ignores nothing else", async () => {
+    expect((await build()).optionsOf("controller-0").ignoreChanges).toEqual([
+      "keyRevocationActionType",
+      "networkInterfaces[0].nicType",
+    ]);
+  });
+
+  test("follows a transformation that sets one of them and clears ignoreChanges", async () => {
+    const stopOnRevocation: pulumi.ResourceTransformation = ({ type, props, opts }) =>
+      type.endsWith(":Instance")
+        ? { props: { ...props, keyRevocationActionType: "STOP" }, opts: { ...opts, ignoreChanges: [] } }
+        : undefined;
+    const graph = await graphOf(() => new EtcdCluster("etcd", {}, { transformations: [stopOnRevocation] }));
+    expect(graph.one("controller-0").inputs.keyRevocationActionType).toBe("STOP");
+    expect(graph.optionsOf("controller-0").ignoreChanges).toEqual([]);
   });
 });
 
