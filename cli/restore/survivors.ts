@@ -137,8 +137,10 @@ async function findNewer(
 ): Promise<{ member: Reached; revision: number; sourceRevision: number } | undefined> {
   const { name } = source.controller;
   const sourceRevision = (await source.controller.ask("stored-revision")).revision;
-  if (!sourceRevision)
-    throw new Error(`the database of ${name} is damaged; restore another member or a backup`);
+  if (!sourceRevision) {
+    const problem = sourceRevision === 0 ? "is empty, so it has nothing to restore" : "is damaged";
+    throw new Error(`the database of ${name} ${problem}; restore another member or a backup`);
+  }
   // A member that crashes on its write-ahead log can still have the newest database.
   const others = withOwnData(members).filter(({ controller }) => controller.name !== name);
   const revisions = await Promise.all(others.map((other) => revisionToCompare(other, context)));

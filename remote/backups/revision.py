@@ -7,6 +7,7 @@ always survives: a restore starts at the Unix time in microseconds, which grows 
 """
 
 from contextlib import suppress
+from typing import Optional
 
 from cluster.snapshot import status_of
 from errors import Refusal, Unknown
@@ -32,12 +33,17 @@ def start_revision(backup_revision: int, clock_revision: int) -> int:
     return backup_revision + FALLBACK_BUMP
 
 
-def served_revision(version: str) -> int:
-    """Returns the revision of this member's own data, or 0: missing or damaged data is the usual reason to restore."""
+def stored_revision(version: str) -> Optional[int]:
+    """Returns the revision of this member's own data: 0 if it is empty, and None if it is missing or damaged."""
     with suppress(Unknown):
         if DATABASE.exists() and (status := status_of(version, DATABASE)):
             return status.revision
-    return 0
+    return None
+
+
+def served_revision(version: str) -> int:
+    """Counts missing or damaged data as revision 0, because that is the usual reason to restore."""
+    return stored_revision(version) or 0
 
 
 def require_above(start: int, served: int) -> None:

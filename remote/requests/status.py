@@ -10,7 +10,7 @@ from typing import Callable, Optional, TypeVar
 
 import answers
 from backups.restore_records import RESTORED_FOR, restore_state
-from backups.revision import served_revision
+from backups.revision import stored_revision
 from backups.status import backup_after_restore, is_timer_on, last_failure, last_good_backup
 from cluster import stop_lock
 from cluster.connections import probe_others
@@ -158,5 +158,4 @@ def backups() -> answers.Backups:
 def report_stored_revision(_: Declared) -> answers.StoredRevision:
     """Reads the whole database file, which takes seconds per GB, so it is not part of the status."""
     # A running etcd holds a lock on the file, and the read would wait for it.
-    revision = served_revision(linked_version()) if is_down() else 0
-    return {"revision": revision or None}
+    return {"revision": stored_revision(linked_version()) if is_down() else None}

@@ -4,6 +4,7 @@ import pki
 import pytest
 from cluster.rolled_back import mark_if_rolled_back
 from fake_cluster import CLUSTER_ID
+from fake_controller import DATABASE
 
 
 def ids_of(cluster):
@@ -108,3 +109,10 @@ def test_data_from_a_disk_snapshot_is_reported_and_still_counts_as_data(node):
     mark_if_rolled_back("2999-01-01T00:00:00Z")
     report = node.status()
     assert (report["isRolledBack"], report["data"]) == (True, "readable")
+
+
+@pytest.mark.parametrize("content, revision", [("revision=82", 82), ("revision=0", 0), ("garbled", None)])
+def test_the_stored_revision_tells_an_empty_database_from_a_damaged_one(node, cluster, content, revision):
+    cluster[0].stop()
+    node.write(DATABASE, content)
+    assert node.run("stored-revision", node.document()).answer() == {"revision": revision}

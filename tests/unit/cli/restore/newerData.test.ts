@@ -134,3 +134,12 @@ test("without --ignore-survivors, a comparison that fails ends the restore", asy
   Object.assign(world.members[1]?.refusals ?? {}, { "stored-revision": "CHECK_INTERRUPTED: it was killed" });
   await expect(world.restore("controller-0")).rejects.toThrow("CHECK_INTERRUPTED");
 });
+
+test.each([
+  ["is empty", 0],
+  ["is damaged", null],
+])("a survivor whose database %s is not restored", async (problem, revision) => {
+  const world = new World({ revision }, "lost", "lost");
+  await expect(world.restore("controller-0")).rejects.toThrow(`the database of controller-0 ${problem}`);
+  expect(world.last).toBe("");
+});
