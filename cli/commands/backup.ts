@@ -10,7 +10,15 @@ import { clusterIn } from "../clusterState";
 import { defineCommand, formatOption, localPath, withRouteOptions } from "../command";
 import { formatRelative, formatSize, formatTable, formatTime } from "../format";
 import { controllersIn, type StackController } from "../members/stackController";
-import { leaderLast, namesOf, requireControllers, serving, survey } from "../members/survey";
+import {
+  leaderLast,
+  namesOf,
+  reached,
+  requireControllers,
+  serving,
+  survey,
+  whyNotServing,
+} from "../members/survey";
 import { configValue, openStack } from "../stack";
 import { printReport, sayIfInterrupted, withProgress } from "../terminal";
 
@@ -126,12 +134,15 @@ async function chooseMember(
     throw new Error(`--on: got ${on}; the stack has ${controllers.map(({ name }) => name).join(", ")}`);
   // Copying the data of a named member is useful precisely when that member is not healthy.
   if (on !== undefined && output !== undefined) return candidates[0] as StackController;
-  const healthy = leaderLast(serving(await survey(candidates)));
-  if (healthy.length === 0)
-    throw new Error(
-      `${on === undefined ? "no member is healthy" : `${on} is not healthy`}, so no backup was made. ` +
-        `To save a member's data as it is, run \`${toolCommand(`backup --on ${candidates[0]?.name} --output ~/etcd.db`, options)}\``,
-    );
+  const members = await survey(candidates);
+  const healthy = leaderLast(serving(members));
+  if (healthy.length === 0) {
+    const answering = reached(members)[0]?.controller.name;
+    const advice = answering
+      ? `To save a member's data as it is, run \`${toolCommand(`backup --on ${answering} --output ~/etcd.db`, options)}\``
+      : `Run \`${toolCommand("status", options)}\` for details.`;
+    throw new Error(["no backup was made.", ...whyNotServing(members), advice].join("\n"));
+  }
   // The members know best whether they have a bucket. After a failed `up`, only some of them may have one.
   const member = healthy.find(({ status }) => output !== undefined || status.backups !== null);
   if (member) return member.controller;

@@ -18,7 +18,14 @@ import {
   WAIT_LIMIT_S,
 } from "../health/wait";
 import { controllersIn, type StackController } from "../members/stackController";
-import { leaderLast, namesOf, type Reached, requireControllers, serving, survey } from "../members/survey";
+import {
+  leaderLast,
+  type Reached,
+  requireControllers,
+  serving,
+  survey,
+  whyNotServing,
+} from "../members/survey";
 import { openAndAnnounce } from "../stack";
 import { confirm, out, progress, sayIfInterrupted, withProgress } from "../terminal";
 
@@ -114,11 +121,14 @@ async function healthyMembers(
   ask: typeof survey = survey,
 ): Promise<Reached[]> {
   const members = await surveyBetweenRestarts(controllers, pause, ask);
-  const down = members.filter(({ status }) => status?.state !== "serving");
-  if (down.length === 0) return serving(members);
+  const problems = whyNotServing(members);
+  if (problems.length === 0) return serving(members);
   throw new Error(
-    `${namesOf(down)} ${down.length === 1 ? "is" : "are"} not healthy, so no other member may be stopped. ` +
+    [
+      "a member may be stopped only while all members are known to be serving.",
+      ...problems,
       `Run \`${toolCommand("status", target)}\` for details.`,
+    ].join("\n"),
   );
 }
 

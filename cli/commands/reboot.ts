@@ -15,7 +15,15 @@ import {
   WAIT_LIMIT_S,
 } from "../health/wait";
 import { controllersIn, type StackController } from "../members/stackController";
-import { leaderLast, reached, requireControllers } from "../members/survey";
+import {
+  leaderLast,
+  reached,
+  requireControllers,
+  type Surveyed,
+  serving,
+  survey,
+  whyNotServing,
+} from "../members/survey";
 import { openAndAnnounce } from "../stack";
 import { out, sayIfInterrupted } from "../terminal";
 
@@ -40,11 +48,11 @@ export async function runReboot(
   pause: Pause = pauseFor,
 ): Promise<void> {
   const members = await surveyBetweenRestarts(controllers, pause, confirmedSurvey);
-  for (const member of members)
-    if (!member.status)
-      throw new Error(
-        `${member.controller.name} could not be reached: ${member.error}\nRun \`${toolCommand("status", target)}\` for details.`,
-      );
+  const silent = members.filter(({ status }) => !status);
+  if (silent.length > 0)
+    throw new Error(
+      [...whyNotServing(silent), `Run \`${toolCommand("status", target)}\` for details.`].join("\n"),
+    );
   for (const { problem } of pathFindings({ members })) out(`Warning: ${problem}\n`);
   // Distinguishes this run's lock from that of another reboot.
   const run = `reboot-${randomBytes(4).toString("hex")}`;
@@ -96,12 +104,18 @@ async function restartInTurn(controller: StackController, holder: string, pause:
 
 /** A member still serves for a moment after its reboot was ordered, and does not answer while the VM reboots. */
 async function waitUntilBack(controller: StackController, pause: Pause): Promise<MemberStatus> {
+  let lastSeen: Surveyed[] = [];
   for (let waited = 0; waited < WAIT_LIMIT_S; waited += PAUSE_S) {
     await pause(PAUSE_S);
-    const status = await controller.ask("status").catch(() => undefined);
-    if (status?.state === "serving" && !status.isRebooting) return status;
+    lastSeen = await survey([controller]);
+    const status = serving(lastSeen)[0]?.status;
+    if (status && !status.isRebooting) return status;
   }
   throw new Error(
-    `${controller.name} is not healthy ${WAIT_LIMIT_S / 60} minutes after its restart; see docs/operate/incidents.md`,
+    [
+      `gave up waiting for ${controller.name} ${WAIT_LIMIT_S / 60} minutes after its restart.`,
+      ...whyNotServing(lastSeen),
+      "See docs/operate/incidents.md",
+    ].join("\n"),
   );
 }

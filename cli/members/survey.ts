@@ -57,6 +57,21 @@ export function serving(members: readonly Surveyed[]): Reached[] {
   return reached(members).filter(({ status }) => status.state === "serving");
 }
 
+/**
+ * Says which of these members are not serving, one line per cause. Commands use this instead of their own words, because a
+ * member that could not be reached may be healthy: the cause is often on this machine, such as an expired login.
+ */
+export function whyNotServing(members: readonly Surveyed[]): string[] {
+  const down = reached(members).filter(({ status }) => status.state !== "serving");
+  const silentByError = new Map<string, Surveyed[]>();
+  for (const member of members)
+    if (!member.status) silentByError.set(member.error, [...(silentByError.get(member.error) ?? []), member]);
+  return [
+    ...(down.length > 0 ? [`${namesOf(down)} ${down.length === 1 ? "is" : "are"} not healthy.`] : []),
+    ...[...silentByError].map(([error, silent]) => `${namesOf(silent)} could not be reached: ${error}`),
+  ];
+}
+
 export function leaderLast(members: readonly Reached[]): Reached[] {
   const leads = ({ status }: Reached) => Number(status.role === "leader");
   return members.toSorted((a, b) => leads(a) - leads(b));

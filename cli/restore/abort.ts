@@ -1,5 +1,5 @@
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
-import { namesOf, reached, serving, survey } from "../members/survey";
+import { namesOf, reached, survey, whyNotServing } from "../members/survey";
 import { confirm, out, progress, withProgress } from "../terminal";
 import { unmountedAdvice, withWayOut } from "./advice";
 import { type Claim, claimControllers, endRestore } from "./claim";
@@ -70,13 +70,18 @@ async function putOldDataBack({ run, members }: Claim, context: RestoreContext):
   });
   const started = members.filter((_, index) => answers[index]?.isStarted).map(({ controller }) => controller);
   const waitUntilServing = async () => {
-    for (let poll = 0; poll < POLLS; poll++) {
-      if (serving(await survey(started)).length === started.length) return true;
+    for (let poll = 1; ; poll++) {
+      const problems = whyNotServing(await survey(started));
+      if (problems.length === 0 || poll === POLLS) return problems;
       await context.pause(POLL_S);
     }
-    return false;
   };
   const hasMajority = started.length > context.members.length / 2;
-  if (!hasMajority || !(await longStep("Waiting for the members", waitUntilServing, context)))
-    progress(`warning: not every member is serving: see \`${toolCommand("status", context.options)}\`.`);
+  const problems = hasMajority
+    ? await longStep("Waiting for the members", waitUntilServing, context)
+    : ["too few members were started for a quorum."];
+  if (problems.length > 0)
+    progress(
+      `warning: ${problems.join("\n")}\nRun \`${toolCommand("status", context.options)}\` for details.`,
+    );
 }

@@ -1,7 +1,7 @@
 import { includesBackup } from "../../core/etcd/backup";
 import { toolCommand } from "../../core/toolCommand";
 import { bucketOf } from "../backups/storage";
-import { type Reached, reached, serving, survey } from "../members/survey";
+import { type Reached, reached, serving, survey, whyNotServing } from "../members/survey";
 import { out, progress, withProgress } from "../terminal";
 import { claimControllers, endRestore } from "./claim";
 import type { RestoreContext } from "./context";
@@ -51,7 +51,13 @@ export async function reportRestored(address: string, context: RestoreContext): 
     `${address} has already been restored, so no data was changed. To restore it once more, add --again.\n` +
     `A backup from before that restore may have newer data. \`${list}\` shows the backups, and you can restore one by its address.`;
   if (serving(context.members).length === 0)
-    throw new Error(`no member is healthy: see \`${toolCommand("status", context.options)}\`.\n${text}`);
+    throw new Error(
+      [
+        ...whyNotServing(context.members),
+        `Run \`${toolCommand("status", context.options)}\` for details.`,
+        text,
+      ].join("\n"),
+    );
   // A restore onto new controllers leaves no marker, so it may have been killed before it revoked its access. That cannot
   // be told from a grant of the user's own, so this only points it out.
   if (context.restore.stage === "none") await new ReadAccess(address, context).release();

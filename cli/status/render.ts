@@ -30,8 +30,7 @@ export function renderStatus(report: StatusReport, now: Date, isWide = false): s
 function verdictOf({ acceptsWrites, hasQuorum, alarms, members, notices }: StatusReport): string {
   if (notices.some(({ id }) => id === "cluster-split"))
     return "The cluster is split: clients see different data, depending on the member that they ask.";
-  const healthy = members.filter(({ health }) => health === "healthy").length;
-  const count = `${healthy} of ${members.length} ${members.length === 1 ? "member is" : "members are"} healthy.`;
+  const count = healthCount(members);
   const caveat = notices.map(({ id }) => CAVEATS[id]).find(Boolean);
   if (acceptsWrites && caveat) return `The cluster accepts writes, but ${caveat}.`;
   if (acceptsWrites) return `The cluster accepts writes. ${count}`;
@@ -45,6 +44,17 @@ function verdictOf({ acceptsWrites, hasQuorum, alarms, members, notices }: Statu
       ? `the ${other} alarm is raised`
       : "its database is full";
   return `The cluster does NOT accept writes: ${reason}.`;
+}
+
+/** A member that did not answer may be healthy, unless Google says that its VM is down or its disk is gone. */
+function healthCount(members: StatusReport["members"]): string {
+  const healthy = members.filter(({ health }) => health === "healthy").length;
+  const unknown = members.filter(
+    ({ health, vmStatus, hasDisk }) =>
+      health === "unreachable" && (vmStatus === null || (vmStatus === "RUNNING" && hasDisk)),
+  ).length;
+  const count = `${healthy} of ${members.length} ${members.length === 1 ? "member is" : "members are"} healthy`;
+  return unknown > 0 ? `${count}, and ${unknown} could not be reached.` : `${count}.`;
 }
 
 function clusterFacts(report: StatusReport, now: Date): string[] {

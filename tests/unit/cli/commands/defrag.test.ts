@@ -43,7 +43,9 @@ test("if the data itself fills the quota, it fails and says how to make room", a
 });
 
 test("it touches nothing with a member down, or with --if-due when it is not due", async () => {
-  await expect(run(fakeControllers(calls, {}, "lost", {}))).rejects.toThrow("controller-1 is not healthy");
+  await expect(run(fakeControllers(calls, {}, { state: "stopped" }, {}))).rejects.toThrow(
+    "controller-1 is not healthy",
+  );
   expect(waitedS).toBe(5);
   await run(fakeControllers(calls, {}, {}, {}), { ifDue: true });
   expect([calls, printed()]).toEqual([[], "No defragmentation is due.\n"]);
@@ -85,7 +87,7 @@ describe("beside another run that restarts a member", () => {
 
   test("it gives up if the member does not come back", async () => {
     await expect(run(fakeControllers(calls, LOCKED, {}, "lost"))).rejects.toThrow(
-      "controller-2 is not healthy",
+      "controller-2 could not be reached: connection timed out",
     );
     expect([calls, waitedS]).toEqual([[], 900]);
   });

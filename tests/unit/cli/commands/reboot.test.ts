@@ -83,7 +83,18 @@ test.each<[string, FakeMember[], [string, string][], string]>([
     [["no", "MEMBER_UNHEALTHY: one is not healthy"]],
     "controller-0 was not restarted:\nMEMBER_UNHEALTHY",
   ],
-  ["it does not come back", [DUE, "lost"], [], "controller-0 is not healthy 15 minutes after its restart"],
+  [
+    "it does not come back",
+    [DUE, "lost"],
+    [],
+    "after its restart.\ncontroller-0 could not be reached: connection timed out",
+  ],
+  [
+    "its etcd does not start",
+    [DUE, { state: "stopped" }],
+    [],
+    "after its restart.\ncontroller-0 is not healthy",
+  ],
   [
     "it still has the old kernel",
     [DUE],

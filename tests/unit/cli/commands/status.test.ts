@@ -42,7 +42,15 @@ Nothing needs attention.
 });
 
 test.each<[string, Situation]>([
-  ["The cluster accepts writes. 2 of 3 members are healthy.", { members: [{}, "lost", {}] }],
+  ["The cluster accepts writes. 2 of 3 members are healthy.", { members: [{}, STOPPED, {}] }],
+  [
+    "The cluster accepts writes. 2 of 3 members are healthy.",
+    { members: [{}, "lost", {}], machines: { 1: ALL_GONE } },
+  ],
+  [
+    "The cluster accepts writes. 2 of 3 members are healthy, and 1 could not be reached.",
+    { members: [{}, "lost", {}] },
+  ],
   ["The cluster does NOT accept writes: its database is full.", { members: [{ alarms: ["NOSPACE"] }] }],
   ["The cluster does NOT accept writes: its database is full.", { members: [{ sizeBytes: 1.16 * 2 ** 31 }] }],
   [
