@@ -1,4 +1,5 @@
 export {
+  type Checked,
   type Context,
   type Difference,
   type DiffKind,
@@ -9,5 +10,6 @@ export {
   type ResourceHandler,
   type Saved,
 } from "./plugin";
+export { refreshedInputs } from "./refreshedInputs";
 export { REQUESTED_VERSION, servePlugin } from "./serve";
-export { encode, type PropertyMap, plain, Secret, UNKNOWN, type Value } from "./values";
+export { encode, isMap, type PropertyMap, plain, Secret, UNKNOWN, type Value } from "./values";

@@ -37,19 +37,25 @@ export interface Context {
   log(message: string): void;
 }
 
+/** The inputs with their defaults. Each failure is a reason to reject them. */
+export interface Checked {
+  readonly inputs: PropertyMap;
+  readonly failures: readonly string[];
+}
+
 /** One type of resource. */
 export interface ResourceHandler {
   /** Such as `tls:index/privateKey:PrivateKey`. */
   readonly type: string;
-  /** Validates the inputs and fills in defaults. Each failure is a reason to reject them. */
-  check(news: PropertyMap): { readonly inputs: PropertyMap; readonly failures: readonly string[] };
+  /** Validates the inputs and fills in defaults. */
+  check(news: PropertyMap, context: Context): Checked | Promise<Checked>;
   /** @param ignored the resource's `ignoreChanges`. The engine has applied them only to the inputs. */
-  diff(old: Saved, news: PropertyMap, ignored?: readonly string[]): Difference;
+  diff(old: Saved, news: PropertyMap, ignored?: readonly string[]): Difference | Promise<Difference>;
   create(news: PropertyMap, context: Context): Promise<Omit<Saved, "inputs">>;
   /** Reads the live resource, or returns undefined if it is gone. Without this, a refresh returns the saved state. */
   read?(old: Saved): Promise<Saved | undefined>;
   /** The new outputs. */
-  update(old: Saved, news: PropertyMap, context: Context): Promise<PropertyMap>;
+  update(old: Saved, news: PropertyMap, context: Context, ignored?: readonly string[]): Promise<PropertyMap>;
   /** Without this, deleting does nothing. */
   delete?(old: Saved, context: Context): Promise<void>;
 }
@@ -76,7 +82,12 @@ export interface PluginDefinition {
   readonly name: string;
   /** The version of the official plugin that this one stands in for, without a leading `v`. */
   readonly version: string;
-  configure?(config: PropertyMap): void;
+  /**
+   * False for a plugin that wraps a Terraform provider, as gcp and tls do. The engine then sends it plain values, and
+   * marks an output as secret only if the input of the same name is secret or, in a refresh, the old output was.
+   */
+  readonly acceptsSecrets: boolean;
+  configure?(config: PropertyMap): void | Promise<void>;
   readonly resources: readonly ResourceHandler[];
   readonly functions?: readonly FunctionHandler[];
 }

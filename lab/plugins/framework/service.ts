@@ -46,9 +46,9 @@ export function providerService(
       return response;
     },
     async configure(request: pb.ConfigureRequest) {
-      plugin.configure?.(mapOf(request.getArgs()));
+      await plugin.configure?.(mapOf(request.getArgs()));
       const response = new pb.ConfigureResponse();
-      response.setAcceptsecrets(true);
+      response.setAcceptsecrets(plugin.acceptsSecrets);
       response.setSupportspreview(true);
       return response;
     },
@@ -58,7 +58,8 @@ export function providerService(
     },
 
     async check(request: pb.CheckRequest) {
-      const { inputs, failures } = handlerOf(request.getUrn()).check(mapOf(request.getNews()));
+      const urn = request.getUrn();
+      const { inputs, failures } = await handlerOf(urn).check(mapOf(request.getNews()), contextOf(urn));
       const response = new pb.CheckResponse();
       response.setInputs(struct(inputs));
       response.setFailuresList(
@@ -72,7 +73,7 @@ export function providerService(
     },
     async diff(request: pb.DiffRequest) {
       const old = savedOf(request, request.getOlds());
-      const { diffs, replaces, deleteBeforeReplace, detailed } = handlerOf(request.getUrn()).diff(
+      const { diffs, replaces, deleteBeforeReplace, detailed } = await handlerOf(request.getUrn()).diff(
         old,
         mapOf(request.getNews()),
         request.getIgnorechangesList(),
@@ -116,7 +117,12 @@ export function providerService(
       refuseTimeout(request);
       const [urn, news] = [request.getUrn(), mapOf(request.getNews())];
       const old = savedOf(request, request.getOlds());
-      const updated = handlerOf(urn).update(old, news, contextOf(urn, request.getPreview()));
+      const updated = handlerOf(urn).update(
+        old,
+        news,
+        contextOf(urn, request.getPreview()),
+        request.getIgnorechangesList(),
+      );
       const response = new pb.UpdateResponse();
       response.setProperties(struct(await updated.catch(reportPartial(news))));
       return response;
@@ -145,7 +151,7 @@ function known<T>(
 ): T {
   const found = all.find((one) => nameOf(one) === wanted);
   if (found) return found;
-  throw new Error(`the lab's stand-in for ${name} has no ${wanted}; it has ${all.map(nameOf).join(", ")}`);
+  throw new Error(`the lab's ${name} plugin has no ${wanted}; it has ${all.map(nameOf).join(", ")}`);
 }
 
 function refuseTimeout(request: pb.CreateRequest | pb.UpdateRequest): void {

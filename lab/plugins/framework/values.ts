@@ -20,6 +20,11 @@ export class Secret {
 /** A value that a preview does not know yet. */
 export const UNKNOWN: unique symbol = Symbol("unknown");
 
+/** True for an object or a map, but not for a list or a secret. */
+export function isMap(value: Value): value is PropertyMap {
+  return typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Secret);
+}
+
 // The engine's wire format: sdk/go/common/resource/plugin/rpc.go and sdk/nodejs/runtime/rpc.ts.
 const SIG = "4dabf18193072939515e22adb298388d";
 const SECRET_SIG = "1b47061264138c4ac30d75fd1eb44270";

@@ -34,12 +34,12 @@ export function operationsOf(kind: Kind): Operations {
       if (touches("effectiveLabels")) await setLabels(compute, id, wanted.effectiveLabels, state);
       for (const { properties, method = "POST", verb = "", absent, sendsFingerprint } of steps) {
         if (!properties.some(touches)) continue;
-        const sent = Object.fromEntries(properties.map((property) => [property, wanted[property]]));
+        const sent = Object.fromEntries(Object.entries(fields).filter(([key]) => properties.includes(key)));
         const lock = sendsFingerprint ? { fingerprint: (await compute.get(id)).fingerprint } : {};
         await compute.change({
           method,
           path: id + verb,
-          body: { ...lock, ...absent, ...toRest(fields, sent, placeOf(wanted)) },
+          body: { ...lock, ...absent, ...toRest(sent, wanted, placeOf(wanted)) },
           refused: `Error updating ${label} "${id}"`,
           activity: `Updating ${label}`,
         });

@@ -57,30 +57,3 @@ export function isZeroValue(value: Plain): boolean {
   if (typeof value === "object" && value !== null) return Object.keys(value).length === 0;
   return !value;
 }
-
-/** The properties that the program has set, with their live values. */
-export function asLive(fields: Fields, inputs: Props, live: Props): Props {
-  const seen: Props = {};
-  for (const [key, input] of Object.entries(inputs)) {
-    const field = fields[key];
-    if (field && live[key] !== undefined) seen[key] = liveValue(field, input, live[key]);
-  }
-  return seen;
-}
-
-function liveValue({ fields }: Field, input: Plain, live: Plain): Plain {
-  if (!fields || typeof input !== "object" || input === null) return live;
-  if (!Array.isArray(live)) return asLive(fields, input as Props, live as Props);
-  const items = input as Props[];
-  return live.map((item, index) => (items[index] ? asLive(fields, items[index], item as Props) : item));
-}
-
-/** The inputs after a refresh. Those that are equivalent to the live value stay as the program wrote them. */
-export function followed(fields: Fields, inputs: Props, live: Props): Props {
-  const seen = asLive(fields, inputs, live);
-  for (const [key, input] of Object.entries(inputs)) {
-    const field = fields[key];
-    if (!field || Object.keys(changeOf(field, seen[key], input, key)).length === 0) seen[key] = input;
-  }
-  return seen;
-}

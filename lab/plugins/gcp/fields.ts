@@ -22,10 +22,8 @@ export interface Field {
   /** The order of the items does not matter. */
   readonly set?: true;
   readonly default?: string | number | boolean;
-  /** The server chooses the value if the program does not set it. */
+  /** If the program does not set it, the live value stays. Any other property is reset, even if it was set by hand. */
   readonly computed?: true;
-  /** A value that was set by hand is removed, even if the program has never set this property. */
-  readonly enforced?: true;
 }
 export type Fields = { readonly [property: string]: Field };
 
@@ -86,6 +84,16 @@ function plainValue(field: Field, value: Json): Plain {
   const { fields } = field;
   if (Array.isArray(value)) return value.map((item) => fromRest(fields, item as JsonObject));
   return fromRest(fields, value as JsonObject);
+}
+
+/** The live properties that a program could set. */
+export function settable(fields: Fields, live: Props): Props {
+  const inner = (field: Field, value: Plain): Plain => {
+    if (!field.fields || typeof value !== "object" || value === null) return value;
+    return Array.isArray(value) ? value.map((item) => inner(field, item)) : settable(field.fields, value);
+  };
+  const present = Object.entries(fields).filter(([key]) => live[key] !== undefined);
+  return Object.fromEntries(present.map(([key, field]) => [key, inner(field, live[key])]));
 }
 
 /** The paths of properties that the table does not have. */

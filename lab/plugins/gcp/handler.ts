@@ -5,29 +5,18 @@ import {
   type PropertyMap,
   plain,
   type ResourceHandler,
-  type Saved,
+  refreshedInputs,
 } from "../framework";
 import { labelsOf, operationsOf, placeOf } from "./compute";
 import type { Config } from "./config";
-import { asLive, type Changes, changesOf, followed } from "./diff";
-import { type Props, unknownIn } from "./fields";
+import { type Changes, changesOf } from "./diff";
+import { type Props, settable, unknownIn } from "./fields";
 import type { Apis, Kind } from "./kind";
 import { baseName, inPlace } from "./links";
-import { secretAs } from "./secrets";
 
 /** What the plugin was configured with. */
 export interface Provider extends Apis {
   readonly config: Config;
-}
-
-/**
- * After a failed update, the engine saves the new inputs although the outputs are unchanged. So the outputs also record
- * the inputs that produced them, under a name that the engine does not display.
- */
-const APPLIED_INPUTS = "__ofInputs";
-
-function inputsOf({ inputs, outputs }: Saved): PropertyMap {
-  return (outputs[APPLIED_INPUTS] as PropertyMap | undefined) ?? inputs;
 }
 
 /** Serves one kind of resource. */
@@ -55,16 +44,13 @@ export function handlerOf(type: string, kind: Kind, provider: () => Provider): R
     return { ...wanted, pulumiLabels: labels, effectiveLabels: { ...foreign, ...labels } };
   };
 
-  const enforced = Object.keys(kind.fields).filter((key) => kind.fields[key]?.enforced);
-
-  const differences = (inputs: Props, state: Props, wanted: Props): Changes => ({
-    ...changesOf(
-      kind.fields,
-      { ...asLive(kind.fields, inputs, state), ...pick([...places, ...enforced], (key) => state[key]) },
-      wanted,
-    ),
-    ...changesOf({ effectiveLabels: {}, pulumiLabels: {} }, state, wanted),
-  });
+  /** Like the official plugin, this compares the program with the outputs, and never reads the old inputs. */
+  const differences = (state: Props, wanted: Props, ignored: readonly string[] = []): Changes => {
+    const all = changesOf({ ...kind.fields, effectiveLabels: {}, pulumiLabels: {} }, state, wanted);
+    const isIgnored = (path: string) =>
+      ignored.some((one) => `${path}.`.startsWith(`${one}.`) || path.startsWith(`${one}[`));
+    return Object.fromEntries(Object.entries(all).filter(([path]) => !isIgnored(path)));
+  };
 
   return {
     type,
@@ -81,8 +67,8 @@ export function handlerOf(type: string, kind: Kind, provider: () => Provider): R
     diff(old, news, ignored = []) {
       const state = plain<Props>(old.outputs);
       const wanted = planned(plain<Props>(news), state);
-      const changes = differences(plain<Props>(inputsOf(old)), state, wanted);
-      const paths = Object.keys(changes).filter((path) => !ignored.includes(topLevel(path)));
+      const changes = differences(state, wanted, ignored);
+      const paths = Object.keys(changes);
       if (paths.length === 0) return NO_DIFFERENCE;
       const replaces = paths.filter((path) => kind.replaces.test(path));
       const detailed = paths.map((path) => [
@@ -102,7 +88,7 @@ export function handlerOf(type: string, kind: Kind, provider: () => Provider): R
     async create(news, { preview, urn }) {
       const wanted = planned(plain<Props>(news));
       const known = { ...wanted, ...kind.derived?.(wanted) };
-      if (preview) return { id: "", outputs: secretAs(known, news) };
+      if (preview) return { id: "", outputs: known as PropertyMap };
       const id = kind.idOf?.(wanted) ?? idOf(kind, wanted);
       let isThere = false;
       try {
@@ -112,52 +98,45 @@ export function handlerOf(type: string, kind: Kind, provider: () => Provider): R
         const state = await operations.read(provider(), id, wanted);
         if (!state)
           throw new Error(`Error reading ${kind.label} ${id}: it was not found right after it was created`);
-        return { id, outputs: secretAs({ ...state, id }, news) };
+        return { id, outputs: { ...state, id } };
       } catch (error) {
         const message = explain(error);
         if (!isThere) throw new Error(message);
         throw new PartialError(`creating ${urn}: ${message}`, {
           id,
-          outputs: secretAs({ ...known, id }, news),
+          outputs: { ...known, id },
         });
       }
     },
 
-    async read(old) {
-      const { id } = old;
-      const given = inputsOf(old);
-      const known = plain<Props>(given);
-      const state = await operations.read(provider(), id, known);
+    async read({ id, inputs, outputs }) {
+      const state = await operations.read(provider(), id, plain<Props>(outputs));
       if (!state) return undefined;
-      const { fields } = kind;
-      const seen =
-        Object.keys(known).length > 0 ? followed(fields, known, state) : asLive(fields, state, state);
-      return { id, inputs: secretAs(seen, given), outputs: secretAs({ ...state, id }, given) };
+      const live = { ...state, id } as PropertyMap;
+      // Without outputs, this is an import or a `get`, and the inputs are whatever a program could have set.
+      const isRefresh = Object.keys(outputs).length > 0;
+      const seen = isRefresh ? refreshedInputs(inputs, live) : (settable(kind.fields, state) as PropertyMap);
+      return { id, inputs: seen, outputs: live };
     },
 
-    async update(old, news, { preview, urn }) {
-      const { id, outputs: before } = old;
+    async update({ id, outputs: before }, news, { preview, urn }, ignored) {
       const state = plain<Props>(before);
-      const of = inputsOf(old);
       const wanted = planned(plain<Props>(news), state);
-      const dropped = Object.keys(of).filter((key) => !(key in news));
+      const changes = differences(state, wanted, ignored);
+      const touched = new Set(Object.keys(changes).map(topLevel));
       const expected = {
         ...state,
-        ...Object.fromEntries(dropped.map((key) => [key, undefined])),
-        ...wanted,
-        id,
-      };
-      if (preview) return secretAs(expected, news);
-      const changes = differences(plain<Props>(of), state, wanted);
-      const touched = new Set(Object.keys(changes).map(topLevel));
+        ...Object.fromEntries([...touched].map((key) => [key, wanted[key]])),
+      } as PropertyMap;
+      if (preview) return expected;
       try {
         const touches = (property: string) => touched.has(property);
         if (touched.size > 0) await operations.update(provider(), { id, state, wanted, changes, touches });
         const after = await operations.read(provider(), id, wanted);
         if (!after) throw new Error(`Error updating ${kind.label} ${id}: it is gone`);
-        return secretAs({ ...after, id }, news);
+        return { ...after, id };
       } catch (error) {
-        const outputs = kind.forgetsFailure ? secretAs(expected, news) : { ...before, [APPLIED_INPUTS]: of };
+        const outputs = kind.forgetsFailure ? expected : before;
         throw new PartialError(`updating ${urn}: ${explain(error)}`, { id, outputs });
       }
     },

@@ -29,9 +29,9 @@ const BOOT_DISK: Fields = {
   kmsKeySelfLink: diskKey,
   initializeParams: {
     fields: {
-      image: { rest: "sourceImage", to: relativeLink, same: sameImage },
-      size: { rest: "diskSizeGb", to: String },
-      type: { ...named("zones/{zone}/diskTypes"), rest: "diskType" },
+      image: { rest: "sourceImage", to: relativeLink, same: sameImage, computed: true },
+      size: { rest: "diskSizeGb", to: String, computed: true },
+      type: { ...named("zones/{zone}/diskTypes"), rest: "diskType", computed: true },
       labels: { computed: true },
     },
   },
@@ -70,7 +70,6 @@ export const FIELDS: Fields = {
     rest: "displayDevice",
     to: (value) => ({ enableDisplay: value === true }),
     from: (value) => (value as JsonObject).enableDisplay === true,
-    enforced: true,
   },
   canIpForward: { default: false },
   deletionProtection: { default: false },

@@ -16,6 +16,7 @@ export function gcpPlugin(version = "9.35.0"): PluginDefinition {
   return {
     name: "gcp",
     version,
+    acceptsSecrets: false,
     configure(args) {
       const config = parseConfig(args);
       provider = {

@@ -23,12 +23,9 @@ export function handlerOf({ type, properties, defaults, namesOutputs, make }: Ki
   return {
     type,
     check(news) {
-      const inputs = { ...news };
-      for (const [name, value] of Object.entries(news))
-        if (/privateKeyPem$/i.test(name) && !(value instanceof Secret)) inputs[name] = new Secret(value);
       const unknown = Object.keys(news).filter((name) => !properties.includes(name));
       return {
-        inputs,
+        inputs: withSecretKeys(news),
         failures: unknown.map(
           (name) => `the lab does not support ${name} of ${type}; add it to lab/plugins/tls`,
         ),
@@ -55,18 +52,28 @@ export function handlerOf({ type, properties, defaults, namesOutputs, make }: Ki
     },
 
     async create(news, { preview }) {
-      if (preview) return { id: "", outputs: news };
+      if (preview) return { id: "", outputs: withSecretKeys(news) };
       const { id, outputs } = await make(plain<never>(news));
-      return { id, outputs: { ...defaults, ...news, ...outputs, id } };
+      return { id, outputs: withSecretKeys({ ...defaults, ...news, ...outputs, id }) };
     },
 
     async read(old) {
       const ready = isCertificate && isReady(old.outputs, old.outputs, true);
-      return { ...old, outputs: { ...old.outputs, ...(ready ? { readyForRenewal: true } : {}) } };
+      const outputs = { ...old.outputs, ...(ready ? { readyForRenewal: true } : {}) };
+      return { ...old, outputs: withSecretKeys(outputs) };
     },
 
-    update: async ({ outputs }, news) => ({ ...outputs, ...defaults, ...news }),
+    update: async ({ outputs }, news) => withSecretKeys({ ...outputs, ...defaults, ...news }),
   };
+}
+
+/** The provider's schema declares every property that holds a private key as sensitive. */
+function withSecretKeys(properties: PropertyMap): PropertyMap {
+  const marked = Object.entries(properties).map(([name, value]) => [
+    name,
+    /privateKey/i.test(name) ? new Secret(value) : value,
+  ]);
+  return Object.fromEntries(marked);
 }
 
 /** Whether a certificate is due for renewal, judged by its expiry or, if its validity changes, by the new validity. */

@@ -1,6 +1,5 @@
 import { createHash, generateKeyPairSync, type KeyPairKeyObjectResult } from "node:crypto";
 import { parsePrivateKey } from "sshpk";
-import { Secret } from "../framework";
 import type { Kind } from "./kind";
 
 interface Inputs {
@@ -48,9 +47,9 @@ export const privateKey: Kind = {
         .update(publicKey.export({ type: "spki", format: "der" }))
         .digest("hex"),
       outputs: {
-        privateKeyPem: new Secret(pem(algorithm.form)),
-        privateKeyPemPkcs8: new Secret(pem("pkcs8")),
-        privateKeyOpenssh: new Secret(ssh.toString("openssh")),
+        privateKeyPem: pem(algorithm.form),
+        privateKeyPemPkcs8: pem("pkcs8"),
+        privateKeyOpenssh: ssh.toString("openssh"),
         publicKeyPem: String(publicKey.export({ type: "spki", format: "pem" })),
         publicKeyOpenssh: `${sshPublic.toString("ssh").trim()}\n`,
         publicKeyFingerprintMd5: sshPublic.fingerprint("md5").toString("hex").replace(/^MD5:/, ""),

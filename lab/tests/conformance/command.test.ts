@@ -21,7 +21,7 @@ afterAll(() => server?.stop());
 
 describe("check", () => {
   test.each(makes.map((make) => [make.case, make] as const))("%s", async (_, recording) => {
-    const { inputs, failures } = command.check(recording.type, recording.inputs);
+    const { inputs, failures } = await command.check(recording.type, recording.inputs);
     // The stand-in must reject the same inputs, though its wording may differ.
     expect(failures).toHaveLength(recording.failures?.length ?? 0);
     if (failures.length === 0) expect(inputs).toEqual(unredact(recording.checked ?? {}));
@@ -38,9 +38,9 @@ describe("diff", () => {
         inputs: unredact(base.checked ?? {}),
         outputs: unredact(base.created ?? {}),
       };
-      const { inputs } = command.check(recording.type, { ...base.inputs, ...recording.change });
+      const { inputs } = await command.check(recording.type, { ...base.inputs, ...recording.change });
       const { changes, diffs: properties, replaces, deleteBeforeReplace, detailed } = recording;
-      const difference = command.diff(recording.type, old, inputs);
+      const difference = await command.diff(recording.type, old, inputs);
       expect(difference).toEqual({ changes, diffs: properties, replaces, deleteBeforeReplace, detailed });
     },
   );
@@ -77,7 +77,7 @@ test("an update runs update, falling back to create; a preview runs nothing and 
   const connection = server.connection();
   const old = await command.make("command:remote:Command", { connection, create: "echo first" });
   const update = async (inputs: WireMap, preview = false) => {
-    const checked = command.check("command:remote:Command", { connection, ...inputs });
+    const checked = await command.check("command:remote:Command", { connection, ...inputs });
     return (await command.update("command:remote:Command", old, checked.inputs, preview)).outputs;
   };
   expect((await update({ create: "exit 1", update: "cat", stdin: "in" })).stdout).toBe("in");

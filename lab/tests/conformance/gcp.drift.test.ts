@@ -43,7 +43,7 @@ test("after gcp:project changes, a disk stays in the old project and look-ups go
   const disk = { name: "stays", size: 20 };
   const made = await gcp.make(DISK, disk);
   const moved = providerFor("p2");
-  expect(moved.diff(DISK, made, disk).changes).toBe("NONE");
+  expect((await moved.diff(DISK, made, disk)).changes).toBe("NONE");
   expect((await moved.update(DISK, made, { ...disk, size: 30 })).outputs).toMatchObject({
     project: "p1",
     size: 30,
@@ -51,7 +51,7 @@ test("after gcp:project changes, a disk stays in the old project and look-ups go
   await expect(moved.invoke("gcp:compute/getDisk:getDisk", { name: "stays" })).rejects.toThrow(
     "projects/p2/zones/us-west1-c/disks/stays not found",
   );
-  expect(moved.diff(DISK, made, { ...disk, project: "p2" }).replaces).toEqual(["project"]);
+  expect((await moved.diff(DISK, made, { ...disk, project: "p2" })).replaces).toEqual(["project"]);
 });
 
 /** Returns the HTTP status. */
@@ -92,18 +92,18 @@ test("a display that was enabled by hand is disabled again, which stops the VM",
   const [refreshed, inputs] = await changedByHand("display", "PATCH", "updateDisplayDevice", {
     enableDisplay: true,
   });
-  expect(gcp.diff(INSTANCE, refreshed, inputs).detailed).toEqual({ enableDisplay: "DELETE" });
+  expect((await gcp.diff(INSTANCE, refreshed, inputs)).detailed).toEqual({ enableDisplay: "DELETE" });
   api.take();
   const updated = await gcp.update(INSTANCE, refreshed, inputs);
   expect(actions()).toEqual(["stop", "updateDisplayDevice", "start"]);
-  expect(gcp.diff(INSTANCE, updated, inputs).changes).toBe("NONE");
+  expect((await gcp.diff(INSTANCE, updated, inputs)).changes).toBe("NONE");
 });
 
 test("a minimum CPU platform that was set by hand stays, unless the program sets another", async () => {
   const byHand = { minCpuPlatform: "Intel Ice Lake" };
   const [refreshed, inputs] = await changedByHand("platform", "POST", "setMinCpuPlatform", byHand);
   expect(refreshed.outputs).toMatchObject(byHand);
-  expect(gcp.diff(INSTANCE, refreshed, inputs).changes).toBe("NONE");
+  expect((await gcp.diff(INSTANCE, refreshed, inputs)).changes).toBe("NONE");
   api.take();
   await gcp.update(INSTANCE, refreshed, { ...inputs, minCpuPlatform: "Intel Cascade Lake" });
   expect(actions()).toEqual(["stop", "setMinCpuPlatform", "start"]);
@@ -120,7 +120,7 @@ test("flow logs are turned on, changed and turned off in place, each time with t
   let subnet = await gcp.make(SUBNET, inputs);
   for (const flowSampling of [0.1, 1, undefined]) {
     const wanted = flowSampling ? { ...inputs, logConfig: { flowSampling } } : inputs;
-    expect(gcp.diff(SUBNET, subnet, wanted)).toMatchObject({ changes: "SOME", replaces: [] });
+    expect(await gcp.diff(SUBNET, subnet, wanted)).toMatchObject({ changes: "SOME", replaces: [] });
     api.take();
     subnet = await gcp.update(SUBNET, subnet, wanted);
     const logConfig = flowSampling
@@ -130,7 +130,7 @@ test("flow logs are turned on, changed and turned off in place, each time with t
       { method: "PATCH", request: { fingerprint: expect.any(String), logConfig } },
     ]);
     const refreshed = (await gcp.read(SUBNET, subnet)) as Resource;
-    expect(gcp.diff(SUBNET, refreshed, wanted).changes).toBe("NONE");
+    expect((await gcp.diff(SUBNET, refreshed, wanted)).changes).toBe("NONE");
   }
 });
 
@@ -142,8 +142,8 @@ test("a disk that was recreated from a snapshot is replaced, unless that propert
   await callApi("DELETE", made.id);
   await callApi("POST", "projects/p1/zones/us-west1-c/disks", { name: "copied", sourceSnapshot });
   const refreshed = (await gcp.read(DISK, made)) as Resource;
-  expect(gcp.diff(DISK, refreshed, inputs).replaces).toEqual(["snapshot"]);
-  expect(gcp.diff(DISK, refreshed, inputs, ["snapshot"]).changes).toBe("NONE");
+  expect((await gcp.diff(DISK, refreshed, inputs)).replaces).toEqual(["snapshot"]);
+  expect((await gcp.diff(DISK, refreshed, inputs, ["snapshot"])).changes).toBe("NONE");
   expect(await gcp.invoke("gcp:compute/getDisk:getDisk", { name: "copied" })).toMatchObject({
     snapshot: expect.stringContaining(sourceSnapshot),
   });
@@ -161,7 +161,7 @@ test.each([
     const made = await gcp.make(RULE, inputs);
     await callApi("PATCH", made.id, { sourceRanges });
     const refreshed = (await gcp.read(RULE, made)) as Resource;
-    expect(gcp.diff(RULE, refreshed, inputs).changes).toBe(areKept ? "NONE" : "SOME");
+    expect((await gcp.diff(RULE, refreshed, inputs)).changes).toBe(areKept ? "NONE" : "SOME");
     const updated = await gcp.update(RULE, refreshed, { ...inputs, description: "another change" });
     expect(updated.outputs.sourceRanges).toEqual(areKept ? sourceRanges : undefined);
   },

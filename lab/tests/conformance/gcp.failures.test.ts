@@ -42,9 +42,9 @@ test("a firewall rule whose update failed is recorded as updated until the next 
   refuse(`PATCH ${AT}/global/firewalls/f`);
   const changed = { ...rule, sourceTags: ["b"] };
   const after = { ...(await failing(gcp.update(FIREWALL, made, changed))), inputs: changed } as Resource;
-  expect(gcp.diff(FIREWALL, after, changed).changes).toBe("NONE");
+  expect((await gcp.diff(FIREWALL, after, changed)).changes).toBe("NONE");
   const seen = (await gcp.read(FIREWALL, after)) as Resource;
-  expect(gcp.diff(FIREWALL, seen, changed).detailed).toEqual({ "sourceTags[0]": "UPDATE" });
+  expect((await gcp.diff(FIREWALL, seen, changed)).detailed).toEqual({ "sourceTags[0]": "UPDATE" });
 });
 
 test("a disk that could not grow is unchanged, and the next run tries again", async () => {
@@ -53,8 +53,8 @@ test("a disk that could not grow is unchanged, and the next run tries again", as
   refuse(`POST ${AT}/zones/us-west1-c/disks/grows/resize`);
   const larger = { ...disk, size: 30 };
   const after = { ...(await failing(gcp.update(DISK, made, larger))), inputs: larger } as Resource;
-  expect(gcp.diff(DISK, after, larger).detailed).toEqual({ size: "UPDATE" });
-  expect(gcp.diff(DISK, after, disk).changes).toBe("NONE");
+  expect((await gcp.diff(DISK, after, larger)).detailed).toEqual({ size: "UPDATE" });
+  expect((await gcp.diff(DISK, after, disk)).changes).toBe("NONE");
 });
 
 test("the state omits a resource that was not created, and keeps one that was only partly created", async () => {

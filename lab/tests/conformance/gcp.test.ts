@@ -36,9 +36,9 @@ const gcp = Provider.start("gcp", {
 
 test.each(recordings.filter(({ inputs }) => inputs).map((recording) => [recording.type, recording] as const))(
   "%s rejects an unknown property",
-  (type, { inputs }) => {
-    expect(gcp.check(type, inputs ?? {}).failures).toEqual([]);
-    expect(gcp.check(type, { ...inputs, nosuchProperty: "x" }).failures).toHaveLength(1);
+  async (type, { inputs }) => {
+    expect((await gcp.check(type, inputs ?? {})).failures).toEqual([]);
+    expect((await gcp.check(type, { ...inputs, nosuchProperty: "x" })).failures).toHaveLength(1);
   },
 );
 
@@ -46,15 +46,15 @@ describe("diff", () => {
   for (const recording of recordings.filter((r) => r.change)) {
     const change = JSON.stringify(recording.change);
     const removed = recording.remove ? ` without ${recording.remove}` : "";
-    test(`${recording.type}: ${change}${removed}`, () => {
+    test(`${recording.type}: ${change}${removed}`, async () => {
       const base = baseOf(recording);
       const changed = { ...base, ...recording.change };
       for (const property of recording.remove ?? []) delete changed[property];
-      const state = gcp.check(recording.type, base).inputs;
+      const state = (await gcp.check(recording.type, base)).inputs;
       const old = { id: "id", inputs: state, outputs: state };
       // As in the recording, differences that appear without any change are noise: the state lacks the server's fields.
-      const noise = gcp.diff(recording.type, old, state);
-      const result = gcp.diff(recording.type, old, gcp.check(recording.type, changed).inputs);
+      const noise = await gcp.diff(recording.type, old, state);
+      const result = await gcp.diff(recording.type, old, (await gcp.check(recording.type, changed)).inputs);
       const detailed = Object.fromEntries(
         Object.entries(result.detailed).filter(
           ([path]) => !(path in noise.detailed) && !/^(effective|pulumi)Labels/.test(path),

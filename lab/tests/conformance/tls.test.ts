@@ -13,7 +13,7 @@ beforeAll(async () => {
 
 describe("check", () => {
   test.each(makes.map(titled))("%s", async (_, recording) => {
-    const { inputs, failures } = tls.check(recording.type, recording.inputs);
+    const { inputs, failures } = await tls.check(recording.type, recording.inputs);
     expect(failures).toEqual([]);
     expect(inputs).toEqual(recording.checked);
   });
@@ -38,9 +38,9 @@ describe("diff", () => {
   test.each(diffs.map(titled))("%s", async (_, recording) => {
     const base = realInputs(baseOf(recording));
     const old = await tls.make(recording.type, base);
-    const { inputs } = tls.check(recording.type, { ...base, ...realChange(recording.change) });
+    const { inputs } = await tls.check(recording.type, { ...base, ...realChange(recording.change) });
     const { changes, diffs: properties, replaces, deleteBeforeReplace, detailed } = recording;
-    const difference = tls.diff(recording.type, old, inputs);
+    const difference = await tls.diff(recording.type, old, inputs);
     expect({ ...difference, diffs: [...difference.diffs].sort() }).toEqual({
       changes,
       diffs: properties,
@@ -72,9 +72,9 @@ test("a plain up renews a certificate inside its renewal window, and a refresh r
     const validityEndTime = new Date(Date.now() + (10 - hours) * 3_600_000).toISOString();
     return { ...leaf, outputs: { ...leaf.outputs, validityEndTime } };
   };
-  expect(tls.diff(type, later(7), leaf.inputs).changes).toBe("NONE");
+  expect((await tls.diff(type, later(7), leaf.inputs)).changes).toBe("NONE");
   expect((await tls.read(type, later(7)))?.outputs.readyForRenewal).toBe(false);
-  expect(tls.diff(type, later(9), leaf.inputs).replaces).toEqual(["readyForRenewal"]);
+  expect((await tls.diff(type, later(9), leaf.inputs)).replaces).toEqual(["readyForRenewal"]);
   expect((await tls.read(type, later(9)))?.outputs.readyForRenewal).toBe(true);
   const { earlyRenewalHours: _, ...without } = leaf.inputs;
   expect((await tls.update(type, leaf, without)).outputs).toEqual({ ...leaf.outputs, earlyRenewalHours: 0 });

@@ -1,4 +1,3 @@
-import "reflect-metadata";
 import { remoteCommand } from "../../../plugins/command/remoteCommand";
 import {
   type Context,
@@ -12,17 +11,18 @@ import {
 } from "../../../plugins/framework";
 import { decodeMap } from "../../../plugins/framework/values";
 import { gcpPlugin } from "../../../plugins/gcp/plugin";
-import { certRequest, locallySignedCert, selfSignedCert } from "../../../plugins/tls/certificates";
-import { handlerOf } from "../../../plugins/tls/kind";
-import { privateKey } from "../../../plugins/tls/privateKey";
-import type { WireMap } from "./wire";
+import { tlsPlugin } from "../../../plugins/tls/plugin";
+import { secretLike, type WireMap, withoutSecrets } from "./wire";
 
-const PLUGINS = {
-  command: (): Partial<PluginDefinition> => ({ resources: [remoteCommand] }),
-  tls: (): Partial<PluginDefinition> => ({
-    resources: [privateKey, selfSignedCert, certRequest, locallySignedCert].map(handlerOf),
+const STAND_INS = {
+  command: (): PluginDefinition => ({
+    name: "command",
+    version: "1.2.1",
+    acceptsSecrets: true,
+    resources: [remoteCommand],
   }),
-  gcp: (): Partial<PluginDefinition> => gcpPlugin(),
+  tls: tlsPlugin,
+  gcp: gcpPlugin,
 };
 
 /** The result of a Diff call. */
@@ -48,63 +48,81 @@ export class OperationFailed extends Error {
   }
 }
 
-/** Calls a stand-in as the engine does, with values in wire format. */
+/** Calls a plugin as the engine does, with values in wire format. */
 export class Provider {
   /** What it has logged so far. */
   readonly log: string[] = [];
   private readonly cancelled = new AbortController();
 
-  private constructor(private readonly plugin: Partial<PluginDefinition>) {}
+  /** @param plugin must be configured already */
+  constructor(private readonly plugin: PluginDefinition) {}
 
-  static start(name: keyof typeof PLUGINS, config: WireMap = {}): Provider {
-    const plugin = PLUGINS[name]();
+  /** Starts one of the stand-ins. */
+  static start(name: keyof typeof STAND_INS, config: WireMap = {}): Provider {
+    const plugin = STAND_INS[name]();
     plugin.configure?.(decodeMap(config));
     return new Provider(plugin);
   }
 
-  check(type: string, news: WireMap) {
-    const { inputs, failures } = this.handler(type).check(decodeMap(news));
-    return { inputs: wire(inputs), failures };
+  async check(type: string, news: WireMap) {
+    const { inputs, failures } = await this.handler(type).check(this.sent(news), this.context(type));
+    return { inputs: this.received(inputs, news), failures };
   }
 
-  diff(type: string, old: Resource, news: WireMap, ignoreChanges: string[] = []): Difference {
-    const difference = this.handler(type).diff(saved(old), decodeMap(news), ignoreChanges);
+  async diff(type: string, old: Resource, news: WireMap, ignoreChanges: string[] = []): Promise<Difference> {
+    const difference = await this.handler(type).diff(this.saved(old), this.sent(news), ignoreChanges);
     return { ...difference, changes: difference.diffs.length === 0 ? "NONE" : "SOME" };
   }
 
   /** Creates a resource from checked inputs. */
   async create(type: string, inputs: WireMap, preview = false): Promise<Resource> {
-    const making = this.handler(type).create(decodeMap(inputs), this.context(type, preview));
-    const { id, outputs } = await making.catch(fail);
-    return { id, inputs, outputs: wire(outputs) };
+    const making = this.handler(type).create(this.sent(inputs), this.context(type, preview));
+    const { id, outputs } = await making.catch(this.fail(inputs));
+    return { id, inputs, outputs: this.received(outputs, inputs) };
   }
 
   /** Checks and creates, as an `up` does; refused inputs are an error. */
   async make(type: string, news: WireMap): Promise<Resource> {
-    const { inputs, failures } = this.check(type, news);
+    const { inputs, failures } = await this.check(type, news);
     if (failures.length > 0) throw new Error(`check failed: ${failures.join("; ")}`);
     return this.create(type, inputs);
   }
 
   /** Reads a resource again, as a refresh does; undefined when it is gone. */
   async read(type: string, old: Resource): Promise<Resource | undefined> {
-    const live = await this.handler(type).read?.(saved(old));
-    return live && { id: live.id, inputs: wire(live.inputs), outputs: wire(live.outputs) };
+    const live = await this.handler(type).read?.(this.saved(old));
+    if (!live) return undefined;
+    const [inputs, outputs] = [
+      this.received(live.inputs, old.inputs),
+      this.received(live.outputs, old.outputs),
+    ];
+    return { id: live.id, inputs, outputs };
   }
 
-  async update(type: string, old: Resource, inputs: WireMap, preview = false): Promise<Resource> {
-    const updating = this.handler(type).update(saved(old), decodeMap(inputs), this.context(type, preview));
-    return { id: old.id, inputs, outputs: wire(await updating.catch(fail)) };
+  async update(
+    type: string,
+    old: Resource,
+    inputs: WireMap,
+    preview = false,
+    ignoreChanges: string[] = [],
+  ): Promise<Resource> {
+    const updating = this.handler(type).update(
+      this.saved(old),
+      this.sent(inputs),
+      this.context(type, preview),
+      ignoreChanges,
+    );
+    return { id: old.id, inputs, outputs: this.received(await updating.catch(this.fail(inputs)), inputs) };
   }
 
   async delete(type: string, old: Resource): Promise<void> {
-    await this.handler(type).delete?.(saved(old), this.context(type));
+    await this.handler(type).delete?.(this.saved(old), this.context(type));
   }
 
   async invoke(token: string, args: WireMap): Promise<WireMap> {
     const asked = this.plugin.functions?.find((one) => one.token === token);
     if (!asked) throw new Error(`no function ${token}`);
-    return wire(await asked.invoke(decodeMap(args)));
+    return this.received(await asked.invoke(this.sent(args)), {});
   }
 
   /** Cancels the running operations. */
@@ -113,7 +131,7 @@ export class Provider {
   }
 
   private handler(type: string): ResourceHandler {
-    const found = this.plugin.resources?.find((one) => one.type === type);
+    const found = this.plugin.resources.find((one) => one.type === type);
     if (!found) throw new Error(`no resource ${type}`);
     return found;
   }
@@ -122,17 +140,28 @@ export class Provider {
     const urn = `urn:pulumi:dev::proj::${type}::r`;
     return { urn, preview, signal: this.cancelled.signal, log: (line) => void this.log.push(line) };
   }
-}
 
-function saved({ id, inputs, outputs }: Resource): Saved {
-  return { id, inputs: decodeMap(inputs), outputs: decodeMap(outputs) };
-}
+  private sent(map: WireMap): PropertyMap {
+    return decodeMap(this.plugin.acceptsSecrets ? map : withoutSecrets(map));
+  }
 
-function wire(map: PropertyMap): WireMap {
-  return encode(map) as WireMap;
-}
+  /** @param like the engine's only source for what is secret, if the plugin accepts no secrets */
+  private received(map: PropertyMap, like: WireMap): WireMap {
+    const wire = encode(map) as WireMap;
+    return this.plugin.acceptsSecrets ? wire : secretLike(wire, like);
+  }
 
-function fail(error: Error): never {
-  const left = error instanceof PartialError ? error.partial : undefined;
-  throw new OperationFailed(error.message, left && { id: left.id, outputs: wire(left.outputs) });
+  private saved({ id, inputs, outputs }: Resource): Saved {
+    return { id, inputs: this.sent(inputs), outputs: this.sent(outputs) };
+  }
+
+  private fail(inputs: WireMap): (error: Error) => never {
+    return (error) => {
+      const left = error instanceof PartialError ? error.partial : undefined;
+      throw new OperationFailed(
+        error.message,
+        left && { id: left.id, outputs: this.received(left.outputs, inputs) },
+      );
+    };
+  }
 }

@@ -17,7 +17,7 @@ export class SmallEngine {
   /** Stops at the first failure, as the engine does for dependent resources. Returns true if there was none. */
   async up(program: Declared[]): Promise<boolean> {
     for (const [name, type, inputs] of program) {
-      const { inputs: checked, failures } = this.provider.check(type, inputs);
+      const { inputs: checked, failures } = await this.provider.check(type, inputs);
       if (failures.length > 0) throw new Error(`${name}: ${JSON.stringify(failures)}`);
       if (!(await this.step(name, type, checked))) return false;
     }
@@ -39,7 +39,7 @@ export class SmallEngine {
   private async step(name: string, type: string, inputs: Resource["inputs"]): Promise<boolean> {
     const old = this.state.get(name);
     if (!old) return this.attempt(name, type, inputs, () => this.provider.create(type, inputs));
-    const difference = this.provider.diff(type, old, inputs);
+    const difference = await this.provider.diff(type, old, inputs);
     if (difference.replaces.length > 0) {
       await this.delete(name);
       return this.step(name, type, inputs);

@@ -27,6 +27,25 @@ export function unsecret(value: Wire | undefined): Wire | undefined {
   return isMap(value) && value[SIG] === SECRET_SIG ? value.value : undefined;
 }
 
+/** The value as the engine sends it to a plugin that accepts no secrets. */
+export function withoutSecrets(value: Wire): Wire {
+  if (Array.isArray(value)) return value.map(withoutSecrets);
+  if (!isMap(value)) return value;
+  if (SIG in value) return withoutSecrets(value.value ?? null);
+  return Object.fromEntries(Object.entries(value).map(([key, element]) => [key, withoutSecrets(element)]));
+}
+
+/** Marks that plugin's answer as the engine does: a property is secret if the one of the same name in `like` has a secret. */
+export function secretLike(answer: WireMap, like: WireMap): WireMap {
+  const isObject = (value: Wire | undefined): value is WireMap => isMap(value) && !(SIG in value);
+  const marked = (value: Wire, model: Wire | undefined): Wire => {
+    if (isObject(value) && isObject(model)) return secretLike(value, model);
+    const hasSecret = JSON.stringify(model ?? null).includes(SECRET_SIG);
+    return hasSecret && unsecret(value) === undefined ? secret(value) : value;
+  };
+  return Object.fromEntries(Object.entries(answer).map(([key, value]) => [key, marked(value, like[key])]));
+}
+
 /** The value with every string in it replaced. */
 export function mapStrings(value: Wire, replace: (text: string, key: string) => string, key = ""): Wire {
   if (typeof value === "string") return replace(value, key);

@@ -10,11 +10,11 @@ test.each([
   ["9.35.0", "another key", true, withKey("old")],
   ["10.1.0", "another key", false, withKey("old")],
   ["10.1.0", "its first key", true, DISK],
-])("gcp %s, with a disk that gets %s, replaces it: %s", (version, _, isReplaced, before) => {
+])("gcp %s, with a disk that gets %s, replaces it: %s", async (version, _, isReplaced, before) => {
   const plugin = gcpPlugin(version);
   plugin.configure?.({ project: "p", accessToken: "none", computeCustomEndpoint: "http://127.0.0.1:9/v1/" });
   const disk = plugin.resources.find(({ type }) => type === "gcp:compute/disk:Disk");
-  const difference = disk?.diff({ id: "id", inputs: before, outputs: before }, withKey("new"));
+  const difference = await disk?.diff({ id: "id", inputs: before, outputs: before }, withKey("new"));
   expect(difference?.diffs).toEqual(["diskEncryptionKey"]);
   expect(difference?.replaces.length).toBe(isReplaced ? 1 : 0);
 });
