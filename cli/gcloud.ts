@@ -1,20 +1,8 @@
+import { GCLOUD_ENV } from "../client/gcloudEnv";
 import { type Finished, type RunOptions, runProgram } from "../client/runProgram";
 import { jsonOf } from "../core/json";
 
 const TIME_LIMIT_MS = 10 * 60_000;
-
-/** Overrides the user's own settings, whether they come from the environment or from `gcloud config`. */
-export const GCLOUD_ENV = {
-  // Without these two, gcloud offers to enable an API that is off, and a check would change the project.
-  CLOUDSDK_CORE_DISABLE_PROMPTS: "1",
-  CLOUDSDK_CORE_SHOULD_PROMPT_TO_ENABLE_API: "false",
-  // These are gcloud's defaults. Other values hide or reformat the results, warnings and errors that we parse.
-  CLOUDSDK_CORE_USER_OUTPUT_ENABLED: "true",
-  CLOUDSDK_CORE_VERBOSITY: "warning",
-  CLOUDSDK_CORE_SHOW_STRUCTURED_LOGS: "never",
-  CLOUDSDK_CORE_CONSOLE_LOG_FORMAT: "standard",
-  CLOUDSDK_CORE_LOG_HTTP: "false",
-};
 
 /** gcloud failed. The message is gcloud's own, on one line. */
 export class GcloudError extends Error {

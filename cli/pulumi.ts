@@ -12,6 +12,19 @@ export const PULUMI_ENV = {
   // These must be unset: Pulumi counts any value as a flag, and refuses `--json` together with `--output`.
   PULUMI_OPTION_JSON: undefined,
   PULUMI_OPTION_OUTPUT: undefined,
+  // These change a preview's format or its steps, or hide the stack's outputs from the guard.
+  PULUMI_ENABLE_STREAMING_JSON_PREVIEW: undefined,
+  PULUMI_OPTION_SHOW_SAMES: undefined,
+  PULUMI_OPTION_SHOW_REPLACEMENT_STEPS: undefined,
+  PULUMI_OPTION_SUPPRESS_OUTPUTS: undefined,
+  // With this one, a failed `up` has no section with its errors.
+  PULUMI_OPTION_DIFF: undefined,
+  // These send an export to a file, export an older state, or list the stacks of other projects.
+  PULUMI_OPTION_FILE: undefined,
+  PULUMI_OPTION_VERSION: undefined,
+  PULUMI_OPTION_ALL: undefined,
+  // The commands that need secrets ask for them.
+  PULUMI_OPTION_SHOW_SECRETS: undefined,
 };
 
 /**

@@ -1,7 +1,8 @@
 import { relative } from "node:path";
+import { GCLOUD_ENV } from "../../client/gcloudEnv";
 import { runProgram } from "../../client/runProgram";
 import { shellQuote } from "../../core/controller/shell";
-import { errorIn, GCLOUD_ENV } from "../gcloud";
+import { errorIn } from "../gcloud";
 import { GH_ENV } from "../gh";
 import { problemsIn, renderCheckResults } from "../preflight/checkResult";
 import { type DisabledApi, disabledApiIn } from "../preflight/googleErrors";

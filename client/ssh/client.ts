@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { shellQuote } from "../../core/controller/shell";
+import { GCLOUD_ENV } from "../gcloudEnv";
 import { ifInterrupted } from "../interruption";
 import type { Access } from "./access";
 import { type Agent, localFailure, withAgent } from "./agent";
@@ -38,7 +39,7 @@ export function runSsh(
   started: (ssh: ChildProcess) => void = () => undefined,
 ): Promise<number> {
   return withSsh(access, command, async ([program = "", ...words]) => {
-    const ssh = spawn(program, words, { stdio });
+    const ssh = spawn(program, words, { stdio, env: { ...process.env, ...GCLOUD_ENV } });
     started(ssh);
     const [code] = await ifInterrupted(
       () => ssh.kill(),

@@ -1,5 +1,6 @@
 import type { ChildProcess } from "node:child_process";
 import { ControllerError } from "../errors";
+import { GCLOUD_ENV } from "../gcloudEnv";
 import { ifInterrupted } from "../interruption";
 import { runProgram } from "../runProgram";
 import type { Access } from "./access";
@@ -32,6 +33,7 @@ export async function runOnNode(
       () =>
         runProgram(argv, {
           input: withOutputMarked(script),
+          env: { ...process.env, ...GCLOUD_ENV },
           limitMs,
           maxOutputChars: MAX_OUTPUT_CHARS,
           onStart,

@@ -2,6 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer, type Socket } from "node:net";
 import * as pulumi from "@pulumi/pulumi";
+import { GCLOUD_ENV } from "../../client/gcloudEnv";
 import { ifInterrupted } from "../../client/interruption";
 import { runProgram } from "../../client/runProgram";
 import {
@@ -52,7 +53,8 @@ export function throughIap(
 
 /** Fails the run if gcloud is missing or not logged in. Call it before creating a VM that would be unreachable. */
 export async function requireGcloud(): Promise<void> {
-  const { exitCode, stderr } = await runProgram(["gcloud", "auth", "print-access-token"]);
+  const env = { ...process.env, ...GCLOUD_ENV };
+  const { exitCode, stderr } = await runProgram(["gcloud", "auth", "print-access-token"], { env });
   if (exitCode === 0) return;
   const problem = tunnelProblem(stderr, { name: "", zone: "", project: "" });
   await endRun(`sshReach "iap" needs gcloud, and no VM was touched: ${problem}`);
@@ -116,7 +118,7 @@ async function forward(
   onAnswer: () => void,
 ): Promise<string | undefined> {
   const [program = "", ...words] = tunnelCommand(vm);
-  const gcloud = spawn(program, words);
+  const gcloud = spawn(program, words, { env: { ...process.env, ...GCLOUD_ENV } });
   const [stdin, stdout, stderr] = gcloud.stdio as unknown as [Socket, Socket, Socket];
   let stderrText = "";
   stderr.on("data", (chunk: Buffer) => {

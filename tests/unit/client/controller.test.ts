@@ -166,6 +166,25 @@ test.each<[string, () => SshController, string]>([
   await expect(client().ask("compact")).rejects.toMatchObject({ kind });
 });
 
+test("a tunnel's failure is recognised whatever log format the user has given gcloud", async () => {
+  // In this format, gcloud begins each line with the time.
+  const time = '[ "$CLOUDSDK_CORE_CONSOLE_LOG_FORMAT" = standard ] || printf "2026-12-31 22:11:41,054 " >&2';
+  const error =
+    "ERROR: (gcloud.compute.start-iap-tunnel) You do not currently have an active account selected.";
+  const client = controller({}, { ProxyCommand: `sh -c '${time}; echo "${error}" >&2'` });
+  const directory = mkdtempSync(join(tmpdir(), "download-"));
+  const ownEnv = process.env;
+  process.env = { ...ownEnv, CLOUDSDK_CORE_CONSOLE_LOG_FORMAT: "detailed" };
+  try {
+    const failure = { kind: "tunnel", message: error };
+    await expect(client.ask("compact")).rejects.toMatchObject(failure);
+    await expect(client.download(join(directory, "data"))).rejects.toMatchObject(failure);
+  } finally {
+    process.env = ownEnv;
+    rmSync(directory, { recursive: true });
+  }
+});
+
 const IAP = "ERROR: (gcloud.compute.start-iap-tunnel) Error while connecting";
 test.each([
   ["ssh: connect to host 10.240.0.10 port 22: Connection timed out", "timeout"],

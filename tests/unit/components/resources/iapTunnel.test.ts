@@ -132,6 +132,13 @@ test("each connection is forwarded in both directions by its own gcloud, which e
   await until(() => isGone(gcloud));
 });
 
+test("the tunnel's gcloud gets the default log settings, whatever the user has configured", async () => {
+  fakeGcloud("console.log(process.env.CLOUDSDK_CORE_CONSOLE_LOG_FORMAT, process.env.CLOUDSDK_CORE_LOG_HTTP)");
+  const read = await answered((await way())());
+  read.socket.destroy();
+  expect(read.text).toBe("standard false\n");
+});
+
 test("connections that the command plugin leaves open are closed, except for the newest two", async () => {
   fakeGcloud(carrying());
   const dial = await way();
@@ -223,6 +230,14 @@ describe("before a VM is created", () => {
     expect(mockEnds).toEqual([
       'sshReach "iap" needs gcloud, and no VM was touched: run `gcloud auth login` (ERROR: no account)',
     ]);
+  });
+
+  test("gcloud's error is shown even if the user has turned its messages off", async () => {
+    fakeGcloud(
+      "if (process.env.CLOUDSDK_CORE_VERBOSITY === 'warning') console.error('ERROR: no account'); process.exit(1)",
+    );
+    await requireGcloud();
+    expect(mockEnds).toEqual([expect.stringContaining("(ERROR: no account)")]);
   });
 
   test("a missing gcloud fails the run", async () => {
