@@ -1,10 +1,19 @@
+import { z } from "zod";
 import { shellQuote } from "../../core/controller/shell";
 import { backupTime, parseBackup } from "../../core/etcd/backup";
 import { formatVersion } from "../../core/etcd/version";
+import { jsonOf } from "../../core/json";
 import { type GcloudError, gcloudWith } from "../gcloud";
 import { bindingsIn, Policy } from "../iamPolicy";
 
+export const UNDELETE_DOCS = "docs/operate/backup.md#recover-deleted-backups";
+
 const READER_ROLE = "roles/storage.objectViewer";
+/** While a region is down, gcloud may retry a listing for many minutes. */
+const LOOKUP_LIMIT_MS = 60_000;
+
+/** What `gcloud storage ls --json` prints for each generation of a deleted bucket. `metadata` is the API's `Bucket`. */
+const DeletedBuckets = z.array(z.object({ metadata: z.object({ hardDeleteTime: z.coerce.date() }) }));
 
 /** A backup in a bucket. */
 export interface StoredBackup {
@@ -58,6 +67,17 @@ export const gcloudStorage: Storage = {
   },
 };
 
+/** When Google will remove the project's deleted bucket of this name for good. Undefined if it has none. */
+export async function recoverableUntil(bucket: string, project: string): Promise<Date | undefined> {
+  // `gcloud storage buckets list` has `--soft-deleted` only in its alpha version.
+  const words = ["ls", "--buckets", "--soft-deleted", "--json", `gs://${bucket}`, `--project=${project}`];
+  const listing = await storage(words, /matched no objects/, LOOKUP_LIMIT_MS);
+  const deleted = DeletedBuckets.safeParse(jsonOf(listing || "[]"));
+  if (!deleted.success) throw new Error("gcloud did not print a list of deleted buckets");
+  const times = deleted.data.map(({ metadata }) => metadata.hardDeleteTime.getTime());
+  return times.length > 0 ? new Date(Math.max(...times)) : undefined;
+}
+
 export function bucketOf(address: string): string {
   return address.split("/")[2] ?? "";
 }
@@ -104,8 +124,12 @@ async function storage(words: readonly string[], harmless?: RegExp, limitMs?: nu
     ({ message, stderr, isMissing }: GcloudError) => {
       if (harmless?.test(stderr)) return "";
       if (isMissing) throw new Error(`${message}; install it: https://cloud.google.com/sdk/docs/install`);
-      const Failure = /gs:\/\/[^/\s]+ not found: 404/.test(stderr) ? BucketNotFound : Error;
-      throw new Failure(`\`gcloud storage ${words.join(" ")}\` failed: ${message}`);
+      const [, missing] = /(gs:\/\/[^/\s]+) not found: 404/.exec(stderr) ?? [];
+      if (missing)
+        throw new BucketNotFound(
+          `the bucket ${missing} does not exist. Check its name. If it was deleted, recover it before you create another of that name: ${UNDELETE_DOCS}`,
+        );
+      throw new Error(`\`gcloud storage ${words.join(" ")}\` failed: ${message}`);
     },
   );
 }

@@ -2,6 +2,7 @@
 
 import { backupSource, backupTime } from "../../core/etcd/backup";
 import { toolCommand } from "../../core/toolCommand";
+import { UNDELETE_DOCS } from "../backups/storage";
 import { formatRelative } from "../format";
 import { type Reached, reached } from "../members/survey";
 import type { Bucket, Evidence } from "./evidence";
@@ -10,7 +11,6 @@ import { backupAgeLimitMs, memberBackupAgeLimitMs } from "./limits";
 import { convergeAgain } from "./memberData";
 
 const DOCS = "docs/operate/backup.md#when-a-backup-fails";
-const UNDELETE_DOCS = "docs/operate/backup.md#recover-deleted-backups";
 
 /** A backup is named by the controller's clock, which may be a little ahead of this machine's. */
 const CLOCK_SKEW_MS = 10 * 60_000;

@@ -8,6 +8,7 @@ import { bucketUses } from "../preflight/uses";
 import { type Action, type Part, withJsonFile } from "./action";
 import type { BackupGoal } from "./backupFlags";
 import { ADMIN_ROLE } from "./backupPolicy";
+import { checkDeletedBucket } from "./deletedBucket";
 import { type BucketDescription, findBucket } from "./findBucket";
 import { SOFT_DELETE_SECONDS } from "./stateBucket";
 
@@ -60,6 +61,7 @@ async function newBucket(goal: BackupGoal, { parent }: Project): Promise<BackupB
       isCertain: true,
     },
   };
+  const deleted = checkDeletedBucket(CHECK, bucket, project);
   // The inventory checks billing and organisation policies only in the cluster's project.
   const checked = await Promise.all([
     attempt(CHECK, () => checkBilling(project)),
@@ -67,7 +69,10 @@ async function newBucket(goal: BackupGoal, { parent }: Project): Promise<BackupB
   ]);
   return {
     actions: [create, update(goal, [], true)],
-    results: problemsIn(checked.flat()).map((result) => ({ ...result, check: `The project ${project}` })),
+    results: [
+      ...problemsIn(checked.flat()).map((result) => ({ ...result, check: `The project ${project}` })),
+      ...(await deleted),
+    ],
   };
 }
 

@@ -1,6 +1,7 @@
 import { shellQuote } from "../../core/controller/shell";
 import { parseBackup } from "../../core/etcd/backup";
 import { ownAccountId } from "../../core/plan/vmShape";
+import { UNDELETE_DOCS } from "../backups/storage";
 import { type CheckResult, notChecked, problem, problemsIn, warning } from "../preflight/checkResult";
 import { grantCommand, onBucket } from "../preflight/iam";
 import type { Login } from "../preflight/tools";
@@ -59,13 +60,15 @@ export async function inspectBackups(goal: Goal, login: Login, hasResources: boo
   const setPolicy = policyActions(backups, policy, admin, grants);
   const grant = ({ member, role }: Grant) => grantCommand(onBucket(backups.bucket), member, role);
   const caveats = [
+    // Only the backup project has been searched for a deleted bucket, and the user may have named another one.
     !policy &&
       hasResources &&
       isInUse &&
+      !results.some(({ check }) => check === CHECK) &&
       warning(
         CHECK,
         `gs://${backups.bucket} is this stack's backupBucket, but does not exist`,
-        "if it was deleted in the last 7 days, stop here, and recover it and its backups with `gcloud storage restore`. A new bucket of that name would block this: docs/operate/backup.md#recover-deleted-backups",
+        `if it was deleted from a project other than ${backups.project} in the last 7 days, stop here, and recover it and its backups with \`gcloud storage restore\`. A new bucket of that name would block this: ${UNDELETE_DOCS}`,
       ),
     backups.project === project &&
       warning(

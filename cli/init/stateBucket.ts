@@ -4,6 +4,7 @@ import type { Login } from "../preflight/tools";
 import { bucketUses } from "../preflight/uses";
 import { type Action, lookUpFailed, type Part, permissionsOn, withJsonFile } from "./action";
 import type { BucketBackend } from "./backend";
+import { checkDeletedBucket } from "./deletedBucket";
 import { type BucketDescription, findBucket } from "./findBucket";
 import type { Goal } from "./goal";
 import { findStack } from "./stacks";
@@ -37,7 +38,12 @@ export async function inspectBucket(
   try {
     // A stranger who owns the bucket could read and change the state.
     const found = await findBucket(bucket, project, projectNumber);
-    if (!found) return newBucket(goal, bucket, login);
+    if (!found) {
+      const { results = [], ...part } = newBucket(goal, bucket, login);
+      // Only a stack that has been created before can have had its state in a deleted bucket.
+      const deleted = local.secretsProvider ? await checkDeletedBucket(CHECK, bucket, project) : [];
+      return { ...part, results: [...results, ...deleted] };
+    }
     if (found.owner === "this project") return await existingBucket(goal, bucket, login, found.description);
 
     const detail = `gs://${bucket} ${found.owner === "unknown" ? "may be" : "is"} in another project`;

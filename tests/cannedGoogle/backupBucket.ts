@@ -1,3 +1,4 @@
+import { softDeleteBucket } from "./apis/storage";
 import { nextCommands } from "./backups";
 import { accountName, type Json, memberOf, type Project } from "./cloud";
 import type { Gcloud } from "./laptop";
@@ -172,6 +173,43 @@ export function testBackupBucket(world: BackupWorld): void {
       `roles/storage.admin ${memberOf(YOU)}`,
       `roles/storage.objectCreator ${memberOf(CONTROLLERS)}`,
     ]);
+  });
+
+  describe("after the bucket was deleted", () => {
+    const RECOVERY = "docs/operate/backup.md#recover-deleted-backups";
+    beforeEach(() => {
+      world.google.add(BUCKET, world.backupProject);
+      softDeleteBucket(world.google, "my-etcd-backups");
+    });
+
+    test("`backup list` links to the recovery", async () => {
+      const { exitCode, all } = await world.laptop.type(
+        "npx --no etcd-on-gce backup list --bucket my-etcd-backups",
+      );
+      expect([exitCode, all]).toEqual([1, expect.stringContaining(RECOVERY)]);
+    });
+
+    test("init does not take its name without --force, and says how long it can be recovered", async () => {
+      const [{ hardDeleteTime = "" } = {}] = world.google.list(world.backupProject, "softDeletedBuckets");
+      const { exitCode, all } = await world.init();
+      expect([exitCode, world.google.changes]).toEqual([1, []]);
+      expect(all).toMatch(new RegExp(`PROBLEM .* until ${hardDeleteTime.slice(0, 10)}.*\n.*${RECOVERY}`));
+
+      await world.mustInit("--force");
+      expect(world.google.get(BUCKET).json.retentionPolicy).toBeDefined();
+    });
+
+    test("init creates a bucket with another name", async () => {
+      expect(await world.mustInit("--backup-bucket my-etcd-backups-2")).not.toMatch(/^ {2}warning/m);
+    });
+
+    test("init only warns if it may not list deleted buckets", async () => {
+      await world.deploy();
+      world.backupProject.bindings = [{ role: "roles/compute.admin", members: [memberOf(YOU)] }];
+      const { all } = await world.init("--dry-run");
+      expect(all).toMatch(new RegExp(`warning .*could not check .*storage.buckets.list.*\n.*${RECOVERY}`));
+      expect(all).not.toMatch(/PROBLEM .*deleted/);
+    });
   });
 
   test.each([

@@ -233,6 +233,17 @@ const COMMANDS: readonly (readonly [RegExp, (context: Context, ...groups: string
   ],
   [/^storage objects list gs:..([^/]+)\/\*\*$/, ({ api }, name) => api(`GET ${bucket(name)}/o`).items],
   [
+    /^storage ls gs:..([^/]+)$/,
+    ({ api, flags }, name) => {
+      if (!("buckets" in flags && "soft-deleted" in flags && "json" in flags))
+        throw new Error("this gcloud lists a bucket only with --buckets --soft-deleted --json");
+      const { items } = api(`GET /storage/v1/b?project=${flags.project}&softDeleted=True`);
+      const generations = items.filter((one: Json) => one.name === name);
+      if (generations.length === 0) throw new Error("One or more URLs matched no objects.");
+      return generations.map((metadata: Json) => ({ url: `gs://${name}/`, type: "cloud_bucket", metadata }));
+    },
+  ],
+  [
     /^storage ls gs:..([^/]+)\/\*\*$/,
     (context, name) =>
       objects(context, name)
@@ -271,6 +282,8 @@ export function quickGcloud(google: CannedGoogle, { args, env }: Invocation): st
   } catch (error) {
     if (env.CLOUDSDK_CORE_VERBOSITY === "none") throw new Error("");
     const { status, message } = error as Error & { status?: string };
+    const missing = status === "NOT_FOUND" && args[0] === "storage" && /^buckets\/(\S+)/.exec(message)?.[1];
+    if (missing) throw new Error(`ERROR: (gcloud.storage) gs://${missing} not found: 404.`);
     throw new Error(`ERROR: (gcloud.${args[0]}) ${status ? `${status}: ` : ""}${message}`);
   }
 }

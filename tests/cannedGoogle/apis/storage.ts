@@ -1,4 +1,4 @@
-import { type Json, Refusal, type Resource } from "../cloud";
+import { type Cloud, type Json, Refusal, type Resource } from "../cloud";
 import { type Call, type Route, requireAllowed } from "./call";
 
 const DEFAULT_SOFT_DELETE_SECONDS = 604_800;
@@ -37,7 +37,9 @@ function createBucket(call: Call): Json {
 function listBuckets(call: Call): Json {
   const project = call.require("storage.buckets.list", projectOf(call));
   if (call.cloud.hasOutage) throw new Refusal(503, "The service is currently unavailable.");
-  return { items: call.cloud.list(project, "buckets") };
+  // With `softDeleted`, the API returns only soft-deleted buckets, and without it only live ones.
+  const isSoftDeleted = call.query.get("softDeleted")?.toLowerCase() === "true";
+  return { items: call.cloud.list(project, isSoftDeleted ? "softDeletedBuckets" : "buckets") };
 }
 
 function getBucket(call: Call, name: string): Json {
@@ -85,6 +87,25 @@ function testBucket(call: Call, name: string): Json {
   const invalid = asked.find((one) => !one.startsWith("storage.") || /buckets\.(create|list)$/.test(one));
   if (invalid) throw new Refusal(400, `Permission ${invalid} is not valid for this resource.`);
   return call.test(bucket(call, name), asked);
+}
+
+/**
+ * Deletes a bucket under Google's default policy. It stays in its project as one generation, and its name is free again:
+ * https://cloud.google.com/storage/docs/use-soft-deleted-buckets. The fields are those of the API's `Bucket`.
+ */
+export function softDeleteBucket(cloud: Cloud, name: string): void {
+  const { parent, json } = cloud.get(`buckets/${name}`);
+  for (const key of cloud.resources.keys())
+    if (`${key}/`.startsWith(`buckets/${name}/`)) cloud.resources.delete(key);
+  const now = Date.now();
+  const generation = `${now}000000`;
+  cloud.add(`softDeletedBuckets/${name}#${generation}`, parent, {
+    ...json,
+    name,
+    generation,
+    softDeleteTime: new Date(now).toISOString(),
+    hardDeleteTime: new Date(now + DEFAULT_SOFT_DELETE_SECONDS * 1000).toISOString(),
+  });
 }
 
 /** Cloud Storage's JSON API. Every object contains the one byte `x`. */

@@ -1,5 +1,6 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { softDeleteBucket } from "../../cannedGoogle/apis/storage";
 import {
   BACKUP_FLAGS,
   BACKUP_PROJECT,
@@ -111,6 +112,26 @@ test("names soft delete before it creates a deployed stack's missing bucket agai
   expect((await world.init("--dry-run")).all).not.toContain("storage restore");
   world.laptop.editStackFile({ backupBucket: "my-etcd-backups" });
   expect(await world.mustInit()).toMatch(/gcloud storage restore.*It will:/s);
+});
+
+test("goes ahead, with a warning, if Google cannot list the deleted buckets", async () => {
+  await world.deploy();
+  world.google.hasOutage = true;
+  expect(await world.mustInit()).toMatch(
+    /warning .*could not check whether gs:..my-etcd-backups was deleted/,
+  );
+  expect(world.grants()).toContain(YOU_ADMINISTER);
+});
+
+test("a deployed stack's deleted state bucket is not created again without --force either", async () => {
+  await world.deploy();
+  softDeleteBucket(world.google, `${PROJECT}-pulumi`);
+  world.laptop.pulumi.stacks.pop();
+  const { exitCode, all } = await world.laptop.type(INIT);
+  expect([exitCode, world.google.changes]).toEqual([1, []]);
+  expect(all).toMatch(/PROBLEM +State bucket: .* was deleted, and can be recovered until/);
+  await world.laptop.must(`${INIT} --force`);
+  expect(world.google.get(`buckets/${PROJECT}-pulumi`).json.versioning).toEqual({ enabled: true });
 });
 
 test("a program that does not read the stack's file is told which argument to add", async () => {
