@@ -78,6 +78,14 @@ export class ClusterRun {
     return this;
   }
 
+  /**
+   * The resources that the component's constructor has declared so far. Only the constructor may ask, because a resource
+   * leaves this list once it is registered. The founders' record and the data disks are declared later, after the plan.
+   */
+  declaredResources(): pulumi.Resource[] {
+    return this.registration.pendingResources;
+  }
+
   /** Hands the controllers to Pulumi in a safe order. Call it last, once all resources have been declared. */
   rollOut(cluster: Scheduled, deployKey: pulumi.Output<string>): void {
     this.schedule.start(this.settings, cluster, deployKey);

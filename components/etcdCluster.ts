@@ -23,6 +23,7 @@ import type { PhaseCommand } from "./resources/phaseCommand";
 import { showPhaseWarnings } from "./resources/phaseWarnings";
 import { Pki } from "./resources/pki";
 import { createSshKey } from "./resources/privateKey";
+import { createProtection } from "./resources/protection";
 import { reachable } from "./resources/reach";
 import { sentFiles } from "./resources/sentFiles";
 
@@ -75,6 +76,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
     const membership = this.createMembership();
     // A Command that `--target` has left out has no stdout.
     this.memberList = membership.stdout.apply((stdout) => stdout && memberListIn(stdout));
+    createProtection(`${name}-protection`, run.settings.deletionProtection, run.declaredResources(), this);
 
     this.stackOutputs = new StackOutputs(this, run, membership);
     this.registerOutputs({ memberList: this.memberList, etcdVersion: run.settings.etcdVersion });

@@ -59,6 +59,11 @@ export class Registration {
     this.currentTurns = currentTurns;
   }
 
+  /** The resources that have been declared, and that the engine has yet to answer for. */
+  get pendingResources(): pulumi.Resource[] {
+    return [...this.pending.keys()];
+  }
+
   get isFinished(): boolean {
     return this.isConstructed && this.pending.size === 0;
   }

@@ -147,7 +147,7 @@ export class Pki extends pulumi.ComponentResource {
       // A generation's key never changes. A new key under the same number would swap the CA in one step, skipping the
       // rotation.
       ignoreChanges: ["algorithm", "ecdsaCurve", "rsaBits"],
-      // A rotation has to delete the other keys. The certificate needs no protection: it can be reissued from the key.
+      // A rotation has to delete the other keys. The certificate has to be replaced when it is reissued.
       ...(deletionProtection && generation === caActive ? { protect: true } : {}),
     });
     this.caKeys.set(generation, key);

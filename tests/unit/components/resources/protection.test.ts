@@ -1,0 +1,70 @@
+import * as pulumi from "@pulumi/pulumi";
+import { EtcdCluster } from "../../../../components/etcdCluster";
+import { build, withSubnet } from "../build";
+import { CLOUD, type Cloud, type Graph, graphOf } from "../mocks";
+
+// tests/soak/cases/destroy.ts shows with the real engine that `destroy` keeps what a protected resource depends on.
+
+jest.mock("../../../../components/resources/osLoginCheck");
+
+const ON = { deletionProtection: "true" };
+const BASTION = { host: "b.example", user: "ops", hostKey: `ssh-ed25519 ${"A".repeat(68)}` };
+
+const cloud: Cloud = (token, asked) => {
+  if (token.endsWith(":getAccount")) return { ...asked, uniqueId: "123" };
+  return token.endsWith(":getClientConfig") ? { project: "p" } : withSubnet(CLOUD)(token, asked);
+};
+
+function protectedIn({ options }: Graph): string[] {
+  return [...options].flatMap(([name, { protect }]) => (protect ? [name] : [])).sort();
+}
+
+/** The resources that are not protected, and that no protected resource depends on, even indirectly. */
+function deletedByDestroy(graph: Graph): string[] {
+  const kept = new Set(protectedIn(graph));
+  for (const name of kept)
+    for (const dependency of graph.options.get(name)?.dependencies ?? []) kept.add(dependency);
+  return graph.resources
+    .filter(({ type, name }) => !/^etcd-on-gce:|:StackReference$/.test(type) && !kept.has(name))
+    .map(({ name }) => name);
+}
+
+test.each<[string, Record<string, string>]>([
+  ["every firewall rule", { apiServerSourceRanges: "10.1.0.0/24", metricsSourceRanges: "10.2.0.0/24" }],
+  ["a CA rotation", { caTrusted: "[1,2]" }],
+  ["public addresses", { sshReach: "external", sshSourceRanges: "203.0.113.0/24" }],
+  ["a bastion", { sshReach: "bastion", bastion: JSON.stringify(BASTION) }],
+  ["OS Login", { osLoginServiceAccount: "etcd-ssh@p.iam.gserviceaccount.com" }],
+  ["an existing subnet", { subnetwork: "projects/host/regions/us-west1/subnetworks/shared" }],
+  ["a restore", { restoreFrom: "gs://b/20260131T120000Z-controller-0-3.4.10.db" }],
+])("with deletion protection, destroy can delete nothing of a cluster with %s", async (_what, raw) => {
+  expect(deletedByDestroy(await build({ ...ON, ...raw }, undefined, cloud))).toEqual([]);
+});
+
+describe("the resource that holds the others", () => {
+  test("is the only protected one besides the VMs, the data disks and the CA's key, and nothing waits for it", async () => {
+    const graph = await build({ ...ON, controllerCount: "1", etcdVersion: "3.5.33" });
+    expect(protectedIn(graph)).toEqual([
+      "controller-0",
+      "controller-0-data",
+      "etcd-pki-ca-1-key",
+      "etcd-protection",
+    ]);
+    const dependencies = [...graph.options.values()].flatMap((options) => options.dependencies);
+    expect(dependencies).not.toContain("etcd-protection");
+  });
+
+  test("stays without the protection, because Pulumi could not delete it in the run that turns that off", async () => {
+    const graph = await build({}, ON);
+    expect(graph.one("etcd-protection").type).toBe("pulumi:index:Stash");
+    expect(protectedIn(graph)).toEqual([]);
+  });
+
+  test("does not wait for a resource that the program has put below the cluster, which may wait for it", async () => {
+    const graph = await graphOf(() => {
+      const cluster = new EtcdCluster("etcd", { deletionProtection: true });
+      new pulumi.Stash("own", { input: 1 }, { parent: cluster.network, dependsOn: cluster });
+    });
+    expect(graph.optionsOf("own").dependencies).toContain("etcd-protection");
+  });
+});
