@@ -1,3 +1,4 @@
+import { isObject } from "../../core/json";
 import { parseUrn } from "../../core/urn";
 import type { PreviewStep, ResourceState } from "./preview";
 
@@ -27,6 +28,7 @@ export const TYPES = {
   network: "gcp:compute/network:Network",
   subnet: "gcp:compute/subnetwork:Subnetwork",
   firewall: "gcp:compute/firewall:Firewall",
+  stash: "pulumi:index:Stash",
 } as const;
 
 /** Merges a preview's steps into one change per resource, in the preview's order. */
@@ -56,6 +58,17 @@ export function changesIn(steps: readonly PreviewStep[]): Change[] {
 /** Returns the controller that a VM, data disk or address with this logical name belongs to, if any. */
 export function memberOf(name: string): string | undefined {
   return /^((?:.*-)?controller-\d+)(-data|-address)?$/.exec(name)?.[1];
+}
+
+/** If this is the resource of components/resources/protection.ts, returns the name of its cluster. */
+export function clusterProtectedBy(urn: string): string | undefined {
+  if (!urn.includes(`${TYPES.cluster}$${TYPES.stash}::`)) return undefined;
+  return /^(.*)-protection$/.exec(parseUrn(urn).name)?.[1];
+}
+
+/** The names of the members in a cluster's outputs. */
+export function membersIn({ members }: Readonly<Record<string, unknown>>): string[] {
+  return [members].flat().flatMap((one) => (isObject(one) ? [String(one.name)] : []));
 }
 
 function overallOp(ops: readonly string[]): ChangeOp {

@@ -1,7 +1,6 @@
 import { exportedClusters } from "../../core/contract/findOutputs";
-import { isObject } from "../../core/json";
 import { parseUrn } from "../../core/urn";
-import { type Change, changesIn, TYPES } from "./changes";
+import { type Change, changesIn, membersIn, TYPES } from "./changes";
 import { applyOverrides, type OverrideResult, overridesFor } from "./overrides";
 import { readPreview } from "./preview";
 import { messagesIn, type ProgramMessages } from "./program";
@@ -9,7 +8,7 @@ import { protectedResourcesIn } from "./protection";
 import { clusterRules } from "./rules/cluster";
 import { commandRules } from "./rules/commands";
 import { exposureRules } from "./rules/exposure";
-import type { Violation } from "./violation";
+import type { RuleInput, Violation } from "./violation";
 
 /** The most serious rules come first. */
 const RULES = [clusterRules, exposureRules, commandRules];
@@ -52,7 +51,7 @@ export function judgePreview(json: unknown, inputs: GuardInputs = {}): GuardRepo
   const { program, errors } = messagesIn(diagnostics);
   const changes = changesIn(steps);
   const stack = steps[0] ? parseUrn(steps[0].urn).stack : (inputs.stack ?? "");
-  const input = { stack, changes, members: membersBefore(changes), program };
+  const input = { stack, changes, ...membersBefore(changes), program };
   const violations: Violation[] = RULES.flatMap((rule) => rule(input));
   const isRefused = program.refusals.length > 0;
   const inBody = overridesFor(stack, inputs.inBody ?? []);
@@ -78,14 +77,13 @@ export function judgePreview(json: unknown, inputs: GuardInputs = {}): GuardRepo
 }
 
 /** Lists the existing members. A preview has no step for an unchanged VM, so those come from the outputs. */
-function membersBefore(changes: readonly Change[]): string[] {
+function membersBefore(changes: readonly Change[]): Pick<RuleInput, "members" | "recordedMembers"> {
   const stack = changes.find(({ type }) => type === TYPES.stack)?.old?.outputs ?? {};
-  const lists = [stack, ...exportedClusters(stack).map(({ outputs }) => outputs)].map(
-    ({ members }) => members,
+  const recordedMembers = [stack, ...exportedClusters(stack).map(({ outputs }) => outputs)].flatMap(
+    membersIn,
   );
-  const names = lists.flat().flatMap((one) => (isObject(one) ? [String(one.name)] : []));
   const vms = changes.flatMap(({ type, op, member }) =>
     type === TYPES.vm && op !== "create" && member ? [member] : [],
   );
-  return [...new Set([...names, ...vms])];
+  return { members: [...new Set([...recordedMembers, ...vms])], recordedMembers };
 }

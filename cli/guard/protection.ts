@@ -3,7 +3,7 @@
 
 import { PROTECTION_ADVICE } from "../../core/plan/protection";
 import { parseUrn } from "../../core/urn";
-import { type Change, memberOf, TYPES } from "./changes";
+import { type Change, clusterProtectedBy, memberOf, TYPES } from "./changes";
 import type { Preview, PreviewStep } from "./preview";
 
 /**
@@ -58,9 +58,10 @@ export function explainProtection(urns: readonly string[]): string[] {
   return paragraphs;
 }
 
-/** `deletionProtection` protects the cluster's VMs, its data disks and its CA's key. */
+/** `deletionProtection` protects the cluster's VMs, its data disks, its CA's key, and one resource that holds the rest. */
 function isProtectedBySetting(urn: string): boolean {
   const { type, name } = parseUrn(urn);
+  if (clusterProtectedBy(urn) !== undefined) return true;
   if (type === TYPES.vm || type === TYPES.disk)
     return urn.includes(`${TYPES.controller}$${type}::`) && memberOf(name) !== undefined;
   return urn.includes(`${TYPES.cluster}$`) && /-pki-ca-\d+-key$/.test(name);

@@ -51,6 +51,8 @@ export interface RuleInput {
   readonly changes: readonly Change[];
   /** Names of the stack's existing members. */
   readonly members: readonly string[];
+  /** Those of them that the last successful run has recorded. */
+  readonly recordedMembers: readonly string[];
   readonly program: ProgramMessages;
 }
 

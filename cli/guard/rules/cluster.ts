@@ -1,16 +1,14 @@
-import { findOutputs } from "../../../core/contract/findOutputs";
+import { findOutputs, type Outputs } from "../../../core/contract/findOutputs";
 import { record } from "../../../core/json";
 import { DISK_REPLACED } from "../../../core/plan/messages";
-import { type Change, TYPES } from "../changes";
+import { type Change, clusterProtectedBy, membersIn, TYPES } from "../changes";
 import { type RuleInput, subjectOf, type Violation } from "../violation";
 
 /** Protects what the members depend on: their data, VMs, addresses, network, CA, and the list of founding members. */
 export function clusterRules(input: RuleInput): Violation[] {
   const { stack, changes, members } = input;
   if (members.length === 0) return [];
-  const removed = changes.flatMap(({ type, op, member }) =>
-    type === TYPES.vm && op === "delete" ? [member] : [],
-  );
+  const removed = removedMembers(changes);
   const stays = (member: string) => !removed.includes(member);
   // In a stack with several clusters, each has its own name prefix.
   const clusterOf = (member: string) => members.filter((other) => prefixOf(other) === prefixOf(member));
@@ -27,7 +25,7 @@ export function clusterRules(input: RuleInput): Violation[] {
     ];
   const destructive = changes.filter(({ op }) => op === "replace" || op === "delete");
   return [
-    ...destructive.flatMap((change) => networkAndAddresses(change, stays)),
+    ...destructive.flatMap((change) => networkAndAddresses(input, change, stays)),
     ...dataDisks(input, destructive, (member) => stays(member) || destroyed.includes(member)),
     ...founders(changes),
     ...swappedCas(changes),
@@ -36,7 +34,41 @@ export function clusterRules(input: RuleInput): Violation[] {
 
 const prefixOf = (member: string) => member.replace(/controller-\d+$/, "");
 
+/** What the last successful run exported for a cluster. */
+function outputsOf(cluster: string, changes: readonly Change[]): Outputs {
+  const stack = record(changes.find(({ type }) => type === TYPES.stack)?.old?.outputs);
+  return findOutputs(stack, cluster) ?? stack;
+}
+
+function removedMembers(changes: readonly Change[]): string[] {
+  return changes.flatMap(({ urn, type, op, member, old }) => {
+    if (op !== "delete") return [];
+    if (type === TYPES.vm) return member ?? [];
+    // The preview of removing a protected cluster fails at this resource, and has no steps for the VMs behind it.
+    const cluster = clusterProtectedBy(urn);
+    return cluster !== undefined && old?.inputs?.input === true ? membersIn(outputsOf(cluster, changes)) : [];
+  });
+}
+
+/**
+ * The words for a part of a controller that only a failed run has added. They promise nothing about its data, because
+ * it may have joined before that run failed. Undefined for any other controller.
+ */
+function ifNeverDeployed(
+  { recordedMembers }: RuleInput,
+  member: string,
+  whatHappens: string,
+): Pick<Violation, "reason" | "safeWay"> | undefined {
+  const recorded = recordedMembers.filter((other) => prefixOf(other) === prefixOf(member));
+  if (recorded.length === 0 || recorded.includes(member)) return undefined;
+  return {
+    reason: `${member}'s ${whatHappens}. No successful run has made ${member} a member`,
+    safeWay: "if you are reverting a failed attempt to add it, and `status` shows no data on it, allow this",
+  };
+}
+
 function networkAndAddresses(
+  input: RuleInput,
   { type, op, name, member }: Change,
   stays: (member: string) => boolean,
 ): Violation[] {
@@ -59,19 +91,20 @@ function networkAndAddresses(
       subject: subjectOf(member),
       reason: `${member}'s reserved address would be ${verb}, but its certificate and the other members depend on that address`,
       safeWay: "keep the address",
+      ...ifNeverDeployed(input, member, `reserved address would be ${verb}`),
     },
   ];
 }
 
 /** @param needsData whether a member's data must be kept. It need not be if the member is removed and others remain. */
 function dataDisks(
-  { program }: RuleInput,
+  input: RuleInput,
   destructive: readonly Change[],
   needsData: (member: string) => boolean,
 ): Violation[] {
   const disks = destructive.filter(({ type }) => type === TYPES.disk);
   return disks.flatMap(({ op, member }) => {
-    const isAccepted = program.changes.some(
+    const isAccepted = input.program.changes.some(
       (line) => line.includes(`- ${member}: `) && line.endsWith(DISK_REPLACED) && op === "replace",
     );
     if (!member || isAccepted || !needsData(member)) return [];
@@ -81,6 +114,7 @@ function dataDisks(
         subject: subjectOf(member),
         reason: `${member}'s etcd data would be deleted with its disk`,
         safeWay: "keep the disk in the program, under the same name",
+        ...ifNeverDeployed(input, member, `data disk would be ${op}d`),
       },
     ];
   });
@@ -88,7 +122,7 @@ function dataDisks(
 
 function founders(changes: readonly Change[]): Violation[] {
   const changed = changes.filter(
-    ({ type, name, op }) => type === "pulumi:index:Stash" && /-founders$/.test(name) && op !== "same",
+    ({ type, name, op }) => type === TYPES.stash && /-founders$/.test(name) && op !== "same",
   );
   return changed.map(({ name }) => ({
     rule: "founders-changed",
@@ -102,13 +136,12 @@ function founders(changes: readonly Change[]): Violation[] {
 
 /** Finds CA generations whose key or certificate is recreated under the same number. */
 function swappedCas(changes: readonly Change[]): Violation[] {
-  const stack = record(changes.find(({ type }) => type === TYPES.stack)?.old?.outputs);
   const cas = changes.flatMap(({ type, name, op }) => {
     const [, cluster = "", generation] = /^(.*)-pki-(ca-\d+)(?:-key)?$/.exec(name) ?? [];
     return type.startsWith("tls:") && generation ? [{ cluster, generation, op }] : [];
   });
   const existed = (cluster: string, generation: string) =>
-    generation in record((findOutputs(stack, cluster) ?? stack).certificateExpiry) ||
+    generation in record(outputsOf(cluster, changes).certificateExpiry) ||
     cas.some((ca) => ca.cluster === cluster && ca.generation === generation && ca.op !== "create");
   const swapped = cas.filter(
     ({ cluster, generation, op }) => op === "replace" || (op === "create" && existed(cluster, generation)),

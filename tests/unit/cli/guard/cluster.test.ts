@@ -30,6 +30,10 @@ test.each<[string, PreviewStep[]]>([
     [step("create", "key", "etcd-pki-ca-2-key"), step("create", "ca", "etcd-pki-ca-2")],
   ],
   ["the old CA goes", [step("delete", "ca", "etcd-pki-ca-1")]],
+  [
+    "deletion protection is turned off",
+    [step("update", "stash", "etcd-protection", { old: { input: true } })],
+  ],
   ["the subnet grows", [step("update", "subnet", "etcd-network-subnet")]],
   ["a leftover VM is deleted", [step("delete", "vm", "controller-1", { delete: true })]],
 ])("safe: %s", (_, steps) => {
@@ -84,6 +88,29 @@ test.each<[string, PreviewStep[], string[]]>([
   ["all members go", machines("delete", ...all), ["cluster-destroyed:dev"]],
 ])("refused: %s", (_, steps, expected) => {
   expect(refusedIn(...steps)).toEqual(expected);
+});
+
+describe("the reasons for refusing to delete a data disk and an address without their VM", () => {
+  const reasons = (before: PreviewStep, index: number, ...others: PreviewStep[]) => {
+    const steps = [before, ...machines("delete", index).slice(0, 2), ...others];
+    return judgePreview(preview(steps)).refused.map(({ rule, reason }) => `${rule}: ${reason}`);
+  };
+
+  test("claim no data and no peers for a controller that only a failed run has added", () => {
+    expect(reasons(stack(), 4, ...machines("delete", 3))).toEqual([
+      "address-replaced: controller-4's reserved address would be deleted. No successful run has made controller-4 a member",
+      "data-disk-deleted: controller-4's data disk would be deleted. No successful run has made controller-4 a member",
+    ]);
+  });
+
+  test.each([
+    ["a member", stack()],
+    ["any controller if the outputs list no members", stack(0)],
+  ])("name the data of %s", (_what, before) => {
+    expect(reasons(before, 2, step("update", "vm", "controller-0"))).toContain(
+      "data-disk-deleted: controller-2's etcd data would be deleted with its disk",
+    );
+  });
 });
 
 test("the cluster rules do not apply before a cluster exists", () => {

@@ -67,6 +67,15 @@ test.each([
   expect(comment).toContain("protect: false");
 });
 
+test("removing a protected cluster is refused as such, although the preview stops at its first resource", () => {
+  const removal = step("delete", "stash", "etcd-protection", { old: { input: true } });
+  const message = `resource "${removal.urn}" cannot be deleted\nbecause it is protected.`;
+  const { exitCode, refused, comment } = judge([stack(), removal], { severity: "error", message });
+  expect([exitCode, refused]).toMatchObject([1, [{ rule: "cluster-destroyed", subject: "dev" }]]);
+  expect(comment).toContain("deletionProtection protects: etcd-protection.");
+  expect(comment).not.toContain("your program protects");
+});
+
 test("protected resources are sorted, whatever the order of the engine's steps", () => {
   const steps = ["controller-3", "controller-4"].map((name) =>
     step("delete", "vm", name, { outputs: { deletionProtection: true } }),
