@@ -1,5 +1,6 @@
 // Members that are down because of their data, and how to repair each.
 
+import { PROTECTION_GUIDE } from "../../core/plan/protection";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { type Reached, serving } from "../members/survey";
 import type { Evidence } from "./evidence";
@@ -16,10 +17,31 @@ export function diagnoseData(
 ): Diagnosis | undefined {
   const { name } = member.controller;
   const { data, dataDisk, isRolledBack } = member.status;
-  if (data === "absent") return withoutData(name, evidence);
-  if (data === "unknown" && !dataDisk) return unmounted(member, evidence);
+  const ifNew = hasNeverJoined(name, evidence) ? notJoined(name, evidence) : {};
+  if (data === "absent") return { ...withoutData(name, evidence), ...ifNew };
+  if (data === "unknown" && !dataDisk) return { ...unmounted(member, evidence), ...ifNew };
   if (isRolledBack) return rolledBack(name, evidence);
   return data === "unreadable" ? unreadable(name, evidence, othersDisagree) : undefined;
+}
+
+/**
+ * True only on evidence: the cluster does not list the controller, and the last successful run did not have it. That run
+ * has recorded a certificate for each of its controllers.
+ */
+function hasNeverJoined(name: string, { members, recordedExpiry }: Evidence): boolean {
+  const lists = serving(members).flatMap(({ status }) => (status.memberIds ? [status.memberIds] : []));
+  const isUnlisted = lists.length > 0 && lists.every((ids) => !(name in ids));
+  return isUnlisted && Object.keys(recordedExpiry).length > 0 && !(name in recordedExpiry);
+}
+
+function notJoined(name: string, { target }: Evidence): Omit<Diagnosis, "id"> {
+  return {
+    problem: `${name} has not joined the cluster yet.`,
+    advice:
+      "The run that adds it has failed or is still running. A new run adds it, or removes it if you set controllerCount back. " +
+      `Removing it needs steps by hand if it is protected: ${PROTECTION_GUIDE}`,
+    command: pulumiCommand("up", target),
+  };
 }
 
 function withoutData(name: string, evidence: Evidence): Diagnosis {

@@ -30,7 +30,11 @@ export function renderStatus(report: StatusReport, now: Date, isWide = false): s
 function verdictOf({ acceptsWrites, hasQuorum, alarms, members, notices }: StatusReport): string {
   if (notices.some(({ id }) => id === "cluster-split"))
     return "The cluster is split: clients see different data, depending on the member that they ask.";
-  const count = healthCount(members);
+  const outsiders = notListed(members);
+  const count = [
+    healthCount(members.filter((member) => !outsiders.includes(member))),
+    ...outsiders.map(({ name }) => `${name} is not a member.`),
+  ].join(" ");
   const caveat = notices.map(({ id }) => CAVEATS[id]).find(Boolean);
   if (acceptsWrites && caveat) return `The cluster accepts writes, but ${caveat}.`;
   if (acceptsWrites) return `The cluster accepts writes. ${count}`;
@@ -44,6 +48,12 @@ function verdictOf({ acceptsWrites, hasQuorum, alarms, members, notices }: Statu
       ? `the ${other} alarm is raised`
       : "its database is full";
   return `The cluster does NOT accept writes: ${reason}.`;
+}
+
+/** The controllers that etcd's member list lacks, such as one that a failed run has added. They are not part of any quorum. */
+function notListed(members: StatusReport["members"]): StatusReport["members"] {
+  const isListKnown = members.some(({ health, id }) => health === "healthy" && id !== null);
+  return isListKnown ? members.filter(({ health, id }) => health !== "healthy" && id === null) : [];
 }
 
 /** A member that did not answer may be healthy, unless Google says that its VM is down or its disk is gone. */

@@ -51,6 +51,10 @@ test.each<[string, Situation]>([
     "The cluster accepts writes. 2 of 3 members are healthy, and 1 could not be reached.",
     { members: [{}, "lost", {}] },
   ],
+  [
+    "The cluster accepts writes. 3 of 3 members are healthy. controller-3 is not a member.",
+    { members: [{}, {}, {}, { state: "stopped", data: "absent", memberIds: null }] },
+  ],
   ["The cluster does NOT accept writes: its database is full.", { members: [{ alarms: ["NOSPACE"] }] }],
   ["The cluster does NOT accept writes: its database is full.", { members: [{ sizeBytes: 1.16 * 2 ** 31 }] }],
   [

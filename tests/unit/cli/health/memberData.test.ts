@@ -40,3 +40,32 @@ test("unmounted disks are mounted, not restored, even if they are a majority", (
 test("a new VM has no etcd to start, so Pulumi mounts its disk", () => {
   expect(judged({}, { ...UNMOUNTED, version: "" }, {}).nextCommand).toBe("pulumi up --refresh --stack prod");
 });
+
+describe("a controller that a failed run has added", () => {
+  const BLANK = { ...STOPPED, data: "absent" } as const;
+  const expiryOf = (count: number) =>
+    Object.fromEntries(Array.from({ length: count }, (_, i) => [`controller-${i}`, "2031-01-01T00:00:00Z"]));
+  const findingOf = (members: FakeMember[], deployed = 3) =>
+    assess(evidenceOf({ members, recordedExpiry: expiryOf(deployed) })).findings.find(
+      ({ member }) => member === "controller-3",
+    );
+
+  test.each<[string, FakeMember]>([
+    ["member-no-data", BLANK],
+    ["data-disk-unmounted", { ...UNMOUNTED, version: "" }],
+  ])("has not joined yet, and is neither told to rejoin nor said to have data: %s", (id, added) => {
+    const finding = findingOf([{}, {}, {}, added]);
+    expect(finding).toMatchObject({ id, problem: "controller-3 has not joined the cluster yet." });
+    expect(finding?.advice).toMatch(/set controllerCount back.*#deletion-protection/);
+    expect(finding?.advice).not.toContain("rejoin");
+  });
+
+  test.each<[string, FakeMember[], number]>([
+    ["a successful run has deployed it", [{}, {}, {}, BLANK], 4],
+    ["no run has recorded its controllers", [{}, {}, {}, BLANK], 0],
+    ["the cluster lists it", [{ memberIds: { "controller-3": "1" } }, {}, {}, BLANK], 3],
+    ["no member can list the others", [STOPPED, "lost", "lost", BLANK], 3],
+  ])("may have lost its data if %s", (_why, members, deployed) => {
+    expect(findingOf(members, deployed)?.problem).toBe("controller-3 has no data.");
+  });
+});
