@@ -72,7 +72,7 @@ config:
     description: Extra metadata for the VMs, such as `enable-osconfig=TRUE`. The values are not secret. Keys that the program sets itself are refused.
   deletionProtection:
     default: false
-    description: Protect the VMs from deletion in both Compute Engine and Pulumi, and the data disks and the active CA's key in Pulumi.
+    description: Protect the VMs, data disks and active CA's key in Pulumi, the VMs also in Compute Engine, and the whole cluster from `pulumi destroy`.
   etcdVersion:
     default: 3.4.10
     description: etcd version, as MAJOR.MINOR.PATCH of 3.4, 3.5, 3.6 or 3.7. The default comes from Kubernetes The Hard Way and has known vulnerabilities. Use 3.6.17 for a new cluster. Upgrade an existing one from 3.4 to 3.5.33 first.

@@ -244,7 +244,7 @@ export const MACHINES = {
   deletionProtection: flag({
     default: false,
     description:
-      "Protect the VMs from deletion in both Compute Engine and Pulumi, and the data disks and the active CA's key in Pulumi.",
+      "Protect the VMs, data disks and active CA's key in Pulumi, the VMs also in Compute Engine, and the whole cluster from `pulumi destroy`.",
     effect: "inPlace",
   }),
 };
