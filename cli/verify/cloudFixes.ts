@@ -69,7 +69,7 @@ function listFlag(flag: string, values: unknown): string | undefined {
   return Array.isArray(values) && values.length > 0 ? `--${flag}=${shellQuote(values.join(","))}` : undefined;
 }
 
-/** Google cannot revert these changes in place, and the program refuses the replacement. */
+/** These differences need other settings: the provider ignores them, or the program refuses the replacement that they take. */
 function settingFix(
   type: string,
   { path, declared, found }: PropertyDifference,
@@ -77,6 +77,9 @@ function settingFix(
 ): string | undefined {
   const adopt = (setting: string) =>
     `it cannot be shrunk, so set ${setting} to ${found}, and run \`${refresh}\``;
+  const [, label] = /^labels\.(.+)/.exec(path) ?? [];
+  if (label && declared === "" && !isEmpty(found))
+    return `the provider cannot empty a label, so remove ${label} from labels, and run \`${refresh}\`. Then add it again, and run that once more`;
   if (type === "gcp:compute:Subnetwork" && path === "ipCidrRange") return adopt("subnetCidr");
   if (type !== "gcp:compute:Disk") return undefined;
   if (path === "size" && Number(found) > Number(declared)) return adopt("dataDiskSizeGb");

@@ -154,6 +154,7 @@ export async function lookUpVm(
     image: bootDisk?.image && relativeLink(bootDisk.image),
     isProtected: vm.deletionProtection === true,
     fingerprint: fingerprintOn(vm),
+    labels: vm.labels,
     isOfAnotherStack: (vm.labels?.[STACK_LABEL] ?? ownStackLabel()) !== ownStackLabel(),
     network: lastSegment(nic?.network),
     subnet: lastSegment(nic?.subnetwork),
@@ -183,6 +184,7 @@ async function lookUpDisk(
     kmsKey,
     createdAt,
     isCopy,
+    labels: disk.labels,
     generation: Number(disk.labels?.[GENERATION_LABEL]) || 0,
   };
 }

@@ -2,6 +2,7 @@ import { type Controller, controllersOf } from "../etcd/topology";
 import type { Settings } from "../settings";
 import { isReplaced } from "./dataDisks";
 import { generationOf } from "./generation";
+import { hasLocalSsds } from "./localSsd";
 import type { Observed, ObservedController } from "./observed";
 import { driftedProperties } from "./vmHardware";
 import { declaredDisk, isFingerprintOf } from "./vmShape";
@@ -52,7 +53,10 @@ export function controllerPlans(
     const drift =
       vm && isAsDeclared ? driftedProperties(vm.hardware, applied?.hardware, settings, controller) : [];
     const expectsStop =
-      losesData || drift.length > 0 || (!isAsDeclared && !changesInPlace(observed, settings, controller));
+      losesData ||
+      drift.length > 0 ||
+      (vm !== undefined && hasLocalSsds(vm, observed, settings)) ||
+      (!isAsDeclared && !changesInPlace(observed, settings, controller));
     return {
       name,
       vm,

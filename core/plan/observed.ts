@@ -15,6 +15,7 @@ export interface ObservedDisk extends DataDisk {
   readonly createdAt?: string;
   /** Someone has created it from a snapshot, an image or another disk. */
   readonly isCopy?: boolean;
+  readonly labels?: Readonly<Record<string, string>> | undefined;
 }
 
 /** A controller's VM. */
@@ -33,6 +34,7 @@ export interface ObservedVm {
   readonly isProtected?: boolean;
   /** The fingerprint of the settings that were last applied to the VM. See `vmFingerprint`. */
   readonly fingerprint: string | undefined;
+  readonly labels?: Readonly<Record<string, string>> | undefined;
   /** Its label names another stack. */
   readonly isOfAnotherStack?: boolean;
   readonly network: string | undefined;

@@ -4,11 +4,13 @@ import type { Settings } from "../settings";
 import { settingChanges } from "./changes";
 import { type ControllerPlan, controllerPlans } from "./controllerPlan";
 import { type DataDisks, replacedDisks } from "./dataDisks";
+import { emptiedLabelWarnings } from "./emptiedLabels";
 import { unreachableNetworkWarning } from "./firstRun";
 import { widenedSubnetProblem } from "./foundations";
 import { generationOf, hasDisks, isFounded } from "./generation";
 import type { LastRun } from "./lastRun";
 import { leftoverChecksumWarning } from "./leftoverChecksum";
+import { localSsdWarning } from "./localSsd";
 import { DISK_REPLACED, listed } from "./messages";
 import type { Observed } from "./observed";
 import { ownCaWarnings } from "./ownCa";
@@ -81,6 +83,8 @@ export function planOf(observed: Observed, settings: Settings): Plan {
         : "",
       widenedSubnet,
       missingImageWarning(observed, settings),
+      localSsdWarning(observed, settings),
+      ...emptiedLabelWarnings(observed, settings),
       leftoverChecksumWarning(last, settings),
       ...ownCaWarnings(observed, settings),
       ...oldSettingWarnings(observed, settings),

@@ -10,6 +10,7 @@ import {
   projectProblem,
 } from "./foundations";
 import type { LastRun } from "./lastRun";
+import { localSsdProblem } from "./localSsd";
 import { listed } from "./messages";
 import type { Observed } from "./observed";
 import { ownCaProblems } from "./ownCa";
@@ -45,7 +46,8 @@ export function refusalsOf(
       ];
   const restore = restoreProblem(backup, settings);
   const ownCa = ownCaProblems(observed, settings, new Date());
-  return [restore, ...suspendedVmProblems(observed), ...clusterProblems, ...ownCa].filter(Boolean);
+  const localSsd = localSsdProblem(observed, settings);
+  return [restore, localSsd, ...suspendedVmProblems(observed), ...clusterProblems, ...ownCa].filter(Boolean);
 }
 
 function unknownProblem(name: string): string {

@@ -165,6 +165,16 @@ describe("a value that Google spells differently", () => {
   });
 });
 
+test("a label that has kept its old value takes two runs to empty, and one that is missing takes one", async () => {
+  const state = withInputs("controller-1-data", { labels: { team: "" } });
+  expect((await check({}, state)).differences).toMatchObject([
+    { found: "infra", fix: expect.stringMatching(/remove team from labels, and run .* Then add it again/) },
+  ]);
+  expect((await check({ disk: { labels: {} } }, state)).differences).toMatchObject([
+    { fix: "pulumi up --refresh" },
+  ]);
+});
+
 test("the fix names the stack that was verified, which may not be the selected one", async () => {
   const { differences } = await checkCloud(STATE, readerOf({ rule: null }), { stack: "prod" });
   expect(differences).toMatchObject([{ fix: "pulumi up --refresh --stack prod" }]);

@@ -107,6 +107,18 @@ test.each([
   },
 );
 
+test.each([":getInstance", ":getDisk"])(
+  "an emptied label is compared with the answer to %s",
+  async (lookup) => {
+    const labelled: Cloud = (token, asked) => ({
+      ...cloudOf()(token, asked),
+      ...(token.endsWith(lookup) && { labels: { team: "infra" } }),
+    });
+    const { warnings } = await build({ labels: '{"team":""}' }, {}, labelled);
+    expect(warnings).toContainEqual(expect.stringMatching(/^labels: got "" for team.*stays "infra"/));
+  },
+);
+
 describe("while an API is disabled", () => {
   const DISABLED =
     "googleapi: Error 403: Compute Engine API has not been used in project 1 before or it is disabled.";
