@@ -1,4 +1,4 @@
-import { CHANGES_TITLE } from "../../core/plan/messages";
+import { CHANGES_TITLE, MAY_STAY_DOWN } from "../../core/plan/messages";
 import { WRITES_LOST } from "../../core/plan/restore";
 import type { GuardReport } from "./judge";
 import { overrideOf } from "./overrides";
@@ -51,11 +51,17 @@ function warningsOf({ program: { warnings, providerWarnings } }: GuardReport): L
   return all.length > 0 ? [...text("Warnings:"), ...items(all)] : [];
 }
 
-/** A restore passes the guard, because it is what the settings ask for. It must still never be shown as safe. */
-export function toneOf({ verdict, program }: GuardReport): GuardReport["verdict"] | "discards" {
-  return verdict === "safe" && program.changes.some((line) => line.endsWith(WRITES_LOST))
-    ? "discards"
-    : verdict;
+/**
+ * Two kinds of run pass the guard, but must never be shown as safe. A restore is what the settings ask for. And a run
+ * that may leave a member down may also be what starts it.
+ */
+export function toneOf({
+  verdict,
+  program,
+}: GuardReport): GuardReport["verdict"] | "discards" | "needsRefresh" {
+  if (verdict !== "safe") return verdict;
+  if (program.changes.some((line) => line.endsWith(WRITES_LOST))) return "discards";
+  return program.warnings.some((line) => line.includes(MAY_STAY_DOWN)) ? "needsRefresh" : verdict;
 }
 
 function verdictOf(report: GuardReport): string {
@@ -73,6 +79,8 @@ function verdictOf(report: GuardReport): string {
   if (verdict === "incomplete")
     return "Incomplete: the preview itself failed, so some changes may be missing.";
   if (toneOf(report) === "discards") return "This run discards data: it restores a backup.";
+  if (toneOf(report) === "needsRefresh")
+    return "A member may stay down unless this is applied with `pulumi up --refresh`: see the warnings.";
   if (allowed.length > 0) return "Allowed by an override.";
   return resources.length > 0 ? "Safe." : "Safe: nothing changes.";
 }

@@ -2,7 +2,13 @@ import { printable } from "../../core/printable";
 import type { GuardReport } from "./judge";
 import { blocksOf, resourcesOf, summaryOf, toneOf } from "./summary";
 
-const SIGNS = { safe: ["✓", 32], discards: ["!", 33], unsafe: ["✗", 31], incomplete: ["!", 33] } as const;
+const SIGNS = {
+  safe: ["✓", 32],
+  discards: ["!", 33],
+  needsRefresh: ["!", 33],
+  unsafe: ["✗", 31],
+  incomplete: ["!", 33],
+} as const;
 const INDENTS = { verdict: "", text: "", item: "  - ", code: "    " } as const;
 
 /** Renders the same report as the pull request's comment, for a terminal. */

@@ -45,6 +45,21 @@ function diagnose(member: Surveyed, evidence: Evidence): Diagnosis | undefined {
   if (machine?.vmStatus === null) return diagnoseLostVm(name, machine, evidence);
   if (machine && (machine.vmStatus !== "RUNNING" || !machine.hasDisk)) {
     const step = stepByHand(name, machine);
+    // A restore needs the VM started by hand, and its own run refreshes the state.
+    if (
+      machine.unrecorded &&
+      machine.vmStatus === "TERMINATED" &&
+      machine.hasDisk &&
+      !evidence.restore.explainsOutage
+    )
+      return {
+        id: "vm-not-running",
+        problem: `${step.problem} The VM has ${machine.unrecorded}, which Pulumi's state does not show.`,
+        advice:
+          "Its update has probably failed halfway. Keep the change or revert it, and apply the settings with --refresh: " +
+          `without that flag, a revert starts the VM as it is. ${IF_NO_CAPACITY}`,
+        command: pulumiCommand("up --refresh", evidence.target),
+      };
     return {
       id: machine.vmStatus === "RUNNING" ? "disk-missing" : "vm-not-running",
       command: toolCommand("status", evidence.target),

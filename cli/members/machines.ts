@@ -1,6 +1,12 @@
 // What Google Cloud says about the controllers that cannot show their data themselves.
 
-import { at } from "../../core/json";
+import { at, record } from "../../core/json";
+import {
+  describeDifferences,
+  differingProperties,
+  type HardwareProperties,
+  hardwareOf,
+} from "../../core/plan/vmHardware";
 import { dataDiskName } from "../../core/plan/vmShape";
 import { clusterOutputs, type StateResource } from "../../core/stackExport";
 import type { ReadResource } from "../verify/computeApi";
@@ -12,6 +18,8 @@ export interface Machine {
   /** Such as `RUNNING` or `TERMINATED`. Null if the VM does not exist. */
   readonly vmStatus: string | null;
   readonly hasDisk: boolean;
+  /** What the VM has that the stack's state does not show, such as another machine type. */
+  readonly unrecorded?: string;
 }
 
 /** By controller name. A controller is missing if Google was not asked about it, or did not answer. */
@@ -48,7 +56,33 @@ async function lookUpMachine(
     read(`projects/${project}/zones/${zone}/instances/${name}`),
     read(`projects/${project}/zones/${zone}/disks/${dataDiskName(name)}`),
   ]);
-  return { project, zone, vmStatus: vm ? String(at(vm, "status")) : null, hasDisk: disk !== undefined };
+  const inState = own.find((resource) => resource.name === name)?.outputs;
+  const unrecorded = vm && inState?.machineType ? unrecordedProperties(record(vm), inState) : "";
+  return {
+    project,
+    zone,
+    vmStatus: vm ? String(at(vm, "status")) : null,
+    hasDisk: disk !== undefined,
+    ...(unrecorded && { unrecorded }),
+  };
+}
+
+/** Compares with the VM's outputs, which include what transforms set, and which a failed update leaves as they were. */
+function unrecordedProperties(
+  vm: Readonly<Record<string, unknown>>,
+  outputs: StateResource["outputs"],
+): string {
+  const { machineType, minCpuPlatform, shieldedInstanceConfig } = vm;
+  const shown = hardwareOf({
+    machineType,
+    minCpuPlatform,
+    shieldedInstanceConfig,
+    serviceAccount: at(vm, "serviceAccounts", "0"),
+    enableDisplay: at(vm, "displayDevice", "enableDisplay"),
+  } as HardwareProperties);
+  // Google and the provider do not spell the advanced features alike.
+  const recorded = hardwareOf({ ...outputs, advancedMachineFeatures: undefined });
+  return describeDifferences(differingProperties(shown, recorded), shown, recorded);
 }
 
 /**

@@ -4,7 +4,7 @@ import { isReplaced } from "./dataDisks";
 import { generationOf } from "./generation";
 import { hasLocalSsds } from "./localSsd";
 import type { Observed, ObservedController } from "./observed";
-import { driftedProperties } from "./vmHardware";
+import { driftOf } from "./vmDrift";
 import { declaredDisk, isFingerprintOf } from "./vmShape";
 
 /** What a run expects to do to one controller. Pulumi may do more: components/rollout/rollout.ts does not rely on this list. */
@@ -49,9 +49,7 @@ export function controllerPlans(
     const declared = declaredDisk(settings, controller);
     const losesData = disk !== undefined && isReplaced(disk, declared);
     const isAsDeclared = !vm || isFingerprintOf(vm.fingerprint, settings, controller);
-    // If the settings changed, the VM is expected to differ from them, so that is not reported as drift.
-    const drift =
-      vm && isAsDeclared ? driftedProperties(vm.hardware, applied?.hardware, settings, controller) : [];
+    const drift = vm ? driftOf(vm, observed.last, settings, controller).byHand : [];
     const expectsStop =
       losesData ||
       drift.length > 0 ||

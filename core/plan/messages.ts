@@ -9,6 +9,9 @@ export const ENDED_EARLY = "The program ended before all resources of the cluste
 /** The suffix of the line for a data disk whose replacement `acceptDataLoss` has confirmed. */
 export const DISK_REPLACED = "replaced, and its data deleted, as acceptDataLoss allows";
 
+/** Part of the warning about a VM that a failed update has left stopped. The preview guard finds the warning by it. */
+export const MAY_STAY_DOWN = "so its member may stay down";
+
 /** Formats a title, a bulleted list and the advice that follows. Returns an empty string if the list is empty. */
 export function listed(title: string, lines: readonly string[], ...advice: string[]): string {
   return lines.length === 0 ? "" : [title, ...lines.map((line) => `  - ${line}`), ...advice].join("\n");

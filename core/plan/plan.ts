@@ -17,6 +17,7 @@ import { ownCaWarnings } from "./ownCa";
 import { refusalsOf } from "./refusals";
 import { regionWarning } from "./region";
 import { oldSettingWarnings, pendingBackup, restoredBackups } from "./restore";
+import { failedUpdateWarnings } from "./vmDrift";
 import { declaredDisk } from "./vmShape";
 
 /** What a run will do to the cluster. It is computed before anything is changed. */
@@ -81,6 +82,7 @@ export function planOf(observed: Observed, settings: Settings): Plan {
       settings.acceptDataLoss && lost.length === 0
         ? "acceptDataLoss is set, but this run replaces no data disk: remove it from the settings"
         : "",
+      ...failedUpdateWarnings(observed, settings),
       widenedSubnet,
       missingImageWarning(observed, settings),
       localSsdWarning(observed, settings),

@@ -1,7 +1,4 @@
 import { contentHash } from "../controller/contentHash";
-import type { Controller } from "../etcd/topology";
-import type { Settings } from "../settings";
-import { ownAccountId, vmShape } from "./vmShape";
 
 /**
  * The properties that someone can change by hand, and that Pulumi can only change back by stopping or replacing the VM.
@@ -50,28 +47,19 @@ function optionsSetIn(options: object | undefined): string {
     .join(" ");
 }
 
-/**
- * The properties of a VM that were changed outside Pulumi.
- *
- * @param applied the hash of what the last successful run left. It differs from the settings if the program has a transform, and
- *   that is not drift.
- */
-export function driftedProperties(
+/** The names of the observed properties that do not have the expected value. */
+export function differingProperties(observed: VmHardware, expected: VmHardware): string[] {
+  return Object.keys(observed).filter((name) => observed[name] !== expected[name]);
+}
+
+/** Such as `machineType "e2-standard-4" instead of "e2-standard-2"`. */
+export function describeDifferences(
+  names: readonly string[],
   observed: VmHardware,
-  applied: string | undefined,
-  settings: Settings,
-  controller: Controller,
-): string[] {
-  if (hardwareHash(observed) === applied) return [];
-  const shape = vmShape(settings, controller);
-  // The settings do not know the project, which is part of the address of the cluster's own account.
-  const isOwnAccount = observed.serviceAccount?.startsWith(`${ownAccountId(settings.namePrefix)}@`);
-  const email = settings.serviceAccountEmail || (isOwnAccount ? observed.serviceAccount : undefined) || "";
-  const declared = hardwareOf({
-    machineType: shape.machineType,
-    serviceAccount: { email, scopes: shape.scopes },
-    shieldedInstanceConfig: shape.shieldedInstanceConfig,
-    bootDiskSizeGb: settings.bootDiskSizeGb,
-  });
-  return Object.keys(observed).filter((name) => observed[name] !== declared[name]);
+  expected: VmHardware,
+): string {
+  const shown = (value = "") => JSON.stringify(value.replaceAll("https://www.googleapis.com/auth/", ""));
+  return names
+    .map((name) => `${name} ${shown(observed[name])} instead of ${shown(expected[name])}`)
+    .join(", and ");
 }

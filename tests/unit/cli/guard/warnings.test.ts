@@ -1,7 +1,7 @@
 import { judgePreview } from "../../../../cli/guard/judge";
 import { renderMarkdown } from "../../../../cli/guard/markdown";
 import { renderTerminal } from "../../../../cli/guard/terminal";
-import { CHANGES_TITLE, listed } from "../../../../core/plan/messages";
+import { CHANGES_TITLE, listed, MAY_STAY_DOWN } from "../../../../core/plan/messages";
 import { restoreLine } from "../../../../core/plan/restore";
 import { machines, preview, stack } from "./steps";
 
@@ -31,6 +31,16 @@ test("a restore is not called safe, and still exits with code 0", () => {
   expect(report.exitCode).toBe(0);
   for (const text of [renderMarkdown(report), renderTerminal(report, { isColoured: false })]) {
     expect(text).toContain("This run discards data");
+    expect(text).not.toMatch(/Safe|✓|✅/);
+  }
+});
+
+test("a run that may leave a member down is not called safe, and still exits with code 0", () => {
+  const own = warning(`controller-1: it starts as it is, ${MAY_STAY_DOWN}.`, "pulumi:pulumi:Stack");
+  const report = judgePreview(preview([stack()], own));
+  expect(report).toMatchObject({ verdict: "safe", exitCode: 0 });
+  for (const text of [renderMarkdown(report), renderTerminal(report, { isColoured: false })]) {
+    expect(text).toContain("A member may stay down unless this is applied with `pulumi up --refresh`");
     expect(text).not.toMatch(/Safe|✓|✅/);
   }
 });

@@ -6,7 +6,7 @@ import { isSplit } from "../../../../cli/health/split";
 import { readStackExport, type StateResource } from "../../../../core/stackExport";
 import { changingControllers, fakeControllers } from "../commands/fakeControllers";
 import { EXPIRY, stackExport } from "../verify/cluster";
-import { resource } from "../verify/computeResources";
+import { ANSWERS, resource } from "../verify/computeResources";
 
 const STATE = readStackExport(JSON.stringify(stackExport(3, "backups")));
 const ZONE = "projects/p/zones/us-west1-b";
@@ -30,6 +30,30 @@ test("Google is asked about the VM and the disk of a controller that does not an
   expect([...machines]).toEqual([
     ["controller-1", { project: "p", zone: "us-west1-b", vmStatus: "TERMINATED", hasDisk: true }],
   ]);
+});
+
+test.each<[object, string | undefined]>([
+  [{}, undefined],
+  [
+    { machineType: "zones/z/machineTypes/e2-standard-4" },
+    'machineType "e2-standard-4" instead of "e2-standard-2"',
+  ],
+  [
+    { serviceAccounts: [{ ...ANSWERS.vm.serviceAccounts[0], email: "other" }] },
+    'serviceAccount "other" instead of "etcd@p.iam.gserviceaccount.com"',
+  ],
+  [{ displayDevice: { enableDisplay: true } }, 'enableDisplay "true" instead of ""'],
+])("a stopped VM with %j is compared with the state", async (changed, unrecorded) => {
+  const outputs = {
+    machineType: "e2-standard-2",
+    minCpuPlatform: "",
+    advancedMachineFeatures: { threadsPerCore: 1 },
+    serviceAccount: ANSWERS.vm.serviceAccounts[0],
+    shieldedInstanceConfig: ANSWERS.vm.shieldedInstanceConfig,
+  };
+  const state = [resource("gcp:compute:Instance", "controller-1", {}, outputs), DISK];
+  const read = async () => ({ ...ANSWERS.vm, status: "TERMINATED", ...changed });
+  expect((await evidence({ read }, state)).machines.get("controller-1")?.unrecorded).toBe(unrecorded);
 });
 
 test("a VM and a disk that a refresh has removed from the state are still looked up", async () => {

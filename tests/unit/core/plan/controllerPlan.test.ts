@@ -75,7 +75,7 @@ describe("a VM whose fingerprint is as declared", () => {
     [["machineType"], { machineType: "e2-highmem-8" }],
     [["scopes"], { serviceAccount: { ...account, scopes: ["cloud-platform"] } }],
     [["serviceAccount"], { serviceAccount: { ...account, email: "x@p.iam.gserviceaccount.com" } }],
-    [["scopes"], { serviceAccount: {} }],
+    [["serviceAccount", "scopes"], { serviceAccount: {} }],
     [["shieldedInstanceConfig"], { shieldedInstanceConfig: { enableSecureBoot: false } }],
     [["minCpuPlatform"], { minCpuPlatform: "Intel Skylake" }],
     [["enableDisplay"], { enableDisplay: true }],

@@ -1,0 +1,116 @@
+import { controllersOf } from "../../../../core/etcd/topology";
+import { MAY_STAY_DOWN } from "../../../../core/plan/messages";
+import { planOf } from "../../../../core/plan/plan";
+import { type HardwareProperties, hardwareHash, hardwareOf } from "../../../../core/plan/vmHardware";
+import { vmFingerprint } from "../../../../core/plan/vmShape";
+import { HARDWARE, type Raw, runningCluster, settingsOf, withVm } from "./cases";
+
+const LARGER = { machineType: "e2-standard-4" };
+const OTHER_ACCOUNT = "vms@p.iam.gserviceaccount.com";
+const STORAGE = "https://www.googleapis.com/auth/devstorage.read_write";
+const AS_DEPLOYED = { ...HARDWARE, bootDiskSizeGb: 20 };
+const { email, scopes } = HARDWARE.serviceAccount;
+
+/** What has become of controller-1 since a successful run with the default settings. */
+interface History {
+  /** The settings of the failed run that last wrote its fingerprint. */
+  readonly tried?: Raw;
+  /** The properties that have changed in Google Cloud. */
+  readonly shown?: HardwareProperties;
+  /** The properties that a transform sets in every run. */
+  readonly transform?: HardwareProperties;
+  readonly isStopped?: boolean;
+}
+
+function planAfter({ tried, shown, transform, isStopped = false }: History, raw: Raw = {}) {
+  const applied = { ...AS_DEPLOYED, ...transform };
+  // The provider's lookup does not return the advanced machine features.
+  const hardware = hardwareOf({ ...applied, ...shown, advancedMachineFeatures: undefined });
+  const [, fingerprint] = controllersOf(settingsOf()).map((one) => vmFingerprint(settingsOf(tried), one));
+  const observed = withVm(runningCluster(), 1, { hardware, fingerprint, isStopped });
+  const own = { instanceId: "controller-1", project: "p", hardware: hardwareHash(hardwareOf(applied)) };
+  const last = { ...observed.last, vms: { ...observed.last.vms, "controller-1": own } };
+  return planOf({ ...observed, last }, settingsOf(raw));
+}
+
+describe("reverting an update that has failed halfway", () => {
+  test.each<[string, Raw, HardwareProperties]>([
+    ['machineType "e2-standard-4" instead of "e2-standard-2"', LARGER, LARGER],
+    [
+      `serviceAccount "${OTHER_ACCOUNT}" instead of "${email}"`,
+      { serviceAccountEmail: OTHER_ACCOUNT },
+      { serviceAccount: { email: OTHER_ACCOUNT, scopes } },
+    ],
+    [
+      'scopes "devstorage.read_write logging.write monitoring.write" instead of "logging.write monitoring.write"',
+      { backupBucket: "backups" },
+      { serviceAccount: { email, scopes: [...scopes, STORAGE] } },
+    ],
+  ])("warns that the VM has %s, and refuses nothing", (difference, tried, shown) => {
+    for (const isStopped of [true, false]) {
+      const { warnings, refusals } = planAfter({ tried, shown, isStopped });
+      expect(refusals).toEqual([]);
+      expect(warnings).toEqual([expect.stringContaining(`controller-1: its VM has ${difference}.`)]);
+      expect(warnings[0]).toContain("`pulumi up --refresh`");
+      expect(warnings[0]?.includes(MAY_STAY_DOWN)).toBe(isStopped);
+    }
+  });
+
+  test("warns although another change of the VMs is pending", () => {
+    expect(planAfter({ tried: LARGER, shown: LARGER }, { dataDiskSizeGb: "100" }).warnings).toHaveLength(1);
+  });
+
+  test.each<HardwareProperties>([
+    { minCpuPlatform: "Intel Skylake" },
+    { serviceAccount: { email, scopes: ["cloud-platform"] } },
+    { advancedMachineFeatures: { threadsPerCore: 1 } },
+  ])("names the machine type beside a transform that sets %j", (transform) => {
+    expect(planAfter({ tried: LARGER, shown: LARGER, transform, isStopped: true }).warnings).toEqual([
+      expect.stringContaining('its VM has machineType "e2-standard-4" instead of "e2-standard-2".'),
+    ]);
+  });
+});
+
+test.each<[string, History, Raw]>([
+  ["an ordinary change", {}, LARGER],
+  ["an ordinary change of a stopped VM", { isStopped: true }, LARGER],
+  ["an ordinary change beside a transform", { transform: { enableDisplay: true } }, LARGER],
+  ["a change that a transform overrides", { transform: { machineType: "e2-highmem-8" } }, LARGER],
+  ["a change that adopts what was done by hand", { shown: LARGER }, LARGER],
+  ["a retry of the failed update", { tried: LARGER, shown: LARGER, isStopped: true }, LARGER],
+  ["a resumed rollout", { tried: LARGER, shown: LARGER }, LARGER],
+  [
+    "a resumed rollout with a further change",
+    { tried: LARGER, shown: LARGER },
+    { ...LARGER, dataDiskSizeGb: "100" },
+  ],
+  [
+    "a resumed rollout beside a transform",
+    { tried: LARGER, shown: LARGER, transform: { enableDisplay: true } },
+    LARGER,
+  ],
+  ["a revert that a transform overrides", { tried: LARGER, transform: { machineType: "e2-highmem-8" } }, {}],
+  [
+    "a rollout that goes on with a third type",
+    { tried: LARGER, shown: LARGER },
+    { machineType: "n2-standard-4" },
+  ],
+  ["a revert before the VM has changed", { tried: LARGER, isStopped: true }, {}],
+  ["a revert of a new boot disk", { tried: { bootDiskSizeGb: "30" }, shown: { bootDiskSizeGb: 30 } }, {}],
+  [
+    "a revert of a new VM in another series",
+    { tried: { machineType: "c3-standard-4" }, shown: { machineType: "c3-standard-4" } },
+    {},
+  ],
+])("%s is not reported", (_, history, raw) => {
+  const { warnings, changes } = planAfter(history, raw);
+  expect([...warnings, ...changes.filter((line) => line.includes("--refresh"))]).toEqual([]);
+});
+
+test("a change by hand is reported during an unrelated change, without what a transform sets", () => {
+  const history = { shown: LARGER, transform: { enableDisplay: true } };
+  expect(planAfter(history, { dataDiskSizeGb: "100" }).controllers[1]).toMatchObject({
+    drift: ["machineType"],
+    expectsStop: true,
+  });
+});
