@@ -71,6 +71,7 @@ export const DIFFERENCE_IDS = [
   "cloud-resource-deleted",
   "cloud-property-differs",
   "metadata-differs",
+  "image-missing",
   "state-refreshed",
   "state-key-differs",
 ] as const;

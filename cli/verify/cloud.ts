@@ -7,6 +7,7 @@ import { cloudFix } from "./cloudFixes";
 import type { ReadResource } from "./computeApi";
 import { apiPathOf, COMPUTE_KINDS, type ComputeKind } from "./computeKinds";
 import { compareInputs, describeValue, type PropertyDifference } from "./differences";
+import { imageReminders, imagesOf } from "./image";
 import { metadataDifferences } from "./metadata";
 
 /** The changes that were made in Google Cloud outside Pulumi. */
@@ -29,13 +30,14 @@ export async function checkCloud(
   const resources = state.filter(
     ({ type, urn, isExternal }) => type.startsWith("gcp:") && urn.includes(":EtcdCluster$") && !isExternal,
   );
-  const compared = await Promise.all(
-    Object.entries(COMPUTE_KINDS).flatMap(([type, kind]) =>
+  const compared = await Promise.all([
+    ...Object.entries(COMPUTE_KINDS).flatMap(([type, kind]) =>
       resources
         .filter((one) => one.type === type)
         .map((resource) => checkResource(resource, kind, read, refresh)),
     ),
-  );
+    ...imagesOf(resources.filter(({ type }) => type === VM_TYPE)).map((image) => checkImage(image, read)),
+  ]);
   return {
     differences: compared.flatMap(({ differences }) => differences),
     unchecked: Object.assign(notCompared(resources), ...compared.map(({ unchecked }) => unchecked)),
@@ -53,6 +55,13 @@ function notCompared(resources: readonly StateResource[]): Record<string, string
       ? { IAM: `only Compute Engine resources are compared, not ${others.join(", ")}` }
       : {}),
   };
+}
+
+function checkImage(image: string, read: ReadResource): Promise<CloudResult> {
+  return imageReminders(image, read).then(
+    (differences) => ({ differences, unchecked: {} }),
+    ({ message }: Error) => ({ differences: [], unchecked: { "whether the image exists": message } }),
+  );
 }
 
 function checksOf(type: string): Check[] {

@@ -36,7 +36,7 @@ export async function lookUpSettings(
   wanted: CheckedSettings,
   { isFirstRun, dependenciesExist }: Circumstances,
   parent: pulumi.Resource,
-): Promise<Pick<Observed, "lookupProblems" | "isImageMissing">> {
+): Promise<Pick<Observed, "lookupProblems" | "missingImage">> {
   const { machineType, zones, serviceAccountEmail: email, subnetwork } = wanted;
   const checks: Check[] = [["image", () => imageProblem(wanted, parent)]];
   for (const zone of zones) checks.push(["machineType", () => typeProblem(machineType, zone, parent)]);
@@ -46,13 +46,15 @@ export async function lookUpSettings(
     wanted[setting] !== NOT_KNOWN && (dependenciesExist || setting === "machineType");
   const results = await Promise.all(checks.filter(canRun).map((check) => run(check, isFirstRun)));
   warnAboutUnchecked(results);
+  const failed = results.filter(({ problem }) => problem);
+  const missing = failed.find(
+    ({ setting, problem = "" }) => setting === "image" && /\bError 404\b/.test(problem),
+  );
+  const lineOf = ({ setting, problem }: Result) =>
+    `${setting}: got ${JSON.stringify(wanted[setting])}; ${problem}`;
   return {
-    lookupProblems: results.flatMap(({ setting, problem }) =>
-      problem ? [`${setting}: got ${JSON.stringify(wanted[setting])}; ${problem}`] : [],
-    ),
-    isImageMissing: results.some(
-      ({ setting, problem = "" }) => setting === "image" && /\bError 404\b/.test(problem),
-    ),
+    lookupProblems: failed.filter((result) => result !== missing).map(lineOf),
+    missingImage: missing && lineOf(missing),
   };
 }
 

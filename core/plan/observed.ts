@@ -54,10 +54,10 @@ export interface Observed {
   readonly leaving?: Readonly<Record<string, ObservedController>>;
   /** The generation of each data disk that exists, including those of controllers that are about to leave. */
   readonly diskGenerations: readonly number[];
-  /** One line for each thing that the VMs need, such as an image, and that is not available in Google Cloud. */
+  /** One line for each thing that the VMs need, such as a machine type, and that is not available in Google Cloud. */
   readonly lookupProblems: readonly string[];
-  /** Google says that the image does not exist. A lookup that fails for another reason does not show that. */
-  readonly isImageMissing?: boolean;
+  /** The line for an image that Google says does not exist. Any other problem with it is among `lookupProblems`. */
+  readonly missingImage?: string | undefined;
   /**
    * A network with the declared name exists, and this stack did not create it. Only checked until an `up` has
    * succeeded.

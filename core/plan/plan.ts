@@ -11,7 +11,8 @@ import { generationOf, hasDisks, isFounded } from "./generation";
 import type { LastRun } from "./lastRun";
 import { leftoverChecksumWarning } from "./leftoverChecksum";
 import { localSsdWarning } from "./localSsd";
-import { DISK_REPLACED, listed } from "./messages";
+import { lookupProblem, missingImageWarning } from "./lookups";
+import { DISK_REPLACED } from "./messages";
 import type { Observed } from "./observed";
 import { ownCaWarnings } from "./ownCa";
 import { refusalsOf } from "./refusals";
@@ -56,7 +57,7 @@ export interface Plan {
 
 /** Plans a run by comparing the observed state with the settings. */
 export function planOf(observed: Observed, settings: Settings): Plan {
-  const { last, lookupProblems } = observed;
+  const { last } = observed;
   const present: DataDisks = Object.fromEntries(
     Object.entries(observed.controllers).flatMap(([name, { disk }]) => (disk ? [[name, disk]] : [])),
   );
@@ -68,16 +69,11 @@ export function planOf(observed: Observed, settings: Settings): Plan {
   const controllers = controllerPlans(observed, settings, backupToRestore !== "");
   const widenedSubnet = widenedSubnetProblem(observed, settings);
 
-  const createsOrChangesVms = controllers.some(({ vm, isChanged }) => !vm || isChanged);
-  const missing = listed(
-    "Google Cloud does not have what the settings ask for; no VM was touched:",
-    lookupProblems,
-  );
   return {
     refusals: [
       ...refusalsOf(observed, settings, { present, declared }),
-      ...(createsOrChangesVms && missing ? [missing] : []),
-    ],
+      lookupProblem(observed, settings, controllers),
+    ].filter(Boolean),
     warnings: [
       settings.acceptDataLoss && lost.length === 0
         ? "acceptDataLoss is set, but this run replaces no data disk: remove it from the settings"
@@ -116,15 +112,6 @@ export function planOf(observed: Observed, settings: Settings): Plan {
     lastOutputs: last?.outputs,
     controllers,
   };
-}
-
-/** Google removes an image family after its end of life. Running VMs do not notice, until one has to be recreated. */
-function missingImageWarning({ isImageMissing }: Observed, { image }: Settings): string {
-  if (!isImageMissing) return "";
-  return (
-    `image: ${JSON.stringify(image)} does not exist in Google Cloud any more, so a VM that is lost cannot be recreated. ` +
-    "Set image to one that exists, which replaces the VMs one at a time: docs/operate/replace-member.md#another-image-or-machine-type"
-  );
 }
 
 function controllerChanges(controllers: readonly ControllerPlan[]): string[] {

@@ -175,6 +175,27 @@ test("a label that has kept its old value takes two runs to empty, and one that 
   ]);
 });
 
+describe("the image", () => {
+  const FAMILY = "projects/debian-cloud/global/images/family/debian-12";
+  const state = withVmInputs({ bootDisk: { initializeParams: { image: FAMILY } } });
+  const checkWith = (answer: () => Promise<unknown>) =>
+    checkCloud(state, (path) => (path === FAMILY ? answer() : readerOf()(path)));
+
+  test("gets a reminder only once it is gone", async () => {
+    expect(await checkWith(async () => ({}))).toEqual({ differences: [], unchecked: {} });
+    expect((await checkWith(async () => undefined)).differences).toMatchObject([
+      { id: "image-missing", what: `image ${FAMILY}`, isReminder: true },
+    ]);
+  });
+
+  test("is not checked if Google does not answer", async () => {
+    expect(await checkWith(() => Promise.reject(new Error("HTTP 403")))).toEqual({
+      differences: [],
+      unchecked: { "whether the image exists": "HTTP 403" },
+    });
+  });
+});
+
 test("the fix names the stack that was verified, which may not be the selected one", async () => {
   const { differences } = await checkCloud(STATE, readerOf({ rule: null }), { stack: "prod" });
   expect(differences).toMatchObject([{ fix: "pulumi up --refresh --stack prod" }]);

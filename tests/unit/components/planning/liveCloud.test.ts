@@ -107,6 +107,19 @@ test.each([
   },
 );
 
+test.each([
+  ["404: notFound", 0],
+  ["403: forbidden", 1],
+])("after error %s for the image, a change in place is refused %d times", async (error, count) => {
+  const cloud: Cloud = (token, asked) => {
+    if (token.endsWith(":getImage")) throw new Error(`error retrieving image: googleapi: Error ${error}`);
+    const bootDisks = [{ initializeParams: [{ size: 20, image: IMAGE }] }];
+    return { ...cloudOf()(token, asked), ...(token.endsWith(":getInstance") && { bootDisks }) };
+  };
+  await build({ machineType: "e2-standard-4" }, {}, cloud);
+  expect(ended()).toHaveLength(count);
+});
+
 test.each([":getInstance", ":getDisk"])(
   "an emptied label is compared with the answer to %s",
   async (lookup) => {

@@ -266,7 +266,7 @@ describe("changing controllerCount while data disks are replaced", () => {
   });
 });
 
-test("an image that is gone blocks only a run that creates or changes a VM", () => {
+test("a failed lookup blocks only a run that creates or changes a VM", () => {
   const observed = { ...runningCluster(), lookupProblems: ['image: got "x"; there is none'] };
   const refused = [expect.stringContaining("there is none")];
   expect(planOf(observed, settingsOf()).refusals).toEqual([]);

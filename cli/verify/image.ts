@@ -1,0 +1,31 @@
+import { at } from "../../core/json";
+import { MISSING_IMAGE_ADVICE } from "../../core/plan/lookups";
+import type { StateResource } from "../../core/stackExport";
+import type { LocatedDifference } from "./checks";
+import type { ReadResource } from "./computeApi";
+
+/** The setting always has this form. A transform may use one of the provider's shorthands, which the API does not know. */
+const IMAGE_PATH = /projects\/[^/]+\/global\/images\/(?:family\/)?[^/]+$/;
+
+/** The declared images of these VMs, each once, as paths in the API. */
+export function imagesOf(vms: readonly StateResource[]): string[] {
+  const declared = vms.map(({ inputs }) => String(at(inputs, "bootDisk", "initializeParams", "image")));
+  return [...new Set(declared.flatMap((image) => IMAGE_PATH.exec(image) ?? []))];
+}
+
+/** Running VMs do not need their image, so its removal is a reminder and not drift. @throws Error if Google does not say. */
+export async function imageReminders(image: string, read: ReadResource): Promise<LocatedDifference[]> {
+  if ((await read(image)) !== undefined) return [];
+  return [
+    {
+      id: "image-missing",
+      where: "cluster",
+      check: "VM properties",
+      what: `image ${image}`,
+      declared: "exists",
+      found: "deleted, so a VM that is lost cannot be recreated",
+      fix: MISSING_IMAGE_ADVICE,
+      isReminder: true,
+    },
+  ];
+}

@@ -1,0 +1,60 @@
+// What it means for a run that Google Cloud lacks something that the settings name.
+
+import { type Controller, controllersOf } from "../etcd/topology";
+import type { Settings } from "../settings";
+import { seriesOf } from "../settings/machineSeries";
+import type { ControllerPlan } from "./controllerPlan";
+import { isReplaced } from "./dataDisks";
+import { mayBeSameImage } from "./image";
+import { hasLocalSsds } from "./localSsd";
+import { listed } from "./messages";
+import type { Observed } from "./observed";
+import { declaredDisk } from "./vmShape";
+
+/** What to do once Google has removed the image. `verify` gives the same advice. */
+export const MISSING_IMAGE_ADVICE =
+  "Set image to one that exists, which replaces the VMs one at a time: docs/operate/replace-member.md#another-image-or-machine-type";
+
+/** Refuses a run that creates or changes a VM. A missing image only counts if a VM may have to be created from it. */
+export function lookupProblem(
+  observed: Observed,
+  settings: Settings,
+  plans: readonly ControllerPlan[],
+): string {
+  const { missingImage, lookupProblems } = observed;
+  const affected = controllersOf(settings).filter(({ index }) => !plans[index]?.vm || plans[index].isChanged);
+  if (affected.length === 0) return "";
+  const keepsAllVms = affected.every((controller) => keepsVm(observed, settings, controller));
+  return listed("Google Cloud does not have what the settings ask for; no VM was touched:", [
+    ...(missingImage && !keepsAllVms ? [missingImage] : []),
+    ...lookupProblems,
+  ]);
+}
+
+/** Google removes an image family after its end of life. Running VMs do not notice, until one has to be recreated. */
+export function missingImageWarning({ missingImage }: Observed, { image }: Settings): string {
+  if (!missingImage) return "";
+  return `image: ${JSON.stringify(image)} does not exist in Google Cloud any more, so a VM that is lost cannot be recreated. ${MISSING_IMAGE_ADVICE}`;
+}
+
+/**
+ * True only if the VM is sure to be changed in place, because Pulumi deletes a VM before it finds out that it cannot
+ * create the new one. Pulumi compares the settings with its state, or with Google after a refresh, so they must agree
+ * with both the last run and Google.
+ */
+function keepsVm(observed: Observed, settings: Settings, controller: Controller): boolean {
+  const { last, controllers } = observed;
+  const { vm, disk } = controllers[controller.name] ?? {};
+  if (!last || !vm?.image || hasLocalSsds(vm, observed, settings)) return false;
+  const { lineage } = seriesOf(settings.machineType) ?? {};
+  const types = [vm.hardware.machineType, last.settings.machineType];
+  const bootDiskSizes = [Number(vm.hardware.bootDiskSizeGb), last.settings.bootDiskSizeGb];
+  const dataDisks = [disk, last.disks[controller.name]];
+  return (
+    types.every((type = "") => seriesOf(type)?.lineage === lineage) &&
+    bootDiskSizes.every((sizeGb) => sizeGb === settings.bootDiskSizeGb) &&
+    dataDisks.every((one) => one && !isReplaced(one, declaredDisk(settings, controller))) &&
+    last.settings.image === settings.image &&
+    mayBeSameImage(vm.image, settings.image)
+  );
+}
