@@ -90,6 +90,26 @@ export interface AttachedDisk extends Resource {
   readonly initializeParams?: Resource;
 }
 
+/** An instance's disks without its Local SSDs, which the lab only lists. */
+export function persistentDisks({ disks: all }: Resource): AttachedDisk[] {
+  return (all as AttachedDisk[]).filter(({ type }) => type !== "SCRATCH");
+}
+
+/** A Local SSD as an instance lists it. It has no resource of its own. */
+export function localSsd(index: number): Resource {
+  return {
+    kind: "compute#attachedDisk",
+    index,
+    boot: false,
+    autoDelete: true,
+    mode: "READ_WRITE",
+    type: "SCRATCH",
+    deviceName: "local-ssd-0",
+    interface: "NVME",
+    diskSizeGb: "375",
+  };
+}
+
 /**
  * Validates a disk of a new instance. A disk with `initializeParams` is created with the instance and named after it. A
  * disk with a `source` must not be in use.

@@ -1,13 +1,13 @@
 import type { HostSpec } from "../hosts/backend";
 import { nicOf } from "./addresses";
-import { type AttachedDisk, diskId } from "./disks";
+import { diskId, persistentDisks } from "./disks";
 import { hostRelease } from "./images";
 import { linkedPath } from "./paths";
 import type { Resource, Store } from "./store";
 
 /** Extracts what the host backend needs to know about an instance. */
 export function toHostSpec(instance: Resource, store: Store): HostSpec {
-  const disks = (instance.disks as AttachedDisk[]).map(({ boot, deviceName, source }) => {
+  const disks = persistentDisks(instance).map(({ boot, deviceName, source }) => {
     const disk = store.get(linkedPath(source)) ?? {};
     return { boot, deviceName, id: diskId(disk), release: hostRelease(disk) };
   });
@@ -37,7 +37,7 @@ export function runningHosts(store: Store): HostSpec[] {
   return store
     .list("projects/")
     .filter(({ resource }) => resource.kind === "compute#instance" && isOn(resource))
-    .filter(({ resource }) => (resource.disks as AttachedDisk[]).every((disk) => !disk.initializeParams))
+    .filter(({ resource }) => persistentDisks(resource).every((disk) => !disk.initializeParams))
     .map(({ resource }) => toHostSpec(resource, store));
 }
 

@@ -1,7 +1,7 @@
 import { refuseUnusable } from "./accounts";
-import { markAddresses } from "./addresses";
-import type { AttachedDisk } from "./disks";
-import { ApiError, notImplemented } from "./errors";
+import { markAddresses, nicOf } from "./addresses";
+import { type AttachedDisk, freeDisk, persistentDisks } from "./disks";
+import { ApiError, invalid, notImplemented } from "./errors";
 import { checkFingerprint, fingerprint, setLabels } from "./fingerprint";
 import { toHostSpec } from "./hostSpec";
 import type { Action, ActionRequest, Context } from "./kind";
@@ -55,11 +55,38 @@ const readdressed =
     return changed;
   };
 
+/** The caller sends back what it has read, with its changes. The lab applies only these, and the rest has its own actions. */
+const update: Action = (request, context) => {
+  const { resource, body } = request;
+  const { keyRevocationActionType } = body;
+  const { nicType } = nicOf(body);
+  const changed = { ...resource, description: body.description, canIpForward: body.canIpForward === true };
+  const isSame =
+    keyRevocationActionType === resource.keyRevocationActionType && nicType === nicOf(resource).nicType;
+  if (isSame) return changed;
+  const networkInterfaces = [{ ...nicOf(resource), nicType }];
+  return whileStopped(() => ({ ...changed, keyRevocationActionType, networkInterfaces }))(request, context);
+};
+
+/** Google pulls the disk from under the running system. A host cannot lose a device, so it boots again without it. */
+const detachDisk: Action = async ({ resource, query: { deviceName } }, { store, backend }) => {
+  const disk = persistentDisks(resource).find((one) => one.deviceName === deviceName);
+  if (!disk) throw invalid("disk", deviceName, "No attached disk found with this device name.");
+  if (disk.boot) throw notImplemented("detaching a boot disk");
+  const changed = { ...resource, disks: (resource.disks as AttachedDisk[]).filter((one) => one !== disk) };
+  if (resource.status === "RUNNING") {
+    await backend.stop(String(resource.name));
+    await backend.start(toHostSpec(changed, store));
+  }
+  freeDisk(linkedPath(disk.source), store);
+  return changed;
+};
+
 /** The handlers for `POST …/instances/NAME/ACTION`. A PUT of the whole instance is handled by `update`. */
 export const INSTANCE_ACTIONS: Readonly<Record<string, Action>> = {
   setLabels,
-  // The caller sends back what it has read. Fields that need a stopped VM have their own actions.
-  update: ({ resource, body }) => ({ ...resource, canIpForward: body.canIpForward === true }),
+  update,
+  detachDisk,
   setMetadata({ resource, body: { items = [], fingerprint: given } }) {
     // Google accepts metadata without a fingerprint, but rejects a wrong fingerprint.
     if (given !== undefined) checkFingerprint(given, (resource.metadata as Resource).fingerprint, "metadata");
@@ -73,7 +100,7 @@ export const INSTANCE_ACTIONS: Readonly<Record<string, Action>> = {
     const machineType = machineTypeLink(body.machineType, at);
     checkChangesInPlace(resource.machineType, machineType);
     checkMinCpuPlatform(machineType, resource.minCpuPlatform);
-    for (const { source } of resource.disks as AttachedDisk[])
+    for (const { source } of persistentDisks(resource))
       checkDiskFits(machineType, store.get(linkedPath(source))?.type);
     return { ...resource, machineType };
   }),

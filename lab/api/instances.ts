@@ -1,14 +1,14 @@
 import { refuseUnusable } from "./accounts";
 import { markAddresses, nicOf, takenAddress } from "./addresses";
 import { stockoutOf } from "./conditions/stockout";
-import { type AttachedDisk, attachedDisk, disks, freeDisk, takeDisk } from "./disks";
+import { attachedDisk, disks, freeDisk, localSsd, persistentDisks, takeDisk } from "./disks";
 import { invalid, required } from "./errors";
 import { fingerprint } from "./fingerprint";
 import { enforceFirewall } from "./firewalls";
 import { toHostSpec } from "./hostSpec";
 import { INSTANCE_ACTIONS } from "./instanceActions";
 import type { Kind } from "./kind";
-import { checkMinCpuPlatform, machineTypeLink } from "./machineTypes";
+import { checkMinCpuPlatform, comesWithLocalSsd, machineTypeLink } from "./machineTypes";
 import { networkInterface } from "./networkInterfaces";
 import { linkedPath } from "./paths";
 import type { Resource } from "./store";
@@ -18,7 +18,7 @@ export const instances: Kind = {
   scope: "zones",
   fields:
     "name description machineType zone canIpForward tags labels metadata disks networkInterfaces scheduling " +
-    "serviceAccounts shieldedInstanceConfig deletionProtection params minCpuPlatform displayDevice",
+    "serviceAccounts shieldedInstanceConfig deletionProtection params minCpuPlatform displayDevice keyRevocationActionType",
   required: "name machineType disks networkInterfaces",
   complete(body, at, context) {
     const machineType = machineTypeLink(body.machineType, at);
@@ -49,7 +49,7 @@ export const instances: Kind = {
         provisioningModel: "STANDARD",
         ...(body.scheduling as object | undefined),
       },
-      disks: attached,
+      disks: [...attached, ...(comesWithLocalSsd(machineType) ? [localSsd(attached.length)] : [])],
       networkInterfaces: [nic],
     };
   },
@@ -63,8 +63,9 @@ export const instances: Kind = {
 
   async provision(instance, at, context) {
     // Claim all disks before the first await, so that no other VM can take one while the boot disk is created.
-    const taken = (instance.disks as AttachedDisk[]).map((disk) => takeDisk(disk, at, context));
-    const completed = { ...instance, disks: await Promise.all(taken) };
+    const taken = persistentDisks(instance).map((disk) => takeDisk(disk, at, context));
+    const localSsds = (instance.disks as Resource[]).slice(taken.length);
+    const completed = { ...instance, disks: [...(await Promise.all(taken)), ...localSsds] };
     context.store.put(at.path, completed);
     markAddresses(at.path, completed, context);
     await context.backend.start(toHostSpec(completed, context.store));
@@ -78,7 +79,7 @@ export const instances: Kind = {
   async deprovision(instance, at, context) {
     const { store, backend } = context;
     await backend.destroy(String(instance.name));
-    for (const { source, autoDelete } of instance.disks as AttachedDisk[]) {
+    for (const { source, autoDelete } of persistentDisks(instance)) {
       const path = linkedPath(source);
       const disk = store.get(path);
       if (disk && autoDelete) {

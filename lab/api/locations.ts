@@ -1,5 +1,7 @@
 import { invalid } from "./errors";
 import type { Target } from "./kind";
+import { baseName, selfLink } from "./paths";
+import type { Resource } from "./store";
 
 /** The only regions that exist in the lab, with the letters of their zones. */
 const REGIONS: Readonly<Record<string, string>> = {
@@ -15,6 +17,15 @@ export function checkLocation(scope: string): void {
   const zones = Object.hasOwn(REGIONS, region) ? REGIONS[region] : undefined;
   if (kind === "regions" && (letter || !zones)) throw invalid("region", place, "Unknown region.");
   if (kind === "zones" && !(letter && zones?.includes(letter))) throw invalid("zone", place, "Unknown zone.");
+}
+
+/** Google's provider reads a VM's zone before it creates the VM. @param path `projects/P/zones/Z` */
+export function zoneAt(path: string): Resource {
+  const name = baseName(path);
+  const scope = `zones/${name}`;
+  checkLocation(scope);
+  const region = selfLink(path.replace(scope, regionOf({ scope })));
+  return { kind: "compute#zone", name, status: "UP", region, selfLink: selfLink(path) };
 }
 
 /** `regions/R` of a zone or region. */

@@ -1,5 +1,5 @@
 import { seriesName, seriesOf } from "../../core/settings/machineSeries";
-import { ApiError, invalid } from "./errors";
+import { ApiError, invalid, notImplemented } from "./errors";
 import type { Target } from "./kind";
 import { baseName, selfLink } from "./paths";
 import type { Resource } from "./store";
@@ -42,6 +42,15 @@ const ZONES: Readonly<Record<string, RegExp>> = {
   c4d: /^(?!us-west1-c$)/,
 };
 
+/** The lab has the standard shapes of these series with Local SSDs. Google has more. */
+const hasLocalSsdVariant = (name: string): boolean =>
+  /^(c3|c4|c4a)-standard-(?![12]$)|^(c3d|c4d)-standard-(?![24]$)/.test(name);
+
+/** True if Google attaches Local SSDs to every VM of this type, although the request names none. */
+export function comesWithLocalSsd(machineType: unknown): boolean {
+  return String(machineType).endsWith("-lssd");
+}
+
 /** The machine types that a zone lists. Custom types are never listed. */
 export function machineTypes({ project, scope }: Target): Resource[] {
   const names = Object.entries(VCPUS).flatMap(([series, vcpus]) =>
@@ -49,7 +58,7 @@ export function machineTypes({ project, scope }: Target): Resource[] {
       vcpus.split(" ").map((count) => `${series}-${shape}-${count}`),
     ),
   );
-  return [...names, ...SHARED_CORE]
+  return [...names, ...names.filter(hasLocalSsdVariant).map((name) => `${name}-lssd`), ...SHARED_CORE]
     .filter((name) => ZONES[seriesName(name)]?.test(baseName(scope)) ?? true)
     .sort()
     .map((name) => ({ name, selfLink: selfLink(`projects/${project}/${scope}/machineTypes/${name}`) }));
@@ -89,6 +98,8 @@ export function checkArchitecture(machineType: unknown, architecture: unknown): 
 /** @throws 400 if Google cannot change between the two machine types in place. */
 export function checkChangesInPlace(from: unknown, to: unknown): void {
   const [before, after] = [baseName(String(from)), baseName(String(to))];
+  if (before !== after && [before, after].some(comesWithLocalSsd))
+    throw notImplemented("changing the machine type of a VM to or from one with Local SSDs");
   if (seriesOf(before)?.lineage === seriesOf(after)?.lineage) return;
   const why = `The machine type of an instance cannot be changed from ${before} to ${after}: move the workload to a new instance.`;
   throw invalid("resource.machineType", to, why);

@@ -31,6 +31,7 @@ export function networkInterface(body: Resource, at: Target, context: Context): 
     subnetwork: selfLink(path),
     networkIP: internalAddress(given.networkIP, subnet, `${FIELD}.networkIP`, context.store),
     stackType: "IPV4_ONLY",
+    ...(given.nicType ? { nicType: given.nicType } : {}),
   };
   const [config] = (given.accessConfigs ?? []) as Resource[];
   return withConfig(nic, config && accessConfig(config, true, at, context.store));

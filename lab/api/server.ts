@@ -13,7 +13,9 @@ const COMPUTE = "/compute/v1/";
 
 /** The Compute Engine, IAM and OS Login REST APIs over HTTP. */
 export function createApi(context: Context): FastifyInstance {
-  const app = fastify({ logger: false, bodyLimit: 16 * 1024 * 1024 });
+  // Google's provider ends the URL of an OS Login key with a slash.
+  const routerOptions = { ignoreTrailingSlash: true };
+  const app = fastify({ logger: false, bodyLimit: 16 * 1024 * 1024, routerOptions });
   // Treat null as a missing field. Google's provider also sends this content type with an empty body.
   app.removeContentTypeParser("application/json");
   app.addContentTypeParser("application/json", { parseAs: "string" }, (_request, body, done) => {

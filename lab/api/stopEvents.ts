@@ -6,6 +6,7 @@ const VM_EVENTS: Readonly<Record<string, "VM stopped" | "VM reset" | "VM deleted
   stop: "VM stopped",
   suspend: "VM stopped",
   reset: "VM reset",
+  detachDisk: "VM reset",
   delete: "VM deleted",
 };
 
