@@ -2,6 +2,7 @@ import { mayGrowFileSystems } from "../hosts/capabilities";
 import type { Command } from "./command";
 import { changeConditions } from "./shared/conditions";
 import { startDaemon } from "./shared/daemon";
+import { choosePlugins } from "./shared/engine";
 import { UsageError } from "./shared/labError";
 
 /**
@@ -17,6 +18,7 @@ export const boot: Command = {
       throw new UsageError(`boot ${words.join(" ")}: use --latency gce or --latency none`);
     if (flag !== undefined && latency !== "gce" && latency !== "none")
       throw new UsageError(`--latency: got ${latency ?? "nothing"}; use gce or none`);
+    choosePlugins();
     const started = Date.now();
     const isNew = await startDaemon();
     console.log(

@@ -1,4 +1,5 @@
 import type { Command } from "./command";
+import { providerFor } from "./shared/providers";
 import { pluginKinds } from "./shared/toolchain";
 
 /** One line for each plugin that the engine will find. */
@@ -8,14 +9,17 @@ export function describePlugins(): string[] {
     "stand-in": "the lab's stand-in for the official plugin",
     none: "missing; run lab/bin/setup",
   };
-  return pluginKinds().map(({ name, version, kind }) => `${name} ${version}: ${words[kind]}`);
+  return pluginKinds().map(({ name, version, kind }) => {
+    const provider = providerFor(name);
+    return `${name} ${version}: ${provider ? `${provider}, behind the lab's own plugin` : words[kind]}`;
+  });
 }
 
 /** Shows which plugins are in use. */
 export const plugins: Command = {
   name: "plugins",
   usage: "",
-  summary: "show whether each Pulumi plugin is the official one or a stand-in",
+  summary: "show whether each Pulumi plugin is the official one, a stand-in or a Terraform provider",
   async run() {
     console.log(describePlugins().join("\n"));
     return 0;

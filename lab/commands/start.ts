@@ -1,5 +1,7 @@
 import { boot } from "./boot";
 import type { Command } from "./command";
+import { describePlugins } from "./plugins";
+import { providerFor } from "./shared/providers";
 import { capturePulumi, runPulumi } from "./shared/pulumi";
 import { pluginKinds } from "./shared/toolchain";
 
@@ -30,6 +32,7 @@ export const start: Command = {
   summary: "start the lab and create a cluster in it",
   async run(flags) {
     await boot.run([]);
+    for (const plugin of describePlugins()) console.log(`  plugin    ${plugin}`);
     console.log("▸ Deploying the cluster with `pulumi up`");
     console.log("  Pulumi runs inside the lab's network, so you can ignore its warning about sshReach.\n");
     const started = Date.now();
@@ -43,7 +46,8 @@ export const start: Command = {
     const memberList = await capturePulumi(["stack", "output", "memberList"]);
     console.log(`✓ The cluster is deployed (${seconds} s). Its members:\n\n${memberList.trim()}`);
     console.log(NEXT_STEPS);
-    if (pluginKinds().some(({ kind }) => kind === "stand-in")) console.log(TRY_OFFICIAL_PLUGINS);
+    if (!providerFor("gcp") && pluginKinds().some(({ kind }) => kind === "stand-in"))
+      console.log(TRY_OFFICIAL_PLUGINS);
     return 0;
   },
 };

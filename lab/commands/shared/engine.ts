@@ -3,6 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { LAB_DIR, labDirectory, labPath, ROOT } from "./paths";
 import { processesWith, signal } from "./processes";
+import { chooseProviders } from "./providers";
 import { readToolchain } from "./toolchain";
 
 const STATE = "state";
@@ -57,6 +58,11 @@ function passphraseFile(): string {
   return file;
 }
 
+/** See {@link chooseProviders}. */
+export function choosePlugins(): string | undefined {
+  return chooseProviders(existsSync(join(STATE_DIR, ".pulumi")));
+}
+
 /** The engine's environment: it uses the lab's state and plugins, and makes no requests to the internet. */
 export function engineEnvironment(): NodeJS.ProcessEnv {
   const { engineDir, pulumiHome } = readToolchain();
@@ -65,6 +71,7 @@ export function engineEnvironment(): NodeJS.ProcessEnv {
     ...process.env,
     PATH: `${join(ROOT, "lab/gcloud")}:${engineDir}:${process.env.PATH ?? ""}`,
     ETCD_LAB_ROOT: ROOT,
+    ETCD_LAB_PROVIDER_LINKS: choosePlugins() ?? "",
     PULUMI_HOME: pulumiHome,
     [BACKEND]: backendUrl(LAB_DIR),
     PULUMI_CONFIG_PASSPHRASE_FILE: passphraseFile(),

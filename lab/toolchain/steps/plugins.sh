@@ -3,7 +3,8 @@
 # `kinds` prints a line for each plugin: its name, its version, and `official` or `stand-in`.
 # `add NAME VERSION` gets another version of a plugin, of the same kind as the pinned version.
 # Set ETCD_LAB_PLUGINS to official or stand-in to choose. With auto, a plugin that the cache lacks is the official one
-# if that is available. Without the variable, an earlier choice is kept.
+# if that is available. Without the variable, an earlier choice is kept. terraform leaves the cache as it is: that choice
+# belongs to one lab, see lab/commands/shared/providers.ts.
 set -euo pipefail
 # shellcheck source=../common.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../common.sh"
@@ -84,7 +85,7 @@ SCRIPT
 }
 
 make_step() {
-  [[ $CHOICE =~ ^(auto|official|stand-in)$ ]] || die "ETCD_LAB_PLUGINS=$CHOICE: use official, stand-in or auto"
+  [[ $CHOICE =~ ^(auto|official|stand-in)$ ]] || die "ETCD_LAB_PLUGINS=$CHOICE: use official, stand-in, auto or terraform"
   mkdir -p "$PULUMI_PLUGINS"
   local name reachable=true
   for name in "${NAMES[@]}"; do
@@ -104,7 +105,8 @@ add() {
   if [[ $(kind "$1") == official ]]; then take_official "$@"; else make_stand_in "$@"; fi
 }
 
-CHOICE=${ETCD_LAB_PLUGINS:-$(default_choice)}
+CHOICE=${ETCD_LAB_PLUGINS:-}
+[[ -n $CHOICE && $CHOICE != terraform ]] || CHOICE=$(default_choice)
 case ${1:-} in
   kinds) kinds ;;
   add) add "$2" "$3" ;;

@@ -36,6 +36,8 @@ test.each([
   [["", "auto"], "stand-in"],
   [["", "official", ""], "official"],
   [["official", "stand-in", ""], "stand-in"],
+  [["terraform"], "stand-in"],
+  [["official", "terraform"], "official"],
 ])(
   "where the official plugins are available, setups with ETCD_LAB_PLUGINS=%j choose: %s",
   (choices, kind) => {
