@@ -3,6 +3,8 @@
 import { readdirSync } from "node:fs";
 import { Command } from "@commander-js/extra-typings";
 import execa from "execa";
+import { asksForProviders } from "../../../lab/commands/shared/providers";
+import { pluginKinds } from "../../../lab/commands/shared/toolchain";
 import { Results } from "./results";
 import { JEST, JEST_FLAGS, runSuite } from "./runSuite";
 import { schedule } from "./schedule";
@@ -12,7 +14,7 @@ const SUITES = readdirSync("tests/soak").flatMap((file) => /^(.+)\.test\.ts$/.ex
 
 const command = new Command("npm run test:soak --")
   .description(
-    `Runs the soak suites that have not passed yet, two at a time. Stop it with Ctrl-C, and run it again to continue. The results and logs are in .soak/.
+    `Runs the soak suites that have not passed yet, two at a time. Stop it with Ctrl-C, and run it again to continue. The results and logs are in .soak/. With ETCD_LAB_PLUGINS=terraform, the suites run on the real providers, and have results of their own.
 
 With any of Jest's own options, such as -t, it runs Jest directly and records nothing.`,
   )
@@ -31,7 +33,18 @@ function suitesMatching(pattern: string): string[] {
   return found;
 }
 
-async function runPending(suites: readonly string[], results: Results, stop: AbortSignal): Promise<void> {
+function pluginsInUse(): string {
+  if (asksForProviders()) return "terraform";
+  const [kind = "", ...others] = new Set(pluginKinds().map((plugin) => plugin.kind));
+  return others.length > 0 ? "mixed" : kind;
+}
+
+async function runPending(
+  suites: readonly string[],
+  plugins: string,
+  results: Results,
+  stop: AbortSignal,
+): Promise<void> {
   const pending = suites.filter((suite) => results.get(suite)?.outcome !== "passed");
   const passed = suites.length - pending.length;
   if (passed > 0) console.log(`Already passed: ${passed} of ${suites.length}. To repeat them, add --rerun.`);
@@ -41,7 +54,7 @@ async function runPending(suites: readonly string[], results: Results, stop: Abo
     console.log(`${suite}: started, logging to ${results.logOf(suite)}`);
     const result = await runSuite(suite, results.logOf(suite), stop);
     if (!result) return;
-    results.set(suite, result);
+    results.set(suite, { ...result, plugins });
     console.log(`${suite}: ${result.outcome} after ${result.minutes.toFixed(1)} min`);
   });
 }
@@ -56,13 +69,15 @@ async function main(): Promise<number> {
     return (await execa(JEST, [...JEST_FLAGS, ...args], { stdio: "inherit", reject: false })).exitCode ?? 1;
 
   const suites = args.length > 0 ? [...new Set(args.flatMap(suitesMatching))] : SUITES;
-  const results = new Results(".soak");
+  const plugins = pluginsInUse();
+  // A result counts only for the plugins that it ran on.
+  const results = new Results(`.soak/${plugins}`);
   if (startOver) results.forget(SUITES);
   if (rerun) results.forget(suites);
 
   const stop = new AbortController();
   for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(name, () => stop.abort());
-  await runPending(suites, results, stop.signal);
+  await runPending(suites, plugins, results, stop.signal);
 
   console.log(`\n${results.table(suites)}`);
   if (stop.signal.aborted) {

@@ -7,6 +7,8 @@ export interface Result {
   readonly outcome: "passed" | "failed" | "skipped";
   /** Ends in `-dirty` if the checkout had uncommitted changes. */
   readonly commit: string;
+  /** The plugins that it ran on: `stand-in`, `terraform`, `official` or `mixed`. */
+  readonly plugins: string;
   readonly minutes: number;
   readonly passedTests: number;
   readonly totalTests: number;
@@ -40,17 +42,24 @@ export class Results {
 
   table(suites: readonly string[]): string {
     const width = Math.max("suite".length, ...suites.map((suite) => suite.length));
-    const row = (suite: string, result: string, tests = "", minutes = "", commit = "") =>
-      [suite.padEnd(width), result.padEnd(7), tests.padStart(7), minutes.padStart(7), commit]
+    const row = (suite: string, result: string, tests = "", minutes = "", plugins = "", commit = "") =>
+      [
+        suite.padEnd(width),
+        result.padEnd(7),
+        tests.padStart(7),
+        minutes.padStart(7),
+        plugins.padEnd(9),
+        commit,
+      ]
         .join("  ")
         .trimEnd();
     const rows = suites.map((suite) => {
       const result = this.get(suite);
       if (!result) return row(suite, "not run");
-      const { outcome, passedTests, totalTests, minutes, commit } = result;
-      return row(suite, outcome, `${passedTests}/${totalTests}`, minutes.toFixed(1), commit);
+      const { outcome, passedTests, totalTests, minutes, plugins, commit } = result;
+      return row(suite, outcome, `${passedTests}/${totalTests}`, minutes.toFixed(1), plugins, commit);
     });
-    return [row("suite", "result", "tests", "minutes", "commit"), ...rows].join("\n");
+    return [row("suite", "result", "tests", "minutes", "plugins", "commit"), ...rows].join("\n");
   }
 
   private fileOf(suite: string): string {

@@ -26,7 +26,7 @@ export async function runSuite(
   suite: string,
   logFile: string,
   stop: AbortSignal,
-): Promise<Result | undefined> {
+): Promise<Omit<Result, "plugins"> | undefined> {
   const commit = execa.sync("git", ["describe", "--always", "--dirty", "--exclude=*"]).stdout;
   const labsDir = mkdtempSync(join(tmpdir(), "soak-"));
   const report = join(labsDir, "jest.json");

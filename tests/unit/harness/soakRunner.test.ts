@@ -26,6 +26,7 @@ test("the schedule names only suites that exist", () => {
 needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
   const reports = (passed: number) => `echo '{"numPassedTests": ${passed}, "numTotalTests": 2}' >"$report"`;
   let dir: string;
+  let plugins: string;
 
   function script(path: string, text: string): void {
     mkdirSync(dirname(join(dir, path)), { recursive: true });
@@ -39,7 +40,11 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
     const program = ["-r", require.resolve("tsx/cjs"), join(ROOT, "tests/soak/runner/main.ts")];
     return execa("node", [...program, ...args], {
       cwd: dir,
-      env: { PATH: `${dir}/bin:${process.env.PATH}` },
+      env: {
+        PATH: `${dir}/bin:${process.env.PATH}`,
+        ETCD_LAB_CACHE: `${dir}/cache`,
+        ETCD_LAB_PLUGINS: plugins,
+      },
       reject: false,
     });
   }
@@ -51,6 +56,10 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
 
   beforeEach(() => {
     dir = mkdtempSync(join(tmpdir(), "soak-runner-"));
+    plugins = "";
+    execa.sync(join(ROOT, "lab/toolchain/steps/plugins.sh"), ["make"], {
+      env: { ETCD_LAB_CACHE: `${dir}/cache`, ETCD_LAB_PLUGINS: "stand-in" },
+    });
     script("bin/git", "echo abc1234");
     script("lab/toolchain/machine.sh", "echo 1");
     script("lab/bin/lab", 'rm -r "$ETCD_LAB_DIR"; touch "$1"');
@@ -74,13 +83,25 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
         .split("\n")
         .slice(-6),
     ).toEqual([
-      "suite result tests minutes commit",
-      "a passed 2/2 N abc1234",
-      "ab passed 2/2 N abc1234",
-      "crashes failed 0/0 N def5678",
-      "fails failed 1/2 N def5678",
-      "skips skipped 0/2 N def5678",
+      "suite result tests minutes plugins commit",
+      "a passed 2/2 N stand-in abc1234",
+      "ab passed 2/2 N stand-in abc1234",
+      "crashes failed 0/0 N stand-in def5678",
+      "fails failed 1/2 N stand-in def5678",
+      "skips skipped 0/2 N stand-in def5678",
     ]);
+  });
+
+  test("a result counts only for the plugins that it ran on", async () => {
+    await soak();
+    plugins = "terraform";
+    expect(await soak("a")).toMatchObject({
+      ran: ["a"],
+      stdout: expect.stringMatching(/^a +passed .* terraform +abc1234$/m),
+    });
+    expect((await soak()).ran).toEqual(["ab"]);
+    plugins = "";
+    expect((await soak()).ran).toEqual([]);
   });
 
   test("--rerun forgets the named suites, --start-over all of them, and a mistyped name none", async () => {
