@@ -40,10 +40,31 @@ test("--replace of all data disks lets each member rejoin before the next disk i
   expect(lab.membersTakenDown()).toEqual(HOSTS);
 });
 
-test("--replace of the addresses fails at the first address, which is in use, and takes no member down", async () => {
-  const output = await lab.upRefused({}, "--replace", "**:Address::controller-*");
-  expect(output.match(/Address controller-\d-address \*\*deleting failed/g)).toHaveLength(1);
+test.each([
+  ["one address", "controller-1-address", ["controller-1"]],
+  ["all addresses", "controller-*-address", HOSTS],
+])("--replace of %s recreates one VM at a time, and keeps the members", async (_, name, hosts) => {
+  const ids = await cluster.memberIds();
+  await lab.mustUp({}, "--replace", `**:Address::${name}`);
+  expect(lab.membersTakenDown()).toEqual(hosts);
+  expect(await cluster.memberIds()).toEqual(ids);
+  await cluster.expectAsDeclared();
+});
+
+test("a refresh keeps a VM whose key revocation action and interface type were set outside Pulumi", async () => {
+  const vm = `${zoneOf("controller-1")}/instances/controller-1`;
+  await lab.api("POST", `${vm}/stop`);
+  const live = (await lab.api("GET", vm)) as { networkInterfaces: object[] };
+  const networkInterfaces = [{ ...live.networkInterfaces[0], nicType: "GVNIC" }];
+  await lab.api("PUT", vm, { ...live, keyRevocationActionType: "NONE", networkInterfaces });
+  await lab.api("POST", `${vm}/start`);
+  await untilWell(lab, "controller-1");
+  await lab.mustUp({}, "--refresh");
   expect(lab.membersTakenDown()).toEqual([]);
+  expect(await lab.api("GET", vm)).toMatchObject({
+    keyRevocationActionType: "NONE",
+    networkInterfaces: [{ nicType: "GVNIC" }],
+  });
 });
 
 test("an older state, from before the disks were replaced, loses no data", async () => {
