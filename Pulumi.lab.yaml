@@ -12,6 +12,5 @@ config:
   # cannot exist.
   gcp:accessToken: /dev/null/lab
   gcp:skipRegionValidation: true
-  gcp:addPulumiAttributionLabel: false
   etcd-on-gce:sshReach: internal
   etcd-on-gce:etcdDownloadBaseUrl: http://10.240.0.1:8701/etcd

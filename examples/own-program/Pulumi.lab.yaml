@@ -7,6 +7,5 @@ config:
   gcp:iamBetaCustomEndpoint: http://127.0.0.1:8700/iam/v1/
   gcp:accessToken: /dev/null/lab
   gcp:skipRegionValidation: true
-  gcp:addPulumiAttributionLabel: false
   own-program:etcdVersion: 3.4.10
   own-program:mirror: http://10.240.0.1:8701/etcd

@@ -1,4 +1,5 @@
 import { type Api, ignoreNotFound } from "./api";
+import type { Changes } from "./diff";
 import { fromRest, type JsonObject, type Plain, type Props, toRest } from "./fields";
 import type { Kind, Operations } from "./kind";
 import { baseName, type Place } from "./links";
@@ -30,7 +31,11 @@ export function operationsOf(kind: Kind): Operations {
       return live && seen(kind, id, live, known);
     },
 
-    async update({ compute }, { id, state, wanted, touches }) {
+    async update({ compute }, { id, state, wanted, changes, touches }) {
+      refuseOthers(
+        changes,
+        new RegExp(`^(${["\\w*[lL]abels", ...steps.flatMap((step) => step.properties)].join("|")})\\b`),
+      );
       if (touches("effectiveLabels")) await setLabels(compute, id, wanted.effectiveLabels, state);
       for (const { properties, method = "POST", verb = "", absent, sendsFingerprint } of steps) {
         if (!properties.some(touches)) continue;
@@ -57,6 +62,12 @@ export function operationsOf(kind: Kind): Operations {
   };
 }
 
+/** @throws Error for a change that the stand-in cannot carry out, so that it never passes for done. */
+export function refuseOthers(changes: Changes, supported: RegExp): void {
+  const other = Object.keys(changes).find((path) => !supported.test(path));
+  if (other) throw new Error(`the lab does not support changing ${other} in place`);
+}
+
 /** Converts the API's response into properties. `known` supplies those that the API does not return. */
 export function seen(
   { fields, outputs = {}, labels }: Kind,
@@ -67,11 +78,7 @@ export function seen(
   const carriedOver = Object.keys(fields).filter(
     (key) => fields[key]?.rest === false && known[key] !== undefined,
   );
-  const outputPaths = Object.entries({
-    selfLink: "selfLink",
-    creationTimestamp: "creationTimestamp",
-    ...outputs,
-  });
+  const outputPaths = Object.entries({ selfLink: "selfLink", ...outputs });
   return {
     ...Object.fromEntries(carriedOver.map((key) => [key, known[key]])),
     ...fromRest(fields, live),
@@ -84,11 +91,11 @@ export function seen(
 /** `labels` gets only the labels that the program manages, and `effectiveLabels` gets all of them. */
 function seenLabels(live: JsonObject, known: Props): Props {
   const all = labelsOf(live.labels as Plain);
-  const own = Object.keys(labelsOf(known.labels)).filter((key) => key in all);
-  const labels = Object.fromEntries(own.map((key) => [key, all[key]]));
+  const among = (labels: Plain) =>
+    Object.fromEntries(Object.entries(all).filter(([key]) => key in labelsOf(labels)));
   return {
-    ...(known.labels ? { labels } : {}),
-    pulumiLabels: labels,
+    ...(known.labels ? { labels: among(known.labels) } : {}),
+    pulumiLabels: among(known.pulumiLabels),
     effectiveLabels: all,
     labelFingerprint: live.labelFingerprint as string,
   };

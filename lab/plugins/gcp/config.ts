@@ -10,12 +10,18 @@ export interface Config {
   readonly computeEndpoint: string;
   readonly iamEndpoint: string;
   readonly osLoginEndpoint: string;
+  readonly addsAttributionLabel: boolean;
   /** The service account to act as. The lab supports this only for OS Login. */
   readonly impersonates?: string;
 }
 
 /** Settings that change what the official plugin creates, and that the stand-in does not support. */
-const UNSUPPORTED = ["defaultLabels", "impersonateServiceAccountDelegates", "userProjectOverride"];
+const UNSUPPORTED = [
+  "defaultLabels",
+  "impersonateServiceAccountDelegates",
+  "pulumiAttributionLabelAdditionStrategy",
+  "userProjectOverride",
+];
 
 /** A closed loopback port, so that no request leaves the machine. */
 const nowhere = (setting: string) => `http://127.0.0.1:9/gcp:${setting}-is-not-set/`;
@@ -40,6 +46,7 @@ export function parseConfig(args: PropertyMap): Config {
     ...(settings.region ? { region: settings.region } : {}),
     ...(settings.zone ? { zone: settings.zone } : {}),
     accessToken: needed("accessToken"),
+    addsAttributionLabel: String(settings.addPulumiAttributionLabel) !== "false",
     ...(impersonates ? { impersonates } : {}),
     // A provider that impersonates an account only calls OS Login, and the others need not call it at all.
     computeEndpoint: impersonates ? nowhere("computeCustomEndpoint") : required("computeCustomEndpoint"),

@@ -57,3 +57,23 @@ export function isZeroValue(value: Plain): boolean {
   if (typeof value === "object" && value !== null) return Object.keys(value).length === 0;
   return !value;
 }
+
+/** The outputs that a preview shows: the live values, with the changes. */
+export function previewOf(fields: Fields, live: Props, wanted: Props): Props {
+  const changed = Object.entries(fields).filter(
+    ([key, field]) => Object.keys(changesOf({ [key]: field }, live, wanted)).length > 0,
+  );
+  const previews = changed.map(([key, field]) => [
+    key,
+    previewedValue(field, live[key], wanted[key] ?? field.default),
+  ]);
+  return { ...live, ...Object.fromEntries(previews) };
+}
+
+function previewedValue(field: Field, live: Plain, wanted: Plain): Plain {
+  if (typeof wanted !== "object" || wanted === null) return wanted;
+  // One unknown item makes a whole map or list of strings unknown.
+  if (!field.fields) return Object.values(wanted).find((item) => typeof item === "symbol") ?? wanted;
+  if (!Array.isArray(wanted)) return previewOf(field.fields, (live ?? {}) as Props, wanted);
+  return wanted.map((item, index) => previewedValue(field, (live as Plain[] | undefined)?.[index], item));
+}

@@ -24,6 +24,8 @@ export interface Field {
   readonly default?: string | number | boolean;
   /** If the program does not set it, the live value stays. Any other property is reset, even if it was set by hand. */
   readonly computed?: true;
+  /** The program may not set it in the lab. It is here because a refresh finds a value that was set by hand. */
+  readonly onlyByHand?: true;
 }
 export type Fields = { readonly [property: string]: Field };
 
@@ -36,6 +38,8 @@ export const link = (collection: string, more: Field = {}): Field => ({
 });
 /** A reference that the state stores by name only. */
 export const named = (collection: string): Field => link(collection, { from: baseName });
+/** A property that is only read. @param rest its name in the API, if that differs */
+export const byHand = (rest?: string): Field => ({ onlyByHand: true, ...(rest ? { rest } : {}) });
 /** A set of strings. It is sent in the order of their hashes, as Terraform stores it. */
 export const texts: Field = { set: true, to: (value) => inSetOrder(value as string[]) };
 /** The key that encrypts a disk. Google also returns the key's version, which the program does not set. */
@@ -92,7 +96,9 @@ export function settable(fields: Fields, live: Props): Props {
     if (!field.fields || typeof value !== "object" || value === null) return value;
     return Array.isArray(value) ? value.map((item) => inner(field, item)) : settable(field.fields, value);
   };
-  const present = Object.entries(fields).filter(([key]) => live[key] !== undefined);
+  const present = Object.entries(fields).filter(
+    ([key, { onlyByHand }]) => live[key] !== undefined && !onlyByHand,
+  );
   return Object.fromEntries(present.map(([key, field]) => [key, inner(field, live[key])]));
 }
 
@@ -101,7 +107,7 @@ export function unknownIn(fields: Fields, props: Props, path = ""): string[] {
   return Object.entries(props).flatMap(([key, value]) => {
     if (key.startsWith("__") || value === undefined || value === null) return [];
     const field = fields[key];
-    if (!field) return [path + key];
+    if (!field || field.onlyByHand) return [path + key];
     const inner = field.fields;
     if (!inner || typeof value !== "object") return [];
     if (!Array.isArray(value)) return unknownIn(inner, value, `${path}${key}.`);

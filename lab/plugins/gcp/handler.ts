@@ -7,11 +7,12 @@ import {
   type ResourceHandler,
   refreshedInputs,
 } from "../framework";
-import { labelsOf, operationsOf, placeOf } from "./compute";
+import { operationsOf, placeOf } from "./compute";
 import type { Config } from "./config";
-import { type Changes, changesOf } from "./diff";
+import { type Changes, changesOf, previewOf } from "./diff";
 import { type Props, settable, unknownIn } from "./fields";
 import type { Apis, Kind } from "./kind";
+import { plannedLabels } from "./labels";
 import { baseName, inPlace } from "./links";
 
 /** What the plugin was configured with. */
@@ -22,31 +23,27 @@ export interface Provider extends Apis {
 /** Serves one kind of resource. */
 export function handlerOf(type: string, kind: Kind, provider: () => Provider): ResourceHandler {
   const operations = operationsOf(kind);
+  const fields = { ...kind.fields, effectiveLabels: {}, pulumiLabels: {} };
 
   /** The stack's settings supply these if the program does not. */
   const places = (["project", "region", "zone"] as const).filter((place) => kind.fields[place]);
 
   /** The inputs, plus their project, region and zone, and the labels that the resource will have. */
-  const planned = (inputs: Props, state: Props = {}): Props => {
+  const planned = (inputs: Props, state?: Props): Props => {
     const { config } = provider();
     // Like the official plugin, leave an existing resource in its project when `gcp:project` changes.
-    const defaults = { ...config, project: state.project ?? config.project };
+    const defaults = { ...config, project: state?.project ?? config.project };
     const wanted = {
       ...inputs,
-      ...kind.kept?.(state, inputs),
+      ...kind.kept?.(state ?? {}, inputs),
       ...pick(places, (place) => inputs[place] ?? defaults[place]),
     };
-    if (!kind.labels) return wanted;
-    const labels = labelsOf(inputs.labels);
-    const before = labelsOf(state.pulumiLabels);
-    const all = Object.entries(labelsOf(state.effectiveLabels));
-    const foreign = Object.fromEntries(all.filter(([key]) => !(key in before)));
-    return { ...wanted, pulumiLabels: labels, effectiveLabels: { ...foreign, ...labels } };
+    return kind.labels ? { ...wanted, ...plannedLabels(inputs.labels, state, config) } : wanted;
   };
 
   /** Like the official plugin, this compares the program with the outputs, and never reads the old inputs. */
   const differences = (state: Props, wanted: Props, ignored: readonly string[] = []): Changes => {
-    const all = changesOf({ ...kind.fields, effectiveLabels: {}, pulumiLabels: {} }, state, wanted);
+    const all = changesOf(fields, state, wanted);
     const isIgnored = (path: string) =>
       ignored.some((one) => `${path}.`.startsWith(`${one}.`) || path.startsWith(`${one}[`));
     return Object.fromEntries(Object.entries(all).filter(([path]) => !isIgnored(path)));
@@ -80,7 +77,8 @@ export function handlerOf(type: string, kind: Kind, provider: () => Provider): R
       return {
         diffs: [...new Set(paths.map(topLevel))],
         replaces,
-        deleteBeforeReplace: replaces.length > 0,
+        // The official plugin deletes first only if the program has chosen the name, which the new one needs.
+        deleteBeforeReplace: replaces.length > 0 && ("name" in news || "accountId" in news),
         detailed: Object.fromEntries(detailed) as Record<string, DiffKind>,
       };
     },
@@ -88,7 +86,7 @@ export function handlerOf(type: string, kind: Kind, provider: () => Provider): R
     async create(news, { preview, urn }) {
       const wanted = planned(plain<Props>(news));
       const known = { ...wanted, ...kind.derived?.(wanted) };
-      if (preview) return { id: "", outputs: known as PropertyMap };
+      if (preview) return { id: "", outputs: { ...known, ...previewOf(fields, {}, wanted) } as PropertyMap };
       const id = kind.idOf?.(wanted) ?? idOf(kind, wanted);
       let isThere = false;
       try {
@@ -124,10 +122,7 @@ export function handlerOf(type: string, kind: Kind, provider: () => Provider): R
       const wanted = planned(plain<Props>(news), state);
       const changes = differences(state, wanted, ignored);
       const touched = new Set(Object.keys(changes).map(topLevel));
-      const expected = {
-        ...state,
-        ...Object.fromEntries([...touched].map((key) => [key, wanted[key]])),
-      } as PropertyMap;
+      const expected = previewOf(fields, state, wanted) as PropertyMap;
       if (preview) return expected;
       try {
         const touches = (property: string) => touched.has(property);

@@ -5,10 +5,18 @@ import { type JsonObject, type Props, toRest } from "./fields";
 import { disksFromRest, disksToRest, FIELDS } from "./instanceFields";
 import { updateInstance } from "./instanceUpdate";
 import type { Kind } from "./kind";
+import { withEmptiedKept } from "./labels";
 import { relativeLink } from "./links";
 
 const STATUS_POLL_MS = 200;
 const FULL = { view: "FULL" };
+
+const REPLACES = [
+  "name|project|zone|keyRevocationActionType|scratchDisks",
+  "bootDisk(?!\\.autoDelete|\\.initializeParams(\\.size|\\.labels))",
+  // A list or an interface that is unknown as a whole may have any type of interface.
+  "networkInterfaces(\\[\\d+\\])?(\\.nicType|$)",
+];
 
 /** A VM. */
 export const instance: Kind = {
@@ -16,9 +24,12 @@ export const instance: Kind = {
   id: "projects/{project}/zones/{zone}/instances/{name}",
   fields: FIELDS,
   outputs: { instanceId: "id", currentStatus: "status", tagsFingerprint: "tags.fingerprint" },
-  replaces: /^(name|project|zone|bootDisk\.(?!initializeParams\.(size|labels)))/,
-  // Changing the address in place requires moving to another subnet, which the lab does not support.
-  forcesReplacement: (_live, _wanted, changes) => "networkInterfaces[0].networkIp" in changes,
+  replaces: new RegExp(`^(${REPLACES.join("|")})`),
+  // A new address needs a new VM, unless the VM moves to another subnet. An unknown address does not count.
+  forcesReplacement: (_live, { networkInterfaces }, changes) =>
+    "networkInterfaces[0].networkIp" in changes &&
+    typeof (networkInterfaces as Props[])[0]?.networkIp === "string",
+  kept: keptBootDiskLabels,
   labels: "at once",
   operations: {
     async create({ compute }, id, wanted, made) {
@@ -71,3 +82,12 @@ export const instance: Kind = {
     },
   },
 };
+
+function keptBootDiskLabels(live: Props, inputs: Props): Props {
+  const [before, after] = [live, inputs].map(
+    ({ bootDisk }) => (bootDisk as Props | undefined)?.initializeParams as Props | undefined,
+  );
+  if (typeof after?.labels !== "object") return {};
+  const initializeParams = { ...after, labels: withEmptiedKept(after.labels, before?.labels) };
+  return { bootDisk: { ...(inputs.bootDisk as Props), initializeParams } };
+}

@@ -1,4 +1,5 @@
 import {
+  byHand,
   type Field,
   type Fields,
   fromRest,
@@ -47,6 +48,8 @@ const ACCESS_CONFIG: Fields = { natIp: { rest: "natIP", computed: true }, networ
 const NIC: Fields = {
   subnetwork: link("regions/{region}/subnetworks"),
   networkIp: { rest: "networkIP", computed: true },
+  nicType: byHand(),
+  aliasIpRanges: byHand(),
   accessConfigs: {
     fields: ACCESS_CONFIG,
     to: (value, place) =>
@@ -95,6 +98,11 @@ export const FIELDS: Fields = {
       enableIntegrityMonitoring: { default: true },
     },
   },
+  keyRevocationActionType: byHand(),
+  description: byHand(),
+  resourcePolicies: { ...byHand(), from: (value) => (value as string[])[0] },
+  advancedMachineFeatures: byHand(),
+  scratchDisks: { ...byHand(), rest: false },
   labels: { rest: false },
   allowStoppingForUpdate: { rest: false },
   desiredStatus: { rest: false },
@@ -122,8 +130,11 @@ export function disksFromRest(entries: readonly JsonObject[], disk: JsonObject =
       } as Props,
     },
     attachedDisks: entries
-      .filter((entry) => entry.boot !== true)
+      .filter((entry) => entry.boot !== true && entry.type !== "SCRATCH")
       .map((entry) => fromRest(ATTACHED_DISK, entry)),
+    scratchDisks: entries
+      .filter(({ type }) => type === "SCRATCH")
+      .map((entry) => ({ interface: String(entry.interface) })),
   };
 }
 

@@ -1,5 +1,5 @@
 import type { Api } from "./api";
-import { placeOf, setLabels } from "./compute";
+import { placeOf, refuseOthers, setLabels } from "./compute";
 import type { Changes } from "./diff";
 import { type Json, type JsonObject, type Props, toRest } from "./fields";
 import { FIELDS } from "./instanceFields";
@@ -8,16 +8,21 @@ import { relativeLink } from "./links";
 
 const FULL = { view: "FULL" };
 
+/** The changes that the stand-in can make to an existing VM. */
+const SUPPORTED = [
+  "metadata|tags|\\w*[lL]abels|deletionProtection|canIpForward|allowStoppingForUpdate|desiredStatus",
+  "machineType|minCpuPlatform|serviceAccount|enableDisplay",
+  "networkInterfaces\\[0\\]\\.accessConfigs",
+  "bootDisk\\.initializeParams\\.(size|labels)",
+];
+
 /**
  * Updates a VM in place, in the same order as the official plugin. That order decides what a failed run leaves half
  * done.
  */
 export const updateInstance: Operations["update"] = async ({ compute }, change) => {
   const { id, state, wanted, changes, touches } = change;
-  if (Object.keys(changes).some((path) => /^networkInterfaces\[\d+\]\.subnetwork/.test(path)))
-    throw new Error("the lab cannot move a VM to another subnetwork");
-  if (["attachedDisks", "shieldedInstanceConfig"].some(touches))
-    throw new Error("the lab cannot change the data disks or the shielded config of an existing VM");
+  refuseOthers(changes, new RegExp(`^(${SUPPORTED.join("|")})`));
   const live = await compute.get(id, FULL);
   const body = toRest(FIELDS, wanted, placeOf(wanted));
   const call = (verb: string, what: string, sent?: JsonObject) => post(compute, `${id}/${verb}`, what, sent);

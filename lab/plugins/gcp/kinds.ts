@@ -1,8 +1,10 @@
 import { containsRange } from "../../../core/cidr";
 import { account } from "./account";
 import { accountMember } from "./accountMember";
+import { detachFromVms } from "./detachDisk";
 import { isZeroValue } from "./diff";
 import {
+  byHand,
   type Field,
   type Fields,
   fromRest,
@@ -48,9 +50,15 @@ const KINDS: Readonly<Record<string, Kind>> = {
   "gcp:compute/network:Network": {
     label: "Network",
     id: "projects/{project}/global/networks/{name}",
-    fields: { name, project, description: {}, autoCreateSubnetworks: { default: true } },
+    fields: {
+      name,
+      project,
+      description: {},
+      autoCreateSubnetworks: { default: true },
+      enableUlaInternalIpv6: byHand(),
+    },
     always: { networkFirewallPolicyEnforcementOrder: "AFTER_CLASSIC_FIREWALL" },
-    replaces: /./,
+    replaces: /^(?!enableUlaInternalIpv6)/,
   },
   "gcp:compute/subnetwork:Subnetwork": {
     label: "Subnetwork",
@@ -60,14 +68,15 @@ const KINDS: Readonly<Record<string, Kind>> = {
       project,
       region,
       network,
+      description: byHand(),
       ipCidrRange: {},
       privateIpGoogleAccess: { computed: true },
       logConfig: flowLogs,
     },
     always: { logConfig: { enable: false } },
-    // The official plugin can also change Private Google Access in place, but the program never changes it.
-    replaces: /^(?!ipCidrRange|logConfig)/,
-    forcesReplacement: (live, wanted) => !containsRange(String(wanted.ipCidrRange), String(live.ipCidrRange)),
+    replaces: /^(?!ipCidrRange|logConfig|privateIpGoogleAccess)/,
+    forcesReplacement: (live, { ipCidrRange }) =>
+      typeof ipCidrRange === "string" && !containsRange(ipCidrRange, String(live.ipCidrRange)),
     steps: [
       { properties: ["ipCidrRange"], verb: "/expandIpCidrRange" },
       {
@@ -91,15 +100,31 @@ const KINDS: Readonly<Record<string, Kind>> = {
       sourceRanges: texts,
       sourceTags: texts,
       targetTags: texts,
+      disabled: byHand(),
+      priority: { ...byHand(), default: 1000 },
+      logConfig: {
+        ...byHand(),
+        from: (value) => ((value as JsonObject).enable ? { metadata: (value as Props).metadata } : undefined),
+      },
     },
-    always: { logConfig: { enable: false }, priority: 1000 },
+    always: { logConfig: { enable: false } },
     replaces: /^(name|project|direction)/,
     // The official plugin takes this range for Google's default, even on a rule with source tags.
     kept: ({ sourceRanges }, inputs) =>
       String(sourceRanges) === "0.0.0.0/0" && isZeroValue(inputs.sourceRanges) ? { sourceRanges } : {},
     steps: [
       {
-        properties: ["network", "description", "allows", "sourceRanges", "sourceTags", "targetTags"],
+        properties: [
+          "network",
+          "description",
+          "allows",
+          "sourceRanges",
+          "sourceTags",
+          "targetTags",
+          "disabled",
+          "priority",
+          "logConfig",
+        ],
         method: "PATCH",
         absent: {
           denied: [],
@@ -107,7 +132,6 @@ const KINDS: Readonly<Record<string, Kind>> = {
           destinationRanges: [],
           disabled: false,
           logConfig: { enable: false },
-          priority: 1000,
           sourceRanges: [],
           sourceServiceAccounts: [],
           sourceTags: [],
@@ -125,6 +149,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
       name,
       project,
       region,
+      description: byHand(),
       addressType: { default: "EXTERNAL" },
       address: { computed: true },
       subnetwork: { ...link("regions/{region}/subnetworks"), computed: true },
@@ -148,17 +173,18 @@ const KINDS: Readonly<Record<string, Kind>> = {
       labels,
     },
     replaces: /^(?!size|\w*[lL]abels)/,
-    forcesReplacement: (live, wanted) => Number(wanted.size) < Number(live.size),
+    outputs: { creationTimestamp: "creationTimestamp" },
+    // The official plugin takes an unknown size for zero.
+    forcesReplacement: (live, { size }) => typeof size === "symbol" || Number(size) < Number(live.size),
     labels: "at once",
     steps: [{ properties: ["size"], verb: "/resize" }],
-    // The official plugin detaches the disk from its VMs, but here they are already deleted.
-    beforeDelete: (compute, id) => compute.find(id),
+    beforeDelete: detachFromVms,
   },
   "gcp:compute/router:Router": {
     label: "Router",
     id: "projects/{project}/regions/{region}/routers/{name}",
-    fields: { name, project, region, network },
-    replaces: /./,
+    fields: { name, project, region, network, description: byHand(), bgp: byHand() },
+    replaces: /^(?!description|bgp)/,
   },
   "gcp:compute/routerNat:RouterNat": routerNat,
   "gcp:serviceaccount/account:Account": account,

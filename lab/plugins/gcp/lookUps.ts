@@ -179,7 +179,7 @@ export function lookUps(provider: () => Provider): FunctionHandler[] {
         const result = await answer(provider(), places).catch((error: unknown) => {
           throw new Error(`invoking ${token}: ${explain(error)}`);
         });
-        const place = { project: places.project, ...(args.includes("zone") ? { zone: places.zone } : {}) };
+        const place = args.includes("zone") ? { project: places.project, zone: places.zone } : {};
         return { ...asked, ...place, ...result } as PropertyMap;
       },
     };

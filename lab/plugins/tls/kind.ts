@@ -33,7 +33,11 @@ export function handlerOf({ type, properties, defaults, namesOutputs, make }: Ki
     },
 
     diff({ inputs, outputs }, news): Difference {
-      const changed = properties.filter((name) => !isDeepStrictEqual(plain(inputs[name]), plain(news[name])));
+      const [before, after] = [
+        { ...defaults, ...inputs },
+        { ...defaults, ...news },
+      ];
+      const changed = properties.filter((name) => !isDeepStrictEqual(before[name], after[name]));
       const replaces = changed.filter((name) => name !== EARLY);
       const ends = isCertificate && isReady(outputs, news, !changed.includes("validityPeriodHours"));
       const diffs = [
@@ -79,6 +83,7 @@ function withSecretKeys(properties: PropertyMap): PropertyMap {
 /** Whether a certificate is due for renewal, judged by its expiry or, if its validity changes, by the new validity. */
 function isReady(outputs: PropertyMap, news: PropertyMap, sameValidity: boolean): boolean {
   const { earlyRenewalHours = 0, validityPeriodHours = 0 } = plain<Record<string, number>>(news);
+  if ([earlyRenewalHours, validityPeriodHours].some((hours) => typeof hours !== "number")) return false;
   if (!sameValidity) return earlyRenewalHours >= validityPeriodHours;
   return Date.now() >= Date.parse(plain<string>(outputs.validityEndTime)) - earlyRenewalHours * HOUR_MS;
 }

@@ -27,6 +27,8 @@ beforeAll(async () => {
   gcp = Provider.start("gcp", {
     project: "p",
     accessToken: "/dev/null/none",
+    // The recordings were made without it.
+    addPulumiAttributionLabel: "false",
     computeCustomEndpoint: `${api.url}/compute/v1/`,
     iamBetaCustomEndpoint: `${api.url}/iam/v1/`,
   });

@@ -45,6 +45,8 @@ beforeAll(async () => {
     project: "etcd-lab",
     region: "us-west1",
     accessToken: "/dev/null/lab",
+    // The recordings were made without it.
+    addPulumiAttributionLabel: "false",
     computeCustomEndpoint: `${api.url}/compute/v1/`,
     iamBetaCustomEndpoint: `${api.url}/iam/v1/`,
   });

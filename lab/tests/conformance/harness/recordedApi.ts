@@ -73,10 +73,11 @@ function blank(body: object): unknown {
 }
 
 /** The lab's own API, without hosts. */
-export function labApp(): FastifyInstance {
+export function labApp(given?: Store): FastifyInstance {
   const directory = mkdtempSync(join(tmpdir(), "recorded-api-"));
   const backend = new Proxy({} as HostBackend, { get: () => async () => undefined });
-  const app = createApi({ store: new Store(join(directory, "state.json")), backend, recordStop: () => {} });
+  const store = given ?? new Store(join(directory, "state.json"));
+  const app = createApi({ store, backend, recordStop: () => {} });
   app.addHook("onClose", async () => rmSync(directory, { recursive: true }));
   return app;
 }
