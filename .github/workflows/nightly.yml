@@ -29,7 +29,7 @@ jobs:
       id-token: write
       issues: write
     outputs:
-      skipped: ${{ steps.verify.outputs.skipped }}
+      skipped: ${{ steps.setup.outputs.never_set_up || steps.verify.outputs.skipped }}
     env:
       PULUMI_BACKEND_URL: ${{ vars[format('PULUMI_BACKEND_URL_{0}', matrix.stack)] }}
       PULUMI_DIY_BACKEND_GZIP: "true"
@@ -40,13 +40,22 @@ jobs:
           persist-credentials: false
       - if: runner.environment == 'self-hosted'
         run: .github/scripts/check-runner.sh
-      - uses: ./.github/actions/pulumi
+      - id: setup
+        env:
+          HAS_VARIABLES: >-
+            ${{ contains(toJSON(vars), '"GCP_WORKLOAD_IDENTITY_PROVIDER') || contains(toJSON(vars), '"PULUMI_BACKEND_URL')
+            || contains(toJSON(vars), '"GCP_PREVIEW_SERVICE_ACCOUNT') || contains(toJSON(vars), '"GCP_VERIFY_SERVICE_ACCOUNT')
+            || contains(toJSON(vars), '"GCP_UP_SERVICE_ACCOUNT') || contains(toJSON(vars), '"RUNNER_') }}
+        run: .github/scripts/check-never-set-up.sh
+      - if: steps.setup.outputs.never_set_up != 'true'
+        uses: ./.github/actions/pulumi
         with:
           workload_identity_provider: ${{ vars[format('GCP_WORKLOAD_IDENTITY_PROVIDER_{0}', matrix.stack)] || vars.GCP_WORKLOAD_IDENTITY_PROVIDER }}
           account_kind: VERIFY
           # The fallback is for older forks: docs/develop/compatibility.md.
           service_account: ${{ vars[format('GCP_VERIFY_SERVICE_ACCOUNT_{0}', matrix.stack)] || vars[format('GCP_PREVIEW_SERVICE_ACCOUNT_{0}', matrix.stack)] }}
-      - id: verify
+      - if: steps.setup.outputs.never_set_up != 'true'
+        id: verify
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
@@ -60,7 +69,7 @@ jobs:
           fi
           npm run --silent verify -- --stack "$STACK" --expiry-days 21 | tee -a "$GITHUB_STEP_SUMMARY"
       # This covers a `pulumi up` that someone ran by hand.
-      - if: ${{ !cancelled() }}
+      - if: ${{ !cancelled() && steps.setup.outputs.never_set_up != 'true' }}
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}

@@ -37,17 +37,30 @@ jobs:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
         with:
           persist-credentials: false
-      - uses: ./.github/actions/pulumi
+      # This is a step and not a job, because a job that is skipped would pass a required check, or not report it at all.
+      - id: setup
+        env:
+          # Only the answer is passed on, because the log would show all of the organisation's variables.
+          HAS_VARIABLES: >-
+            ${{ contains(toJSON(vars), '"GCP_WORKLOAD_IDENTITY_PROVIDER') || contains(toJSON(vars), '"PULUMI_BACKEND_URL')
+            || contains(toJSON(vars), '"GCP_PREVIEW_SERVICE_ACCOUNT') || contains(toJSON(vars), '"GCP_VERIFY_SERVICE_ACCOUNT')
+            || contains(toJSON(vars), '"GCP_UP_SERVICE_ACCOUNT') || contains(toJSON(vars), '"RUNNER_') }}
+        run: .github/scripts/check-never-set-up.sh
+      - if: steps.setup.outputs.never_set_up != 'true'
+        uses: ./.github/actions/pulumi
         with:
           workload_identity_provider: ${{ vars[format('GCP_WORKLOAD_IDENTITY_PROVIDER_{0}', matrix.stack)] || vars.GCP_WORKLOAD_IDENTITY_PROVIDER }}
           account_kind: PREVIEW
           service_account: ${{ vars[format('GCP_PREVIEW_SERVICE_ACCOUNT_{0}', matrix.stack)] }}
       # With another key in the stack's file, `up` would re-encrypt the state. Check before Pulumi can change the file.
-      - run: npm run --silent guard -- --key-only --stack "$STACK" | tee -a "$GITHUB_STEP_SUMMARY" "$RUNNER_TEMP/comment.md"
+      - if: steps.setup.outputs.never_set_up != 'true'
+        run: npm run --silent guard -- --key-only --stack "$STACK" | tee -a "$GITHUB_STEP_SUMMARY" "$RUNNER_TEMP/comment.md"
       # Ignore the exit code here: the guard exits with code 2 if the preview is incomplete. The JSON never leaves the
       # runner.
-      - run: pulumi preview --json --non-interactive --stack "$STACK" >"$RUNNER_TEMP/preview.json" || true
-      - env:
+      - if: steps.setup.outputs.never_set_up != 'true'
+        run: pulumi preview --json --non-interactive --stack "$STACK" >"$RUNNER_TEMP/preview.json" || true
+      - if: steps.setup.outputs.never_set_up != 'true'
+        env:
           GH_TOKEN: ${{ github.token }}
           PULL_REQUEST: ${{ github.event.pull_request.number }}
         # Fetch the current description, because a rerun job still gets the event of the first run.
@@ -56,7 +69,7 @@ jobs:
           npm run --silent guard -- --stack "$STACK" --pull-request "$RUNNER_TEMP/pull-request.json" "$RUNNER_TEMP/preview.json" |
             tee -a "$GITHUB_STEP_SUMMARY" "$RUNNER_TEMP/comment.md"
       # Post the comment even if the guard fails, which is when it matters most.
-      - if: ${{ !cancelled() }}
+      - if: ${{ !cancelled() && steps.setup.outputs.never_set_up != 'true' }}
         env:
           GH_TOKEN: ${{ github.token }}
           PULL_REQUEST: ${{ github.event.pull_request.number }}

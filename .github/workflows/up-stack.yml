@@ -7,6 +7,9 @@ on:
       stack:
         type: string
         required: true
+    outputs:
+      never_set_up:
+        value: ${{ jobs.up.outputs.never_set_up }}
 permissions: {}
 # Set explicitly: this turns on `pipefail`.
 defaults:
@@ -29,6 +32,8 @@ jobs:
       id-token: write
       issues: write
       pull-requests: read
+    outputs:
+      never_set_up: ${{ steps.setup.outputs.never_set_up }}
     env:
       PULUMI_BACKEND_URL: ${{ vars[format('PULUMI_BACKEND_URL_{0}', inputs.stack)] }}
       # As in Pulumi.STACK.env. Otherwise Pulumi deletes and rewrites the state at each switch between a laptop and CI.
@@ -40,21 +45,32 @@ jobs:
           persist-credentials: false
       - if: runner.environment == 'self-hosted'
         run: .github/scripts/check-runner.sh
+      - id: setup
+        env:
+          HAS_VARIABLES: >-
+            ${{ contains(toJSON(vars), '"GCP_WORKLOAD_IDENTITY_PROVIDER') || contains(toJSON(vars), '"PULUMI_BACKEND_URL')
+            || contains(toJSON(vars), '"GCP_PREVIEW_SERVICE_ACCOUNT') || contains(toJSON(vars), '"GCP_VERIFY_SERVICE_ACCOUNT')
+            || contains(toJSON(vars), '"GCP_UP_SERVICE_ACCOUNT') || contains(toJSON(vars), '"RUNNER_') }}
+        run: .github/scripts/check-never-set-up.sh
       # Check in this job, because an earlier job would run before the approval, and not at all in a rerun of this one.
-      - id: tip
+      - if: steps.setup.outputs.never_set_up != 'true'
+        id: tip
         env:
           GH_TOKEN: ${{ github.token }}
         run: .github/scripts/check-tip.sh
       - if: ${{ !vars[format('GCP_WORKLOAD_IDENTITY_PROVIDER_{0}', inputs.stack)] && vars.GCP_WORKLOAD_IDENTITY_PROVIDER }}
         run: echo "::warning::$STACK has no identity pool of its own, so the owners of the shared pool's project can take it over. See 'If your stacks share one pool' in docs/operate/upgrade-program.md."
-      - uses: ./.github/actions/pulumi
+      - if: steps.setup.outputs.never_set_up != 'true'
+        uses: ./.github/actions/pulumi
         with:
           workload_identity_provider: ${{ vars[format('GCP_WORKLOAD_IDENTITY_PROVIDER_{0}', inputs.stack)] || vars.GCP_WORKLOAD_IDENTITY_PROVIDER }}
           account_kind: UP
           service_account: ${{ vars[format('GCP_UP_SERVICE_ACCOUNT_{0}', inputs.stack)] }}
       # With another key in the stack's file, `up` would re-encrypt the state. Check before Pulumi can change the file.
-      - run: npm run --silent guard -- --key-only --stack "$STACK" | tee -a "$GITHUB_STEP_SUMMARY"
-      - env:
+      - if: steps.setup.outputs.never_set_up != 'true'
+        run: npm run --silent guard -- --key-only --stack "$STACK" | tee -a "$GITHUB_STEP_SUMMARY"
+      - if: steps.setup.outputs.never_set_up != 'true'
+        env:
           GH_TOKEN: ${{ github.token }}
         # An override applies only to the change it was merged with, so a manual run has none.
         run: |
@@ -66,8 +82,10 @@ jobs:
           pulumi preview --json --non-interactive --stack "$STACK" >"$RUNNER_TEMP/preview.json" || true
           npm run --silent guard -- --stack "$STACK" --pull-request "$RUNNER_TEMP/pull-request.json" "$RUNNER_TEMP/preview.json" |
             tee -a "$GITHUB_STEP_SUMMARY"
-      - run: pulumi up --yes --skip-preview --non-interactive --stack "$STACK"
-      - run: npm run --silent verify -- --stack "$STACK"
+      - if: steps.setup.outputs.never_set_up != 'true'
+        run: pulumi up --yes --skip-preview --non-interactive --stack "$STACK"
+      - if: steps.setup.outputs.never_set_up != 'true'
+        run: npm run --silent verify -- --stack "$STACK"
       - if: ${{ !cancelled() && steps.tip.outcome == 'success' }}
         # A repository without issues must not keep prod from renewing its certificates. `nightly` fails instead.
         continue-on-error: true

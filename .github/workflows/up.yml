@@ -26,6 +26,7 @@ jobs:
   # queued behind it, because this run includes all of their changes.
   supersede:
     needs: dev
+    if: needs.dev.outputs.never_set_up != 'true'
     runs-on: ubuntu-24.04
     permissions:
       actions: write

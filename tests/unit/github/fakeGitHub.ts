@@ -8,6 +8,7 @@ import { ROOT, read } from "../repository";
 type Strings = Readonly<Record<string, string>>;
 
 export interface Step {
+  readonly id?: string;
   readonly if?: string;
   readonly uses?: string;
   readonly run?: string;
@@ -92,8 +93,8 @@ export function runSteps(steps: readonly Step[], github: GitHub, values: Strings
   return { status, output, changes };
 }
 
-/** Knows only `NAME` and `NAME == 'VALUE'`. A step with any other condition is skipped. */
+/** Knows only `NAME`, `NAME == 'VALUE'` and `NAME != 'VALUE'`. A step with any other condition is skipped. */
 function isMet(condition: string, context: Strings): boolean {
-  const [name = "", value] = condition.split(" == ");
-  return value ? value === `'${context[name]}'` : Boolean(context[name]);
+  const [, name = condition, operator, value] = /^([\w.]+) ([=!]=) '(.*)'$/.exec(condition) ?? [];
+  return operator ? (context[name] === value) === (operator === "==") : Boolean(context[name]);
 }

@@ -21,7 +21,11 @@ describe.each(["push", "schedule", "workflow_dispatch"])("before it logs in, the
   const steps = stepsOf("up-stack.yml", "up");
   const login = steps.findIndex(({ uses }) => uses === LOGIN);
   const start = (github: { tip?: string }): Outcome =>
-    runSteps(steps.slice(0, login), github, { "github.event_name": event });
+    runSteps(
+      steps.slice(0, login).filter(({ id }) => id !== "setup"),
+      github,
+      { "github.event_name": event },
+    );
 
   test("goes on if its commit is the tip", () => {
     expect(start({ tip: "ours" })).toMatchObject({ status: 0, output: "" });
