@@ -8,18 +8,23 @@ import { pluginKinds } from "../../../lab/commands/shared/toolchain";
 import { Results } from "./results";
 import { JEST, JEST_FLAGS, runSuite } from "./runSuite";
 import { schedule } from "./schedule";
+import { sourceTree } from "./sourceTree";
 
 const MAX_LABS = 2;
 const SUITES = readdirSync("tests/soak").flatMap((file) => /^(.+)\.test\.ts$/.exec(file)?.[1] ?? []);
 
 const command = new Command("npm run test:soak --")
   .description(
-    `Runs the soak suites that have not passed yet, two at a time. Stop it with Ctrl-C, and run it again to continue. The results and logs are in .soak/. With ETCD_LAB_PLUGINS=terraform, the suites run on the real providers, and have results of their own.
+    `Runs the soak suites that have not passed on this source tree yet, two at a time. Stop it with Ctrl-C, and run it again to continue. The results and logs are in .soak/. With ETCD_LAB_PLUGINS=terraform, the suites run on the real providers, and have results of their own.
 
 With any of Jest's own options, such as -t, it runs Jest directly and records nothing.`,
   )
   .argument("[suites...]", "names of suites, or patterns for their paths (default: all)")
   .option("--rerun", "run these suites even if they have passed")
+  .option(
+    "--accept-other-trees",
+    "also count what has passed on other commits, or with other uncommitted changes",
+  )
   .option("--start-over", "forget all results first")
   .option("--sample <seed>", "repeat the cases that killed, faultsDuring or restoreFrom chose with this seed")
   .option("--whole-matrix", "let those suites run all their cases, which takes hours")
@@ -40,14 +45,11 @@ function pluginsInUse(): string {
 }
 
 async function runPending(
-  suites: readonly string[],
+  pending: readonly string[],
   plugins: string,
   results: Results,
   stop: AbortSignal,
 ): Promise<void> {
-  const pending = suites.filter((suite) => results.get(suite)?.outcome !== "passed");
-  const passed = suites.length - pending.length;
-  if (passed > 0) console.log(`Already passed: ${passed} of ${suites.length}. To repeat them, add --rerun.`);
   const labs = Math.min(MAX_LABS, Number(execa.sync("lab/toolchain/machine.sh", ["labs"]).stdout));
   await schedule(pending, labs, async (suite) => {
     if (stop.aborted) return;
@@ -61,7 +63,7 @@ async function runPending(
 
 async function main(): Promise<number> {
   const { args } = command.parse();
-  const { rerun, startOver, sample, wholeMatrix } = command.opts();
+  const { rerun, acceptOtherTrees, startOver, sample, wholeMatrix } = command.opts();
   // The suites read these in tests/e2e/harness/sample.ts.
   if (sample) process.env.SOAK_SEED = sample;
   if (wholeMatrix) process.env.SOAK_WHOLE_MATRIX = "1";
@@ -75,16 +77,31 @@ async function main(): Promise<number> {
   if (startOver) results.forget(SUITES);
   if (rerun) results.forget(suites);
 
+  const notPassed = (tree: string): string[] =>
+    suites.filter((suite) => {
+      const result = results.get(suite);
+      return result?.outcome !== "passed" || (result.tree !== tree && !acceptOtherTrees);
+    });
+
   const stop = new AbortController();
   for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(name, () => stop.abort());
-  await runPending(suites, plugins, results, stop.signal);
+  const pending = notPassed(sourceTree());
+  const passed = suites.length - pending.length;
+  if (passed > 0) console.log(`Already passed: ${passed} of ${suites.length}. To repeat them, add --rerun.`);
+  await runPending(pending, plugins, results, stop.signal);
 
-  console.log(`\n${results.table(suites)}`);
+  const tree = sourceTree();
+  const counted = acceptOtherTrees ? "accepted" : "does not count";
+  console.log(
+    `\n${results.table(suites, (result) => (result.tree === tree ? "" : `(another source tree: ${counted})`))}`,
+  );
   if (stop.signal.aborted) {
     console.log("\nStopped. To continue, repeat the command, without --rerun or --start-over.");
     return 130;
   }
-  return suites.some((suite) => results.get(suite)?.outcome === "failed") ? 1 : 0;
+  const missing = notPassed(tree);
+  if (missing.length > 0) console.error(`\nNot passed: ${missing.join(", ")}`);
+  return missing.length > 0 ? 1 : 0;
 }
 
 main().then(

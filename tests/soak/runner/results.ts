@@ -7,6 +7,8 @@ export interface Result {
   readonly outcome: "passed" | "failed" | "skipped";
   /** Ends in `-dirty` if the checkout had uncommitted changes. */
   readonly commit: string;
+  /** The source tree that it ran on. It is missing if the checkout changed during the run. */
+  readonly tree?: string | undefined;
   /** The plugins that it ran on: `stand-in`, `terraform`, `official` or `mixed`. */
   readonly plugins: string;
   readonly minutes: number;
@@ -40,7 +42,8 @@ export class Results {
     return join(this.dir, `${suite}.log`);
   }
 
-  table(suites: readonly string[]): string {
+  /** @param noteOn says what a reader must know about a result, or nothing */
+  table(suites: readonly string[], noteOn: (result: Result) => string): string {
     const width = Math.max("suite".length, ...suites.map((suite) => suite.length));
     const row = (suite: string, result: string, tests = "", minutes = "", plugins = "", commit = "") =>
       [
@@ -57,7 +60,14 @@ export class Results {
       const result = this.get(suite);
       if (!result) return row(suite, "not run");
       const { outcome, passedTests, totalTests, minutes, plugins, commit } = result;
-      return row(suite, outcome, `${passedTests}/${totalTests}`, minutes.toFixed(1), plugins, commit);
+      return row(
+        suite,
+        outcome,
+        `${passedTests}/${totalTests}`,
+        minutes.toFixed(1),
+        plugins,
+        `${commit}  ${noteOn(result)}`,
+      );
     });
     return [row("suite", "result", "tests", "minutes", "plugins", "commit"), ...rows].join("\n");
   }

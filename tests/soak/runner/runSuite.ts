@@ -13,6 +13,7 @@ import { join } from "node:path";
 import execa from "execa";
 import { signal } from "../../../lab/hosts/signal";
 import type { Result } from "./results";
+import { sourceTree } from "./sourceTree";
 
 export const JEST = "node_modules/.bin/jest";
 export const JEST_FLAGS = ["--selectProjects", "soak", "--runInBand", "--verbose"] as const;
@@ -28,6 +29,7 @@ export async function runSuite(
   stop: AbortSignal,
 ): Promise<Omit<Result, "plugins"> | undefined> {
   const commit = execa.sync("git", ["describe", "--always", "--dirty", "--exclude=*"]).stdout;
+  const tree = sourceTree();
   const labsDir = mkdtempSync(join(tmpdir(), "soak-"));
   const report = join(labsDir, "jest.json");
   const log = openSync(logFile, "w");
@@ -54,7 +56,15 @@ export async function runSuite(
   await removeLabs(labsDir);
   if (wasStopped) return undefined;
   const outcome = failed ? "failed" : passedTests > 0 ? "passed" : "skipped";
-  return { outcome, commit, minutes, passedTests, totalTests };
+  // The labs read the checkout while they run.
+  return {
+    outcome,
+    commit,
+    tree: sourceTree() === tree ? tree : undefined,
+    minutes,
+    passedTests,
+    totalTests,
+  };
 }
 
 async function removeLabs(labsDir: string): Promise<void> {

@@ -35,13 +35,21 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
   const suite = (name: string, text: string) =>
     script(`tests/soak/${name}.test.ts`, `echo ${name} >>ran; ${text}`);
 
+  const git = (...args: string[]) =>
+    execa.sync("git", ["-c", "user.name=test", "-c", "user.email=test@example.com", ...args], { cwd: dir })
+      .stdout;
+  function commit(): string {
+    git("add", "--all");
+    git("commit", "--allow-empty", "--no-gpg-sign", "--message", "change");
+    return git("rev-parse", "--short", "HEAD");
+  }
+
   function start(...args: string[]) {
     writeFileSync(join(dir, "ran"), "");
     const program = ["-r", require.resolve("tsx/cjs"), join(ROOT, "tests/soak/runner/main.ts")];
     return execa("node", [...program, ...args], {
       cwd: dir,
       env: {
-        PATH: `${dir}/bin:${process.env.PATH}`,
         ETCD_LAB_CACHE: `${dir}/cache`,
         ETCD_LAB_PLUGINS: plugins,
       },
@@ -60,11 +68,13 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
     execa.sync(join(ROOT, "lab/toolchain/steps/plugins.sh"), ["make"], {
       env: { ETCD_LAB_CACHE: `${dir}/cache`, ETCD_LAB_PLUGINS: "stand-in" },
     });
-    script("bin/git", "echo abc1234");
     script("lab/toolchain/machine.sh", "echo 1");
     script("lab/bin/lab", 'rm -r "$ETCD_LAB_DIR"; touch "$1"');
     script("node_modules/.bin/jest", `report=\${@: -3:1} "\${@: -1}"`);
     for (const name of ["a", "ab"]) suite(name, reports(2));
+    writeFileSync(join(dir, ".gitignore"), "/.soak\n/cache\n/ran\n/booted\n/down\n");
+    git("init");
+    commit();
   });
   afterEach(() => rmSync(dir, { recursive: true }));
 
@@ -72,8 +82,10 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
     suite("crashes", "kill -9 $$");
     suite("fails", `${reports(1)}; exit 1`);
     suite("skips", reports(0));
+    const first = commit();
     expect(await soak()).toMatchObject({ exitCode: 1, ran: ["a", "ab", "crashes", "fails", "skips"] });
-    script("bin/git", "echo def5678");
+    // This commit has the same files.
+    const second = commit();
     const { exitCode, ran, stdout } = await soak();
     expect([exitCode, ran]).toEqual([1, ["crashes", "fails", "skips"]]);
     expect(
@@ -84,12 +96,42 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
         .slice(-6),
     ).toEqual([
       "suite result tests minutes plugins commit",
-      "a passed 2/2 N stand-in abc1234",
-      "ab passed 2/2 N stand-in abc1234",
-      "crashes failed 0/0 N stand-in def5678",
-      "fails failed 1/2 N stand-in def5678",
-      "skips skipped 0/2 N stand-in def5678",
+      `a passed 2/2 N stand-in ${first}`,
+      `ab passed 2/2 N stand-in ${first}`,
+      `crashes failed 0/0 N stand-in ${second}`,
+      `fails failed 1/2 N stand-in ${second}`,
+      `skips skipped 0/2 N stand-in ${second}`,
     ]);
+  });
+
+  test.each([
+    ["a commit", commit],
+    ["a new file that is not committed", () => undefined],
+  ])("after %s, earlier passes count only if the user asks for that", async (_, record) => {
+    await soak();
+    writeFileSync(join(dir, "new.ts"), "");
+    record();
+    expect(await soak("--accept-other-trees")).toMatchObject({
+      exitCode: 0,
+      ran: [],
+      stdout: expect.stringMatching(/^a +passed .*another source tree: accepted/m),
+    });
+    expect(await soak()).toMatchObject({
+      exitCode: 0,
+      ran: ["a", "ab"],
+      stdout: expect.not.stringContaining("another"),
+    });
+  });
+
+  test("a pass does not count if the checkout changes before the run ends", async () => {
+    suite("ab", `touch new.ts; ${reports(2)}`);
+    const { exitCode, stdout } = await soak();
+    expect([exitCode, stdout.match(/does not count/g)?.length]).toEqual([1, 2]);
+  });
+
+  test("a skipped suite is not a pass", async () => {
+    suite("skips", reports(0));
+    expect(await soak()).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("Not passed: skips") });
   });
 
   test("a result counts only for the plugins that it ran on", async () => {
@@ -97,7 +139,7 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
     plugins = "terraform";
     expect(await soak("a")).toMatchObject({
       ran: ["a"],
-      stdout: expect.stringMatching(/^a +passed .* terraform +abc1234$/m),
+      stdout: expect.stringMatching(/^a +passed .* terraform +\w+$/m),
     });
     expect((await soak()).ran).toEqual(["ab"]);
     plugins = "";
@@ -117,13 +159,15 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
   });
 
   test("Ctrl-C removes the running suite's lab, and the next run continues with that suite", async () => {
-    suite("aa", 'mkdir -p "$ETCD_LAB_TESTS/lab/hosts"; touch booted; sleep 600');
+    suite(
+      "aa",
+      `[[ -e booted ]] || { mkdir -p "$ETCD_LAB_TESTS/lab/hosts"; touch booted; sleep 600; }; ${reports(2)}`,
+    );
     const running = start();
     while (!existsSync(join(dir, "booted")) && running.exitCode === null) await setTimeout(20);
     running.kill("SIGINT");
     expect(await running).toMatchObject({ exitCode: 130, stdout: expect.stringMatching(/^aa +not run$/m) });
     expect(existsSync(join(dir, "down"))).toBe(true);
-    suite("aa", reports(2));
     expect(await soak()).toMatchObject({ exitCode: 0, ran: ["aa", "ab"] });
   });
 
