@@ -5,8 +5,6 @@ import { mustType } from "./typePage";
 export const RESTORE_DB = "/mnt/disks/etcd/restore.db";
 const OPERATOR_STOPS_ALL = "a restore stops every member";
 
-const below = (heading: string) => blocksBelow("restore.md", heading);
-
 /** Runs a block on every controller, at the same time. */
 function onAll(lab: Lab, hosts: readonly string[], block: string): Promise<string[]> {
   return Promise.all(hosts.map((host) => lab.onHost(host, "bash", "-c", `cd /root && set -e\n${block}`)));
@@ -14,7 +12,7 @@ function onAll(lab: Lab, hosts: readonly string[], block: string): Promise<strin
 
 /** Takes a snapshot with the commands in restore.md, and returns it in base64. */
 export async function takeSnapshot(lab: Lab): Promise<string> {
-  const [save = ""] = below("Take a snapshot");
+  const [save = ""] = blocksBelow("restore.md", "Take a snapshot");
   await lab.onHost("controller-0", "bash", "-c", `cd /root && ${save}`);
   return lab.onHost("controller-0", "base64", "-w0", "/root/backup.db");
 }
@@ -44,7 +42,7 @@ export async function restore(
 
 /** Like {@link restore}, for when every controller already has the snapshot. */
 export async function restoreCopies(lab: Lab, hosts: readonly string[], minor: string): Promise<string> {
-  const [choose = "", onEach = "", start = "", up = ""] = below("Without Pulumi");
+  const [choose = "", onEach = "", start = "", up = ""] = blocksBelow("restore.md", "Without Pulumi");
   const [revision] = await onAll(lab, hosts.slice(0, 1), choose);
   await onAll(lab, hosts, `${revision}\n${minor === "3.4" ? as34(onEach) : onEach}`);
   await onAll(lab, hosts, start);
@@ -60,14 +58,14 @@ const as34 = (block: string) =>
  * @returns what they printed.
  */
 export function restoreFromSurvivor(lab: Lab, bucket: string): Promise<string> {
-  const [command = ""] = below("Save a survivor's data");
+  const [command = ""] = blocksBelow("restore.md", "Save a survivor's data");
   lab.allowsOverlappingStops(OPERATOR_STOPS_ALL);
   return mustType(lab.dir, [`${command.trim()} --bucket ${bucket} --bucket-project etcd-lab`]);
 }
 
 /** Restores a backup with the commands in restore.md, and returns what they printed. */
 export function restoreBackup(lab: Lab, address: string): Promise<string> {
-  const [commands = ""] = below("Choose a backup");
+  const [commands = ""] = blocksBelow("restore.md", "Choose a backup");
   lab.allowsOverlappingStops(OPERATOR_STOPS_ALL);
   return mustType(lab.dir, [commands.replace("latest", `${address} --again`)]);
 }
