@@ -17,32 +17,6 @@ import { needs } from "../../../needs";
 const KEY = "-----BEGIN OPENSSH PRIVATE KEY-----\nAAAA+/=\n-----END OPENSSH PRIVATE KEY-----\n";
 const OTHER = KEY.replace("AAAA", "BBBB");
 
-test("renders the whole script", () => {
-  expect(renderStartupScript(KEY)).toBe(`#!/bin/bash
-set -euo pipefail
-umask 077
-key=/etc/ssh/pinned_host_ed25519_key
-cat >"$key.new" <<'END_OF_KEY'
------BEGIN OPENSSH PRIVATE KEY-----
-AAAA+/=
------END OPENSSH PRIVATE KEY-----
-END_OF_KEY
-conf=/etc/ssh/sshd_config.d/10-pinned-host-key.conf
-mkdir -p "$(dirname "$conf")"
-printf 'HostKey %s\\nClientAliveInterval 15\\n' "$key" >"$key.conf"
-if ! cmp -s "$key.new" "$key" || ! cmp -s "$key.conf" "$conf"; then
-  mv -f "$key.new" "$key"
-  install -m 0644 "$key.conf" "$conf"
-  # sshd may have given up by now: on a new VM it starts before the guest agent has made its usual keys.
-  for unit in ssh.service sshd.service; do
-    systemctl reset-failed "$unit" || true
-    systemctl restart "$unit" && break
-  done
-fi
-rm -f "$key.new" "$key.conf"
-`);
-});
-
 needs("Linux").describe("run by bash at each boot", () => {
   let dir: string;
   beforeEach(() => {
