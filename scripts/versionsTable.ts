@@ -36,7 +36,7 @@ function renderVersions(knownVersions: readonly string[]): string {
     return `| 3.${minor} | ${run.join("; ")} | ${sums} | ${refused.join("; ")} | ${fixedUntil} |`;
   });
   return [
-    "| minor | run in the lab's tests | official checksums known | refused | fixed by etcd's maintainers until |",
+    "| minor | run in the lab's tests | checksums included | refused | fixed by etcd's maintainers until |",
     "|---|---|---|---|---|",
     ...rows,
   ].join("\n");
