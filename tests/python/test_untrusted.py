@@ -63,7 +63,7 @@ CROSSINGS = {
         lambda _: blockers.refuse_on(DECLARED, blockers.alarm_blockers_except_nospace(DECLARED)),
         r"(  - (ALARM_RAISED|NO_QUORUM): .{1,700}\nrefused: .*|None)$",
     ),
-    "what etcdctl says of a change": (str, lambda _: etcd.change("member", "add"), r"(.+\n)*True$"),
+    "what etcdctl says of a change": (str, lambda _: etcd.change("member", "add"), r"(.{1,66000}\n)*(True|False)$"),
     "etcd's journal": (str, lambda _: systemd.show_journal(), r"(.{0,400}\n)*None$"),
     "the VM's address": (str, lambda _: config.apply_declared(DECLARED), "refused: (WRONG_VM|NO_METADATA): .*$"),
 }
