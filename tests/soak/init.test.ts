@@ -68,6 +68,7 @@ exec pulumi "\${@/#--secrets-provider=gcpkms:*/--secrets-provider=passphrase}"`)
   );
 
   const lab = new Lab();
+  lab.secrets.watch(inHome("state"));
   try {
     await lab.boot();
     const up = `source ./Pulumi.dev.env && ${inHome("bin/pulumi")} up --stack dev --yes --skip-preview`;

@@ -2,6 +2,8 @@ import { Cluster } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { ProcessWatch } from "../e2e/harness/secrets";
 
+// The harness searches the state for the secret settings after every test.
+
 const PASSWORD = "geheim42";
 const lab = new Lab();
 
@@ -19,7 +21,6 @@ test("a password in the mirror's URL works, and never appears in plaintext", asy
   const others = seen.split("\n").filter((text) => !text.includes("PULUMI_CONFIG="));
   expect(others.join("\n")).not.toContain(PASSWORD);
   expect(preview.output).not.toContain(PASSWORD);
-  expect(lab.stateFiles()).not.toContain(PASSWORD);
   const failed = await lab.upRefused({ etcdSha256: "0".repeat(64) });
   expect(failed).toContain("wrong checksum for http://10.240.0.1:8701/etcd/");
   await lab.unset("etcdSha256");
@@ -53,12 +54,12 @@ test("any other secret setting is refused before it reaches the state", async ()
   expect(output).toContain("labels is a secret in the stack's settings, and would be readable in");
   // It may be the program's own secret, which the user must not be told to expose.
   expect(output).not.toContain("nosuch is a secret");
-  expect(output + lab.stateFiles()).not.toContain(PASSWORD);
+  expect(output).not.toContain(PASSWORD);
 });
 
 test("a secret that is not a setting is refused, with the way to declare it", async () => {
   await lab.unset("labels");
   const output = await lab.upRefused();
   expect(output).toContain('stackSettings({ ownKeys: ["nosuch"] })');
-  expect(output + lab.stateFiles()).not.toContain(PASSWORD);
+  expect(output).not.toContain(PASSWORD);
 });

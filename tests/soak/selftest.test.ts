@@ -49,9 +49,13 @@ function start(project = ROOT, settings = settingsFile, moreFlags = "") {
   const flags = `--project etcd-lab --settings ${settings} ${moreFlags} --upgrade-to 3.6.17 --upgrade-sha256 ${mirrorSums().get("3.6.17")}`;
   const bin = join(project, project === ROOT ? "cli/bin.js" : "node_modules/etcd-on-gce/cli/bin.js");
   const child = onLaptop(lab, project, `exec node ${bin} selftest ${flags} --cwd ${dir} --yes`);
+  const folder = () => join(dir, readdirSync(dir)[0] ?? "");
   let printed = "";
   child.all?.on("data", (text) => {
     printed += text;
+    // The selftest deletes its state when it ends, so search it at every step.
+    lab.secrets.watch(join(folder(), "stack/state"));
+    lab.secrets.look();
   });
   const until = async (isThere: () => boolean | Promise<boolean>) => {
     while (!(await isThere())) {
@@ -59,7 +63,6 @@ function start(project = ROOT, settings = settingsFile, moreFlags = "") {
       await sleep(300);
     }
   };
-  const folder = () => join(dir, readdirSync(dir)[0] ?? "");
   return { child, until, folder, shows: (text: string) => until(() => printed.includes(text)) };
 }
 

@@ -10,6 +10,7 @@ import { machinesWithCgroups, processesOf } from "../../../lab/hosts/cgroups";
 import { netnsOf } from "../../../lab/hosts/names";
 import { inNetwork } from "../../../lab/hosts/namespaces";
 import type { Stop } from "../../../lab/watch/stops";
+import { type SecretWatcher, watchSecrets } from "./secretWatcher";
 import { type StopWatcher, watchStops } from "./stopWatcher";
 
 const ROOT = resolve(__dirname, "../../..");
@@ -44,6 +45,10 @@ export class Lab {
   private readonly netns: string;
   private readonly settingsFile: string;
   private readonly watcher: StopWatcher;
+  /** Fails any test that leaves a secret in the plain state. */
+  readonly secrets: SecretWatcher;
+  /** Variables for every later command. */
+  readonly env: NodeJS.ProcessEnv = {};
   /** The output of every command, so that tests can search it for secrets. */
   readonly printed: string[] = [];
 
@@ -54,6 +59,7 @@ export class Lab {
   ) {
     this.netns = netnsOf(dir);
     this.watcher = watchStops(dir);
+    this.secrets = watchSecrets(dir);
     this.settingsFile = join(dir, "config/etcd-on-gce/Pulumi.lab.yaml");
   }
 
@@ -61,15 +67,15 @@ export class Lab {
     await this.must("boot", ...flags);
   }
 
-  /** Takes the lab down. @throws Error if anything is left on the machine, or if stops overlapped. */
+  /** Takes the lab down. @throws Error if anything is left on the machine, stops overlapped, or a secret leaked. */
   async down(): Promise<void> {
-    // Read the record of stops first, because it is deleted with the lab.
-    const overlap = this.watcher.endTest();
+    // Read the record of stops and the state first, because they are deleted with the lab.
+    const violation = this.watcher.endTest() ?? this.secrets.endTest();
     await this.must("down");
     rmSync(this.dir, { recursive: true, force: true });
     const left = [...(await this.leftovers()), ...this.processes().map((pid) => `process ${pid}`)];
     if (left.length > 0) throw new Error(`lab down left: ${left.join("; ")}`);
-    if (overlap) throw overlap;
+    if (violation) throw violation;
   }
 
   /**
@@ -108,7 +114,7 @@ export class Lab {
     const noteEnd = this.watcher.labCommand(args);
     const child = execa(LAB, args, {
       cwd: ROOT,
-      env: { ...process.env, ETCD_LAB_DIR: this.dir, ETCD_LAB_KEEP_LOCKS: "1" },
+      env: { ...process.env, ...this.env, ETCD_LAB_DIR: this.dir, ETCD_LAB_KEEP_LOCKS: "1" },
       all: true,
       reject: false,
       timeout: this.runTimeoutMs,
@@ -122,6 +128,8 @@ export class Lab {
     const ended = child.then(({ exitCode, all, stdout, timedOut }) => {
       over = true;
       noteEnd();
+      // The next command may overwrite the state, or delete the stack with its history.
+      this.secrets.look();
       this.printed.push(all ?? "");
       // A command that hangs must not pass for one that failed or was refused.
       if (timedOut)

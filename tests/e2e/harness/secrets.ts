@@ -1,4 +1,19 @@
 import { readdirSync, readFileSync } from "node:fs";
+import { constants, gunzipSync } from "node:zlib";
+
+/** How each format of private key begins, in hexadecimal. Certificates and public keys contain none of these. */
+const KEY_FORMATS: Readonly<Record<string, RegExp>> = {
+  OpenSSH: new RegExp(Buffer.from("openssh-key-v1\0").toString("hex")),
+  // Version 0, followed by the identifier of ECDSA, RSA or Ed25519.
+  "PKCS#8": /02010030..06(072a8648ce3d0201|092a864886f70d010101|032b6570)/,
+  // Version 1, followed by the private number for P-224, P-256, P-384 or P-521, and the curve's identifier.
+  SEC1: /02010104(1c.{56}|20.{64}|30.{96}|42.{132})a0..06/,
+  // Version 0, followed by a modulus of 2048, 3072 or 4096 bits.
+  "PKCS#1": /0201000282(0101|0181|0201)00/,
+};
+/** Base64 that may be wrapped over several lines, and is long enough to hold a password. */
+const BASE64 = /[A-Za-z0-9+/]{12,}(?:\s*\n\s*[A-Za-z0-9+/]+)*/g;
+const GZIP_MAGIC = Buffer.from([0x1f, 0x8b, 0x08]);
 
 /** The text that would reveal a private key. */
 export interface KeyLines {
@@ -37,11 +52,39 @@ function bodyOf(block: string): string[] {
   return block.split("\n").filter((line) => /^[A-Za-z0-9+/=]+$/.test(line));
 }
 
-/** Returns the key lines that appear in the text, either verbatim or base64-encoded a second time. */
-export function leaks(lines: readonly string[], text: string): string[] {
-  return lines.filter(
-    (line) => text.includes(line) || text.includes(Buffer.from(line).toString("base64").slice(0, 28)),
-  );
+/** Returns the secrets that appear in the text, verbatim or encoded. */
+export function leaks(secrets: readonly string[], text: string): string[] {
+  if (secrets.length === 0) return [];
+  const layers = decodings(Buffer.from(text));
+  return secrets.filter((secret) => layers.some((layer) => layer.includes(secret)));
+}
+
+/** Returns the format of a private key in the text. It needs neither the key's PEM header nor a list of known keys. */
+export function privateKeyIn(text: string): string | undefined {
+  const layers = decodings(Buffer.from(text)).map((layer) => layer.toString("hex"));
+  return Object.entries(KEY_FORMATS).find(([, start]) => layers.some((hex) => start.test(hex)))?.[0];
+}
+
+/** Decompresses the gzip stream that starts within the bytes, even if it is cut off. */
+export function gunzipped(bytes: Buffer): Buffer | undefined {
+  const start = bytes.indexOf(GZIP_MAGIC);
+  try {
+    return start < 0 ? undefined : gunzipSync(bytes.subarray(start), { finishFlush: constants.Z_SYNC_FLUSH });
+  } catch {
+    // Random bytes sometimes look like the start of a stream.
+    return undefined;
+  }
+}
+
+/** Returns the bytes, and everything that base64 and gzip hide in them, however deeply they are nested. */
+function decodings(bytes: Buffer): Buffer[] {
+  const runs = bytes.toString("latin1").replace(/\\+n/g, "\n").match(BASE64) ?? [];
+  const decoded = runs.flatMap((run) => {
+    const letters = run.replace(/\s/g, "");
+    // A word before the encoded text can be part of the same run, so try each position in a group of four letters.
+    return [0, 1, 2, 3].map((skipped) => Buffer.from(letters.slice(skipped), "base64"));
+  });
+  return [bytes, ...decoded.flatMap((inner) => decodings(gunzipped(inner) ?? inner))];
 }
 
 /** Records the arguments and environment of every process on this machine, including the lab's hosts, until stopped. */

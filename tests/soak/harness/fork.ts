@@ -13,9 +13,15 @@ const SOURCES = [
   ...["index.ts", "package.json", "tsconfig.json", "Pulumi.yaml"],
 ];
 const STACK_FILES = ["Pulumi.dev.yaml", "Pulumi.dev.env", "Pulumi.prod.yaml", "Pulumi.prod.env"];
+/** The server behind the proxy that checks logins. See lab/stateBackend/buckets.ts. */
+const BUCKETS_API = "http://127.0.0.1:8703/storage/v1/b";
 
 /** The logins of lab/stateBackend/logins.ts, and one that Google no longer accepts. */
 export type Login = "deployer" | "reader" | "bucket-viewer" | "expired";
+
+interface Listing {
+  readonly items?: readonly { readonly name: string; readonly generation: string }[];
+}
 
 interface Workflow {
   readonly jobs: Record<string, { readonly steps: readonly { readonly run?: string }[] }>;
@@ -27,6 +33,8 @@ export class Fork {
   private readonly home: string;
   private servers: execa.ExecaChildProcess | undefined;
   private certificateFile = "";
+  private buckets: readonly string[] = [];
+  private readonly searched = new Set<string>();
 
   constructor(private readonly lab: Lab) {
     this.home = join(lab.dir, "home");
@@ -35,6 +43,7 @@ export class Fork {
 
   /** Call this after the lab has booted. */
   async start(buckets: readonly string[], keys: readonly string[]): Promise<void> {
+    this.buckets = buckets;
     for (const name of SOURCES) cpSync(join(ROOT, name), join(this.dir, name), { recursive: true });
     for (const name of STACK_FILES) cpSync(join(SHIPPED_STACKS, name), join(this.dir, name));
     symlinkSync(join(ROOT, "node_modules"), join(this.dir, "node_modules"));
@@ -74,6 +83,7 @@ export class Fork {
       GOOGLE_APPLICATION_CREDENTIALS: credentials,
       SSL_CERT_FILE: this.certificateFile,
     });
+    await this.searchBuckets();
     if (exitCode !== "fails") expectExit(ran, exitCode);
     else if (ran.exitCode === 0) throw new Error(`expected a failure:\n${ran.all}`);
     return ran.all ?? "";
@@ -89,5 +99,23 @@ export class Fork {
       "gh() { if [[ $1 == api ]]; then echo '{}'; else echo 0; fi; }",
       ...steps.filter((step) => /^(pulumi|npm run) /m.test(step)),
     ].join("\n");
+  }
+
+  /** The buckets are in the server's memory, so the watcher for secrets has to be given each new object. */
+  private async searchBuckets(): Promise<void> {
+    const get = async (path: string): Promise<Buffer> => {
+      const curl = ["curl", "-fsS", "--noproxy", "*", `${BUCKETS_API}/${path}`];
+      return Buffer.from((await this.lab.inNetwork(curl, { encoding: "base64" })).stdout, "base64");
+    };
+    for (const bucket of this.buckets) {
+      const { items = [] } = JSON.parse(String(await get(`${bucket}/o`))) as Listing;
+      for (const { name, generation } of items) {
+        const url = `gs://${bucket}/${name}#${generation}`;
+        // A lock has no secrets, and a run in the background may remove it before it is read.
+        if (this.searched.has(url) || name.startsWith(".pulumi/locks/")) continue;
+        this.searched.add(url);
+        this.lab.secrets.search(url, await get(`${bucket}/o/${encodeURIComponent(name)}?alt=media`));
+      }
+    }
   }
 }
