@@ -28,6 +28,7 @@ interface Resource {
   readonly dependencies?: readonly string[];
   readonly delete?: boolean;
   readonly pendingReplacement?: boolean;
+  readonly refreshBeforeUpdate?: boolean;
 }
 
 interface Export {
@@ -65,21 +66,36 @@ const IDS: Readonly<Record<string, (of: (input: string) => string) => string>> =
 export function recovered(exported: string): { state: string; urns: string[] } | undefined {
   const stack = JSON.parse(exported) as Export;
   const { resources = [], pending_operations: pending = [] } = stack.deployment;
-  const refilled = resources.map((resource) => withReplacedContent(resource, resources));
+  const project = resources.findLast(({ type }) => type === "pulumi:providers:gcp")?.inputs?.project;
+  const refilled = resources.map((resource) =>
+    // Up to 0.7.0, this command added resources without outputs, and they may not have been refreshed yet.
+    IDS[resource.type] ? withOutputs(resource, project) : withReplacedContent(resource, resources),
+  );
   const records = refilled.filter((resource, index) => resource !== resources[index]);
   if (pending.length === 0 && records.length === 0) return undefined;
-  const provider = resources.findLast(({ type }) => type === "pulumi:providers:gcp");
   const created = pending.flatMap(({ type, resource }) => {
     const idOf = IDS[resource.type];
     if (type !== "creating" || !idOf) return [];
-    const inputs = { project: provider?.inputs?.project, ...resource.inputs };
-    return [{ ...resource, id: idOf((input) => text(inputs, input, resource.urn)), outputs: {} }];
+    const inputs = { project, ...resource.inputs };
+    return [withOutputs({ ...resource, id: idOf((input) => text(inputs, input, resource.urn)) }, project)];
   });
   const state = created.reduce<readonly Resource[]>(withResource, refilled);
   // Other pending operations can be dropped: their resources keep their old state, and phases and keys leave nothing behind.
   const deployment = { ...stack.deployment, resources: state, pending_operations: [] };
   const urns = [...records, ...created].map(({ urn }) => urn);
   return { state: JSON.stringify({ ...stack, deployment }), urns };
+}
+
+/**
+ * Gives a resource that has no outputs its inputs as outputs, until a refresh reads the real ones. Google's provider
+ * knows nothing about secrets, so Pulumi encrypts a refreshed output only if the old one was a secret. With empty
+ * outputs, a refresh would write a VM's private host key to the state in plaintext.
+ */
+function withOutputs(resource: Resource, project: unknown): Resource {
+  const { inputs, outputs = {} } = resource;
+  if (Object.keys(outputs).length > 0) return resource;
+  // Without the flag, an `up` that lacks `--refresh` would take these for the real outputs. The refresh clears it.
+  return { ...resource, outputs: { project, ...inputs }, refreshBeforeUpdate: true };
 }
 
 /**

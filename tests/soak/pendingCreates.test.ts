@@ -1,4 +1,4 @@
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Cluster, SEED_IDS } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
@@ -8,6 +8,9 @@ import { Lab } from "../e2e/harness/lab";
 const lab = new Lab();
 const cluster = new Cluster(lab);
 const VM = "zones/us-west1-b/instances/controller-1";
+
+// A secret may be readable for only part of a run, so keep every checkpoint for the harness to search.
+lab.env.PULUMI_DIY_BACKEND_RETAIN_CHECKPOINTS = "true";
 
 beforeAll(() => lab.boot("--latency", "gce"));
 afterAll(() => lab.down());
@@ -31,6 +34,10 @@ async function killWhile(what: string, path: string, ...flags: string[]): Promis
   await lab.unlock();
 }
 
+function countCheckpoints(): number {
+  return readdirSync(join(lab.dir, "state/.pulumi/stacks/etcd-on-gce")).length;
+}
+
 test("after a kill while the network is being created, up fails and recover adds the network to the state", async () => {
   await killWhile("Network etcd-network", "global/networks/kubernetes-the-hard-way");
   // The conflict is either the network or the service account that was being created in parallel.
@@ -38,17 +45,19 @@ test("after a kill while the network is being created, up fails and recover adds
   expect(await lab.recover()).toContain("etcd-network");
 });
 
-test("after a kill while a VM is being created, recover adds it to the state and up keeps it", async () => {
+test("after a kill while a VM is being created, recover adds it, and up keeps it and its host key secret", async () => {
   await killWhile("Instance controller-1", VM, "--refresh");
   expect(await lab.recover()).toContain("controller-1");
   const { id } = (await lab.api("GET", VM)) as { id: string };
+  const checkpoints = countCheckpoints();
   await lab.mustUp({}, "--refresh");
+  expect(countCheckpoints()).toBeGreaterThan(checkpoints + 10);
   expect(((await lab.api("GET", VM)) as { id: string }).id).toBe(id);
   expect(Object.values(await cluster.memberIds())).toEqual(SEED_IDS);
   expect(await lab.mustUp()).toMatch(/Resources:\n +\d+ unchanged(\n|$)/);
 });
 
-test("after a kill while a VM is being replaced, recover records the new VM and the rollout continues", async () => {
+test("after a kill while a VM is being replaced, recover records the new VM, a refresh keeps its host key secret, and the rollout continues", async () => {
   await lab.set({ image: "projects/ubuntu-os-cloud/global/images/family/ubuntu-2204-lts" });
   const first = "zones/us-west1-a/instances/controller-0";
   const { id } = (await lab.api("GET", first)) as { id: string };
@@ -62,6 +71,8 @@ test("after a kill while a VM is being replaced, recover records the new VM and 
   await run.ended;
   await lab.unlock();
   expect(await lab.recover()).toContain("controller-0");
+  // Unlike `up --refresh`, this leaves what it has read in the state, the history and the backups.
+  await lab.must("pulumi", "refresh", "--yes", "--skip-preview", "--non-interactive");
   await lab.mustUp({}, "--refresh");
   expect(Object.values(await cluster.memberIds())).toEqual(SEED_IDS);
   expect(await lab.mustUp()).toMatch(/Resources:\n +\d+ unchanged(\n|$)/);

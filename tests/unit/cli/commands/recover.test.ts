@@ -87,12 +87,45 @@ test.each([
   ],
 ])("%s is put at the end of the state, by its ID", (type, inputs, id) => {
   const { resources, pending_operations } = deploymentOf(exported([creating(resource(type, "it", inputs))]));
-  expect(resources.at(-1)).toMatchObject({ id, outputs: {}, dependencies: [] });
+  expect(resources.at(-1)).toMatchObject({ id, dependencies: [], refreshBeforeUpdate: true });
+  expect(resources.at(-1)?.outputs).toEqual({ project: "etcd-lab", ...inputs });
   expect(pending_operations).toEqual([]);
 });
 
+describe("a refresh encrypts only the outputs that were secret before it", () => {
+  const secret = {
+    "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270",
+    ciphertext: "v1:a:b",
+  };
+  const metadata = { "enable-oslogin": "FALSE", "startup-script": secret };
+  const vm = (more = {}) =>
+    resource("gcp:compute/instance:Instance", "controller-1", { ...ZONAL, metadata }, more);
+
+  test("so an added VM's startup script is a secret output", () => {
+    expect(deploymentOf(exported([creating(vm())])).resources.at(-1)).toMatchObject({
+      outputs: { metadata },
+    });
+  });
+
+  // Pulumi leaves empty outputs out of an export.
+  test.each([{}, { outputs: {} }])("so a VM that 0.7.0 added with %j gets its outputs", (more) => {
+    const state = exported([], [vm({ id: "the-id", ...more })]);
+    expect(deploymentOf(state).resources).toEqual([
+      PROVIDER,
+      vm({ id: "the-id", outputs: { project: "etcd-lab", ...ZONAL, metadata }, refreshBeforeUpdate: true }),
+    ]);
+    expect(recovered(state)?.urns).toEqual([vm().urn]);
+    expect(recovered(recovered(state)?.state ?? "")).toBeUndefined();
+  });
+
+  test("but outputs from Google, and other kinds of resources, are left alone", () => {
+    const component = resource("etcd-on-gce:index:Network", "etcd", { name: "vpc" });
+    expect(recovered(exported([], [vm({ outputs: { instanceId: "7" } }), component]))).toBeUndefined();
+  });
+});
+
 test("pending phases, keys, updates and deletions leave the state's resources unchanged", () => {
-  const disk = resource("gcp:compute/disk:Disk", "disk", ZONAL, { id: "was" });
+  const disk = resource("gcp:compute/disk:Disk", "disk", ZONAL, { id: "was", outputs: ZONAL });
   const pending = [
     creating(resource("command:remote:Command", "member-0-install", {})),
     { type: "updating", resource: disk },
