@@ -8,16 +8,26 @@ import { replacingSettings } from "./dataDisks";
 import { mayBeSameImage } from "./image";
 import { listed } from "./messages";
 import type { Observed, ObservedController, ObservedVm } from "./observed";
+import { pendingBackup } from "./restore";
 import { hardwareHash } from "./vmHardware";
 import { declaredDisk, isFingerprintOf } from "./vmShape";
 
 export const PROTECTION_GUIDE = "docs/operate/replace-member.md#deletion-protection";
+const RESTORE_GUIDE = "docs/operate/restore.md#a-vm-is-protected";
 
 /** How to make a change that `deletionProtection` prevents. */
 export const PROTECTION_ADVICE: readonly string[] = [
   "First set deletionProtection to false in a run of its own, without this change. Then make the change, and turn the protection back on once that run has succeeded.",
   `If that first run cannot succeed, or leaves a VM protected, see ${PROTECTION_GUIDE}`,
 ];
+
+/** The command that lets Compute Engine delete a VM. */
+export function unprotectCommand(
+  name: string,
+  { project, zone }: Pick<ObservedVm, "project" | "zone">,
+): string {
+  return `gcloud compute instances update ${name} --project=${project} --zone=${zone} --no-deletion-protection`;
+}
 
 type SettingName = keyof Settings;
 
@@ -42,8 +52,30 @@ export function protectionProblem(observed: Observed, settings: Settings): strin
       const verb = setting === "controllerCount" ? "deletes" : "replaces";
       return `${setting}: got ${JSON.stringify(settings[setting])}, which ${verb} ${vms.join(", ")}`;
     }),
-    ...PROTECTION_ADVICE,
+    ...(pendingBackup(observed, settings)
+      ? restoreAdvice(vmsBySetting.get("image") ?? [], observed)
+      : PROTECTION_ADVICE),
   );
+}
+
+/**
+ * A cluster that needs a restore may be unable to finish the run that turns the protection off, and the change can wait.
+ * The exception is a new image, without which a lost VM may be impossible to recreate.
+ */
+function restoreAdvice(withNewImage: readonly string[], { controllers }: Observed): string[] {
+  const revert =
+    "A restore also applies undeployed changes. Revert this change, or check out the deployed commit, and restore again.";
+  const commands = withNewImage.flatMap((name) => {
+    const vm = controllers[name]?.vm;
+    return vm ? [`  ${unprotectCommand(name, vm)}`] : [];
+  });
+  if (commands.length === 0) return [revert, `If the restore cannot work without it, see ${RESTORE_GUIDE}`];
+  return [
+    revert,
+    "If that is refused because the deployed image no longer exists, keep the new image, set deletionProtection to false, and run:",
+    ...commands,
+    "The restore then replaces these VMs, and keeps their data disks. Turn the protection back on afterwards.",
+  ];
 }
 
 /**

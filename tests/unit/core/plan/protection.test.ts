@@ -177,3 +177,31 @@ describe("after a first run that failed", () => {
     expect(causes(withoutOutputs(withVms({ isOfAnotherStack: true })), { bootDiskSizeGb: "30" })).toEqual([]);
   });
 });
+
+describe("in a restore", () => {
+  const image = `${IMAGES}/family/debian-13`;
+
+  test("the way out is to revert the change, not to replace every VM", () => {
+    const text = refusal(runningCluster(ON), { restoreFrom: BACKUP, bootDiskSizeGb: "30" });
+    expect(text).toMatch(/bootDiskSizeGb: got 30.*Revert .* or check out the deployed commit/s);
+    expect(text).not.toMatch(/to false|gcloud/);
+  });
+
+  test("a new image also gets the steps for a deployed image that no longer exists", () => {
+    const lost = withControllers(runningCluster(ON), { "controller-0": { vm: undefined } });
+    const text = refusal(lost, { restoreFrom: BACKUP, image });
+    expect(text).toMatch(/Revert .*image no longer exists.*deletionProtection to false/s);
+    expect(text.match(/gcloud .*/g)).toEqual([
+      expect.stringMatching(
+        / update controller-1 --project=\S+ --zone=us-west1-\w --no-deletion-protection$/,
+      ),
+      expect.stringMatching(/ update controller-2 /),
+    ]);
+  });
+
+  test("a restoreFrom that has been restored does not change the advice", () => {
+    const cluster = runningCluster({ ...ON, restoreFrom: BACKUP });
+    const restored = { ...cluster, last: { ...cluster.last, restoredBackups: [BACKUP] } };
+    expect(refusal(restored, { restoreFrom: BACKUP, image })).toContain("in a run of its own");
+  });
+});
