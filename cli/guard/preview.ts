@@ -24,6 +24,10 @@ const PreviewStep = z.object({
   urn: z.string().regex(/^urn:pulumi:.+::.+::.+::.+$/s, "not a URN"),
   oldState: ResourceState.optional(),
   newState: ResourceState.optional(),
+  /** The top-level properties for which the provider asks for a replacement. */
+  replaceReasons: z.array(z.string()).nullish(),
+  /** How each changed property differs, by its path. A kind such as `update-replace` forces a replacement. */
+  detailedDiff: z.record(z.string(), z.object({ kind: z.string() })).nullish(),
 });
 export type PreviewStep = z.infer<typeof PreviewStep>;
 

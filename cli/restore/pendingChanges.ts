@@ -16,6 +16,8 @@ import { judgePreview } from "../guard/judge";
 import { UNKNOWN_VALUE } from "../guard/preview";
 import { withProgress } from "../terminal";
 import type { RestoreContext } from "./context";
+import { explainObstacles, obstaclesIn } from "./protection";
+import { PreviewFailed } from "./restoreStack";
 import { isPartOfRestore } from "./stateRecords";
 
 export interface PendingChanges {
@@ -25,6 +27,8 @@ export interface PendingChanges {
   readonly description: string;
   /** The changes that need `--allow-deletions`. */
   readonly deletions: readonly string[];
+  /** Why deletion protection is certain to make `pulumi up` fail, and the way out. Empty if it is not. */
+  readonly protectionProblem: string;
 }
 
 /** Previews the restore of this backup, and changes nothing. @throws Error if the program would not restore it. */
@@ -33,10 +37,17 @@ export async function previewRestore(address: string, context: RestoreContext): 
   const preview = await withProgress(
     "Checking the restore with `pulumi preview`",
     stack.preview(options.configKey, address),
-  );
+  ).catch((error: Error) => {
+    throw inOwnWords(error, context);
+  });
   const changes = changesIn(preview.steps ?? []);
   const others = changes.filter((change) => change.op !== "same" && !isRoutine(change, context));
-  const { program, refused, protectedResources } = judgePreview(preview);
+  const { program, refused } = judgePreview(preview);
+  const obstacles = obstaclesIn(preview);
+  const protectionProblem = explainObstacles(
+    obstacles.filter(({ isCertain }) => isCertain),
+    context,
+  );
   const effects = program.changes
     .map((line) => line.replace(/^ *- /, ""))
     .filter((line) => !line.startsWith("restoreFrom ") && line !== restoreLine(address));
@@ -44,10 +55,13 @@ export async function previewRestore(address: string, context: RestoreContext): 
     listed("`pulumi up` will also make these changes:", [...effects, ...others.map(describeChange).sort()]) ||
       "`pulumi up` will change no other setting or cloud resource.",
     ...refused.map(({ reason }) => `warning: ${reason}.`),
-    ...protectedResources.map(
-      (urn) =>
-        `warning: ${parseUrn(urn).name} is protected from deletion, so \`pulumi up\` will fail while etcd is stopped. First remove the protection by hand: ${PROTECTION_GUIDE}`,
-    ),
+    ...(protectionProblem ? [`warning: ${protectionProblem}`] : []),
+    ...obstacles
+      .filter(({ isCertain }) => !isCertain)
+      .map(
+        ({ urn }) =>
+          `warning: ${parseUrn(urn).name} is protected from deletion. If it has to be replaced, \`pulumi up\` will fail while etcd is stopped: ${PROTECTION_GUIDE}`,
+      ),
   ];
   return {
     limits: limitsIn(changes, address, context),
@@ -56,7 +70,29 @@ export async function previewRestore(address: string, context: RestoreContext): 
       .filter((change) => isDeletion(change, context))
       .map(describeChange)
       .sort(),
+    protectionProblem,
   };
+}
+
+/** Pulumi's own advice is to remove `protect` from the program, which names no cause, and is not enough for a VM. */
+function inOwnWords(error: Error, context: RestoreContext): Error {
+  if (!(error instanceof PreviewFailed) || !error.preview) return error;
+  const obstacles = obstaclesIn(error.preview);
+  if (!obstacles.some(({ hasProtectOption }) => hasProtectOption)) return error;
+  return protectionRefusal(
+    explainObstacles(
+      obstacles.filter(({ isCertain }) => isCertain),
+      context,
+    ),
+  );
+}
+
+function protectionRefusal(problem: string): Error {
+  return new Error(printableLines(`nothing was changed: ${problem}`));
+}
+
+export function requireNoProtectionProblem({ protectionProblem }: PendingChanges): void {
+  if (protectionProblem) throw protectionRefusal(protectionProblem);
 }
 
 export function requireNoDeletions({ deletions }: PendingChanges): void {

@@ -39,6 +39,17 @@ export interface StackFacts extends StateRecords {
   readonly diskOwners: readonly string[];
 }
 
+/** `pulumi preview` has failed. The message has its errors. */
+export class PreviewFailed extends Error {
+  /** @param preview what Pulumi has printed all the same, unless that is not a preview. */
+  constructor(
+    message: string,
+    readonly preview: Preview | undefined,
+  ) {
+    super(message);
+  }
+}
+
 /** What a restore does with Pulumi. Each method throws an Error with Pulumi's reason. Tests use a fake. */
 export interface RestoreStack {
   facts(): StackFacts;
@@ -100,7 +111,7 @@ export function pulumiStack(
         (each) => at(each, "severity") === "error" || String(at(each, "message")).includes(ENDED_EARLY),
       );
       const messages = errors.map((each) => withoutPrefix(String(at(each, "message"))));
-      throw new Error(messages.join("\n") || withoutPrefix(stderr));
+      throw new PreviewFailed(messages.join("\n") || withoutPrefix(stderr), previewIn(stdout));
     },
     async requireUnlocked() {
       // The stack's own resource has no provider, so refreshing only that one changes nothing.
@@ -128,6 +139,14 @@ export function pulumiStack(
       for (const warning of new Set(warnings)) progress(warning);
     },
   };
+}
+
+function previewIn(output: string): Preview | undefined {
+  try {
+    return readPreview(jsonOf(output));
+  } catch {
+    return undefined;
+  }
 }
 
 /** The errors and warnings at the end of Pulumi's output, without the list of resources before them. */

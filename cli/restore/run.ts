@@ -10,7 +10,7 @@ import type { Claim } from "./claim";
 import type { RestoreContext } from "./context";
 import { describeRestore } from "./describe";
 import { finishRestore, reportRestored } from "./finish";
-import { previewRestore, requireNoDeletions } from "./pendingChanges";
+import { previewRestore, requireNoDeletions, requireNoProtectionProblem } from "./pendingChanges";
 import { prepareRestore } from "./prepare";
 import { ReadAccess } from "./readAccess";
 import {
@@ -79,8 +79,10 @@ async function confirmAndPrepare(source: Source, context: RestoreContext): Promi
   const { address, file } = source;
   const pending = await previewRestore(address, context);
   if (file) requireFileFits(file, pending.limits);
+  const mayRefuse = !continuesAfterStop(source, context);
+  if (mayRefuse) requireNoProtectionProblem(pending);
   out(describeRestore(source, pending, context));
-  if (!options.allowDeletions && !continuesAfterStop(source, context)) requireNoDeletions(pending);
+  if (mayRefuse && !options.allowDeletions) requireNoDeletions(pending);
   await confirm("Restore?", options);
   context.beginChanges();
 

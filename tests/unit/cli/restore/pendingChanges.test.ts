@@ -66,12 +66,6 @@ test("changed settings are listed, and what the guard would refuse is a warning"
   expect(printed()).toMatch(/- etcdVersion changes\n.*\(Firewall\)\nwarning: .*0\.0\.0\.0\/0/s);
 });
 
-test("replacing a VM that is still protected is a warning, with the way out", async () => {
-  const oldState = { outputs: { deletionProtection: true } };
-  await withPending({ ...inside("replace", TYPES.vm, "controller-2"), oldState }).restore(OLD);
-  expect(printed()).toMatch(/warning: controller-2 is protected .*#deletion-protection/);
-});
-
 describe("a deletion in the checkout that takes up a restore", () => {
   async function killedBefore(step: string): Promise<World> {
     const world = await new World({}, {}, {}).killRestoreBefore(step);

@@ -30,6 +30,16 @@ test("the command gives its consent only in the environment of its own `up`", as
   expect(process.env[CONFIRMED_BACKUP_VARIABLE]).toBeUndefined();
 });
 
+test("a failed preview keeps its steps, which say what is protected", async () => {
+  const stdout = JSON.stringify(preview([stack()], { severity: "error", message: "error: it failed\n" }));
+  jest.mocked(runPulumi).mockResolvedValue({ exitCode: 1, stdout, stderr: "" });
+  const restoreStack = pulumiStack({ cwd: ROOT }, new AbortController().signal);
+  await expect(restoreStack.preview("restoreFrom", OLD)).rejects.toMatchObject({
+    message: "it failed",
+    preview: { steps: [stack()] },
+  });
+});
+
 test("a failed preview says why the program has ended early", async () => {
   const diagnostics = [
     { severity: "info#err", message: "noise\n" },

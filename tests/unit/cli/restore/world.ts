@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { bucketOf } from "../../../../cli/backups/storage";
 import type { Preview, PreviewStep } from "../../../../cli/guard/preview";
 import type { Machines } from "../../../../cli/members/machines";
-import type { StackFacts } from "../../../../cli/restore/restoreStack";
+import { PreviewFailed, type StackFacts } from "../../../../cli/restore/restoreStack";
 import { ControllerError } from "../../../../client/errors";
 import type { AnswerTo, InputOf, MemberStatus, Request } from "../../../../client/requests";
 import { consentRefusal, missingConsent } from "../../../../components/rollout/restoreConsent";
@@ -152,7 +152,13 @@ export class World {
       op: this.resources.has(urn) ? "same" : "create",
       newState: { inputs: { input: this.declared } },
     }));
-    return { steps: [...this.pending, ...(this.readsKey ? own : [])], diagnostics: this.diagnostics };
+    const preview = {
+      steps: [...this.pending, ...(this.readsKey ? own : [])],
+      diagnostics: this.diagnostics,
+    };
+    const errors = this.diagnostics.filter(({ severity }) => severity === "error");
+    if (errors.length > 0) throw new PreviewFailed(errors.map(({ message }) => message).join("\n"), preview);
+    return preview;
   }
 
   requireUnlocked(): void {
