@@ -1,5 +1,5 @@
 import { createDecipheriv, pbkdf2Sync } from "node:crypto";
-import { keyLines } from "./secrets";
+import { privateKeyIn } from "./secrets";
 
 /** A shorter secret could appear in the state by chance. */
 const MIN_SECRET_CHARS = 8;
@@ -41,10 +41,10 @@ function decrypt(key: Buffer, nonce: string, sealed: string): string {
   return Buffer.concat([decipher.update(bytes.subarray(0, -TAG_BYTES)), decipher.final()]).toString();
 }
 
-/** The program takes keys and URLs apart, so a leak need not contain the whole value. */
+/** The program takes URLs apart, so a leak need not contain the whole value. */
 function revealingParts(value: string): readonly string[] {
-  const { lines } = keyLines(value);
-  if (lines.length > 0) return lines;
+  // A key is found by its structure. Some of its lines hold only the public key, which its certificate has too.
+  if (privateKeyIn(value)) return [];
   const password = URL.canParse(value) ? new URL(value).password : "";
   return password ? [password, decodeURIComponent(password)] : [value];
 }
