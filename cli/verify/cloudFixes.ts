@@ -1,4 +1,5 @@
 import { shellQuote } from "../../core/controller/shell";
+import { KEEP_ONE_LABEL } from "../../core/plan/emptiedLabels";
 import type { StateResource } from "../../core/stackExport";
 import { apiPathOf, nameOf } from "./computeKinds";
 import { isEmpty, type PropertyDifference } from "./differences";
@@ -77,9 +78,9 @@ function settingFix(
 ): string | undefined {
   const adopt = (setting: string) =>
     `it cannot be shrunk, so set ${setting} to ${found}, and run \`${refresh}\``;
-  const [, label] = /^labels\.(.+)/.exec(path) ?? [];
+  const [, label] = /^(?:bootDisk\.initializeParams\.)?labels\.(.+)/.exec(path) ?? [];
   if (label && declared === "" && !isEmpty(found))
-    return `the provider cannot empty a label, so remove ${label} from labels, and run \`${refresh}\`. Then add it again, and run that once more`;
+    return `the provider cannot empty a label, so remove ${label} from labels, and run \`${refresh}\`. Then add it again, and run that once more. ${KEEP_ONE_LABEL}`;
   if (type === "gcp:compute:Subnetwork" && path === "ipCidrRange") return adopt("subnetCidr");
   if (type !== "gcp:compute:Disk") return undefined;
   if (path === "size" && Number(found) > Number(declared)) return adopt("dataDiskSizeGb");

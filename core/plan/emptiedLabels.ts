@@ -3,6 +3,9 @@ import { GENERATION_LABEL } from "./generation";
 import type { Observed } from "./observed";
 import { STACK_LABEL } from "./vmShape";
 
+/** Without any labels, the provider leaves those of the boot disks as they are. */
+export const KEEP_ONE_LABEL = "If it is your only label, put another in its place for the first run";
+
 /**
  * The provider takes an empty value to mean that a label keeps the value that it has, and reports success:
  * https://github.com/pulumi/pulumi-gcp/issues/2083. Only Google's values show this, because the outputs record the
@@ -17,6 +20,6 @@ export function emptiedLabelWarnings({ controllers }: Observed, { labels }: Sett
   return [...new Map(kept)].map(
     ([key, value]) =>
       `labels: got "" for ${key}, but the provider cannot empty a label, so it stays ${JSON.stringify(value)}. ` +
-      "Remove the label in one run, and add it with the empty value in the next",
+      `Remove the label in one run, and add it with the empty value in the next. ${KEEP_ONE_LABEL}`,
   );
 }

@@ -140,6 +140,20 @@ test("a run that replaces VMs but leaves out their commands stops after the firs
   expect(lab.membersTakenDown()).toEqual(["controller-0"]);
 });
 
+test("an emptied label keeps its value, and the preview's advice empties it everywhere", async () => {
+  await lab.mustUp({ "labels.environment": "prod" });
+  expect(await lab.mustUp({ "labels.environment": "" })).toContain(
+    "put another in its place for the first run",
+  );
+  expect((await lab.run("verify")).output).toContain("the provider cannot empty a label");
+  await lab.unset("labels");
+  await lab.mustUp({ "labels.placeholder": "yes" });
+  await lab.unset("labels");
+  await lab.mustUp({ "labels.environment": "" });
+  await cluster.expectAsDeclared();
+  expect(lab.membersTakenDown()).toEqual([]);
+});
+
 async function expectPreviewRefused(urn: string, what: string): Promise<void> {
   const preview = await lab.run("pulumi", "preview", "--non-interactive", "--replace", urn);
   expect(preview.output).toContain(`Pulumi would replace the cluster's ${what}`);

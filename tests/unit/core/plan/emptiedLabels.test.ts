@@ -13,7 +13,8 @@ const vmWith = (labels: Labels) => withVm(runningCluster(), 1, { labels });
 test("emptying a label's value gets a warning with the two runs that do it", () => {
   expect(warnings(vmWith({ environment: "prod", team: "a" }), { environment: "", team: "b" })).toEqual([
     'labels: got "" for environment, but the provider cannot empty a label, so it stays "prod". ' +
-      "Remove the label in one run, and add it with the empty value in the next",
+      "Remove the label in one run, and add it with the empty value in the next. " +
+      "If it is your only label, put another in its place for the first run",
   ]);
 });
 
