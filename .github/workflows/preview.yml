@@ -42,9 +42,10 @@ jobs:
         env:
           # Only the answer is passed on, because the log would show all of the organisation's variables.
           HAS_VARIABLES: >-
-            ${{ contains(toJSON(vars), '"GCP_WORKLOAD_IDENTITY_PROVIDER') || contains(toJSON(vars), '"PULUMI_BACKEND_URL')
-            || contains(toJSON(vars), '"GCP_PREVIEW_SERVICE_ACCOUNT') || contains(toJSON(vars), '"GCP_VERIFY_SERVICE_ACCOUNT')
-            || contains(toJSON(vars), '"GCP_UP_SERVICE_ACCOUNT') || contains(toJSON(vars), '"RUNNER_') }}
+            ${{ contains(toJSON(vars), '"GCP_WORKLOAD_IDENTITY_PROVIDER') || contains(toJSON(vars), '"PULUMI_BACKEND_URL_')
+            || contains(toJSON(vars), '"GCP_PREVIEW_SERVICE_ACCOUNT_') || contains(toJSON(vars), '"GCP_VERIFY_SERVICE_ACCOUNT_')
+            || contains(toJSON(vars), '"GCP_UP_SERVICE_ACCOUNT_') || contains(toJSON(vars), '"RUNNER_DEV"')
+            || contains(toJSON(vars), '"RUNNER_PROD"') }}
         run: .github/scripts/check-never-set-up.sh
       - if: steps.setup.outputs.never_set_up != 'true'
         uses: ./.github/actions/pulumi

@@ -75,7 +75,7 @@ const VARIABLES = [
     .concat(read(".github/workflows/nightly.yml"))
     .matchAll(/format\('(\w+)_\{0\}'/g),
 ];
-const NAMES = [...new Set(VARIABLES.map(([, name]) => `${name}_STAGING`)), "GCP_WORKLOAD_IDENTITY_PROVIDER"];
+const NAMES = [...new Set(VARIABLES.map(([, name]) => `${name}_PROD`)), "GCP_WORKLOAD_IDENTITY_PROVIDER"];
 
 describe.each([
   ["preview.yml", "preview"],
@@ -88,7 +88,7 @@ describe.each([
   };
 
   test("ends with a link to the setup if nothing is set up, whatever other variables there are", () => {
-    expect(start(workflow, job, { NODE_VERSION: "22" })).toMatchObject({
+    expect(start(workflow, job, { RUNNER_GROUP: "shared", PULUMI_BACKEND_URL: "gs://other" })).toMatchObject({
       status: 0,
       stdout: expect.stringMatching(
         /^::notice::.* https:.*\/docs\/operate\/github-actions\.md#set-it-up-once\n$/,
