@@ -4,7 +4,13 @@ import { leavesOf } from "./paths";
 import type { Observed } from "./side";
 
 /** Values that differ from one run to the next. Only whether they are present and known is compared. */
-const VOLATILE = /fingerprint|timestamp|time$|etag|(^|\.)id$|[a-z]Id$|Pem|Openssh/i;
+const VOLATILE = /fingerprint|timestamp|time$|etag|Pem|Openssh/i;
+
+/** A number that Google has assigned, a certificate's serial number, or the hash that identifies a key. */
+const GENERATED_ID = /^(\d{19,}|[0-9a-f]{40})$/;
+
+/** It stands for the script that holds a VM's private host key. */
+const STARTUP_SCRIPT = "<startup script>";
 
 /** How a stand-in says that it does not model something. */
 const REFUSAL = /the lab (does not support|cannot)/;
@@ -17,7 +23,8 @@ function comparable(path: string, value: Wire | undefined): Wire {
   // Terraform's state does not tell a zero value from an absent one.
   if (!value) return value === "" && path.includes("abels.") ? "" : null;
   // The two APIs have handed out different external addresses.
-  if (VOLATILE.test(path) || /^203\.0\.113\./.test(String(value))) return "(some value)";
+  if (VOLATILE.test(path) || GENERATED_ID.test(String(value)) || /^203\.0\.113\./.test(String(value)))
+    return "(some value)";
   return value;
 }
 
@@ -63,6 +70,11 @@ export function differencesBetween(standIn: Observed, observed: Observed): strin
     }
   };
 
+  // The engine encrypts only the output that has the name of the secret input.
+  const copies = Object.entries(leavesOf({ ...provider.preview, ...provider.outputs })).filter(
+    ([path, value]) => value === STARTUP_SCRIPT && path !== "metadata.startup-script",
+  );
+  for (const [path] of copies) differences.push(`the provider returns the secret startup script as ${path}`);
   compare("plan", standIn.plan, provider.plan);
   if (differences.length > 0) return differences;
   compareValues("preview");

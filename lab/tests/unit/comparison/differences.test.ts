@@ -18,6 +18,12 @@ test.each<[string, Observed, Observed]>([
   ["leaves out a change", { cloud: {} }, { cloud: { size: 60 } }],
   ["knows more in a preview", { preview: { tags: ["a"] } }, { preview: { tags: UNKNOWN } }],
   ["empties a label", { cloud: { "labels.env": "" } }, { cloud: {} }],
+  ["builds another ID", { outputs: { id: "zones/a/vm" } }, { outputs: { id: "projects/p/zones/a/vm" } }],
+  [
+    "hides a copy of the host key",
+    { outputs: {} },
+    { outputs: { metadataStartupScript: "<startup script>" } },
+  ],
   ["has nothing left to do", { nextPlan: "no change" }, { nextPlan: "update" }],
 ])("a stand-in differs if it %s", (_, standIn, provider) => {
   expect(differencesBetween(standIn, provider)).toHaveLength(1);
