@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import execa from "execa";
 import { readToolchain } from "../../../lab/commands/shared/toolchain";
@@ -12,6 +13,7 @@ export const ROOT = resolve(__dirname, "../../..");
  */
 export function onLaptop(lab: Lab, cwd: string, command: string, env: NodeJS.ProcessEnv = {}) {
   const { engineDir, pulumiHome } = readToolchain();
+  const providers = join(lab.dir, "providers");
   return execa("ip", ["netns", "exec", netnsOf(lab.dir), "bash", "-c", command], {
     cwd,
     extendEnv: false,
@@ -20,6 +22,7 @@ export function onLaptop(lab: Lab, cwd: string, command: string, env: NodeJS.Pro
       PATH: [join(ROOT, "lab/gcloud"), engineDir, process.env.PATH].join(":"),
       ETCD_LAB_DIR: lab.dir,
       ETCD_LAB_ROOT: ROOT,
+      ETCD_LAB_PROVIDER_LINKS: existsSync(providers) ? providers : "",
       PULUMI_HOME: pulumiHome,
       PULUMI_SKIP_UPDATE_CHECK: "true",
       PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true",

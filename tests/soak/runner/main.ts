@@ -5,7 +5,7 @@ import { Command } from "@commander-js/extra-typings";
 import execa from "execa";
 import { asksForProviders } from "../../../lab/commands/shared/providers";
 import { pluginKinds } from "../../../lab/commands/shared/toolchain";
-import { Results } from "./results";
+import { type Result, Results } from "./results";
 import { JEST, JEST_FLAGS, runSuite } from "./runSuite";
 import { schedule } from "./schedule";
 import { sourceTree } from "./sourceTree";
@@ -46,7 +46,7 @@ function pluginsInUse(): string {
 
 async function runPending(
   pending: readonly string[],
-  plugins: string,
+  conditions: Pick<Result, "plugins" | "cases">,
   results: Results,
   stop: AbortSignal,
 ): Promise<void> {
@@ -56,7 +56,7 @@ async function runPending(
     console.log(`${suite}: started, logging to ${results.logOf(suite)}`);
     const result = await runSuite(suite, results.logOf(suite), stop);
     if (!result) return;
-    results.set(suite, { ...result, plugins });
+    results.set(suite, { ...result, ...conditions });
     console.log(`${suite}: ${result.outcome} after ${result.minutes.toFixed(1)} min`);
   });
 }
@@ -77,10 +77,12 @@ async function main(): Promise<number> {
   if (startOver) results.forget(SUITES);
   if (rerun) results.forget(suites);
 
+  const cases = wholeMatrix ? "all" : (sample ?? "");
   const notPassed = (tree: string): string[] =>
     suites.filter((suite) => {
       const result = results.get(suite);
-      return result?.outcome !== "passed" || (result.tree !== tree && !acceptOtherTrees);
+      if (result?.outcome !== "passed" || (cases && result.cases !== cases)) return true;
+      return result.tree !== tree && !acceptOtherTrees;
     });
 
   const stop = new AbortController();
@@ -88,7 +90,7 @@ async function main(): Promise<number> {
   const pending = notPassed(sourceTree());
   const passed = suites.length - pending.length;
   if (passed > 0) console.log(`Already passed: ${passed} of ${suites.length}. To repeat them, add --rerun.`);
-  await runPending(pending, plugins, results, stop.signal);
+  await runPending(pending, { plugins, cases }, results, stop.signal);
 
   const tree = sourceTree();
   const counted = acceptOtherTrees ? "accepted" : "does not count";

@@ -11,6 +11,8 @@ export interface Result {
   readonly tree?: string | undefined;
   /** The plugins that it ran on: `stand-in`, `terraform`, `official` or `mixed`. */
   readonly plugins: string;
+  /** The options that chose the cases of a matrix, if there were any. */
+  readonly cases?: string;
   readonly minutes: number;
   readonly passedTests: number;
   readonly totalTests: number;

@@ -129,6 +129,12 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
     expect([exitCode, stdout.match(/does not count/g)?.length]).toEqual([1, 2]);
   });
 
+  test("a pass of a random sample does not count for the whole matrix", async () => {
+    await soak("a");
+    expect((await soak("--whole-matrix", "a")).ran).toEqual(["a"]);
+    expect((await soak("--whole-matrix", "a")).ran).toEqual([]);
+  });
+
   test("a skipped suite is not a pass", async () => {
     suite("skips", reports(0));
     expect(await soak()).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("Not passed: skips") });
