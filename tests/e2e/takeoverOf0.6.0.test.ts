@@ -14,6 +14,7 @@ import { commitOf, PROGRAM, programOf } from "./harness/releasedProgram";
 const RELEASED = commitOf("0.6.0");
 /** A commit whose index.ts still added the last outputs to the cluster itself. */
 const EARLIER = "f6a11969d1a8eced4d79225ffde7e2f664639ad2";
+const DESTROY = ["pulumi", "destroy", "--yes", "--skip-preview", "--non-interactive"];
 
 const lab = new Lab();
 const cluster = new Cluster(lab);
@@ -43,7 +44,9 @@ test("one up takes over the cluster, without replacing or restarting anything", 
   expect(installed.trim().split("\n").sort()).toEqual(modules.sort());
 });
 
-test("the next up changes nothing", async () => {
+// tests/soak/cases/destroy.ts tries the other forms of the command.
+test("deletion protection now keeps destroy from deleting anything, and the next up changes nothing", async () => {
+  expect((await lab.run(...DESTROY)).output).toContain("because it is protected");
   await lab.mustUp({}, "--expect-no-changes");
 });
 
@@ -70,3 +73,11 @@ export default new EtcdCluster("etcd", stackSettings()).outputs();
 });
 
 describe("certificates", () => testCertificates(lab));
+
+test("once a run has turned the protection off, destroy leaves nothing behind", async () => {
+  await lab.mustUp({ deletionProtection: "false" });
+  await lab.must(...DESTROY);
+  expect(JSON.parse(await lab.plainState()).deployment.resources ?? []).toEqual([]);
+  for (const collection of ["zones/us-west1-a/disks", "global/firewalls", "global/networks"])
+    expect(await lab.api("GET", collection)).not.toHaveProperty("items");
+});

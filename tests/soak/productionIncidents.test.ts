@@ -4,6 +4,8 @@ import { Lab } from "../e2e/harness/lab";
 import { blocksBelow } from "../e2e/harness/page";
 import { bootAsProduction } from "../e2e/harness/production";
 import { typeBlocks } from "../e2e/harness/typePage";
+import { testProtectedDestroy } from "./cases/destroy";
+import { testFailedGrowth } from "./cases/failedGrowth";
 
 // An operator types the incident guide's steps for a VM that does not come back, on the production stack that we ship.
 
@@ -37,6 +39,9 @@ async function type(block: string, result: "succeeds" | "fails", member = 2): Pr
   expect(status === 0 ? "succeeds" : "fails").toBe(result);
   return output.replace(/\n +/g, " ");
 }
+
+describe("deletion protection", () => testProtectedDestroy(lab, backups));
+describe("a failed attempt to add members", () => testFailedGrowth(lab, backups));
 
 test("two VMs that do not boot are recreated, and keep a write that the third member lacks", async () => {
   const ids = await cluster.memberIds();
