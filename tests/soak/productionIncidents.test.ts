@@ -6,6 +6,7 @@ import { bootAsProduction } from "../e2e/harness/production";
 import { typeBlocks } from "../e2e/harness/typePage";
 import { testProtectedDestroy } from "./cases/destroy";
 import { testFailedGrowth } from "./cases/failedGrowth";
+import { testRestoreWithGrownBootDisk } from "./cases/protectedRestore";
 
 // An operator types the incident guide's steps for a VM that does not come back, on the production stack that we ship.
 
@@ -122,3 +123,5 @@ describe("the data is wrong, and a zone has no capacity for the machine type", (
     await cluster.expectMembers(3);
   }, 1_200_000);
 });
+
+describe("a boot disk was grown by hand", () => testRestoreWithGrownBootDisk(lab, backups));
