@@ -157,7 +157,15 @@ const LOOK_UPS: Readonly<Record<string, LookUp>> = {
       const wanted = accountId.includes("@") ? accountId : `${accountId}@${project}.iam.gserviceaccount.com`;
       const live = await found(iam, `projects/-/serviceAccounts/${baseName(wanted)}`);
       const { name, email, uniqueId, displayName = "", disabled = false } = live;
-      return { id: name, name, email, uniqueId, displayName, disabled } as Props;
+      return {
+        id: name,
+        name,
+        email,
+        uniqueId,
+        displayName,
+        disabled,
+        accountId: String(email).split("@")[0],
+      } as Props;
     },
   },
 };
