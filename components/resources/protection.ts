@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { settled } from "../engine/settled";
 
 /**
  * Extends `deletionProtection` to everything that the members, their clients and the tool need.
@@ -17,6 +18,16 @@ export function createProtection(
   parent: pulumi.Resource,
 ): void {
   // A component would stand for all its children, and one that a program adds to it may wait for the whole cluster.
-  const dependsOn = resources.filter((resource) => pulumi.CustomResource.isInstance(resource));
+  const dependsOn = thoseInState(resources.filter((resource) => pulumi.CustomResource.isInstance(resource)));
   new pulumi.Stash(name, { input: deletionProtection }, { parent, dependsOn, protect: deletionProtection });
+}
+
+/**
+ * Leaves out what `--exclude` has kept Pulumi from creating. Pulumi would record the dependency all the same, and then
+ * reject its own state. A preview writes no state, and has no ID for anything that it is going to create.
+ */
+async function thoseInState(resources: pulumi.CustomResource[]): Promise<pulumi.Resource[]> {
+  if (pulumi.runtime.isDryRun()) return resources;
+  const ids = await Promise.all(resources.map(({ id }) => settled(id)));
+  return resources.filter((_, index) => ids[index]?.value);
 }

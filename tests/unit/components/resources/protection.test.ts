@@ -60,6 +60,22 @@ describe("the resource that holds the others", () => {
     expect(protectedIn(graph)).toEqual([]);
   });
 
+  test.each([
+    ["an up has left out", "left-out", false],
+    ["a preview would create, as the up that follows a saved plan will", "pending", true],
+  ] as const)(
+    "depends only on what will be in the state, given a rule that %s",
+    async (_what, step, isPreview) => {
+      const graph = await build(ON, undefined, CLOUD, {
+        isPreview,
+        step: ({ name }) => (name === "etcd-network-api" ? step : undefined),
+      });
+      const { dependencies } = graph.optionsOf("etcd-protection");
+      expect(dependencies).toContain("etcd-network-ssh");
+      expect(dependencies.includes("etcd-network-api")).toBe(isPreview);
+    },
+  );
+
   test("does not wait for a resource that the program has put below the cluster, which may wait for it", async () => {
     const graph = await graphOf(() => {
       const cluster = new EtcdCluster("etcd", { deletionProtection: true });
