@@ -7,6 +7,7 @@ import { typeBlocks } from "../e2e/harness/typePage";
 import { testProtectedDestroy } from "./cases/destroy";
 import { testFailedGrowth } from "./cases/failedGrowth";
 import { testRestoreWithGrownBootDisk } from "./cases/protectedRestore";
+import { testRecoveredHostKey } from "./cases/recoveredHostKey";
 
 // An operator types the incident guide's steps for a VM that does not come back, on the production stack that we ship.
 
@@ -43,6 +44,7 @@ async function type(block: string, result: "succeeds" | "fails", member = 2): Pr
 
 describe("deletion protection", () => testProtectedDestroy(lab, backups));
 describe("a failed attempt to add members", () => testFailedGrowth(lab, backups));
+testRecoveredHostKey(lab);
 
 test("two VMs that do not boot are recreated, and keep a write that the third member lacks", async () => {
   const ids = await cluster.memberIds();

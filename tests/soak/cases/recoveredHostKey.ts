@@ -1,0 +1,51 @@
+import { readStackExport } from "../../../core/stackExport";
+import { Cluster } from "../../e2e/harness/cluster";
+import type { Lab } from "../../e2e/harness/lab";
+import { blocksBelow, runBlock } from "../../e2e/harness/page";
+import { privateKeyIn } from "../../e2e/harness/secrets";
+
+const HOST = "controller-1";
+
+/** Follows the upgrade steps for a state in which `recover` of 0.7.0 or earlier has added a VM. */
+export function testRecoveredHostKey(lab: Lab): void {
+  const cluster = new Cluster(lab);
+  const refresh = () => lab.must("pulumi", "refresh", "--yes", "--skip-preview", "--non-interactive");
+
+  function addVmWithoutOutputs(): Promise<void> {
+    return lab.editState((resource) => {
+      if (resource.urn.endsWith(`:Instance::${HOST}`)) Object.assign(resource, { outputs: {} });
+    });
+  }
+
+  async function hostKey(): Promise<unknown> {
+    const state = readStackExport(await lab.plainState());
+    return state.find(({ name }) => name === `${HOST}-host-key`)?.outputs.publicKeyOpenssh;
+  }
+
+  describe("a VM that an earlier recover added", () => {
+    test("keeps its host key secret if recover runs again, even if the next up has no --refresh", async () => {
+      await addVmWithoutOutputs();
+      expect((await lab.must("tool", "recover")).stdout).toContain(HOST);
+      await lab.must("preview");
+      await lab.mustUp();
+      expect([lab.secrets.take(), lab.stops()]).toEqual([[], []]);
+      await cluster.expectAsDeclared();
+    }, 1_200_000);
+
+    test("has leaked its host key after a refresh, and the documented steps replace it", async () => {
+      const [ids, leaked] = [await cluster.memberIds(), await hostKey()];
+      await addVmWithoutOutputs();
+      await refresh();
+      expect(lab.secrets.take()).toMatchObject([{ property: `${HOST}.outputs.metadata.startup-script` }]);
+
+      for (const block of blocksBelow("leaked-keys.md", "A host's key")) await runBlock(lab, block);
+      expect(await hostKey()).not.toEqual(leaked);
+      await lab.must("ssh", HOST, "true");
+      await refresh();
+      expect(privateKeyIn((await lab.quietly("pulumi", "stack", "export")).stdout)).toBeUndefined();
+      await lab.mustUp();
+      expect([await cluster.memberIds(), lab.membersTakenDown()]).toEqual([ids, []]);
+      await cluster.expectMembers(3);
+    }, 1_200_000);
+  });
+}
