@@ -61,9 +61,10 @@ export function driftOf(
   const suspects = changed ?? (vm.isStopped ? differingProperties(vm.hardware, deployed) : []);
   const isSameLineage =
     seriesOf(vm.hardware.machineType ?? "")?.lineage === seriesOf(settings.machineType)?.lineage;
-  const left = differing
-    .filter((name) => UPDATED_BY_SETTINGS.includes(name) && suspects.includes(name))
-    .filter((name) => vm.isStopped || isKept(name));
+  // Pulumi sets a property whose value differs from the last run's even without a refresh.
+  const left = differing.filter(
+    (name) => UPDATED_BY_SETTINGS.includes(name) && suspects.includes(name) && isKept(name),
+  );
   // A VM that is going to be replaced keeps none of them.
   if (left.length === 0 || !isSameLineage) return { byHand: [], warning: "" };
   return {
@@ -77,7 +78,7 @@ function failedUpdateWarning(name: string, { isStopped }: ObservedVm, difference
   const effect = isStopped ? `starts the VM as it is, ${MAY_STAY_DOWN}` : "leaves the VM as it is";
   return (
     `${name}: its VM has ${differences}. If its update failed halfway, Pulumi's state does not show that, and a run without --refresh ${effect}. ` +
-    "Apply these settings with `pulumi up --refresh`: docs/operate/incidents.md#the-vm-does-not-start"
+    "Unless this run refreshes, apply these settings with `pulumi up --refresh`: docs/operate/incidents.md#the-vm-does-not-start"
   );
 }
 

@@ -95,6 +95,11 @@ test.each<[string, History, Raw]>([
     { tried: LARGER, shown: LARGER },
     { machineType: "n2-standard-4" },
   ],
+  [
+    "a third type after a stockout",
+    { tried: LARGER, shown: LARGER, isStopped: true },
+    { machineType: "n2d-standard-4" },
+  ],
   ["a revert before the VM has changed", { tried: LARGER, isStopped: true }, {}],
   ["a revert of a new boot disk", { tried: { bootDiskSizeGb: "30" }, shown: { bootDiskSizeGb: 30 } }, {}],
   [
