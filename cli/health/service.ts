@@ -10,7 +10,18 @@ import { describeProgress, hasKnownRecords, STAGES, safestAction } from "../rest
 import type { Evidence } from "./evidence";
 import type { Finding } from "./finding";
 
-type Members = Pick<Evidence, "members" | "machines">;
+type Members = Pick<Evidence, "members" | "machines" | "recordedExpiry">;
+
+/**
+ * The size of the cluster, without the blank controllers that a failed run has added. The last successful run has
+ * recorded a certificate for each of its own.
+ */
+function countVoters({ members, recordedExpiry }: Members): number {
+  if (Object.keys(recordedExpiry).length === 0) return members.length;
+  return members.filter(
+    ({ controller, status }) => controller.name in recordedExpiry || status?.data !== "absent",
+  ).length;
+}
 
 /** The alarms that any member reports, or null if none could list them. */
 export function alarmsOf(members: readonly Surveyed[]): string[] | null {
@@ -25,7 +36,8 @@ export function lockHolderOf(members: readonly Surveyed[]): string | null {
 }
 
 /** Null if there is no telling: members that SSH cannot reach may still have a quorum among themselves. */
-export function hasQuorum({ members, machines }: Members): boolean | null {
+export function hasQuorum(evidence: Members): boolean | null {
+  const { members, machines } = evidence;
   // Listing the alarms needs a quorum. It still works while a CORRUPT alarm makes every member unhealthy.
   if (serving(members).length > 0 || alarmsOf(members)) return true;
   if (reached(members).some(({ status }) => status.state === "no-quorum")) return false;
@@ -33,13 +45,13 @@ export function hasQuorum({ members, machines }: Members): boolean | null {
     const machine = machines.get(controller.name);
     return !status && (!machine || machine.vmStatus === "RUNNING");
   });
-  return mayBeRunning.length > members.length / 2 ? null : false;
+  return mayBeRunning.length > countVoters(evidence) / 2 ? null : false;
 }
 
 /** True only on evidence. The cluster then cannot regain its quorum, and has to be restored. */
 export function isMajorityDataLost(evidence: Members): boolean {
   const mayStart = mayHaveData(evidence).filter(({ status }) => !status?.isRolledBack);
-  return hasQuorum(evidence) === false && mayStart.length <= evidence.members.length / 2;
+  return hasQuorum(evidence) === false && mayStart.length <= countVoters(evidence) / 2;
 }
 
 /** Until the first `up` has started etcd, no member has data, and none has lost any. Only a finished `up` records outputs. */
@@ -109,16 +121,16 @@ function withConfigFileStep(finding: Finding, { target }: Evidence): Finding {
 
 /** Says why the cluster has no quorum. The members' own findings say how to bring each of them back. */
 export function quorumFindings(evidence: Evidence): Finding[] {
-  const { members } = evidence;
   if (hasQuorum(evidence) !== false || evidence.restore.explainsOutage) return [];
   if (isNeverStarted(evidence)) return [];
   if (isMajorityDataLost(evidence)) return [withConfigFileStep(majorityLost(evidence), evidence)];
-  const needed = Math.floor(members.length / 2) + 1;
+  const voters = countVoters(evidence);
+  const needed = Math.floor(voters / 2) + 1;
   return [
     {
       id: "no-quorum",
       severity: "critical",
-      problem: `A quorum needs ${needed} of the ${members.length} members. ${whereTheDataIs(evidence)}`,
+      problem: `A quorum needs ${needed} of the ${voters} members. ${whereTheDataIs(evidence)}`,
       advice: "Bring the members back, and delete no data disk: docs/operate/incidents.md#a-majority-is-down",
     },
   ];

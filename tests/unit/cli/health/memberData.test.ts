@@ -61,6 +61,16 @@ describe("a controller that a failed run has added", () => {
   });
 
   test.each<[string, FakeMember[], number]>([
+    ["one", [STOPPED, BLANK, BLANK], 1],
+    ["three", [NO_QUORUM, STOPPED, BLANK, BLANK, BLANK], 3],
+  ])("does not count towards the majority of a cluster of %s", (_, members, deployed) => {
+    const idsWith = (count: number) =>
+      assess(evidenceOf({ members, recordedExpiry: expiryOf(count) })).findings.map(({ id }) => id);
+    expect(idsWith(deployed)).toContain("no-quorum");
+    expect(idsWith(members.length)).toContain("majority-data-lost");
+  });
+
+  test.each<[string, FakeMember[], number]>([
     ["a successful run has deployed it", [{}, {}, {}, BLANK], 4],
     ["no run has recorded its controllers", [{}, {}, {}, BLANK], 0],
     ["the cluster lists it", [{ memberIds: { "controller-3": "1" } }, {}, {}, BLANK], 3],
