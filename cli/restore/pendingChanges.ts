@@ -15,9 +15,11 @@ import { type Change, changesIn, TYPES } from "../guard/changes";
 import { judgePreview } from "../guard/judge";
 import { UNKNOWN_VALUE } from "../guard/preview";
 import { withProgress } from "../terminal";
+import { commandTo } from "./advice";
 import type { RestoreContext } from "./context";
 import { explainObstacles, obstaclesIn } from "./protection";
 import { PreviewFailed } from "./restoreStack";
+import { STAGES } from "./stage";
 import { isPartOfRestore } from "./stateRecords";
 
 export interface PendingChanges {
@@ -79,12 +81,14 @@ function inOwnWords(error: Error, context: RestoreContext): Error {
   if (!(error instanceof PreviewFailed) || !error.preview) return error;
   const obstacles = obstaclesIn(error.preview);
   if (!obstacles.some(({ hasProtectOption }) => hasProtectOption)) return error;
-  return protectionRefusal(
-    explainObstacles(
-      obstacles.filter(({ isCertain }) => isCertain),
-      context,
-    ),
+  const problem = explainObstacles(
+    obstacles.filter(({ isCertain }) => isCertain),
+    context,
   );
+  const { hasStoppedEtcd, onAbort } = STAGES[context.restore.stage];
+  if (hasStoppedEtcd === "no") return protectionRefusal(problem);
+  const abort = onAbort === "refuse" ? "" : ` To abort it instead, run \`${commandTo("abort", context)}\`.`;
+  return protectionRefusal(`${problem}\nThe restore has not finished, and etcd may be stopped.${abort}`);
 }
 
 function protectionRefusal(problem: string): Error {

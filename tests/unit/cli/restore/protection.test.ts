@@ -111,6 +111,13 @@ describe("--continue", () => {
     expect(world.hasQuorum()).toBe(true);
   });
 
+  test("says that etcd is stopped if Pulumi's own protection fails the preview", async () => {
+    const world = worldWith([grownVm()], true, await new World({}, {}, {}).killRestoreBefore("up"));
+    const message = await world.restore().then(String, (error) => error.message);
+    expect(message).toContain(UNPROTECT);
+    expect(message).toMatch(/etcd may be stopped.*restore --abort/);
+  });
+
   test.each(["up", "outputs"])("only warns after the stop, before %s", async (call) => {
     const world = await killedBefore(call);
     await world.restore();
