@@ -98,7 +98,7 @@ function unreadable(name: string, evidence: Evidence, othersDisagree: boolean): 
   if (serving(evidence.members).length < evidence.members.length - 1 || !hasQuorum(evidence))
     return {
       ...finding,
-      advice: `Another member is down too, so leave that data in place for now. It may be the only copy of some writes: ${docs}`,
+      advice: `Another member is down or could not be reached, so leave that data in place for now. It may be the only copy of some writes: ${docs}`,
     };
   return {
     ...finding,

@@ -164,7 +164,8 @@ class DrivenController implements ControllerSteps {
     const member = await this.settle();
     const problem = problemOf(member);
     if (problem === undefined) return (member as MemberState).state === "serving";
-    const message = `${this.name}: SELF_UNHEALTHY: its member is not serving after its VM started: ${problem}`;
+    const state = member instanceof Error ? "could not be reached" : "is not serving";
+    const message = `${this.name}: SELF_UNHEALTHY: its member ${state} after its VM started: ${problem}`;
     if (required) await this.fail(`${message}. No further VM was touched: docs/operate/incidents.md`);
     this.driver.log("warn", message);
     return false;
