@@ -15,7 +15,7 @@ import { mapValues, toPulumi, toTerraform, withDefaults } from "./convert";
 import { changesOf, ignoring, isSame, proposed } from "./planning";
 import type { Method } from "./protocol";
 import type { Answer, Call, Request, State } from "./provider";
-import type { Shape } from "./shapes";
+import type { ObjectType, Shape } from "./shapes";
 
 interface Plan {
   readonly prior: State;
@@ -94,10 +94,7 @@ export class Resource implements ResourceHandler {
     const live = state && orThrow(await this.call("ReadResource", { state, meta }), `refreshing ${old.id}`);
     if (!live?.state) return undefined;
     const outputs = this.outputsOf(live);
-    const settable = Object.values(this.shape.fields).filter(
-      ({ name, isInput }) => isInput && name !== "id" && outputs[name],
-    );
-    const imported = Object.fromEntries(settable.map(({ name }): [string, Value] => [name, outputs[name]]));
+    const { id: _, ...imported } = importedInputs(this.shape, outputs);
     return {
       id: String(live.state.id),
       outputs,
@@ -188,4 +185,16 @@ function withKnownLabels(planned: PropertyMap, { labels }: PropertyMap): Propert
       return value;
     return mapValues(value, (label, name) => (label === UNKNOWN ? (labels[name] ?? label) : label));
   });
+}
+
+/** Like Pulumi's bridge, an import keeps only what a program can set, and drops empty values at every depth. */
+function importedInputs({ fields }: ObjectType, outputs: PropertyMap): PropertyMap {
+  const entries = Object.values(fields).flatMap(({ name, type, isInput }): [string, Value][] => {
+    const value = outputs[name];
+    if (!isInput || !value) return [];
+    const block = "of" in type && type.kind !== "map" && type.of.kind === "object" ? type.of : undefined;
+    const item = (one: Value): Value => (block && isMap(one) ? importedInputs(block, one) : one);
+    return [[name, Array.isArray(value) ? value.map(item) : item(value)]];
+  });
+  return Object.fromEntries(entries);
 }
