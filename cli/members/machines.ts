@@ -56,7 +56,7 @@ async function lookUpMachine(
     read(`projects/${project}/zones/${zone}/instances/${name}`),
     read(`projects/${project}/zones/${zone}/disks/${dataDiskName(name)}`),
   ]);
-  const inState = own.find((resource) => resource.name === name)?.outputs;
+  const inState = own.find(({ type }) => type === "gcp:compute:Instance")?.outputs;
   const unrecorded = vm && inState?.machineType ? unrecordedProperties(record(vm), inState) : "";
   return {
     project,

@@ -51,7 +51,12 @@ test.each<[object, string | undefined]>([
     serviceAccount: ANSWERS.vm.serviceAccounts[0],
     shieldedInstanceConfig: ANSWERS.vm.shieldedInstanceConfig,
   };
-  const state = [resource("gcp:compute:Instance", "controller-1", {}, outputs), DISK];
+  // The VM's component has the same name, and comes first.
+  const state = [
+    resource("etcd-on-gce:index:ControllerVm", "controller-1", {}),
+    resource("gcp:compute:Instance", "controller-1", {}, outputs),
+    DISK,
+  ];
   const read = async () => ({ ...ANSWERS.vm, status: "TERMINATED", ...changed });
   expect((await evidence({ read }, state)).machines.get("controller-1")?.unrecorded).toBe(unrecorded);
 });
