@@ -44,7 +44,7 @@ export function cloudFix(
   differences: readonly PropertyDifference[],
   refresh: string,
 ): string {
-  const removal = gcloudRemoval(resource, differences);
+  const removal = gcloudRemoval(resource, differences) ?? bootDiskLabelFix(resource, differences);
   // If a refresh has put the value into the state, the provider would send it again with its next update.
   if (removal) return `${removal} && ${refresh}`;
   return (
@@ -64,6 +64,23 @@ function gcloudRemoval(
   const [, project = "", scope, region = ""] = apiPathOf(resource).split("/");
   const place = scope === "regions" ? [`--region=${shellQuote(region)}`] : [];
   return ["gcloud compute", words, ...place, `--project=${shellQuote(project)}`].join(" ");
+}
+
+/**
+ * The provider cannot empty a boot disk's label, and does not remove its last one either. The VM's own labels come
+ * first, because their fix may be all that it takes.
+ */
+function bootDiskLabelFix(
+  resource: StateResource,
+  differences: readonly PropertyDifference[],
+): string | undefined {
+  const paths = differences.filter(({ declared }) => declared === "").map(({ path }) => path);
+  const labels = paths.flatMap((path) => /^bootDisk\.initializeParams\.labels\.(.+)/.exec(path)?.[1] ?? []);
+  if (labels.length === 0 || paths.some((path) => path.startsWith("labels."))) return undefined;
+  // Google names a boot disk after its VM.
+  const [, project = "", , zone = "", , name = ""] = apiPathOf(resource).split("/");
+  const emptied = shellQuote(labels.map((label) => `${label}=`).join(","));
+  return `gcloud compute disks add-labels ${shellQuote(name)} --labels=${emptied} --zone=${shellQuote(zone)} --project=${shellQuote(project)}`;
 }
 
 function listFlag(flag: string, values: unknown): string | undefined {

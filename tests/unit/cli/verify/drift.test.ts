@@ -175,6 +175,17 @@ test("a label that has kept its old value takes two runs to empty, and one that 
   ]);
 });
 
+test("a boot disk's label that has kept its old value is emptied by hand", async () => {
+  const state = withVmInputs({ bootDisk: { initializeParams: { labels: { team: "" } } } });
+  expect((await check({ bootDisk: { labels: { team: "infra" } } }, state)).differences).toMatchObject([
+    {
+      fix: expect.stringMatching(
+        /^gcloud compute disks add-labels controller-1 --labels='?team='? --zone=us-west1-b --project=p &&/,
+      ),
+    },
+  ]);
+});
+
 describe("the image", () => {
   const FAMILY = "projects/debian-cloud/global/images/family/debian-12";
   const state = withVmInputs({ bootDisk: { initializeParams: { image: FAMILY } } });
