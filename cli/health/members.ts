@@ -57,7 +57,7 @@ function diagnose(member: Surveyed, evidence: Evidence): Diagnosis | undefined {
         problem: `${step.problem} The VM has ${machine.unrecorded}, which Pulumi's state does not show.`,
         advice:
           "Its update has probably failed halfway. Keep the change or revert it, and apply the settings with --refresh: " +
-          `without that flag, a revert starts the VM as it is. ${IF_NO_CAPACITY}`,
+          `without that flag, a revert does not change the VM back. ${IF_NO_CAPACITY}`,
         command: pulumiCommand("up --refresh", evidence.target),
       };
     return {

@@ -75,9 +75,9 @@ export function driftOf(
 
 /** The program cannot read Pulumi's state or flags, so it cannot tell whether this run is going to revert them. */
 function failedUpdateWarning(name: string, { isStopped }: ObservedVm, differences: string): string {
-  const effect = isStopped ? `starts the VM as it is, ${MAY_STAY_DOWN}` : "leaves the VM as it is";
+  const risk = isStopped ? `, ${MAY_STAY_DOWN}` : "";
   return (
-    `${name}: its VM has ${differences}. If its update failed halfway, Pulumi's state does not show that, and a run without --refresh ${effect}. ` +
+    `${name}: its VM has ${differences}. If its update failed halfway, Pulumi's state does not show that, and a run without --refresh does not change it back${risk}. ` +
     "Unless this run refreshes, apply these settings with `pulumi up --refresh`: docs/operate/incidents.md#the-vm-does-not-start"
   );
 }
