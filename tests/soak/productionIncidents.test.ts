@@ -8,6 +8,7 @@ import { testProtectedDestroy } from "./cases/destroy";
 import { testFailedGrowth } from "./cases/failedGrowth";
 import { testRestoreWithGrownBootDisk } from "./cases/protectedRestore";
 import { testRecoveredHostKey } from "./cases/recoveredHostKey";
+import { testRevertedUpdate } from "./cases/revertedUpdate";
 
 // An operator types the incident guide's steps for a VM that does not come back, on the production stack that we ship.
 
@@ -42,6 +43,7 @@ async function type(block: string, result: "succeeds" | "fails", member = 2): Pr
   return output.replace(/\n +/g, " ");
 }
 
+describe("a change that a stockout has stopped is reverted", () => testRevertedUpdate(lab, backups));
 describe("deletion protection", () => testProtectedDestroy(lab, backups));
 describe("a failed attempt to add members", () => testFailedGrowth(lab, backups));
 testRecoveredHostKey(lab);

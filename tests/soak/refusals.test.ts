@@ -1,8 +1,11 @@
+import { Cluster } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
+import { testLocalSsds } from "./cases/localSsd";
 
 // Tests how `pulumi up` reports requests that Google Cloud refuses.
 
 const lab = new Lab();
+const cluster = new Cluster(lab);
 
 beforeAll(async () => {
   await lab.boot();
@@ -98,16 +101,48 @@ test("missing permission to use the service account fails the run before a VM is
   });
 });
 
-test("a VM left stopped by a stockout is started by the next up after the change is reverted", async () => {
-  await lab.must("stockout", "us-west1-a");
-  const output = await lab.upRefused({ machineType: "e2-standard-4" });
+test("a change that a stockout has stopped halfway is reverted by the run that the plan names", async () => {
+  await lab.must("stockout", "us-west1-a", "n2");
+  const output = await lab.upRefused({ machineType: "n2-standard-2" });
   expect(output).toContain("'projects/etcd-lab/zones/us-west1-a' does not have enough resources");
   expect(await lab.api("GET", "zones/us-west1-a/instances/controller-0")).toMatchObject({
     status: "TERMINATED",
   });
-  await lab.must("restock", "us-west1-a");
-  await lab.mustUp({ machineType: "e2-standard-2" });
+  expect(await lab.upRefused({ machineType: "e2-standard-2" })).toMatch(
+    /controller-0: its VM has machineType "n2-standard-2" instead of "e2-standard-2".*`pulumi up --refresh`/,
+  );
+  await lab.mustUp({}, "--refresh");
   expect(await lab.api("GET", "zones/us-west1-a/instances/controller-0")).toMatchObject({
     status: "RUNNING",
+    machineType: expect.stringMatching(/\/e2-standard-2$/),
   });
+});
+
+describe("a machine type", () => testLocalSsds(lab));
+
+test("an emptied label keeps its value, until the two runs that the plan and verify name", async () => {
+  await lab.mustUp({ "labels.team": "infra" });
+  expect(await lab.mustUp({ "labels.team": "" })).toContain('cannot empty a label, so it stays "infra"');
+  expect((await lab.run("verify")).output).toContain("remove team from labels");
+  await lab.unset("labels");
+  await lab.mustUp();
+  expect(await lab.mustUp({ "labels.team": "" })).not.toContain("cannot empty a label");
+  // The boot disk may keep the old value, for which verify has a fix of its own.
+  expect((await lab.run("verify")).output).not.toContain("(labels.team)");
+  await lab.unset("labels");
+  await lab.mustUp();
+  await cluster.expectAsDeclared();
+});
+
+test("once the image is gone, only a change that replaces the VM is refused", async () => {
+  const sourceImage = "projects/debian-cloud/global/images/family/debian-12";
+  await lab.api("POST", "global/images", { name: "own", sourceImage });
+  await lab.mustUp({ image: "projects/etcd-lab/global/images/own" });
+  await lab.api("DELETE", "global/images/own");
+  await lab.mustUp({ machineType: "c3-standard-8" });
+  expect(await lab.run("verify")).toMatchObject({
+    status: 0,
+    output: expect.stringContaining("a VM that is lost cannot be recreated"),
+  });
+  expect(await lab.upRefused({ bootDiskSizeGb: "30" })).toContain("no VM was touched");
 });

@@ -1,0 +1,42 @@
+import { Cluster } from "../../e2e/harness/cluster";
+import { type Lab, UP } from "../../e2e/harness/lab";
+import { blocksBelow } from "../../e2e/harness/page";
+import { RECOMMENDED } from "../../e2e/harness/recommended";
+import { commitOf, PROGRAM, programOf, sumOf } from "../../e2e/harness/releasedProgram";
+import { mustType } from "../../e2e/harness/typePage";
+
+const [UNPROTECT_VM = "", , APPLY = ""] = blocksBelow("replace-member.md", "Deletion protection");
+
+/** Destroys the lab's cluster, and leaves a healthy one with a single member. */
+export function testLocalSsds(lab: Lab): void {
+  const cluster = new Cluster(lab);
+
+  test("Local SSDs are refused for a new cluster, and a protected one that has them gets out by the warning's steps", async () => {
+    await lab.must("pulumi", "destroy", "--yes", "--skip-preview", "--non-interactive");
+    const refusal = await lab.upRefused({
+      machineType: "c3-standard-4-lssd",
+      // The third zone has no C3.
+      zones: "us-west1-a",
+      controllerCount: "1",
+      deletionProtection: "true",
+      etcdVersion: RECOMMENDED,
+      ...sumOf(RECOMMENDED),
+    });
+    expect(refusal).toMatch(/Local SSDs.*; use c3-standard-4$/m);
+
+    // This release still accepted such a type.
+    await lab.must(...UP, "-C", programOf(commitOf("0.6.0"), lab, [...PROGRAM, "client"]));
+    await lab.must("etcdctl", "put", "written", "before");
+    expect(await lab.upRefused({ deletionProtection: "false" })).toMatch(
+      /Set machineType to c3-standard-4,.*remove the protection by hand/,
+    );
+    expect(lab.membersTakenDown()).toEqual([]);
+
+    await lab.set({ machineType: "c3-standard-4" });
+    await mustType(lab.dir, [UNPROTECT_VM]);
+    await mustType(lab.dir, [APPLY]);
+    expect(await lab.mustUp({}, "--expect-no-changes")).not.toContain("Local SSDs");
+    expect((await lab.must("etcdctl", "get", "written", "--print-value-only")).stdout.trim()).toBe("before");
+    await cluster.expectAsDeclared();
+  }, 1_200_000);
+}
