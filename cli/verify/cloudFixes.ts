@@ -95,7 +95,7 @@ function settingFix(
 ): string | undefined {
   const adopt = (setting: string) =>
     `it cannot be shrunk, so set ${setting} to ${found}, and run \`${refresh}\``;
-  const [, label] = /^(?:bootDisk\.initializeParams\.)?labels\.(.+)/.exec(path) ?? [];
+  const [, label] = /^labels\.(.+)/.exec(path) ?? [];
   if (label && declared === "" && !isEmpty(found))
     return `the provider cannot empty a label, so remove ${label} from labels, and run \`${refresh}\`. Then add it again, and run that once more. ${KEEP_ONE_LABEL}`;
   if (type === "gcp:compute:Subnetwork" && path === "ipCidrRange") return adopt("subnetCidr");

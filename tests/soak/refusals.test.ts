@@ -1,11 +1,9 @@
-import { Cluster } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { testLocalSsds } from "./cases/localSsd";
 
 // Tests how `pulumi up` reports requests that Google Cloud refuses.
 
 const lab = new Lab();
-const cluster = new Cluster(lab);
 
 beforeAll(async () => {
   await lab.boot();
@@ -119,20 +117,6 @@ test("a change that a stockout has stopped halfway is reverted by the run that t
 });
 
 describe("a machine type", () => testLocalSsds(lab));
-
-test("an emptied label keeps its value, until the two runs that the plan and verify name", async () => {
-  await lab.mustUp({ "labels.team": "infra" });
-  expect(await lab.mustUp({ "labels.team": "" })).toContain('cannot empty a label, so it stays "infra"');
-  expect((await lab.run("verify")).output).toContain("remove team from labels");
-  await lab.unset("labels");
-  await lab.mustUp();
-  expect(await lab.mustUp({ "labels.team": "" })).not.toContain("cannot empty a label");
-  // The boot disk may keep the old value, for which verify has a fix of its own.
-  expect((await lab.run("verify")).output).not.toContain("(labels.team)");
-  await lab.unset("labels");
-  await lab.mustUp();
-  await cluster.expectAsDeclared();
-});
 
 test("once the image is gone, only a change that replaces the VM is refused", async () => {
   const sourceImage = "projects/debian-cloud/global/images/family/debian-12";

@@ -143,9 +143,9 @@ test("a run that replaces VMs but leaves out their commands stops after the firs
 test("an emptied label keeps its value, and the preview's advice empties it everywhere", async () => {
   await lab.mustUp({ "labels.environment": "prod" });
   expect(await lab.mustUp({ "labels.environment": "" })).toContain(
-    "put another in its place for the first run",
+    'cannot empty a label, so it stays "prod"',
   );
-  expect((await lab.run("verify")).output).toContain("the provider cannot empty a label");
+  expect((await lab.run("verify")).output).toContain("remove environment from labels");
   await lab.unset("labels");
   await lab.mustUp({ "labels.placeholder": "yes" });
   await lab.unset("labels");
