@@ -17,7 +17,7 @@ type Members = Pick<Evidence, "members" | "machines" | "recordedExpiry">;
  * recorded a certificate for each of its own.
  */
 function countVoters({ members, recordedExpiry }: Members): number {
-  if (Object.keys(recordedExpiry).length === 0) return members.length;
+  if (!members.some(({ controller }) => controller.name in recordedExpiry)) return members.length;
   return members.filter(
     ({ controller, status }) => controller.name in recordedExpiry || status?.data !== "absent",
   ).length;
