@@ -117,12 +117,7 @@ BREAKS = [
         STEPS, 'return outcome === "restarted";', "return false;", "tests/unit/components/rollout/rollingChange.test.ts"
     ),
     Break(ROLLOUT, '!== "running" && !losesData', '!== "running"', "tests/unit/components/rollout/rollout.test.ts"),
-    Break(
-        "core/plan/controllerPlan.ts",
-        "losesData || drift.length > 0",
-        "drift.length > 0",
-        "tests/unit/core/plan/controllerPlan.test.ts",
-    ),
+    Break("core/plan/controllerPlan.ts", "losesData ||\n", "\n", "tests/unit/core/plan/controllerPlan.test.ts"),
     Break(
         "components/resources/controllerVm.ts",
         "deleteBeforeReplace: mayReplaceDisk,",
