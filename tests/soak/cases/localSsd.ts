@@ -13,6 +13,7 @@ export function testLocalSsds(lab: Lab): void {
 
   test("Local SSDs are refused for a new cluster, and a protected one that has them gets out by the warning's steps", async () => {
     await lab.must("pulumi", "destroy", "--yes", "--skip-preview", "--non-interactive");
+    const destroyed = lab.membersTakenDown();
     const refusal = await lab.upRefused({
       machineType: "c3-standard-4-lssd",
       // The third zone has no C3.
@@ -30,7 +31,7 @@ export function testLocalSsds(lab: Lab): void {
     expect(await lab.upRefused({ deletionProtection: "false" })).toMatch(
       /Set machineType to c3-standard-4,.*remove the protection by hand/,
     );
-    expect(lab.membersTakenDown()).toEqual([]);
+    expect(lab.membersTakenDown()).toEqual(destroyed);
 
     await lab.set({ machineType: "c3-standard-4" });
     await mustType(lab.dir, [UNPROTECT_VM]);
