@@ -156,7 +156,7 @@ describe("secret settings", () => {
     expect(foundIn(["http://10.240.0.1:8701/etcd", { secure: MIRROR }])).toEqual([]);
   });
 
-  test("a value counts from when it becomes a secret, and still does after it is removed", () => {
+  test("a value is reported once it becomes a secret, even after the setting is removed", () => {
     expect(foundIn("team-of-the-year")).toEqual([]);
     configure(LABEL);
     expect(watcher.take()).toEqual([]);
