@@ -7,7 +7,8 @@ GO_TOOLCHAIN=go1.26.8
 GO_OLDEST=1.21
 # All builds and tests use the same flags, so that they share compiled packages in Go's cache. Generating debug
 # information would take a quarter of the compile time.
-GO_COMMON_FLAGS='-buildvcs=false -trimpath -gcflags=all=-dwarf=false'
+GO_COMPILER_FLAGS=-dwarf=false
+GO_COMMON_FLAGS="-buildvcs=false -trimpath -gcflags=all=$GO_COMPILER_FLAGS"
 
 go_version() {
   GOTOOLCHAIN=local "$1" env GOVERSION 2>/dev/null | sed -nE 's/^go([0-9.]+).*/\1/p'
@@ -89,7 +90,8 @@ go_build() {
   shift 3
   [[ $module == /* ]] || module=${TOOLCHAIN:?}/$module
   log "go build $package"
-  (cd "$module" && fetch "$GO" build -v "$@" -o "$out" "$package")
+  # The compiler spends less time on garbage collection if its heap may grow further. Its output stays the same.
+  (cd "$module" && GOGC=400 fetch "$GO" build -v "$@" -o "$out" "$package")
 }
 
 # build_tool MODULE_DIR PACKAGE OUT [LINKER_FLAGS]: builds one program into a directory of its own in the cache. Instead of

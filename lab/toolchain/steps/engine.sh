@@ -86,6 +86,9 @@ build() {
   local version module=pulumi
   version=$(version)
   local flags=(-tags 'osusergo,grpcnotrace' -ldflags "-s -w -X github.com/pulumi/pulumi/sdk/v3/go/common/version.Version=$version")
+  # Inlining takes 40% of the compile time, and most of these packages, such as those for AWS and Azure, never run in
+  # the lab. The standard library keeps it: the engine spends most of its time there, and etcd's build shares it.
+  flags+=(-gcflags "all=$GO_COMPILER_FLAGS -l" -gcflags "std=$GO_COMPILER_FLAGS")
   # A failed download may have left files behind.
   rm -rf "${1:?}/bin"
   mkdir "$1/bin"
