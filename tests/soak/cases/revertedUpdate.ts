@@ -57,6 +57,8 @@ export function testRevertedUpdate(lab: Lab, backups: Backups): void {
   }
 
   afterEach(restock);
+  // The run that starts a VM leaves desiredStatus in the state, and the next one takes it out again.
+  afterAll(() => lab.mustUp());
 
   // This comes first: right after a run that has started the VM, the state still asks for it to run, so a plain up
   // would leave it stopped.
