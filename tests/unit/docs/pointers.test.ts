@@ -2,7 +2,7 @@ import { FILES, read } from "../repository";
 import { anchorsOf, isPointer } from "./pages";
 
 /**
- * Links to the docs from the messages, stack files and alerts of every release up to version 0.6.0. They must keep
+ * Links to the docs from the messages, stack files and alerts of every release up to version 0.7.0. They must keep
  * working, because users of those releases read the current docs. After a release, add the links that
  * `git grep docs/operate/` finds, and those in the settings' effects. Sections that have moved to another page are
  * listed too.
@@ -10,6 +10,7 @@ import { anchorsOf, isPointer } from "./pages";
 const RELEASED = [
   "backup.md",
   "backup.md#how-often",
+  "backup.md#recover-deleted-backups",
   "backup.md#set-it-up",
   "backup.md#when-a-backup-fails",
   "backup.md#when-it-is-red",
@@ -38,6 +39,7 @@ const RELEASED = [
   "github-actions.md",
   "github-actions.md#if-your-stacks-share-one-pool",
   "github-actions.md#outdated-runs",
+  "github-actions.md#remove-a-reviewer",
   "github-actions.md#runners",
   "github-actions.md#set-it-up-once",
   "github-actions.md#without-required-reviewers",
@@ -51,6 +53,7 @@ const RELEASED = [
   "incidents.md#a-lost-vm",
   "incidents.md#a-majority-is-down",
   "incidents.md#a-split-cluster",
+  "incidents.md#a-vm-does-not-come-back",
   "incidents.md#an-unmounted-disk",
   "incidents.md#broken-data",
   "incidents.md#crashes",
@@ -86,6 +89,7 @@ const RELEASED = [
   "replace-member.md",
   "replace-member.md#add-or-remove-members",
   "replace-member.md#another-image-or-machine-type",
+  "replace-member.md#deletion-protection",
   "replace-member.md#smaller-or-other-data-disks",
   "restore.md",
   "restore.md#a-controller-does-not-answer",
@@ -108,6 +112,7 @@ const RELEASED = [
   "troubleshooting.md#codes",
   "troubleshooting.md#recover-from-a-killed-run",
   "upgrade-program.md",
+  "upgrade-program.md#every-upgrade",
   "upgrade.md",
   "upgrade.md#if-your-stacks-share-one-pool",
   "upgrade.md#members-marked-as-removed",
