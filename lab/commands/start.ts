@@ -3,7 +3,11 @@ import type { Command } from "./command";
 import { describePlugins } from "./plugins";
 import { providerFor } from "./shared/providers";
 import { capturePulumi, runPulumi } from "./shared/pulumi";
+import { runQuietly } from "./shared/quietRun";
 import { pluginKinds } from "./shared/toolchain";
+
+// The stack's outputs are over a hundred lines, mostly certificates, and would bury the result.
+const UP = ["up", "--yes", "--skip-preview", "--suppress-outputs"];
 
 const NEXT_STEPS = `
 Look around:
@@ -34,10 +38,9 @@ export const start: Command = {
     await boot.run([]);
     for (const plugin of describePlugins()) console.log(`  plugin    ${plugin}`);
     console.log("▸ Deploying the cluster with `pulumi up`");
-    console.log("  Pulumi runs inside the lab's network, so you can ignore its warning about sshReach.\n");
     const started = Date.now();
-    // The stack's outputs are over a hundred lines, mostly certificates, and would bury the result.
-    const status = await runPulumi(["up", "--yes", "--skip-preview", "--suppress-outputs", ...flags]);
+    // Someone who passes flags, such as --diff, wants to see what Pulumi prints.
+    const status = flags.length > 0 ? await runPulumi([...UP, ...flags]) : await runQuietly(UP);
     if (status !== 0) {
       if (pluginKinds().some(({ kind }) => kind === "official")) console.error(RETRY_WITH_STAND_INS);
       return status;

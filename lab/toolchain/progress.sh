@@ -2,26 +2,25 @@
 # Runs the scripts in lab/toolchain/steps, several at a time, and reports their progress. Source it after common.sh.
 
 LOGS=$CACHE/logs
-HEARTBEAT_S=30
+HEARTBEAT_S=60
 
 declare -A STEP_PID STEP_START STEP_TITLE STEP_FIX
 last_line_at=$SECONDS
 
-# begin NAME TITLE USUAL_TIME FIX [ARGUMENT]: starts a step, unless it has nothing to do. USUAL_TIME may be empty. FIX
-# says what to try if the step fails.
+# begin NAME TITLE FIX [ARGUMENT]: starts a step, unless it has nothing to do. FIX says what to try if the step fails.
 begin() {
   local name=$1 script=$TOOLCHAIN/steps/$1.sh
-  if "$script" ready "${@:5}"; then
+  if "$script" ready "${@:4}"; then
     return 0
   fi
   mkdir -p "$LOGS"
   STEP_START[$name]=$SECONDS
   STEP_TITLE[$name]=$2
-  STEP_FIX[$name]=$4
-  report "▸ $2${3:+ (about $3)}"
+  STEP_FIX[$name]=$3
+  report "▸ $2"
   # Use a separate process group, so that an interrupted setup can stop everything that the step started.
   set -m
-  "$script" make "${@:5}" >"$LOGS/$name.log" 2>&1 </dev/null &
+  "$script" make "${@:4}" >"$LOGS/$name.log" 2>&1 </dev/null &
   STEP_PID[$name]=$!
   set +m
 }
@@ -48,10 +47,11 @@ finish() {
 
 # Shows that the long steps are still running.
 heartbeat() {
-  local name
+  local name steps=""
   for name in "${!STEP_PID[@]}"; do
-    report "  … still ${STEP_TITLE[$name],} ($((SECONDS - STEP_START[$name])) s)"
+    steps+="${steps:+, }${STEP_TITLE[$name],} ($((SECONDS - STEP_START[$name])) s)"
   done
+  [[ -z $steps ]] || report "  … still $steps"
 }
 
 report_result() {

@@ -18,8 +18,12 @@ import {
 } from "./stackConfig";
 import { readToolchain } from "./toolchain";
 
-/** Runs the engine on this terminal, inside the lab's network, and returns its exit code. */
-export async function runPulumi(argv: readonly string[]): Promise<number> {
+/**
+ * Runs the engine on this terminal, inside the lab's network, and returns its exit code.
+ *
+ * @param onLine gets the engine's output in place of the terminal.
+ */
+export async function runPulumi(argv: readonly string[], onLine?: (line: string) => void): Promise<number> {
   const invocation = parseInvocation(argv);
   const config = await prepareStack(invocation);
   if (runsProgram(invocation) && invocation.projectDir === ROOT)
@@ -28,10 +32,8 @@ export async function runPulumi(argv: readonly string[]): Promise<number> {
   refreshTemporaryCopy(config, invocation);
   await clearStaleLock(invocation);
   const args = engineArguments(invocation, config.file);
-  return foreground(inNetns(["pulumi", ...args]), {
-    ...engineEnvironment(),
-    PULUMI_STACK: invocation.stack,
-  });
+  const env = { ...engineEnvironment(), PULUMI_STACK: invocation.stack };
+  return foreground(inNetns(["pulumi", ...args]), env, onLine);
 }
 
 /** Runs a short engine command and returns what it prints. It needs no network. */

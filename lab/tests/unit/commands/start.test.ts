@@ -1,9 +1,11 @@
 import { runPulumi } from "../../../commands/shared/pulumi";
+import { runQuietly } from "../../../commands/shared/quietRun";
 import { pluginKinds } from "../../../commands/shared/toolchain";
 import { start } from "../../../commands/start";
 
 jest.mock("../../../commands/boot", () => ({ boot: { run: jest.fn() } }));
 jest.mock("../../../commands/shared/pulumi", () => ({ runPulumi: jest.fn(), capturePulumi: () => "" }));
+jest.mock("../../../commands/shared/quietRun", () => ({ runQuietly: jest.fn() }));
 jest.mock("../../../commands/shared/toolchain", () => ({ pluginKinds: jest.fn() }));
 
 afterEach(() => jest.restoreAllMocks());
@@ -15,7 +17,7 @@ test.each([
 ] as const)("npm start %s", async (_, kind, exitCode, suggests) => {
   jest.spyOn(console, "log").mockImplementation();
   const printed = jest.spyOn(console, "error").mockImplementation();
-  jest.mocked(runPulumi).mockResolvedValue(exitCode);
+  jest.mocked(runQuietly).mockResolvedValue(exitCode);
   jest.mocked(pluginKinds).mockReturnValue([
     { name: "tls", version: "5.5.1", kind: "stand-in" },
     { name: "gcp", version: "9.35.0", kind },
@@ -29,8 +31,16 @@ test.each([
   ["official", false],
 ] as const)("with %s plugins, npm start says how to try the official ones: %s", async (kind, says) => {
   const printed = jest.spyOn(console, "log").mockImplementation();
-  jest.mocked(runPulumi).mockResolvedValue(0);
+  jest.mocked(runQuietly).mockResolvedValue(0);
   jest.mocked(pluginKinds).mockReturnValue([{ name: "gcp", version: "9.35.0", kind }]);
   await start.run([]);
   expect(printed.mock.calls.join().includes("ETCD_LAB_PLUGINS=official npm start")).toBe(says);
+});
+
+test("with flags for Pulumi, npm start shows Pulumi's own output", async () => {
+  jest.spyOn(console, "log").mockImplementation();
+  jest.mocked(runPulumi).mockResolvedValue(0);
+  jest.mocked(pluginKinds).mockReturnValue([]);
+  expect(await start.run(["--diff"])).toBe(0);
+  expect(jest.mocked(runPulumi).mock.calls).toEqual([[expect.arrayContaining(["up", "--diff"])]]);
 });

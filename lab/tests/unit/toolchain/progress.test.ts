@@ -28,16 +28,16 @@ function runSteps(steps: Record<string, string>, script: string) {
 
 test("progress lines name the step, and do not echo its log", () => {
   const node = "echo 'npm warn EBADENGINE }'; until grep -q still printed; do sleep 0.05; done";
-  const { stdout } = runSteps({ node }, `begin node "Installing npm packages" "20 s" fix; finish node`);
+  const { stdout } = runSteps({ node }, `begin node "Installing npm packages" fix; finish node`);
   expect(stdout).toMatch(
-    /^▸ Installing npm packages \(about 20 s\)\n( {2}… still installing npm packages \(\d+ s\)\n)+✓ Installing npm packages \(\d+ s\)\n$/,
+    /^▸ Installing npm packages\n( {2}… still installing npm packages \(\d+ s\)\n)+✓ Installing npm packages \(\d+ s\)\n$/,
   );
 });
 
 test("a failed step is reported with its log at once, even while setup waits for another", () => {
   const { status, stderr } = runSteps(
     { slow: "sleep 3600", broken: "echo 'no space left'; exit 1" },
-    `begin slow Slow "" fix; begin broken Unpacking "" "free some space"; finish slow broken`,
+    `begin slow Slow fix; begin broken Unpacking "free some space"; finish slow broken`,
   );
   expect([status, stderr]).toEqual([
     1,
