@@ -8,6 +8,8 @@ const UNIMPORTED = {
   "@swc/jest": "jest.config.js",
   "@types/jest": "types of tests",
   "@types/node": "types of Node.js",
+  // It takes a seventh of tsc's time. The same compiler in typescript 7 would take the name `tsc` from the build.
+  "@typescript/native-preview": "npm run check:types",
   jest: "npm test",
   "ts-node": "Pulumi's Node.js host",
   tsx: "cli/bin.js and scripts/ run by it",
@@ -94,5 +96,5 @@ test("every other version is pinned", () => {
   const versions = [ownDependencies, root.devDependencies, lab.devDependencies].flatMap((packages) =>
     Object.values(packages ?? {}),
   );
-  for (const version of versions) expect(version).toMatch(/^\d+\.\d+\.\d+$/);
+  for (const version of versions) expect(version).toMatch(/^\d+\.\d+\.\d+(-dev[.\d]+)?$/);
 });
