@@ -1,10 +1,11 @@
-import { copyFileSync } from "node:fs";
+import { createReadStream } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Backups } from "../e2e/harness/backups";
-import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
+import { CLIENTS_MAY_REACH, Cluster, controllers, etcdctlFor } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { RESTORE_DB, restoreCopies } from "../e2e/harness/restorePage";
 import { Workload } from "../e2e/harness/workload";
+import { type Ssh, withPlainSsh } from "./byHand";
 import { compared, seconds, timed } from "./lab";
 import { compareOutages } from "./restoreOutage";
 import { ETCD_VERSION, SETTINGS } from "./settings";
@@ -94,27 +95,27 @@ async function timeToRestore(): Promise<string> {
   const restoreFrom = await backups.save("controller-0");
   // With the previous round's restoreFrom still set, the next `up` would restore that backup.
   await lab.unset("restoreFrom");
-  const byHand = await fromLossToRead(async () => {
-    // This creates the VMs, and then fails because there is no cluster to join.
-    await lab.upRefused({}, "--refresh");
-    for (const host of HOSTS) copyFileSync(backups.fileOf(restoreFrom), await lab.pathOn(host, RESTORE_DB));
-    await restoreCopies(lab, HOSTS, "3.5");
+  const byHand = await fromEmptyVmsToRead(async (ssh) => {
+    const copy = (host: string) =>
+      ssh(host, `sudo tee ${RESTORE_DB} >/dev/null`, createReadStream(backups.fileOf(restoreFrom)));
+    await Promise.all(HOSTS.map(copy));
+    await restoreCopies(ssh, HOSTS, "3.5");
   });
-  const declared = await fromLossToRead(() => lab.mustUp({ restoreFrom }, "--refresh"));
-  return compared("all disks lost, until a read is served", declared, "by hand, without the typing", byHand);
+  const declared = await fromEmptyVmsToRead(() => lab.mustUp({ restoreFrom }));
+  return compared("onto new VMs, until a read is served", declared, "by hand, without the typing", byHand);
 }
 
-async function fromLossToRead(restore: () => Promise<unknown>): Promise<number> {
+/** Both sides need the program to recreate the VMs, so the time begins once they exist. */
+async function fromEmptyVmsToRead(restore: (ssh: Ssh) => Promise<unknown>): Promise<number> {
   for (const host of HOSTS) await cluster.loseVm(host, true);
-  return timed(async () => {
-    await restore();
-    const { stdout } = await lab.must(
-      "etcdctl",
-      "get",
-      "before",
-      "--dial-timeout=2m",
-      "--command-timeout=2m",
-    );
-    if (!stdout.includes("the backup")) throw new Error("the backup's data is not back");
-  });
+  // This creates the VMs, and then fails because there is no cluster to join.
+  await lab.upRefused({}, "--refresh");
+  return withPlainSsh(lab, HOSTS, (ssh) =>
+    timed(async () => {
+      await restore(ssh);
+      const read = `sudo ${etcdctlFor()} get before --dial-timeout=2m --command-timeout=2m`;
+      if (!(await ssh("controller-0", read)).includes("the backup"))
+        throw new Error("the backup's data is not back");
+    }),
+  );
 }

@@ -5,11 +5,6 @@ import { mustType } from "./typePage";
 export const RESTORE_DB = "/mnt/disks/etcd/restore.db";
 const OPERATOR_STOPS_ALL = "a restore stops every member";
 
-/** Runs a block on every controller, at the same time. */
-function onAll(lab: Lab, hosts: readonly string[], block: string): Promise<string[]> {
-  return Promise.all(hosts.map((host) => lab.onHost(host, "bash", "-c", `cd /root && set -e\n${block}`)));
-}
-
 /** Takes a snapshot with the commands in restore.md, and returns it in base64. */
 export async function takeSnapshot(lab: Lab): Promise<string> {
   const [save = ""] = blocksBelow("restore.md", "Take a snapshot");
@@ -37,15 +32,25 @@ export async function restore(
     }
     await lab.onHost(host, "sh", "-c", `base64 -d /root/restore.b64 >${RESTORE_DB}`);
   }
-  return restoreCopies(lab, hosts, minor);
+  const run = (host: string, block: string) => lab.onHost(host, "bash", "-c", `cd /root && set -e\n${block}`);
+  return restoreCopies(run, hosts, minor);
 }
 
-/** Like {@link restore}, for when every controller already has the snapshot. */
-export async function restoreCopies(lab: Lab, hosts: readonly string[], minor: string): Promise<string> {
+/**
+ * Like {@link restore}, for when every controller already has the snapshot.
+ *
+ * @param run runs a block in a controller's shell, and returns its output.
+ */
+export async function restoreCopies(
+  run: (host: string, block: string) => Promise<string>,
+  hosts: readonly string[],
+  minor: string,
+): Promise<string> {
   const [choose = "", onEach = "", start = "", up = ""] = blocksBelow("restore.md", "Without Pulumi");
-  const [revision] = await onAll(lab, hosts.slice(0, 1), choose);
-  await onAll(lab, hosts, `${revision}\n${minor === "3.4" ? as34(onEach) : onEach}`);
-  await onAll(lab, hosts, start);
+  const onAll = (block: string) => Promise.all(hosts.map((host) => run(host, block)));
+  const revision = await run(hosts[0] ?? "", choose);
+  await onAll(`${revision}\n${minor === "3.4" ? as34(onEach) : onEach}`);
+  await onAll(start);
   return up;
 }
 

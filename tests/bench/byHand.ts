@@ -1,0 +1,36 @@
+import type { Readable } from "node:stream";
+import { accessOf } from "../../cli/ssh/access";
+import { withSsh } from "../../client/ssh/client";
+import { shellQuote } from "../../core/controller/shell";
+import { readStackExport } from "../../core/stackExport";
+import type { Lab } from "../e2e/harness/lab";
+
+/** Runs a shell script on a controller, and returns its output. */
+export type Ssh = (host: string, script: string, input?: Readable) => Promise<string>;
+
+/**
+ * Gives `use` plain ssh to these controllers. The keys are loaded beforehand, as in an operator's own agent, so that a
+ * baseline contains no start of our tool or of Pulumi.
+ */
+export async function withPlainSsh<T>(
+  lab: Lab,
+  hosts: readonly string[],
+  use: (ssh: Ssh) => Promise<T>,
+): Promise<T> {
+  const state = readStackExport(await lab.plainState());
+  const commandLines = new Map<string, readonly string[]>();
+
+  const ssh: Ssh = async (host, script, input) => {
+    const argv = commandLines.get(host);
+    if (!argv) throw new Error(`no key is loaded for ${host}`);
+    return (await lab.inNetwork([...argv, shellQuote(script)], { input: input ?? "" })).stdout;
+  };
+  const loadKeys = ([host, ...others]: readonly string[]): Promise<T> =>
+    host === undefined
+      ? use(ssh)
+      : withSsh(accessOf(state, host, { inside: true }), ["bash", "-ec"], (argv) => {
+          commandLines.set(host, argv);
+          return loadKeys(others);
+        });
+  return loadKeys(hosts);
+}
