@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { shellQuote } from "../../core/controller/shell";
+import { shortcuts } from "../cannedGoogle/shortcuts";
 import { ROOT } from "../unit/repository";
-import { shortcuts } from "./shortcuts";
 import { TEAM } from "./state";
 import { Workplace } from "./workplace";
 

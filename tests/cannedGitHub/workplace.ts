@@ -4,19 +4,16 @@ import { parse, stringify } from "yaml";
 import { accountName, type Json, memberOf } from "../cannedGoogle/cloud";
 import type { Gcloud } from "../cannedGoogle/laptop";
 import { type Ended, installPrograms, type Program } from "../cannedGoogle/programs";
-import { quickGcloud } from "../cannedGoogle/quickGcloud";
+import { shortcuts } from "../cannedGoogle/shortcuts";
 import { World, YOU } from "../cannedGoogle/world";
 import { read } from "../unit/repository";
 import { isProtected } from "./exposure";
 import { CannedGitHub } from "./github";
 import { quickGh } from "./quickGh";
-import { shortcuts } from "./shortcuts";
 import { REPOSITORY } from "./state";
 
 // `init` pauses while a change propagates.
 jest.mock("node:timers/promises", () => ({ setTimeout: async () => undefined }));
-
-jest.mock("../../client/runProgram", () => require("./shortcuts").mockRunProgram());
 
 export type Stack = "dev" | "prod";
 export const projectOf = (stack: Stack): string => `my-${stack}-project`;
@@ -43,7 +40,6 @@ export class Workplace extends World {
     });
     afterEach(() => {
       uninstall();
-      shortcuts.clear();
       this.github.stop();
       expect(this.github.unanswered).toEqual([]);
     });
@@ -158,10 +154,7 @@ export class Workplace extends World {
     const bin = join(this.laptop.home, "bin");
     writeFileSync(join(bin, "gh"), QUICK_GH, { mode: 0o755 });
     const gh: Program = async (one) => quickGh(this.github, one, one.env.GH_STDIN ?? "");
-    shortcuts
-      .set("gh", gh)
-      .set("gcloud", (invocation) => quickGcloud(this.google, invocation))
-      .set("pulumi", (invocation) => this.laptop.pulumi.run(invocation));
+    shortcuts.set("gh", gh);
     return installPrograms(bin, { "quick-gh": gh });
   }
 

@@ -1,12 +1,16 @@
 import { memberOf, type Project } from "./cloud";
 import { CannedGoogle } from "./google";
 import { type Gcloud, Laptop } from "./laptop";
+import { PROJECT, YOU } from "./newUser";
+import { quickGcloud } from "./quickGcloud";
+import { shortcuts } from "./shortcuts";
 
-export const PROJECT = "my-dev-project";
-export const YOU = "you@example.com";
+export { INIT, PROJECT, YOU } from "./newUser";
+
+jest.mock("../../client/runProgram", () => require("./shortcuts").mockRunProgram());
+
 /** An Owner of every project, who runs the commands that the user is told to ask for. */
 export const ADMIN = "admin@example.com";
-export const INIT = `npx --no etcd-on-gce init --project ${PROJECT} --yes`;
 
 /** What a test starts with: a new project, and a laptop that is not logged in. */
 export class World {
@@ -20,8 +24,13 @@ export class World {
       this.google = await new CannedGoogle().start();
       this.laptop = await new Laptop(this.google).start(gcloud);
       this.project = this.addProject(PROJECT);
+      if (gcloud === "quick")
+        shortcuts
+          .set("gcloud", (invocation) => quickGcloud(this.google, invocation))
+          .set("pulumi", (invocation) => this.laptop.pulumi.run(invocation));
     });
     afterEach(() => {
+      shortcuts.clear();
       this.laptop.stop();
       this.google.stop();
       expect(this.google.unanswered).toEqual([]);

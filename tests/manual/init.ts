@@ -1,7 +1,7 @@
 import { memberOf } from "../cannedGoogle/cloud";
 import { CannedGoogle } from "../cannedGoogle/google";
 import { Laptop } from "../cannedGoogle/laptop";
-import { INIT, PROJECT, YOU } from "../cannedGoogle/world";
+import { INIT, PROJECT, YOU } from "../cannedGoogle/newUser";
 
 /** What the Owner of a new project reads before confirming: the checks, and what will be created. */
 export async function initQuestion(): Promise<string> {

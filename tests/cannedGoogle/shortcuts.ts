@@ -1,5 +1,5 @@
 import type * as real from "../../client/runProgram";
-import { type Program, run } from "../cannedGoogle/programs";
+import { type Program, run } from "./programs";
 
 /**
  * The stand-ins that `init` calls without starting a process. One run reads from about 60 of them, which would take most
