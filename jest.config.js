@@ -9,11 +9,15 @@ const project = (name, folders, globalSetup) => ({
   displayName: name,
   rootDir: __dirname,
   testMatch: folders.map((folder) => `<rootDir>/${folder}/**/*.test.ts`),
-  testEnvironment: "node",
+  testEnvironment: "<rootDir>/tests/environment.js",
   transform,
   modulePathIgnorePatterns: ["<rootDir>/.lab"],
-  // examples/own-program imports the package by its npm name.
-  moduleNameMapper: { "^etcd-on-gce$": "<rootDir>/components" },
+  moduleNameMapper: {
+    // examples/own-program imports the package by its npm name.
+    "^etcd-on-gce$": "<rootDir>/components",
+    // This is a large part of the time that Pulumi's SDK takes to load, and it only packages cloud functions.
+    "^@npmcli/arborist$": "<rootDir>/tests/emptyModule.js",
+  },
   ...(globalSetup ? { globalSetup: `<rootDir>/${globalSetup}` } : {}),
 });
 

@@ -4,6 +4,7 @@ breaks one condition at a time in a temporary copy of the repository, and expect
 paths, it breaks only the conditions whose source or test is in those files or folders. It needs neither root nor a lab.
 """
 
+import os
 import re
 import shutil
 import subprocess
@@ -237,6 +238,8 @@ def main(paths: list[str]) -> int:
     if not breaks:
         sys.exit(f"no condition is listed for {', '.join(paths)}")
     unnoticed = 0
+    # Run only the cases that `npm test` runs.
+    os.environ["ETCD_TESTS_SAMPLE"] = "1"
     with tempfile.TemporaryDirectory() as directory:
         copy = Path(directory)
         copy_repository(copy)

@@ -1,3 +1,5 @@
+/** @sample 4 */
+
 import { testLogins } from "../../cannedGoogle/logins";
 
 // `init` pauses while a change propagates.

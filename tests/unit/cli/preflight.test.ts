@@ -1,3 +1,5 @@
+/** @sample 4 */
+
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { useOwnAccount } from "../../../cli/selftest/isolation";

@@ -1,3 +1,5 @@
+/** @sample 4 */
+
 import { spawnSync } from "node:child_process";
 import {
   chmodSync,

@@ -1,10 +1,11 @@
 import { needs } from "../../needs";
+import { IS_SAMPLE } from "../../sample";
 import { type Scenario, scenariosOf } from "../../simulation/changes";
 import { stopPython } from "../../simulation/phases";
 import { type Bounds, sample, searchAll } from "../../simulation/search";
 
 // The part of the simulation that fits into a minute. `npm run simulate` has the rest: docs/develop/simulation.md.
-// scripts/break_safety_conditions.py shows that it can fail, and selects these tests by name.
+// scripts/break_safety_conditions.py shows that even its sample can fail, and selects these tests by name.
 
 const { test } = needs("Linux", "python3");
 
@@ -14,6 +15,10 @@ const withThreeMembers = (...changes: string[]) =>
   changes.map(
     (change) => scenariosOf(3).find(({ name }) => name === `${change}, with 3 members`) as Scenario,
   );
+
+/** All of the scenarios, or in a sample only those with these names. */
+const sampleOf = (scenarios: Scenario[], ...names: string[]) =>
+  scenarios.filter(({ name }) => !IS_SAMPLE || names.includes(name));
 
 async function expectPromiseKept(scenario: Scenario, bounds: Partial<Bounds>): Promise<void> {
   const { states, failures } = await searchAll(scenario, {
@@ -29,22 +34,36 @@ async function expectPromiseKept(scenario: Scenario, bounds: Partial<Bounds>): P
 }
 
 describe("the promise holds", () => {
-  test.each([1, 3].flatMap(scenariosOf))("with a fault and a kill at any moment of $name", (scenario) =>
+  test.each(
+    sampleOf(
+      [1, 3].flatMap(scenariosOf),
+      "a data disk type, with 1 member",
+      "a setting that restarts etcd, with 3 members",
+      "a machine type, with 3 members",
+      "a data disk type, with 3 members",
+      "--replace of one data disk, with 3 members",
+    ),
+  )("with a fault and a kill at any moment of $name", (scenario) =>
     expectPromiseKept(scenario, { faults: 1, kills: 1 }),
   );
 
   test.each(
-    withThreeMembers(
-      "no change",
-      "a setting that restarts etcd",
-      "a machine type",
-      "a data disk type",
-      "two members fewer",
-      "a transform that stops the VMs",
-      "--replace of all VMs",
-      "--replace of all data disks",
+    sampleOf(
+      withThreeMembers(
+        "no change",
+        "a setting that restarts etcd",
+        "a machine type",
+        "a data disk type",
+        "two members fewer",
+        "a transform that stops the VMs",
+        "--replace of all VMs",
+        "--replace of all data disks",
+      ),
+      "a machine type, with 3 members",
     ),
   )("with two faults before $name", (scenario) => expectPromiseKept(scenario, { earlyFaults: 2 }));
+
+  if (IS_SAMPLE) return;
 
   test.each(withThreeMembers("--replace of one data disk"))(
     "with two faults before two attempts at $name",

@@ -112,12 +112,13 @@ const WITHOUT_LAB = [
   "check:types",
   "check:style",
   "check-scripts --scripts",
-  "npx jest --selectProjects unit conformance --testPathIgnorePatterns tests/unit/remote/ tests/unit/publicApi\n",
+  "npx jest --selectProjects unit conformance --testPathIgnorePatterns tests/unit/remote/ tests/unit/publicApi tests/unit/(package|examples/testRunners)\\.\n",
   "test:python\n",
 ];
 const API_REPORTS = "npx jest --selectProjects unit -- tests/unit/publicApi";
 const REAL_ETCD = "npm run test:python -- --real-etcd -k real and 3.4.10 tests/python/test_fake_cluster.py";
-const SLOW_CHECKS = [API_REPORTS, REAL_ETCD, "check-scripts --workflows", "test.sh"];
+const PACKAGE_TESTS = "npx jest --selectProjects unit -- tests/unit/(package|examples/testRunners)\\.";
+const SLOW_CHECKS = [PACKAGE_TESTS, API_REPORTS, REAL_ETCD, "check-scripts --workflows", "test.sh"];
 
 test("npm test installs the npm packages, and neither runs nor lists what belongs to test:all", () => {
   fake("lab/toolchain/steps/node.sh", "[[ $1 == make ]]");
@@ -182,8 +183,21 @@ needs("Linux").describe("on a machine that can run the lab", () => {
     );
   });
 
+  test.each([
+    [[], "1"],
+    [["--fast"], "1"],
+    [["--unit"], "0"],
+    [["--all"], "0"],
+  ])("test %j runs all of its tests with ETCD_TESTS_SAMPLE=%s", (flags, value) => {
+    const say = 'echo "sample $ETCD_TESTS_SAMPLE"';
+    fake("bin/npx", say);
+    fake("bin/npm", `[[ $1 != test ]] || exec lab/bin/test; ${say}`);
+    expect(new Set(run("test", ...flags).stdout.match(/^sample .*/gm))).toEqual(new Set([`sample ${value}`]));
+  });
+
   const PARTS = [
     ["npm test", "npm test"],
+    ["package tests", PACKAGE_TESTS],
     ["API reports", API_REPORTS],
     ["real etcd", REAL_ETCD],
     ["end-to-end tests", "npm run test:e2e"],

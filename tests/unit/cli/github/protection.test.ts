@@ -1,3 +1,5 @@
+/** @sample 6 */
+
 import { setUpByHand } from "../../../cannedGitHub/byHand";
 import { CALLER, Failure, TEAM } from "../../../cannedGitHub/state";
 import { accountOf, Workplace } from "../../../cannedGitHub/workplace";

@@ -1,10 +1,12 @@
+/** @sample 5 */
+
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setUpByHand } from "../../../cannedGitHub/byHand";
-import { shortcuts } from "../../../cannedGitHub/shortcuts";
 import { CALLER, Failure, REPOSITORY } from "../../../cannedGitHub/state";
 import { accountOf, Workplace } from "../../../cannedGitHub/workplace";
 import { PULUMI_CLOUD } from "../../../cannedGoogle/quickPulumi";
+import { shortcuts } from "../../../cannedGoogle/shortcuts";
 import { INIT } from "../../../cannedGoogle/world";
 import { ROOT, read } from "../../repository";
 

@@ -1,4 +1,5 @@
 import { assess, type Health } from "../../../../cli/health/health";
+import { IS_SAMPLE } from "../../../sample";
 import { evidenceOf } from "../health/evidence";
 import { type Member, OWN_DATA } from "./member";
 import { Operator } from "./operator";
@@ -216,6 +217,9 @@ beforeEach(() => {
 });
 afterEach(() => jest.restoreAllMocks());
 
+/** A prime, so that a sample does not fall into step with one of the loops. */
+const SAMPLE_STEP = 17;
+
 /** Returns the first example of each broken promise. */
 async function search(scenario: Scenario): Promise<Record<string, string>> {
   const { steps } = await new Trial(scenario).run();
@@ -224,11 +228,13 @@ async function search(scenario: Scenario): Promise<Record<string, string>> {
   // To keep the search short, the other sequels are tried with one kind of grant, and without a second restore.
   const sequelsAfter = (second: Command) =>
     !scenario.hasOwnGrant && [nothing, abort].includes(second) ? SEQUELS : SEQUELS.slice(0, 1);
+  let trials = 0;
   for (let step = 0; step < steps; step++)
     for (const isKilled of [true, false])
       for (const silent of [undefined, 0, 1, 2])
         for (const [name, second] of SECOND_COMMANDS)
           for (const sequel of sequelsAfter(second)) {
+            if (IS_SAMPLE && trials++ % SAMPLE_STEP !== 0) continue;
             const { broken, world } = await new Trial(scenario).run({
               step,
               isKilled,

@@ -1,3 +1,5 @@
+/** @sample 3 */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { Subnetwork } from "@pulumi/gcp/compute";
 import { Provider } from "@pulumi/gcp/provider";

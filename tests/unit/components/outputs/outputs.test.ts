@@ -1,3 +1,5 @@
+/** @sample 3 */
+
 import * as pulumi from "@pulumi/pulumi";
 import { EtcdCluster, type EtcdClusterArgs } from "../../../../components/etcdCluster";
 import { missingExport } from "../../../../components/outputs/requireExport";

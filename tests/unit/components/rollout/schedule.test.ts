@@ -1,3 +1,5 @@
+/** @sample 3 */
+
 import { build, cloudOf, marksOf } from "../build";
 import type { Graph } from "../mocks";
 
