@@ -1,3 +1,5 @@
+/** @sample 5 */
+
 import { testKills } from "../../../cannedGitHub/kills";
 import { testGitHubSetUp } from "../../../cannedGitHub/setUp";
 
