@@ -18,7 +18,9 @@ export function createProtection(
   parent: pulumi.Resource,
 ): void {
   // A component would stand for all its children, and one that a program adds to it may wait for the whole cluster.
-  const dependsOn = thoseInState(resources.filter((resource) => pulumi.CustomResource.isInstance(resource)));
+  const own = resources.filter((resource) => pulumi.CustomResource.isInstance(resource));
+  // The dependencies make Pulumi refuse some partial runs that skip a new resource, so only a protected stack has them.
+  const dependsOn = deletionProtection ? thoseInState(own) : [];
   new pulumi.Stash(name, { input: deletionProtection }, { parent, dependsOn, protect: deletionProtection });
 }
 

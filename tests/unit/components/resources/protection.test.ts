@@ -62,6 +62,10 @@ describe("the resource that holds the others", () => {
     expect(protectedIn(graph)).toEqual([]);
   });
 
+  test("depends on nothing without the protection, so that it is never in the way of a partial run", async () => {
+    expect((await build()).optionsOf("etcd-protection").dependencies).toEqual([]);
+  });
+
   test.each([
     ["an up has left out", "left-out", false],
     ["a preview would create, as the up that follows a saved plan will", "pending", true],
