@@ -40,7 +40,10 @@ export const start: Command = {
     console.log("▸ Deploying the cluster with `pulumi up`");
     const started = Date.now();
     // Someone who passes flags, such as --diff, wants to see what Pulumi prints.
-    const status = flags.length > 0 ? await runPulumi([...UP, ...flags]) : await runQuietly(UP);
+    const isQuiet = flags.length === 0;
+    const status = isQuiet ? await runQuietly(UP) : await runPulumi([...UP, ...flags]);
+    if (!isQuiet || status !== 0)
+      console.log("Pulumi runs inside the lab's network, so you can ignore its warning about sshReach.");
     if (status !== 0) {
       if (pluginKinds().some(({ kind }) => kind === "official")) console.error(RETRY_WITH_STAND_INS);
       return status;

@@ -5,7 +5,7 @@ GO_WANTED=1.26
 GO_TOOLCHAIN=go1.26.8
 # From this version on, Go fetches a newer toolchain through the module proxy by itself.
 GO_OLDEST=1.21
-# All builds and tests use the same flags, so that they share compiled packages in Go's cache. Generating debug
+# All builds and tests start from the same flags, so that they share compiled packages in Go's cache. Generating debug
 # information would take a quarter of the compile time.
 GO_COMPILER_FLAGS=-dwarf=false
 GO_COMMON_FLAGS="-buildvcs=false -trimpath -gcflags=all=$GO_COMPILER_FLAGS"

@@ -5,6 +5,7 @@ import { parse } from "yaml";
 import { mirrorSums } from "../../lab/commands/shared/mirrorSums";
 import { readToolchain } from "../../lab/commands/shared/toolchain";
 import { memberOf } from "../cannedGoogle/cloud";
+import { shortcuts } from "../cannedGoogle/shortcuts";
 import { INIT, PROJECT, World, YOU } from "../cannedGoogle/world";
 import { Lab } from "../e2e/harness/lab";
 import { RECOMMENDED } from "../e2e/harness/recommended";
@@ -16,6 +17,7 @@ const world = new World("quick");
 const inHome = (name: string) => join(world.laptop.home, name);
 
 function installPulumi(script: string): void {
+  shortcuts.delete("pulumi");
   mkdirSync(inHome("state"));
   const path = `export PATH=${readToolchain().engineDir}:$PATH PULUMI_SKIP_UPDATE_CHECK=true`;
   writeFileSync(inHome("bin/pulumi"), `#!/bin/bash\n${path}\n${script}\n`);

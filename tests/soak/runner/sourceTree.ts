@@ -6,9 +6,10 @@ import execa from "execa";
 /** Git's hash of the checkout's files as they are now, committed or not. Ignored files do not count. */
 export function sourceTree(): string {
   const directory = mkdtempSync(join(tmpdir(), "soak-index-"));
-  // An index of its own leaves the user's staged changes alone.
-  const git = (...args: string[]): string =>
-    execa.sync("git", args, { env: { GIT_INDEX_FILE: join(directory, "index") } }).stdout;
+  // An index of its own leaves the user's staged changes alone. The objects go there too, because under sudo they would
+  // belong to root.
+  const env = { GIT_INDEX_FILE: join(directory, "index"), GIT_OBJECT_DIRECTORY: directory };
+  const git = (...args: string[]): string => execa.sync("git", args, { env }).stdout;
   try {
     git("add", "--all");
     return git("write-tree");

@@ -1,5 +1,3 @@
-/** @sample 3 */
-
 import * as pulumi from "@pulumi/pulumi";
 import { build, commandsBefore } from "./build";
 import type { Graph } from "./mocks";

@@ -1,4 +1,4 @@
-/** @sample 4 */
+/** @sample 3 */
 
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,7 +1,6 @@
-/** @sample 5 */
-
 import { testKills } from "../../../cannedGitHub/kills";
 import { testGitHubSetUp } from "../../../cannedGitHub/setUp";
+import { IS_SAMPLE } from "../../../sample";
 
 describe("the whole path", () => testGitHubSetUp("quick"));
-describe("a run that ends early", () => testKills("simulated"));
+if (!IS_SAMPLE) describe("a run that ends early", () => testKills("simulated"));
