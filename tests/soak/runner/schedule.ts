@@ -6,6 +6,7 @@ export const LONGEST: readonly string[] = [
   "ladder",
   "logins",
   "production",
+  "productionIncidents",
   "killed",
   "faultsDuring",
   "quiet",
