@@ -41,7 +41,6 @@ describe("the promise holds", () => {
       "a setting that restarts etcd, with 3 members",
       "a machine type, with 3 members",
       "a data disk type, with 3 members",
-      "--replace of one data disk, with 3 members",
     ),
   )("with a fault and a kill at any moment of $name", (scenario) =>
     expectPromiseKept(scenario, { faults: 1, kills: 1 }),
@@ -63,12 +62,12 @@ describe("the promise holds", () => {
     ),
   )("with two faults before $name", (scenario) => expectPromiseKept(scenario, { earlyFaults: 2 }));
 
-  if (IS_SAMPLE) return;
-
   test.each(withThreeMembers("--replace of one data disk"))(
     "with two faults before two attempts at $name",
     (scenario) => expectPromiseKept(scenario, { earlyFaults: 2, runs: 2 }),
   );
+
+  if (IS_SAMPLE) return;
 
   test.each([1, 3, 5, 7])("in random walks with more faults, in a cluster of %i", async (size) => {
     const bounds = { earlyFaults: 0, faults: 4, kills: 2, runs: 3 };
