@@ -6,7 +6,7 @@ import { capturePulumi, runPulumi } from "./shared/pulumi";
 import { runQuietly } from "./shared/quietRun";
 import { pluginKinds } from "./shared/toolchain";
 
-// The stack's outputs are over a hundred lines, mostly certificates, and would bury the result.
+// Suppress the stack's outputs, because their hundred lines of certificates make the result hard to find.
 const UP = ["up", "--yes", "--skip-preview", "--suppress-outputs"];
 
 const NEXT_STEPS = `
