@@ -15,7 +15,7 @@ const project = (name, folders, globalSetup) => ({
   moduleNameMapper: {
     // examples/own-program imports the package by its npm name.
     "^etcd-on-gce$": "<rootDir>/components",
-    // This is a large part of the time that Pulumi's SDK takes to load, and it only packages cloud functions.
+    // Pulumi's SDK loads this slow package, but uses it only to serialize functions, which the program never does.
     "^@npmcli/arborist$": "<rootDir>/tests/emptyModule.js",
   },
   ...(globalSetup ? { globalSetup: `<rootDir>/${globalSetup}` } : {}),
