@@ -162,7 +162,7 @@ test("a resource that --target skips counts as registered", async () => {
 test("the protection does not depend on a resource that --exclude keeps out of the state", async () => {
   const program = `const { createProtection } = require("etcd-on-gce/dist/components/resources/protection");
     const resources = ["held-back", "excluded"].map((name) => new pulumi.Stash(name, { input: 1 }));
-    createProtection("etcd-protection", false, resources);`;
+    createProtection("etcd-protection", true, resources);`;
   for (const args of [[...UP, "--exclude", "**::excluded"], UP]) {
     const { exitCode, all } = await run(program, args);
     expect({ exitCode, all }).toEqual({ exitCode: 0, all });

@@ -62,6 +62,11 @@ describe("the resource that holds the others", () => {
     expect(protectedIn(graph)).toEqual([]);
   });
 
+  test("loses its protection last, so that a run that fails before then leaves it in place", async () => {
+    const { resources } = await build({}, ON);
+    expect(resources.at(-1)?.name).toBe("etcd-protection");
+  });
+
   test("depends on nothing without the protection, so that it is never in the way of a partial run", async () => {
     expect((await build()).optionsOf("etcd-protection").dependencies).toEqual([]);
   });
