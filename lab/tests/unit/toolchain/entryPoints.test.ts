@@ -108,17 +108,12 @@ test.each([[[]], [["--fast"]], [["--unit"]], [["--all"]]])(
   },
 );
 
-const WITHOUT_LAB = [
-  "check:types",
-  "check:style",
-  "check-scripts --scripts",
-  "npx jest --selectProjects unit conformance --testPathIgnorePatterns tests/unit/remote/ tests/unit/publicApi tests/unit/(package|examples/testRunners)\\.\n",
-  "test:python\n",
-];
+const JEST =
+  "npx jest --selectProjects unit conformance --testPathIgnorePatterns tests/unit/remote/ tests/unit/publicApi";
+const WITHOUT_LAB = ["check:types", "check:style", "check-scripts --scripts", JEST, "test:python\n"];
 const API_REPORTS = "npx jest --selectProjects unit -- tests/unit/publicApi";
 const REAL_ETCD = "npm run test:python -- --real-etcd -k real and 3.4.10 tests/python/test_fake_cluster.py";
-const PACKAGE_TESTS = "npx jest --selectProjects unit -- tests/unit/(package|examples/testRunners)\\.";
-const SLOW_CHECKS = [PACKAGE_TESTS, API_REPORTS, REAL_ETCD, "check-scripts --workflows", "test.sh"];
+const SLOW_CHECKS = [API_REPORTS, REAL_ETCD, "check-scripts --workflows", "test.sh"];
 
 test("npm test installs the npm packages, and neither runs nor lists what belongs to test:all", () => {
   fake("lab/toolchain/steps/node.sh", "[[ $1 == make ]]");
@@ -127,6 +122,14 @@ test("npm test installs the npm packages, and neither runs nor lists what belong
   for (const call of ["node.sh make", ...WITHOUT_LAB]) expect(calls).toContain(call);
   for (const call of ["setup", ...SLOW_CHECKS]) expect(calls).not.toContain(call);
   expect(stdout).not.toContain("not run:");
+});
+
+test.each([
+  ["1", "leaves out", `${JEST} tests/unit/(package|examples/testRunners)\\.\n`],
+  ["0", "runs", `${JEST}\n`],
+])("with ETCD_TESTS_SAMPLE=%s, npm test %s the tests that build the package", (value, _, call) => {
+  fake("lab/bin/with-variable", `ETCD_TESTS_SAMPLE=${value} exec "\${0%/*}/test"`);
+  expect(run("with-variable").calls).toContain(call);
 });
 
 test("only as root, npm test installs system packages, and goes on if that fails", () => {
@@ -197,7 +200,6 @@ needs("Linux").describe("on a machine that can run the lab", () => {
 
   const PARTS = [
     ["npm test", "npm test"],
-    ["package tests", PACKAGE_TESTS],
     ["API reports", API_REPORTS],
     ["real etcd", REAL_ETCD],
     ["end-to-end tests", "npm run test:e2e"],
