@@ -103,6 +103,8 @@ async function main(): Promise<number> {
   }
   const missing = notPassed(tree);
   if (missing.length > 0) console.error(`\nNot passed: ${missing.join(", ")}`);
+  for (const suite of missing.filter((each) => results.get(each)?.outcome === "skipped"))
+    console.error(`${suite} was skipped. To see what it needs, read ${results.logOf(suite)}`);
   return missing.length > 0 ? 1 : 0;
 }
 

@@ -139,7 +139,10 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
 
   test("a skipped suite is not a pass", async () => {
     suite("skips", reports(0));
-    expect(await soak()).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("Not passed: skips") });
+    expect(await soak()).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringMatching(/Not passed: skips\n.*\.soak\/stand-in\/skips\.log/),
+    });
   });
 
   test("a result counts only for the plugins that it ran on", async () => {
