@@ -90,8 +90,8 @@ go_build() {
   shift 3
   [[ $module == /* ]] || module=${TOOLCHAIN:?}/$module
   log "go build $package"
-  # The compiler spends less time on garbage collection if its heap may grow further. Its output stays the same.
-  (cd "$module" && GOGC=400 fetch "$GO" build -v "$@" -o "$out" "$package")
+  # Each compiler process is short-lived, so it collects garbage only near this limit. Its output stays the same.
+  (cd "$module" && GOGC=off GOMEMLIMIT=1GiB fetch "$GO" build -v "$@" -o "$out" "$package")
 }
 
 # build_tool MODULE_DIR PACKAGE OUT [LINKER_FLAGS]: builds one program into a directory of its own in the cache. Instead of

@@ -90,7 +90,8 @@ build() {
   flags+=(-tags 'osusergo,grpcnotrace,disable_grpc_modules')
   # Inlining takes 40% of the compile time, and most of these packages, such as those for AWS and Azure, never run in
   # the lab. The standard library keeps it: the engine spends most of its time there, and etcd's build shares it.
-  flags+=(-gcflags "all=$GO_COMPILER_FLAGS -l" -gcflags "std=$GO_COMPILER_FLAGS")
+  # There are enough packages to keep every core busy, so `-c=1` saves the cost of threads within each compiler.
+  flags+=(-gcflags "all=$GO_COMPILER_FLAGS -l -c=1" -gcflags "std=$GO_COMPILER_FLAGS")
   # A failed download may have left files behind.
   rm -rf "${1:?}/bin"
   mkdir "$1/bin"

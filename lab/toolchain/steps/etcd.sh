@@ -84,7 +84,7 @@ take_debian() {
 # The tarball must be reproducible: its checksum is a stack setting, so it must not change from run to run.
 pack() {
   tar --sort=name --mtime=@0 --owner=0 --group=0 --numeric-owner --mode=0755 --format=ustar \
-    -C "$1" -cf - "$STEM" | gzip -n -9 >"$1/$TARBALL"
+    -C "$1" -cf - "$STEM" | gzip -n --fast >"$1/$TARBALL"
   rm -rf "${1:?}/$STEM"
   wanted_source >"$1/SOURCE"
 }
