@@ -12,12 +12,8 @@ const project = (name, folders, globalSetup) => ({
   testEnvironment: "<rootDir>/tests/environment.js",
   transform,
   modulePathIgnorePatterns: ["<rootDir>/.lab"],
-  moduleNameMapper: {
-    // examples/own-program imports the package by its npm name.
-    "^etcd-on-gce$": "<rootDir>/components",
-    // Pulumi's SDK loads this slow package, but uses it only to serialize functions, which the program never does.
-    "^@npmcli/arborist$": "<rootDir>/tests/emptyModule.js",
-  },
+  // examples/own-program imports the package by its npm name.
+  moduleNameMapper: { "^etcd-on-gce$": "<rootDir>/components" },
   ...(globalSetup ? { globalSetup: `<rootDir>/${globalSetup}` } : {}),
 });
 
@@ -33,7 +29,7 @@ module.exports = {
       // Reading a global is slow inside Jest's sandbox, and Pulumi's SDK does it for every Output. Keep this list short:
       // a module that declares one of these names itself fails to parse, as asn1js would with Boolean or Set.
       sandboxInjectedGlobals: ["Array", "Math", "Object", "Promise"],
-      setupFilesAfterEnv: ["<rootDir>/tests/unit/resetWorker.ts"],
+      setupFilesAfterEnv: ["<rootDir>/tests/unit/sharedPackages.ts", "<rootDir>/tests/unit/resetWorker.ts"],
     },
     project("conformance", ["lab/tests/conformance"]),
     project("e2e", ["tests/e2e"], "tests/e2e/harness/releases.js"),

@@ -31,6 +31,7 @@ module.exports = class extends TestEnvironment {
     if (!/^[1-9]\d*$/.test(sample))
       throw new Error(`@sample: got ${sample}; use a whole number, alone on its line`);
     this.step = IS_SAMPLE ? Number(sample) : 1;
+    this.global.requireInWorker = require;
   }
 
   handleTestEvent({ name }, state) {

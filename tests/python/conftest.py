@@ -13,8 +13,10 @@ from pathlib import Path
 import pytest
 from host import paths
 
+# Every test creates and deletes a controller's directories, which is much faster in memory.
+IN_MEMORY = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
 # The other modules copy these paths when they are imported, so this has to come first.
-WORK = Path(tempfile.mkdtemp(prefix="etcd-pytest-")).resolve()
+WORK = Path(tempfile.mkdtemp(prefix="etcd-pytest-", dir=IN_MEMORY)).resolve()
 atexit.register(shutil.rmtree, WORK, ignore_errors=True)
 for name, value in list(vars(paths).items()):
     if isinstance(value, Path):

@@ -98,6 +98,8 @@ class Deployment:
             setattr(fake_time, name, getattr(self.cluster.clock, name))
         patch(clock, "time", fake_time)
         patch(subprocess, "Popen", lambda argv, **streams: FakeProcess(self.current, argv, **streams))
+        # The program copies its environment for every command, and os.environ would decode each variable again.
+        patch(os, "environ", dict(os.environ))
         patch(socket, "create_connection", self.connect)
         patch(socket, "gethostname", lambda: self.current.name)
         patch(storage, "HTTPSConnection", self.storage.connection)

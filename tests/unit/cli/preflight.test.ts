@@ -11,6 +11,8 @@ import { blocksBelow } from "../../e2e/harness/page";
 
 // Runs `init` and the selftest's checks against the canned Google. logins.test.ts follows the docs as each kind of user.
 
+// The tool's modules load before World does, which would replace this module too late.
+jest.mock("../../../client/runProgram", () => require("../../cannedGoogle/shortcuts").mockRunProgram());
 // `init` pauses while a change propagates.
 jest.mock("node:timers/promises", () => ({ setTimeout: async () => undefined }));
 

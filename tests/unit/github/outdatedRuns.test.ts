@@ -1,3 +1,5 @@
+/** @sample 3 */
+
 import { needs } from "../../needs";
 import { read } from "../repository";
 import { LOGIN, type Outcome, type Run, runSteps, stepsOf } from "./fakeGitHub";

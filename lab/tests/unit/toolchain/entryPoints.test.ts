@@ -1,3 +1,5 @@
+/** @sample 3 */
+
 import { spawnSync } from "node:child_process";
 import {
   cpSync,
