@@ -4,6 +4,7 @@ import { FILES, read } from "./repository";
 /** Packages that no one imports, and what they are for. */
 const UNIMPORTED = {
   "@biomejs/biome": "npm run check:style",
+  "@jest/test-sequencer": "tests/sequencer.js",
   "@microsoft/api-extractor": "tests/api/packageReport.ts",
   "@swc/jest": "jest.config.js",
   "@types/jest": "types of tests",
@@ -11,6 +12,7 @@ const UNIMPORTED = {
   // It takes a seventh of tsc's time. The same compiler in typescript 7 would take the name `tsc` from the build.
   "@typescript/native-preview": "npm run check:types",
   jest: "npm test",
+  "jest-environment-node": "tests/environment.js",
   "ts-node": "Pulumi's Node.js host",
   tsx: "cli/bin.js and scripts/ run by it",
 };
