@@ -12,8 +12,12 @@ const project = (name, folders, globalSetup) => ({
   testEnvironment: "<rootDir>/tests/environment.js",
   transform,
   modulePathIgnorePatterns: ["<rootDir>/.lab"],
-  // examples/own-program imports the package by its npm name.
-  moduleNameMapper: { "^etcd-on-gce$": "<rootDir>/components" },
+  moduleNameMapper: {
+    // examples/own-program imports the package by its npm name.
+    "^etcd-on-gce$": "<rootDir>/components",
+    // Pulumi's SDK loads this slow package, but uses it only to serialize functions, which the program never does.
+    "^@npmcli/arborist$": "<rootDir>/tests/emptyModule.js",
+  },
   ...(globalSetup ? { globalSetup: `<rootDir>/${globalSetup}` } : {}),
 });
 

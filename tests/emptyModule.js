@@ -1,0 +1,1 @@
+// jest.config.js loads this in place of a package that no test uses.
