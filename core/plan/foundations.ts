@@ -22,7 +22,7 @@ export function immutableSettingsProblem(last: LastRun, settings: Settings): str
   return listed(
     "a cluster cannot change its region or network: this change would replace all its VMs at once. Nothing was touched:",
     lines,
-    "Then run `pulumi up`. If an earlier run had already begun such a change, it continues from there.",
+    "Then run `pulumi up`. If version 0.1.0 had already begun such a change, run it with that version first, because this one cannot replace the subnet.",
     "For another region or network, create a new stack and restore a snapshot there: docs/operate/restore.md",
   );
 }

@@ -24,11 +24,18 @@ test.each([
   ["networkName", "other-net", "kubernetes-the-hard-way"],
   ["subnetCidr", "10.241.0.0/24", "10.240.0.0/24"],
 ])("a half-finished change of %s is rolled back as the refusal describes", async (name, now, was) => {
-  await lab.set({ [name]: now });
+  lab.allowsOverlappingStops("the old release deletes every VM in order to replace the subnet");
+  // The lab has no route to the new range, so the old release must soon give up on SSH.
+  await lab.set({ [name]: now, sshDialErrorLimit: "1" });
   const begun = await lab.run(...UP, "-C", program);
   expect(begun.status).not.toBe(0);
   expect(await lab.upRefused()).toMatch(new RegExp(`${name}: got "${now}"; set it back to `));
-  await lab.mustUp({ [name]: was });
+  await lab.unset("sshDialErrorLimit");
+  await lab.set({ [name]: was });
+  await lab.must(...UP, "-C", program);
+  const stopsByOldRelease = lab.stops();
+  await lab.mustUp();
+  expect(lab.stops()).toEqual(stopsByOldRelease);
   await cluster.expectMembers(3);
   expect(await cluster.memberIds()).toEqual(members);
   expect((await lab.must("etcdctl", "get", "written", "--print-value-only")).stdout.trim()).toBe("before");
