@@ -1,4 +1,3 @@
-import type { Readable } from "node:stream";
 import { accessOf } from "../../cli/ssh/access";
 import { withSsh } from "../../client/ssh/client";
 import { shellQuote } from "../../core/controller/shell";
@@ -6,7 +5,7 @@ import { readStackExport } from "../../core/stackExport";
 import type { Lab } from "../e2e/harness/lab";
 
 /** Runs a shell script on a controller, and returns its output. */
-export type Ssh = (host: string, script: string, input?: Readable) => Promise<string>;
+export type Ssh = (host: string, script: string) => Promise<string>;
 
 /**
  * Gives `use` plain ssh to these controllers. The keys are loaded beforehand, as in an operator's own agent, so that a
@@ -20,10 +19,10 @@ export async function withPlainSsh<T>(
   const state = readStackExport(await lab.plainState());
   const commandLines = new Map<string, readonly string[]>();
 
-  const ssh: Ssh = async (host, script, input) => {
+  const ssh: Ssh = async (host, script) => {
     const argv = commandLines.get(host);
     if (!argv) throw new Error(`no key is loaded for ${host}`);
-    return (await lab.inNetwork([...argv, shellQuote(script)], { input: input ?? "" })).stdout;
+    return (await lab.inNetwork([...argv, shellQuote(script)], { input: "" })).stdout;
   };
   const loadKeys = ([host, ...others]: readonly string[]): Promise<T> =>
     host === undefined

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { CLIENTS_MAY_REACH, controllers } from "../e2e/harness/cluster";
+import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { Workload } from "../e2e/harness/workload";
 import { withPlainSsh } from "./byHand";
@@ -8,6 +8,7 @@ import { ETCD_VERSION, SETTINGS } from "./settings";
 
 /** How long the clients run before and after the restarts, so that they see the whole of the first and last pause. */
 const MARGIN_MS = 3000;
+const HOSTS = controllers(3);
 
 async function set(settings: Readonly<Record<string, string>>): Promise<void> {
   for (const [name, value] of Object.entries(settings))
@@ -16,22 +17,32 @@ async function set(settings: Readonly<Record<string, string>>): Promise<void> {
 
 /** Compares a rolling restart caused by a setting with the same restarts by hand, each while clients are writing. */
 export async function benchChange(): Promise<string> {
-  const hosts = controllers(3);
   const running = new Lab(undefined, process.env.ETCD_LAB_DIR);
   await running.mustUp(CLIENTS_MAY_REACH);
+  const noChange = await underLoad(running, () => lab("pulumi", ...UP));
   await set(SETTINGS.rollingRestart);
   const change = await underLoad(running, () => lab("pulumi", ...UP));
-  const byHand = await withPlainSsh(running, hosts, (ssh) =>
+  const byHand = await withPlainSsh(running, HOSTS, (ssh) =>
     underLoad(running, async () => {
       // The command returns once the member is serving again.
-      for (const host of hosts) await ssh(host, "sudo systemctl restart etcd");
+      for (const host of HOSTS) await ssh(host, "sudo systemctl restart etcd");
     }),
   );
   return [
     compared("a rolling restart of three members by an up", change.ms, "by hand", byHand.ms),
+    compared("  less an up without changes", change.ms - noChange.ms, "by hand", byHand.ms),
     `  clients during the up: ${change.noticed}`,
     `  clients during the restarts by hand: ${byHand.noticed}`,
   ].join("\n");
+}
+
+/** Clients notice a leader's restart most, so both sides have to start with the same leader. */
+async function makeFirstMemberLeader(running: Lab): Promise<void> {
+  const cluster = new Cluster(running);
+  const leader = await cluster.leader(HOSTS);
+  if (leader === "controller-0") return;
+  const { "controller-0": id = "" } = await cluster.memberIds();
+  await running.must("etcdctl", `@${leader}`, "move-leader", id);
 }
 
 /** Times the work, and describes what clients have noticed of it. */
@@ -39,6 +50,7 @@ async function underLoad(
   running: Lab,
   work: () => PromiseLike<unknown>,
 ): Promise<{ ms: number; noticed: string }> {
+  await makeFirstMemberLeader(running);
   const clients = await Workload.start(running);
   await sleep(MARGIN_MS);
   const ms = await timed(work);

@@ -1,4 +1,4 @@
-import { createReadStream } from "node:fs";
+import { basename } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Backups } from "../e2e/harness/backups";
 import { CLIENTS_MAY_REACH, Cluster, controllers, etcdctlFor } from "../e2e/harness/cluster";
@@ -13,6 +13,11 @@ import { ETCD_VERSION, SETTINGS } from "./settings";
 const HOSTS = controllers(3);
 /** The shortest time for which writes are measured. One backup of a small database is too short for a percentile. */
 const WINDOW_MS = 20_000;
+/** A single long request would back off between its attempts, and notice late that etcd has started. */
+const FIRST_READ = `until sudo ${etcdctlFor()} get before --dial-timeout=1s --command-timeout=1s; do
+  ((SECONDS < 300))
+  sleep 0.1
+done`;
 
 const lab = new Lab(undefined, process.env.ETCD_LAB_DIR);
 const cluster = new Cluster(lab);
@@ -96,13 +101,20 @@ async function timeToRestore(): Promise<string> {
   // With the previous round's restoreFrom still set, the next `up` would restore that backup.
   await lab.unset("restoreFrom");
   const byHand = await fromEmptyVmsToRead(async (ssh) => {
-    const copy = (host: string) =>
-      ssh(host, `sudo tee ${RESTORE_DB} >/dev/null`, createReadStream(backups.fileOf(restoreFrom)));
-    await Promise.all(HOSTS.map(copy));
+    await Promise.all(HOSTS.map((host) => ssh(host, downloadScript(restoreFrom))));
     await restoreCopies(ssh, HOSTS, "3.5");
   });
   const declared = await fromEmptyVmsToRead(() => lab.mustUp({ restoreFrom }));
   return compared("onto new VMs, until a read is served", declared, "by hand, without the typing", byHand);
+}
+
+/** Does what `sudo gcloud storage cp` would do on a controller. The lab's hosts have no gcloud. */
+function downloadScript(address: string): string {
+  const token = "http://metadata.google.internal/computeMetadata/v1/instance/service-accounts/default/token";
+  const object = `https://storage.googleapis.com/storage/v1/b/${backups.bucket}/o/${basename(address)}?alt=media`;
+  return `sudo curl -fsS -H 'Metadata-Flavor: Google' ${token} |
+    sed -E 's/.*"access_token": ?"([^"]+)".*/Authorization: Bearer \\1/' |
+    sudo curl -fsS -H @- -o ${RESTORE_DB} '${object}'`;
 }
 
 /** Both sides need the program to recreate the VMs, so the time begins once they exist. */
@@ -113,8 +125,7 @@ async function fromEmptyVmsToRead(restore: (ssh: Ssh) => Promise<unknown>): Prom
   return withPlainSsh(lab, HOSTS, (ssh) =>
     timed(async () => {
       await restore(ssh);
-      const read = `sudo ${etcdctlFor()} get before --dial-timeout=2m --command-timeout=2m`;
-      if (!(await ssh("controller-0", read)).includes("the backup"))
+      if (!(await ssh("controller-0", FIRST_READ)).includes("the backup"))
         throw new Error("the backup's data is not back");
     }),
   );
