@@ -90,8 +90,11 @@ go_build() {
   shift 3
   [[ $module == /* ]] || module=${TOOLCHAIN:?}/$module
   log "go build $package"
-  # Each compiler process is short-lived, so it collects garbage only near this limit. Its output stays the same.
-  (cd "$module" && GOGC=off GOMEMLIMIT=1GiB fetch "$GO" build -v "$@" -o "$out" "$package")
+  # The compiler spends less time on garbage collection if its heap may grow further. Its output stays the same. The
+  # limit applies to each process, and every build runs one for each core.
+  local heap=(GOGC=400)
+  (($("$TOOLCHAIN/machine.sh" memory) < 4000 * $(nproc))) || heap=(GOGC=off GOMEMLIMIT=1GiB)
+  (cd "$module" && export "${heap[@]}" && fetch "$GO" build -v "$@" -o "$out" "$package")
 }
 
 # build_tool MODULE_DIR PACKAGE OUT [LINKER_FLAGS]: builds one program into a directory of its own in the cache. Instead of

@@ -5,6 +5,7 @@
 #   explain COMMAND   the same check as a full error message, with the ways to run COMMAND, such as 'npm start'
 #   remedy COMMAND    print how to run COMMAND, in one line
 #   labs              print how many labs can run at the same time
+#   memory            print the memory that this machine or container has, in MB
 set -euo pipefail
 # shellcheck source=common.sh
 source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
@@ -177,6 +178,7 @@ main() {
   case ${1:-} in
     remedy) remedy "$2" && return ;;
     labs) labs && return ;;
+    memory) memory_mb && return ;;
   esac
   missing=$(report)
   [[ -n $missing ]] || return 0
