@@ -1,4 +1,4 @@
-/** @sample 3 */
+/** @sample 4 */
 
 import { needs } from "../../needs";
 import { read } from "../repository";
