@@ -24,8 +24,8 @@ export async function benchChange(): Promise<string> {
   const change = await underLoad(running, () => lab("pulumi", ...UP));
   const byHand = await withPlainSsh(running, HOSTS, (ssh) =>
     underLoad(running, async () => {
-      // The command returns once the member is serving again.
-      for (const host of HOSTS) await ssh(host, "sudo systemctl restart etcd");
+      // A careful operator restarts the leader last. The command returns once the member is serving again.
+      for (const host of HOSTS.toReversed()) await ssh(host, "sudo systemctl restart etcd");
     }),
   );
   return [
