@@ -1,7 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, statSync } from "node:fs";
-import { createServer } from "node:https";
 import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import { ServerCredentials } from "@grpc/grpc-js";
@@ -9,6 +8,7 @@ import { netnsExists, writeResolverFiles } from "../commands/shared/netns";
 import { labDirectory } from "../commands/shared/paths";
 import { LAB_NETNS } from "../hosts/names";
 import { startBuckets } from "./buckets";
+import { createHttpsServer } from "./https";
 import { createKms } from "./kms";
 import { issueToken } from "./logins";
 
@@ -35,10 +35,8 @@ async function main(): Promise<void> {
   const pem = { cert: readFileSync(certFile), key: readFileSync(keyFile) };
 
   const storage = await startBuckets(join(dir, "buckets"), bucket);
-  // Node.js closes idle connections after five seconds, which fails an upload that begins at that moment.
-  const options = { ...pem, keepAliveTimeout: 0 };
-  await once(createServer(options, storage).listen(443, ADDRESSES["storage.googleapis.com"]), "listening");
-  await once(createServer(options, issueToken).listen(443, ADDRESSES["oauth2.googleapis.com"]), "listening");
+  await once(createHttpsServer(pem, storage).listen(443, ADDRESSES["storage.googleapis.com"]), "listening");
+  await once(createHttpsServer(pem, issueToken).listen(443, ADDRESSES["oauth2.googleapis.com"]), "listening");
   const kms = createKms(key);
   const tls = ServerCredentials.createSsl(null, [{ cert_chain: pem.cert, private_key: pem.key }]);
   await promisify(kms.bindAsync.bind(kms))(`${ADDRESSES["cloudkms.googleapis.com"]}:443`, tls);
