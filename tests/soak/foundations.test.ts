@@ -91,7 +91,7 @@ test("with deletionProtection, the CA's key survives --replace and destroy --exc
   expect(await lab.upRefused({}, ...REPLACE_KEY)).toMatch(/protect/);
   await lab.must("pulumi", "destroy", "--exclude-protected", "--yes", "--skip-preview", "--non-interactive");
   await lab.must("pulumi", "preview", "--non-interactive");
-  await lab.mustUp();
+  await lab.mustUp({}, "--expect-no-changes");
   expect((await lab.outputs()).caKeyPem).toBe(caKeyPem);
   expect(await backups.valueOf("kept")).toBe("value");
   await cluster.expectMembers(3);
