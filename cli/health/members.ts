@@ -2,7 +2,7 @@
 
 import type { FailureKind } from "../../client/errors";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
-import { instanceCommand, type Machine, stepByHand, vmsInTheWay } from "../members/machines";
+import { instanceCommand, type Machine, stepFor, vmsInTheWay } from "../members/machines";
 import { type Reached, reached, type Surveyed } from "../members/survey";
 import { IF_ACCESS_WORKS, IF_NO_CAPACITY, ifMemberIsDown } from "../members/vmAdvice";
 import { consistencyFindings } from "./consistency";
@@ -44,22 +44,7 @@ function diagnose(member: Surveyed, evidence: Evidence): Diagnosis | undefined {
   const machine = evidence.machines.get(name);
   if (machine?.vmStatus === null) return diagnoseLostVm(name, machine, evidence);
   if (machine && (machine.vmStatus !== "RUNNING" || !machine.hasDisk)) {
-    const step = stepByHand(name, machine);
-    // A restore needs the VM started by hand, and its own run refreshes the state.
-    if (
-      machine.unrecorded &&
-      machine.vmStatus === "TERMINATED" &&
-      machine.hasDisk &&
-      !evidence.restore.explainsOutage
-    )
-      return {
-        id: "vm-not-running",
-        problem: `${step.problem} The VM has ${machine.unrecorded}, which Pulumi's state does not show.`,
-        advice:
-          "Its update has probably failed halfway. Keep the change or revert it, and apply the settings with --refresh: " +
-          `without that flag, a revert does not change the VM back. ${IF_NO_CAPACITY}`,
-        command: pulumiCommand("up --refresh", evidence.target),
-      };
+    const step = stepFor(name, machine, evidence.restore.explainsOutage, evidence.target);
     return {
       id: machine.vmStatus === "RUNNING" ? "disk-missing" : "vm-not-running",
       command: toolCommand("status", evidence.target),

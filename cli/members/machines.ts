@@ -1,14 +1,10 @@
 // What Google Cloud says about the controllers that cannot show their data themselves.
 
-import { at, record } from "../../core/json";
-import {
-  describeDifferences,
-  differingProperties,
-  type HardwareProperties,
-  hardwareOf,
-} from "../../core/plan/vmHardware";
+import { fingerprintOn } from "../../core/compatibility";
+import { at } from "../../core/json";
 import { dataDiskName } from "../../core/plan/vmShape";
 import { clusterOutputs, type StateResource } from "../../core/stackExport";
+import { pulumiCommand, type Target } from "../../core/toolCommand";
 import type { ReadResource } from "../verify/computeApi";
 
 /** A controller's VM and data disk. */
@@ -18,8 +14,8 @@ export interface Machine {
   /** Such as `RUNNING` or `TERMINATED`. Null if the VM does not exist. */
   readonly vmStatus: string | null;
   readonly hasDisk: boolean;
-  /** What the VM has that the stack's state does not show, such as another machine type. */
-  readonly unrecorded?: string;
+  /** Whether the VM's fingerprint differs from the state's, as it does after an update that has failed halfway. */
+  readonly hasFailedUpdate?: boolean;
 }
 
 /** By controller name. A controller is missing if Google was not asked about it, or did not answer. */
@@ -56,54 +52,77 @@ async function lookUpMachine(
     read(`projects/${project}/zones/${zone}/instances/${name}`),
     read(`projects/${project}/zones/${zone}/disks/${dataDiskName(name)}`),
   ]);
-  const inState = own.find(({ type }) => type === "gcp:compute:Instance")?.outputs;
-  const unrecorded = vm && inState?.machineType ? unrecordedProperties(record(vm), inState) : "";
+  const inState = own.find(({ type }) => type === "gcp:compute:Instance");
   return {
     project,
     zone,
     vmStatus: vm ? String(at(vm, "status")) : null,
     hasDisk: disk !== undefined,
-    ...(unrecorded && { unrecorded }),
+    ...(vm && inState && hasOtherFingerprint(vm, inState) ? { hasFailedUpdate: true } : {}),
   };
 }
 
-/** Compares with the VM's outputs, which include what transforms set, and which a failed update leaves as they were. */
-function unrecordedProperties(
-  vm: Readonly<Record<string, unknown>>,
-  outputs: StateResource["outputs"],
-): string {
-  const { machineType, minCpuPlatform, shieldedInstanceConfig } = vm;
-  const shown = hardwareOf({
-    machineType,
-    minCpuPlatform,
-    shieldedInstanceConfig,
-    serviceAccount: at(vm, "serviceAccounts", "0"),
-    enableDisplay: at(vm, "displayDevice", "enableDisplay"),
-  } as HardwareProperties);
-  // Google and the provider do not spell the advanced features alike.
-  const recorded = hardwareOf({ ...outputs, advancedMachineFeatures: undefined });
-  return describeDifferences(differingProperties(shown, recorded), shown, recorded);
+/**
+ * The provider sets the fingerprint before it stops a VM, and a failed update leaves the state as it was. The inputs are
+ * compared too, because a revert without `--refresh` reads the failed run's fingerprint into the outputs.
+ */
+function hasOtherFingerprint(vm: unknown, { inputs, outputs }: StateResource): boolean {
+  const items = (at(vm, "metadata", "items") ?? []) as readonly { key: string; value: string }[];
+  const shown = fingerprintOn({
+    labels: (at(vm, "labels") ?? {}) as Record<string, string>,
+    metadata: Object.fromEntries(items.map(({ key, value }) => [key, value])),
+  });
+  return [inputs, outputs]
+    .map(fingerprintOn)
+    .some((recorded) => recorded !== undefined && recorded !== shown);
 }
 
 /**
- * The VMs that need a step by hand before `pulumi up --refresh` or a restore, in the order of those steps:
+ * The VMs that need a step of their own before a restore, in the order of those steps:
  *
  * 1. One that is not running has to be started. In a restore, Pulumi would boot it, and etcd with it.
  * 2. One that has lost its data disk has to be deleted. The program only sets up a new disk together with a new VM.
+ * 3. One that a failed update has left stopped needs `pulumi up --refresh`, which has to wait for those deletions.
  */
 export function vmsInTheWay(machines: Machines): (readonly [name: string, machine: Machine])[] {
   const existing = [...machines].filter(([, { vmStatus }]) => vmStatus !== null);
+  const notRunning = existing.filter(([, { vmStatus, hasDisk }]) => hasDisk && vmStatus !== "RUNNING");
   return [
-    ...existing.filter(([, { vmStatus, hasDisk }]) => hasDisk && vmStatus !== "RUNNING"),
+    ...notRunning.filter(([, machine]) => !isStoppedByUpdate(machine)),
     ...existing.filter(([, { hasDisk }]) => !hasDisk),
+    ...notRunning.filter(([, machine]) => isStoppedByUpdate(machine)),
   ];
 }
 
-/** What is wrong with one of {@link vmsInTheWay}, and the step to take. There is no command while Google is changing the VM. */
-export function stepByHand(
-  name: string,
-  machine: Machine,
-): { problem: string; advice: string; command?: string } {
+function isStoppedByUpdate({ vmStatus, hasDisk, hasFailedUpdate = false }: Machine): boolean {
+  return vmStatus === "TERMINATED" && hasDisk && hasFailedUpdate;
+}
+
+interface Step {
+  readonly problem: string;
+  readonly advice: string;
+  readonly command?: string;
+}
+
+/**
+ * What is wrong with one of {@link vmsInTheWay}, and the step that both `status` and `restore` advise.
+ *
+ * @param isRestoring whether a restore has stopped the cluster. It needs the VM started by hand, and refreshes by itself.
+ */
+export function stepFor(name: string, machine: Machine, isRestoring: boolean, target: Target): Step {
+  const step = stepByHand(name, machine);
+  if (isRestoring || !isStoppedByUpdate(machine)) return step;
+  return {
+    problem: `${step.problem} The VM's fingerprint differs from the one in Pulumi's state, so an update has probably failed halfway.`,
+    advice:
+      "Keep the change or revert it, and apply the settings with --refresh. " +
+      "Without that flag, a run may leave the VM stopped, or keep the failed change.",
+    command: pulumiCommand("up --refresh", target),
+  };
+}
+
+/** The step that needs only gcloud. There is no command while Google is changing the VM. */
+export function stepByHand(name: string, machine: Machine): Step {
   const { vmStatus, hasDisk } = machine;
   const state = vmStatus === "RUNNING" ? "is running" : `is not running (${vmStatus})`;
   const problem = `The VM of ${name} ${state}. Its data disk ${hasDisk ? "still exists" : "is gone"}.`;

@@ -2,7 +2,7 @@
 
 import { shellQuote } from "../../core/controller/shell";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
-import { isDiskGone, type Machine, stepByHand } from "../members/machines";
+import { isDiskGone, type Machine, stepFor } from "../members/machines";
 import { namesOf, reached, type Surveyed } from "../members/survey";
 import {
   IF_ACCESS_WORKS,
@@ -111,7 +111,7 @@ function ifFirstStepFails(
     : IF_ACCESS_WORKS;
 }
 
-function firstStep(name: string, machine: Machine, { options }: RestoreContext): string {
+function firstStep(name: string, machine: Machine, { options, restore }: RestoreContext): string {
   if (machine.vmStatus === null)
     return (
       `The VM of ${name} is gone, but its data disk still exists. Recreate the VM with \`${pulumiCommand("up --refresh", options)}\`, ` +
@@ -120,7 +120,7 @@ function firstStep(name: string, machine: Machine, { options }: RestoreContext):
   // The cause may be on this machine, so the first step must not touch the VM. `status` can tell the causes apart.
   if (machine.vmStatus === "RUNNING" && machine.hasDisk)
     return `${name} did not answer, although its VM is running. \`${toolCommand("status", options)}\` says why.`;
-  const { problem, advice, command } = stepByHand(name, machine);
+  const { problem, advice, command } = stepFor(name, machine, restore.explainsOutage, options);
   return [problem, command && `Run \`${command}\`.`, advice].filter(Boolean).join(" ");
 }
 

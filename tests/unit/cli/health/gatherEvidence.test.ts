@@ -1,8 +1,10 @@
 import { BucketNotFound } from "../../../../cli/backups/storage";
 import { clusterIn } from "../../../../cli/clusterState";
 import { type Google, gatherEvidence } from "../../../../cli/health/gatherEvidence";
+import { memberFindings } from "../../../../cli/health/members";
 import { pendingPhases } from "../../../../cli/health/pendingPhases";
 import { isSplit } from "../../../../cli/health/split";
+import { FINGERPRINT_KEY } from "../../../../core/plan/vmShape";
 import { readStackExport, type StateResource } from "../../../../core/stackExport";
 import { changingControllers, fakeControllers } from "../commands/fakeControllers";
 import { EXPIRY, stackExport } from "../verify/cluster";
@@ -32,33 +34,48 @@ test("Google is asked about the VM and the disk of a controller that does not an
   ]);
 });
 
-test.each<[object, string | undefined]>([
-  [{}, undefined],
-  [
-    { machineType: "zones/z/machineTypes/e2-standard-4" },
-    'machineType "e2-standard-4" instead of "e2-standard-2"',
-  ],
-  [
-    { serviceAccounts: [{ ...ANSWERS.vm.serviceAccounts[0], email: "other" }] },
-    'serviceAccount "other" instead of "etcd@p.iam.gserviceaccount.com"',
-  ],
-  [{ displayDevice: { enableDisplay: true } }, 'enableDisplay "true" instead of ""'],
-])("a stopped VM with %j is compared with the state", async (changed, unrecorded) => {
-  const outputs = {
-    machineType: "e2-standard-2",
-    minCpuPlatform: "",
-    advancedMachineFeatures: { threadsPerCore: 1 },
-    serviceAccount: ANSWERS.vm.serviceAccounts[0],
-    shieldedInstanceConfig: ANSWERS.vm.shieldedInstanceConfig,
-  };
-  // The VM's component has the same name, and comes first.
-  const state = [
-    resource("etcd-on-gce:index:ControllerVm", "controller-1", {}),
-    resource("gcp:compute:Instance", "controller-1", {}, outputs),
-    DISK,
-  ];
-  const read = async () => ({ ...ANSWERS.vm, status: "TERMINATED", ...changed });
-  expect((await evidence({ read }, state)).machines.get("controller-1")?.unrecorded).toBe(unrecorded);
+describe("a stopped VM", () => {
+  const START = "gcloud compute instances start controller-1 --project=p --zone=us-west1-b";
+  const REFRESH = "pulumi up --refresh";
+  const inState = (value: string) => ({ metadata: { [FINGERPRINT_KEY]: value } });
+  const atGoogle = (value: string) => ({ metadata: { items: [{ key: FINGERPRINT_KEY, value }] } });
+  const label = (value: string) => ({ labels: { [FINGERPRINT_KEY]: value } });
+  const OTHER_TYPE = { machineType: "zones/z/machineTypes/e2-standard-4" };
+
+  test.each<[string, string, object, object, object]>([
+    ["nothing has changed", START, atGoogle("a"), inState("a"), inState("a")],
+    ["a failed run has changed only its fingerprint", REFRESH, atGoogle("b"), inState("a"), inState("a")],
+    [
+      "a failed run has changed its type too",
+      REFRESH,
+      { ...atGoogle("b"), ...OTHER_TYPE },
+      inState("a"),
+      inState("a"),
+    ],
+    ["an earlier revert has read that fingerprint", REFRESH, atGoogle("b"), inState("a"), inState("b")],
+    ["the run that was to change it back has failed", REFRESH, atGoogle("a"), inState("a"), inState("b")],
+    ["its type was changed by hand", START, { ...atGoogle("a"), ...OTHER_TYPE }, inState("a"), inState("a")],
+    ["an earlier release has labelled it", START, label("a"), label("a"), label("a")],
+    ["a failed run of that release has changed the label", REFRESH, label("b"), label("a"), label("a")],
+    ["the state has no fingerprint", START, atGoogle("b"), {}, {}],
+  ])("if %s, is started with %s", async (_, command, shown, inputs, outputs) => {
+    const hardware = {
+      machineType: "e2-standard-2",
+      serviceAccount: ANSWERS.vm.serviceAccounts[0],
+      shieldedInstanceConfig: ANSWERS.vm.shieldedInstanceConfig,
+    };
+    // The VM's component has the same name, and comes first.
+    const state = [
+      resource("etcd-on-gce:index:ControllerVm", "controller-1", {}),
+      resource("gcp:compute:Instance", "controller-1", inputs, { ...hardware, ...outputs }),
+      DISK,
+    ];
+    const read = jest.fn(async () => ({ ...ANSWERS.vm, status: "TERMINATED", ...shown }));
+    expect(memberFindings(await evidence({ read }, state))).toMatchObject([
+      { id: "vm-not-running", command },
+    ]);
+    expect(read).toHaveBeenCalledTimes(2);
+  });
 });
 
 test("a VM and a disk that a refresh has removed from the state are still looked up", async () => {

@@ -79,7 +79,16 @@ describe("one member that is down", () => {
     ["vm-missing", REFRESH, lost(VM_GONE)],
     ["disk-missing", REFRESH, lost(ALL_GONE)],
     ["vm-not-running", gcloud("start"), lost({ vmStatus: "TERMINATED" })],
-    ["vm-not-running", REFRESH, lost({ vmStatus: "TERMINATED", unrecorded: "another machineType" })],
+    ["vm-not-running", REFRESH, lost({ vmStatus: "TERMINATED", hasFailedUpdate: true })],
+    ["vm-not-running", gcloud("resume"), lost({ vmStatus: "SUSPENDED", hasFailedUpdate: true })],
+    [
+      "member-restarting",
+      `${TOOL} status --stack prod`,
+      {
+        members: [{ lockHolder: "pulumi-up/controller-1/1" }, "lost", {}],
+        machines: { 1: { vmStatus: "TERMINATED", hasFailedUpdate: true } },
+      },
+    ],
     ["vm-not-running", gcloud("resume"), lost({ vmStatus: "SUSPENDED" })],
     ["vm-not-running", `${TOOL} status --stack prod`, lost({ vmStatus: "STAGING" })],
     ["member-unreachable", gcloud("get-serial-port-output"), lost({})],

@@ -18,6 +18,7 @@ export class Member {
   /** How a request fails while it does not answer. */
   failureKind: FailureKind = "timeout";
   isVmStopped = false;
+  hasFailedUpdate = false;
   /** Its data disk was detached and deleted. */
   isDiskDeleted = false;
   isDisabled = false;
@@ -110,7 +111,13 @@ export class Member {
   machine(): Machine {
     const vmStatus = this.isLost ? null : this.isVmStopped ? "TERMINATED" : "RUNNING";
     const hasDisk = this.isLost ? this.data !== "" : !this.isDiskDeleted;
-    return { project: "my-project", zone: "us-west1-a", vmStatus, hasDisk };
+    return {
+      project: "my-project",
+      zone: "us-west1-a",
+      vmStatus,
+      hasDisk,
+      hasFailedUpdate: this.hasFailedUpdate,
+    };
   }
 
   /** `systemctl start etcd` leaves the unit disabled. The start guard refuses restored data. */

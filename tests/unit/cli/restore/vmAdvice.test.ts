@@ -2,8 +2,8 @@ import { assess } from "../../../../cli/health/health";
 import type { FailureKind } from "../../../../client/errors";
 import { capturedOutput } from "../commands/fakeControllers";
 import { evidenceOf } from "../health/evidence";
-import { OWN_DATA } from "./member";
-import { OLD, World } from "./world";
+import { type Member, OWN_DATA } from "./member";
+import { NEW, OLD, World } from "./world";
 
 // `status` and `restore` give the same advice for a VM that does not come back.
 
@@ -83,6 +83,44 @@ describe("VMs that run but do not answer", () => {
 
   test("still lead to the guide if none answers", async () => {
     expect((await statusOf(silence(new World({}, {}, {}), 3, "timeout"))).advice).toContain(GUIDE);
+  });
+});
+
+describe("a VM that a failed update has left stopped", () => {
+  function failUpdate(world: World, index: number): World {
+    Object.assign(world.members[index] as Member, { hasFailedUpdate: true }).stopVm();
+    return world;
+  }
+
+  test.each([
+    ["the cluster is serving", OLD, {}],
+    ["it may have newer data", OLD, { state: "stopped" }],
+    ["it is the source", "controller-2", { state: "stopped" }],
+  ] as const)("is started by a refresh if %s", async (_, source, other) => {
+    const world = failUpdate(new World({}, other, {}), 2);
+    expect((await statusOf(world)).nextCommand).toBe("pulumi up --refresh");
+    const error = await errorOf(world.restore(source));
+    expect(error).toContain("Run `pulumi up --refresh`");
+    expect(error).not.toContain("instances start");
+  });
+
+  test("waits until a VM without a data disk is deleted, because the refresh would not set up its new disk", async () => {
+    const world = failUpdate(new World({}, {}, {}), 0);
+    world.members[1]?.deleteDisk();
+    expect((await statusOf(world)).nextCommand).toContain("instances delete controller-1");
+    expect(await errorOf(world.restore(OLD, { ignoreSurvivors: true }))).toMatch(
+      /instances delete controller-1.*up --refresh/s,
+    );
+  });
+
+  test("is started by hand once a restore has stopped the cluster", async () => {
+    const world = failUpdate(await new World({}, {}, {}).killRestoreBefore("up"), 2);
+    const { advice, nextCommand } = await statusOf(world);
+    expect([nextCommand, advice]).toEqual([
+      expect.stringContaining("restore --continue"),
+      expect.not.stringContaining("--refresh"),
+    ]);
+    expect(await errorOf(world.restore(NEW))).toContain("instances start controller-2");
   });
 });
 
