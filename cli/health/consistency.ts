@@ -2,6 +2,7 @@
 
 import type { DataHash } from "../../client/requests";
 import { toolCommand } from "../../core/toolCommand";
+import { countMembers, isMajority } from "../members/membership";
 import { namesOf, type Reached, type Surveyed, serving } from "../members/survey";
 import type { Evidence } from "./evidence";
 import type { Finding } from "./finding";
@@ -54,7 +55,7 @@ export function consistencyFindings(evidence: Evidence): Finding[] {
     const others = those("different", member);
     const majority = others
       .map((other) => those("same", other).filter((each) => others.includes(each)))
-      .find((group) => group.length > members.length / 2 && allAgree(group, evidence));
+      .find((group) => isMajority(group, evidence) && allAgree(group, evidence));
     return majority ? [differsFromMajority(member, majority, evidence)] : [];
   });
   if (findings.length > 0) return findings;
@@ -104,7 +105,7 @@ function differsFromMajority(member: Reached, majority: readonly Reached[], evid
       ...finding,
       advice: `Let it rejoin only once no path is blocked, and no other run is unfinished: ${DOCS}`,
     };
-  if (majority.length < evidence.members.length - 1)
+  if (majority.length < countMembers(evidence) - 1)
     return {
       ...finding,
       advice: `Let it rejoin only once every other running member is known to agree: ${DOCS}`,

@@ -2,6 +2,7 @@ import type { DataHash } from "../../client/requests";
 import type { Route, Target } from "../../core/toolCommand";
 import type { StoredBackup } from "../backups/storage";
 import type { Machines } from "../members/machines";
+import type { JoinRecords } from "../members/membership";
 import type { Surveyed } from "../members/survey";
 import type { RestoreProgress } from "../restore/stage";
 
@@ -19,6 +20,7 @@ export interface Evidence {
   /** The stack that the suggested commands work on, and the route that was chosen to its controllers. */
   readonly target: Target & Route;
   readonly members: readonly Surveyed[];
+  readonly joins: JoinRecords;
   /** Google Cloud is only asked about controllers that did not answer, or have not mounted their data disk. */
   readonly machines: Machines;
   /** By controller name. Only `verify` asks for them. */

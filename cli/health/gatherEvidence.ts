@@ -41,6 +41,7 @@ export async function gatherEvidence(
   configured = "",
 ): Promise<Evidence> {
   const cluster = clusterIn(state);
+  const facts = stateRecordsIn(state);
   const unchecked: Record<string, string> = {};
 
   const listing = contentsOf(cluster.backupBucket, google).catch((error: Error) => {
@@ -58,6 +59,7 @@ export async function gatherEvidence(
     now: new Date(),
     target,
     members,
+    joins: facts.joins,
     machines,
     bucket: contents && {
       name: cluster.backupBucket,
@@ -66,7 +68,7 @@ export async function gatherEvidence(
     },
     recordedExpiry: record(cluster.outputs.certificateExpiry) as Record<string, string>,
     pendingPhases: pendingPhases(cluster),
-    restore: restoreProgress({ members, facts: stateRecordsIn(state), configured }),
+    restore: restoreProgress({ members, facts, configured }),
     unchecked: { ...unchecked, ...unreadFacts(members), ...uncheckedPaths(members) },
   };
 }

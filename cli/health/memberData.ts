@@ -2,6 +2,7 @@
 
 import { PROTECTION_GUIDE } from "../../core/plan/protection";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
+import { countMembers, isMember } from "../members/membership";
 import { type Reached, serving } from "../members/survey";
 import type { Evidence } from "./evidence";
 import type { Diagnosis } from "./finding";
@@ -17,30 +18,20 @@ export function diagnoseData(
 ): Diagnosis | undefined {
   const { name } = member.controller;
   const { data, dataDisk, isRolledBack } = member.status;
-  const ifNew = hasNeverJoined(name, evidence) ? notJoined(name, evidence) : {};
+  const ifNew = isMember(member, evidence) ? {} : notJoined(name, evidence);
   if (data === "absent") return { ...withoutData(name, evidence), ...ifNew };
   if (data === "unknown" && !dataDisk) return { ...unmounted(member, evidence), ...ifNew };
   if (isRolledBack) return rolledBack(name, evidence);
   return data === "unreadable" ? unreadable(name, evidence, othersDisagree) : undefined;
 }
 
-/**
- * True only on evidence: the cluster does not list the controller, and the last successful run did not have it. That run
- * has recorded a certificate for each of its controllers.
- */
-function hasNeverJoined(name: string, { members, recordedExpiry }: Evidence): boolean {
-  const lists = serving(members).flatMap(({ status }) => (status.memberIds ? [status.memberIds] : []));
-  const isUnlisted = lists.length > 0 && lists.every((ids) => !(name in ids));
-  return isUnlisted && Object.keys(recordedExpiry).length > 0 && !(name in recordedExpiry);
-}
-
-function notJoined(name: string, { target }: Evidence): Omit<Diagnosis, "id"> {
+function notJoined(name: string, evidence: Evidence): Omit<Diagnosis, "id"> {
   return {
     problem: `${name} has not joined the cluster yet.`,
     advice:
       "The run that adds it has failed or is still running. A new run adds it, or removes it if you set controllerCount back. " +
       `Removing it needs steps by hand if it is protected: ${PROTECTION_GUIDE}`,
-    command: pulumiCommand("up", target),
+    command: hasQuorum(evidence) ? pulumiCommand("up", evidence.target) : undefined,
   };
 }
 
@@ -95,7 +86,7 @@ function unreadable(name: string, evidence: Evidence, othersDisagree: boolean): 
       ...finding,
       advice: `The other members disagree, so leave that data in place until you have settled that: ${docs}`,
     };
-  if (serving(evidence.members).length < evidence.members.length - 1 || !hasQuorum(evidence))
+  if (serving(evidence.members).length < countMembers(evidence) - 1 || !hasQuorum(evidence))
     return {
       ...finding,
       advice: `Another member is down or could not be reached, so leave that data in place for now. It may be the only copy of some writes: ${docs}`,

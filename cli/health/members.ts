@@ -3,6 +3,7 @@
 import type { FailureKind } from "../../client/errors";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { instanceCommand, type Machine, stepFor, vmsInTheWay } from "../members/machines";
+import { isMajority } from "../members/membership";
 import { type Reached, reached, type Surveyed } from "../members/survey";
 import { IF_ACCESS_WORKS, IF_NO_CAPACITY, ifMemberIsDown } from "../members/vmAdvice";
 import { consistencyFindings } from "./consistency";
@@ -68,7 +69,7 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Diagnosis | undefine
   // A member that cannot reach a majority is only at fault if a majority is running.
   const running = reached(evidence.members).filter((other) => other.status.state !== "stopped");
   if (status.state === "no-quorum")
-    return hasQuorum(evidence) || running.length > evidence.members.length / 2
+    return hasQuorum(evidence) || isMajority(running, evidence)
       ? {
           id: "member-isolated",
           problem: `etcd on ${name} is running, but cannot reach the other members.`,

@@ -4,24 +4,14 @@ import { basename } from "node:path";
 import { toolCommand } from "../../core/toolCommand";
 import { formatTime } from "../format";
 import { isDiskGone, vmsInTheWay } from "../members/machines";
+import { countMembers, isMajority } from "../members/membership";
 import { namesOf, newestFirst, reached, type Surveyed, serving } from "../members/survey";
 import { backToServiceAdvice } from "../restore/advice";
 import { describeProgress, hasKnownRecords, STAGES, safestAction } from "../restore/stage";
 import type { Evidence } from "./evidence";
 import type { Finding } from "./finding";
 
-type Members = Pick<Evidence, "members" | "machines" | "recordedExpiry">;
-
-/**
- * The size of the cluster, without the blank controllers that a failed run has added. The last successful run has
- * recorded a certificate for each of its own.
- */
-function countVoters({ members, recordedExpiry }: Members): number {
-  if (!members.some(({ controller }) => controller.name in recordedExpiry)) return members.length;
-  return members.filter(
-    ({ controller, status }) => controller.name in recordedExpiry || status?.data !== "absent",
-  ).length;
-}
+type Members = Pick<Evidence, "members" | "machines" | "joins">;
 
 /** The alarms that any member reports, or null if none could list them. */
 export function alarmsOf(members: readonly Surveyed[]): string[] | null {
@@ -45,13 +35,13 @@ export function hasQuorum(evidence: Members): boolean | null {
     const machine = machines.get(controller.name);
     return !status && (!machine || machine.vmStatus === "RUNNING");
   });
-  return mayBeRunning.length > countVoters(evidence) / 2 ? null : false;
+  return isMajority(mayBeRunning, evidence) ? null : false;
 }
 
 /** True only on evidence. The cluster then cannot regain its quorum, and has to be restored. */
 export function isMajorityDataLost(evidence: Members): boolean {
   const mayStart = mayHaveData(evidence).filter(({ status }) => !status?.isRolledBack);
-  return hasQuorum(evidence) === false && mayStart.length <= countVoters(evidence) / 2;
+  return hasQuorum(evidence) === false && !isMajority(mayStart, evidence);
 }
 
 /** Until the first `up` has started etcd, no member has data, and none has lost any. Only a finished `up` records outputs. */
@@ -124,7 +114,7 @@ export function quorumFindings(evidence: Evidence): Finding[] {
   if (hasQuorum(evidence) !== false || evidence.restore.explainsOutage) return [];
   if (isNeverStarted(evidence)) return [];
   if (isMajorityDataLost(evidence)) return [withConfigFileStep(majorityLost(evidence), evidence)];
-  const voters = countVoters(evidence);
+  const voters = countMembers(evidence);
   const needed = Math.floor(voters / 2) + 1;
   return [
     {

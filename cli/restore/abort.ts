@@ -1,4 +1,5 @@
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
+import { isMajority } from "../members/membership";
 import { namesOf, reached, survey, whyNotServing } from "../members/survey";
 import { confirm, out, progress, withProgress } from "../terminal";
 import { unmountedAdvice, withWayOut } from "./advice";
@@ -68,16 +69,15 @@ async function putOldDataBack({ run, members }: Claim, context: RestoreContext):
   ).catch((error: Error) => {
     throw new Error(`${error.message}\nThe abort has not finished. Run the same command again.`);
   });
-  const started = members.filter((_, index) => answers[index]?.isStarted).map(({ controller }) => controller);
+  const started = members.filter((_, index) => answers[index]?.isStarted);
   const waitUntilServing = async () => {
     for (let poll = 1; ; poll++) {
-      const problems = whyNotServing(await survey(started));
+      const problems = whyNotServing(await survey(started.map(({ controller }) => controller)));
       if (problems.length === 0 || poll === POLLS) return problems;
       await context.pause(POLL_S);
     }
   };
-  const hasMajority = started.length > context.members.length / 2;
-  const problems = hasMajority
+  const problems = isMajority(started, context)
     ? await longStep("Waiting for the members", waitUntilServing, context)
     : ["too few members were started for a quorum."];
   if (problems.length > 0)

@@ -3,6 +3,7 @@
 import { shellQuote } from "../../core/controller/shell";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { isDiskGone, type Machine, stepFor } from "../members/machines";
+import { isMajority } from "../members/membership";
 import { namesOf, reached, type Surveyed } from "../members/survey";
 import {
   IF_ACCESS_WORKS,
@@ -49,7 +50,7 @@ export function abortFirstAdvice(context: RestoreContext): string {
 
 /** A restore needs every VM, but the old cluster needs only a majority. Empty unless an abort would end the outage. */
 export function backToServiceAdvice(
-  { members, restore }: Pick<RestoreContext, "members" | "restore">,
+  { members, joins, restore }: Pick<RestoreContext, "members" | "joins" | "restore">,
   abortCommand: string,
 ): string[] {
   const silent = members.filter(({ status }) => !status);
@@ -57,7 +58,7 @@ export function backToServiceAdvice(
     ({ status }) => status.data === "readable" && !status.isRolledBack,
   );
   if (silent.length === 0 || STAGES[restore.stage].onAbort === "refuse") return [];
-  if (canStart.length <= members.length / 2) return [];
+  if (!isMajority(canStart, { members, joins })) return [];
   return [
     `If ${namesOf(silent)} cannot be brought back, \`${abortCommand}\` brings the cluster back into service on its old data, as long as no member has started on the restored data.`,
   ];

@@ -1,6 +1,7 @@
 import type { Route, Target } from "../../core/toolCommand";
 import { bucketOf, type Storage } from "../backups/storage";
 import type { Machines } from "../members/machines";
+import type { Membership } from "../members/membership";
 import { type Surveyed, survey } from "../members/survey";
 import { withProgress } from "../terminal";
 import type { RestoreStack, StackFacts } from "./restoreStack";
@@ -43,7 +44,7 @@ export interface RestoreIo {
 }
 
 /** What was found before anything was changed. */
-export interface RestoreContext extends RestoreIo, RestoreEvidence {
+export interface RestoreContext extends RestoreIo, RestoreEvidence, Membership {
   readonly options: RestoreOptions & { readonly configKey: string };
   readonly facts: StackFacts;
   /** What Google says about the controllers that did not answer, or have not mounted their data disk. */
@@ -71,7 +72,15 @@ export async function readContext(given: RestoreOptions, io: RestoreIo): Promise
   const names = given.abort ? [] : withUnexaminedDisk(members, facts);
   const machines: Machines =
     names.length > 0 ? await withProgress("Asking Google Cloud", io.stack.machines(names)) : new Map();
-  return { ...io, ...evidence, machines, options: { ...options, ignoreSurvivors }, restore, now: new Date() };
+  return {
+    ...io,
+    ...evidence,
+    joins: facts.joins,
+    machines,
+    options: { ...options, ignoreSurvivors },
+    restore,
+    now: new Date(),
+  };
 }
 
 function withUnexaminedDisk(members: readonly Surveyed[], { diskOwners }: StackFacts): string[] {

@@ -63,7 +63,7 @@ export function describeLosses(source: Source, limits: RestoreLimits, context: R
     serving(members).length > 0 && "The cluster is serving now, and will be down until the restore is done.",
     ...outageWarnings(context),
     survivor &&
-      canRegainQuorum(members) &&
+      canRegainQuorum(context) &&
       "A majority of the members still has data. Starting them again loses nothing, and needs no restore.",
     passedOver.length > 0 &&
       `The cluster's data still exists on ${namesOf(passedOver)}, and may be newer than this source.`,

@@ -15,6 +15,7 @@ import { type Change, changesIn, TYPES } from "../guard/changes";
 import { judgePreview } from "../guard/judge";
 import { UNKNOWN_VALUE } from "../guard/preview";
 import { withProgress } from "../terminal";
+import { addedControllersAdvice, addedOwnerOf } from "./addedControllers";
 import { commandTo } from "./advice";
 import type { RestoreContext } from "./context";
 import { explainObstacles, obstaclesIn } from "./protection";
@@ -28,7 +29,7 @@ export interface PendingChanges {
   /** What changes besides the data, for the operator to read. */
   readonly description: string;
   /** The changes that need `--allow-deletions`. */
-  readonly deletions: readonly string[];
+  readonly deletions: readonly Change[];
   /** Why deletion protection is certain to make `pulumi up` fail, and the way out. Empty if it is not. */
   readonly protectionProblem: string;
 }
@@ -68,10 +69,7 @@ export async function previewRestore(address: string, context: RestoreContext): 
   return {
     limits: limitsIn(changes, address, context),
     description: printableLines(lines.join("\n")),
-    deletions: others
-      .filter((change) => isDeletion(change, context))
-      .map(describeChange)
-      .sort(),
+    deletions: others.filter((change) => isDeletion(change, context)),
     protectionProblem,
   };
 }
@@ -99,11 +97,17 @@ export function requireNoProtectionProblem({ protectionProblem }: PendingChanges
   if (protectionProblem) throw protectionRefusal(protectionProblem);
 }
 
-export function requireNoDeletions({ deletions }: PendingChanges): void {
+export function requireNoDeletions({ deletions }: PendingChanges, context: RestoreContext): void {
+  const owners = deletions.map(({ op, urn }) => (op === "delete" ? addedOwnerOf(urn, context) : undefined));
   const refusal = listed(
-    "nothing was changed: this checkout has undeployed changes that would delete resources during the restore:",
-    deletions,
-    "Revert them, or check out the deployed commit. If you want them, add --allow-deletions.",
+    "nothing was changed: the restore's `pulumi up` would delete these resources:",
+    deletions.map(describeChange).sort(),
+    ...(owners.every(Boolean)
+      ? []
+      : [
+          "This checkout has undeployed changes. Revert them, or check out the deployed commit. If you want them, add --allow-deletions.",
+        ]),
+    ...addedControllersAdvice(owners, "add --allow-deletions."),
   );
   if (refusal) throw new Error(printableLines(refusal));
 }

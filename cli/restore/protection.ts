@@ -9,6 +9,7 @@ import { parseUrn } from "../../core/urn";
 import { changesIn, TYPES } from "../guard/changes";
 import { type Preview, type PreviewStep, UNKNOWN_VALUE } from "../guard/preview";
 import { protectedResourcesIn } from "../guard/protection";
+import { addedControllersAdvice, addedOwnerOf } from "./addedControllers";
 import type { RestoreContext } from "./context";
 
 /** A protected resource that the restore's `pulumi up` would delete or replace. */
@@ -86,11 +87,19 @@ export function explainObstacles(obstacles: readonly Obstacle[], context: Restor
         ...obstacles.flatMap((obstacle) => commandsFor(obstacle, context)).map((command) => `  ${command}`),
       ]
     : [`Otherwise, first remove the protection by hand: ${PROTECTION_GUIDE}`];
+  const owners = obstacles.map(({ urn, isReplaced }) =>
+    isReplaced ? undefined : addedOwnerOf(urn, context),
+  );
   return listed(
     "the restore's `pulumi up` would fail, because these resources are protected from deletion:",
     lines,
-    "If the cause is an undeployed change, revert it, or check out the deployed commit.",
-    ...steps,
+    ...(owners.every(Boolean)
+      ? []
+      : ["If the cause is an undeployed change, revert it, or check out the deployed commit.", ...steps]),
+    ...addedControllersAdvice(
+      owners,
+      `remove the protection by hand, and restore again with --allow-deletions. Skip the guide's \`pulumi up\`, because the restore runs its own: ${PROTECTION_GUIDE}`,
+    ),
   );
 }
 

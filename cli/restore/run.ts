@@ -82,7 +82,7 @@ async function confirmAndPrepare(source: Source, context: RestoreContext): Promi
   const mayRefuse = !continuesAfterStop(source, context);
   if (mayRefuse) requireNoProtectionProblem(pending);
   out(describeRestore(source, pending, context));
-  if (mayRefuse && !options.allowDeletions) requireNoDeletions(pending);
+  if (mayRefuse && !options.allowDeletions) requireNoDeletions(pending, context);
   await confirm("Restore?", options);
   context.beginChanges();
 

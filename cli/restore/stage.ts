@@ -3,6 +3,7 @@
 
 import type { RestoreState } from "../../client/requests";
 import { includesBackup } from "../../core/etcd/backup";
+import { isAddedByFailedRun, isMajority } from "../members/membership";
 import { type Reached, reached, type Surveyed, serving } from "../members/survey";
 import { isPartOfRestore, type StateRecords } from "./stateRecords";
 
@@ -166,7 +167,7 @@ function stageOf(backup: string, marker: Marker | undefined, evidence: RestoreEv
   if (hasStartedOn(backup, evidence)) return "started";
   if (mayHaveStartedOn(backup, evidence)) return "unknown";
   if (!marker) return stageWithoutMarker(backup, evidence);
-  if (serving(members).length === 0) return hasStoppedCluster(members) ? "stopped" : "downAnyway";
+  if (serving(members).length === 0) return hasStoppedCluster(evidence) ? "stopped" : "downAnyway";
   return serving(members).every(({ status }) => status.restore.inProgress) ? "begun" : "calledOff";
 }
 
@@ -174,10 +175,10 @@ function stageOf(backup: string, marker: Marker | undefined, evidence: RestoreEv
  * One stopped member proves nothing, because an abort may have missed it while the others went on serving. The restore
  * must have stopped a majority, or else every member with data that it could reach.
  */
-function hasStoppedCluster(members: readonly Surveyed[]): boolean {
+function hasStoppedCluster({ members, facts: { joins } }: RestoreEvidence): boolean {
   const stopped = reached(members).filter(isStoppedForRestore);
   if (stopped.length === 0) return false;
-  if (stopped.length > members.length / 2) return true;
+  if (isMajority(stopped, { members, joins })) return true;
   const records = stopped.map(({ status }) => status.restore.silentAtStart);
   return members
     .filter((member) => !isStoppedForRestore(member))
@@ -238,11 +239,16 @@ export function hasStartedOn(backup: string, { facts, members }: RestoreEvidence
   return includesBackup(known, backup);
 }
 
-/** No member starts until every controller's restore Command has replaced its old data. */
+/**
+ * No member starts until the restore Command of every controller in that run has replaced its old data. The run has
+ * left out the controllers that a failed run has added if that change was reverted. They have the highest indexes.
+ */
 function mayHaveStartedOn(backup: string, { facts, members }: RestoreEvidence): boolean {
-  if (members.every(hasKnownRecords) || withOwnData(members).length > 0) return false;
-  const finished = facts.resources.filter(({ name }) => isPartOfRestore(name, backup, "command"));
-  return finished.length >= members.length;
+  if (withOwnData(members).length > 0) return false;
+  const finished = facts.resources.filter(({ name }) => isPartOfRestore(name, backup, "command")).length;
+  const mayBeLeftOut = ({ controller }: Surveyed) =>
+    isAddedByFailedRun(controller.name, { members, joins: facts.joins });
+  return members.slice(finished).every(mayBeLeftOut) && !members.slice(0, finished).every(hasKnownRecords);
 }
 
 /** Whether some members may have started on the unfinished restore's data while others are still waiting to. */

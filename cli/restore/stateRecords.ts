@@ -1,22 +1,27 @@
 import { parseCommandName, restoreName, restoreStashName } from "../../core/controller/phases";
 import { at } from "../../core/json";
 import { restoredBackupsIn } from "../../core/plan/lastRun";
-import { clusterOutputs, type StateResource } from "../../core/stackExport";
+import type { StateResource } from "../../core/stackExport";
+import { clusterIn } from "../clusterState";
+import { type JoinRecords, joinRecordsOf } from "../members/membership";
 
-/** What Pulumi's state records about restores. */
+/** What Pulumi's state records about restores, and about the members that they concern. */
 export interface StateRecords {
   /** `restoreFrom` as of the last `pulumi up` that succeeded. */
   readonly lastRestoreFrom: string;
   /** Every backup that had been restored by then, including that one. */
   readonly restoredBackups: readonly string[];
+  readonly joins: JoinRecords;
   readonly resources: readonly Pick<StateResource, "name" | "urn">[];
 }
 
 export function stateRecordsIn(state: readonly StateResource[]): StateRecords {
-  const outputs = clusterOutputs(state);
+  const cluster = clusterIn(state);
+  const { outputs } = cluster;
   return {
     lastRestoreFrom: String(at(outputs, "settings", "restoreFrom") ?? ""),
     restoredBackups: restoredBackupsIn(outputs),
+    joins: joinRecordsOf(cluster),
     resources: state,
   };
 }

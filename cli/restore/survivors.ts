@@ -1,4 +1,5 @@
 import { toolCommand } from "../../core/toolCommand";
+import { isMajority, type Membership } from "../members/membership";
 import { namesOf, newestFirst, type Reached, reached, type Surveyed, serving } from "../members/survey";
 import { confirm, progress } from "../terminal";
 import { abortFirstAdvice, bringBackAdvice, commandFor, commandTo, unmountedAdvice } from "./advice";
@@ -53,8 +54,9 @@ function silentSurvivorAdvice(context: RestoreContext): string[] {
 }
 
 /** etcd never starts on a data disk that was recreated from a snapshot, although its data can be restored. */
-export function canRegainQuorum(members: readonly Surveyed[]): boolean {
-  return survivorsIn(members).filter(({ status }) => !status.isRolledBack).length > members.length / 2;
+export function canRegainQuorum(membership: Membership): boolean {
+  const canStart = survivorsIn(membership.members).filter(({ status }) => !status.isRolledBack);
+  return isMajority(canStart, membership);
 }
 
 /**
@@ -77,7 +79,7 @@ export function requireNoSurvivor(context: RestoreContext): void {
       `nothing was changed: the data on ${namesOf(survivors)} comes from disk snapshots, which may be older or newer than this source.\n` +
         `Compare their times. To keep that data, run: ${restoreBest}\nIf this source is newer, add --ignore-survivors.`,
     );
-  const instead = canRegainQuorum(members)
+  const instead = canRegainQuorum(context)
     ? "That is a majority, so start those members instead, which loses nothing: docs/operate/incidents.md#a-majority-is-down"
     : `To keep it, run: ${restoreBest}`;
   throw new Error(

@@ -30,6 +30,9 @@ export interface Situation
   readonly bucketName?: string;
   readonly intervalMinutes?: number;
   readonly namePrefix?: string;
+  /** How many controllers the last successful run had. By default, no run has recorded that. */
+  readonly deployed?: number;
+  readonly converged?: readonly string[];
 }
 
 export function evidenceOf(situation: Situation = {}): Evidence {
@@ -49,6 +52,10 @@ export function evidenceOf(situation: Situation = {}): Evidence {
     etcdVersion: "3.5.33",
     sizeBytes: 4128,
   });
+  const joins = {
+    deployed: surveyed.slice(0, situation.deployed ?? 0).map(({ controller }) => controller.name),
+    converged: situation.converged ?? [],
+  };
   return {
     now: situation.now ?? NOW,
     target: situation.target ?? { stack: "prod" },
@@ -65,10 +72,11 @@ export function evidenceOf(situation: Situation = {}): Evidence {
       contents: typeof bucket === "string" ? bucket : bucket.map(stored),
     },
     recordedExpiry: situation.recordedExpiry ?? {},
+    joins,
     pendingPhases: situation.pendingPhases ?? [],
     restore: restoreProgress({
       members: surveyed,
-      facts: stateRecordsIn([]),
+      facts: { ...stateRecordsIn([]), joins },
       configured: "",
     }),
     unchecked: situation.unchecked ?? {},

@@ -111,6 +111,16 @@ test("the certificates' dates are found in nested outputs", async () => {
   expect((await evidence({}, state)).recordedExpiry).toEqual(EXPIRY);
 });
 
+test.each(["vmFingerprints", "vmMarks"])("who has joined is read from %s and the phases", async (output) => {
+  const state = withOutputs({ [output]: { "controller-0": "a" } }).filter(
+    ({ name }) => name !== "member-2-converge",
+  );
+  expect((await evidence({}, state)).joins).toEqual({
+    deployed: ["controller-0"],
+    converged: ["controller-0", "controller-1"],
+  });
+});
+
 test("what a controller could not read is reported as not checked", async () => {
   const controllers = fakeControllers([], { crashes: null }, { bootDisk: null }, { dataDisk: null });
   const { unchecked } = await gatherEvidence({}, STATE, controllers, QUIET);

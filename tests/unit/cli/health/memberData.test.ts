@@ -43,10 +43,8 @@ test("a new VM has no etcd to start, so Pulumi mounts its disk", () => {
 
 describe("a controller that a failed run has added", () => {
   const BLANK = { ...STOPPED, data: "absent" } as const;
-  const expiryOf = (count: number) =>
-    Object.fromEntries(Array.from({ length: count }, (_, i) => [`controller-${i}`, "2031-01-01T00:00:00Z"]));
-  const findingOf = (members: FakeMember[], deployed = 3) =>
-    assess(evidenceOf({ members, recordedExpiry: expiryOf(deployed) })).findings.find(
+  const findingOf = (members: FakeMember[], deployed = 3, converged: string[] = []) =>
+    assess(evidenceOf({ members, deployed, converged })).findings.find(
       ({ member }) => member === "controller-3",
     );
 
@@ -65,17 +63,56 @@ describe("a controller that a failed run has added", () => {
     ["three", [NO_QUORUM, STOPPED, BLANK, BLANK, BLANK], 3],
   ])("does not count towards the majority of a cluster of %s", (_, members, deployed) => {
     const idsWith = (count: number) =>
-      assess(evidenceOf({ members, recordedExpiry: expiryOf(count) })).findings.map(({ id }) => id);
+      assess(evidenceOf({ members, deployed: count })).findings.map(({ id }) => id);
     expect(idsWith(deployed)).toContain("no-quorum");
     expect(idsWith(members.length)).toContain("majority-data-lost");
   });
 
-  test.each<[string, FakeMember[], number]>([
-    ["a successful run has deployed it", [{}, {}, {}, BLANK], 4],
-    ["no run has recorded its controllers", [{}, {}, {}, BLANK], 0],
-    ["the cluster lists it", [{ memberIds: { "controller-3": "1" } }, {}, {}, BLANK], 3],
-    ["no member can list the others", [STOPPED, "lost", "lost", BLANK], 3],
-  ])("may have lost its data if %s", (_why, members, deployed) => {
-    expect(findingOf(members, deployed)?.problem).toBe("controller-3 has no data.");
+  test.each<[string, FakeMember[], number, string[]]>([
+    ["a successful run has deployed it", [{}, {}, {}, BLANK], 4, []],
+    ["no run has recorded its controllers", [{}, {}, {}, BLANK], 0, []],
+    ["the cluster lists it", [{ memberIds: { "controller-3": "1" } }, {}, {}, BLANK], 3, []],
+    [
+      "a member without a quorum lists it",
+      [{ ...NO_QUORUM, memberIds: { "controller-3": "1" } }, "lost", "lost", BLANK],
+      3,
+      [],
+    ],
+    [
+      "it has converged, and no member can list the others",
+      [STOPPED, "lost", "lost", BLANK],
+      3,
+      ["controller-3"],
+    ],
+  ])("may have lost its data if %s", (_why, members, deployed, converged) => {
+    expect(findingOf(members, deployed, converged)?.problem).toBe("controller-3 has no data.");
+  });
+
+  test.each<[string, FakeMember]>([
+    ["is silent", "lost"],
+    ["has not mounted its disk", UNMOUNTED],
+    ["has data", STOPPED],
+  ])("counts if it %s, and only a member without a quorum leaves it out", (_, added) => {
+    const [first] = assess(
+      evidenceOf({ members: [NO_QUORUM, STOPPED, STOPPED, added], deployed: 3 }),
+    ).findings;
+    expect(first?.problem).toContain("A quorum needs 3 of the 4 members");
+  });
+
+  test.each<[string, FakeMember[], object]>([
+    [
+      "unreadable data",
+      [{}, UNREADABLE, {}],
+      { id: "data-unreadable", command: expect.stringContaining(" mv ") },
+    ],
+    [
+      "data that differs",
+      [{}, { isBehind: { "controller-0": true, "controller-2": true } }, {}],
+      { id: "data-differs" },
+    ],
+    ["a blocked path", [NO_QUORUM, NO_QUORUM, STOPPED], { id: "member-isolated" }],
+  ])("does not change the advice for a member with %s", (_, members, expected) => {
+    const { findings } = assess(evidenceOf({ members: [...members, BLANK], deployed: 3 }));
+    expect(findings.find(({ member }) => member === "controller-1")).toMatchObject(expected);
   });
 });

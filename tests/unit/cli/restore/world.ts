@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { bucketOf } from "../../../../cli/backups/storage";
 import type { Preview, PreviewStep } from "../../../../cli/guard/preview";
 import type { Machines } from "../../../../cli/members/machines";
+import type { JoinRecords } from "../../../../cli/members/membership";
 import { PreviewFailed, type StackFacts } from "../../../../cli/restore/restoreStack";
 import { ControllerError } from "../../../../client/errors";
 import type { AnswerTo, InputOf, MemberStatus, Request } from "../../../../client/requests";
@@ -77,6 +78,7 @@ export class World {
   hasFinishedUp = true;
   /** The controllers that the outputs list with a disk, although the state no longer has them. */
   diskOwners: string[] = [];
+  joins: JoinRecords = { deployed: [], converged: [] };
   doesGoogleAnswer = true;
   objects = [OLD, NEW];
   content = SNAPSHOT;
@@ -121,7 +123,8 @@ export class World {
   }
 
   hasQuorum(): boolean {
-    return this.members.filter(({ isRunning }) => isRunning).length > this.members.length / 2;
+    const voters = new Set([...this.joins.deployed, ...this.joins.converged]).size || this.members.length;
+    return this.members.filter(({ isRunning }) => isRunning).length > voters / 2;
   }
 
   facts(): Omit<StackFacts, "controllers"> {
@@ -136,6 +139,7 @@ export class World {
       limits: this.deployed,
       hasFinishedUp: this.hasFinishedUp,
       diskOwners: this.diskOwners,
+      joins: this.joins,
       resources: [...this.resources].map((urn) => ({ name: parseUrn(urn).name, urn })),
     };
   }

@@ -1,0 +1,55 @@
+// Who counts towards a quorum. A run that fails to add members leaves controllers in the state that may never have joined.
+
+import { fingerprintsIn } from "../../core/compatibility";
+import { record } from "../../core/json";
+import type { ClusterState } from "../clusterState";
+import { reached, type Surveyed, serving } from "./survey";
+
+/** What Pulumi's state shows about who has joined the cluster, by controller name. */
+export interface JoinRecords {
+  /** The controllers of the last `pulumi up` that succeeded. Empty if none has. */
+  readonly deployed: readonly string[];
+  /** Those whose `converge` has succeeded, even in a run that failed afterwards. That phase makes a controller join. */
+  readonly converged: readonly string[];
+}
+
+/** All of the stack's controllers, and the state's records of them. */
+export interface Membership {
+  readonly members: readonly Surveyed[];
+  readonly joins: JoinRecords;
+}
+
+export function joinRecordsOf({ outputs, controllers }: ClusterState): JoinRecords {
+  return {
+    deployed: Object.keys(record(fingerprintsIn(outputs))),
+    converged: controllers.filter(({ phases }) => phases.converge).map(({ name }) => name),
+  };
+}
+
+/** Whether the last successful run lacked this controller. False if there is no record of that run. */
+export function isAddedByFailedRun(name: string, { members, joins: { deployed } }: Membership): boolean {
+  return members.some(({ controller }) => deployed.includes(controller.name)) && !deployed.includes(name);
+}
+
+/**
+ * Whether a controller counts as a member. It does, unless something shows that it has not joined.
+ *
+ * Use this only to count. A search for data has to look at every controller, in case the records are wrong.
+ */
+export function isMember({ controller: { name }, status }: Surveyed, membership: Membership): boolean {
+  const { members, joins } = membership;
+  if (!isAddedByFailedRun(name, membership)) return true;
+  if (reached(members).some((other) => other.status.memberIds?.[name])) return true;
+  // A member without a quorum may have missed the join, so only a healthy member's list can rule it out.
+  if (serving(members).some((other) => other.status.memberIds)) return false;
+  return status?.data !== "absent" || joins.converged.includes(name);
+}
+
+export function countMembers(membership: Membership): number {
+  return membership.members.filter((member) => isMember(member, membership)).length;
+}
+
+/** Whether these controllers include more than half of the members. */
+export function isMajority(some: readonly Surveyed[], membership: Membership): boolean {
+  return some.filter((member) => isMember(member, membership)).length > countMembers(membership) / 2;
+}
