@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { needs } from "../../../../tests/needs";
@@ -93,6 +93,53 @@ test("on a Mac, setup refuses before it loads anything that needs a newer bash",
   expect(run(join(checkout, "lab/bin/setup"))).toMatchObject({
     status: 1,
     stderr: expect.stringMatching(/^error: the lab needs Linux/),
+  });
+});
+
+describe("in a new clone", () => {
+  const { test } = needs("Linux");
+  const lab = (...args: string[]) => run(join(checkout, "lab/bin/lab"), ...args);
+  const NOT_SET_UP = { status: 1, stderr: expect.stringContaining("the lab is not set up here") };
+
+  beforeEach(() => {
+    fakeSystem("Linux", "x86_64");
+    cpSync(join(ROOT, "lab/bin/lab"), join(checkout, "lab/bin/lab"));
+    fake("lab/toolchain/machine.sh", "exit 0");
+    fake("lab/toolchain/run.sh", 'echo "$@" with "$ETCD_LAB_PLUGINS"');
+    fake("lab/bin/setup", "mkdir -p node_modules/.bin && touch node_modules/.bin/esbuild");
+  });
+
+  test("the documented command for other plugins starts the lab", () => {
+    const readme = readFileSync(join(ROOT, "lab/README.md"), "utf8");
+    const [, command = "false"] = /`(npm run lab -- down && [^`]+)`/.exec(readme) ?? [];
+    const scripts = command.replace("npm run lab --", "lab/bin/lab").replace("npm start", "lab/bin/start");
+    expect(run("bash", "--norc", "-c", scripts)).toEqual({
+      status: 0,
+      stdout: expect.stringMatching(/^There is no lab to remove .*\nlab\/cli\.ts start with terraform\n$/),
+      stderr: "",
+    });
+  });
+
+  test("down works after `npm ci` too, on a machine where setup has not installed `ip` yet", () => {
+    run(join(checkout, "lab/bin/setup"));
+    // A search path with only the programs that the script itself needs.
+    run(
+      "bash",
+      "--norc",
+      "-c",
+      'for name in bash dirname readlink; do ln -s "$(command -v $name)" bin; done',
+    );
+    expect(run("env", `PATH=${checkout}/bin`, "lab/bin/lab", "down")).toMatchObject({
+      status: 0,
+      stdout: expect.stringMatching(/^There is no lab to remove /),
+    });
+  });
+
+  test("down does not report success while a lab's directory exists, or for other labs", () => {
+    expect(lab("down", "--all")).toMatchObject(NOT_SET_UP);
+    expect(run("env", "ETCD_LAB_DIR=bin", "lab/bin/lab", "down")).toMatchObject(NOT_SET_UP);
+    mkdirSync(join(checkout, ".lab"));
+    expect(lab("down")).toMatchObject(NOT_SET_UP);
   });
 });
 
