@@ -2,6 +2,7 @@ import { relative } from "node:path";
 import { GCLOUD_ENV } from "../../client/gcloudEnv";
 import { runProgram } from "../../client/runProgram";
 import { shellQuote } from "../../core/controller/shell";
+import { releaseAdvice } from "../../core/etcd/defects";
 import { errorIn } from "../gcloud";
 import { GH_ENV } from "../gh";
 import { problemsIn, renderCheckResults } from "../preflight/checkResult";
@@ -146,6 +147,8 @@ function nextSteps(goal: Goal, found: Inventory): string {
   })
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}: ${JSON.stringify(value)}`);
+  // If the program does not read the stack's file, its release is not known here. `verify` finds it in the state.
+  const advice = readsStackFile && releaseAdvice(settings.etcdVersion, settings.controllerCount);
   const notes = [
     results.some(({ status }) => status === "warning") && "Read the warnings above before you go on.",
     !readsStackFile && `Give EtcdCluster these arguments in your program: ${args.join(", ")}`,
@@ -154,6 +157,7 @@ function nextSteps(goal: Goal, found: Inventory): string {
       !hasResources &&
       `No zones were chosen. Check \`zones\` in Pulumi.${stack}.yaml.`,
     ...(found.notes ?? []),
+    advice && `Note: ${advice}`,
   ];
   const leftToUser = ["osLoginServiceAccount", "backupBucket"].filter(
     (name) =>

@@ -3,7 +3,7 @@ import { formatTable } from "../format";
 import type { VerifyReport } from "./report";
 
 /** Renders the table, and then each difference with its fix. */
-export function renderText({ controllers, rows, findings, unchecked }: VerifyReport): string {
+export function renderText({ controllers, rows, findings, unchecked, notes }: VerifyReport): string {
   const table = formatTable([["", ...controllers], ...rows.map(({ check, cells }) => [check, ...cells])]);
   const details = findings.flatMap(({ where, what, declared, found, fix }) => [
     `${where}: ${printable(what)}`,
@@ -13,10 +13,11 @@ export function renderText({ controllers, rows, findings, unchecked }: VerifyRep
     "",
   ]);
   const skipped = Object.entries(unchecked).map(([check, why]) => `Not checked: ${check}: ${printable(why)}`);
+  const advice = notes.map((note) => `Note: ${printable(note)}`);
   const count = findings.filter(({ isReminder }) => !isReminder).length;
   const verdict =
     count > 0
       ? `${count} ${count === 1 ? "difference" : "differences"} between the declared and the running cluster.`
       : `Everything ${skipped.length > 0 ? "that was checked " : ""}is as declared.`;
-  return `${[table, ...details, ...skipped, verdict].join("\n")}\n`;
+  return `${[table, ...details, ...advice, ...skipped, verdict].join("\n")}\n`;
 }

@@ -1,4 +1,5 @@
 import type { CheckReport } from "../../client/requests";
+import { releaseAdvice } from "../../core/etcd/defects";
 import { pulumiCommand } from "../../core/toolCommand";
 import { checkOf, type Evidence } from "../health/evidence";
 import { fixOf } from "../health/finding";
@@ -39,6 +40,8 @@ export interface VerifyReport {
   readonly findings: readonly Required<LocatedDifference>[];
   /** The checks that could not run, each with the reason. */
   readonly unchecked: CloudResult["unchecked"];
+  /** Advice about what is declared. It is kept out of the findings, which scripts expect to be empty for a sound cluster. */
+  readonly notes: readonly string[];
   readonly hasDrift: boolean;
 }
 
@@ -96,8 +99,15 @@ export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 
     rows: rowsOf(cluster, nodes, findings, live),
     findings,
     unchecked: { ...cloud.unchecked, ...evidence.unchecked },
+    notes: notesAbout(cluster),
     hasDrift: findings.some(({ isReminder }) => !isReminder),
   };
+}
+
+/** The members have different releases after an upgrade that stopped halfway. */
+function notesAbout({ members }: DeclaredCluster): string[] {
+  const releases = new Set(members.map(({ version }) => version));
+  return [...releases].flatMap((release) => releaseAdvice(release, members.length) ?? []);
 }
 
 /** A controller that gave no status is left out, because the health model has already said why. */

@@ -136,12 +136,36 @@ export function defectsOf(version: Version, members: number): string[] {
  * recommended release to go to, it returns the first release that fixes all such defects.
  */
 export function neededUpgrade(version: Version, members: number): string | undefined {
-  const fixed = defectsInCluster(version, members)
-    .filter((defect) => !REMAINING_DEFECTS.includes(defect))
-    .flatMap(({ fixedIn }) => parseVersion(fixedIn[version.minor] ?? "") ?? [])
+  const defects = defectsInCluster(version, members).filter((defect) => !REMAINING_DEFECTS.includes(defect));
+  const fixed = firstReleaseWithout(defects, version);
+  return fixed && (recommendedRelease(version.minor) ?? formatVersion(fixed));
+}
+
+/**
+ * Names the first release without any of this one's known defects, and how to take it. Unlike {@link neededUpgrade}, it
+ * also counts the defects of the recommended releases, so it is for `init` and `verify`, and not for every `pulumi up`.
+ */
+export function releaseAdvice(release: string, members: number): string | undefined {
+  const version = parseVersion(release);
+  const defects = version ? defectsInCluster(version, members) : [];
+  const fixed = version && firstReleaseWithout(defects, version);
+  if (!fixed) return undefined;
+  const to = formatVersion(fixed);
+  const more = defects.length > 1 ? `, and ${defects.length - 1} more` : "";
+  // Only 3.4 has defects that no release of the same minor version fixes.
+  const steps = fixed.minor === version.minor ? "take-a-new-patch-release" : "from-34";
+  return (
+    `etcd ${release} has known defects: ${defects[0]?.problem}${more}. ` +
+    `To fix them, set etcdVersion to ${to}, and add its checksum with \`npm run releases -- add ${to}\` or etcdSha256: ` +
+    `docs/operate/upgrade.md#${steps}`
+  );
+}
+
+function firstReleaseWithout(defects: readonly Defect[], { minor }: Version): Version | undefined {
+  return defects
+    .flatMap(({ fixedIn }) => parseVersion(fixedIn[minor] ?? "") ?? [])
     .sort(compareVersions)
     .at(-1);
-  return fixed && (recommendedRelease(version.minor) ?? formatVersion(fixed));
 }
 
 /** Whether this release has a defect that makes defragmentation too risky to do at every start. */

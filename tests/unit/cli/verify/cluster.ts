@@ -27,7 +27,7 @@ const secret = (value: unknown) => ({
 const urn = (name: string) =>
   `urn:pulumi:dev::etcd-on-gce::etcd-on-gce:index:EtcdCluster$command:remote:Command::${name}`;
 
-function commandsOf(index: number, bucket: string) {
+function commandsOf(index: number, bucket: string, version: string) {
   const { name, ip } = CONTROLLERS[index] as (typeof CONTROLLERS)[number];
   const connection = secret({
     host: ip,
@@ -41,14 +41,14 @@ function commandsOf(index: number, bucket: string) {
     disk: "etcd-data",
     copied: "",
     size: "50",
-    version: "3.4.10",
+    version,
     url: "https://mirror.example/etcd.tar.gz",
     sha256: SHA256,
     instance: `${index}00`,
   });
   const converge = renderPhase("converge", {
     name,
-    version: "3.4.10",
+    version,
     members: initialCluster(CONTROLLERS),
     config: "1",
     bucket,
@@ -77,8 +77,9 @@ function commandsOf(index: number, bucket: string) {
 export function stackExport(
   count = 3,
   bucket = "",
+  version = "3.4.10",
 ): { deployment: { resources: Record<string, unknown>[] } } {
-  const resources = CONTROLLERS.slice(0, count).flatMap((_, index) => commandsOf(index, bucket));
+  const resources = CONTROLLERS.slice(0, count).flatMap((_, index) => commandsOf(index, bucket, version));
   return {
     deployment: {
       resources: [

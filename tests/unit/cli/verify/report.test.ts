@@ -8,8 +8,11 @@ import { verified } from "./verified";
 
 const row = (check: string, cells: string) => new RegExp(`^${check} +${cells.replaceAll(" ", " +")}$`, "m");
 
+/** A cluster whose release of etcd has no known defect, so that the report has no note. */
+const WITHOUT_DEFECTS = stackExport(3, "", "3.6.9999");
+
 test("a cluster without drift gets a table of ok cells and a clean verdict", () => {
-  const { hasDrift, text, rows } = verified();
+  const { hasDrift, text, rows } = verified({ state: WITHOUT_DEFECTS });
   expect(hasDrift).toBe(false);
   expect(text).toMatch(/^ +controller-0 {2}controller-1 {2}controller-2\nreached by SSH +ok {12}ok {12}ok\n/);
   expect(text).toMatch(/ok\n\nEverything is as declared\.\n$/);
@@ -21,7 +24,7 @@ test("a cluster without drift gets a table of ok cells and a clean verdict", () 
 
 test("a difference is in its member's column, with both values and the fix", () => {
   const disabled = differing("unit", "unit-state", "unit UnitFileState", "enabled", "disabled");
-  const { text } = verified({ reports: [report(), disabled, report()] });
+  const { text } = verified({ state: WITHOUT_DEFECTS, reports: [report(), disabled, report()] });
   expect(text).toMatch(row("unit", "ok DRIFT ok"));
   expect(text).toContain(`
 controller-1: unit UnitFileState
