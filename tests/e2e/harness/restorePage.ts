@@ -1,5 +1,5 @@
 import type { Lab } from "./lab";
-import { blocksBelow } from "./page";
+import { blocksBelow, commandsOf, wordsOf } from "./page";
 import { mustType } from "./typePage";
 
 export const RESTORE_DB = "/mnt/disks/etcd/restore.db";
@@ -77,7 +77,7 @@ export function restoreBackup(lab: Lab, address: string): Promise<string> {
 
 /** Runs the documented `pulumi up` after a preview with the same flags, and returns the preview. */
 export async function upAfterRestore(lab: Lab, block: string): Promise<string> {
-  const [program, command, stack, , ...flags] = block.trim().replaceAll("'", "").split(/\s+/);
+  const [program, command, stack, , ...flags] = commandsOf(block).flatMap(wordsOf);
   expect([program, command, stack]).toEqual(["pulumi", "up", "--stack"]);
   const preview = await lab.must("pulumi", "preview", "--non-interactive", ...flags);
   await lab.mustUp({}, ...flags);
