@@ -5,6 +5,8 @@
 import { type Controller, controllersOf } from "../etcd/topology";
 import type { Settings } from "../settings";
 import { seriesOf } from "../settings/machineSeries";
+import { isReplaced } from "./dataDisks";
+import { mayBeSameImage } from "./image";
 import type { LastRun } from "./lastRun";
 import { MAY_STAY_DOWN } from "./messages";
 import type { Observed, ObservedVm } from "./observed";
@@ -15,10 +17,7 @@ import {
   hardwareOf,
   type VmHardware,
 } from "./vmHardware";
-import { isFingerprintOf, ownAccountId, vmShape } from "./vmShape";
-
-/** The properties that a change of settings updates by stopping the VM. */
-const UPDATED_BY_SETTINGS = ["machineType", "serviceAccount", "scopes"];
+import { declaredDisk, isFingerprintOf, ownAccountId, vmFingerprint, vmShape } from "./vmShape";
 
 /** How a VM differs from the settings, apart from what a transform sets and what this run is going to change anyway. */
 export interface VmDrift {
@@ -31,8 +30,10 @@ export interface VmDrift {
 /** One warning for each VM that reverted settings may not bring back by themselves. */
 export function failedUpdateWarnings({ last, controllers }: Observed, settings: Settings): string[] {
   return controllersOf(settings).flatMap((controller) => {
-    const { vm } = controllers[controller.name] ?? {};
-    return (vm && driftOf(vm, last, settings, controller).warning) || [];
+    const { vm, disk } = controllers[controller.name] ?? {};
+    // A new data disk comes with a new VM.
+    if (!vm || (disk && isReplaced(disk, declaredDisk(settings, controller)))) return [];
+    return driftOf(vm, last, settings, controller).warning || [];
   });
 }
 
@@ -53,31 +54,49 @@ export function driftOf(
   // Without the last run's settings, an ordinary change would look like drift.
   if (last?.settings.machineType === undefined) return { byHand: [], warning: "" };
 
+  // Pulumi sets a property whose value differs from the last run's even without a refresh.
   const isKept = (name: string) => declared[name] === deployed[name];
   if (isFingerprintOf(vm.fingerprint, lastSettings, { ...controller, zone: vm.zone }))
     return { byHand: differing.filter((name) => changed?.includes(name) && isKept(name)), warning: "" };
 
-  // An update that fails halfway leaves the VM stopped, so that is evidence enough if the hash gives none.
-  const suspects = changed ?? (vm.isStopped ? differingProperties(vm.hardware, deployed) : []);
-  const isSameLineage =
-    seriesOf(vm.hardware.machineType ?? "")?.lineage === seriesOf(settings.machineType)?.lineage;
-  // Pulumi sets a property whose value differs from the last run's even without a refresh.
-  const left = differing.filter(
-    (name) => UPDATED_BY_SETTINGS.includes(name) && suspects.includes(name) && isKept(name),
-  );
-  // A VM that is going to be replaced keeps none of them.
-  if (left.length === 0 || !isSameLineage) return { byHand: [], warning: "" };
-  return {
-    byHand: [],
-    warning: failedUpdateWarning(controller.name, vm, describeDifferences(left, vm.hardware, declared)),
-  };
+  // Only a run that did not finish can have written this fingerprint.
+  const isFromTransform = (name: string) =>
+    changed !== undefined && !changed.includes(name) && vm.hardware[name] !== deployed[name];
+  const wrong = differing.filter((name) => !isFromTransform(name));
+  const left = wrong.filter(isKept);
+  // If no property is wrong, the fingerprint still is. Settings with a new fingerprint overwrite it.
+  const isRevert = isFingerprintOf(vmFingerprint(settings, controller), lastSettings, controller);
+  const needsRefresh = (left.length > 0 || isRevert) && !isVmReplaced(vm, wrong, last, settings, controller);
+  const differences = describeDifferences(left, vm.hardware, declared);
+  return { byHand: [], warning: needsRefresh ? failedUpdateWarning(controller.name, vm, differences) : "" };
 }
 
-/** The program cannot read Pulumi's state or flags, so it cannot tell whether this run is going to revert them. */
+/** @param wrong the properties that differ from the settings, and that no transform sets. */
+function isVmReplaced(
+  vm: ObservedVm,
+  wrong: readonly string[],
+  last: LastRun,
+  { machineType, image }: Settings,
+  { name }: Controller,
+): boolean {
+  const isSameLineage = seriesOf(vm.hardware.machineType ?? "")?.lineage === seriesOf(machineType)?.lineage;
+  // If the last run left this very VM with another image than its setting, a transform sets the image.
+  const mayImageChange = image !== last.settings.image || vm.instanceId !== last.vms[name]?.instanceId;
+  return (
+    wrong.includes("bootDiskSizeGb") ||
+    (wrong.includes("machineType") && !isSameLineage) ||
+    (mayImageChange && !mayBeSameImage(vm.image || image, image))
+  );
+}
+
+/** The program cannot read Pulumi's state or flags, so it cannot tell whether this run is going to revert the VM. */
 function failedUpdateWarning(name: string, { isStopped }: ObservedVm, differences: string): string {
+  const found = differences
+    ? `its VM has ${differences}`
+    : "a run with other settings has begun to update its VM";
   const risk = isStopped ? `, ${MAY_STAY_DOWN}` : "";
   return (
-    `${name}: its VM has ${differences}. If its update failed halfway, Pulumi's state does not show that, and a run without --refresh does not change it back${risk}. ` +
+    `${name}: ${found}. If the update failed halfway, Pulumi's state does not show it, and a run without --refresh does not change the VM back${risk}. ` +
     "Unless this run refreshes, apply these settings with `pulumi up --refresh`: docs/operate/incidents.md#the-vm-does-not-start"
   );
 }

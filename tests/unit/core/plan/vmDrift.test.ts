@@ -1,5 +1,6 @@
 import { controllersOf } from "../../../../core/etcd/topology";
 import { MAY_STAY_DOWN } from "../../../../core/plan/messages";
+import type { ObservedVm } from "../../../../core/plan/observed";
 import { planOf } from "../../../../core/plan/plan";
 import { type HardwareProperties, hardwareHash, hardwareOf } from "../../../../core/plan/vmHardware";
 import { vmFingerprint } from "../../../../core/plan/vmShape";
@@ -8,6 +9,8 @@ import { HARDWARE, type Raw, runningCluster, settingsOf, withVm } from "./cases"
 const LARGER = { machineType: "e2-standard-4" };
 const OTHER_ACCOUNT = "vms@p.iam.gserviceaccount.com";
 const STORAGE = "https://www.googleapis.com/auth/devstorage.read_write";
+const NEW_IMAGE = { image: "projects/debian-cloud/global/images/debian-13-trixie-v20261111" };
+const OLD_IMAGE = { image: "projects/debian-cloud/global/images/debian-12-bookworm-v20261111" };
 const AS_DEPLOYED = { ...HARDWARE, bootDiskSizeGb: 20 };
 const { email, scopes } = HARDWARE.serviceAccount;
 
@@ -20,14 +23,16 @@ interface History {
   /** The properties that a transform sets in every run. */
   readonly transform?: HardwareProperties;
   readonly isStopped?: boolean;
+  /** What else Google shows. */
+  readonly vm?: Partial<ObservedVm>;
 }
 
-function planAfter({ tried, shown, transform, isStopped = false }: History, raw: Raw = {}) {
+function planAfter({ tried, shown, transform, isStopped = false, vm }: History, raw: Raw = {}) {
   const applied = { ...AS_DEPLOYED, ...transform };
   // The provider's lookup does not return the advanced machine features.
   const hardware = hardwareOf({ ...applied, ...shown, advancedMachineFeatures: undefined });
   const [, fingerprint] = controllersOf(settingsOf()).map((one) => vmFingerprint(settingsOf(tried), one));
-  const observed = withVm(runningCluster(), 1, { hardware, fingerprint, isStopped });
+  const observed = withVm(runningCluster(), 1, { hardware, fingerprint, isStopped, ...vm });
   const own = { instanceId: "controller-1", project: "p", hardware: hardwareHash(hardwareOf(applied)) };
   const last = { ...observed.last, vms: { ...observed.last.vms, "controller-1": own } };
   return planOf({ ...observed, last }, settingsOf(raw));
@@ -56,8 +61,37 @@ describe("reverting an update that has failed halfway", () => {
     }
   });
 
+  test.each<[string, History]>([
+    ["Google has refused the machine type", { tried: LARGER }],
+    ["Google has refused the service account", { tried: { serviceAccountEmail: OTHER_ACCOUNT } }],
+    ["a transform overrides the setting", { tried: LARGER, transform: { machineType: "e2-highmem-8" } }],
+    ["a transform sets another image", { tried: LARGER, vm: NEW_IMAGE }],
+    ["a transform sets the boot disk's size", { tried: LARGER, transform: { bootDiskSizeGb: 30 } }],
+  ])("warns although no property differs, because %s", (_, history) => {
+    for (const isStopped of [true, false]) {
+      const { warnings } = planAfter({ ...history, isStopped });
+      expect(warnings).toEqual([expect.stringMatching(/^controller-1: .* If .*`pulumi up --refresh`/)]);
+      expect(warnings[0]).not.toContain("instead of");
+      expect(warnings[0]?.includes(MAY_STAY_DOWN)).toBe(isStopped);
+    }
+  });
+
   test("warns although another change of the VMs is pending", () => {
     expect(planAfter({ tried: LARGER, shown: LARGER }, { dataDiskSizeGb: "100" }).warnings).toHaveLength(1);
+  });
+
+  test("names only the property that this run does not change itself", () => {
+    const shown = { ...LARGER, serviceAccount: { email: OTHER_ACCOUNT, scopes } };
+    const history = { tried: { ...LARGER, serviceAccountEmail: OTHER_ACCOUNT }, shown };
+    expect(planAfter(history, { machineType: "e2-standard-8" }).warnings).toEqual([
+      expect.stringContaining(`its VM has serviceAccount "${OTHER_ACCOUNT}" instead of "${email}".`),
+    ]);
+  });
+
+  test("names a property that no setting controls", () => {
+    expect(planAfter({ tried: LARGER, shown: { enableDisplay: true } }).warnings).toEqual([
+      expect.stringContaining('its VM has enableDisplay "true" instead of "".'),
+    ]);
   });
 
   test.each<HardwareProperties>([
@@ -89,7 +123,11 @@ test.each<[string, History, Raw]>([
     { tried: LARGER, shown: LARGER, transform: { enableDisplay: true } },
     LARGER,
   ],
-  ["a revert that a transform overrides", { tried: LARGER, transform: { machineType: "e2-highmem-8" } }, {}],
+  [
+    "a resumed rollout with a further change, beside a transform",
+    { tried: LARGER, shown: LARGER, transform: { enableDisplay: true } },
+    { ...LARGER, dataDiskSizeGb: "100" },
+  ],
   [
     "a rollout that goes on with a third type",
     { tried: LARGER, shown: LARGER },
@@ -100,7 +138,15 @@ test.each<[string, History, Raw]>([
     { tried: LARGER, shown: LARGER, isStopped: true },
     { machineType: "n2d-standard-4" },
   ],
-  ["a revert before the VM has changed", { tried: LARGER, isStopped: true }, {}],
+  ["a third type after a refusal", { tried: LARGER, isStopped: true }, { machineType: "e2-standard-8" }],
+  ["a revert of a new image", { tried: NEW_IMAGE, vm: { ...NEW_IMAGE, instanceId: "new" } }, {}],
+  ["a revert together with a new image", { tried: LARGER, shown: LARGER, vm: OLD_IMAGE }, NEW_IMAGE],
+  ["a revert together with a new boot disk", { tried: LARGER, shown: LARGER }, { bootDiskSizeGb: "30" }],
+  [
+    "a revert together with new data disks",
+    { tried: LARGER, shown: LARGER },
+    { dataDiskType: "pd-balanced" },
+  ],
   ["a revert of a new boot disk", { tried: { bootDiskSizeGb: "30" }, shown: { bootDiskSizeGb: 30 } }, {}],
   [
     "a revert of a new VM in another series",
