@@ -25,6 +25,7 @@ import { Pki } from "./resources/pki";
 import { createSshKey } from "./resources/privateKey";
 import { createProtection } from "./resources/protection";
 import { reachable } from "./resources/reach";
+import { requireImageToReplace } from "./resources/requireImage";
 import { sentFiles } from "./resources/sentFiles";
 
 export type { EtcdClusterArgs, EtcdClusterOutputs };
@@ -76,9 +77,9 @@ export class EtcdCluster extends pulumi.ComponentResource {
     const membership = this.createMembership();
     // A Command that `--target` has left out has no stdout.
     this.memberList = membership.stdout.apply((stdout) => stdout && memberListIn(stdout));
-    createProtection(`${name}-protection`, run.settings.deletionProtection, run.declaredResources(), this);
+    const protection = this.createProtection();
 
-    this.stackOutputs = new StackOutputs(this, run, membership);
+    this.stackOutputs = new StackOutputs(this, run, membership, run.finishAfter(protection));
     this.registerOutputs({ memberList: this.memberList, etcdVersion: run.settings.etcdVersion });
     run.rollOut(this, credentials.osLogin?.privateKey ?? credentials.deployKey.privateKeyOpenssh);
   }
@@ -127,7 +128,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
 
   private createVms(credentials: Credentials, options: pulumi.ResourceOptions): ControllerVm[] {
     const { inputs, controllers, plan, founders, schedule } = this.run;
-    return controllers.map(
+    const vms = controllers.map(
       (controller) =>
         new ControllerVm(
           controller.name,
@@ -143,6 +144,8 @@ export class EtcdCluster extends pulumi.ComponentResource {
           options,
         ),
     );
+    void requireImageToReplace(vms, plan);
+    return vms;
   }
 
   private createMembers({ deployKey }: Credentials, options: pulumi.ResourceOptions): MemberNode[] {
@@ -200,5 +203,12 @@ export class EtcdCluster extends pulumi.ComponentResource {
     );
     showPhaseWarnings(command, this);
     return command;
+  }
+
+  /** Call this last, because it protects the resources that have been declared so far. */
+  private createProtection(): pulumi.Resource {
+    const { name, settings } = this.run;
+    const resources = this.run.declaredResources();
+    return createProtection(`${name}-protection`, settings.deletionProtection, resources, this);
   }
 }

@@ -65,6 +65,22 @@ export function deploymentIn(text: string): Deployment {
   return { resources, stackUrn, secretsProvider: deployment.secrets_providers };
 }
 
+/** The stack's own outputs in an export. One that is still encrypted is left out. */
+export function stackOutputsIn(text: string): Outputs {
+  const { resources, stackUrn } = deploymentIn(text);
+  const stack = resources.find((resource) => at(resource, "urn") === stackUrn);
+  const entries = Object.entries(record(at(stack, "outputs")));
+  return Object.fromEntries(
+    entries.flatMap(([name, value]) => {
+      try {
+        return [[name, plain(value)]];
+      } catch {
+        return [];
+      }
+    }),
+  );
+}
+
 /** The outputs of the state's cluster, wherever the program exports them. Empty before the first successful `up`. */
 export function clusterOutputs(state: readonly StateResource[]): Outputs {
   const ofType = (wanted: string) => state.find(({ type }) => type === wanted);

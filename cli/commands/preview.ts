@@ -1,9 +1,10 @@
 import { parseArgs } from "node:util";
 import { jsonOf } from "../../core/json";
 import { printableLines } from "../../core/printable";
+import { OLDER_CHECKOUT } from "../../core/programRelease";
 import type { Target } from "../../core/toolCommand";
 import { defineCommand, localPath, withRouteOptions } from "../command";
-import { judgePreview } from "../guard/judge";
+import { type GuardReport, judgePreview } from "../guard/judge";
 import { readPreview } from "../guard/preview";
 import { messagesIn } from "../guard/program";
 import { renderTerminal } from "../guard/terminal";
@@ -13,6 +14,7 @@ import { controllersIn, type StackController } from "../members/stackController"
 import { survey } from "../members/survey";
 import { pulumiFlags, pulumiInTerminal } from "../pulumi";
 import { exportEncrypted, openStack } from "../stack";
+import { warnOfOlderCheckout } from "../stack/olderCheckout";
 import { describeMismatch, keyMismatch } from "../stack/secretsKey";
 import { err, hasColour, out, paint } from "../terminal";
 import { problemOf } from "./guard";
@@ -114,11 +116,19 @@ export async function runPreview(
     // Errors can be shown in full here, because Pulumi itself would print them in a terminal.
     for (const error of messagesIn(readPreview(json).diagnostics).errors)
       io.err(`${printableLines(error.trimEnd())}\n`);
-    io.out(renderTerminal(report, io));
+    io.out(renderTerminal(withoutCheckoutWarning(report), io));
     return report.exitCode;
   } catch (error) {
     return refuse(problemOf(error));
   }
+}
+
+/** Moves the program's warning about an older checkout to stderr, where the tool may have printed its own already. */
+function withoutCheckoutWarning(report: GuardReport): GuardReport {
+  const { warnings } = report.program;
+  const found = warnings.find((warning) => warning.startsWith(OLDER_CHECKOUT)) ?? "";
+  warnOfOlderCheckout(found);
+  return { ...report, program: { ...report.program, warnings: warnings.filter((one) => one !== found) } };
 }
 
 /**

@@ -8,6 +8,7 @@ import { protectedResourcesIn } from "./protection";
 import { clusterRules } from "./rules/cluster";
 import { commandRules } from "./rules/commands";
 import { exposureRules } from "./rules/exposure";
+import { stoppedVmWarnings } from "./stoppedVms";
 import type { RuleInput, Violation } from "./violation";
 
 /** The most serious rules come first. */
@@ -61,12 +62,14 @@ export function judgePreview(json: unknown, inputs: GuardInputs = {}): GuardRepo
   const protectedResources = protectedResourcesIn({ steps, diagnostics }, changes);
   const ifComplete = protectedResources.length > 0 ? "unsafe" : "safe";
   const verdict = isUnsafe ? "unsafe" : isIncomplete ? "incomplete" : ifComplete;
+  // A preview that has ended early lacks steps for that reason alone.
+  const stayStopped = isRefused || isIncomplete ? [] : stoppedVmWarnings(program.changes, changes);
   return {
     reportVersion: 2,
     stack,
     verdict,
     exitCode: EXIT_CODES[verdict],
-    program,
+    program: { ...program, warnings: [...program.warnings, ...stayStopped] },
     ...judged,
     previewErrors: errors.length,
     protectedResources,

@@ -14,7 +14,7 @@ const MAX_CHARACTERS = 60_000;
 const MAX_RESOURCES = 200;
 
 const FENCE = "```";
-const SIGNS = { safe: "✅", discards: "⚠️", needsRefresh: "⚠️", unsafe: "⛔", incomplete: "⚠️" } as const;
+const SIGNS = { safe: "✅", caution: "⚠️", unsafe: "⛔", incomplete: "⚠️" } as const;
 
 /** The comment for a pull request, and the summary of its job. */
 export function renderMarkdown(report: GuardReport, pageUrl?: PageUrl): string {

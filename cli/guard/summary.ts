@@ -1,3 +1,4 @@
+import { consequencesIn } from "../../core/plan/consequences";
 import { CHANGES_TITLE, MAY_STAY_DOWN } from "../../core/plan/messages";
 import { WRITES_LOST } from "../../core/plan/restore";
 import type { GuardReport } from "./judge";
@@ -51,17 +52,21 @@ function warningsOf({ program: { warnings, providerWarnings } }: GuardReport): L
   return all.length > 0 ? [...text("Warnings:"), ...items(all)] : [];
 }
 
-/**
- * Two kinds of run pass the guard, but must never be shown as safe. A restore is what the settings ask for. And a run
- * that may leave a member down may also be what starts it.
- */
-export function toneOf({
-  verdict,
-  program,
-}: GuardReport): GuardReport["verdict"] | "discards" | "needsRefresh" {
-  if (verdict !== "safe") return verdict;
-  if (program.changes.some((line) => line.endsWith(WRITES_LOST))) return "discards";
-  return program.warnings.some((line) => line.includes(MAY_STAY_DOWN)) ? "needsRefresh" : verdict;
+/** A run with a caution passes the guard, because it may be what the settings ask for, but is never shown as safe. */
+export function toneOf(report: GuardReport): GuardReport["verdict"] | "caution" {
+  return report.verdict === "safe" && cautionsOf(report).length > 0 ? "caution" : report.verdict;
+}
+
+/** One sentence for each reason why a reviewer has to read on. */
+function cautionsOf({ program: { changes, warnings } }: GuardReport): string[] {
+  const consequences = new Intl.ListFormat("en").format(consequencesIn(changes));
+  return [
+    changes.some((line) => line.endsWith(WRITES_LOST)) ? "This run discards data: it restores a backup." : "",
+    consequences ? `Take a second look: this run ${consequences}.` : "",
+    warnings.some((line) => line.includes(MAY_STAY_DOWN))
+      ? "A member may stay down unless this is applied with `pulumi up --refresh`: see the warnings."
+      : "",
+  ].filter(Boolean);
 }
 
 function verdictOf(report: GuardReport): string {
@@ -78,9 +83,7 @@ function verdictOf(report: GuardReport): string {
     return "Incomplete: the settings are invalid. Nothing was changed.";
   if (verdict === "incomplete")
     return "Incomplete: the preview itself failed, so some changes may be missing.";
-  if (toneOf(report) === "discards") return "This run discards data: it restores a backup.";
-  if (toneOf(report) === "needsRefresh")
-    return "A member may stay down unless this is applied with `pulumi up --refresh`: see the warnings.";
+  if (toneOf(report) === "caution") return cautionsOf(report).join(" ");
   if (allowed.length > 0) return "Allowed by an override.";
   return resources.length > 0 ? "Safe." : "Safe: nothing changes.";
 }

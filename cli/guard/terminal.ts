@@ -4,8 +4,7 @@ import { blocksOf, resourcesOf, summaryOf, toneOf } from "./summary";
 
 const SIGNS = {
   safe: ["✓", 32],
-  discards: ["!", 33],
-  needsRefresh: ["!", 33],
+  caution: ["!", 33],
   unsafe: ["✗", 31],
   incomplete: ["!", 33],
 } as const;

@@ -4,6 +4,7 @@ import { deploymentIn, readStackExport, type StateResource, withOneCluster } fro
 import type { Target } from "../../core/toolCommand";
 import { NO_PULUMI, pulumi } from "../pulumi";
 import { progress } from "../terminal";
+import { checkRelease } from "./olderCheckout";
 import { configuredProject, findProject } from "./projectFiles";
 import { keyWarning } from "./secretsKey";
 import { identifyStack } from "./stackName";
@@ -71,6 +72,7 @@ function exportState(target: Target, ...flags: string[]): string {
     throw message === NO_PULUMI ? error : new Error(explainFailure(target, message));
   }
   requireOwnBackend(exported, target);
+  checkRelease(exported);
   return exported;
 }
 

@@ -15,7 +15,8 @@ export type RecordedOutput =
   | "dataDisks"
   | "generation"
   | "restoredBackups"
-  | "convergedMembers";
+  | "convergedMembers"
+  | "programRelease";
 
 /** Their values before the first successful run. Empty fingerprints tell the next run that there was none. */
 const BEFORE_FIRST_RUN = {
@@ -25,6 +26,7 @@ const BEFORE_FIRST_RUN = {
   generation: undefined,
   restoredBackups: [],
   convergedMembers: {},
+  programRelease: undefined,
 };
 
 /**
@@ -35,11 +37,15 @@ const BEFORE_FIRST_RUN = {
 export class RunRecord {
   private readonly isApplied: Promise<boolean>;
 
+  /** @param finished never resolves if the run fails after its last phase, so that it records nothing either. */
   constructor(
     private readonly plan: Promise<Plan>,
     commands: readonly PhaseCommand[],
+    finished: Promise<void>,
   ) {
-    this.isApplied = pulumi.runtime.isDryRun() ? Promise.resolve(true) : wereApplied(commands);
+    this.isApplied = pulumi.runtime.isDryRun()
+      ? Promise.resolve(true)
+      : Promise.all([wereApplied(commands), finished]).then(([isApplied]) => isApplied);
   }
 
   /** Returns `declared` if this run has applied it, and otherwise what the last run recorded. */

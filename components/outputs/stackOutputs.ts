@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { CONTRACT_VERSION, memberOutputs, type SshAccess } from "../../core/contract/outputs";
 import { INITIAL_CLUSTER_TOKEN } from "../../core/etcd/topology";
+import { PROGRAM_RELEASE } from "../../core/programRelease";
 import type { ClusterRun } from "../clusterRun";
 import { applyCheck } from "../engine/endRun";
 import type { EtcdCluster } from "../etcdCluster";
@@ -23,9 +24,10 @@ export class StackOutputs {
     private readonly cluster: EtcdCluster,
     private readonly run: ClusterRun,
     membership: PhaseCommand,
+    finished: Promise<void>,
   ) {
     const phases = cluster.members.flatMap((member) => [member.bootstrap, member.convergeCommand]);
-    this.record = new RunRecord(run.plan, [...phases, membership]);
+    this.record = new RunRecord(run.plan, [...phases, membership], finished);
     this.renewals = noteRenewals(cluster.pki, run.plan);
   }
 
@@ -86,6 +88,7 @@ export class StackOutputs {
         "dataDisks",
         this.byController((vm) => vm.dataDisk),
       ),
+      programRelease: this.recorded("programRelease", PROGRAM_RELEASE),
       replacedCertificateExpiry: this.afterMembership(this.renewals),
     };
   }

@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { CHANGES_TITLE, listed, REFUSED_TITLE, STOPPED_TITLE } from "../../core/plan/messages";
 import { type Plan, planOf } from "../../core/plan/plan";
+import { olderCheckoutWarning } from "../../core/programRelease";
 import type { Settings } from "../../core/settings";
 import { endRun } from "../engine/endRun";
 import { mockRun, reachesControllers } from "../engine/mockRun";
@@ -31,6 +32,8 @@ export async function acceptedPlan(
       `${STOPPED_TITLE}\nCould not read the cluster's state from Google Cloud; nothing was touched: ${error.message}`,
     ),
   );
+  // This comes before any refusal, which the older release may be the cause of.
+  warnOfOlderCheckout(seen.last?.outputs?.programRelease);
   const plan = planOf({ ...seen, unknown }, settings);
   if (plan.refusals.length > 0) await endRun([REFUSED_TITLE, ...plan.refusals].join("\n"));
   if (settings.osLoginServiceAccount) await requireOsLoginAccount(settings.osLoginServiceAccount, component);
@@ -39,4 +42,15 @@ export async function acceptedPlan(
   for (const warning of plan.warnings) void pulumi.log.warn(warning);
   if (plan.changes.length > 0) void pulumi.log.info(listed(CHANGES_TITLE, plan.changes));
   return plan;
+}
+
+/** The stacks that have been warned, so that a program with several clusters warns once. */
+const warned = new WeakSet<pulumi.Resource>();
+
+function warnOfOlderCheckout(recordedRelease: unknown): void {
+  const warning = olderCheckoutWarning(recordedRelease);
+  const stack = pulumi.runtime.getStackResource();
+  if (!warning || (stack && warned.has(stack))) return;
+  if (stack) warned.add(stack);
+  void pulumi.log.warn(warning);
 }

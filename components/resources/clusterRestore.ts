@@ -4,7 +4,7 @@ import { restoreRevision, revisionMismatch, revisionWarning } from "../../core/e
 import { initialCluster } from "../../core/etcd/topology";
 import { CHANGES_TITLE, listed, STOPPED_TITLE } from "../../core/plan/messages";
 import type { Plan } from "../../core/plan/plan";
-import { restoreLine } from "../../core/plan/restore";
+import { firstRestoreLine, restoreLine } from "../../core/plan/restore";
 import { toolCommand } from "../../core/toolCommand";
 import { endRun } from "../engine/endRun";
 import { reachesControllers } from "../engine/mockRun";
@@ -68,7 +68,8 @@ export class ClusterRestore {
     const stdouts = Object.values(this.commands).map(({ stdout }) => stdout);
     if (pulumi.runtime.isDryRun() && (await settled(stdouts)).isKnown) return;
     // After the loss of every disk, the backup in an old `restoreFrom` is rarely the newest one.
-    if (plan.hasDisks || plan.hasLastRun) void pulumi.log.info(listed(CHANGES_TITLE, [restoreLine(backup)]));
+    const line = plan.hasDisks || plan.hasLastRun ? restoreLine(backup) : firstRestoreLine(backup);
+    void pulumi.log.info(listed(CHANGES_TITLE, [line]));
     const warning = revisionWarning(this.args.etcdVersion);
     if (warning) void pulumi.log.warn(warning, component);
   }

@@ -25,9 +25,16 @@ const MEMBER_DOWN_ADVICE =
   "replaces its data disk, first go back to the settings that keep it, and run `pulumi up --refresh`.";
 const UNFOUNDED_ADVICE =
   "If this cluster has never served clients, delete its VMs in Google Cloud, which keeps their data disks, and run `pulumi up --refresh`.";
+const START_ADVICE = "run `pulumi up --refresh` to start it";
 
-/** What has happened to a VM since it was observed. `left-out` means that `--target` kept Pulumi from creating it. */
-export type VmOutcome = "untouched" | "restarted" | "not-running" | "left-out";
+/**
+ * What has happened to a VM since it was observed.
+ *
+ * - `not-started`: it is not running, although Pulumi's state has a `desiredStatus` for it.
+ * - `not-running`: it is not running, and the state has none, as when `--target` has skipped it.
+ * - `left-out`: `--target` kept Pulumi from creating it.
+ */
+export type VmOutcome = "untouched" | "restarted" | "not-started" | "not-running" | "left-out";
 
 /** One controller's resources and its SSH connection. A resource that fails ends the run. */
 export interface ControllerDriver {
@@ -87,6 +94,15 @@ export class DrivenCluster implements ClusterSteps {
     return (await firstVerdict(running, (client) => client.ask("may-restore"))).reasons.map(describeReason);
   }
 
+  /**
+   * Fails the run if it has left a VM stopped that it was to start. Call it after the last phase, so that the run still
+   * does everything else that it can.
+   */
+  async requireVmsStarted(): Promise<void> {
+    const stopped = this.controllers.filter(({ outcome }) => outcome === "not-started");
+    if (stopped.length > 0) await this.driver.fail(stopped.map(({ name }) => stillStopped(name)).join("\n"));
+  }
+
   refuse(reasons: readonly string[]): Promise<never> {
     return this.driver.fail(
       listed("a restore needs etcd stopped on every controller, so no further VM was touched:", reasons),
@@ -98,6 +114,8 @@ class DrivenController implements ControllerSteps {
   readonly name: string;
   /** Whether its VM is running, as far as this run knows. */
   isRunning: boolean;
+  /** Undefined until Pulumi has applied its VM. */
+  outcome: VmOutcome | undefined;
   private applied: Promise<boolean> | undefined;
   private stopRenewing: (() => Promise<void>) | undefined;
 
@@ -128,12 +146,15 @@ class DrivenController implements ControllerSteps {
       this.driver.log("info", `${name}: its ${vm ? "data disk" : "VM"} has to be created. ${advice}`);
     }
     const outcome = await this.driver.applyVm();
-    if (outcome === "not-running") {
-      const advice = "run `pulumi up --refresh` to start it";
+    if (outcome === "not-running" || outcome === "not-started") {
       if (this.isRunning)
-        await this.fail(`${name}: its VM is not running any more, so no further VM was touched; ${advice}`);
-      this.driver.log("warn", `${name}: its VM is still stopped; ${advice}`);
+        await this.fail(
+          `${name}: its VM is not running any more, so no further VM was touched; ${START_ADVICE}`,
+        );
+      // A phase that needs this VM may end the run before `requireVmsStarted` does, so the advice comes now.
+      this.driver.log("warn", stillStopped(name));
     }
+    this.outcome = outcome;
     this.isRunning = outcome === "untouched" || outcome === "restarted";
     return outcome === "restarted";
   }
@@ -158,8 +179,7 @@ class DrivenController implements ControllerSteps {
   }
 
   async waitUntilServing(required: boolean): Promise<boolean> {
-    // A targeted run has to work during an outage, so a VM that Pulumi has not started does not count as a failure.
-    // The program cannot tell whether `--target` or an outdated state is the reason: the VM's outputs are the same.
+    // A targeted run has to work during an outage, so a VM that Pulumi has not started does not end the run here.
     if (!this.isRunning) return true;
     const member = await this.settle();
     const problem = problemOf(member);
@@ -255,6 +275,10 @@ class DrivenController implements ControllerSteps {
   private fail(message: string): Promise<never> {
     return this.cluster.driver.fail(message);
   }
+}
+
+function stillStopped(name: string): string {
+  return `${name}: its VM is still stopped; ${START_ADVICE}`;
 }
 
 /** The verdict of the first controller that answers. If none does, the answer is no. */

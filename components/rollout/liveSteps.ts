@@ -10,6 +10,7 @@ import { STOPPED_TITLE } from "../../core/plan/messages";
 import type { Plan } from "../../core/plan/plan";
 import type { Settings } from "../../core/settings";
 import { endRun } from "../engine/endRun";
+import { outputsInState } from "../engine/outputsInState";
 import { settled } from "../engine/settled";
 import type { Turn } from "../engine/turn";
 import { bootstrapRunOf } from "../outputs/runRecord";
@@ -89,7 +90,9 @@ class LiveController implements ControllerDriver {
     const instanceId = await this.succeeded(vm.instanceId, "its VM");
     const outcome = (await readOutcome?.()) ?? "untouched";
     this.isApplied = true;
-    return instanceId === undefined ? "left-out" : outcome;
+    if (instanceId === undefined) return "left-out";
+    const wasToRun = outcome === "not-running" && (await outputsInState(vm.instance)).desiredStatus;
+    return wasToRun ? "not-started" : outcome;
   }
 
   async bootstrapped(): Promise<string> {

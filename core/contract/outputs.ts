@@ -79,6 +79,8 @@ export interface OtherOutputs {
   readonly generation: number;
   /** For the stack's own next `up`: the backups that were restored onto these disks, oldest first. */
   readonly restoredBackups?: readonly string[] | undefined;
+  /** For the stack's own next `up` and for the tool, which warn if they are older: the release of this program. */
+  readonly programRelease?: string | undefined;
   /** When the API servers' previous certificates expire, by name. Empty until an `up` has replaced one. */
   readonly replacedCertificateExpiry?: Readonly<Record<string, string>> | undefined;
   /** Reserved public addresses in order of the controllers; none unless `sshReach` is external. */

@@ -62,6 +62,7 @@ export const READ_OUTPUTS = [
   "clusterUrn",
   "generation",
   "restoredBackups",
+  "programRelease",
   "certificateExpiry",
   "replacedCertificateExpiry",
   "kubernetesCertPem",

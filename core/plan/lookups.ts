@@ -31,6 +31,15 @@ export function lookupProblem(
   ]);
 }
 
+/** Refuses a replacement that the settings do not call for, which only a preview can find. */
+export function replacedWithoutImageProblem(controllers: readonly string[], missingImage: string): string {
+  return listed(
+    `Pulumi would delete the VM of ${controllers.join(", ")}, and could not create a new one:`,
+    [missingImage],
+    `Leave out the --replace flag or the transform that asks for this. ${MISSING_IMAGE_ADVICE}`,
+  );
+}
+
 /** Google removes an image family after its end of life. Running VMs do not notice, until one has to be recreated. */
 export function missingImageWarning({ missingImage }: Observed, { image }: Settings): string {
   if (!missingImage) return "";

@@ -9,7 +9,10 @@ export const ENDED_EARLY = "The program ended before all resources of the cluste
 /** The suffix of the line for a data disk whose replacement `acceptDataLoss` has confirmed. */
 export const DISK_REPLACED = "replaced, and its data deleted, as acceptDataLoss allows";
 
-/** Part of the warning about a VM that a failed update has left stopped. The preview guard finds the warning by it. */
+/** What follows a controller's name in the line about its stopped VM. The preview guard finds the line by it. */
+export const WILL_BE_STARTED = ": its VM is stopped, and will be started";
+
+/** Part of each warning about a stopped VM that may need `--refresh`. The preview guard finds the warnings by it. */
 export const MAY_STAY_DOWN = "so its member may stay down";
 
 /** Formats a title, a bulleted list and the advice that follows. Returns an empty string if the list is empty. */

@@ -2,6 +2,7 @@ import { withBackup } from "../etcd/backup";
 import { controllersOf } from "../etcd/topology";
 import type { Settings } from "../settings";
 import { settingChanges } from "./changes";
+import { consequenceLines } from "./consequences";
 import { type ControllerPlan, controllerPlans } from "./controllerPlan";
 import { type DataDisks, replacedDisks } from "./dataDisks";
 import { emptiedLabelWarnings } from "./emptiedLabels";
@@ -12,7 +13,7 @@ import type { LastRun } from "./lastRun";
 import { leftoverChecksumWarning } from "./leftoverChecksum";
 import { localSsdWarning } from "./localSsd";
 import { lookupProblem, missingImageWarning } from "./lookups";
-import { DISK_REPLACED } from "./messages";
+import { DISK_REPLACED, WILL_BE_STARTED } from "./messages";
 import type { Observed } from "./observed";
 import { ownCaWarnings } from "./ownCa";
 import { refusalsOf } from "./refusals";
@@ -43,6 +44,8 @@ export interface Plan {
   readonly signingCa?: number | undefined;
   /** What to do about a subnet that is wider than `subnetCidr`. Empty if it is not, or if that is unknown. */
   readonly widenedSubnet: string;
+  /** Says that the image does not exist any more. The plan accepts that as long as it expects no new VM. */
+  readonly missingImage?: string | undefined;
   /** The URN that the component had in the last successful run, if that run recorded it. */
   readonly lastUrn: string | undefined;
   /** Whether the stack has the outputs of a successful run. */
@@ -91,6 +94,7 @@ export function planOf(observed: Observed, settings: Settings): Plan {
     ].filter(Boolean),
     changes: last
       ? [
+          ...consequenceLines(last.settings, settings),
           // A change of `restoreFrom` that restores nothing has no effect on the data.
           ...settingChanges(
             backupToRestore ? last.settings : { ...last.settings, restoreFrom: settings.restoreFrom },
@@ -107,6 +111,7 @@ export function planOf(observed: Observed, settings: Settings): Plan {
     isFounded: isFounded(observed),
     signingCa: isFounded(observed) && !backupToRestore ? last?.settings.caActive : undefined,
     widenedSubnet,
+    missingImage: observed.missingImage,
     lastUrn: last?.urn,
     hasLastRun: last !== undefined,
     lastOutputs: last?.outputs,
@@ -123,9 +128,7 @@ function controllerChanges(controllers: readonly ControllerPlan[]): string[] {
   return [
     ...(order.length > 0 ? [`VMs and data disks change in this order: ${order.join(", ")}`] : []),
     ...controllers.flatMap(({ name, drift }) => (drift.length > 0 ? [driftLine(name, drift)] : [])),
-    ...controllers.flatMap(({ name, vm }) =>
-      vm?.isStopped ? [`${name}: its VM is stopped, and will be started`] : [],
-    ),
+    ...controllers.flatMap(({ name, vm }) => (vm?.isStopped ? [`${name}${WILL_BE_STARTED}`] : [])),
   ];
 }
 

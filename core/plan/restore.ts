@@ -59,3 +59,8 @@ export function restoreOverDisksProblem(replaced: readonly string[]): string {
 export function restoreLine(backup: string): string {
   return `all data is rolled back to ${parseBackup(backup)?.time}: ${WRITES_LOST}`;
 }
+
+/** A new stack has no data to lose, but may have copied `restoreFrom` from another stack by accident. */
+export function firstRestoreLine(backup: string): string {
+  return `restoreFrom is set, so the new cluster starts with the data of the backup ${backup}`;
+}

@@ -17,6 +17,16 @@ export interface HardwareProperties {
   readonly bootDiskSizeGb?: number | undefined;
 }
 
+/** The VM's inputs that the provider changes by stopping the VM, and starting it again. */
+export const HARDWARE_INPUTS = [
+  "machineType",
+  "serviceAccount",
+  "shieldedInstanceConfig",
+  "minCpuPlatform",
+  "enableDisplay",
+  "advancedMachineFeatures",
+] as const satisfies readonly (keyof HardwareProperties)[];
+
 /** Normalizes a VM's properties. Unset, false, zero and empty all become the empty string. */
 export function hardwareOf(vm: HardwareProperties): VmHardware {
   const { serviceAccount, shieldedInstanceConfig, bootDiskSizeGb } = vm;

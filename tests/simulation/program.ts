@@ -21,6 +21,7 @@ export type Call =
   | { readonly kind: "renew"; readonly isOn: boolean }
   | { readonly kind: "log"; readonly message: string }
   | { readonly kind: "fail"; readonly message: string }
+  | { readonly kind: "membership" }
   | { readonly kind: "finish" };
 
 /** The action is every call that is waiting for a reply, oldest first. A reply goes to the oldest. */
@@ -67,7 +68,11 @@ class Execution {
 
   constructor(readonly plan: RolloutPlan) {
     const send = (call: Call) => new Promise<never>((resolve) => this.waiting.push({ call, resolve }));
-    void rollOut(plan, new DrivenCluster(plan, driverOf(plan, send))).then(() => send({ kind: "finish" }));
+    const cluster = new DrivenCluster(plan, driverOf(plan, send));
+    void rollOut(plan, cluster)
+      .then(() => send({ kind: "membership" }))
+      .then(() => cluster.requireVmsStarted())
+      .then(() => send({ kind: "finish" }));
   }
 
   async reply(view: View): Promise<void> {

@@ -73,6 +73,11 @@ async function tryPlainUp(world: World, goal: Command): Promise<void> {
   const detours = DETOURS.filter(({ applies }) => applies(world, goal));
   const output = await runUp(world, goal, { refreshes: false, consents: true });
   const declared = declaredBy(world, goal.settings);
+  const stopped = declared.find(({ vm }) => vm === "stopped");
+  if (stopped && world.outcome === "succeeded")
+    throw new Violation(
+      `a plain up has succeeded, but has left the VM of controller-${stopped.index} stopped`,
+    );
   const outdated = declared.filter(isOutdated);
   const fitting = outdated.map(
     ({ index }) => new RegExp(`^controller-${index}: .*\`pulumi up --refresh\``, "m"),

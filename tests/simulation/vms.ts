@@ -47,7 +47,8 @@ export function bringVmUp(world: World, run: Run, controller: Controller): VmOut
   else updateVm(world, run, controller, desiresRunning);
   controller.desiresRunningInState = desiresRunning;
   controller.turn = controller.turn === "changing" && observed ? "restarted" : "untouched";
-  return isVmRunning(controller) ? controller.turn : "not-running";
+  if (isVmRunning(controller)) return controller.turn;
+  return desiresRunning ? "not-started" : "not-running";
 }
 
 function createVm(world: World, { command }: Run, controller: Controller): void {

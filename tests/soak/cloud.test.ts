@@ -1,6 +1,7 @@
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
+import { commentOnPreview } from "../e2e/harness/pullRequest";
 
 // Tests what can happen to an existing VM in Google Cloud: it stops, or its addresses are added and removed.
 
@@ -59,7 +60,8 @@ test("a plain up starts a VM that powered itself off, and the VM keeps its reser
 
 test("if it powers off again, the state already asks for a running VM, so starting it takes a refresh", async () => {
   await lab.must("power-off", "controller-0");
-  expect((await lab.up()).output).toContain("its VM is still stopped");
+  expect(await commentOnPreview(lab)).toEqual([0, expect.stringMatching(/⚠️ .*may stay down.*up --refresh/)]);
+  expect(await lab.upRefused()).toContain("its VM is still stopped; run `pulumi up --refresh`");
   expect((await instance()).status).toBe("TERMINATED");
   await lab.mustUp({}, "--refresh");
   await untilWell(lab, "controller-0");

@@ -39,9 +39,9 @@ async function verify(): Promise<void> {
 }
 
 /** Does what the workflows do with a change: preview, guard, `up` and `verify`. */
-async function deploy(change: Change): Promise<void> {
+async function deploy(change: Change, firstLine = "✅ **Safe"): Promise<void> {
   await lab.set(change);
-  expect(await commentOnPreview(lab)).toEqual([0, expect.stringContaining("✅ **Safe")]);
+  expect(await commentOnPreview(lab)).toEqual([0, expect.stringContaining(firstLine)]);
   await lab.mustUp();
   await verify();
 }
@@ -126,8 +126,11 @@ test("reboot restarts every controller that needs it", async () => {
   await verify();
 });
 
-test.each([PREVIOUS_MINOR, RECOMMENDED])("the cluster moves to etcd %s", async (etcdVersion) => {
-  await deploy({ etcdVersion });
+test.each([
+  [PREVIOUS_MINOR, "⚠️ **Take a second look: this run downgrades etcd."],
+  [RECOMMENDED, "✅ **Safe"],
+])("the cluster moves to etcd %s", async (etcdVersion, firstLine) => {
+  await deploy({ etcdVersion }, firstLine);
   expect(await cluster.versions(HOSTS)).toEqual(HOSTS.map(() => etcdVersion));
 });
 
@@ -155,6 +158,25 @@ describe("with one VM lost, and the protection removed by hand", () => {
     await cluster.expectMembers(3);
     await deploy({ deletionProtection: "true" });
   });
+});
+
+test("once the image is gone, a preview with --replace fails, and no VM is deleted", async () => {
+  const sourceImage = "projects/debian-cloud/global/images/family/debian-12";
+  await lab.api("POST", "global/images", { name: "own", sourceImage });
+  await deploy({ deletionProtection: "false" });
+  await deploy({ image: "projects/etcd-lab/global/images/own" });
+  await lab.api("DELETE", "global/images/own");
+  const ids = await fieldOf("instances", "id");
+  const replace = ["--replace", "**:Instance::controller-*"];
+  const refusal = expect.stringContaining(`Pulumi would delete the VM of ${HOSTS.join(", ")}`);
+  for (const change of [{}, { machineType: "n2-standard-8" }] as Change[]) {
+    await lab.set(change);
+    expect(await commentOnPreview(lab)).toEqual([0, expect.stringContaining("✅ **Safe")]);
+    expect(await commentOnPreview(lab, { pulumiFlags: replace })).toEqual([1, refusal]);
+    const { status, output } = await lab.run("pulumi", "up", "--yes", "--non-interactive", ...replace);
+    expect([status === 0, output]).toEqual([false, refusal]);
+  }
+  expect(await fieldOf("instances", "id")).toEqual(ids);
 });
 
 test("no acknowledged write is lost", () =>

@@ -1,5 +1,6 @@
 import type { Backups } from "../../e2e/harness/backups";
 import { Cluster, controllers, zoneOf } from "../../e2e/harness/cluster";
+import { untilWell } from "../../e2e/harness/faults";
 import type { Lab } from "../../e2e/harness/lab";
 import { commentOnPreview } from "../../e2e/harness/pullRequest";
 
@@ -8,7 +9,7 @@ const [DEPLOYED, TRIED] = ["n2-standard-4", "n2d-standard-4"];
 const DIFFERENCE = `machineType "${TRIED}" instead of "${DEPLOYED}"`;
 const NO_CAPACITY = "does not have enough resources available";
 
-/** A change of machine type meets a stockout, and is reverted. Leaves the cluster as it was. */
+/** A change of machine type fails after its VM has stopped, and is reverted. Leaves the cluster as it was. */
 export function testRevertedUpdate(lab: Lab, backups: Backups): void {
   const cluster = new Cluster(lab);
 
@@ -83,10 +84,47 @@ export function testRevertedUpdate(lab: Lab, backups: Backups): void {
     expect(output).toContain(NO_CAPACITY);
     expect(await statusOnceUnlocked()).toMatchObject({
       notices: expect.arrayContaining([
-        expect.objectContaining({ member: host, problem: expect.stringContaining(DIFFERENCE) }),
+        expect.objectContaining({ member: host, problem: expect.stringContaining("fingerprint differs") }),
       ]),
       nextCommand: expect.stringMatching(/^pulumi up --refresh/),
     });
     await expectRefreshReverts(host);
   }, 1_200_000);
+
+  /** Google refuses to change a VM with a minimum CPU platform to E2. The run records it, so it is no drift. */
+  async function setMinCpuPlatform(host: string, minCpuPlatform: string | undefined): Promise<void> {
+    const vm = `zones/${zoneOf(host)}/instances/${host}`;
+    await lab.api("POST", `${vm}/stop`);
+    await lab.api("POST", `${vm}/setMinCpuPlatform`, { minCpuPlatform });
+    await lab.api("POST", `${vm}/start`);
+    await untilWell(lab, host);
+    await lab.mustUp({}, "--refresh");
+  }
+
+  test("a change that Google refuses is reverted twice, and no run is green while the member is down", async () => {
+    const host = "controller-0";
+    const needsRefresh = [0, expect.stringMatching(/⚠️ \*\*A member may stay down.*pulumi up --refresh/)];
+    async function tryAndRevert(): Promise<void> {
+      expect(await lab.upRefused({ machineType: "e2-standard-4" })).toContain("minimum CPU platform");
+      expect(await vmOf(host)).toEqual({ status: "TERMINATED", type: DEPLOYED });
+      await lab.set({ machineType: DEPLOYED });
+      expect(await commentOnPreview(lab)).toEqual(needsRefresh);
+    }
+    await setMinCpuPlatform(host, "Intel Cascade Lake");
+
+    await tryAndRevert();
+    await lab.mustUp();
+    await untilWell(lab, host);
+    // The VM runs again, but still has the failed run's fingerprint.
+    const warning = new RegExp(`✅ \\*\\*Safe.*${host}: a run with other settings.*pulumi up --refresh`, "s");
+    expect(await commentOnPreview(lab)).toEqual([0, expect.stringMatching(warning)]);
+
+    await tryAndRevert();
+    expect(await lab.upRefused()).toContain(`${host}: its VM is still stopped; run \`pulumi up --refresh\``);
+    expect(await statusOnceUnlocked()).toMatchObject({
+      nextCommand: expect.stringMatching(/^pulumi up --refresh/),
+    });
+    await expectRefreshReverts(host);
+    await setMinCpuPlatform(host, undefined);
+  }, 1_800_000);
 }

@@ -239,14 +239,6 @@ test.each([
   ]);
 });
 
-test("a VM that stays stopped, as when --target skips it, causes a warning and blocks nothing", async () => {
-  const { warnings, questions } = await upAgain(off);
-  expect(warnings).toContain("controller-1: its VM is still stopped; run `pulumi up --refresh` to start it");
-  // With that member down, the answer would be no.
-  expect(questions.join()).not.toContain("may-stop");
-  expect(ended()).toEqual([]);
-});
-
 test("a VM that the run recreates does not fail the run", async () => {
   let asked = 0;
   await upAgain((token, args) => {

@@ -1,6 +1,8 @@
+import * as pulumi from "@pulumi/pulumi";
 import type { RestoreState } from "../../../../client/requests";
 import { parsePhase } from "../../../../core/controller/phases";
-import { CONFIRMED_BACKUP_VARIABLE } from "../../../../core/plan/restore";
+import { CHANGES_TITLE } from "../../../../core/plan/messages";
+import { CONFIRMED_BACKUP_VARIABLE, WRITES_LOST } from "../../../../core/plan/restore";
 import { build, cloudOf } from "../build";
 import { DISABLED_FOR_RESTORE, type Graph, type Scenario } from "../mocks";
 
@@ -34,6 +36,14 @@ test("all members get one revision, from a time that later runs keep", async () 
   expect(revisions).toEqual(Array(3).fill(`${began?.inputs.input}000`));
   expect(graph.optionsOf(began?.name ?? "").ignoreChanges).toEqual(["input"]);
   expect(graph.warnings).toContainEqual(expect.stringContaining("3.4.10 cannot bump revisions"));
+});
+
+test("the preview of a new stack names the backup that it starts from, but no lost writes", async () => {
+  const step: Scenario["step"] = ({ name }) => (name === "self" ? undefined : "pending");
+  await build({ restoreFrom }, undefined, undefined, { isPreview: true, step });
+  const messages = jest.mocked(pulumi.log.info).mock.calls.map(([message]) => message);
+  expect(messages).toEqual([expect.stringMatching(`^${CHANGES_TITLE}\n.* starts with .*${restoreFrom}$`)]);
+  expect(messages.join()).not.toContain(WRITES_LOST);
 });
 
 test("the revision is the one that the restore command has prepared the data for", async () => {

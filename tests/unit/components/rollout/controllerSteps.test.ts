@@ -87,8 +87,8 @@ test("the lock is released through another controller if its own does not answer
   expect(log).toEqual(["unlock 0", "unlock 1"]);
 });
 
-test.each(["not-running", "left-out"] as const)(
-  "a stopped VM that Pulumi does not start, as under --target, is no failure: %s",
+test.each(["not-running", "not-started", "left-out"] as const)(
+  "a stopped VM that Pulumi does not start does not interrupt the rollout: %s",
   async (outcome) => {
     const { steps } = firstController({
       observed: withVm(runningCluster(), 0, { isStopped: true }),
@@ -99,12 +99,15 @@ test.each(["not-running", "left-out"] as const)(
   },
 );
 
-test("a VM that was running and is not any more ends the run", async () => {
-  const { steps } = firstController({ outcome: "not-running" });
-  await expect(steps.applyVm()).rejects.toThrow(
-    /controller-0: its VM is not running any more.*pulumi up --refresh/,
-  );
-});
+test.each(["not-running", "not-started"] as const)(
+  "a VM that was running and is %s ends the run",
+  async (outcome) => {
+    const { steps } = firstController({ outcome });
+    await expect(steps.applyVm()).rejects.toThrow(
+      /controller-0: its VM is not running any more.*pulumi up --refresh/,
+    );
+  },
+);
 
 test("only in a stack without outputs does a refusal name the way out of a first up that never worked", async () => {
   const refusal = (observed: Observed) =>

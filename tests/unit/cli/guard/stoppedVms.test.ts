@@ -1,0 +1,57 @@
+import { judgePreview } from "../../../../cli/guard/judge";
+import type { PreviewStep } from "../../../../cli/guard/preview";
+import { renderTerminal } from "../../../../cli/guard/terminal";
+import { planOf } from "../../../../core/plan/plan";
+import { restoreLine } from "../../../../core/plan/restore";
+import { runningCluster, settingsOf, withVm } from "../../core/plan/cases";
+import { changes, type Diagnostic, type Inputs, preview, stack, step } from "./steps";
+
+const PLAN = changes(...planOf(withVm(runningCluster(), 1, { isStopped: true }), settingsOf()).changes);
+const VM = { machineType: "e2-standard-2", desiredStatus: "RUNNING" };
+
+function judge(steps: PreviewStep[], ...diagnostics: Diagnostic[]) {
+  const report = judgePreview(preview([stack(), ...steps], PLAN, ...diagnostics));
+  return { ...report, firstLine: renderTerminal(report, { isColoured: false }).split("\n")[1] };
+}
+
+/** An update of controller-1, whose outputs in the state have this `desiredStatus`. */
+function update(desiredStatus: string | undefined, changed: Inputs = {}): PreviewStep {
+  const old = { ...VM, desiredStatus };
+  return step("update", "vm", "controller-1", { old, new: { ...VM, ...changed }, outputs: old });
+}
+
+test.each<[string, PreviewStep[]]>([
+  ["no step", []],
+  ["only a step that changes nothing", [step("same", "vm", "controller-1")]],
+  [
+    "steps only for other resources",
+    [step("update", "vm", "controller-0"), step("update", "disk", "controller-1-data")],
+  ],
+  ["only a new label, and a state that says it runs", [update("RUNNING", { labels: { team: "a" } })]],
+])("if a stopped VM gets %s, the first line names --refresh, and the exit code stays 0", (_, steps) => {
+  expect(judge(steps)).toMatchObject({
+    firstLine: expect.stringMatching(/^! A member may stay down .*`pulumi up --refresh`/),
+    program: { warnings: [expect.stringMatching(/^controller-1: Pulumi has no step that starts its VM/)] },
+    verdict: "safe",
+    exitCode: 0,
+  });
+});
+
+test.each<[string, PreviewStep]>([
+  ["desiredStatus for the first time", update(undefined)],
+  ["desiredStatus again after a refresh", update("TERMINATED")],
+  ["another machine type", update("RUNNING", { machineType: "e2-standard-4" })],
+  ["replaced", step("replace", "vm", "controller-1", { outputs: VM })],
+])("a stopped VM that gets %s is safe", (_, vmStep) => {
+  expect(judge([vmStep])).toMatchObject({ firstLine: "✓ Safe.", program: { warnings: [] } });
+});
+
+test("a preview that has failed says nothing about the steps that it lacks", () => {
+  const report = judge([], { severity: "error", message: "error: the provider has crashed" });
+  expect(report).toMatchObject({ verdict: "incomplete", program: { warnings: [] } });
+});
+
+test("another reason to read on does not hide --refresh", () => {
+  const restore = changes(restoreLine("gs://b/20260131T120000Z-controller-0-3.5.33.db"));
+  expect(judge([], restore).firstLine).toMatch(/discards data.*--refresh/);
+});

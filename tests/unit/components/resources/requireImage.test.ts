@@ -1,0 +1,34 @@
+import { EtcdCluster } from "../../../../components/etcdCluster";
+import { REFUSED_TITLE } from "../../../../core/plan/messages";
+import { cloudOf, outputsOf } from "../build";
+import type { Cloud } from "../mocks";
+import { previewOf } from "../preview";
+
+const withoutImage: Cloud = (token, asked) => {
+  if (token.endsWith(":getImage"))
+    throw new Error("error retrieving image information: googleapi: Error 404");
+  return cloudOf()(token, asked);
+};
+
+function previewReplacing(replaced: readonly string[], cloud: Cloud) {
+  const program = () => new EtcdCluster("etcd").outputs();
+  return previewOf(program, (name) => replaced.includes(name), outputsOf(), cloud);
+}
+
+afterEach(() => jest.restoreAllMocks());
+
+test("a preview that replaces VMs fails if the image is gone, and names them and the way out", async () => {
+  const { error } = await previewReplacing(["controller-0", "controller-2"], withoutImage);
+  expect(error).toContain(`${REFUSED_TITLE}\nPulumi would delete the VM of controller-0, controller-2, and`);
+  expect(error).toMatch(/image: got .*404.*\nLeave out the --replace flag.* Set image to one that exists/);
+});
+
+test("a preview that replaces something else only warns of the image", async () => {
+  const { error, warnings } = await previewReplacing(["member-1-converge"], withoutImage);
+  expect(error).toBeUndefined();
+  expect(warnings).toContainEqual(expect.stringContaining("does not exist in Google Cloud"));
+});
+
+test("a VM may be replaced while the image exists", async () => {
+  expect((await previewReplacing(["controller-0"], cloudOf())).error).toBeUndefined();
+});
