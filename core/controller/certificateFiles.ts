@@ -9,7 +9,7 @@ export function renderCertificateFiles(before: string, files: Readonly<Record<st
   if (before.length > 4096 || /^=== /m.test(before.replaceAll("\r", "\n")))
     throw new Error(
       "the previous phase printed unexpected output; check that node. If a login script such as .bashrc prints a " +
-        "banner there, remove it, and run `pulumi up --replace '**::*member-*-install'`",
+        "banner there, remove it, and run `pulumi up --replace` with the URN of that member's install command",
     );
   const parts = [before, ...Object.entries(files).map(([name, content]) => `=== ${name}\n${content}`)];
   return parts.map((part) => (part.endsWith("\n") ? part : `${part}\n`)).join("");
