@@ -10,7 +10,6 @@ import { requireNodeVersion } from "./engine/nodeVersion";
 import { requireUsableMocks } from "./engine/plainMocks";
 import { requirePulumiPackages } from "./engine/pulumiVersions";
 import { dependenciesExist, readableSubnet, warnAboutOptions } from "./engine/resourceOptions";
-import { settled } from "./engine/settled";
 import { declareCluster, requireExport } from "./outputs/requireExport";
 import { acceptedPlan } from "./planning/acceptedPlan";
 import { recordFounders } from "./resources/founders";
@@ -92,17 +91,6 @@ export class ClusterRun {
     this.schedule.start(this.settings, cluster, deployKey);
     requireExport(this.name, this.settings.namePrefix, this.plan);
     this.registration.constructed(() => this.schedule.currentTurns());
-  }
-
-  /**
-   * Resolves once the run has done what its plan said, and otherwise ends the run.
-   *
-   * @param last the resource that waits for all others. It has to be applied first, or a run that turns the deletion
-   *   protection off while a VM is stopped would not do so.
-   */
-  async finishAfter(last: pulumi.Resource): Promise<void> {
-    await settled(last.urn);
-    await this.schedule.requireVmsStarted();
   }
 
   /** The settings that the next run compares against. Outputs that the plan does not wait for are left out. */

@@ -77,9 +77,9 @@ export class EtcdCluster extends pulumi.ComponentResource {
     const membership = this.createMembership();
     // A Command that `--target` has left out has no stdout.
     this.memberList = membership.stdout.apply((stdout) => stdout && memberListIn(stdout));
-    const protection = this.createProtection();
+    createProtection(`${name}-protection`, run.settings.deletionProtection, run.declaredResources(), this);
 
-    this.stackOutputs = new StackOutputs(this, run, membership, run.finishAfter(protection));
+    this.stackOutputs = new StackOutputs(this, run, membership);
     this.registerOutputs({ memberList: this.memberList, etcdVersion: run.settings.etcdVersion });
     run.rollOut(this, credentials.osLogin?.privateKey ?? credentials.deployKey.privateKeyOpenssh);
   }
@@ -203,12 +203,5 @@ export class EtcdCluster extends pulumi.ComponentResource {
     );
     showPhaseWarnings(command, this);
     return command;
-  }
-
-  /** Call this last, because it protects the resources that have been declared so far. */
-  private createProtection(): pulumi.Resource {
-    const { name, settings } = this.run;
-    const resources = this.run.declaredResources();
-    return createProtection(`${name}-protection`, settings.deletionProtection, resources, this);
   }
 }

@@ -63,7 +63,7 @@ export function judgePreview(json: unknown, inputs: GuardInputs = {}): GuardRepo
   const ifComplete = protectedResources.length > 0 ? "unsafe" : "safe";
   const verdict = isUnsafe ? "unsafe" : isIncomplete ? "incomplete" : ifComplete;
   // A preview that has ended early lacks steps for that reason alone.
-  const stayStopped = isRefused || isIncomplete ? [] : stoppedVmWarnings(program.changes, changes);
+  const stayStopped = isRefused || isIncomplete ? [] : stoppedVmWarnings(program.changes, steps);
   return {
     reportVersion: 2,
     stack,

@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { MAY_STAY_DOWN, WILL_BE_STARTED } from "../../core/plan/messages";
 import { HARDWARE_INPUTS } from "../../core/plan/vmHardware";
-import { type Change, TYPES } from "./changes";
+import { type Change, changesIn, TYPES } from "./changes";
+import type { PreviewStep } from "./preview";
 
 /**
  * Warns of each VM that the plan wants to start, and that Pulumi is going to leave stopped. The program cannot see
@@ -9,7 +10,9 @@ import { type Change, TYPES } from "./changes";
  *
  * @param planLines what the program says that the run does to the cluster.
  */
-export function stoppedVmWarnings(planLines: readonly string[], changes: readonly Change[]): string[] {
+export function stoppedVmWarnings(planLines: readonly string[], steps: readonly PreviewStep[]): string[] {
+  // With --refresh, a VM's first step starts from the outdated state, and its last one from what the refresh found.
+  const changes = changesIn([...new Map(steps.map((step) => [step.urn, step])).values()]);
   const toStart = planLines
     .filter((line) => line.endsWith(WILL_BE_STARTED))
     .map((line) => line.slice(0, -WILL_BE_STARTED.length).replace(/^ *- /, ""));

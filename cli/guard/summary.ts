@@ -83,8 +83,8 @@ function verdictOf(report: GuardReport): string {
     return "Incomplete: the settings are invalid. Nothing was changed.";
   if (verdict === "incomplete")
     return "Incomplete: the preview itself failed, so some changes may be missing.";
-  if (toneOf(report) === "caution") return cautionsOf(report).join(" ");
-  if (allowed.length > 0) return "Allowed by an override.";
+  const sentences = [...cautionsOf(report), ...(allowed.length > 0 ? ["Allowed by an override."] : [])];
+  if (sentences.length > 0) return sentences.join(" ");
   return resources.length > 0 ? "Safe." : "Safe: nothing changes.";
 }
 

@@ -116,7 +116,8 @@ export function stepFor(name: string, machine: Machine, isRestoring: boolean, ta
     problem: `${step.problem} The VM's fingerprint differs from the one in Pulumi's state, so an update has probably failed halfway.`,
     advice:
       "Keep the change or revert it, and apply the settings with --refresh. " +
-      "Without that flag, a run may leave the VM stopped, or keep the failed change.",
+      "Without that flag, a run may leave the VM stopped, or keep the failed change. " +
+      "If too few members have their data, the run starts the VM and then fails for lack of a quorum.",
     command: pulumiCommand("up --refresh", target),
   };
 }

@@ -15,6 +15,19 @@ export function endRun(message: string): Promise<never> {
   return new Promise(() => {});
 }
 
+/**
+ * Makes the run fail, but only once the program has done everything else. {@link endRun} would also cut off the
+ * program's other resources, such as a second cluster in the middle of its rollout. Pulumi then deletes nothing.
+ */
+export function failAtEnd(message: string): void {
+  if (currentMocks()) {
+    failTest(message);
+    return;
+  }
+  process.exitCode = ERROR_ALREADY_REPORTED;
+  void pulumi.log.error(message);
+}
+
 /** Pending work would otherwise keep the program, and so the engine, running for another minute. */
 function exitProgram(message: string): void {
   process.exitCode = ERROR_ALREADY_REPORTED;

@@ -37,15 +37,11 @@ const BEFORE_FIRST_RUN = {
 export class RunRecord {
   private readonly isApplied: Promise<boolean>;
 
-  /** @param finished never resolves if the run fails after its last phase, so that it records nothing either. */
   constructor(
     private readonly plan: Promise<Plan>,
     commands: readonly PhaseCommand[],
-    finished: Promise<void>,
   ) {
-    this.isApplied = pulumi.runtime.isDryRun()
-      ? Promise.resolve(true)
-      : Promise.all([wereApplied(commands), finished]).then(([isApplied]) => isApplied);
+    this.isApplied = pulumi.runtime.isDryRun() ? Promise.resolve(true) : wereApplied(commands);
   }
 
   /** Returns `declared` if this run has applied it, and otherwise what the last run recorded. */

@@ -24,10 +24,9 @@ export class StackOutputs {
     private readonly cluster: EtcdCluster,
     private readonly run: ClusterRun,
     membership: PhaseCommand,
-    finished: Promise<void>,
   ) {
     const phases = cluster.members.flatMap((member) => [member.bootstrap, member.convergeCommand]);
-    this.record = new RunRecord(run.plan, [...phases, membership], finished);
+    this.record = new RunRecord(run.plan, [...phases, membership]);
     this.renewals = noteRenewals(cluster.pki, run.plan);
   }
 

@@ -16,18 +16,14 @@ export function createProtection(
   deletionProtection: boolean,
   resources: readonly pulumi.Resource[],
   parent: pulumi.Resource,
-): pulumi.Resource {
+): void {
   // A component would stand for all its children, and one that a program adds to it may wait for the whole cluster.
   const own = resources.filter((resource) => pulumi.CustomResource.isInstance(resource));
   // The dependencies make Pulumi refuse some partial runs that skip a new resource, so only a protected stack has them.
   // It waits for them either way. Otherwise a run that turns the protection off, and stops at an error, would leave
   // the VMs protected but not their firewall rules.
   const dependsOn = thoseInState(own).then((found) => (deletionProtection ? found : []));
-  return new pulumi.Stash(
-    name,
-    { input: deletionProtection },
-    { parent, dependsOn, protect: deletionProtection },
-  );
+  new pulumi.Stash(name, { input: deletionProtection }, { parent, dependsOn, protect: deletionProtection });
 }
 
 /**

@@ -25,7 +25,6 @@ const MEMBER_DOWN_ADVICE =
   "replaces its data disk, first go back to the settings that keep it, and run `pulumi up --refresh`.";
 const UNFOUNDED_ADVICE =
   "If this cluster has never served clients, delete its VMs in Google Cloud, which keeps their data disks, and run `pulumi up --refresh`.";
-const START_ADVICE = "run `pulumi up --refresh` to start it";
 
 /**
  * What has happened to a VM since it was observed.
@@ -64,6 +63,8 @@ export interface Driver {
   repeat(everyMs: number, task: () => Promise<void>): () => Promise<void>;
   /** Ends the run. */
   fail(message: string): Promise<never>;
+  /** Lets the run go on, and makes it fail after its last phase. */
+  failAtEnd(message: string): void;
 }
 
 /** The steps that concern the whole cluster. */
@@ -94,15 +95,6 @@ export class DrivenCluster implements ClusterSteps {
     return (await firstVerdict(running, (client) => client.ask("may-restore"))).reasons.map(describeReason);
   }
 
-  /**
-   * Fails the run if it has left a VM stopped that it was to start. Call it after the last phase, so that the run still
-   * does everything else that it can.
-   */
-  async requireVmsStarted(): Promise<void> {
-    const stopped = this.controllers.filter(({ outcome }) => outcome === "not-started");
-    if (stopped.length > 0) await this.driver.fail(stopped.map(({ name }) => stillStopped(name)).join("\n"));
-  }
-
   refuse(reasons: readonly string[]): Promise<never> {
     return this.driver.fail(
       listed("a restore needs etcd stopped on every controller, so no further VM was touched:", reasons),
@@ -114,8 +106,6 @@ class DrivenController implements ControllerSteps {
   readonly name: string;
   /** Whether its VM is running, as far as this run knows. */
   isRunning: boolean;
-  /** Undefined until Pulumi has applied its VM. */
-  outcome: VmOutcome | undefined;
   private applied: Promise<boolean> | undefined;
   private stopRenewing: (() => Promise<void>) | undefined;
 
@@ -147,14 +137,13 @@ class DrivenController implements ControllerSteps {
     }
     const outcome = await this.driver.applyVm();
     if (outcome === "not-running" || outcome === "not-started") {
+      const advice = "run `pulumi up --refresh` to start it";
       if (this.isRunning)
-        await this.fail(
-          `${name}: its VM is not running any more, so no further VM was touched; ${START_ADVICE}`,
-        );
-      // A phase that needs this VM may end the run before `requireVmsStarted` does, so the advice comes now.
-      this.driver.log("warn", stillStopped(name));
+        await this.fail(`${name}: its VM is not running any more, so no further VM was touched; ${advice}`);
+      const message = `${name}: its VM is still stopped; ${advice}`;
+      if (outcome === "not-started") this.cluster.driver.failAtEnd(message);
+      else this.driver.log("warn", message);
     }
-    this.outcome = outcome;
     this.isRunning = outcome === "untouched" || outcome === "restarted";
     return outcome === "restarted";
   }
@@ -275,10 +264,6 @@ class DrivenController implements ControllerSteps {
   private fail(message: string): Promise<never> {
     return this.cluster.driver.fail(message);
   }
-}
-
-function stillStopped(name: string): string {
-  return `${name}: its VM is still stopped; ${START_ADVICE}`;
 }
 
 /** The verdict of the first controller that answers. If none does, the answer is no. */

@@ -9,7 +9,7 @@ import type { ControllerPlan } from "../../core/plan/controllerPlan";
 import { STOPPED_TITLE } from "../../core/plan/messages";
 import type { Plan } from "../../core/plan/plan";
 import type { Settings } from "../../core/settings";
-import { endRun } from "../engine/endRun";
+import { endRun, failAtEnd } from "../engine/endRun";
 import { outputsInState } from "../engine/outputsInState";
 import { settled } from "../engine/settled";
 import type { Turn } from "../engine/turn";
@@ -55,6 +55,7 @@ export function liveDriver(cluster: ClusterParts): Driver {
     now: () => Date.now(),
     repeat,
     fail,
+    failAtEnd,
   };
 }
 

@@ -87,11 +87,6 @@ export class Schedule {
     });
   }
 
-  /** See {@link DrivenCluster.requireVmsStarted}. A preview starts no VM, and always passes. */
-  async requireVmsStarted(): Promise<void> {
-    await this.cluster?.requireVmsStarted();
-  }
-
   /** Starts the rollout, which gives the resources their turns. */
   start(settings: Settings, { network, vms, members }: Scheduled, deployKey: pulumi.Output<string>): void {
     this.members = members;

@@ -27,7 +27,7 @@ const CONSEQUENCES: readonly Consequence[] = [
     summary: "stops the backups",
     ending: ": backups stop",
     start: ({ backupBucket: was }, { backupBucket: now }) =>
-      was && !now ? `no bucket takes the place of gs://${was}` : undefined,
+      was && !now ? `backupBucket was ${was}, and is no longer set` : undefined,
   },
   {
     summary: "locks out the API servers",

@@ -61,7 +61,7 @@ export function driftOf(
 
   // Only a run that did not finish can have written this fingerprint.
   const isFromTransform = (name: string) =>
-    changed !== undefined && !changed.includes(name) && vm.hardware[name] !== deployed[name];
+    vm.hardware[name] !== deployed[name] && !(changed ?? mayHaveChanged(vm, last, controller)).includes(name);
   const wrong = differing.filter((name) => !isFromTransform(name));
   const left = wrong.filter(isKept);
   // If no property is wrong, the fingerprint still is. Settings with a new fingerprint overwrite it.
@@ -69,6 +69,12 @@ export function driftOf(
   const needsRefresh = (left.length > 0 || isRevert) && !isVmReplaced(vm, wrong, last, settings, controller);
   const differences = describeDifferences(left, vm.hardware, declared);
   return { byHand: [], warning: needsRefresh ? failedUpdateWarning(controller.name, vm, differences) : "" };
+}
+
+/** The properties that a failed run's settings can have changed, for a VM whose recorded hash does not tell. */
+function mayHaveChanged({ instanceId }: ObservedVm, last: LastRun, { name }: Controller): string[] {
+  const isNewVm = instanceId !== last.vms[name]?.instanceId;
+  return ["machineType", "serviceAccount", "scopes", ...(isNewVm ? ["bootDiskSizeGb"] : [])];
 }
 
 /** @param wrong the properties that differ from the settings, and that no transform sets. */

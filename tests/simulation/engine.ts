@@ -45,18 +45,20 @@ export function recordConverge(world: World, { command }: Run, controller: Contr
   world.isMembershipDue = true;
 }
 
-/** The end of a successful run: Pulumi saves the outputs, and deletes the controllers that are no longer declared. */
-export function recordSuccess(world: World, run: Run): void {
-  const { settings } = run.command;
-  const declared = declaredBy(world, settings);
+/** After the last phase, Pulumi saves the outputs. */
+export function recordOutputs(world: World, { command: { settings } }: Run): void {
   world.recorded = settings;
-  for (const controller of declared) {
+  for (const controller of declaredBy(world, settings)) {
     controller.isRecordedVm = controller.vm !== "none";
     controller.isRecordedDisk = controller.diskType !== "";
     controller.isRecordedBootstrap = true;
     controller.recordedMachineType = controller.machineTypeInState;
   }
-  for (const controller of world.controllers.slice(declared.length)) {
+}
+
+/** If the program has succeeded, Pulumi then deletes the controllers that are no longer declared. */
+export function deleteUndeclared(world: World, run: Run): void {
+  for (const controller of world.controllers.slice(run.command.settings.controllerCount)) {
     checkDiskDeletion(world, run, controller);
     checkVmStop(world, run, controller);
     deleteVmAndDisk(controller);

@@ -21,8 +21,7 @@ export type Call =
   | { readonly kind: "renew"; readonly isOn: boolean }
   | { readonly kind: "log"; readonly message: string }
   | { readonly kind: "fail"; readonly message: string }
-  | { readonly kind: "membership" }
-  | { readonly kind: "finish" };
+  | { readonly kind: "finish"; readonly errors: readonly string[] };
 
 /** The action is every call that is waiting for a reply, oldest first. A reply goes to the oldest. */
 export type ProgramDecision = Decision<readonly Call[], unknown>;
@@ -68,11 +67,9 @@ class Execution {
 
   constructor(readonly plan: RolloutPlan) {
     const send = (call: Call) => new Promise<never>((resolve) => this.waiting.push({ call, resolve }));
-    const cluster = new DrivenCluster(plan, driverOf(plan, send));
-    void rollOut(plan, cluster)
-      .then(() => send({ kind: "membership" }))
-      .then(() => cluster.requireVmsStarted())
-      .then(() => send({ kind: "finish" }));
+    const errors: string[] = [];
+    const cluster = new DrivenCluster(plan, driverOf(plan, send, errors));
+    void rollOut(plan, cluster).then(() => send({ kind: "finish", errors }));
   }
 
   async reply(view: View): Promise<void> {
@@ -104,7 +101,8 @@ async function untilIdle(): Promise<void> {
   await new Promise((resolve) => process.nextTick(resolve));
 }
 
-function driverOf(plan: RolloutPlan, send: (call: Call) => Promise<never>): Driver {
+/** @param errors collects the messages that make the run fail at its end. */
+function driverOf(plan: RolloutPlan, send: (call: Call) => Promise<never>, errors: string[]): Driver {
   let now = 0;
   const controller = (index: number): ControllerDriver => ({
     client: {
@@ -135,5 +133,9 @@ function driverOf(plan: RolloutPlan, send: (call: Call) => Promise<never>): Driv
       return () => send({ kind: "renew", isOn: false });
     },
     fail: (message) => send({ kind: "fail", message }),
+    failAtEnd(message) {
+      errors.push(message);
+      void send({ kind: "log", message });
+    },
   };
 }

@@ -1,9 +1,10 @@
 import {
+  deleteUndeclared,
   installAndBootstrap,
   isBootstrapPending,
   isConvergeDue,
   recordConverge,
-  recordSuccess,
+  recordOutputs,
   StepFailed,
 } from "./engine";
 import { finishBoot, isVmRunning } from "./google";
@@ -127,9 +128,8 @@ async function stepProgram(world: World, run: Run): Promise<void> {
   const [call] = run.at.action;
   if (!call) throw new Error("the program waits for something that never happens");
   if (call.kind === "fail") return endUp(world, "failed", call.message);
-  if (call.kind === "membership")
-    return world.isMembershipDue ? startCommand(world, run, "membership", 0) : reply(run);
-  if (call.kind === "finish") return finish(world, run);
+  if (call.kind === "finish")
+    return world.isMembershipDue ? startCommand(world, run, "membership", 0) : finish(world, run);
   if (call.kind === "log") {
     world.trace?.push(`  ${call.message}`);
     run.output?.push(call.message);
@@ -198,12 +198,16 @@ async function stepCommand(world: World, run: Run): Promise<void> {
   const exit = await stepPhase(world, run);
   if (!exit) return;
   if (exit.error) throw new StepFailed(`controller-${index}: ${name}: ${exit.error}`);
-  if (name === "membership") world.isMembershipDue = false;
-  else recordConverge(world, run, controller);
+  if (name === "membership") return finish(world, run);
+  recordConverge(world, run, controller);
   await reply(run);
 }
 
 function finish(world: World, run: Run): void {
-  recordSuccess(world, run);
-  endUp(world, "succeeded");
+  world.isMembershipDue = false;
+  recordOutputs(world, run);
+  const [call] = run.at.action;
+  const [error] = call?.kind === "finish" ? call.errors : [];
+  if (!error) deleteUndeclared(world, run);
+  endUp(world, error ? "failed" : "succeeded", error);
 }

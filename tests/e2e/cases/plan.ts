@@ -1,5 +1,6 @@
 import { Cluster, controllers } from "../harness/cluster";
 import type { Lab } from "../harness/lab";
+import { commentOnPreview } from "../harness/pullRequest";
 
 const HOSTS = controllers(3);
 const PREVIEW = ["pulumi", "preview", "--non-interactive"] as const;
@@ -51,6 +52,23 @@ export function testOutdatedState(lab: Lab): void {
     const up = await lab.mustUp({ "sshSourceRanges[0]": "10.1.0.0/24" }, "--target", "**::etcd-network-ssh");
     expect(up).toContain("controller-1: its VM is still stopped; run `pulumi up --refresh` to start it");
     await lab.mustUp();
+    await cluster.expectMembers(3);
+  });
+
+  test("if that VM stops again, the comment names --refresh, and a run without it applies the rest and fails", async () => {
+    await lab.api("POST", "zones/us-west1-b/instances/controller-1/stop");
+    await lab.set({ "sshSourceRanges[0]": "10.2.0.0/24" });
+    expect(await commentOnPreview(lab)).toEqual([
+      0,
+      expect.stringMatching(/⚠️ .*may stay down.*up --refresh/),
+    ]);
+    expect(await lab.upRefused()).toContain(
+      "controller-1: its VM is still stopped; run `pulumi up --refresh`",
+    );
+    expect(await lab.api("GET", "global/firewalls/kubernetes-the-hard-way-ssh")).toMatchObject({
+      sourceRanges: expect.arrayContaining(["10.2.0.0/24"]),
+    });
+    await lab.mustUp({}, "--refresh");
     await cluster.expectMembers(3);
   });
 }

@@ -46,6 +46,11 @@ test.each<[string, PreviewStep]>([
   expect(judge([vmStep])).toMatchObject({ firstLine: "✓ Safe.", program: { warnings: [] } });
 });
 
+test("a preview with --refresh is judged by what the refresh has found", () => {
+  const refresh = step("refresh", "vm", "controller-1", { old: VM, outputs: VM });
+  expect(judge([refresh, update("TERMINATED")]).firstLine).toBe("✓ Safe.");
+});
+
 test("a preview that has failed says nothing about the steps that it lacks", () => {
   const report = judge([], { severity: "error", message: "error: the provider has crashed" });
   expect(report).toMatchObject({ verdict: "incomplete", program: { warnings: [] } });

@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
-import { applyCheck, endRun } from "../../../../components/engine/endRun";
+import { applyCheck, endRun, failAtEnd } from "../../../../components/engine/endRun";
 import { withOwnRuntime } from "../../../../components/engine/ownRuntime";
 
 afterEach(() => {
@@ -15,6 +15,14 @@ test("without mocks, it logs the message and exits the process", async () => {
   expect(process.exitCode).toBe(32);
   expect(await exitCode).toBe(32);
   expect(logError).toHaveBeenCalledWith("refused");
+});
+
+test("a failure at the end sets the exit code, but lets the rest of the program finish", async () => {
+  const logError = jest.spyOn(pulumi.log, "error").mockResolvedValue();
+  const exit = jest.spyOn(process, "exit").mockReturnValue(undefined as never);
+  failAtEnd("still stopped");
+  await setImmediate();
+  expect([logError.mock.calls, process.exitCode, exit.mock.calls]).toEqual([[["still stopped"]], 32, []]);
 });
 
 test("under plain mocks, it logs the message and names the test helper, and leaves the process alone", () =>

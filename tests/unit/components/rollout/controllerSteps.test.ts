@@ -53,6 +53,7 @@ function firstController({
       return async () => void log.push("stop repeating");
     },
     fail: (message) => Promise.reject(new Error(message)),
+    failAtEnd: () => undefined,
   });
   return { steps: cluster.controllers[0] as ControllerSteps, log, inputs, background };
 }

@@ -1,6 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
 import { EtcdCluster } from "../../../../components/etcdCluster";
-import { STOPPED_TITLE } from "../../../../core/plan/messages";
 import { cloudOf, outputsOf } from "../build";
 import { graphOf } from "../mocks";
 
@@ -34,13 +33,13 @@ afterEach(() => jest.restoreAllMocks());
 
 // The second value is what the provider reads back after it has updated something else on the VM.
 test.each(["RUNNING", "TERMINATED"])(
-  "a VM that stays stopped with desiredStatus %s fails the run, once everything else is applied",
+  "a VM that stays stopped with desiredStatus %s fails the run, which still applies everything else",
   async (desiredStatus) => {
     const { error, resources, isRecorded, one } = await upWithStoppedVm({ desiredStatus });
-    expect(error).toBe(`${STOPPED_TITLE}\n${ADVICE}`);
+    expect(error).toBe(ADVICE);
     expect(resources.map(({ name }) => name)).toContain("etcd-membership");
     expect(one("etcd-protection").inputs.input).toBe(false);
-    expect(isRecorded).toBe(false);
+    expect(isRecorded).toBe(true);
   },
 );
 

@@ -26,7 +26,7 @@ function reviewOf(raw: Raw, unknown: object = {}) {
 
 test.each<[Raw, string, string]>([
   [{ etcdVersion: "3.5.33" }, "downgrades etcd", "from 3.6.17 to 3.5.33: this is a downgrade"],
-  [{ backupBucket: "" }, "stops the backups", "gs://my-backups: backups stop"],
+  [{ backupBucket: "" }, "stops the backups", "was my-backups, and is no longer set: backups stop"],
   [
     { apiServerSourceRanges: "[]" },
     "locks out the API servers",

@@ -11,6 +11,8 @@ const OTHER_ACCOUNT = "vms@p.iam.gserviceaccount.com";
 const STORAGE = "https://www.googleapis.com/auth/devstorage.read_write";
 const NEW_IMAGE = { image: "projects/debian-cloud/global/images/debian-13-trixie-v20261111" };
 const OLD_IMAGE = { image: "projects/debian-cloud/global/images/debian-12-bookworm-v20261111" };
+/** The lookup does not return this, so no combination of properties reproduces the recorded hash. */
+const UNSEEN = { advancedMachineFeatures: { threadsPerCore: 1 } };
 const AS_DEPLOYED = { ...HARDWARE, bootDiskSizeGb: 20 };
 const { email, scopes } = HARDWARE.serviceAccount;
 
@@ -65,6 +67,10 @@ describe("reverting an update that has failed halfway", () => {
     ["Google has refused the machine type", { tried: LARGER }],
     ["Google has refused the service account", { tried: { serviceAccountEmail: OTHER_ACCOUNT } }],
     ["a transform overrides the setting", { tried: LARGER, transform: { machineType: "e2-highmem-8" } }],
+    [
+      "a transform sets more than Google shows",
+      { tried: LARGER, transform: { ...UNSEEN, bootDiskSizeGb: 30 } },
+    ],
     ["a transform sets another image", { tried: LARGER, vm: NEW_IMAGE }],
     ["a transform sets the boot disk's size", { tried: LARGER, transform: { bootDiskSizeGb: 30 } }],
   ])("warns although no property differs, because %s", (_, history) => {
@@ -137,6 +143,11 @@ test.each<[string, History, Raw]>([
     "a third type after a stockout",
     { tried: LARGER, shown: LARGER, isStopped: true },
     { machineType: "n2d-standard-4" },
+  ],
+  [
+    "a third type beside a transform that sets more than Google shows",
+    { tried: LARGER, shown: LARGER, transform: { ...UNSEEN, minCpuPlatform: "Intel Skylake" } },
+    { machineType: "n2-standard-4" },
   ],
   ["a third type after a refusal", { tried: LARGER, isStopped: true }, { machineType: "e2-standard-8" }],
   ["a revert of a new image", { tried: NEW_IMAGE, vm: { ...NEW_IMAGE, instanceId: "new" } }, {}],
