@@ -8,7 +8,7 @@ import { DISK_SOURCES } from "../../core/plan/dataDisks";
 import { GENERATION_LABEL, generationOfDisk } from "../../core/plan/generation";
 import { type LastRun, lastRunOf, READ_OUTPUTS } from "../../core/plan/lastRun";
 import type { Observed, ObservedController } from "../../core/plan/observed";
-import { hardwareOf } from "../../core/plan/vmHardware";
+import { type HardwareProperties, hardwareOf } from "../../core/plan/vmHardware";
 import { dataDiskName, STACK_LABEL } from "../../core/plan/vmShape";
 import type { Settings } from "../../core/settings";
 import { relativeLink } from "../../core/settings/kinds";
@@ -150,7 +150,7 @@ export async function lookUpVm(
       // The provider's schema declares this field, but its lookup leaves it empty, so drift in it is not predicted.
       advancedMachineFeatures: vm.advancedMachineFeatures?.[0],
       bootDiskSizeGb: bootDisk?.size,
-    }),
+    } satisfies Record<keyof HardwareProperties, unknown>),
     image: bootDisk?.image && relativeLink(bootDisk.image),
     isProtected: vm.deletionProtection === true,
     fingerprint: fingerprintOn(vm),

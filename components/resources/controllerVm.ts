@@ -11,7 +11,7 @@ import { type DataDisk, DISK_SOURCES, lastCopyProblem } from "../../core/plan/da
 import { GENERATION_LABEL } from "../../core/plan/generation";
 import type { AppliedVm } from "../../core/plan/lastRun";
 import { REFUSED_TITLE, STOPPED_TITLE } from "../../core/plan/messages";
-import { hardwareHash, hardwareOf } from "../../core/plan/vmHardware";
+import { HARDWARE_INPUTS, hardwareHash, hardwareOf } from "../../core/plan/vmHardware";
 import {
   declaredDisk,
   diskShape,
@@ -141,12 +141,7 @@ export class ControllerVm extends pulumi.ComponentResource {
   get applied(): pulumi.Output<AppliedVm> {
     const vm = this.instance;
     const hardware = pulumi.output({
-      machineType: vm.machineType,
-      serviceAccount: vm.serviceAccount,
-      shieldedInstanceConfig: vm.shieldedInstanceConfig,
-      minCpuPlatform: vm.minCpuPlatform,
-      enableDisplay: vm.enableDisplay,
-      advancedMachineFeatures: vm.advancedMachineFeatures,
+      ...Object.fromEntries(HARDWARE_INPUTS.map((name) => [name, vm[name]])),
       bootDiskSizeGb: vm.bootDisk.apply((disk) => disk?.initializeParams?.size),
     });
     return pulumi.output({

@@ -113,16 +113,15 @@ function hardwareFor(
   { hardware, project }: ObservedVm,
   controller: Controller,
 ): VmHardware {
-  const { machineType, scopes, shieldedInstanceConfig } = vmShape(settings, controller);
+  const { scopes, ...shape } = vmShape(settings, controller);
   // The address of the cluster's own account has another form in a project whose ID includes a domain.
   const own = `${ownAccountId(settings.namePrefix)}@`;
   const ownEmail = hardware.serviceAccount?.startsWith(own)
     ? hardware.serviceAccount
     : `${own}${project}.iam.gserviceaccount.com`;
   return hardwareOf({
-    machineType,
+    ...shape,
     serviceAccount: { email: settings.serviceAccountEmail || ownEmail, scopes },
-    shieldedInstanceConfig,
     bootDiskSizeGb: settings.bootDiskSizeGb,
   });
 }
@@ -130,7 +129,7 @@ function hardwareFor(
 /**
  * Tells the properties that have changed since the last successful run from those that a transform sets. Both differ
  * from that run's settings, and the run has recorded only a hash, so this looks for the ones that reproduce the hash
- * when they are set back. There are at most eight properties.
+ * when they are set back. There are few enough properties to try every combination.
  *
  * @returns undefined if none do, as when a transform's own value has changed.
  */

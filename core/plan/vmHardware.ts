@@ -27,6 +27,18 @@ export const HARDWARE_INPUTS = [
   "advancedMachineFeatures",
 ] as const satisfies readonly (keyof HardwareProperties)[];
 
+/** The properties that the hash in a stack's outputs has always included, even if they are unset. */
+const ALWAYS_HASHED = [
+  "machineType",
+  "minCpuPlatform",
+  "enableDisplay",
+  "advancedMachineFeatures",
+  "serviceAccount",
+  "scopes",
+  "shieldedInstanceConfig",
+  "bootDiskSizeGb",
+];
+
 /** Normalizes a VM's properties. Unset, false, zero and empty all become the empty string. */
 export function hardwareOf(vm: HardwareProperties): VmHardware {
   const { serviceAccount, shieldedInstanceConfig, bootDiskSizeGb } = vm;
@@ -44,9 +56,10 @@ export function hardwareOf(vm: HardwareProperties): VmHardware {
   };
 }
 
-/** A hash of the properties, for the stack's outputs. */
+/** A hash of the properties, for the stack's outputs. A new property changes no recorded hash while it is unset. */
 export function hardwareHash(hardware: VmHardware): string {
-  return contentHash([JSON.stringify(hardware)]);
+  const hashed = Object.entries(hardware).filter(([name, value]) => value || ALWAYS_HASHED.includes(name));
+  return contentHash([JSON.stringify(Object.fromEntries(hashed))]);
 }
 
 function optionsSetIn(options: object | undefined): string {
