@@ -1,0 +1,70 @@
+import { settled } from "../../../../components/engine/settled";
+import { EtcdCluster } from "../../../../components/etcdCluster";
+import { PROGRAM_RELEASE } from "../../../../core/programRelease";
+import { settingsArgs } from "../../../../core/settings";
+import { cloudOf, outputsOf } from "../build";
+import { graphOf, type Step } from "../mocks";
+
+const LAST = { controllerCount: "1", etcdVersion: "3.5.33" };
+const CHANGED = { ...LAST, machineType: "e2-standard-4", dataDiskSizeGb: "80" };
+const LAST_OUTPUTS = {
+  ...outputsOf(LAST),
+  generation: 0,
+  restoredBackups: [],
+  programRelease: "0.7.0",
+} as Record<string, unknown>;
+const RECORDED = [
+  "settings",
+  "vmFingerprints",
+  "dataDisks",
+  "generation",
+  "restoredBackups",
+  "convergedMembers",
+  "programRelease",
+];
+
+/** Pulumi returns a Command that it skips as its state has it. */
+const SKIPPED = { update: "the last run's script" };
+
+/** Runs an `up` with the changed settings, in which Pulumi does this with some of the Commands. */
+function up(steps: Record<string, Step>, lastOutputs = LAST_OUTPUTS) {
+  return graphOf(() => new EtcdCluster("etcd", settingsArgs(CHANGED)).outputs(), lastOutputs, cloudOf(LAST), {
+    mayFail: true,
+    step: ({ name }) => steps[name],
+  });
+}
+
+const recordedIn = (outputs: unknown) =>
+  Object.fromEntries(RECORDED.map((name) => [name, (outputs as Record<string, unknown>)[name]]));
+
+async function recordedAfter(...args: Parameters<typeof up>) {
+  const { exported, error } = await up(...args);
+  expect(error).toBeUndefined();
+  return (await settled(recordedIn(exported))).value;
+}
+
+test("a run that applies every phase records its own settings", async () => {
+  expect(await recordedAfter({})).toEqual(
+    recordedIn({ ...LAST_OUTPUTS, ...outputsOf(CHANGED), programRelease: PROGRAM_RELEASE }),
+  );
+});
+
+test.each(["member-0-bootstrap", "member-0-converge", "etcd-membership"])(
+  "a run in which --target skips %s keeps the last run's record, so that the next run sees the change",
+  async (skipped) => {
+    expect(await recordedAfter({ [skipped]: SKIPPED })).toEqual(recordedIn(LAST_OUTPUTS));
+  },
+);
+
+test("in a stack without outputs, such a run records that no run has succeeded", async () => {
+  expect(await recordedAfter({ "etcd-membership": SKIPPED }, {})).toEqual({
+    vmFingerprints: {},
+    dataDisks: {},
+    restoredBackups: [],
+    convergedMembers: {},
+  });
+});
+
+test("a failure of the last phase under --continue-on-error ends the run before it writes outputs", async () => {
+  expect((await up({ "etcd-membership": "failed" })).error).toContain("outputs were left unchanged");
+});
