@@ -145,6 +145,17 @@ test("so does every later VM if the started one never answers", async () => {
   );
 });
 
+test.each([
+  [[3], "ask-0 vm-0 unlock-0"],
+  [[4], "ask-0 vm-0 unlock-0"],
+  [[], "vm-0 vm-1"],
+])("of two started VMs, either member that stays down makes later VMs ask: %j", async (staysDown, next) => {
+  const five = { controllerCount: "5" };
+  const observed = withVm(withVm(runningCluster(five), 3, { isStopped: true }), 4, { isStopped: true });
+  const world = { states: { 3: STOPPED, 4: STOPPED }, staysDown };
+  expect(await stepsOf(observed, five, world)).toContain(`await-3 await-4 ${next}`);
+});
+
 test("a member without data joins only after the stopped member that it needs is serving", async () => {
   const observed = withControllers(runningCluster(), { "controller-1": { vm: undefined, disk: undefined } });
   const world = { stops: [0], states: { 0: STOPPED, 1: { ...STOPPED, hasData: false } } };

@@ -1,0 +1,79 @@
+import * as pulumi from "@pulumi/pulumi";
+import { lookUpVm } from "../../../../components/planning/observe";
+import type { VmOutcome } from "../../../../components/rollout/controllerSteps";
+import { watchVm } from "../../../../components/rollout/vmBoots";
+import type { ObservedVm } from "../../../../core/plan/observed";
+import { CLOUD, type Cloud, graphOf } from "../mocks";
+
+const [NAME, ZONE] = ["controller-0", "us-west1-a"];
+
+const RUNNING = {
+  currentStatus: "RUNNING",
+  instanceId: "1",
+  machineType: "e2-standard-2",
+  /** Only the Compute API has this property. Undefined makes the call fail, as it does behind a proxy. */
+  lastStartTimestamp: "2020-01-01T00:00:00.000-08:00" as string | undefined,
+};
+
+type Vm = Partial<typeof RUNNING>;
+
+const STOPPED = { currentStatus: "TERMINATED" };
+const STARTED_AGAIN = { lastStartTimestamp: "2020-01-02T00:00:00.000-08:00" };
+const REPLACED = { ...STARTED_AGAIN, instanceId: "2" };
+const OTHER_TYPE = { machineType: "e2-standard-4" };
+const NO_API = { lastStartTimestamp: undefined };
+
+/** What the rollout concludes from a VM's properties before and after Pulumi has had it. */
+async function outcomeOf(before: Vm, after: Vm | "deleted"): Promise<unknown> {
+  let vm: Vm | undefined = { ...RUNNING, ...before };
+  const cloud: Cloud = (token, asked) => {
+    if (token.endsWith(":getClientConfig")) return { accessToken: "token" };
+    const { lastStartTimestamp: _, ...properties } = vm ?? {};
+    return vm ? { ...asked, ...properties } : CLOUD(token, asked);
+  };
+  jest.spyOn(globalThis, "fetch").mockImplementation(async () => {
+    if (!vm?.lastStartTimestamp) throw new TypeError("fetch failed");
+    return Response.json(vm);
+  });
+  async function program(): Promise<VmOutcome> {
+    const parent = new pulumi.ComponentResource("a:b:Controller", NAME);
+    const outcome = await watchVm(NAME, (await lookUpVm(NAME, ZONE, parent)) as ObservedVm, ZONE, parent);
+    vm = after === "deleted" ? undefined : { ...RUNNING, ...after };
+    return outcome();
+  }
+  return (await graphOf(program, {}, cloud)).exported;
+}
+
+afterEach(() => jest.restoreAllMocks());
+
+test.each<[string, VmOutcome, Vm | "deleted"]>([
+  ["left alone", "untouched", {}],
+  ["stopped and started with the same properties", "restarted", STARTED_AGAIN],
+  ["replaced", "restarted", REPLACED],
+  ["stopped", "not-running", STOPPED],
+  ["deleted", "not-running", "deleted"],
+])("a running VM that is %s counts as %s", async (_, outcome, after) => {
+  expect(await outcomeOf({}, after)).toBe(outcome);
+});
+
+test.each<[string, VmOutcome, Vm]>([
+  ["started", "untouched", STARTED_AGAIN],
+  ["started with another machine type", "untouched", { ...STARTED_AGAIN, ...OTHER_TYPE }],
+  ["replaced", "restarted", REPLACED],
+  ["left alone", "not-running", STOPPED],
+])("a stopped VM that is %s counts as %s", async (_, outcome, after) => {
+  expect(await outcomeOf(STOPPED, after)).toBe(outcome);
+});
+
+describe.each<[string, Vm, Vm]>([
+  ["before the change", NO_API, {}],
+  ["after the change", {}, NO_API],
+])("if the Compute API cannot be called %s", (_, before, after) => {
+  test.each<[string, VmOutcome, Vm]>([
+    ["the same properties", "untouched", {}],
+    ["another machine type", "restarted", OTHER_TYPE],
+    ["another ID", "restarted", { instanceId: "2" }],
+  ])("a VM with %s counts as %s", async (_, outcome, changed) => {
+    expect(await outcomeOf(before, { ...after, ...changed })).toBe(outcome);
+  });
+});
