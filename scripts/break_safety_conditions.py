@@ -98,6 +98,15 @@ BREAKS = [
     Break(STOP_RULE, "and len(serving) > len(voters) // 2", "", "tests/python/test_stop_rule.py"),
     Break("remote/phases/bootstrap.py", "if MEMBER_WAS_HERE.exists():", "if False:", "tests/python/test_bootstrap.py"),
     Break("remote/cluster/join.py", "entries_behind(declared) < MAX_LAG", "True", "tests/python/test_join.py"),
+    *(
+        Break("remote/cluster/join.py", condition, replacement, "tests/python/test_added_again.py")
+        for condition, replacement in [
+            ("not own.name and ", ""),
+            ("not in (None, ", "not in (0, "),
+            ("(member.id for member in members))", "[own.id])"),
+            (" and not has_wal()", ""),
+        ]
+    ),
     Break("remote/phases/membership.py", "member.id == leader))", "False))", "tests/python/test_membership.py"),
     Break("remote/cluster/versions.py", "if new > old + 1:", "if False:", "tests/python/test_upgrade.py"),
     Break(

@@ -302,15 +302,16 @@ def delete_key(key: str, at: str = LOCAL) -> bool:
     return succeeds(*command(at), "del", key)
 
 
-def is_listed_as_unstarted(peer_url: str, asked_peer_url: str) -> bool:
+def is_listed_as_unstarted_founder(peer_url: str, asked_peer_url: str) -> bool:
     """
-    True if the member at `asked_peer_url` lists `peer_url` without client URLs, which a member publishes when it first
-    starts. Unlike the client port, the peer port answers before there is a quorum. It treats HTTP/2 as gRPC.
+    True if the member at `asked_peer_url` lists `peer_url` with a name but without client URLs, which a member publishes
+    when it first starts. One from `member add` has no name until then, and has to join instead. Unlike the client port,
+    the peer port answers before there is a quorum. It treats HTTP/2 as gRPC.
     """
     url = f"{asked_peer_url}/members"
     try:
         listed = json.loads(get(url, "--http1.1", "--retry", "3", "--retry-all-errors"))
-        return any(peer_url in each["peerURLs"] and not each.get("clientURLs") for each in listed)
+        return any(peer_url in each["peerURLs"] and each.get("name") and not each.get("clientURLs") for each in listed)
     except (ValueError, LookupError, TypeError, AttributeError) as error:
         raise Unanswered(f"{url} did not return etcd's member list") from error
 

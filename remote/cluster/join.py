@@ -16,10 +16,11 @@ from errors import Refusal, Unanswered, or_default
 from host.client_port import closed_client_port
 from host.clock import Progress, wait_until
 from host.config import apply_declared, grant_permit, start_declared
-from host.files import size_mib, sync
+from host.files import has_wal, size_mib, sync
 from host.log import log
 from host.paths import DATA_DIR, DISK_MOUNT
 from host.systemd import is_down, show_journal, stop_etcd
+from host.wal import member_id_in_wal
 from inputs import Declared
 
 # A member has caught up once it is fewer than this many entries behind.
@@ -36,6 +37,18 @@ def healthy_other(declared: Declared) -> str:
 
 def own_member(declared: Declared, members: Sequence[Member]) -> Optional[Member]:
     return next((member for member in members if member.peer_url == declared.own_peer_url), None)
+
+
+def has_data_of_removed_member(declared: Declared, members: Sequence[Member]) -> bool:
+    """
+    After `etcdctl member remove` and `member add`, the cluster lists a new member at the same peer URL. It has no name
+    until it has started, but neither has one in the middle of a join. Only the ID in the WAL tells them apart. Founders
+    and restored members always have a name, so their data is never in doubt.
+    """
+    own = own_member(declared, members)
+    if not own:
+        return bool(members)
+    return not own.name and member_id_in_wal() not in (None, *(member.id for member in members))
 
 
 def remove_member(declared: Declared, member: Member, at: str, asked: Sequence[str]) -> None:
@@ -106,7 +119,8 @@ def join_cluster(declared: Declared, members: Sequence[Member]) -> None:
     refuse_on(declared, join_version_blockers(declared))
     refuse_on(declared, quota_blockers(declared, healthy_other(declared)))
     own = own_member(declared, members)
-    if own and is_interrupted_join(declared, own):
+    # A join archives the old data before it adds its learner, so one that is listed beside old data was added by hand.
+    if own and is_interrupted_join(declared, own) and not has_wal():
         log("continuing an interrupted join")
     else:
         members = enter_cluster(declared, members, own)
@@ -118,7 +132,7 @@ def join_cluster(declared: Declared, members: Sequence[Member]) -> None:
 
 def enter_cluster(declared: Declared, members: Sequence[Member], own: Optional[Member]) -> Sequence[Member]:
     """Removes the lost member, adds a learner in its place, and returns the new member list."""
-    interrupted = [member for member in members if is_interrupted_join(declared, member)]
+    interrupted = [member for member in others_in(members, declared) if is_interrupted_join(declared, member)]
     others = [member for member in others_in(members, declared) if member not in interrupted]
     # Do not wait for declared controllers that have not joined yet. NOSPACE does not block a join either: a full
     # database accepts members, and the quota cannot be raised while a member is lost.

@@ -14,7 +14,7 @@ from backups.restore_records import RESTORED_FOR, record_restore_from, refuse_du
 from backups.restored_data import WORK
 from cluster.blockers import reachable
 from cluster.certificates import replace_unusable_certificate, wait_for_validity
-from cluster.etcd import ask_all, cluster_version, is_listed_as_unstarted
+from cluster.etcd import ask_all, cluster_version, is_listed_as_unstarted_founder
 from cluster.rolled_back import is_rolled_back
 from cluster.undo_upgrade import has_to_undo_upgrade, undo_upgrade
 from cluster.versions import minor_of, series_of
@@ -154,7 +154,7 @@ def may_create_cluster(declared: Bootstrap) -> bool:
 
 
 def expects_to_start(declared: Declared, endpoint: str) -> bool:
-    return is_listed_as_unstarted(declared.own_peer_url, re.sub(r":2379$", ":2380", endpoint))
+    return is_listed_as_unstarted_founder(declared.own_peer_url, re.sub(r":2379$", ":2380", endpoint))
 
 
 def create_cluster(declared: Bootstrap) -> None:

@@ -10,8 +10,8 @@ from cluster.certificates import certificate_blockers, serves_declared_leaf
 from cluster.downgrade import end_unwanted_downgrade
 from cluster.etcd import LOCAL, settled_members
 from cluster.exit_reasons import exited_as_removed, exited_on_unreadable_data
-from cluster.join import MAX_LAG, entries_to_apply, finish_join, healthy_other, join_cluster, own_member
-from cluster.join import progress_from_backlog
+from cluster.join import MAX_LAG, entries_to_apply, finish_join, has_data_of_removed_member, healthy_other
+from cluster.join import join_cluster, own_member, progress_from_backlog
 from cluster.live_cluster import LiveCluster
 from cluster.minor_upgrade import changes_minor, prepare_minor, watch
 from cluster.quota import quota_blockers, raises_quota
@@ -84,7 +84,7 @@ def join_if_needed(declared: Declared) -> None:
     if not has_wal() or is_rolled_back():
         refuse_on(declared, [problem.refusal] if problem else [])
         join_cluster(declared, members)
-    elif members and not own:
+    elif has_data_of_removed_member(declared, members):
         log("this member has been removed from the cluster, so its data cannot be used")
         join_cluster(declared, members)
     elif own and own.is_learner:

@@ -38,6 +38,21 @@ def minor(version):
     return int(version.split(".")[1])
 
 
+def varint(number):
+    return bytes([number]) if number < 0x80 else bytes([number & 0x7F | 0x80]) + varint(number >> 7)
+
+
+def wal_of(member_id):
+    """Returns the two records with which every WAL file begins. The checksums are made up."""
+    ids = b"\x08" + varint(member_id) + b"\x10" + varint(CLUSTER_ID)
+    records = [b"\x08\x04\x10\x00", b"\x08\x01\x10" + varint(0xC0FFEE00) + b"\x1a" + varint(len(ids)) + ids]
+    frames = b""
+    for record in records:
+        padding = -len(record) % 8
+        frames += len(record).to_bytes(7, "little") + bytes([padding and 0x80 | padding]) + record + bytes(padding)
+    return frames
+
+
 class Clock:
     """Stands in for the `time` module. Sleeping takes no time, and runs the next of the events that a test has queued."""
 
@@ -211,6 +226,12 @@ class FakeCluster:
         self.members.append(member)
         self[index].member_id = member.id
         return member
+
+    def add_again(self, index, learner=False):
+        """`etcdctl member remove`, and then `member add` with the same peer URL. The controller's data keeps the old ID."""
+        self.remove(self[index].member)
+        self.members.append(Listed(next(self.ids), "", [peer_url(index)], is_learner=learner))
+        return self.members[-1]
 
     def remove(self, member):
         self.members.remove(member)

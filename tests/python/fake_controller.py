@@ -24,7 +24,7 @@ import main
 import pki
 import pytest
 from cluster import etcd as etcd_client
-from fake_cluster import FakeCluster, initial_cluster, minor, peer_url
+from fake_cluster import FakeCluster, initial_cluster, minor, peer_url, wal_of
 from fake_etcdctl import server_at
 from fake_programs import PID, FakeProcess, Programs
 from fake_storage import TOKEN, FakeStorage
@@ -40,6 +40,7 @@ ETCD_ENV = "INITIAL_CLUSTER_TOKEN=etcd-cluster-0\nETCD_LOGGER=zap\n"
 OTHER_ENV = f"{ETCD_ENV}ETCD_PRE_VOTE=true\n"
 DISK = "/mnt/disks/etcd"
 DATABASE = "/var/lib/etcd/member/snap/db"
+WAL = "/var/lib/etcd/member/wal/0.wal"
 PERMIT = "/var/lib/etcd-node/start-permit.env"
 
 
@@ -254,7 +255,7 @@ class Controller:
     def create_member(self):
         bootstrap.stage_certificates(self.deployment.certificates.on_stdin())
         config.apply_declared(inputs.Declared(**self.document()))
-        self.write("/var/lib/etcd/member/wal/0.wal", "")
+        self.write(WAL, wal_of(self.etcd.member_id))
         self.write(DATABASE, "")
         self.write(f"{DISK}/member-was-here", f"{self.deployment.version}\n")
         self.load_configuration()
@@ -323,7 +324,7 @@ class Controller:
         member = next(member for member in cluster.members if peer_url(self.etcd.index) in member.peer_urls)
         assert not member.client_urls, "this member has already been bootstrapped"
         self.etcd.member_id = member.id
-        self.write("/var/lib/etcd/member/wal/0.wal", "")
+        self.write(WAL, wal_of(self.etcd.member_id))
         self.write(DATABASE, "")
 
     # Faults

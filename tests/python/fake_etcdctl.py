@@ -67,6 +67,7 @@ def http_get(caller, url, ca_file, cert_file, is_http1):
                 {
                     "id": each.id,
                     "peerURLs": each.peer_urls,
+                    **({"name": each.name} if each.name else {}),
                     **({"clientURLs": each.client_urls} if each.client_urls else {}),
                 }
                 for each in server.stale_members or cluster.members

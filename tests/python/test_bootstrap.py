@@ -105,6 +105,14 @@ class TestNoClusterIsCreated:
         cluster.grow([1, 2], "3.4.10")
         assert client_url(1) in assert_not_started(node, node.bootstrap()).stderr
 
+    @pytest.mark.parametrize("learner", [False, True])
+    def test_beside_a_cluster_to_which_this_member_was_added_by_hand(self, node, cluster, learner):
+        start_other_founders(cluster)
+        cluster.add_again(0, learner)
+        assert client_url(1) in assert_not_started(node, node.bootstrap()).stderr
+        node.converge().ok()
+        assert node.etcd.serves
+
     def test_although_one_member_does_not_know_yet_that_this_one_has_started(self, node, cluster):
         start_other_founders(cluster)
         cluster[1].stale_members = [replace(member) for member in cluster.members]

@@ -15,6 +15,7 @@ from errors import Unknown
 from fake_cluster import client_url, minor, peer_url
 from host import paths
 from host.process import run
+from host.wal import member_id_in_wal
 from real_cluster import RealCluster
 
 
@@ -54,14 +55,17 @@ def pytest_generate_tests(metafunc):
 @pytest.fixture
 def driver(request, deploy, version, tmp_path):
     if request.param == "fake":
-        yield FakeDriver(deploy(version))
+        node = deploy(version)
+        node.cluster[2].stop()
+        node.cluster[2].member.client_urls = []
+        yield FakeDriver(node)
         return
     real = RealCluster(version, tmp_path)
     request.addfinalizer(real.close)
-    for place in (paths.BIN, paths.ETC):
+    for place, target in ((paths.BIN, ""), (paths.ETC, ""), (paths.DATA_DIR, "controller-0.etcd")):
         place.parent.mkdir(parents=True)
-        place.symlink_to(tmp_path)
-    for index in range(3):
+        place.symlink_to(tmp_path / target)
+    for index in range(2):
         real.start(index)
     yield real
     shutil.rmtree(paths.ETC.parent.parent)
@@ -96,6 +100,10 @@ class Scenario:
     def all_are_healthy(self):
         self.eventually(lambda: all(map(etcd.is_healthy, self.urls[:3])))
 
+    def last_founder(self):
+        self.eventually(lambda: etcd.is_listed_as_unstarted_founder(self.driver.peer_urls[2], self.driver.peer_urls[0]))
+        self.driver.start(2)
+
     def healthy_cluster(self):
         self.all_are_healthy()
         series = f"3.{self.minor}.0"
@@ -112,8 +120,9 @@ class Scenario:
         assert as_json["header"]["cluster_id"] == status["ClusterID"]
         assert as_json["dbSize"] >= as_json["dbSizeInUse"] > 0
         assert etcd.alarms(self.urls[0]) == [] and not etcd.has_authentication(self.urls[0])
-        assert not etcd.is_listed_as_unstarted(self.driver.peer_urls[1], self.driver.peer_urls[0])
+        assert not etcd.is_listed_as_unstarted_founder(self.driver.peer_urls[1], self.driver.peer_urls[0])
         assert etcd.member_ids(self.driver.peer_urls[0]) == {self.driver.peer_urls[i]: self.id_of(i) for i in range(3)}
+        assert member_id_in_wal() == status["MemberID"]
         assert etcd.put_key("a", "b", self.urls[0]) and etcd.delete_key("a", self.urls[0])
         snapshot = paths.ETC / "snapshot.db"
         assert self.etcdctl("snapshot", "save", str(snapshot)).status == 0 and snapshot.stat().st_size % 512 == 32
@@ -149,7 +158,7 @@ class Scenario:
         self.eventually(lambda: self.etcdctl(*add).status == 0)
         [learner] = [member for member in etcd.members(self.urls[0]) if member.is_learner]
         assert (learner.name, learner.has_started) == ("", False)
-        assert etcd.is_listed_as_unstarted(url, self.driver.peer_urls[0])
+        assert not etcd.is_listed_as_unstarted_founder(url, self.driver.peer_urls[0])
         # Within the same second, etcd derives the same member ID, and complains about that instead.
         self.eventually(lambda: self.fails_with("Peer URLs already exists", *add))
         assert self.fails_with("too many learner", "member", "add", "x", "--peer-urls=https://127.0.0.1:1", "--learner")
@@ -221,7 +230,10 @@ class Scenario:
         assert etcd.alarms(self.urls[0]) == []
 
 
-STEPS = "healthy_cluster paths_and_hashes lock leadership_transfer join_and_leave downgrade outage alarms authentication".split()
+STEPS = """
+    last_founder healthy_cluster paths_and_hashes lock leadership_transfer join_and_leave downgrade outage alarms
+    authentication
+""".split()
 
 
 @pytest.mark.parametrize("version", ["3.4.10", "3.5.33", "3.6.17", "3.7.3"])

@@ -48,7 +48,7 @@ CROSSINGS = {
     "the member list": (str, lambda _: etcd.members(), "refused: "),
     "whether a member waits for a founder": (
         str,
-        lambda _: etcd.is_listed_as_unstarted(peer_url(0), peer_url(1)),
+        lambda _: etcd.is_listed_as_unstarted_founder(peer_url(0), peer_url(1)),
         "refused: ",
     ),
     "the initial cluster": (str, grant_permit, "refused: MEMBER_LIST_INVALID: "),

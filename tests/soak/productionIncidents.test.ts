@@ -4,6 +4,7 @@ import { Lab } from "../e2e/harness/lab";
 import { blocksBelow } from "../e2e/harness/page";
 import { bootAsProduction } from "../e2e/harness/production";
 import { typeBlocks } from "../e2e/harness/typePage";
+import { testMemberAddedAgain } from "./cases/addedAgain";
 import { testProtectedDestroy } from "./cases/destroy";
 import { testFailedGrowth } from "./cases/failedGrowth";
 import { testRestoreWithGrownBootDisk } from "./cases/protectedRestore";
@@ -46,6 +47,7 @@ async function type(block: string, result: "succeeds" | "fails", member = 2): Pr
 describe("a change that a stockout has stopped is reverted", () => testRevertedUpdate(lab, backups));
 describe("deletion protection", () => testProtectedDestroy(lab, backups));
 describe("a failed attempt to add members", () => testFailedGrowth(lab, backups));
+describe("a member was removed and added again by hand", () => testMemberAddedAgain(lab, backups));
 testRecoveredHostKey(lab);
 
 test("two VMs that do not boot are recreated, and keep a write that the third member lacks", async () => {

@@ -1,0 +1,109 @@
+"""
+After `etcdctl member remove` and `member add`, the cluster lists a new member at the controller's peer URL, and the disk
+still has the data of the removed one.
+"""
+
+from itertools import count
+
+import pytest
+from fake_cluster import Listed, client_url, peer_url, wal_of
+from fake_controller import DATABASE, DISK, WAL
+from phase_run import KILLED, STARTED
+from test_join import ALL, JOINED
+
+with_and_without_learner = pytest.mark.parametrize("learner", [False, True], ids=["voter", "learner"])
+
+
+def add_again(node, learner):
+    node.write(DATABASE, "the old data")
+    return node.cluster.add_again(0, learner)
+
+
+def assert_rejoined(node):
+    assert node.etcd.serves
+    assert (node.cluster.names(), len(node.cluster.members)) == (ALL, 3)
+    assert [node.read(f"{DISK}/{archive}/member/snap/db") for archive in node.archives()] == ["the old data"]
+
+
+@with_and_without_learner
+class TestTheRemovedMembersData:
+    def test_is_archived_and_the_controller_rejoins(self, node, learner):
+        add_again(node, learner)
+        run = node.converge().ok()
+        assert run.actions[1:] == JOINED[1:]
+        assert run.order("snapshot save", "member remove") == ["snapshot save", "member remove"]
+        assert_rejoined(node)
+        node.converge().ok().untouched()
+
+    def test_is_archived_on_a_new_vm_after_bootstrap_has_started_it(self, node, learner):
+        add_again(node, learner)
+        node.replace_vm()
+        assert node.bootstrap(mode="update").ok().actions == STARTED
+        node.converge().ok()
+        assert_rejoined(node)
+
+    def test_is_archived_while_etcd_runs_and_has_not_heard_of_its_removal(self, node, learner):
+        add_again(node, learner)
+        node.etcd.stay_activating()
+        node.etcd.journal.clear()
+        node.converge().ok()
+        assert_rejoined(node)
+
+    def test_is_archived_by_the_next_run_wherever_this_one_is_killed(self, deploy, learner):
+        for calls_made in count():
+            node = deploy()
+            add_again(node, learner)
+            node.kill_before("", skip=calls_made)
+            if node.converge().exit_code != KILLED:
+                break
+            node.converge().ok()
+            assert_rejoined(node)
+        assert calls_made > len(JOINED)
+        assert_rejoined(node)
+
+    def test_stays_while_another_member_is_unhealthy(self, deploy, learner):
+        node = deploy(size=5)
+        add_again(node, learner)
+        node.cluster[2].hangs = True
+        node.converge().blocked_by(("MEMBER_UNHEALTHY", client_url(2)))
+
+    def test_stays_while_there_is_no_quorum(self, node, cluster, learner):
+        add_again(node, learner)
+        cluster[2].stop()
+        node.converge().refused("NO_QUORUM").untouched()
+
+    def test_stays_if_the_disk_has_no_room_for_a_second_copy(self, node, cluster, learner):
+        add_again(node, learner)
+        cluster[1].database_size = 5000 << 20
+        node.converge().blocked_by("DATA_DISK_FULL")
+
+
+def test_a_member_that_was_removed_and_not_added_again_rejoins(node, cluster):
+    node.write(DATABASE, "the old data")
+    cluster.remove(cluster[0].member)
+    assert node.converge().ok().actions == JOINED[1:]
+    assert_rejoined(node)
+
+
+class TestOtherDataIsKept:
+    @with_and_without_learner
+    @pytest.mark.parametrize("keeps_bytes", [None, 36, 0], ids=["its own WAL", "a truncated WAL", "an empty WAL"])
+    def test_of_a_new_member_that_stopped_before_it_had_published_its_name(self, node, cluster, learner, keeps_bytes):
+        node.etcd.member_id = cluster.add_again(0, learner).id
+        node.write(WAL, wal_of(node.etcd.member_id)[:keeps_bytes])
+        assert node.converge().ok().actions == STARTED + ["promote controller-0"] * learner
+        assert node.archives() == []
+
+    def test_of_a_healthy_member_whose_wal_has_a_damaged_id(self, node):
+        node.write(WAL, wal_of(node.etcd.member_id + 1))
+        node.converge().ok().untouched()
+
+    def test_of_a_healthy_member_whose_peer_url_was_given_to_a_new_one(self, node, cluster):
+        cluster[0].member.peer_urls = ["https://controller-0:2380"]
+        cluster.members.append(Listed(next(cluster.ids), "", [peer_url(0)]))
+        node.converge().ok().untouched()
+
+    def test_of_the_earlier_cluster_after_only_the_other_members_were_restored(self, node, cluster):
+        cluster.add_again(0).name = node.name
+        run = node.converge().refused("SELF_UNHEALTHY")
+        assert run.after == run.before
