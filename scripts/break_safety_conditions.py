@@ -86,6 +86,13 @@ BREAKS = [
         "deletesData: false",
         "tests/unit/components/rollout/controllerSteps.test.ts",
     ),
+    # Succeeding although a VM that was to be started is still stopped.
+    Break(
+        STEPS,
+        'if (outcome === "not-started") this',
+        "if (false) this",
+        "tests/unit/components/rollout/stoppedVm.test.ts",
+    ),
     # A restart that does not wait for its member cannot break the promise, because the stop rule refuses the next one.
     Break(
         "remote/phases/converge.py",

@@ -63,6 +63,7 @@ const CHANGES: readonly Change[] = [
   },
   { name: "a data disk type and two more members", onlySize: 1, settings: DISK_TYPE, growth: 2 },
   { name: "a data disk type and two members fewer", settings: DISK_TYPE, growth: -2 },
+  { name: "no change, after a run that started a VM", prepare: afterStartingVm },
   {
     name: "a setting that restarts etcd, after a run that started a VM",
     settings: QUOTA,
