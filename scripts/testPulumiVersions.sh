@@ -85,7 +85,7 @@ test_with_mocks() {
   for package in $packages; do npm pkg set "devDependencies.${package%@*}=${package##*@}"; done
   npm install --ignore-scripts --no-audit --no-fund
   printf 'Node.js %s\n%s\n' "$(node --version)" "$packages"
-  npx --no -- tsc --project tsconfig.package.json --noEmit
+  node node_modules/typescript/bin/tsc --project tsconfig.package.json --noEmit
   npx --no -- jest --runInBand --selectProjects unit -- tests/unit/components tests/unit/released/cluster
 }
 

@@ -9,12 +9,12 @@ const UNIMPORTED = {
   "@swc/jest": "jest.config.js",
   "@types/jest": "types of tests",
   "@types/node": "types of Node.js",
-  // It takes a seventh of tsc's time. The same compiler in typescript 7 would take the name `tsc` from the build.
-  "@typescript/native-preview": "npm run check:types",
   jest: "npm test",
   "jest-environment-node": "tests/environment.js",
   "ts-node": "Pulumi's Node.js host",
   tsx: "cli/bin.js and scripts/ run by it",
+  // tsconfig.json says why there are two versions of TypeScript.
+  "typescript-7": "npm run check:types",
 };
 
 interface Manifest {
@@ -98,5 +98,5 @@ test("every other version is pinned", () => {
   const versions = [ownDependencies, root.devDependencies, lab.devDependencies].flatMap((packages) =>
     Object.values(packages ?? {}),
   );
-  for (const version of versions) expect(version).toMatch(/^\d+\.\d+\.\d+(-dev[.\d]+)?$/);
+  for (const version of versions) expect(version).toMatch(/^(npm:[\w-]+@)?\d+\.\d+\.\d+$/);
 });
