@@ -7,7 +7,6 @@ import atexit
 import os
 import shutil
 import tempfile
-from collections import Counter
 from pathlib import Path
 
 import pytest
@@ -27,22 +26,6 @@ pytest.register_assert_rewrite("fake_cluster", "fake_controller", "fake_programs
 
 def pytest_addoption(parser):
     parser.addoption("--real-etcd", action="store_true", help="also run test_fake_cluster.py against real etcd")
-
-
-def pytest_collection_modifyitems(items):
-    """For `npm test`, keeps the first case of a test or class that is marked `sample(step)`, and every step-th after it."""
-    if os.environ.get("ETCD_TESTS_SAMPLE") != "1":
-        return
-    seen = Counter()
-
-    def is_kept(item):
-        for node, mark in item.iter_markers_with_node("sample"):
-            group = node.nodeid.partition("[")[0]
-            seen[group] += 1
-            return (seen[group] - 1) % mark.args[0] == 0
-        return True
-
-    items[:] = filter(is_kept, items)
 
 
 def pytest_terminal_summary(terminalreporter):

@@ -361,7 +361,6 @@ def test_a_backup_follows_a_restore_and_no_other_run(serving):
     assert (backups["afterRestore"], backups["last"]) == (after_restore, later)
 
 
-@pytest.mark.sample(7)
 class TestKilledAtEveryStep:
     """Kills each request before every program that it starts, and before every file that it renames or deletes."""
 

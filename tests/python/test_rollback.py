@@ -91,7 +91,6 @@ def assert_rolls_back(nodes, settings):
     assert not any(node.archives() for node in nodes)
 
 
-@pytest.mark.sample(5)
 @on_each_member
 @pytest.mark.parametrize("change", RESTARTS)
 def test_a_change_that_makes_etcd_crash_at_every_start(running, change, size, index):
@@ -101,7 +100,6 @@ def test_a_change_that_makes_etcd_crash_at_every_start(running, change, size, in
     assert_rolls_back(nodes, old)
 
 
-@pytest.mark.sample(3)
 @pytest.mark.parametrize("fail", [Etcd.stop, Etcd.stay_activating], ids=["exits for good", "never gets ready"])
 @pytest.mark.parametrize("change", ["a flag", "3.5 to 3.6", "3.6 to 3.5", "CA step 1"])
 def test_a_change_that_breaks_etcd_in_another_way(running, change, fail):
@@ -111,7 +109,6 @@ def test_a_change_that_breaks_etcd_in_another_way(running, change, fail):
     assert_rolls_back(nodes, old)
 
 
-@pytest.mark.sample(3)
 @on_each_member
 @pytest.mark.parametrize("change", RELOADS)
 def test_a_certificate_with_which_the_member_serves_no_client(running, change, size, index):

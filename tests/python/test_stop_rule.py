@@ -33,7 +33,6 @@ def test_a_member_of_a_healthy_cluster_may_stop_and_the_caller_holds_the_lock(de
     assert node.cluster.lock_holder == "up"
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize("size", [3, 5])
 def test_in_no_state_of_the_cluster_may_a_serving_member_stop_while_another_is_down(deploy, size):
     node = deploy(size=size)

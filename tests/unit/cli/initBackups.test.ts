@@ -1,5 +1,3 @@
-/** @sample 5 */
-
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { softDeleteBucket } from "../../cannedGoogle/apis/storage";

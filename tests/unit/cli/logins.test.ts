@@ -1,5 +1,3 @@
-/** @sample 4 */
-
 import { testLogins } from "../../cannedGoogle/logins";
 
 // `init` pauses while a change propagates.

@@ -1,5 +1,3 @@
-/** @sample 3 */
-
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

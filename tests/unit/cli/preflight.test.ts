@@ -1,5 +1,3 @@
-/** @sample 4 */
-
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { useOwnAccount } from "../../../cli/selftest/isolation";

@@ -1,5 +1,3 @@
-/** @sample 3 */
-
 import { Image } from "@pulumi/gcp/compute";
 import * as pulumi from "@pulumi/pulumi";
 import { type EtcdClusterArgs, splitArgs } from "../../../components/clusterArgs";

@@ -1,5 +1,3 @@
-/** @sample 3 */
-
 import { spawnSync } from "node:child_process";
 import {
   copyFileSync,

@@ -1,5 +1,3 @@
-/** @sample 4 */
-
 import { needs } from "../../needs";
 import { read } from "../repository";
 import { LOGIN, type Outcome, type Run, runSteps, stepsOf } from "./fakeGitHub";

@@ -1,5 +1,3 @@
-/** @sample 4 */
-
 import { spawnSync } from "node:child_process";
 import {
   chmodSync,

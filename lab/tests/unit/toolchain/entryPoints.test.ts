@@ -1,5 +1,3 @@
-/** @sample 3 */
-
 import { spawnSync } from "node:child_process";
 import {
   cpSync,
@@ -117,7 +115,7 @@ const API_REPORTS = "npx jest --selectProjects unit -- tests/unit/publicApi";
 const REAL_ETCD = "npm run test:python -- --real-etcd -k real and 3.4.10 tests/python/test_fake_cluster.py";
 const SLOW_CHECKS = [API_REPORTS, REAL_ETCD, "check-scripts --workflows", "test.sh"];
 
-test("npm test installs the npm packages, and neither runs nor lists what belongs to test:all", () => {
+test("npm test installs the npm packages, and neither runs what belongs to test:all nor reports it as not run", () => {
   fake("lab/toolchain/steps/node.sh", "[[ $1 == make ]]");
   const { status, stdout, calls } = run("test");
   expect(status).toBe(0);
@@ -134,6 +132,22 @@ test.each([
   expect(run("with-variable").calls).toContain(call);
 });
 
+test.each([
+  ["", "1", ["root or Go", "API reports", "build the package", "further scenarios, and the whole search"]],
+  ["--fast", "1", ["root or Go", "API reports", "build the package", "further scenarios"]],
+  ["", "0", ["root or Go", "API reports"]],
+])(
+  "`test %s` with ETCD_TESTS_SAMPLE=%s ends with the kinds of tests that it leaves to test:all",
+  (flag, value, kinds) => {
+    fake("lab/bin/with-variable", `ETCD_TESTS_SAMPLE=${value} exec "\${0%/*}/test" ${flag}`);
+    expect(run("with-variable").stdout.trimEnd().split("\n")).toEqual([
+      "Left to npm run test:all:",
+      ...kinds.map((kind) => expect.stringContaining(kind)),
+      expect.stringMatching(/^Passed in /),
+    ]);
+  },
+);
+
 test("only as root, npm test installs system packages, and goes on if that fails", () => {
   fake("bin/apt-get");
   fake("lab/bin/setup", "exit 1");
@@ -143,7 +157,7 @@ test("only as root, npm test installs system packages, and goes on if that fails
 
 test("what the tests left out is listed once at the end", () => {
   fake("bin/npx", "printf '%s\\n' 'not run: a' 'not run: a' done >&2");
-  expect(run("test").stdout).toContain("done\nnot run: a\nPassed in ");
+  expect(run("test").stdout).toMatch(/\ndone\nLeft to .*\n( {2}- .*\n)+not run: a\nPassed in /);
 });
 
 test("without a lab, test:all runs the rest and says what it left out", () => {
@@ -151,6 +165,7 @@ test("without a lab, test:all runs the rest and says what it left out", () => {
   expect(status).toBe(0);
   for (const call of ["setup --without-hosts", ...WITHOUT_LAB, ...SLOW_CHECKS]) expect(calls).toContain(call);
   expect(calls).not.toContain("test:e2e");
+  expect(stdout).not.toContain("Left to");
   expect(stdout).toMatch(
     /^not run: the end-to-end tests .* \(root: needed\)\. To run them: sudo npm run test:all$/m,
   );
@@ -221,7 +236,7 @@ test("a failing part fails npm test with its exit code and its name, and the lat
   fake("bin/npm", "[[ $2 != check:types ]] || exit 2");
   expect(run("test")).toMatchObject({
     status: 2,
-    stdout: expect.stringMatching(/^FAILED \(types\) in .*\n$/),
+    stdout: expect.stringMatching(/\nFAILED \(types\) in .*\n$/),
     calls: expect.stringContaining("test:python"),
   });
 });

@@ -1,5 +1,3 @@
-/** @sample 4 */
-
 import { setUpByHand } from "../../../cannedGitHub/byHand";
 import { REPOSITORY, TEAM } from "../../../cannedGitHub/state";
 import { accountOf, Workplace } from "../../../cannedGitHub/workplace";

@@ -1,5 +1,3 @@
-/** @sample 6 */
-
 import { setUpByHand } from "../../../cannedGitHub/byHand";
 import { CALLER, Failure, TEAM } from "../../../cannedGitHub/state";
 import { accountOf, Workplace } from "../../../cannedGitHub/workplace";

@@ -1,5 +1,3 @@
-/** @sample 5 */
-
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setUpByHand } from "../../../cannedGitHub/byHand";

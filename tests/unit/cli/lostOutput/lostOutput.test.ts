@@ -1,5 +1,3 @@
-/** @sample 5 */
-
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -217,8 +217,9 @@ beforeEach(() => {
 });
 afterEach(() => jest.restoreAllMocks());
 
-/** A prime, so that a sample does not fall into step with one of the loops. */
+/** A prime, so that the smaller search does not fall into step with one of the loops. */
 const SAMPLE_STEP = 17;
+const EXTENT = IS_SAMPLE ? `a smaller search, of one disturbance in ${SAMPLE_STEP}` : "the whole search";
 
 /** Returns the first example of each broken promise. */
 async function search(scenario: Scenario): Promise<Record<string, string>> {
@@ -254,7 +255,7 @@ describe.each([false, true])("with a grant of the user's own: %s", (hasOwnGrant)
     ["a restore", nothing, restore],
     ["an abort", until("bootstrap phase 0", restore), abort],
   ])(
-    "%s keeps its promises, whatever happens at any of its steps",
+    `%s keeps its promises, whatever happens at any of its steps (${EXTENT})`,
     async (_, earlier, first) => {
       expect(await search({ earlier, first, hasOwnGrant })).toEqual({});
     },

@@ -1,5 +1,3 @@
-/** @sample 3 */
-
 import { setTimeout as sleep } from "node:timers/promises";
 import { Subnetwork } from "@pulumi/gcp/compute";
 import { Provider } from "@pulumi/gcp/provider";

@@ -1,5 +1,3 @@
-/** @sample 3 */
-
 import * as pulumi from "@pulumi/pulumi";
 import { EtcdCluster, type EtcdClusterArgs } from "../../../../components/etcdCluster";
 import { missingExport } from "../../../../components/outputs/requireExport";

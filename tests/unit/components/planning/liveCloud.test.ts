@@ -1,5 +1,3 @@
-/** @sample 3 */
-
 import * as pulumi from "@pulumi/pulumi";
 import { endRun } from "../../../../components/engine/endRun";
 import { EtcdCluster } from "../../../../components/etcdCluster";

@@ -1,5 +1,3 @@
-/** @sample 3 */
-
 import * as pulumi from "@pulumi/pulumi";
 import { EtcdCluster } from "../../../../components/etcdCluster";
 import { build, withSubnet } from "../build";

@@ -1,5 +1,3 @@
-/** @sample 3 */
-
 import { build, cloudOf, marksOf } from "../build";
 import type { Graph } from "../mocks";
 

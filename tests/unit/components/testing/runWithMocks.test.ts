@@ -1,5 +1,3 @@
-/** @sample 3 */
-
 import childProcess from "node:child_process";
 import { Server, Socket } from "node:net";
 import { getImageOutput, getNetwork, getSubnetworkOutput, Network, Subnetwork } from "@pulumi/gcp/compute";
