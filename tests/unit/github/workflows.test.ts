@@ -2,7 +2,9 @@ import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
+import { OLDEST_PULUMI } from "../../../cli/preflight/tools";
 import { PHASES } from "../../../core/controller/phases";
+import { isOlderThan, parseVersion, type Version } from "../../../core/etcd/version";
 import { needs } from "../../needs";
 import { SHIPPED_STACKS } from "../../stacks";
 
@@ -268,14 +270,13 @@ describe("third-party code in a job", () => {
     }
   });
 
-  test("the Pulumi CLI has the version in package.json", () => {
-    const { devDependencies } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as {
-      devDependencies: Record<string, string>;
-    };
+  // A fork may upgrade the SDK or the CLI alone: docs/develop/release.md lists such combinations as tested.
+  test("the Pulumi CLI is pinned to one supported version", () => {
     const installs = steps.filter(({ uses }) => uses?.startsWith("pulumi/actions@"));
-    expect(installs).not.toEqual([]);
-    for (const { with: inputs } of installs)
-      expect(inputs).toEqual({ "pulumi-version": devDependencies["@pulumi/pulumi"] });
+    const version = String(installs[0]?.with?.["pulumi-version"]);
+    expect(version).toMatch(/^3\.\d+\.\d+$/);
+    expect(isOlderThan(parseVersion(version) as Version, OLDEST_PULUMI)).toBe(false);
+    for (const { with: inputs } of installs) expect(inputs).toEqual({ "pulumi-version": version });
   });
 
   test("npm runs no install scripts, since every step can request the job's token", () => {
