@@ -5,6 +5,7 @@ import { setImmediate, setTimeout } from "node:timers/promises";
 import execa from "execa";
 import { needs } from "../../needs";
 import { LONGEST, NEED_THE_MACHINE_ALONE, schedule } from "../../soak/runner/schedule";
+import { compiled } from "../compiled";
 import { FILES, ROOT } from "../repository";
 
 test("two suites run at a time, the longest first, and nothing runs beside one that needs the machine alone", async () => {
@@ -25,6 +26,7 @@ test("the schedule names only suites that exist", () => {
 
 needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
   const reports = (passed: number) => `echo '{"numPassedTests": ${passed}, "numTotalTests": 2}' >"$report"`;
+  const runner = compiled(join(ROOT, "tests/soak/runner/main.ts"));
   let dir: string;
   let plugins: string;
 
@@ -46,8 +48,7 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
 
   function start(...args: string[]) {
     writeFileSync(join(dir, "ran"), "");
-    const program = ["-r", require.resolve("tsx/cjs"), join(ROOT, "tests/soak/runner/main.ts")];
-    return execa("node", [...program, ...args], {
+    return execa("node", [runner, ...args], {
       cwd: dir,
       env: {
         ETCD_LAB_CACHE: `${dir}/cache`,

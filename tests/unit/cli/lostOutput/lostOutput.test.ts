@@ -5,9 +5,10 @@ import { join } from "node:path";
 import type { Readable } from "node:stream";
 import execa from "execa";
 import { needs } from "../../../needs";
+import { compiled } from "../../compiled";
 import { ROOT } from "../../repository";
 
-const TOOL = [process.execPath, "--require", "tsx/cjs", join(__dirname, "tool.ts")];
+const TOOL = [process.execPath, compiled(join(__dirname, "tool.ts"))];
 const directory = mkdtempSync(join(tmpdir(), "etcd-output-"));
 const file = join(directory, "last-step");
 const options = { cwd: ROOT, env: { PATH: `${directory}:${process.env.PATH}` }, reject: false };
