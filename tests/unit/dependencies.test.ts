@@ -4,13 +4,12 @@ import { FILES, read } from "./repository";
 /** Packages that no one imports, and what they are for. */
 const UNIMPORTED = {
   "@biomejs/biome": "npm run check:style",
-  "@jest/test-sequencer": "tests/sequencer.js",
   "@microsoft/api-extractor": "tests/api/packageReport.ts",
   "@swc/jest": "jest.config.js",
   "@types/jest": "types of tests",
   "@types/node": "types of Node.js",
   jest: "npm test",
-  "jest-environment-node": "tests/environment.js",
+  "jest-environment-node": "tests/jest/environment.js",
   "ts-node": "Pulumi's Node.js host",
   tsx: "cli/bin.js and scripts/ run by it",
   // tsconfig.json says why there are two versions of TypeScript.

@@ -2,7 +2,7 @@
 // loads them only once. Pulumi's SDK loads the whole TypeScript compiler.
 const SHARED_PACKAGES = ["typescript", "zod", "fflate"];
 
-/** Node.js's own `require`, which tests/environment.js provides. */
+/** Node.js's own `require`, which environment.js provides. */
 const requireInWorker: NodeJS.Require = Reflect.get(globalThis, "requireInWorker");
 
 for (const name of SHARED_PACKAGES) jest.doMock(name, () => requireInWorker(name));

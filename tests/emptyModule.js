@@ -1,1 +1,0 @@
-// jest.config.js loads this in place of a package that no test uses.
