@@ -20,7 +20,7 @@ export async function setUpByHand(
   stacks: readonly Stack[],
   choices: Choices = { reviewer: TEAM },
 ): Promise<void> {
-  const { github, google, laptop } = world;
+  const { github, google } = world;
   protectMain(world, choices);
   for (const stack of stacks) {
     const reviewers = stack === "prod" && choices.reviewer ? [choices.reviewer] : [];
@@ -34,14 +34,16 @@ export async function setUpByHand(
     });
 
     const project = projectOf(stack);
-    await laptop.must(`npx --no etcd-on-gce init --stack ${stack} --project ${project} --yes`);
     const blocks = BLOCKS.replace("Pulumi.dev.env", `Pulumi.${stack}.env`)
       .replace("STACK=dev", `STACK=${stack}`)
       .replace("my-org/etcd-on-gce", REPOSITORY)
       // A person takes long enough to paste the next command for the pool to exist.
       .replace(/^(?=gcloud iam workload-identity-pools providers)/m, "sleep 5\n");
     const withoutEnvironments = blocks.replace(/^may_be "\$(PREVIEW|UP)".*\n/gm, "");
-    await laptop.must(stack === "prod" && !choices.reviewer ? withoutEnvironments : blocks);
+    await world.prepare(
+      `npx --no etcd-on-gce init --stack ${stack} --project ${project} --yes`,
+      stack === "prod" && !choices.reviewer ? withoutEnvironments : blocks,
+    );
 
     const pool = `projects/${google.project(project).json.projectNumber}/locations/global/workloadIdentityPools/github`;
     const suffix = stack.toUpperCase();

@@ -23,6 +23,9 @@ export const accountOf = (job: string, stack: Stack = "prod"): string =>
 /** The relay of {@link installPrograms} passes no stdin, so this puts it in a variable. */
 const QUICK_GH = `#!/bin/sh\ncase "$*" in *--input*) GH_STDIN=$(cat) ;; esac\nGH_STDIN=$GH_STDIN exec quick-gh "$@"\n`;
 
+/** Every test starts with the same workflows, and YAML is slow to parse and print. */
+const editedWorkflows = new Map<string, string>();
+
 /** Adds a fork on the canned GitHub, and a project for prod. With `real`, it also uses the gh on the PATH. */
 export class Workplace extends World {
   github!: CannedGitHub;
@@ -67,9 +70,13 @@ export class Workplace extends World {
     const dir = join(this.laptop.fork, ".github/workflows");
     mkdirSync(dir, { recursive: true });
     const edit = (file: string, change: (jobs: Json) => void) => {
-      const workflow = parse(read(`.github/workflows/${file}`));
-      change(workflow.jobs);
-      writeFileSync(join(dir, file), stringify(workflow));
+      const key = JSON.stringify([file, preview, up, nightly]);
+      if (!editedWorkflows.has(key)) {
+        const workflow = parse(read(`.github/workflows/${file}`));
+        change(workflow.jobs);
+        editedWorkflows.set(key, stringify(workflow));
+      }
+      writeFileSync(join(dir, file), editedWorkflows.get(key) ?? "");
     };
     edit("preview.yml", (jobs) => Object.assign(jobs.preview.strategy.matrix, { stack: preview }));
     edit("nightly.yml", (jobs) => Object.assign(jobs.verify.strategy.matrix, { stack: nightly }));

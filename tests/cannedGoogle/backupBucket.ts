@@ -20,20 +20,21 @@ gcloud storage buckets set-iam-policy gs://${bucket} "$HOME/policy.json" --proje
 
 /** An Owner of the cluster's project and of the one for backups. */
 export class BackupWorld extends World {
-  backupProject!: Project;
-
   constructor(gcloud: Gcloud) {
     super(gcloud);
     beforeEach(() => {
       this.logIn(["roles/owner"]);
       this.enableApis();
-      this.backupProject = this.addProject(BACKUP_PROJECT);
-      this.google.grant(this.backupProject.name, memberOf(YOU), "roles/owner");
+      this.google.grant(this.addProject(BACKUP_PROJECT).name, memberOf(YOU), "roles/owner");
     });
   }
 
+  get backupProject(): Project {
+    return this.google.project(BACKUP_PROJECT);
+  }
+
   async deploy(): Promise<void> {
-    await this.laptop.must(`${INIT}\nsource Pulumi.dev.env\npulumi up --stack dev`);
+    await this.prepare(`${INIT}\nsource Pulumi.dev.env\npulumi up --stack dev`);
     this.google.changes.length = 0;
   }
 

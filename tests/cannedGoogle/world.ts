@@ -1,8 +1,12 @@
-import { memberOf, type Project } from "./cloud";
+import { readdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { types } from "node:util";
+import { type Cloud, memberOf, type Project } from "./cloud";
 import { CannedGoogle } from "./google";
 import { type Gcloud, Laptop } from "./laptop";
 import { PROJECT, YOU } from "./newUser";
 import { quickGcloud } from "./quickGcloud";
+import type { QuickPulumi } from "./quickPulumi";
 import { shortcuts } from "./shortcuts";
 
 export { INIT, PROJECT, YOU } from "./newUser";
@@ -12,18 +16,23 @@ jest.mock("../../client/runProgram", () => require("./shortcuts").mockRunProgram
 /** An Owner of every project, who runs the commands that the user is told to ask for. */
 export const ADMIN = "admin@example.com";
 
+/** What {@link World.prepare} copies. */
+interface State extends Pick<Cloud, "resources" | "changes" | "unpropagated">, Pick<QuickPulumi, "stacks"> {
+  readonly files: readonly (readonly [name: string, text: string])[];
+}
+
 /** What a test starts with: a new project, and a laptop that is not logged in. */
 export class World {
   google!: CannedGoogle;
   laptop!: Laptop;
-  project!: Project;
+  private readonly prepared = new Map<string, State>();
 
   /** Call this where `beforeEach` may be called. */
   constructor(gcloud: Gcloud) {
     beforeEach(async () => {
       this.google = await new CannedGoogle().start();
       this.laptop = await new Laptop(this.google).start(gcloud);
-      this.project = this.addProject(PROJECT);
+      this.addProject(PROJECT);
       if (gcloud === "quick")
         shortcuts
           .set("gcloud", (invocation) => quickGcloud(this.google, invocation))
@@ -35,6 +44,10 @@ export class World {
       this.google.stop();
       expect(this.google.unanswered).toEqual([]);
     });
+  }
+
+  get project(): Project {
+    return this.google.project(PROJECT);
   }
 
   addProject(id: string): Project {
@@ -54,6 +67,21 @@ export class World {
     for (const api of ["cloudkms", "compute", "iam", "iap"]) this.project.apis.add(api);
   }
 
+  /**
+   * Runs scripts that only prepare a test, and that change nothing but Google, Pulumi's stacks and the stack files. If an
+   * earlier test has run them from the same state, this test gets a copy of their result instead. So look up a
+   * resource only afterwards.
+   */
+  async prepare(...scripts: string[]): Promise<void> {
+    const key = JSON.stringify([scripts, this.state()], (_, value) =>
+      types.isMap(value) || types.isSet(value) ? [...value] : value,
+    );
+    const result = this.prepared.get(key);
+    if (result) return this.restore(structuredClone(result));
+    for (const script of scripts) await this.laptop.must(script);
+    this.prepared.set(key, structuredClone(this.state()));
+  }
+
   /** Has the administrator run every gcloud command in a report, and returns the commands. */
   async askAdmin(report: string): Promise<string[]> {
     const commands = [
@@ -61,5 +89,24 @@ export class World {
     ];
     await this.laptop.must(commands.join("\n"), ADMIN);
     return commands;
+  }
+
+  private state(): State {
+    const { google, laptop } = this;
+    const files = readdirSync(laptop.fork).filter((name) => name.startsWith("Pulumi."));
+    return {
+      resources: google.resources,
+      changes: google.changes,
+      unpropagated: google.unpropagated,
+      stacks: laptop.pulumi.stacks,
+      files: files.map((name) => [name, laptop.read(name)]),
+    };
+  }
+
+  private restore({ resources, changes, unpropagated, stacks, files }: State): void {
+    const { google, laptop } = this;
+    Object.assign(google, { resources, changes, unpropagated });
+    Object.assign(laptop.pulumi, { stacks });
+    for (const [name, text] of files) writeFileSync(join(laptop.fork, name), text);
   }
 }
