@@ -1,5 +1,6 @@
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { randomUUID } from "node:crypto";
+import { mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { ROOT } from "./repository";
@@ -11,9 +12,11 @@ import { ROOT } from "./repository";
  * Call this where `beforeAll` may be called. In every module, `__dirname` is the directory of the entry point.
  */
 export function compiled(entryPoint: string): string {
-  const directory = mkdtempSync(join(tmpdir(), "etcd-compiled-"));
+  // Jest runs no hook if it skips every test, so the directory must not exist before `beforeAll`.
+  const directory = join(tmpdir(), `etcd-compiled-${randomUUID()}`);
   const script = join(directory, "program.js");
   beforeAll(() => {
+    mkdirSync(directory, { mode: 0o700 });
     execFileSync(join(ROOT, "node_modules/.bin/esbuild"), [
       entryPoint,
       "--bundle",
@@ -25,4 +28,20 @@ export function compiled(entryPoint: string): string {
   });
   afterAll(() => rmSync(directory, { recursive: true }));
   return script;
+}
+
+/**
+ * Returns a directory of links to this checkout's files, in which `cli/bin.js`, and so every npm script that uses it,
+ * starts the {@link compiled} tool. The real `cli/bin.js` is tested in cli/bin.test.ts and cli/main.test.ts.
+ */
+export function checkoutWithCompiledTool(): string {
+  const tool = compiled(join(ROOT, "cli/main.ts"));
+  const checkout = join(dirname(tool), "checkout");
+  beforeAll(() => {
+    mkdirSync(join(checkout, "cli"), { recursive: true });
+    writeFileSync(join(checkout, "cli/bin.js"), `require(${JSON.stringify(tool)}).start();\n`);
+    for (const name of readdirSync(ROOT))
+      if (name !== "cli") symlinkSync(join(ROOT, name), join(checkout, name));
+  });
+  return checkout;
 }

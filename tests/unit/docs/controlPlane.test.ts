@@ -6,11 +6,10 @@ import { makeRoot } from "../../companyPki";
 import { blocksBelow } from "../../e2e/harness/page";
 import { needs } from "../../needs";
 import { exportOf, filesOf, outputsSignedBy } from "../cli/commands/credentialsStack";
-import { compiled } from "../compiled";
-import { ROOT } from "../repository";
+import { checkoutWithCompiledTool } from "../compiled";
 
 const [COPY = ""] = blocksBelow("control-plane.md", "With kubeadm");
-const TOOL = compiled(join(ROOT, "cli/main.ts"));
+const CHECKOUT = checkoutWithCompiledTool();
 const OUTPUTS = outputsSignedBy(makeRoot());
 const OLD_FILES = { "ca.pem": "old CA", "client.pem": "old certificate", "client-key.pem": "old key" };
 
@@ -33,7 +32,7 @@ beforeEach(() => {
   writeFileSync(join(dir, "Pulumi.prod.env"), "export PULUMI_BACKEND_URL=gs://acme-prod-pulumi\n");
   writeFileSync(join(dir, "state"), exportOf(OUTPUTS));
   writeProgram("pulumi", "cat state");
-  writeProgram("npx", `shift 2\nexec '${process.execPath}' -e 'require(process.argv[1]).start()' '${TOOL}' "$@"`);
+  writeProgram("npx", `shift 2\nexec '${process.execPath}' '${CHECKOUT}/cli/bin.js' "$@"`);
   writeProgram("ssh", `shift 2\nexec sh -c "$(echo "$*" | sed 's| /| node/|g')"`);
 });
 afterEach(() => rmSync(dir, { recursive: true }));

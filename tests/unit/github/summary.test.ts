@@ -13,9 +13,11 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { needs } from "../../needs";
 import { changes, preview, stack } from "../cli/guard/steps";
+import { checkoutWithCompiledTool } from "../compiled";
 import { ROOT, read } from "../repository";
 
 const { test } = needs("Linux", "jq");
+const CHECKOUT = checkoutWithCompiledTool();
 
 type Steps = readonly { readonly run?: string }[];
 const stepsOf = (workflow: string) =>
@@ -62,7 +64,7 @@ afterEach(() => rmSync(directory, { recursive: true }));
 
 function run(script: string) {
   return spawnSync("bash", ["--noprofile", "--norc", "-eo", "pipefail", "-c", script], {
-    cwd: ROOT,
+    cwd: CHECKOUT,
     encoding: "utf8",
     env: {
       ...process.env,
@@ -74,7 +76,7 @@ function run(script: string) {
       GITHUB_SHA: "c",
       GITHUB_SERVER_URL: "https://github.com",
       GITHUB_RUN_ID: "100",
-      GITHUB_WORKSPACE: ROOT,
+      GITHUB_WORKSPACE: CHECKOUT,
       HEAD_SHA: "0123456789",
       PULL_REQUEST: "7",
       STACK: "lab",

@@ -4,10 +4,12 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import execa from "execa";
+import { checkoutWithCompiledTool } from "../compiled";
 import { ROOT } from "../repository";
 
 // Command lines of the released version that people, pages and workflows use.
 
+const CHECKOUT = checkoutWithCompiledTool();
 const dir = mkdtempSync(join(tmpdir(), "etcd-scripts-"));
 const file = (name: string, text: string) => {
   writeFileSync(join(dir, name), text);
@@ -21,7 +23,7 @@ async function run(script: string, ...args: string[]): Promise<{ status: number;
   writeFileSync(join(bin, "pulumi"), `#!/bin/sh\necho "$*" >>'${bin}/asked'\n`);
   chmodSync(join(bin, "pulumi"), 0o755);
   const { exitCode } = await execa("npm", ["run", "--silent", script, "--", ...args], {
-    cwd: ROOT,
+    cwd: CHECKOUT,
     env: { PATH: `${bin}:${process.env.PATH ?? ""}` },
     reject: false,
     stdin: "ignore",
