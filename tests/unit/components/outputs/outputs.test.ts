@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { EtcdCluster, type EtcdClusterArgs } from "../../../../components/etcdCluster";
 import { missingExport } from "../../../../components/outputs/requireExport";
 import { type ClusterOutputs, CONTRACT_OUTPUTS } from "../../../../core/contract/outputs";
+import { PROGRAM_RELEASE } from "../../../../core/programRelease";
 import { marksOf } from "../build";
 import { type Cloud, DISK_CREATED_AT, type Graph, graphOf } from "../mocks";
 
@@ -55,6 +56,7 @@ describe("index.ts", () => {
       "generation",
       "restoredBackups",
       "dataDisks",
+      "programRelease",
       "replacedCertificateExpiry",
       "externalAddresses",
     ]);
@@ -101,7 +103,11 @@ describe("index.ts", () => {
       networkSelfLink: "https://www.googleapis.com/compute/v1/etcd-network",
       subnetSelfLink: "https://www.googleapis.com/compute/v1/etcd-network-subnet",
     };
-    expect(await known(others)).toEqual({ ...expected, restoredBackups: [] });
+    expect(await known(others)).toEqual({
+      ...expected,
+      restoredBackups: [],
+      programRelease: PROGRAM_RELEASE,
+    });
     expect(await known(settings)).toMatchObject({
       controllerCount: 5,
       networkName: "kubernetes-the-hard-way",
