@@ -36,7 +36,8 @@ export class StackOutputs {
     return {
       contractVersion: CONTRACT_VERSION,
       memberList,
-      members: applyCheck(memberList, memberOutputs),
+      // There is no list yet if `--target` or `--exclude` has kept Pulumi from creating the last phase.
+      members: applyCheck(memberList, (list) => (list === undefined ? [] : memberOutputs(list))),
       endpoints: controllers.map((c) => c.clientUrl),
       clusterToken: INITIAL_CLUSTER_TOKEN,
       etcdVersion: settings.etcdVersion,
