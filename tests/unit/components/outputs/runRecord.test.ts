@@ -2,6 +2,7 @@ import { settled } from "../../../../components/engine/settled";
 import { EtcdCluster } from "../../../../components/etcdCluster";
 import { PROGRAM_RELEASE } from "../../../../core/programRelease";
 import { settingsArgs } from "../../../../core/settings";
+import type { Raw } from "../../core/plan/cases";
 import { cloudOf, outputsOf } from "../build";
 import { graphOf, type Step } from "../mocks";
 
@@ -27,11 +28,16 @@ const RECORDED = [
 const SKIPPED = { update: "the last run's script" };
 
 /** Runs an `up` with the changed settings, in which Pulumi does this with some of the Commands. */
-function up(steps: Record<string, Step>, lastOutputs = LAST_OUTPUTS) {
-  return graphOf(() => new EtcdCluster("etcd", settingsArgs(CHANGED)).outputs(), lastOutputs, cloudOf(LAST), {
-    mayFail: true,
-    step: ({ name }) => steps[name],
-  });
+function up(steps: Record<string, Step>, lastOutputs = LAST_OUTPUTS, settings: Raw = CHANGED) {
+  return graphOf(
+    () => new EtcdCluster("etcd", settingsArgs(settings)).outputs(),
+    lastOutputs,
+    cloudOf(LAST),
+    {
+      mayFail: true,
+      step: ({ name }) => steps[name],
+    },
+  );
 }
 
 const recordedIn = (outputs: unknown) =>
@@ -63,6 +69,14 @@ test("in a stack without outputs, such a run records that no run has succeeded",
     restoredBackups: [],
     convergedMembers: {},
   });
+});
+
+test("a backup is recorded as restored only by a run that applies every phase", async () => {
+  const restoreFrom = "gs://b/20260131T120000Z-controller-0-3.5.33.db";
+  const restore = (steps: Record<string, Step>) =>
+    recordedAfter(steps, LAST_OUTPUTS, { ...LAST, restoreFrom });
+  expect(await restore({})).toMatchObject({ restoredBackups: [restoreFrom] });
+  expect(await restore({ "member-0-bootstrap": SKIPPED })).toEqual(recordedIn(LAST_OUTPUTS));
 });
 
 test("a failure of the last phase under --continue-on-error ends the run before it writes outputs", async () => {
