@@ -11,7 +11,11 @@ const OLD_LEAF = issue(OLD_CA, { name: "etcd-client", extensions: LEAF_EXTENSION
 const LEAF_END = "2098-01-01T00:00:00Z";
 
 /** The deadline and the warning of a run that replaces the client certificate and trusts these CAs. */
-async function replaceClientCertificate(trusted: string, oldCaEnd = "2099-01-01T00:00:00Z") {
+async function replaceClientCertificate(
+  trusted: string,
+  oldCaEnd = "2099-01-01T00:00:00Z",
+  replacedCertificateExpiry: Record<string, string> = {},
+) {
   const warn = jest.spyOn(pulumi.log, "warn").mockClear().mockResolvedValue();
   const leaf = { validityEndTime: pulumi.output("2100-01-01T00:00:00Z") };
   const pki = { kubernetes: leaf, etcdClient: leaf, caBundlePem: pulumi.output(trusted) } as Pki;
@@ -19,6 +23,7 @@ async function replaceClientCertificate(trusted: string, oldCaEnd = "2099-01-01T
     settings: { caActive: 1 },
     certificateExpiry: { "ca-1": oldCaEnd, "etcd-client": LEAF_END },
     etcdClientCertPem: OLD_LEAF.cert,
+    replacedCertificateExpiry,
   };
   const deadlines = await noteRenewals(pki, Promise.resolve({ lastOutputs } as Plan));
   return { deadline: deadlines["etcd-client"] ?? "", warning: warn.mock.calls.join("\n") };
@@ -40,4 +45,17 @@ test("the API servers need the new certificate at once if the old one's CA is no
   const { deadline, warning } = await replaceClientCertificate(NEW_CA.cert);
   expect(Date.parse(deadline)).toBeLessThanOrEqual(Date.now());
   expect(warning).toMatch(/has a new CA.*caCertPem right away/);
+});
+
+test.each([
+  ["stays if it is still ahead, because the API servers may have the first certificate", "2096", "2096"],
+  ["gives way to an earlier one", "2099", "2098"],
+  ["is dropped once it has passed", "2020", "2098"],
+])("the deadline of an earlier replacement %s", async (_, recordedYear, expectedYear) => {
+  const recorded = { "etcd-client": `${recordedYear}-01-01T00:00:00Z` };
+  const deadline = `${expectedYear}-01-01T00:00:00Z`;
+  expect(await replaceClientCertificate(OLD_CA.cert, undefined, recorded)).toEqual({
+    deadline,
+    warning: expect.stringContaining(`before the old one expires at ${deadline}`),
+  });
 });

@@ -1,0 +1,72 @@
+import * as pulumi from "@pulumi/pulumi";
+import { lookUpSettings } from "../../../../components/planning/settingLookups";
+import { settingsOf } from "../../core/plan/cases";
+import { CLOUD, type Cloud, graphOf } from "../mocks";
+
+const ACCOUNT = "vms@p.iam.gserviceaccount.com";
+const ACT_AS = "iam.serviceAccounts.actAs";
+
+const cloud: Cloud = (token, asked) =>
+  token.endsWith(":getClientConfig") ? { accessToken: "token" } : CLOUD(token, asked);
+
+afterEach(() => jest.restoreAllMocks());
+
+/** Checks the settings of a running cluster, while IAM gives this answer about the VMs' service account. */
+async function lookUpWith(answer: () => Response, isPreview = false) {
+  const iam = jest.spyOn(globalThis, "fetch").mockImplementation(async () => answer());
+  const program = async () => {
+    const settings = settingsOf({ serviceAccountEmail: ACCOUNT });
+    const parent = new pulumi.ComponentResource("a:b:Cluster", "etcd");
+    return (await lookUpSettings(settings, { isFirstRun: false, dependenciesExist: true }, parent))
+      .lookupProblems;
+  };
+  const { exported: problems, warnings } = await graphOf(program, {}, cloud, { isPreview });
+  return { problems, warnings, requests: iam.mock.calls };
+}
+
+describe("the permission to run VMs as serviceAccountEmail", () => {
+  // IAM omits an empty list of permissions.
+  const denied = () => Response.json({});
+
+  test("is tested with the provider's credentials", async () => {
+    const { problems, warnings, requests } = await lookUpWith(() => Response.json({ permissions: [ACT_AS] }));
+    expect([problems, warnings]).toEqual([[], []]);
+    expect(requests).toMatchObject([
+      [
+        `https://iam.googleapis.com/v1/projects/-/serviceAccounts/${encodeURIComponent(ACCOUNT)}:testIamPermissions`,
+        {
+          method: "POST",
+          headers: { Authorization: "Bearer token" },
+          body: JSON.stringify({ permissions: [ACT_AS] }),
+        },
+      ],
+    ]);
+  });
+
+  test("is required, and the refusal names the role to grant", async () => {
+    expect((await lookUpWith(denied)).problems).toEqual([
+      expect.stringMatching(`^serviceAccountEmail: .*${ACCOUNT} --role=roles/iam.serviceAccountUser`),
+    ]);
+  });
+
+  test("is not tested in a preview, whose account does not need it", async () => {
+    expect(await lookUpWith(denied, true)).toEqual({ problems: [], warnings: [], requests: [] });
+  });
+
+  test.each([403, 429, 503])("does not count as missing if the call fails with status %i", async (code) => {
+    const { problems, requests } = await lookUpWith(() =>
+      Response.json({ error: { code } }, { status: code }),
+    );
+    expect([problems, requests.length]).toEqual([[], 1]);
+  });
+
+  test("gets only a warning if IAM cannot be reached", async () => {
+    const unreachable = () => {
+      throw new TypeError("fetch failed");
+    };
+    expect(await lookUpWith(unreachable)).toMatchObject({
+      problems: [],
+      warnings: [expect.stringContaining("could not check serviceAccountEmail")],
+    });
+  });
+});
