@@ -120,10 +120,10 @@ export function testRevertedUpdate(lab: Lab, backups: Backups): void {
     expect(await commentOnPreview(lab)).toEqual([0, expect.stringMatching(warning)]);
 
     await tryAndRevert();
-    expect(await lab.upRefused()).toContain(`${host}: its VM is still stopped; run \`pulumi up --refresh\``);
     expect(await statusOnceUnlocked()).toMatchObject({
       nextCommand: expect.stringMatching(/^pulumi up --refresh/),
     });
+    expect(await lab.upRefused()).toContain(`${host}: its VM is still stopped; run \`pulumi up --refresh\``);
     await expectRefreshReverts(host);
     await setMinCpuPlatform(host, undefined);
   }, 1_800_000);

@@ -20,6 +20,7 @@ test("the example runs the recommended release without a warning, and exports wh
     "generation",
     "restoredBackups",
     "dataDisks",
+    "programRelease",
     "replacedCertificateExpiry",
     "externalAddresses",
   ]);

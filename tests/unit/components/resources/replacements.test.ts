@@ -35,7 +35,9 @@ describe("a data disk", () => {
   });
 
   test("is not deleted first if too few other members could refill it", async () => {
-    expect(deletesFirst(await build({}, {}, SECOND_VM_STOPPED), DISKS)).toEqual([false, true, false]);
+    const graph = await previewReplacing("nothing", {}, SECOND_VM_STOPPED);
+    expect(graph.error).toBeUndefined();
+    expect(deletesFirst(graph, DISKS)).toEqual([false, true, false]);
   });
 
   test("is not deleted first if a failed run has recreated the other disks, which are empty", async () => {
