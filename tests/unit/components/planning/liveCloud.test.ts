@@ -205,8 +205,16 @@ test.each([
   },
 );
 
-/** Mocks of Google Cloud in which controller-1 is stopped or missing. */
-const off = cloudOf({}, { currentStatus: "TERMINATED" });
+/** A mock of Google Cloud in which controller-1 is stopped at the first lookup, and runs at the next. */
+function stoppedAtFirst(): Cloud {
+  let lookups = 0;
+  return (token, asked) => {
+    const isFirst = token.endsWith(":getInstance") && asked.name === "controller-1" && lookups++ === 0;
+    return cloudOf({}, isFirst ? { currentStatus: "TERMINATED" } : {})(token, asked);
+  };
+}
+
+/** A mock of Google Cloud that lacks this VM or disk. */
 const gone =
   (name: string): Cloud =>
   (token, asked) => {
@@ -219,7 +227,7 @@ test("desiredStatus is set only to start a stopped VM", async () => {
     const graph = await upAgain(cloud);
     return [0, 1, 2].map((i) => graph.one(`controller-${i}`).inputs.desiredStatus);
   };
-  expect(await statusIn(off)).toEqual([undefined, "RUNNING", undefined]);
+  expect(await statusIn(stoppedAtFirst())).toEqual([undefined, "RUNNING", undefined]);
   expect(await statusIn(gone("controller-1"))).toEqual([undefined, undefined, undefined]);
 });
 
