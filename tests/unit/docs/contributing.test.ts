@@ -1,13 +1,12 @@
 import { existsSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { FILES, ROOT, read } from "../repository";
-import { isPointer } from "./pages";
 
 test.each([
   ["docs/operate/", "docs/README.md"],
   ["docs/develop/", "CONTRIBUTING.md"],
 ])("each page in %s is listed in %s", (folder, index) => {
-  const pages = FILES.filter((file) => file.startsWith(folder) && !isPointer(file));
+  const pages = FILES.filter((file) => file.startsWith(folder));
   expect(pages.length).toBeGreaterThan(5);
   expect(pages.filter((page) => !read(index).includes(`(${relative(dirname(index), page)}`))).toEqual([]);
 });

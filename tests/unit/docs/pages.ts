@@ -12,6 +12,3 @@ export function anchorsOf(page: string): string[] {
   );
   return [...headings, ...[...text.matchAll(/<a id="([^"]+)">/g)].map(([, id = ""]) => id)];
 }
-
-/** Whether a page only points to the new place of its content. */
-export const isPointer = (page: string): boolean => read(page).startsWith("This page has moved to ");

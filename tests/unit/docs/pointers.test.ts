@@ -1,11 +1,10 @@
 import { FILES, read } from "../repository";
-import { anchorsOf, isPointer } from "./pages";
+import { anchorsOf } from "./pages";
 
 /**
- * Links to the docs from the messages, stack files and alerts of every release up to version 0.7.0. They must keep
+ * Links to the docs from the messages, stack files and alerts of the releases from 0.2.0 to 0.8.0. They must keep
  * working, because users of those releases read the current docs. After a release, add the links that
- * `git grep docs/operate/` finds, and those in the settings' effects. Sections that have moved to another page are
- * listed too.
+ * `git grep docs/operate/` finds, those in the settings' effects, and any section that a message names by its title.
  */
 const RELEASED = [
   "backup.md",
@@ -13,7 +12,6 @@ const RELEASED = [
   "backup.md#recover-deleted-backups",
   "backup.md#set-it-up",
   "backup.md#when-a-backup-fails",
-  "backup.md#when-it-is-red",
   "certificates.md",
   "certificates.md#if-the-ca-is-lost",
   "certificates.md#renew-certificates",
@@ -28,8 +26,6 @@ const RELEASED = [
   "control-plane.md",
   "disasters.md#recover-from-disk-snapshots",
   "disasters.md#recover-the-state",
-  "environments.md",
-  "etcd-flags.md",
   "findings.md",
   "findings.md#comparing-the-data",
   "findings.md#finding-ids",
@@ -37,13 +33,11 @@ const RELEASED = [
   "full-database.md",
   "full-database.md#raise-the-quota",
   "github-actions.md",
-  "github-actions.md#if-your-stacks-share-one-pool",
   "github-actions.md#outdated-runs",
   "github-actions.md#remove-a-reviewer",
   "github-actions.md#runners",
   "github-actions.md#set-it-up-once",
   "github-actions.md#without-required-reviewers",
-  "grow-and-shrink.md",
   "how-up-works.md#limits",
   "incidents.md",
   "incidents.md#3-are-the-vms-running",
@@ -64,8 +58,7 @@ const RELEASED = [
   "incidents.md#slow",
   "incidents.md#the-login-is-refused",
   "incidents.md#the-members-data-differs",
-  "incidents.md#the-region-is-down",
-  "killed-run.md",
+  "incidents.md#the-vm-does-not-start",
   "library.md",
   "library.md#a-run-that-ends-early",
   "library.md#unit-test-your-program",
@@ -76,16 +69,8 @@ const RELEASED = [
   "networks-and-ssh.md#ssh-access",
   "networks-and-ssh.md#ssh-bastion",
   "networks-and-ssh.md#ssh-iap",
-  "night.md",
-  "no-internet.md",
-  "own-ca.md",
-  "preview-guard.md",
   "production.md",
   "production.md#add-a-stack",
-  "reach-a-controller.md",
-  "reach-a-controller.md#os-login",
-  "reboot.md",
-  "renew-certificates.md",
   "replace-member.md",
   "replace-member.md#add-or-remove-members",
   "replace-member.md#another-image-or-machine-type",
@@ -93,15 +78,12 @@ const RELEASED = [
   "replace-member.md#smaller-or-other-data-disks",
   "restore.md",
   "restore.md#a-controller-does-not-answer",
+  "restore.md#a-vm-is-protected",
   "restore.md#a-vm-is-stopped",
   "restore.md#abort-a-restore",
   "restore.md#consent",
-  "restore.md#if-either-is-gone-for-good",
-  "restore.md#recover-the-key",
   "restore.md#recover-the-state",
   "restore.md#save-a-survivors-data",
-  "restore.md#the-state-or-its-key-is-lost",
-  "rotate-ca.md",
   "security.md#the-states-key",
   "selftest.md",
   "settings.md",
@@ -113,33 +95,59 @@ const RELEASED = [
   "troubleshooting.md#recover-from-a-killed-run",
   "upgrade-program.md",
   "upgrade-program.md#every-upgrade",
+  "upgrade-program.md#if-your-stacks-share-one-pool",
   "upgrade.md",
   "upgrade.md#if-your-stacks-share-one-pool",
   "upgrade.md#members-marked-as-removed",
   "upgrade.md#roll-back-a-failed-upgrade",
-  "upgrade.md#way-back",
 ].map((name) => `docs/operate/${name}`);
 
-const pageOf = (reference: string) => reference.replace(/#.*/, "");
+/** The pages and sections that only version 0.1.0 names. A table in the upgrade steps says where they are now. */
+const MOVED = [
+  "backup.md#when-it-is-red",
+  "environments.md",
+  "etcd-flags.md",
+  "grow-and-shrink.md",
+  "killed-run.md",
+  "night.md",
+  "no-internet.md",
+  "own-ca.md",
+  "preview-guard.md",
+  "reach-a-controller.md",
+  "reboot.md",
+  "renew-certificates.md",
+  "restore.md#the-state-or-its-key-is-lost",
+  "rotate-ca.md",
+  "upgrade.md#way-back",
+];
 
 function exists(reference: string): boolean {
   const [page = "", anchor] = reference.split("#");
   return FILES.includes(page) && (anchor === undefined || anchorsOf(page).includes(anchor));
 }
 
-test("every page and anchor that a release names still exists, at least as a pointer", () => {
+test("every page and anchor that a release since 0.2.0 names still exists", () => {
   expect(RELEASED.filter((reference) => !exists(reference))).toEqual([]);
 });
 
-test("only pages that a release names are kept as pointers", () => {
-  const pointers = FILES.filter((file) => file.startsWith("docs/operate/") && isPointer(file));
-  expect(RELEASED.map(pageOf)).toEqual(expect.arrayContaining(pointers));
+test("the upgrade steps link each old name of version 0.1.0 to a current page", () => {
+  const rows = read("docs/operate/upgrade-program.md").matchAll(
+    /^\| `([\w-]+\.md[\w#-]*)` \| \[.+\]\(.+\)/gm,
+  );
+  expect([...rows].map(([, name]) => name)).toEqual(MOVED);
 });
 
-test("current messages and comments name pages and anchors that exist, and no pointers", () => {
+test("no page is a stub that only points to another page", () => {
+  const pages = FILES.filter((file) => /^docs\/.*\.md$/.test(file));
+  expect(pages).not.toEqual([]);
+  const isStub = (text: string) => !/^# /m.test(text) || /this page has moved/i.test(text);
+  expect(pages.filter((page) => isStub(read(page)))).toEqual([]);
+});
+
+test("current messages and comments name pages and anchors that exist", () => {
   const references = FILES.filter((file) => /\.(ts|py|sh|ya?ml)$/.test(file)).flatMap(
     (file) => read(file).match(/docs\/operate\/[\w-]+\.md(#[\w-]+)?/g) ?? [],
   );
   expect(references).not.toEqual([]);
-  expect(references.filter((reference) => !exists(reference) || isPointer(pageOf(reference)))).toEqual([]);
+  expect(references.filter((reference) => !exists(reference))).toEqual([]);
 });
