@@ -9,12 +9,12 @@ const inCode = (text: string, pattern: string) =>
   [...text.matchAll(new RegExp(`\`(${pattern})\``, "g"))].map(([, name = ""]) => name);
 const rowsOf = (text: string, start: RegExp) => text.split("\n").filter((line) => start.test(line));
 
-const FIRST_CLUSTER = read("docs/operate/first-cluster.md");
-/** The roles on the project that first-cluster.md asks for. `init` itself grants those on the bucket and the key. */
-const DOCUMENTED_ROLES = rowsOf(FIRST_CLUSTER, /^\| (`init`, once|every `pulumi up`) /).flatMap((row) =>
-  inCode(row.replace(/on the state bucket.*/, ""), "roles/[\\w.]+"),
+const PERMISSIONS = read("docs/operate/permissions.md");
+/** The roles on the project that permissions.md asks for. `init` itself grants those on the bucket and the key. */
+const DOCUMENTED_ROLES = rowsOf(PERMISSIONS, /^\| (`init`, once|every `pulumi up`) /).flatMap((row) =>
+  inCode(row.split("|")[2] ?? "", "roles/[\\w.]+"),
 );
-const [PERMISSIONS_FOR_UP = ""] = read("docs/operate/permissions.md").split("## What a preview calls");
+const [PERMISSIONS_FOR_UP = ""] = PERMISSIONS.split("## What a preview calls");
 
 /** The boolean constraints in Google's enterprise foundations blueprint that concern the APIs used here. */
 const BLUEPRINT = [
@@ -31,7 +31,8 @@ const BLUEPRINT = [
 /** Follows first-cluster.md and backup.md as each kind of user. */
 export function testLogins(gcloud: Gcloud): void {
   const world = new World(gcloud);
-  const [documentedInit = "", up = ""] = blocksBelow("first-cluster.md", "Set it up").slice(-2);
+  const [documentedInit = ""] = blocksBelow("first-cluster.md", "4. Prepare the project");
+  const [up = ""] = blocksBelow("first-cluster.md", "5. Create the cluster");
   const init = (flags = "") => world.laptop.type(`${documentedInit.trim()} --yes ${flags}`);
   const verdicts = (report: string) => report.match(/^ {2}(PROBLEM|warning) .*/gm) ?? [];
 

@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from "node:util";
 import { type GeneratedPart, htmlMarks, updateFiles } from "../../scripts/generatedParts";
 import { backupList, restoreDryRun, restoreQuestion } from "./backups";
-import { healthyStatus, statusWithStoppedVm, verifyWithDrift } from "./health";
+import { healthyStatus, newDevStatus, statusWithStoppedVm, verifyWithDrift } from "./health";
 import { initQuestion } from "./init";
 import { previewInLab, pullRequestComment } from "./preview";
 
@@ -10,6 +10,7 @@ export const EXAMPLES: readonly GeneratedPart[] = [
   { file: "README.md", marks: htmlMarks("status"), render: fenced(healthyStatus) },
   { file: "README.md", marks: htmlMarks("preview"), render: fenced(previewInLab) },
   { file: "docs/operate/first-cluster.md", marks: htmlMarks("init"), render: fenced(initQuestion) },
+  { file: "docs/operate/first-cluster.md", marks: htmlMarks("status"), render: fenced(newDevStatus) },
   { file: "docs/operate/command-line.md", marks: htmlMarks("status"), render: fenced(statusWithStoppedVm) },
   { file: "docs/operate/command-line.md", marks: htmlMarks("verify"), render: fenced(verifyWithDrift) },
   { file: "docs/operate/backup.md", marks: htmlMarks("backup-list"), render: fenced(backupList) },
