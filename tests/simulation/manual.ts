@@ -43,7 +43,7 @@ function membersToRemove(world: World, goal: Command): Controller[] {
   return declared.filter(isLost).length > 1 ? [...voters(world).filter(isLost), ...learners] : learners;
 }
 
-/** Does what how-up-works.md#limits says to do first, where one of the limits applies. */
+/** Does what limits.md says to do first, where one of the limits applies. */
 export async function takePrecautions(world: World, goal: Command): Promise<void> {
   const leftover = LIMITS.leftoverDisks(world, goal) && world.controllers.find(({ hasServed }) => hasServed);
   if (leftover) await repair(world, { settings: settingsWith(goal.settings, matching(leftover)) });

@@ -9,7 +9,8 @@ import {
   type World,
 } from "./world";
 
-// The first half of the promise, and its exceptions: docs/operate/how-up-works.md#never-two-members-down.
+// The first half of the promise (docs/operate/how-up-works.md#never-two-members-down), and its exceptions
+// (docs/operate/limits.md).
 
 /** The product has broken its promise. */
 export class Violation extends Error {}
@@ -30,7 +31,7 @@ export const LIMITS = {
   hiddenDataLoss: (run: Run, controller: Controller, others: readonly Controller[]) =>
     isUnpredicted(run, controller) && others.every(({ isLossHidden }) => isLossHidden),
 
-  /** "In a stack without outputs, data disks whose VMs are gone count as leftovers", unless a member can say otherwise. */
+  /** In a stack without outputs, data disks whose VMs are gone count as leftovers, unless a member can say otherwise. */
   leftoverDisks: ({ recorded, controllers }: World, command: Command) =>
     !recorded &&
     controllers.every((each) => !each.hasServed || (each.vm === "none" && losesDisk(each, command))),

@@ -15,7 +15,7 @@ afterAll(() => lab.down());
 const stateOf = async (path: string) =>
   (await lab.api("GET", path)) as { status?: string; error?: { code: number } };
 
-/** Deletes the resources that a run reports as already existing, as the first-cluster guide says, and returns them. */
+/** Deletes the resources that a run reports as already existing, and returns them. */
 async function deleteNamed(output: string): Promise<string[]> {
   const named = (pattern: RegExp) => [...output.matchAll(pattern)].map(([, name = ""]) => name);
   // IAM has its own error wording and its own URL, given here relative to the project's URL in the compute API.
