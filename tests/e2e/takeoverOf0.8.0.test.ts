@@ -11,7 +11,7 @@ import { bootAsProduction } from "./harness/production";
 import { commitOf, PROGRAM, programOf } from "./harness/releasedProgram";
 
 /** The latest release. The soak tests take over clusters of the earlier ones. */
-const RELEASED = commitOf("0.7.0");
+const RELEASED = commitOf("0.8.0");
 /** A commit whose index.ts still added the last outputs to the cluster itself. */
 const EARLIER = "f6a11969d1a8eced4d79225ffde7e2f664639ad2";
 const DESTROY = ["pulumi", "destroy", "--yes", "--skip-preview", "--non-interactive"];
@@ -45,7 +45,7 @@ test("one up takes over the cluster, without replacing or restarting anything", 
 });
 
 // tests/soak/cases/destroy.ts tries the other forms of the command.
-test("deletion protection now keeps destroy from deleting anything, and the next up changes nothing", async () => {
+test("deletion protection keeps destroy from deleting anything, and the next up changes nothing", async () => {
   expect((await lab.run(...DESTROY)).output).toContain("because it is protected");
   await lab.mustUp({}, "--expect-no-changes");
 });
