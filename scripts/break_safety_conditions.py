@@ -108,9 +108,9 @@ BREAKS = [
     *(
         Break("remote/cluster/join.py", condition, replacement, "tests/python/test_added_again.py")
         for condition, replacement in [
-            ("not own.name and ", ""),
-            ("not in (None, ", "not in (0, "),
-            ("(member.id for member in members))", "[own.id])"),
+            ("None if own.name else ", ""),
+            ("return ids.cluster in cluster_ids.values()", "return True"),
+            ("in [member.id for member in members]", "== own.id"),
             (" and not has_wal()", ""),
         ]
     ),

@@ -8,7 +8,7 @@ from typing import Optional, Sequence
 
 from cluster.blockers import MEMBER_DOWN_ADVICE, Blockers, agreed_or_refuse, alarm_blockers_except_nospace
 from cluster.blockers import health_blockers, others_in, peer_url_blockers, refuse_on, refuse_persistent_alarm
-from cluster.etcd import LOCAL, Member, change, is_healthy, known_members, running_version, status
+from cluster.etcd import LOCAL, Member, ask_all, change, is_healthy, known_members, running_version, status
 from cluster.quota import quota_blockers
 from cluster.snapshot import disk_space_blockers, drop_old_archives, new_archive, save_snapshot
 from cluster.versions import cannot_read_old_log, minor_of, series_of, version_blockers
@@ -20,7 +20,7 @@ from host.files import has_wal, size_mib, sync
 from host.log import log
 from host.paths import DATA_DIR, DISK_MOUNT
 from host.systemd import is_down, show_journal, stop_etcd
-from host.wal import member_id_in_wal
+from host.wal import ids_in_wal
 from inputs import Declared
 
 # A member has caught up once it is fewer than this many entries behind.
@@ -42,13 +42,19 @@ def own_member(declared: Declared, members: Sequence[Member]) -> Optional[Member
 def has_data_of_removed_member(declared: Declared, members: Sequence[Member]) -> bool:
     """
     After `etcdctl member remove` and `member add`, the cluster lists a new member at the same peer URL. It has no name
-    until it has started, but neither has one in the middle of a join. Only the ID in the WAL tells them apart. Founders
-    and restored members always have a name, so their data is never in doubt.
+    until it has started, but neither has one in the middle of a join. Only the member ID in the WAL tells them apart.
+
+    On etcd 3.4 and 3.5, a restored member has no name until then either. If only the other members were restored, this
+    disk may have newer data than theirs, so it is kept. Its WAL then has the ID of another cluster.
     """
     own = own_member(declared, members)
     if not own:
         return bool(members)
-    return not own.name and member_id_in_wal() not in (None, *(member.id for member in members))
+    ids = None if own.name else ids_in_wal()
+    if not ids or ids.member in [member.id for member in members]:
+        return False
+    cluster_ids = ask_all(lambda at: or_default(lambda: status(at)["ClusterID"], default=0), declared.others)
+    return ids.cluster in cluster_ids.values()
 
 
 def remove_member(declared: Declared, member: Member, at: str, asked: Sequence[str]) -> None:

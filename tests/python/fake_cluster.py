@@ -42,9 +42,9 @@ def varint(number):
     return bytes([number]) if number < 0x80 else bytes([number & 0x7F | 0x80]) + varint(number >> 7)
 
 
-def wal_of(member_id):
+def wal_of(member_id, cluster_id=CLUSTER_ID):
     """Returns the two records with which every WAL file begins. The checksums are made up."""
-    ids = b"\x08" + varint(member_id) + b"\x10" + varint(CLUSTER_ID)
+    ids = b"\x08" + varint(member_id) + b"\x10" + varint(cluster_id)
     records = [b"\x08\x04\x10\x00", b"\x08\x01\x10" + varint(0xC0FFEE00) + b"\x1a" + varint(len(ids)) + ids]
     frames = b""
     for record in records:

@@ -6,7 +6,7 @@ still has the data of the removed one.
 from itertools import count
 
 import pytest
-from fake_cluster import Listed, client_url, peer_url, wal_of
+from fake_cluster import CLUSTER_ID, Listed, client_url, peer_url, wal_of
 from fake_controller import DATABASE, DISK, WAL
 from phase_run import KILLED, STARTED
 from test_join import ALL, JOINED
@@ -103,7 +103,9 @@ class TestOtherDataIsKept:
         cluster.members.append(Listed(next(cluster.ids), "", [peer_url(0)]))
         node.converge().ok().untouched()
 
-    def test_of_the_earlier_cluster_after_only_the_other_members_were_restored(self, node, cluster):
-        cluster.add_again(0).name = node.name
+    @pytest.mark.parametrize("name", ["", "controller-0"], ids=["as 3.4 and 3.5 list it", "as 3.6 lists it"])
+    def test_of_the_earlier_cluster_after_only_the_other_members_were_restored(self, node, cluster, name):
+        cluster.add_again(0).name = name
+        node.write(WAL, wal_of(node.etcd.member_id, cluster_id=CLUSTER_ID - 1))
         run = node.converge().refused("SELF_UNHEALTHY")
         assert run.after == run.before

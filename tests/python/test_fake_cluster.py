@@ -15,7 +15,7 @@ from errors import Unknown
 from fake_cluster import client_url, minor, peer_url
 from host import paths
 from host.process import run
-from host.wal import member_id_in_wal
+from host.wal import ids_in_wal
 from real_cluster import RealCluster
 
 
@@ -122,7 +122,7 @@ class Scenario:
         assert etcd.alarms(self.urls[0]) == [] and not etcd.has_authentication(self.urls[0])
         assert not etcd.is_listed_as_unstarted_founder(self.driver.peer_urls[1], self.driver.peer_urls[0])
         assert etcd.member_ids(self.driver.peer_urls[0]) == {self.driver.peer_urls[i]: self.id_of(i) for i in range(3)}
-        assert member_id_in_wal() == status["MemberID"]
+        assert ids_in_wal() == (status["MemberID"], status["ClusterID"])
         assert etcd.put_key("a", "b", self.urls[0]) and etcd.delete_key("a", self.urls[0])
         snapshot = paths.ETC / "snapshot.db"
         assert self.etcdctl("snapshot", "save", str(snapshot)).status == 0 and snapshot.stat().st_size % 512 == 32
