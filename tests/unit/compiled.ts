@@ -9,7 +9,7 @@ import { ROOT } from "./repository";
  * Compiles a TypeScript program once for all tests of a file, and returns the path of a script for `node`. With tsx,
  * each start of the command-line tool would spend two CPU-seconds on loading its sources.
  *
- * Call this where `beforeAll` may be called. In every module, `__dirname` is the directory of the entry point.
+ * Call this where `beforeAll` may be called. In every module, `__dirname` and `__filename` are those of the entry point.
  */
 export function compiled(entryPoint: string): string {
   // Jest runs no hook if it skips every test, so the directory must not exist before `beforeAll`.
@@ -22,6 +22,7 @@ export function compiled(entryPoint: string): string {
       "--bundle",
       "--platform=node",
       `--define:__dirname=${JSON.stringify(dirname(entryPoint))}`,
+      `--define:__filename=${JSON.stringify(entryPoint)}`,
       "--log-level=error",
       `--outfile=${script}`,
     ]);

@@ -65,7 +65,7 @@ describe("the SDK's entry in `dependencies`", () => {
       `index.ts builds its check of the Pulumi CLI from "@pulumi/pulumi" under "dependencies" in package.json, and ` +
         `Pulumi cannot read ">=${entry}". \`npm install\` rewrites that entry. Restore it in an editor:\n` +
         `  "@pulumi/pulumi": "${AS_RELEASED}",\n` +
-        "Or remove the call of requirePulumiVersion and the import of package.json from index.ts, because " +
+        "Or remove the call of requirePulumiVersion from index.ts, with the imports that only it uses, because " +
         "EtcdCluster now checks the CLI itself.",
     );
   }

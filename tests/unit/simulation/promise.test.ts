@@ -17,8 +17,11 @@ const withThreeMembers = (...changes: string[]) =>
   );
 
 /** All of the scenarios, or in a sample only those with these names. */
-const sampleOf = (scenarios: Scenario[], ...names: string[]) =>
-  scenarios.filter(({ name }) => !IS_SAMPLE || names.includes(name));
+function sampleOf(scenarios: Scenario[], ...names: string[]): Scenario[] {
+  const unknown = names.filter((name) => !scenarios.some((scenario) => scenario.name === name));
+  if (unknown.length > 0) throw new Error(`there is no scenario named ${unknown.join(" or ")}`);
+  return scenarios.filter(({ name }) => !IS_SAMPLE || names.includes(name));
+}
 
 async function expectPromiseKept(scenario: Scenario, bounds: Partial<Bounds>): Promise<void> {
   const { states, failures } = await searchAll(scenario, {
