@@ -133,10 +133,10 @@ test("every page works in a new shell: it sets the state's bucket, and each vari
       for (const name of /read -r ([\w ]+)/.exec(line)?.[1]?.split(" ") ?? []) known.add(name);
       const used = [...line.replace(/'[^']*'/g, "").matchAll(/\$\{?([A-Za-z]\w*\b)(?!:-)/g)];
       const names = used.map(([, name = ""]) => name);
-      // The lab has its own state.
+      // The lab has its own state, and `pulumi version` reads none.
       if (
         !/^ *(npm run lab|lab\/bin\/lab) /.test(line) &&
-        /(^| )(pulumi|(npm run (--silent )?|npx --no etcd-on-gce )(verify|preview|ssh|etcdctl|recover|credentials)) /.test(
+        /(^| )(pulumi(?! version )|(npm run (--silent )?|npx --no etcd-on-gce )(verify|preview|ssh|etcdctl|recover|credentials)) /.test(
           line,
         )
       )

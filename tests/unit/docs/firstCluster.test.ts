@@ -10,7 +10,7 @@ jest.mock("../../../components/resources/iapTunnel", () => ({
 
 const page = read("docs/operate/first-cluster.md");
 
-test("the resource count in the page matches Pulumi.dev.yaml", async () => {
+test("the resource counts in the page match Pulumi.dev.yaml", async () => {
   const settings = Object.entries(shippedSettings("dev")).map(([name, value]) => [
     name,
     typeof value === "string" ? value : JSON.stringify(value),
@@ -18,5 +18,7 @@ test("the resource count in the page matches Pulumi.dev.yaml", async () => {
   const { resources } = await build(Object.fromEntries(settings));
   const made = resources.filter(({ type }) => type !== "pulumi:pulumi:StackReference");
   // The stack itself counts as a resource.
-  expect(page).toContain(`\`+ ${made.length + 1} to create\``);
+  const count = made.length + 1;
+  expect(page).toContain(`\`+ ${count} to create\``);
+  expect(page).toContain(`- ${count} deleted`);
 });
