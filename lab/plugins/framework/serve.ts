@@ -17,7 +17,7 @@ export async function servePlugin(plugin: PluginDefinition): Promise<void> {
 }
 
 /** Sends log lines to the engine, which shows each next to its resource. */
-function engineLog(address: string): (urn: string, message: string) => void {
+function engineLog(address: string): (urn: string, message: string) => Promise<void> {
   const client = new EngineClient(address, grpc.credentials.createInsecure());
   return (urn, message) => {
     const request = new LogRequest();
@@ -25,6 +25,6 @@ function engineLog(address: string): (urn: string, message: string) => void {
     request.setSeverity(LogSeverity.INFO);
     request.setMessage(message);
     // A lost line must not fail the operation.
-    client.log(request, () => undefined);
+    return new Promise((resolve) => client.log(request, () => resolve()));
   };
 }

@@ -22,15 +22,33 @@ type Call = (request: never) => Promise<unknown>;
  */
 export function providerService(
   plugin: PluginDefinition,
-  log: (urn: string, message: string) => void,
+  log: (urn: string, message: string) => Promise<void>,
 ): grpc.UntypedServiceImplementation {
   const cancelled = new AbortController();
   const handlerOf = (urn: string): ResourceHandler => {
     const type = urn.split("::")[2]?.split("$").pop() ?? "";
     return known(plugin, type, plugin.resources, (resource) => resource.type);
   };
-  const contextOf = (urn: string, preview = false): Context => {
-    return { urn, preview, signal: cancelled.signal, log: (message) => log(urn, message) };
+  /**
+   * Runs an operation, and waits until the engine has its log lines, as the official command plugin does. Pulumi prints
+   * the resource's status with each line, so a late line would look like a second "created" or "updated".
+   */
+  const withContext = async <T>(
+    urn: string,
+    operation: (context: Context) => T | Promise<T>,
+    preview = false,
+  ): Promise<T> => {
+    const deliveries: Promise<void>[] = [];
+    try {
+      return await operation({
+        urn,
+        preview,
+        signal: cancelled.signal,
+        log: (message) => deliveries.push(log(urn, message)),
+      });
+    } finally {
+      await Promise.all(deliveries);
+    }
   };
 
   const calls: Readonly<Record<string, Call>> = {
@@ -59,7 +77,9 @@ export function providerService(
 
     async check(request: pb.CheckRequest) {
       const urn = request.getUrn();
-      const { inputs, failures } = await handlerOf(urn).check(mapOf(request.getNews()), contextOf(urn));
+      const { inputs, failures } = await withContext(urn, (context) =>
+        handlerOf(urn).check(mapOf(request.getNews()), context),
+      );
       const response = new pb.CheckResponse();
       response.setInputs(struct(inputs));
       response.setFailuresList(
@@ -95,7 +115,7 @@ export function providerService(
     async create(request: pb.CreateRequest) {
       refuseTimeout(request);
       const [urn, news] = [request.getUrn(), mapOf(request.getProperties())];
-      const made = handlerOf(urn).create(news, contextOf(urn, request.getPreview()));
+      const made = withContext(urn, (context) => handlerOf(urn).create(news, context), request.getPreview());
       const { id, outputs } = await made.catch(reportPartial(news));
       const response = new pb.CreateResponse();
       response.setId(id);
@@ -117,11 +137,10 @@ export function providerService(
       refuseTimeout(request);
       const [urn, news] = [request.getUrn(), mapOf(request.getNews())];
       const old = savedOf(request, request.getOlds());
-      const updated = handlerOf(urn).update(
-        old,
-        news,
-        contextOf(urn, request.getPreview()),
-        request.getIgnorechangesList(),
+      const updated = withContext(
+        urn,
+        (context) => handlerOf(urn).update(old, news, context, request.getIgnorechangesList()),
+        request.getPreview(),
       );
       const response = new pb.UpdateResponse();
       response.setProperties(struct(await updated.catch(reportPartial(news))));
@@ -129,7 +148,9 @@ export function providerService(
     },
     async delete(request: pb.DeleteRequest) {
       const urn = request.getUrn();
-      await handlerOf(urn).delete?.(savedOf(request, request.getProperties()), contextOf(urn));
+      await withContext(urn, (context) =>
+        handlerOf(urn).delete?.(savedOf(request, request.getProperties()), context),
+      );
       return new Empty();
     },
 
