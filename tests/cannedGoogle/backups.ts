@@ -1,4 +1,4 @@
-import { blocksBelow } from "../e2e/harness/page";
+import { manualBlock } from "../manual/blocks";
 import type { Laptop } from "./laptop";
 
 /** The commands that `init` prints after `Next:`. */
@@ -9,9 +9,8 @@ export function nextCommands(output: string): string[] {
 
 /** Follows "Set it up" of backup.md for a deployed stack, and returns what its last block prints. */
 export async function setUpBackups(laptop: Laptop, stack: string): Promise<string> {
-  const [init = "", check = ""] = blocksBelow("backup.md", "Set it up").map((block) =>
-    block.replaceAll(/\bprod\b/g, stack),
-  );
+  const init = manualBlock("set-up-backups").replaceAll(/\bprod\b/g, stack);
+  const check = manualBlock("read-first-backup");
   const next = nextCommands(await laptop.must(`${init.trim()} --yes`));
   // `backup` logs in to a controller, and the canned Google has none.
   await laptop.must(next.filter((command) => !command.includes("etcd-on-gce backup ")).join("\n"));

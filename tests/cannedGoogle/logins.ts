@@ -1,4 +1,4 @@
-import { blocksBelow } from "../e2e/harness/page";
+import { manualBlock } from "../manual/blocks";
 import { read } from "../unit/repository";
 import { setUpBackups } from "./backups";
 import { accountName, memberOf } from "./cloud";
@@ -31,8 +31,8 @@ const BLUEPRINT = [
 /** Follows first-cluster.md and backup.md as each kind of user. */
 export function testLogins(gcloud: Gcloud): void {
   const world = new World(gcloud);
-  const [documentedInit = ""] = blocksBelow("first-cluster.md", "4. Prepare the project");
-  const [up = ""] = blocksBelow("first-cluster.md", "5. Create the cluster");
+  const documentedInit = manualBlock("first-init");
+  const up = manualBlock("first-up");
   const init = (flags = "") => world.laptop.type(`${documentedInit.trim()} --yes ${flags}`);
   const verdicts = (report: string) => report.match(/^ {2}(PROBLEM|warning) .*/gm) ?? [];
 

@@ -2,6 +2,7 @@ import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { transformSync } from "@swc/core";
 import { installInto } from "../installed";
+import { manualBlock } from "../manual/blocks";
 import { Backups } from "./harness/backups";
 import { Lab, UP } from "./harness/lab";
 import { allowSshOnlyThroughIap } from "./harness/outsideVpc";
@@ -31,8 +32,7 @@ async function tool(exitCode: number, command: string, ...args: string[]): Promi
 
 /** The README's snippet, changed only to use the release in the lab's mirror. */
 function readmeSnippet(): string {
-  const [, snippet = ""] =
-    /^```ts\n(.*?)^```$/ms.exec(readFileSync(join(__dirname, "../../README.md"), "utf8")) ?? [];
+  const snippet = manualBlock("readme-program");
   return snippet.replace(/etcdVersion: "[\d.]+"/, `...${JSON.stringify(fromMirror("3.6.17"))}`);
 }
 

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import execa from "execa";
 import { ROOT } from "../../lab/commands/shared/paths";
 import { readToolchain } from "../../lab/commands/shared/toolchain";
+import { manualBlock } from "../manual/blocks";
 
 // Tests the program in a project whose only change is its name.
 
@@ -53,7 +54,7 @@ function run(line: string) {
 }
 
 test("a quota set with the runbook's command is not ignored: the run prints the command that moves the setting", async () => {
-  expect(readFileSync(join(ROOT, "docs/operate/full-database.md"), "utf8")).toContain(`${COMMAND} &&\n`);
+  expect(manualBlock("raise-quota")).toContain(`${COMMAND} &&\n`);
   expect(await run(COMMAND)).toMatchObject({ exitCode: 0 });
   let output = "";
   for (const command of ["preview", "up --yes --skip-preview"]) {

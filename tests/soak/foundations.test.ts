@@ -2,10 +2,11 @@ import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { ownProgram } from "../e2e/harness/ownProgram";
-import { blocksBelow, runBlock } from "../e2e/harness/page";
+import { runBlock } from "../e2e/harness/page";
 import { RECOMMENDED } from "../e2e/harness/recommended";
 import { sumOf } from "../e2e/harness/releasedProgram";
 import { restoreFromSurvivor } from "../e2e/harness/restorePage";
+import { manualBlock } from "../manual/blocks";
 
 // Accidents that would cost the network or the CA, on which every member depends.
 
@@ -68,7 +69,7 @@ test("an older state brings a lost CA back, without a restart", async () => {
   const [{ caCertPem }, pids] = [await lab.outputs(), await cluster.pids(HOSTS)];
   await loseCa();
   await lab.importState(older);
-  const [commands = ""] = blocksBelow("certificates.md", "If the CA is lost");
+  const commands = manualBlock("reinstall-certificates");
   await runBlock(lab, commands);
   expect([(await lab.outputs()).caCertPem, await cluster.pids(HOSTS)]).toEqual([caCertPem, pids]);
   await cluster.expectAsDeclared();

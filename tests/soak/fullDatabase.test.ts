@@ -1,12 +1,13 @@
 import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
-import { blocksBelow, runBlock } from "../e2e/harness/page";
+import { runBlock } from "../e2e/harness/page";
 import { RECOMMENDED } from "../e2e/harness/recommended";
+import { manualBlock } from "../manual/blocks";
 
 // Runs the commands in docs/operate/full-database.md.
 
-const SHRINK = blocksBelow("full-database.md", "Without Pulumi").join("");
-const [RAISE = ""] = blocksBelow("full-database.md", "Raise the quota");
+const SHRINK = manualBlock("compact-by-hand") + manualBlock("defragment-by-hand");
+const RAISE = manualBlock("raise-quota");
 const HOSTS = controllers(3);
 const SMALLEST = "67108864";
 

@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { readStackExport } from "../../core/stackExport";
 import { Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
-import { blocksBelow, commandsOf, runBlock } from "../e2e/harness/page";
+import { commandsOf, runBlock } from "../e2e/harness/page";
+import { manualBlock } from "../manual/blocks";
 import { enginesOwn, forgedBy, logIn, opensEtcd, type Pair } from "./harness/thief";
 
 /** Runs the commands in docs/operate/leaked-keys.md. After each rotation, a thief tries the keys stolen before it. */
@@ -48,7 +49,7 @@ async function expectClean(): Promise<void> {
 test("after the deploy key is rotated, every controller rejects the old one, and no member restarts", async () => {
   for (const host of HOSTS) expect(await logIn(lab, deployKeyOf(stolen), host)).toBe("in");
   const pids = await cluster.pids(HOSTS);
-  for (const block of blocksBelow("leaked-keys.md", "The deploy key")) await runBlock(lab, block);
+  await runBlock(lab, manualBlock("replace-deploy-key"));
   for (const host of HOSTS) {
     expect(await logIn(lab, deployKeyOf(stolen), host)).toMatch(/Permission denied/);
     expect(await logIn(lab, deployKeyOf(await keysNow()), host)).toBe("in");
@@ -58,7 +59,7 @@ test("after the deploy key is rotated, every controller rejects the old one, and
 });
 
 test("the old host key is rejected as soon as the first command has run", async () => {
-  const [block = ""] = blocksBelow("leaked-keys.md", "A host's key");
+  const block = manualBlock("replace-host-key");
   const [replace = "", ...after] = commandsOf(block);
   await runBlock(lab, replace);
   // The VM still presents the stolen key, as the thief would.
@@ -76,8 +77,9 @@ test("the old host key is rejected as soon as the first command has run", async 
 
 describe("stolen certificate and CA keys", () => {
   const LEAVES = ["kubernetes", "etcd-client", "controller-2"];
-  const [both = "", , alone = ""] = blocksBelow("certificates.md", "Rotate the CA");
-  const [sign = ""] = blocksBelow("leaked-keys.md", "A certificate's key");
+  const both = manualBlock("trust-both-cas");
+  const alone = manualBlock("drop-old-ca");
+  const sign = manualBlock("replace-certificate-keys");
   const pairs = new Map<string, Pair>();
 
   const open = async () => {

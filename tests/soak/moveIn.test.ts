@@ -3,13 +3,15 @@ import { basename, join } from "node:path";
 import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
-import { blocksBelow } from "../e2e/harness/page";
 import { RECOMMENDED } from "../e2e/harness/recommended";
 import { mustType } from "../e2e/harness/typePage";
+import { manualBlock } from "../manual/blocks";
 
 const KEY = "/registry/namespaces/moved";
-const [hardWay = "", kubeadm = "", save = ""] = blocksBelow("move-in.md", "Take the snapshot");
-const [restore = ""] = blocksBelow("move-in.md", "Restore it");
+const hardWay = manualBlock("hard-way-certificates");
+const kubeadm = manualBlock("kubeadm-certificates");
+const save = manualBlock("snapshot-old-cluster");
+const restore = manualBlock("restore-old-cluster");
 
 const lab = new Lab();
 const cluster = new Cluster(lab);

@@ -1,13 +1,13 @@
 import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers, zoneOf } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
-import { blocksBelow } from "../e2e/harness/page";
 import { bootAsProduction } from "../e2e/harness/production";
 import { commentOnChange, commentOnPreview } from "../e2e/harness/pullRequest";
 import { PREVIOUS_MINOR, RECOMMENDED } from "../e2e/harness/recommended";
 import { mustType } from "../e2e/harness/typePage";
 import { expectNothingLost, RATE_OF_A_MATRIX, startClients } from "../e2e/harness/watched";
 import type { Workload } from "../e2e/harness/workload";
+import { manualBlock } from "../manual/blocks";
 
 // The shipped production stack goes through the manual's planned changes while clients write to it.
 
@@ -16,10 +16,9 @@ jest.setTimeout(1_800_000);
 type Change = Record<string, string>;
 
 const HOSTS = controllers(3);
-const [UNPROTECT_VM = "", UNPROTECT_STATE = "", APPLY = ""] = blocksBelow(
-  "replace-member.md",
-  "Deletion protection",
-);
+const UNPROTECT_VM = manualBlock("unprotect-vm");
+const UNPROTECT_STATE = manualBlock("unprotect-state");
+const APPLY = manualBlock("apply-unprotected");
 
 const lab = new Lab();
 const cluster = new Cluster(lab);

@@ -1,9 +1,9 @@
 import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
-import { blocksBelow } from "../e2e/harness/page";
 import { bootAsProduction } from "../e2e/harness/production";
 import { typeBlocks } from "../e2e/harness/typePage";
+import { manualBlock } from "../manual/blocks";
 import { testMemberAddedAgain } from "./cases/addedAgain";
 import { testProtectedDestroy } from "./cases/destroy";
 import { testFailedGrowth } from "./cases/failedGrowth";
@@ -19,15 +19,16 @@ const lab = new Lab();
 const cluster = new Cluster(lab);
 const backups = new Backups(lab);
 
-const [status = ""] = blocksBelow("incidents.md", "# A member is unhealthy, or an alert fired");
-const [select = ""] = blocksBelow("incidents.md", "2. Select the cluster");
-const [setZone = "", start = "", switchType = "", , reset = "", deleteVm = ""] = blocksBelow(
-  "incidents.md",
-  "A VM does not come back",
-);
-const recreate = blocksBelow("incidents.md", "Repairs").find((block) => block.startsWith("pulumi up")) ?? "";
-const [restoreLatest = ""] = blocksBelow("restore.md", "Choose a backup");
-const [restoreSurvivor = ""] = blocksBelow("restore.md", "Save a survivor's data");
+const status = manualBlock("status");
+const select = manualBlock("select-member");
+const setZone = manualBlock("set-zone");
+const start = manualBlock("start-vm");
+const switchType = manualBlock("switch-machine-type");
+const reset = manualBlock("reset-vm");
+const deleteVm = manualBlock("delete-vm");
+const recreate = manualBlock("recreate-vms");
+const restoreLatest = manualBlock("restore-latest");
+const restoreSurvivor = manualBlock("restore-survivor");
 
 beforeAll(async () => {
   await bootAsProduction(lab, backups);

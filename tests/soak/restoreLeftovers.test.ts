@@ -4,9 +4,9 @@ import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
-import { blocksBelow } from "../e2e/harness/page";
 import { RECOMMENDED } from "../e2e/harness/recommended";
 import { typeBlocks } from "../e2e/harness/typePage";
+import { manualBlock } from "../manual/blocks";
 
 // Restores that stay unfinished while something else goes wrong.
 
@@ -48,11 +48,10 @@ async function loseVm(host: string, withData: boolean): Promise<void> {
 }
 
 describe("the manual's steps", () => {
-  const [status = ""] = blocksBelow("incidents.md", "# A member is unhealthy, or an alert fired");
-  const recreate =
-    blocksBelow("incidents.md", "Repairs").find((block) => block.startsWith("pulumi up")) ?? "";
-  const [restoreLatest = ""] = blocksBelow("restore.md", "Choose a backup");
-  const [restoreSurvivor = ""] = blocksBelow("restore.md", "Save a survivor's data");
+  const status = manualBlock("status");
+  const recreate = manualBlock("recreate-vms");
+  const restoreLatest = manualBlock("restore-latest");
+  const restoreSurvivor = manualBlock("restore-survivor");
 
   async function type(block: string, succeeds: boolean): Promise<string> {
     const { status, output } = await typeBlocks(lab.dir, [block]);

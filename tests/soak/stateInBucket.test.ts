@@ -7,9 +7,9 @@ import { readYaml } from "../../cli/preflight/stackFile";
 import { Backups } from "../e2e/harness/backups";
 import { controllers, etcdctlFor } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
-import { blocksBelow } from "../e2e/harness/page";
 import { RECOMMENDED } from "../e2e/harness/recommended";
 import { sumOf } from "../e2e/harness/releasedProgram";
+import { manualBlock } from "../manual/blocks";
 import { Fork, type Login } from "./harness/fork";
 import { ROOT } from "./harness/laptop";
 
@@ -193,7 +193,7 @@ describe("after prod was created in dev's bucket, with an empty passphrase", () 
 
 describe("after the state was moved off a leaked key, with the old stack file", () => {
   const documented = (part: string) =>
-    blocksBelow("leaked-keys.md", "The state, or its KMS key")
+    [manualBlock("replace-state-key"), manualBlock("check-state-key")]
       .flatMap((block) => block.split("\n"))
       .find((line) => line.includes(part)) ?? "false";
   let merged = "";

@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { manualBlock } from "../../manual/blocks";
 import { Cluster, controllers } from "../harness/cluster";
 import type { Lab } from "../harness/lab";
-import { blocksBelow } from "../harness/page";
 import { Prometheus } from "../harness/prometheus";
 
 const HOSTS = controllers(3);
@@ -43,7 +43,7 @@ export function testMonitoring(lab: Lab): void {
   });
 
   test("a stopped member and a full database fire alerts, which resolve after the repair", async () => {
-    const shrink = blocksBelow("full-database.md", "Without Pulumi").join("");
+    const shrink = manualBlock("compact-by-hand") + manualBlock("defragment-by-hand");
     await etcd("stop", "controller-2");
     await cluster.fillDatabase("same-key");
     await prometheus.fires("etcdMembersDown", "etcdDatabaseQuotaLowSpace");

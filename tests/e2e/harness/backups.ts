@@ -1,9 +1,9 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { manualBlock } from "../../manual/blocks";
 import { etcdctlFor } from "./cluster";
 import type { Lab } from "./lab";
-import { blocksBelow } from "./page";
 import { mustType } from "./typePage";
 
 type Role = "objectCreator" | "objectViewer";
@@ -66,7 +66,7 @@ export class Backups {
 
   /** Runs the command that backup.md gives for a controller, and rejects if the backup fails. */
   async start(host: string): Promise<void> {
-    const [block = ""] = blocksBelow("backup.md", "Without Pulumi");
+    const block = manualBlock("start-backup-by-hand");
     await this.lab
       .onHost(host, "sh", "-c", `exec ${/sudo (.*)/.exec(block)?.[1]}`)
       // A large backup outlasts the limit of one command. Starting the unit again waits for the same backup.

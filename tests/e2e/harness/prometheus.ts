@@ -3,11 +3,11 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type execa from "execa";
+import { manualBlock } from "../../manual/blocks";
 import type { Lab } from "./lab";
-import { blocksBelow, commandsOf } from "./page";
+import { commandsOf } from "./page";
 
 const ROOT = resolve(__dirname, "../../..");
-const PAGE = readFileSync(join(ROOT, "docs/operate/monitoring.md"), "utf8");
 const ADDRESS = "127.0.0.1:9090";
 const LIMIT_MS = 240_000;
 /** etcd records the round-trip time to its peers only every 30 s, and a rate needs two records. */
@@ -40,14 +40,14 @@ export class Prometheus {
     symlinkSync(mixin.trim(), join(dir, "etcd/contrib/mixin"));
     const { metricsTargets } = await lab.outputs();
     writeFileSync(join(dir, "etcd-targets.json"), JSON.stringify([{ targets: metricsTargets }]));
-    const [, build = ""] = blocksBelow("monitoring.md", "Make the files");
-    const [, source = ""] = /^```jsonnet\n(.*?)^```$/ms.exec(PAGE) ?? [];
+    const build = manualBlock("build-alerts");
+    const source = manualBlock("alerts-source");
     writeFileSync(join(dir, "etcd-alerts.jsonnet"), source);
     const [buildAlerts = ""] = commandsOf(build);
     execFileSync("bash", ["-ec", buildAlerts], { env: { ...process.env, HOME: dir } });
     const alerts = join(dir, "etcd-alerts.json");
     writeFileSync(alerts, faster(readFileSync(alerts, "utf8")));
-    const [, config = ""] = /^```yaml\n(.*?)^```$/ms.exec(PAGE) ?? [];
+    const config = manualBlock("prometheus-configuration");
     const intervals = "global:\n  scrape_interval: 500ms\n  evaluation_interval: 500ms\n";
     writeFileSync(join(dir, "prometheus.yml"), intervals + config.replaceAll("/etc/prometheus", dir));
     const flags = [`--config.file=${dir}/prometheus.yml`, `--storage.tsdb.path=${dir}/data`];

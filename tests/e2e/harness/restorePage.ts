@@ -1,5 +1,6 @@
+import { manualBlock } from "../../manual/blocks";
 import type { Lab } from "./lab";
-import { blocksBelow, commandsOf, wordsOf } from "./page";
+import { commandsOf, wordsOf } from "./page";
 import { mustType } from "./typePage";
 
 export const RESTORE_DB = "/mnt/disks/etcd/restore.db";
@@ -7,7 +8,7 @@ const OPERATOR_STOPS_ALL = "a restore stops every member";
 
 /** Takes a snapshot with the commands in restore.md, and returns it in base64. */
 export async function takeSnapshot(lab: Lab): Promise<string> {
-  const [save = ""] = blocksBelow("restore.md", "Take a snapshot");
+  const save = manualBlock("snapshot-by-hand");
   await lab.onHost("controller-0", "bash", "-c", `cd /root && ${save}`);
   return lab.onHost("controller-0", "base64", "-w0", "/root/backup.db");
 }
@@ -46,7 +47,10 @@ export async function restoreCopies(
   hosts: readonly string[],
   minor: string,
 ): Promise<string> {
-  const [choose = "", onEach = "", start = "", up = ""] = blocksBelow("restore.md", "Without Pulumi");
+  const choose = manualBlock("choose-revision");
+  const onEach = manualBlock("restore-by-hand");
+  const start = manualBlock("start-after-restore");
+  const up = manualBlock("up-after-restore");
   const onAll = (block: string) => Promise.all(hosts.map((host) => run(host, block)));
   const revision = await run(hosts[0] ?? "", choose);
   await onAll(`${revision}\n${minor === "3.4" ? as34(onEach) : onEach}`);
@@ -63,14 +67,14 @@ const as34 = (block: string) =>
  * @returns what they printed.
  */
 export function restoreFromSurvivor(lab: Lab, bucket: string): Promise<string> {
-  const [command = ""] = blocksBelow("restore.md", "Save a survivor's data");
+  const command = manualBlock("restore-survivor");
   lab.allowsOverlappingStops(OPERATOR_STOPS_ALL);
   return mustType(lab.dir, [`${command.trim()} --bucket ${bucket} --bucket-project etcd-lab`]);
 }
 
 /** Restores a backup with the commands in restore.md, and returns what they printed. */
 export function restoreBackup(lab: Lab, address: string): Promise<string> {
-  const [commands = ""] = blocksBelow("restore.md", "Choose a backup");
+  const commands = manualBlock("restore-latest");
   lab.allowsOverlappingStops(OPERATOR_STOPS_ALL);
   return mustType(lab.dir, [commands.replace("latest", `${address} --again`)]);
 }

@@ -2,14 +2,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Backups } from "../../e2e/harness/backups";
 import { addressOf, Cluster, controllers } from "../../e2e/harness/cluster";
 import type { Lab } from "../../e2e/harness/lab";
-import { blocksBelow } from "../../e2e/harness/page";
 import { mustType } from "../../e2e/harness/typePage";
+import { manualBlock } from "../../manual/blocks";
 
 const HOSTS = controllers(3);
 const DISK = "/mnt/disks/etcd";
-const [SELECT = ""] = blocksBelow("incidents.md", "2. Select the cluster");
-const LOST_DATA =
-  blocksBelow("incidents.md", "Repairs").find((block) => /^pulumi up.*converge"$/m.test(block)) ?? "";
+const SELECT = manualBlock("select-member");
+const LOST_DATA = manualBlock("rejoin");
 
 /** Removes a member with etcdctl and adds it again with the same peer URL, while its old data stays on the disk. */
 export function testMemberAddedAgain(lab: Lab, backups: Backups): void {

@@ -1,15 +1,14 @@
 import type { Backups } from "../../e2e/harness/backups";
 import { Cluster, controllers, zoneOf } from "../../e2e/harness/cluster";
 import type { Lab } from "../../e2e/harness/lab";
-import { blocksBelow } from "../../e2e/harness/page";
 import { commentOnPreview } from "../../e2e/harness/pullRequest";
 import { mustType } from "../../e2e/harness/typePage";
+import { manualBlock } from "../../manual/blocks";
 
 const HOSTS = controllers(3);
-const [UNPROTECT_VM = "", UNPROTECT_STATE = "", APPLY = ""] = blocksBelow(
-  "replace-member.md",
-  "Deletion protection",
-);
+const UNPROTECT_VM = manualBlock("unprotect-vm");
+const UNPROTECT_STATE = manualBlock("unprotect-state");
+const APPLY = manualBlock("apply-unprotected");
 
 /** Grows a protected cluster of three to five, of which only the fourth VM can be created, and reverts that. */
 export function testFailedGrowth(lab: Lab, backups: Backups): void {

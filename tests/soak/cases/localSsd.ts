@@ -1,11 +1,12 @@
 import { Cluster } from "../../e2e/harness/cluster";
 import { type Lab, UP } from "../../e2e/harness/lab";
-import { blocksBelow } from "../../e2e/harness/page";
 import { RECOMMENDED } from "../../e2e/harness/recommended";
 import { commitOf, PROGRAM, programOf, sumOf } from "../../e2e/harness/releasedProgram";
 import { mustType } from "../../e2e/harness/typePage";
+import { manualBlock } from "../../manual/blocks";
 
-const [UNPROTECT_VM = "", , APPLY = ""] = blocksBelow("replace-member.md", "Deletion protection");
+const UNPROTECT_VM = manualBlock("unprotect-vm");
+const APPLY = manualBlock("apply-unprotected");
 
 /** Destroys the lab's cluster, and leaves a healthy one with a single member. */
 export function testLocalSsds(lab: Lab): void {

@@ -1,8 +1,9 @@
 import { readStackExport } from "../../../core/stackExport";
 import { Cluster } from "../../e2e/harness/cluster";
 import type { Lab } from "../../e2e/harness/lab";
-import { blocksBelow, runBlock } from "../../e2e/harness/page";
+import { runBlock } from "../../e2e/harness/page";
 import { privateKeyIn } from "../../e2e/harness/secrets";
+import { manualBlock } from "../../manual/blocks";
 
 const HOST = "controller-1";
 
@@ -38,7 +39,7 @@ export function testRecoveredHostKey(lab: Lab): void {
       await refresh();
       expect(lab.secrets.take()).toMatchObject([{ property: `${HOST}.outputs.metadata.startup-script` }]);
 
-      for (const block of blocksBelow("leaked-keys.md", "A host's key")) await runBlock(lab, block);
+      await runBlock(lab, manualBlock("replace-host-key"));
       expect(await hostKey()).not.toEqual(leaked);
       await lab.must("ssh", HOST, "true");
       await refresh();

@@ -2,8 +2,8 @@ import { tmpdir } from "node:os";
 import { setUpBackups } from "../../cannedGoogle/backups";
 import { accountName, memberOf } from "../../cannedGoogle/cloud";
 import { INIT, PROJECT, World, YOU } from "../../cannedGoogle/world";
-import { blocksBelow } from "../../e2e/harness/page";
 import { typeBlocks } from "../../e2e/harness/typePage";
+import { manualBlock } from "../../manual/blocks";
 import { needs } from "../../needs";
 
 describe("the commands of backup.md, typed by an Owner", () => {
@@ -32,7 +32,7 @@ describe("the commands of backup.md, typed by an Owner", () => {
     const nightly = `etcd-verify@${PROJECT}.iam.gserviceaccount.com`;
     await setUpBackups(world.laptop, "dev");
     world.google.add(accountName(nightly), world.project, { email: nightly });
-    const [init = ""] = blocksBelow("backup.md", "Set it up");
+    const init = manualBlock("set-up-backups");
     await world.laptop.must(`${init.trim().replaceAll(/\bprod\b/g, "dev")} --yes`);
     await world.laptop.must("gcloud storage ls 'gs://my-etcd-backups/**'", nightly);
     const { all } = await world.laptop.type(
@@ -43,8 +43,8 @@ describe("the commands of backup.md, typed by an Owner", () => {
   });
 
   test("still work after a move-in, whose bucket only that Owner can read", async () => {
-    const [create = ""] = blocksBelow("restore.md", "Without a backup bucket");
-    const [, bucket] = /^BUCKET=(.*)/m.exec(blocksBelow("move-in.md", "Restore it").join("")) ?? [];
+    const create = manualBlock("create-restore-bucket");
+    const [, bucket] = /^BUCKET=(.*)/m.exec(manualBlock("restore-old-cluster")) ?? [];
     await world.laptop.must(create.replaceAll(/\bprod\b/g, "dev"));
     expect(world.google.get(`buckets/${bucket}`).bindings).toEqual([
       { role: "roles/storage.admin", members: [memberOf(YOU)] },
@@ -53,7 +53,8 @@ describe("the commands of backup.md, typed by an Owner", () => {
   });
 
   test("end with a check that fails if the Owner has locked themselves out", async () => {
-    const [init = "", check = ""] = blocksBelow("backup.md", "Set it up");
+    const init = manualBlock("set-up-backups");
+    const check = manualBlock("read-first-backup");
     const flags = "--yes --backup-admin group:others@example.com";
     await world.laptop.must(`${init.trim().replaceAll(/\bprod\b/g, "dev")} ${flags}`);
     const { exitCode, all } = await world.laptop.type(check);
@@ -65,7 +66,7 @@ describe("the commands of backup.md, typed by an Owner", () => {
 });
 
 needs("Linux").test("disasters.md enables the key version that it restores", async () => {
-  const [block = ""] = blocksBelow("disasters.md", "The state, or its key, is lost");
+  const block = manualBlock("recover-key");
   const { stdout } = await typeBlocks(tmpdir(), ['gcloud() { echo "$@"; }\n', block]);
   expect(stdout).toMatch(/^kms keys versions restore (.*)\nkms keys versions enable \1$/);
 });

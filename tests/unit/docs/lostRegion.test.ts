@@ -6,14 +6,14 @@ import { CONTROLLER_TAG, controllersOf } from "../../../core/etcd/topology";
 import { setUpBackups } from "../../cannedGoogle/backups";
 import { memberOf } from "../../cannedGoogle/cloud";
 import { INIT, World, YOU } from "../../cannedGoogle/world";
-import { blocksBelow } from "../../e2e/harness/page";
+import { manualBlock } from "../../manual/blocks";
 
 // The runbook for a lost region. tests/soak/moveIn.test.ts restores onto a new stack in the lab.
 
-const [fence = "", newStack = "", listBackups = "", restoreBackup = ""] = blocksBelow(
-  "disasters.md",
-  "The region is down",
-);
+const fence = manualBlock("fence-old-cluster");
+const newStack = manualBlock("prepare-new-stack");
+const listBackups = manualBlock("list-backups-for-new-stack");
+const restoreBackup = manualBlock("restore-to-new-stack");
 const world = new World("quick");
 
 const settingsOf = (stack: string) =>

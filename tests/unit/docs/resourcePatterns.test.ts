@@ -3,7 +3,8 @@ import * as pulumi from "@pulumi/pulumi";
 import type { MockMonitor } from "@pulumi/pulumi/runtime/mocks";
 import { EtcdCluster } from "../../../components/etcdCluster";
 import { parseUrn } from "../../../core/urn";
-import { blocksBelow, commandsOf, wordsOf } from "../../e2e/harness/page";
+import { commandsOf, wordsOf } from "../../e2e/harness/page";
+import { manualBlock } from "../../manual/blocks";
 import { needs } from "../../needs";
 import { graphOf } from "../components/mocks";
 import { FILES, read } from "../repository";
@@ -119,7 +120,7 @@ interface Use {
 const assignmentsIn = (block: string) => block.match(/^ *\w+=[\w.-]*$/gm)?.map((line) => line.trim()) ?? [];
 
 /** A command in the text of a page, and every command of the incident guide, uses the variables of the guide's step 2. */
-const STEP_2 = assignmentsIn(blocksBelow("incidents.md", "2. Select the cluster").join(""));
+const STEP_2 = assignmentsIn(manualBlock("select-member"));
 
 /** The argument of a flag that takes URNs. In a sentence about the flag, the next word has none of these characters. */
 const FLAG = /--(?:replace|target|target-replace|exclude)[ =]+('[^']*'|"[^"]*"|[^\s`]*(?:[*$]|::)[^\s`]*)/g;
@@ -221,10 +222,7 @@ describe.each([
   });
 
   needs("jq").test("the steps for a bastion print only this cluster's deploy key", async () => {
-    const [, block = ""] =
-      /^ +```sh\n(.*?)^ +```$/ms.exec(
-        read("docs/operate/networks-and-ssh.md").split("## SSH: bastion")[1] ?? "",
-      ) ?? [];
+    const block = manualBlock("print-deploy-key");
     const resources = (await urnsOf(clusters)).map((urn) => ({
       urn,
       outputs: { publicKeyOpenssh: typeAndName(urn) },
@@ -254,11 +252,11 @@ test("no command in the manual names a VM, a disk, a network or an account witho
 
 test("the lab's tests, which run a block without a shell, give its commands the same values as a shell does", () => {
   const blocks = [
-    ...["A certificate's key", "The deploy key", "A host's key"].flatMap((heading) =>
-      blocksBelow("leaked-keys.md", heading),
-    ),
-    ...blocksBelow("certificates.md", "If the CA is lost"),
-    ...blocksBelow("restore.md", "Without Pulumi").slice(-1),
+    manualBlock("replace-certificate-keys"),
+    manualBlock("replace-deploy-key"),
+    manualBlock("replace-host-key"),
+    manualBlock("reinstall-certificates"),
+    manualBlock("up-after-restore"),
   ];
   for (const block of blocks) {
     const fakes = ["source() { :; }", "gcloud() { echo zone; }", 'pulumi() { echo pulumi "$@" >&3; }'];

@@ -1,6 +1,7 @@
 import { spawnSync } from "node:child_process";
+import { manualBlock } from "../../manual/blocks";
 import { needs } from "../../needs";
-import { ROOT, read } from "../repository";
+import { ROOT } from "../repository";
 
 const ANCESTORS = [
   { type: "project", policy: { bindings: [{ role: "roles/storage.admin", members: ["user:bucket@x"] }] } },
@@ -19,8 +20,7 @@ const ANCESTORS = [
 needs("jq").test(
   "the host key check finds inherited roles by permission, and names the roles that it cannot read",
   () => {
-    const section = read("docs/operate/security.md").split("## Who can read the host keys")[1] ?? "";
-    const [, block = ""] = /```sh\n(.*?)```/s.exec(section) ?? [];
+    const block = manualBlock("list-host-key-readers");
     const gcloud = `gcloud() {
     case "$2 $4" in
       get-ancestors-iam-policy*) echo '${JSON.stringify(ANCESTORS)}' ;;
