@@ -19,7 +19,8 @@ async function outputOf(command: typeof runRestore): Promise<string> {
   world.declared.etcdVersion = VERSION;
   world.backupBucket = BUCKET;
   world.objects = [...BACKUPS];
-  world.backupBytes = MEMBER.sizeBytes;
+  // A snapshot is the database followed by its SHA-256.
+  world.backupBytes = MEMBER.sizeBytes + 32;
   world.backupContents = { revision: MEMBER.revision - 9_140, sizeBytes: MEMBER.sizeBytes, keys: 18_342 };
   const { stdout } = await captureOutput(async () =>
     command("latest", { ...(await world.operator.context({ stack: "prod" })), now: NOW }),

@@ -24,8 +24,9 @@ export function testMemberAddedAgain(lab: Lab, backups: Backups): void {
     }
   }
 
+  /** If the path matches several archives, this takes the last, which is the newest. */
   const inodeOf = (host: string, path: string) =>
-    lab.onHost(host, "sh", "-c", `stat --format=%i ${DISK}/${path}/member`);
+    lab.onHost(host, "sh", "-c", `stat --format=%i ${DISK}/${path}/member | tail -n 1`);
 
   test.each([
     { repair: "the guide's command", index: 2, flags: [], phase: "converge" },
