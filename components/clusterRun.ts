@@ -102,6 +102,7 @@ export class ClusterRun {
 
   private async makePlan(dependencies: Promise<boolean>): Promise<Plan> {
     const [{ settings, unknown }, exist] = await Promise.all([this.args.resolved, dependencies]);
-    return acceptedPlan(settings, { unknown, dependenciesExist: exist }, await this.component, this.name);
+    const pending = { unknown, late: this.args.late, dependenciesExist: exist };
+    return acceptedPlan(settings, pending, await this.component, this.name);
   }
 }

@@ -39,6 +39,17 @@ export function containsRange(outer: string, inner: string): boolean {
   );
 }
 
+/** Whether every address of `range` is in at least one of `ranges`. */
+export function isCoveredBy(range: string, ranges: readonly string[]): boolean {
+  const inner = parseCidr(range);
+  if (!inner) return false;
+  const sorted = ranges.flatMap((one) => parseCidr(one) ?? []).sort((a, b) => a.base - b.base);
+  let firstUncovered = inner.base;
+  for (const { base, prefixLength } of sorted)
+    if (base <= firstUncovered) firstUncovered = Math.max(firstUncovered, base + sizeOf(prefixLength));
+  return firstUncovered >= inner.base + sizeOf(inner.prefixLength);
+}
+
 /** The dotted address at `offset` from the start of a network. */
 export function addressAt(cidr: Cidr, offset: number): string {
   const address = cidr.base + offset;

@@ -1,4 +1,4 @@
-import { consequencesIn } from "../../core/plan/consequences";
+import { DELETES_ALL_DATA, lossesIn } from "../../core/plan/losses";
 import { CHANGES_TITLE, MAY_STAY_DOWN } from "../../core/plan/messages";
 import { WRITES_LOST } from "../../core/plan/restore";
 import type { GuardReport } from "./judge";
@@ -59,10 +59,12 @@ export function toneOf(report: GuardReport): GuardReport["verdict"] | "caution" 
 
 /** One sentence for each reason why a reviewer has to read on. */
 function cautionsOf({ program: { changes, warnings } }: GuardReport): string[] {
-  const consequences = new Intl.ListFormat("en").format(consequencesIn(changes));
+  const losses = lossesIn(changes);
+  const others = new Intl.ListFormat("en").format(losses.filter((loss) => loss !== DELETES_ALL_DATA));
   return [
+    losses.includes(DELETES_ALL_DATA) ? `This run ${DELETES_ALL_DATA}.` : "",
     changes.some((line) => line.endsWith(WRITES_LOST)) ? "This run discards data: it restores a backup." : "",
-    consequences ? `Take a second look: this run ${consequences}.` : "",
+    others ? `Take a second look: this run ${others}.` : "",
     warnings.some((line) => line.includes(MAY_STAY_DOWN))
       ? "A member may stay down unless this is applied with `pulumi up --refresh`: see the warnings."
       : "",

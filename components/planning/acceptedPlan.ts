@@ -14,6 +14,8 @@ import { observe } from "./observe";
 interface Pending {
   /** The settings that are unknown outputs. */
   readonly unknown?: readonly string[];
+  /** The settings that are outputs which the plan does not wait for. */
+  readonly late?: readonly string[];
   /** Whether all resources in the component's `dependsOn` exist. */
   readonly dependenciesExist?: boolean;
 }
@@ -21,7 +23,7 @@ interface Pending {
 /** Observes the cluster and plans the run. If the plan is refused, this stops the run, even in a preview. */
 export async function acceptedPlan(
   settings: Settings,
-  { unknown = [], dependenciesExist = true }: Pending,
+  { unknown = [], late = [], dependenciesExist = true }: Pending,
   component: pulumi.Resource,
   name: string,
 ): Promise<Plan> {
@@ -34,7 +36,7 @@ export async function acceptedPlan(
   );
   // This comes before any refusal, which the older release may be the cause of.
   warnOfOlderCheckout(seen.last?.outputs?.programRelease);
-  const plan = planOf({ ...seen, unknown }, settings);
+  const plan = planOf({ ...seen, unknown, late }, settings);
   if (plan.refusals.length > 0) await endRun([REFUSED_TITLE, ...plan.refusals].join("\n"));
   if (settings.osLoginServiceAccount) await requireOsLoginAccount(settings.osLoginServiceAccount, component);
   const createsVm = Object.values(seen.controllers).some(({ vm }) => !vm);

@@ -11,10 +11,15 @@ export function declaredSettings(settings: Settings): Partial<Settings> {
 }
 
 /** Returns one line per setting that changed since the last run, with the change and its effect on the cluster. */
-export function settingChanges(last: Partial<Settings>, settings: Settings): string[] {
+export function settingChanges(
+  last: Partial<Settings>,
+  settings: Settings,
+  late: readonly string[] = [],
+): string[] {
   const now: Readonly<Record<string, unknown>> = declaredSettings(settings);
   const before: Readonly<Record<string, unknown>> = last;
   return Object.entries(SETTINGS).flatMap(([name, { effect }]) => {
+    if (late.includes(name)) return [];
     if (!(name in before) || !(name in now) || isSame(before[name], now[name])) return [];
     return [`${name} ${describeChange(name, before[name], now[name])}: ${effectText(effect)}`];
   });

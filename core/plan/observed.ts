@@ -67,6 +67,8 @@ export interface Observed {
   readonly subnetRange?: string | undefined;
   /** Settings whose value is unknown in a preview, because it comes from a resource that does not exist yet. */
   readonly unknown?: readonly string[];
+  /** Settings that are outputs which the plan does not wait for. It sees their defaults instead. */
+  readonly late?: readonly string[];
   /** The project in which the provider looks things up. Only read once an `up` has succeeded. */
   readonly project?: string | undefined;
   /** The region that the provider's own configuration names. */

@@ -2,7 +2,6 @@ import { withBackup } from "../etcd/backup";
 import { controllersOf } from "../etcd/topology";
 import type { Settings } from "../settings";
 import { settingChanges } from "./changes";
-import { consequenceLines } from "./consequences";
 import { type ControllerPlan, controllerPlans } from "./controllerPlan";
 import { type DataDisks, replacedDisks } from "./dataDisks";
 import { emptiedLabelWarnings } from "./emptiedLabels";
@@ -13,6 +12,7 @@ import type { LastRun } from "./lastRun";
 import { leftoverChecksumWarning } from "./leftoverChecksum";
 import { localSsdWarning } from "./localSsd";
 import { lookupProblem, missingImageWarning } from "./lookups";
+import { lossLines } from "./losses";
 import { DISK_REPLACED, WILL_BE_STARTED } from "./messages";
 import type { Observed } from "./observed";
 import { ownCaWarnings } from "./ownCa";
@@ -67,9 +67,10 @@ export function planOf(observed: Observed, settings: Settings): Plan {
   const declared = Object.fromEntries(
     controllersOf(settings).map((c) => [c.name, declaredDisk(settings, c)]),
   );
-  const lost = last ? replacedDisks(present, declared) : [];
+  const lost = replacedDisks(present, declared);
   const backupToRestore = pendingBackup(observed, settings);
   const controllers = controllerPlans(observed, settings, backupToRestore !== "");
+  const losses = lossLines(observed, settings, controllers);
   const widenedSubnet = widenedSubnetProblem(observed, settings);
 
   return {
@@ -94,16 +95,17 @@ export function planOf(observed: Observed, settings: Settings): Plan {
     ].filter(Boolean),
     changes: last
       ? [
-          ...consequenceLines(last.settings, settings),
+          ...losses,
           // A change of `restoreFrom` that restores nothing has no effect on the data.
           ...settingChanges(
             backupToRestore ? last.settings : { ...last.settings, restoreFrom: settings.restoreFrom },
             settings,
+            observed.late,
           ),
           ...controllerChanges(controllers),
           ...lost.map((line) => `${line}: ${DISK_REPLACED}`),
         ]
-      : [],
+      : losses,
     backupToRestore,
     restoredBackups: withBackup(restoredBackups(observed), backupToRestore),
     hasDisks: hasDisks(observed),

@@ -1,8 +1,10 @@
 import { containsRange, parseCidr } from "../cidr";
+import { kubernetesSans } from "../etcd/certificates";
 import { IAP_SOURCE_RANGE } from "../etcd/topology";
 import type { Settings } from ".";
 import { BASTION } from "./bastion";
 import { choice, integer, list, type ReportProblem, text } from "./kinds";
+import { type Loss, lostKubernetesNames, lostRanges, nothing, whenTurnedOff } from "./losses";
 
 /** Who may reach the cluster, and the address ranges. */
 export const ACCESS = {
@@ -10,6 +12,8 @@ export const ACCESS = {
     default: "10.200.0.0/16",
     description: "Pod address range. Pods may reach kube-apiserver on the controllers, port 6443.",
     effect: "firewall",
+    takesAway: (was, now, all): Loss | undefined =>
+      lostRanges("takes away pods' access", 6443, [was], [now, all.subnetCidr]),
     check: checkRange,
   }),
   serviceCidr: text({
@@ -17,6 +21,8 @@ export const ACCESS = {
     description:
       "Kubernetes service address range. Its first address is added to the `kubernetes` certificate.",
     effect: "clients",
+    takesAway: (was, _now, all): Loss | undefined =>
+      lostKubernetesNames(kubernetesSans([], was, []).ipAddresses, all),
     check: checkRange,
   }),
   apiServerSourceRanges: list("string", {
@@ -24,6 +30,13 @@ export const ACCESS = {
     description:
       "Address ranges that may reach etcd's client port 2379, for API servers that do not run on the controllers.",
     effect: "firewall",
+    takesAway: (was, now) =>
+      lostRanges(
+        now.length === 0 ? "locks out the API servers" : "takes away API servers' access",
+        2379,
+        was,
+        now,
+      ),
     output: "elements",
     normalize: asRange,
     each: checkRange,
@@ -32,6 +45,7 @@ export const ACCESS = {
     default: [],
     description: "Address ranges that may scrape etcd's metrics on port 2381.",
     effect: "metrics",
+    takesAway: (was, now) => lostRanges("takes away access to the metrics", 2381, was, now),
     output: "elements",
     normalize: asRange,
     each: checkRange,
@@ -41,12 +55,15 @@ export const ACCESS = {
     description:
       "How Pulumi connects to the controllers: internal (from inside the VPC), iap (from anywhere, through gcloud), external (public addresses) or bastion.",
     effect: "reach",
+    takesAway: lostReach,
   }),
   sshSourceRanges: list("string", {
     default: [IAP_SOURCE_RANGE],
     description:
       "Address ranges that may reach port 22, in addition to subnetCidr. The default is Google's range for IAP.",
     effect: "firewall",
+    takesAway: (was, now, all): Loss | undefined =>
+      lostRanges("takes away SSH access", 22, was, [...now, all.subnetCidr]),
     output: "elements",
     normalize: asRange,
     each: checkRange,
@@ -57,6 +74,7 @@ export const ACCESS = {
     description:
       "Number of failed SSH connection attempts before a step fails. 60 attempts take 4.5 minutes if the port is closed, and 10 minutes if nothing answers.",
     effect: "phases",
+    takesAway: nothing,
     range: [1, 200],
   }),
   bastion: BASTION,
@@ -65,6 +83,10 @@ export const ACCESS = {
     description:
       "Turns on OS Login. Pulumi and the command-line tool then log in as this existing service account, and the VMs have no SSH key in their metadata.",
     effect: "login",
+    takesAway: whenTurnedOff({
+      summary: "turns off OS Login",
+      detail: "the VMs accept the SSH key in their metadata, and IAM no longer decides who can log in",
+    }),
     // IAM policies put this prefix before an account.
     normalize: (email) => email.replace(/^serviceAccount:/i, "").toLowerCase(),
     pattern: [
@@ -98,4 +120,12 @@ function checkSshSources(ranges: readonly string[], report: ReportProblem, { ssh
   }
   if (sshReach === "iap" && !ranges.some((range) => containsRange(range, IAP_SOURCE_RANGE)))
     report(ranges, `sshReach "iap" connects from ${IAP_SOURCE_RANGE}; add it`);
+}
+
+function lostReach(was: string, now: string): Loss | undefined {
+  if (was === now) return undefined;
+  return {
+    summary: "changes how SSH reaches the controllers",
+    detail: `a machine that relies on sshReach "${was}" may no longer be able to run Pulumi or the command-line tool`,
+  };
 }

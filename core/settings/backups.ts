@@ -1,5 +1,6 @@
 import { DEFAULT_BACKUP_INTERVAL_MINUTES, parseBackup } from "../etcd/backup";
 import { integer, text } from "./kinds";
+import { type Loss, nothing, observedData } from "./losses";
 import { MINUTES } from "./units";
 
 /** Backup and restore settings. */
@@ -8,6 +9,7 @@ export const BACKUPS = {
     default: "",
     description: "Name of an existing Cloud Storage bucket for regular backups.",
     effect: "backups",
+    takesAway: lostBackups,
     output: "planned",
     normalize: (name) => name.replace(/^gs:\/\/|\/$/g, ""),
     pattern: [
@@ -19,6 +21,7 @@ export const BACKUPS = {
     default: DEFAULT_BACKUP_INTERVAL_MINUTES,
     description: "Minutes between two backups to backupBucket: 15, 30 or 60.",
     effect: "schedule",
+    takesAway: nothing,
     unit: MINUTES,
     check: (minutes, report) => {
       if (![15, 30, 60].includes(minutes)) report(minutes, "use 15, 30 or 60");
@@ -29,9 +32,19 @@ export const BACKUPS = {
     description:
       "gs:// URL of a backup to restore. It replaces the data of all members, once. etcd must be stopped and disabled on all of them.",
     effect: "restore",
+    takesAway: observedData,
     check: (address, report) => {
       if (address && !parseBackup(address))
         report(address, "write the URL of a backup, gs://BUCKET/TIME-CONTROLLER-VERSION.db");
     },
   }),
 };
+
+function lostBackups(was: string, now: string): Loss | undefined {
+  if (!was || was === now) return undefined;
+  if (!now) return { summary: "stops the backups", detail: `backupBucket was ${was}, and is no longer set` };
+  return {
+    summary: "stops the backups to their current bucket",
+    detail: `${was} gets no more backups; check that ${now} is yours, and that the VMs can write to it`,
+  };
+}

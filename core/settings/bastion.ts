@@ -1,6 +1,7 @@
 import { isObject } from "../json";
 import type { Settings } from ".";
 import { parseJson, type ReportProblem, type Setting } from "./kinds";
+import { nothing } from "./losses";
 import { NOT_SHOWN } from "./problems";
 
 /** The jump host for `sshReach: bastion`; the deploy key must be authorised there for `user`. */
@@ -25,6 +26,7 @@ export const BASTION: Setting<Partial<BastionSetting>> = {
   description:
     "The jump host for `sshReach: bastion`, as a map with host, user, hostKey and an optional port.",
   effect: "phases",
+  takesAway: nothing,
   fix: "write a map with host, user, hostKey and port",
   read: parseJson,
   is: (value): value is Partial<BastionSetting> => isObject(value),

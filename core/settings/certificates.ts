@@ -1,6 +1,9 @@
 import { parseIpv4 } from "../cidr";
-import { memberDnsName } from "../etcd/certificates";
+import { memberDnsName, memberSans } from "../etcd/certificates";
+import { controllersOf } from "../etcd/topology";
+import type { Settings } from ".";
 import { choice, flag, integer, list } from "./kinds";
+import { type Loss, lossOf, lostKubernetesNames, matchesDnsName, nothing, whenTurnedOff } from "./losses";
 import { OWN_CA } from "./ownCa";
 import { HOURS } from "./units";
 
@@ -13,12 +16,14 @@ export const CERTIFICATES = {
     description:
       "Key algorithm for leaf certificates and for CAs created from now on: ECDSA (P-256) or RSA (2048 bits).",
     effect: "leaves",
+    takesAway: nothing,
   }),
   certValidityHours: integer({
     unit: HOURS,
     default: 8760,
     description: "Lifetime of each leaf certificate, in hours.",
     effect: "leaves",
+    takesAway: nothing,
     range: [1, 87600],
   }),
   certEarlyRenewalHours: integer({
@@ -26,6 +31,7 @@ export const CERTIFICATES = {
     default: 720,
     description: "`pulumi up` renews a leaf certificate that expires within this many hours.",
     effect: "leaves",
+    takesAway: nothing,
     check: (hours, report, all) => {
       const last = Math.max(all.certValidityHours - 1, 0);
       if (hours < 0 || hours > last)
@@ -40,6 +46,7 @@ export const CERTIFICATES = {
     default: 87600,
     description: "Lifetime of CAs created from now on, in hours. It must be at least certValidityHours.",
     effect: "nextCa",
+    takesAway: nothing,
     range: [1, 262800],
     check: (hours, report, all) => {
       if (hours < all.certValidityHours)
@@ -51,6 +58,12 @@ export const CERTIFICATES = {
     description:
       "The numbers (generations) of the CAs that members and clients trust: one, or two during a rotation.",
     effect: "trust",
+    takesAway: (was, now) =>
+      lossOf(
+        "stops trusting a CA",
+        "the members reject clients whose certificate is from CA",
+        was.filter((generation) => !now.includes(generation)),
+      ),
     check: (trusted, report) => {
       if (trusted.length === 0 || trusted.length > 2)
         report(trusted, "trust one CA generation, or two while rotating");
@@ -62,6 +75,7 @@ export const CERTIFICATES = {
     default: 1,
     description: "The generation of the CA that signs the leaf certificates.",
     effect: "signer",
+    takesAway: lostSigner,
     check: (active, report, all) => {
       if (!all.caTrusted.includes(active))
         report(active, `use one of the trusted generations (caTrusted: ${JSON.stringify(all.caTrusted)})`);
@@ -73,6 +87,7 @@ export const CERTIFICATES = {
     description:
       "Extra DNS names for the members' certificates. `%d` stands for the controller's number, as in `etcd-%d.example.com`. You create the DNS records.",
     effect: "memberNames",
+    takesAway: lostMemberNames,
     each: (name, report) => {
       if (!isDnsName(memberDnsName(name, 0)))
         report(name, "write DNS names such as etcd.example.com or etcd-%d.example.com");
@@ -83,24 +98,37 @@ export const CERTIFICATES = {
     description:
       "Accept only member certificates on the peer port, instead of any certificate that the CA has signed.",
     effect: "restart",
+    takesAway: whenTurnedOff({
+      summary: "turns off peerMembersOnly",
+      detail: "the peer port no longer requires a member's certificate",
+    }),
   }),
   exportCaKey: flag({
     default: false,
     description:
       "Export the active CA's private key as a secret output. Anyone with this key can issue certificates with full access to etcd.",
     effect: "output",
+    takesAway: whenTurnedOff({
+      summary: "removes the output caKeyPem",
+      detail: "a stack that reads it can no longer issue certificates",
+    }),
   }),
   exportSshAccess: flag({
     default: false,
     description:
       "Export each controller's SSH connection details, including the deploy key, as a secret output. Needed to run a control plane on the controllers.",
     effect: "output",
+    takesAway: whenTurnedOff({
+      summary: "removes the output sshAccess",
+      detail: "a stack that reads it can no longer connect to the controllers",
+    }),
   }),
   extraSans: list("string", {
     default: [],
     description:
       "Extra DNS names and IPv4 addresses for the `kubernetes` certificate, which the API servers serve.",
     effect: "clients",
+    takesAway: (was, _now, all): Loss | undefined => lostKubernetesNames(was, all),
     output: "late",
     each: (san, report) => {
       if (parseIpv4(san) === undefined && !isDnsName(san)) report(san, "write DNS names and IPv4 addresses");
@@ -110,4 +138,20 @@ export const CERTIFICATES = {
 
 function isDnsName(name: string): boolean {
   return DNS_NAME.test(name) && !/^[\d.]+$/.test(name);
+}
+
+function lostSigner(was: number, now: number): Loss | undefined {
+  if (was === now) return undefined;
+  return {
+    summary: "changes the signing CA",
+    detail: `clients that do not trust CA ${now} yet can no longer connect to etcd`,
+  };
+}
+
+function lostMemberNames(was: readonly string[], now: readonly string[], all: Settings): Loss | undefined {
+  const lost = controllersOf(all).flatMap((controller) => {
+    const kept = memberSans(controller, now).dnsNames;
+    return memberSans(controller, was).dnsNames.filter((name) => !matchesDnsName(name, kept));
+  });
+  return lossOf("removes a name from the members' certificates", "they are no longer valid for", lost);
 }

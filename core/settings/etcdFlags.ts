@@ -2,6 +2,7 @@ import { isOlderThan, parseVersion } from "../etcd/version";
 import { isObject } from "../json";
 import type { Settings } from ".";
 import { parseJson, type ReportProblem, type Setting, texts } from "./kinds";
+import { nothing } from "./losses";
 import { NOT_SHOWN } from "./problems";
 import { BYTES, HOURS, MILLISECONDS, parseQuantity } from "./units";
 
@@ -62,6 +63,7 @@ const FLAG_MAP = texts({
   default: {},
   description: `Extra etcd flags, as a map. Allowed: ${ALLOWED_FLAGS.join(", ")}.`,
   effect: "flags",
+  takesAway: nothing,
   check: checkFlags,
 });
 

@@ -15,7 +15,7 @@ import { closestNames } from "./suggest";
 export { SettingsError } from "./problems";
 export type { BastionSetting };
 
-/** The single source of each setting's type, default, validation, description and effect. */
+/** The single source of each setting's type, default, validation, description, effect and possible losses. */
 export const SETTINGS = { ...PLACEMENT, ...MACHINES, ...RELEASE, ...BACKUPS, ...CERTIFICATES, ...ACCESS };
 
 /** The same settings, under the headings that docs/operate/settings.md gives them. */

@@ -1,6 +1,7 @@
 import { isObject, jsonOf } from "../json";
 import type { Settings } from ".";
 import type { Effect } from "./effects";
+import type { Loss } from "./losses";
 import type { OutputRule } from "./outputRules";
 import { parseQuantity, type Unit } from "./units";
 
@@ -13,6 +14,11 @@ interface SettingSpec<T> {
   readonly description: string;
   /** What a change does to a running cluster. */
   readonly effect: Effect;
+  /**
+   * What a running cluster loses when the value goes from `was` to `now`, which are both known and may be equal. It is
+   * required, so that no change is called safe by default. losses.ts has the usual answers.
+   */
+  takesAway(was: T, now: T, all: Settings): Loss | undefined;
   /**
    * Validates a value that has the right type. Do not destructure `all` in the parameter list: its type is inferred from
    * the table, so TypeScript would report a circular reference.

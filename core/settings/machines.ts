@@ -2,6 +2,7 @@ import { parseCidr } from "../cidr";
 import { prefixed, SUBNET_CIDR } from "../etcd/topology";
 import { checkRange } from "./access";
 import { choice, flag, integer, list, lowerCase, type ReportProblem, relativeLink, text } from "./kinds";
+import { nothing, observedData, whenTurnedOff } from "./losses";
 import { type DiskType, MACHINE_SERIES, seriesName, seriesOf } from "./machineSeries";
 import { DISK_GB } from "./units";
 import { VM_ATTRIBUTES } from "./vmAttributes";
@@ -25,6 +26,7 @@ export const PLACEMENT = {
     description:
       "Number of controllers, the VMs that each run one etcd member: 1, 3, 5 or 7. Their addresses start at the tenth address of subnetCidr.",
     effect: "members",
+    takesAway: observedData,
     check: (count, report) => {
       if (![1, 3, 5, 7].includes(count))
         report(count, "use 1, 3, 5 or 7: an even number adds no fault tolerance");
@@ -34,6 +36,7 @@ export const PLACEMENT = {
     default: "us-west1",
     description: "Compute Engine region of the subnet, the addresses and all controllers.",
     effect: "fixed",
+    takesAway: nothing,
     normalize: lowerCase,
     pattern: [REGION, "write a region such as us-west1"],
     check: (region, report, all) => {
@@ -51,6 +54,7 @@ export const PLACEMENT = {
     default: ["us-west1-a", "us-west1-b", "us-west1-c"],
     description: "Zones of that region. Controllers are assigned to them round-robin.",
     effect: "disks",
+    takesAway: observedData,
     normalize: lowerCase,
     check: (zones, report, all) => {
       if (zones.length === 0) report(zones, `write at least one zone of region ${all.region}`);
@@ -69,6 +73,7 @@ export const PLACEMENT = {
     description:
       "Prefix for all resource names, as in `dev-controller-0`. Use it to run a second cluster in the same Google Cloud project.",
     effect: "fixed",
+    takesAway: nothing,
     normalize: (prefix) => lowerCase(prefix).replace(/-$/, ""),
     // A service account's ID has 30 characters at most.
     pattern: [
@@ -80,6 +85,7 @@ export const PLACEMENT = {
     default: "kubernetes-the-hard-way",
     description: "Name of the VPC network to create. Firewall rules are named after it.",
     effect: "fixed",
+    takesAway: nothing,
     pattern: GCE_NAME,
     // The names of the firewall rules and the router add a suffix to this name. This is the longest suffix.
     check: (name, report, { namePrefix }) =>
@@ -89,6 +95,7 @@ export const PLACEMENT = {
     default: "kubernetes",
     description: "Name of the subnet to create.",
     effect: "fixed",
+    takesAway: nothing,
     pattern: GCE_NAME,
     check: (name, report, { namePrefix }) => checkLength(name, report, namePrefix),
   }),
@@ -97,6 +104,7 @@ export const PLACEMENT = {
     description:
       "An existing subnet to use instead of creating a network. It may belong to a Shared VPC. subnetCidr must lie within its range.",
     effect: "fixed",
+    takesAway: nothing,
     output: "planned",
     normalize: relativeLink,
     pattern: [
@@ -112,6 +120,7 @@ export const PLACEMENT = {
     default: SUBNET_CIDR,
     description: "Address range of the subnet. It must not overlap with a peered network.",
     effect: "subnet",
+    takesAway: nothing,
     check: (range, report) => {
       checkRange(range, report);
       if ((parseCidr(range)?.prefixLength ?? 0) > 27)
@@ -127,6 +136,7 @@ export const PLACEMENT = {
       description:
         "VPC Flow Logs on the subnet that the program creates: none, essential (samples 10% of flows), light (50%) or comprehensive (all). The organisation policy compute.requireVpcFlowLogs uses the same names.",
       effect: "inPlace",
+      takesAway: nothing,
       check: (level, report, { subnetwork }) => {
         if (level !== "none" && subnetwork)
           report(
@@ -145,6 +155,7 @@ export const MACHINES = {
     description:
       "Machine type of all controllers. Its series determines the CPU architecture and the boot disk type.",
     effect: "vms",
+    takesAway: nothing,
     normalize: lowerCase,
     pattern: GCE_NAME,
     check: (machineType, report) => {
@@ -160,6 +171,7 @@ export const MACHINES = {
     default: "projects/debian-cloud/global/images/family/debian-12",
     description: "Boot image or image family.",
     effect: "vms",
+    takesAway: nothing,
     output: "planned",
     normalize: relativeLink,
     pattern: [IMAGE, "write projects/PROJECT/global/images/family/FAMILY, or …/images/NAME"],
@@ -184,6 +196,7 @@ export const MACHINES = {
     default: 20,
     description: "Boot disk size in GB, 10 to 2048.",
     effect: "vms",
+    takesAway: nothing,
     range: [10, 2048],
     unit: DISK_GB,
   }),
@@ -192,6 +205,7 @@ export const MACHINES = {
     description:
       "Data disk type: pd-ssd, pd-balanced or hyperdisk-balanced. The machine series must support it.",
     effect: "disks",
+    takesAway: observedData,
     check: (type, report, all) => {
       const { machineType } = all;
       const types = seriesOf(machineType)?.dataDiskTypes ?? DISK_TYPES;
@@ -203,6 +217,7 @@ export const MACHINES = {
     default: 50,
     description: "Data disk size in GB, 10 to 2048.",
     effect: "grow",
+    takesAway: observedData,
     range: [10, 2048],
     unit: DISK_GB,
   }),
@@ -211,6 +226,7 @@ export const MACHINES = {
     description:
       "Cloud KMS key that encrypts the boot and data disks (CMEK), instead of a Google-managed key.",
     effect: "disks",
+    takesAway: observedData,
     output: "planned",
     pattern: [
       /^(projects\/[^/]+\/locations\/[^/]+\/keyRings\/[^/]+\/cryptoKeys\/[^/]+)?$/,
@@ -222,12 +238,14 @@ export const MACHINES = {
     description:
       "Allow the VMs to route pod traffic, as in Kubernetes The Hard Way. etcd does not need this.",
     effect: "vms",
+    takesAway: nothing,
   }),
   serviceAccountEmail: text({
     default: "",
     description:
       "An existing service account for the VMs. By default, the program creates one that has no roles.",
     effect: "vms",
+    takesAway: nothing,
     output: "planned",
     // IAM policies put this prefix before an account.
     normalize: (email) => email.replace(/^serviceAccount:/i, ""),
@@ -238,6 +256,7 @@ export const MACHINES = {
     description:
       "Confirms one change that deletes data disks. The error that refuses the change prints the value to set.",
     effect: "consent",
+    takesAway: observedData,
     pattern: [/^([0-9a-f]{16})?$/, "write the 16 hex digits that the error message printed"],
   }),
   ...VM_ATTRIBUTES,
@@ -246,6 +265,10 @@ export const MACHINES = {
     description:
       "Protect the VMs, data disks and active CA's key in Pulumi, the VMs also in Compute Engine, and the whole cluster from `pulumi destroy`.",
     effect: "inPlace",
+    takesAway: whenTurnedOff({
+      summary: "turns off deletion protection",
+      detail: "the VMs, the data disks and the CA's key can then be deleted",
+    }),
   }),
 };
 

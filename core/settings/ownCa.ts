@@ -8,6 +8,7 @@ import {
 import { isObject } from "../json";
 import type { Settings } from ".";
 import { parseJson, type ReportProblem, type Setting, type WithRule } from "./kinds";
+import { type Loss, lossOf, nothing } from "./losses";
 import type { OutputRule } from "./outputRules";
 import { NOT_SHOWN } from "./problems";
 
@@ -19,12 +20,14 @@ export const OWN_CA = {
     description:
       "Your own CA certificates in PEM format, by generation, such as `ca-2`. The program creates a CA for each trusted generation that is not listed here.",
     effect: "ownCa",
+    takesAway: replacedCas,
     check: checkCertificates,
   }),
   caPrivateKeys: pemMap((pem) => pem, {
     description:
       "The private keys of caCertificates in PEM format, under the same names. Set them with `--secret`. Only the active CA needs one.",
     effect: "ownCaKey",
+    takesAway: nothing,
     output: "planned",
     check: checkKeys,
   }),
@@ -32,7 +35,7 @@ export const OWN_CA = {
 
 function pemMap<R extends OutputRule = never>(
   normalize: (pem: string) => string,
-  about: Pick<Setting<PemByCa>, "description" | "effect" | "check"> & WithRule<R>,
+  about: Pick<Setting<PemByCa>, "description" | "effect" | "takesAway" | "check"> & WithRule<R>,
 ): Setting<PemByCa> & WithRule<NoInfer<R>> {
   const is = (value: unknown): value is PemByCa =>
     isObject(value) && Object.values(value).every((pem) => typeof pem === "string");
@@ -73,4 +76,10 @@ function wellNamed(map: PemByCa, report: ReportProblem): [string, string][] {
   if (entries.length < Object.keys(map).length)
     report(NOT_SHOWN, "name each entry after its CA generation: ca-1, ca-2 and so on");
   return entries;
+}
+
+/** A generation that is removed also leaves `caTrusted`, which reports that loss. */
+function replacedCas(was: PemByCa, now: PemByCa): Loss | undefined {
+  const replaced = Object.keys(was).filter((name) => name in now && now[name] !== was[name]);
+  return lossOf("replaces a CA", "every client needs the new certificate of", replaced);
 }

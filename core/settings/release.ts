@@ -1,8 +1,10 @@
 import { hasValidCredentials, isInBucket, knownSha256, OFFICIAL_DOWNLOAD_BASE_URL } from "../etcd/releases";
 import { recommendedRelease, refuseVersion, supportedMinorsText } from "../etcd/upgrades";
+import { parseVersion } from "../etcd/version";
 import type { Settings } from ".";
 import { ETCD_FLAGS } from "./etcdFlags";
 import { integer, lowerCase, type ReportProblem, text } from "./kinds";
+import { type Loss, nothing } from "./losses";
 import { BYTES } from "./units";
 
 const GIB = 1024 ** 3;
@@ -13,6 +15,7 @@ export const RELEASE = {
     default: "3.4.10",
     description: `etcd version, as MAJOR.MINOR.PATCH of ${supportedMinorsText()}. The default comes from Kubernetes The Hard Way and has known vulnerabilities. Use ${recommendedRelease()} for a new cluster. Upgrade an existing one from 3.4 to ${recommendedRelease(5)} first.`,
     effect: "upgrade",
+    takesAway: lostMinorVersion,
     // etcd's Git tags have a leading `v`.
     normalize: (version) => version.replace(/^v(?=\d)/i, ""),
     check: checkVersion,
@@ -22,6 +25,7 @@ export const RELEASE = {
     description:
       "Where the controllers download etcd from: an http, https or `gs://` URL with the same layout as the official releases. Credentials in it, as in `https://USER:PASSWORD@…`, are kept secret.",
     effect: "download",
+    takesAway: nothing,
     check: checkDownloadUrl,
   }),
   etcdSha256: text({
@@ -29,6 +33,7 @@ export const RELEASE = {
     description:
       "SHA-256 checksum of the release tarball. Needed only for a version that the program has no checksum for, or for your own build.",
     effect: "build",
+    takesAway: nothing,
     // Also accept a whole line of `sha256sum` output.
     normalize: (sum) => lowerCase(sum).replace(/^sha256:\s*|(?<=^[0-9a-f]{64}) .*$/g, ""),
     pattern: [/^([0-9a-f]{64})?$/, "write the tarball's sha256 as 64 lower-case hex digits"],
@@ -37,6 +42,7 @@ export const RELEASE = {
     default: 2 * GIB,
     description: "Maximum size of etcd's database, 64 MiB to 8 GiB.",
     effect: "restart",
+    takesAway: nothing,
     range: [64 * 1024 ** 2, 8 * GIB],
     unit: BYTES,
     check: (quota, report, all) => {
@@ -80,4 +86,17 @@ function checkVersion(etcdVersion: string, report: ReportProblem, all: Settings)
     const add = `run 'npm run releases -- add ${etcdVersion}' and commit its changes`;
     report(etcdVersion, `its checksum is not known; ${add}, or set etcdSha256`);
   }
+}
+
+function lostMinorVersion(was: string, now: string): Loss | undefined {
+  const [from, to] = [parseVersion(was), parseVersion(now)];
+  if (!from || !to || from.minor === to.minor) return undefined;
+  const change = `etcd goes from ${was} to ${now}`;
+  if (to.minor < from.minor)
+    return { summary: "downgrades etcd", detail: `${change}, an older minor version` };
+  if (from.minor > 4) return undefined;
+  return {
+    summary: "upgrades etcd irreversibly",
+    detail: `${change}, and cannot be downgraded to 3.4 afterwards`,
+  };
 }

@@ -3,6 +3,7 @@ import { controllerTags } from "../etcd/topology";
 import { FINGERPRINT_KEY, STACK_LABEL } from "../plan/vmShape";
 import type { Settings } from ".";
 import { list, type ReportProblem, texts } from "./kinds";
+import { nothing } from "./losses";
 import { NOT_SHOWN } from "./problems";
 
 // Compute Engine's limits. The total leaves room within its 512 KB for the program's own entries.
@@ -37,6 +38,7 @@ export const VM_ATTRIBUTES = {
     description:
       "Labels for the VMs, disks and addresses. Keys and values have up to 63 lowercase letters, digits, `_` and `-`. Quote numbers in the stack file, or 0815 becomes 815.",
     effect: "inPlace",
+    takesAway: nothing,
     output: "late",
     check: checkLabels,
   }),
@@ -44,6 +46,7 @@ export const VM_ATTRIBUTES = {
     default: [],
     description: "Extra network tags for the VMs, to select them in your own firewall rules and routes.",
     effect: "inPlace",
+    takesAway: nothing,
     output: "checked",
     check: checkTags,
   }),
@@ -52,6 +55,7 @@ export const VM_ATTRIBUTES = {
     description:
       "Extra metadata for the VMs, such as `enable-osconfig=TRUE`. The values are not secret. Keys that the program sets itself are refused.",
     effect: "inPlace",
+    takesAway: nothing,
     output: "checked",
     check: checkMetadata,
   }),

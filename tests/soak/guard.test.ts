@@ -21,11 +21,20 @@ test.each<[string, Record<string, string>]>([
   ["etcdVersion", { etcdVersion: "3.4.23" }],
   ["caTrusted", { "caTrusted[0]": "1", "caTrusted[1]": "2" }],
   ["controllerCount", { controllerCount: "5" }],
-  ["sshReach", { sshReach: "external", "sshSourceRanges[0]": "192.0.2.1/32" }],
 ])("changing %s is safe, and the comment describes the change", async (name, settings) => {
   expect(await judge(settings)).toEqual([
     0,
     expect.stringMatching(new RegExp(`✅ .*Safe[^]*^- ${name} (adds |.* → )`, "m")),
+  ]);
+});
+
+test.each<[string, string, Record<string, string>]>([
+  ["sshReach", "changes how SSH reaches", { sshReach: "external", "sshSourceRanges[0]": "192.0.2.1/32" }],
+  ["controllerCount", "removes members", { controllerCount: "1", etcdVersion: "3.4.23" }],
+])("changing %s passes, but the comment asks for a second look", async (name, loss, settings) => {
+  expect(await judge(settings)).toEqual([
+    0,
+    expect.stringMatching(new RegExp(`Take a second look: this run ${loss}[^]*^- ${name} .* → `, "m")),
   ]);
 });
 
@@ -52,6 +61,7 @@ test("only acceptDataLoss allows replacing data disks, but the guard still accep
   const override = "data-disk-replaced:controller-0";
   const [status, comment] = await judge({ ...settings, acceptDataLoss }, "--allow", override);
   expect([status, comment]).toEqual([0, expect.stringContaining("its data deleted")]);
+  expect(comment).toContain("Take a second look: this run replaces data disks.");
 });
 
 test("an invalid setting makes the preview incomplete, and the comment names it", async () => {

@@ -37,6 +37,8 @@ async function verify(): Promise<void> {
   await cluster.expectAsDeclared();
 }
 
+const secondLook = (loss: string) => `⚠️ **Take a second look: this run ${loss}.`;
+
 /** Does what the workflows do with a change: preview, guard, `up` and `verify`. */
 async function deploy(change: Change, firstLine = "✅ **Safe"): Promise<void> {
   await lab.set(change);
@@ -57,10 +59,10 @@ async function expectRefused(change: Change, reason: string): Promise<void> {
   expect([lab.stops(), await cluster.memberIds()]).toEqual([[], members]);
 }
 
-async function deployInThreeRuns(change: Change): Promise<void> {
-  await deploy({ deletionProtection: "false" });
+async function deployInThreeRuns(change: Change, firstLine?: string): Promise<void> {
+  await deploy({ deletionProtection: "false" }, secondLook("turns off deletion protection"));
   expect(lab.stops()).toEqual([]);
-  await deploy(change);
+  await deploy(change, firstLine);
   await deploy({ deletionProtection: "true" });
 }
 
@@ -99,14 +101,19 @@ test("shrinking is refused, and succeeds in the three runs that the refusal name
     { controllerCount: "3" },
     "controllerCount: got 3, which deletes controller-3, controller-4",
   );
-  await deployInThreeRuns({ controllerCount: "3" });
+  await deployInThreeRuns({ controllerCount: "3" }, secondLook("removes members"));
   await cluster.expectMembers(3);
 });
 
 test("the CA is rotated", async () => {
   const { caCertPem } = await lab.outputs();
-  for (const step of [{ caTrusted: "1,2" }, { caActive: "2" }, { caTrusted: "2" }] as Change[]) {
-    await deploy(step);
+  const steps: [Change, string?][] = [
+    [{ caTrusted: "1,2" }],
+    [{ caActive: "2" }, secondLook("changes the signing CA")],
+    [{ caTrusted: "2" }, secondLook("stops trusting a CA")],
+  ];
+  for (const [step, firstLine] of steps) {
+    await deploy(step, firstLine);
     await clients.refreshCredentials();
   }
   expect((await lab.outputs()).caCertPem).not.toContain(caCertPem);
@@ -126,7 +133,7 @@ test("reboot restarts every controller that needs it", async () => {
 });
 
 test.each([
-  [PREVIOUS_MINOR, "⚠️ **Take a second look: this run downgrades etcd."],
+  [PREVIOUS_MINOR, secondLook("downgrades etcd")],
   [RECOMMENDED, "✅ **Safe"],
 ])("the cluster moves to etcd %s", async (etcdVersion, firstLine) => {
   await deploy({ etcdVersion }, firstLine);
@@ -162,7 +169,7 @@ describe("with one VM lost, and the protection removed by hand", () => {
 test("once the image is gone, a preview with --replace fails, and no VM is deleted", async () => {
   const sourceImage = "projects/debian-cloud/global/images/family/debian-12";
   await lab.api("POST", "global/images", { name: "own", sourceImage });
-  await deploy({ deletionProtection: "false" });
+  await deploy({ deletionProtection: "false" }, secondLook("turns off deletion protection"));
   await deploy({ image: "projects/etcd-lab/global/images/own" });
   await lab.api("DELETE", "global/images/own");
   const ids = await fieldOf("instances", "id");

@@ -75,7 +75,7 @@ test("the plan lists each changed setting with both values and its effect", () =
 
 test("the plan lists the data disks that are replaced", () => {
   const settings = settingsOf({ dataDiskSizeGb: "20" });
-  const [, , ...disks] = planOf(runningCluster(), settings).changes;
+  const [, , , ...disks] = planOf(runningCluster(), settings).changes;
   expect(disks).toHaveLength(3);
   expect(disks[0]).toBe(
     "controller-0: pd-ssd of 50 GB in us-west1-a, would be pd-ssd of 20 GB in us-west1-a: replaced, and its data deleted, as acceptDataLoss allows",
@@ -91,7 +91,10 @@ test("the plan lists VMs that differ from the settings, even if no setting chang
 
 test("a stopped VM comes first in the order, unless its data disk would be replaced", () => {
   const observed = withVm(runningCluster(), 1, { isStopped: true });
-  const order = (raw: Raw) => planOf(observed, settingsOf(raw)).changes[1]?.match(/\d/g);
+  const order = (raw: Raw) =>
+    planOf(observed, settingsOf(raw))
+      .changes.find((line) => line.includes("in this order"))
+      ?.match(/\d/g);
   expect(order({ machineType: "n2-standard-2" })).toEqual(["1", "0", "2"]);
   expect(order({ dataDiskSizeGb: "20" })).toEqual(["0", "1", "2"]);
 });

@@ -10,6 +10,8 @@ interface Case {
   /** The expected line in the plan, or the refusal if an existing cluster cannot make this change. */
   readonly says?: string;
   readonly refuses?: string;
+  /** The loss that the report's first line names, once `acceptDataLoss` is set if the change needs it. */
+  readonly loses?: string;
 }
 
 const restart = "rolling restart";
@@ -17,7 +19,7 @@ const vms = "VMs are stopped or replaced one at a time";
 const certificates = "every certificate is replaced, without a restart";
 const SUBNET = "projects/p/regions/us-west1/subnetworks/s";
 const CA = issue(makeRoot());
-const replacesDisks = "this change replaces data disks";
+const replacesDisks = { refuses: "this change replaces data disks", loses: "replaces data disks" };
 
 /** One change for every setting. */
 export const CHANGES: Readonly<Record<keyof SettingValues, Case>> = {
@@ -26,7 +28,7 @@ export const CHANGES: Readonly<Record<keyof SettingValues, Case>> = {
     to: { region: "us-east1", zones: '["us-east1-b","us-east1-c","us-east1-d"]' },
     refuses: 'region: got "us-east1"; set it back to us-west1',
   },
-  zones: { to: { zones: '["us-west1-b","us-west1-c","us-west1-a"]' }, refuses: replacesDisks },
+  zones: { to: { zones: '["us-west1-b","us-west1-c","us-west1-a"]' }, ...replacesDisks },
   namePrefix: { to: { namePrefix: "dev" }, refuses: 'namePrefix: got "dev"; remove it' },
   networkName: {
     to: { networkName: "n" },
@@ -42,11 +44,11 @@ export const CHANGES: Readonly<Record<keyof SettingValues, Case>> = {
   machineType: { to: { machineType: "n2-standard-4" }, says: vms },
   image: { to: { image: "projects/debian-cloud/global/images/family/debian-13" }, says: vms },
   bootDiskSizeGb: { to: { bootDiskSizeGb: "30" }, says: vms },
-  dataDiskType: { to: { dataDiskType: "pd-balanced" }, refuses: replacesDisks },
+  dataDiskType: { to: { dataDiskType: "pd-balanced" }, ...replacesDisks },
   dataDiskSizeGb: { to: { dataDiskSizeGb: "60" }, says: "a larger size grows the disks in place" },
   diskKmsKey: {
     to: { diskKmsKey: "projects/p/locations/l/keyRings/r/cryptoKeys/k" },
-    refuses: replacesDisks,
+    ...replacesDisks,
   },
   canIpForward: { to: { canIpForward: "false" }, says: vms },
   serviceAccountEmail: { to: { serviceAccountEmail: "a@p.iam.gserviceaccount.com" }, says: vms },
@@ -55,7 +57,7 @@ export const CHANGES: Readonly<Record<keyof SettingValues, Case>> = {
   networkTags: { to: { networkTags: "egress" }, says: "updated in place" },
   vmMetadata: { to: { vmMetadata: "enable-osconfig=TRUE" }, says: "updated in place" },
   deletionProtection: { to: { deletionProtection: "true" }, says: "updated in place" },
-  etcdVersion: { to: { etcdVersion: "3.5.33" }, says: restart },
+  etcdVersion: { to: { etcdVersion: "3.5.33" }, says: restart, loses: "upgrades etcd irreversibly" },
   etcdDownloadBaseUrl: {
     to: { etcdDownloadBaseUrl: "https://mirror/etcd" },
     says: "no restart, except that switching to or from `gs://`",
@@ -78,6 +80,7 @@ export const CHANGES: Readonly<Record<keyof SettingValues, Case>> = {
     from: { caTrusted: "[1,2]" },
     to: { caTrusted: "[1,2]", caActive: "2" },
     says: "this CA reissues every certificate",
+    loses: "changes the signing CA",
   },
   caCertificates: {
     to: { caTrusted: "[1,2]", caCertificates: JSON.stringify({ "ca-2": CA.cert }) },
@@ -94,10 +97,15 @@ export const CHANGES: Readonly<Record<keyof SettingValues, Case>> = {
     to: { extraSans: '["api.example"]' },
     says: "only the `kubernetes` certificate in the outputs",
   },
-  podCidr: { to: { podCidr: "10.201.0.0/16" }, says: "the firewall rules change immediately" },
+  podCidr: {
+    to: { podCidr: "10.201.0.0/16" },
+    says: "the firewall rules change immediately",
+    loses: "takes away pods' access",
+  },
   serviceCidr: {
     to: { serviceCidr: "10.33.0.0/24" },
     says: "only the `kubernetes` certificate in the outputs",
+    loses: "removes a name from the API servers' certificate",
   },
   apiServerSourceRanges: {
     to: { apiServerSourceRanges: '["10.250.0.0/24"]' },
@@ -111,10 +119,12 @@ export const CHANGES: Readonly<Record<keyof SettingValues, Case>> = {
     from: { sshSourceRanges: '["203.0.113.7/32"]' },
     to: { sshReach: "external", sshSourceRanges: '["203.0.113.7/32"]' },
     says: "no restart; switching to or from `external` adds or removes public addresses",
+    loses: "changes how SSH reaches the controllers",
   },
   sshSourceRanges: {
     to: { sshSourceRanges: '["10.1.0.0/24"]' },
     says: "the firewall rules change immediately",
+    loses: "takes away SSH access",
   },
   sshDialErrorLimit: { to: { sshDialErrorLimit: "30" }, says: "every member is checked" },
   bastion: {

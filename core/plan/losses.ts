@@ -1,0 +1,69 @@
+// A typo or an outdated stack file can ask for a valid change, which nothing refuses. The plan names what such a run
+// takes away, so that the preview's report does not call it safe.
+
+import { record } from "../json";
+import { SETTING_NAMES, type Settings, settingNamed } from "../settings";
+import { type Loss, lossOf } from "../settings/losses";
+import { placeholderLike } from "../settings/outputRules";
+import { declaredSettings } from "./changes";
+import type { ControllerPlan } from "./controllerPlan";
+import type { Observed } from "./observed";
+
+/** The summary of the one loss that has a first line of its own. */
+export const DELETES_ALL_DATA = "deletes all of the cluster's data";
+
+/** Returns one line for each thing that this run takes away. */
+export function lossLines(
+  observed: Observed,
+  settings: Settings,
+  controllers: readonly ControllerPlan[],
+): string[] {
+  const losses = [
+    lostDisks(observed, controllers),
+    lostMembers(observed),
+    ...lostBySettings(observed, settings),
+  ];
+  return losses.flatMap((loss) => (loss ? `this run ${loss.summary}: ${loss.detail}` : []));
+}
+
+/** Finds the losses' summaries in a printed plan. No line starts with a user's text, so a value cannot pass for one. */
+export function lossesIn(lines: readonly string[]): string[] {
+  return [...new Set(lines.flatMap((line) => /^ +- this run ([^:]+): /.exec(line)?.[1] ?? []))];
+}
+
+function lostDisks({ last }: Observed, controllers: readonly ControllerPlan[]): Loss | undefined {
+  // A first run that failed before it created a VM has left only empty disks.
+  if (!last && !controllers.some(({ vm }) => vm)) return undefined;
+  const names = controllers.flatMap(({ name, losesData }) => (losesData ? name : [])).join(", ");
+  if (!names) return undefined;
+  if (controllers.filter(({ disk }) => disk).length > 1)
+    return {
+      summary: "replaces data disks",
+      detail: `the data of ${names} is deleted, and has to be copied from the other members`,
+    };
+  return {
+    summary: DELETES_ALL_DATA,
+    detail:
+      `it replaces the data disk of ${names}, which holds the only copy. The run then fails with etcd down, so a restore must follow. ` +
+      "First save a snapshot outside the VM: docs/operate/restore.md",
+  };
+}
+
+function lostMembers({ leaving = {} }: Observed): Loss | undefined {
+  return lossOf("removes members", "it deletes the VMs and data disks of", Object.keys(leaving));
+}
+
+function lostBySettings(
+  { last, unknown = [], late = [] }: Observed,
+  settings: Settings,
+): (Loss | undefined)[] {
+  // Secret values are in neither of these, so no loss can quote one.
+  const [before, now] = [record(last?.settings), record(declaredSettings(settings))];
+  // `last.settings` also has defaults for what the last run did not record.
+  const recorded = record(last?.outputs?.settings ?? before);
+  const placeholders = late.map((name) => [name, placeholderLike(now[name])]);
+  const all: Settings = { ...settings, ...Object.fromEntries(placeholders) };
+  return SETTING_NAMES.filter((name) => name in recorded && name in now)
+    .filter((name) => !unknown.includes(name) && !late.includes(name))
+    .map((name) => settingNamed(name)?.takesAway(before[name], now[name], all));
+}

@@ -1,0 +1,61 @@
+// The building blocks for a setting's `takesAway`.
+
+import { isCoveredBy } from "../cidr";
+import { kubernetesSans } from "../etcd/certificates";
+import { controllersOf } from "../etcd/topology";
+import type { Settings } from ".";
+import { NOT_KNOWN } from "./outputRules";
+
+/** Something that a run takes away, so that a reviewer must not approve it without reading on. */
+export interface Loss {
+  /** Completes "this run …" in the first line of the preview's report. It must not contain a colon. */
+  readonly summary: string;
+  /** Names exactly what is lost. */
+  readonly detail: string;
+}
+
+/** For a setting whose changes are all either ordinary or refused. */
+export const nothing = (): undefined => undefined;
+
+/**
+ * For a setting that can delete data, a data disk or a member. Its old value cannot show whether it does, so the plan
+ * reports that loss from the disks that it observes.
+ */
+export const observedData = (): undefined => undefined;
+
+/** For a setting that takes something away when it becomes false or empty. */
+export function whenTurnedOff(
+  loss: Loss,
+): (was: boolean | string, now: boolean | string) => Loss | undefined {
+  return (was, now) => (was && !now ? loss : undefined);
+}
+
+/** A loss whose detail ends with a list. There is no loss if the list is empty. */
+export function lossOf(summary: string, lead: string, lost: readonly (string | number)[]): Loss | undefined {
+  return lost.length > 0 ? { summary, detail: `${lead} ${[...new Set(lost)].join(", ")}` } : undefined;
+}
+
+/** The old ranges that have an address which the port's firewall rule no longer admits. */
+export function lostRanges(
+  summary: string,
+  port: number,
+  was: readonly string[],
+  admitted: readonly string[],
+): Loss | undefined {
+  const lost = was.filter((range) => !isCoveredBy(range, admitted));
+  return lossOf(summary, `port ${port} is no longer open to every address of`, lost);
+}
+
+/** The old names that the `kubernetes` certificate is no longer valid for, whichever setting they came from. */
+export function lostKubernetesNames(was: readonly string[], all: Settings): Loss | undefined {
+  if (all.extraSans.includes(NOT_KNOWN)) return undefined;
+  const { dnsNames, ipAddresses } = kubernetesSans(controllersOf(all), all.serviceCidr, all.extraSans);
+  const lost = was.filter((name) => !ipAddresses.includes(name) && !matchesDnsName(name, dnsNames));
+  return lossOf("removes a name from the API servers' certificate", "it is no longer valid for", lost);
+}
+
+/** Matches as a TLS client does: case is ignored, and a wildcard stands for exactly one label. */
+export function matchesDnsName(name: string, dnsNames: readonly string[]): boolean {
+  const forms = [name, name.replace(/^[^.]+/, "*")].map((form) => form.toLowerCase());
+  return dnsNames.some((dnsName) => forms.includes(dnsName.toLowerCase()));
+}

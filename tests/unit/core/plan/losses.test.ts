@@ -1,0 +1,216 @@
+import { judgePreview } from "../../../../cli/guard/judge";
+import { renderMarkdown } from "../../../../cli/guard/markdown";
+import { renderTerminal } from "../../../../cli/guard/terminal";
+import { lastRunOf } from "../../../../core/plan/lastRun";
+import type { Observed } from "../../../../core/plan/observed";
+import { planOf } from "../../../../core/plan/plan";
+import { restoreLine } from "../../../../core/plan/restore";
+import type { Settings } from "../../../../core/settings";
+import { flag } from "../../../../core/settings/kinds";
+import { NOT_KNOWN } from "../../../../core/settings/outputRules";
+import { issue, makeRoot, ownCaSettings } from "../../../companyPki";
+import { changes, preview, stack, step } from "../../cli/guard/steps";
+import { oneGone, type Raw, runningCluster, settingsOf, withControllers } from "./cases";
+import { CHANGES } from "./settingChanges";
+
+const SAFE = "✓ Safe.";
+const secondLook = (loss: string) => `! Take a second look: this run ${loss}.`;
+const CURRENT = { etcdVersion: "3.6.17" };
+const ACCOUNT = "ssh@p.iam.gserviceaccount.com";
+
+/** What a reviewer sees, after setting `acceptDataLoss` if a refusal has asked for it. */
+function review(observed: Observed, settings: Settings, ...laterLines: string[]) {
+  const [, acceptDataLoss = ""] =
+    /acceptDataLoss (\w+)$/.exec(planOf(observed, settings).refusals.join()) ?? [];
+  const plan = planOf(observed, { ...settings, acceptDataLoss });
+  expect(plan.refusals).toEqual([]);
+  const report = judgePreview(
+    preview([stack(), step("update", "vm", "controller-0")], changes(...plan.changes, ...laterLines)),
+  );
+  expect(report).toMatchObject({ verdict: "safe", exitCode: 0 });
+  const text = renderTerminal(report, { isColoured: false });
+  return { firstLine: text.split("\n")[1], text, comment: renderMarkdown(report), warnings: plan.warnings };
+}
+
+function reviewChange(from: Raw, to: Raw) {
+  const [running, settings] = [runningCluster(from), settingsOf({ ...from, ...to })];
+  const all = Object.entries(running.controllers);
+  const controllers = Object.fromEntries(all.slice(0, settings.controllerCount));
+  const leaving = Object.fromEntries(all.slice(settings.controllerCount));
+  return review({ ...running, controllers, leaving }, settings);
+}
+
+const API_RANGES = "apiServerSourceRanges";
+const API_LOSS = "takes away API servers' access";
+const SAN_LOSS = "removes a name from the API servers' certificate";
+
+test.each([
+  ["controllerCount", "3", "1", "removes members", "controller-1, controller-2"],
+  ["dataDiskSizeGb", "50", "20", "replaces data disks", "controller-0, controller-1, controller-2"],
+  ["zones", "us-west1-a", "us-west1-a,us-west1-b", "replaces data disks", "of controller-1 is"],
+  ["etcdVersion", "3.6.17", "3.5.33", "downgrades etcd", "from 3.6.17 to 3.5.33"],
+  ["etcdVersion", "3.4.10", "3.5.33", "upgrades etcd irreversibly", "downgraded to 3.4"],
+  ["backupBucket", "my-backups", "", "stops the backups", "was my-backups"],
+  ["backupBucket", "my-backups", "my-backup", "stops the backups to their current bucket", "my-backups"],
+  ["deletionProtection", "true", "false", "turns off deletion protection", "deleted"],
+  ["peerMembersOnly", "true", "false", "turns off peerMembersOnly", "peer port"],
+  ["osLoginServiceAccount", ACCOUNT, "", "turns off OS Login", "metadata"],
+  ["exportCaKey", "true", "false", "removes the output caKeyPem", "stack"],
+  ["exportSshAccess", "true", "false", "removes the output sshAccess", "stack"],
+  [API_RANGES, "10.1.0.0/24,10.2.0.0/24", "[]", "locks out the API servers", "10.1.0.0/24, 10.2.0.0/24"],
+  [API_RANGES, "10.240.0.1/32", "10.24.0.1/32", API_LOSS, "10.240.0.1/32"],
+  [API_RANGES, "10.1.0.0/24,10.2.0.0/24", "10.1.0.0/24", API_LOSS, "of 10.2.0.0/24"],
+  [API_RANGES, "10.1.0.0/24", "10.1.0.0/25,10.1.0.0/26,10.1.0.192/26", API_LOSS, "10.1.0.0/24"],
+  ["metricsSourceRanges", "10.1.0.0/24", "[]", "takes away access to the metrics", "10.1.0.0/24"],
+  ["sshSourceRanges", "10.1.0.0/24", "10.1.0.0/25", "takes away SSH access", "10.1.0.0/24"],
+  ["podCidr", "10.200.0.0/16", "10.200.0.0/17", "takes away pods' access", "10.200.0.0/16"],
+  ["sshReach", "iap", "internal", "changes how SSH reaches the controllers", "iap"],
+  ["caTrusted", "1,2", "1", "stops trusting a CA", "CA 2"],
+  ["serviceCidr", "10.32.0.0/24", "10.33.0.0/24", SAN_LOSS, "10.32.0.1"],
+  ["extraSans", "a.example,192.0.2.1", "a.example", SAN_LOSS, "for 192.0.2.1"],
+  ["extraSans", "a.b.example", "*.example", SAN_LOSS, "a.b.example"],
+  ["extraSans", "*.example", "a.example", SAN_LOSS, "*.example"],
+  [
+    "memberDnsNames",
+    "e%d.example",
+    "e0.example",
+    "removes a name from the members' certificates",
+    "for e1.example, e2.example",
+  ],
+])("%s from %j to %j is not called safe, because it %s", (name, was, now, loss, detail) => {
+  const { firstLine, text, comment } = reviewChange({ ...CURRENT, [name]: was }, { [name]: now });
+  expect(firstLine).toBe(secondLook(loss));
+  expect(text.split("\n").find((line) => line.includes(`${loss}: `))).toContain(detail);
+  expect(comment).toContain(`⚠️ **Take a second look: this run ${loss}.**`);
+  expect(comment).not.toMatch(/Safe|✅/);
+});
+
+test.each([
+  ["etcdVersion", "3.6.17", "3.6.14"],
+  ["etcdVersion", "3.4.10", "3.4.23"],
+  ["etcdVersion", "3.5.33", "3.6.17"],
+  ["etcdVersion", "3.6.17", "3.7.1"],
+  [API_RANGES, "10.1.0.0/24,10.2.0.0/24", "10.0.0.0/14"],
+  [API_RANGES, "10.1.0.0/24", "10.1.0.128/25,10.1.0.0/25"],
+  [API_RANGES, "10.1.0.0/24,10.1.0.7", "10.1.0.0/24"],
+  ["sshSourceRanges", "10.1.0.0/24,10.240.0.7", "10.1.0.0/24"],
+  ["podCidr", "10.200.0.0/16", "10.200.0.0/15"],
+  ["subnetCidr", "10.240.0.0/24", "10.240.0.0/23"],
+  ["serviceCidr", "10.32.0.0/24", "10.32.0.0/25"],
+  ["extraSans", "API.example", "api.example"],
+  ["extraSans", "api.example", "*.example"],
+  ["extraSans", "kubernetes.default,10.32.0.1", "[]"],
+  ["memberDnsNames", "e%d.example", "*.example"],
+  ["memberDnsNames", "controller-%d", "[]"],
+  ["caTrusted", "1,2", "2,1"],
+  ["osLoginServiceAccount", ACCOUNT, `other-${ACCOUNT}`],
+  ["backupIntervalMinutes", "15", "60"],
+  ["vmMetadata", "{}", '{"note": "\\n  - this run stops the backups: now"}'],
+])("%s from %j to %j is an ordinary change", (name, was, now) => {
+  expect(reviewChange({ [name]: was }, { [name]: now }).firstLine).toBe(SAFE);
+});
+
+test.each(Object.entries(CHANGES).filter(([, { refuses, loses }]) => loses || !refuses))(
+  "the first line for the sample change to %s names its loss, if it has one",
+  (_, { from = {}, to, loses }) => {
+    expect(reviewChange(from, to).firstLine).toBe(loses ? secondLook(loses) : SAFE);
+  },
+);
+
+test("the first line names every loss of a stale stack file, and each kind once", () => {
+  const deployed = { ...CURRENT, backupBucket: "my-backups", [API_RANGES]: "10.1.0.0/24" };
+  expect(review(runningCluster(deployed), settingsOf({ etcdVersion: "3.5.33" })).firstLine).toBe(
+    secondLook("downgrades etcd, stops the backups, and locks out the API servers"),
+  );
+  const names = { serviceCidr: "10.33.0.0/24", extraSans: "a.example" };
+  expect(review(runningCluster(names), settingsOf()).firstLine).toBe(secondLook(SAN_LOSS));
+});
+
+test("a service address that moves to extraSans is not lost", () => {
+  expect(reviewChange({}, { serviceCidr: "10.33.0.0/24", extraSans: "10.32.0.1" }).firstLine).toBe(SAFE);
+});
+
+test("dropping your own CA is one loss, and shows no key", () => {
+  const deployed = { caTrusted: "1,2", ...ownCaSettings({ "ca-2": issue(makeRoot()) }) };
+  const { firstLine, text } = review(runningCluster(deployed), settingsOf());
+  expect(firstLine).toBe(secondLook("stops trusting a CA"));
+  expect(text).not.toMatch(/PRIVATE|caPrivateKeys/);
+});
+
+test("replacing your own CA within its generation, as after its expiry, is a loss", () => {
+  const withNewCa = () => ownCaSettings({ "ca-1": issue(makeRoot()) });
+  expect(planOf(runningCluster(withNewCa()), settingsOf(withNewCa())).changes).toContainEqual(
+    expect.stringMatching(/^this run replaces a CA: .*ca-1/),
+  );
+});
+
+describe("data", () => {
+  const single = { ...CURRENT, controllerCount: "1" };
+  const otherDisk = runningCluster({ dataDiskType: "pd-balanced" }).controllers["controller-0"]?.disk;
+  const withOtherDisk = (raw: Raw) =>
+    withControllers(runningCluster(raw), { "controller-0": { disk: otherDisk } });
+
+  test.each<[string, Observed]>([
+    ["a setting changes", runningCluster({ ...single, dataDiskType: "pd-balanced" })],
+    ["no setting differs", withOtherDisk(single)],
+    ["the stack has no outputs", { ...withOtherDisk(single), last: undefined }],
+  ])("replacing the only disk deletes all data and needs a restore, if %s", (_, observed) => {
+    const { firstLine, text, warnings } = review(observed, settingsOf(single));
+    expect(firstLine).toBe("! This run deletes all of the cluster's data.");
+    expect(text).toMatch(/a restore must follow.*docs\/operate\/restore.md/);
+    expect(warnings.join()).not.toContain("replaces no data disk");
+  });
+
+  test("replacing one disk of three is a loss although no setting differs", () => {
+    const { firstLine, text } = review(withOtherDisk({}), settingsOf());
+    expect(firstLine).toBe(secondLook("replaces data disks"));
+    expect(text).not.toContain("restore");
+  });
+
+  test("a setting that adopts the existing disk loses nothing", () => {
+    const adopting = settingsOf({ ...single, dataDiskType: "pd-balanced" });
+    expect(review(withOtherDisk(single), adopting).firstLine).toBe(SAFE);
+  });
+
+  test("recreating a disk that is already gone loses nothing", () => {
+    expect(review(oneGone(), settingsOf()).firstLine).toBe(SAFE);
+  });
+
+  test("a restore has only its own first line", () => {
+    const settings = settingsOf(CHANGES.restoreFrom.to);
+    expect(review(runningCluster(), settings, restoreLine(settings.restoreFrom)).firstLine).toBe(
+      "! This run discards data: it restores a backup.",
+    );
+  });
+});
+
+describe("no loss is shown for", () => {
+  test("ranges that a preview does not know yet", () => {
+    const observed = { ...runningCluster({ [API_RANGES]: "10.1.0.0/24" }), unknown: [API_RANGES] };
+    const settings = { ...settingsOf(), [API_RANGES]: ["10.2.0.0/24", NOT_KNOWN] };
+    expect(review(observed, settings).firstLine).toBe(SAFE);
+  });
+
+  test("names that may be in an output that the plan does not wait for", () => {
+    const observed = { ...runningCluster({ extraSans: "a.example" }), late: ["extraSans"] };
+    const { firstLine, text } = review(observed, settingsOf({ serviceCidr: "10.33.0.0/24" }));
+    expect(firstLine).toBe(SAFE);
+    expect(text).not.toContain("removes");
+  });
+
+  test.each([undefined, { controllerCount: 3 }])(
+    "a value that is not among the recorded settings %j",
+    (settings) => {
+      const last = lastRunOf({ vmFingerprints: { "controller-0": "0" }, settings });
+      const now = settingsOf({ sshReach: "iap", podCidr: "10.201.0.0/16" });
+      expect(review({ ...runningCluster(), last }, now).firstLine).toBe(SAFE);
+    },
+  );
+
+  test("a run without changes", () => {
+    expect(planOf(runningCluster(), settingsOf()).changes).toEqual([]);
+  });
+});
+
+// @ts-expect-error The type check fails here if a setting no longer has to declare what it takes away.
+flag({ default: true, description: "", effect: "vms" });
