@@ -112,7 +112,10 @@ export async function runPreview(
   const json = jsonOf(text);
   if (json === undefined) return refuse("Pulumi printed no preview; see its error above");
   try {
-    const report = judgePreview(json, { overrides });
+    const report = judgePreview(json, {
+      overrides,
+      stack: previewedTarget(options, [...pulumiOptions]).stack,
+    });
     // Errors can be shown in full here, because Pulumi itself would print them in a terminal.
     for (const error of messagesIn(readPreview(json).diagnostics).errors)
       io.err(`${printableLines(error.trimEnd())}\n`);

@@ -49,8 +49,11 @@ export function readPreview(json: unknown): Preview {
   const { data, error } = Preview.safeParse(json);
   const [issue] = error?.issues ?? [];
   if (!data) throw notPreview(`${issue?.path.join(".") || "the input"}: ${issue?.message}`);
-  const { steps, changeSummary } = data;
-  if (!steps && !changeSummary) throw notPreview("the input has neither steps nor a changeSummary");
+  const { steps, changeSummary, diagnostics } = data;
+  // If the program cannot start, its preview has only the error.
+  const hasFailed = diagnostics.some(({ severity }) => severity === "error");
+  if (!steps && !changeSummary && !hasFailed)
+    throw notPreview("the input has neither steps nor a changeSummary");
   if (!steps?.length && Object.entries(changeSummary ?? {}).some(([op, count]) => op !== "same" && count))
     throw notPreview("the changeSummary counts changes, but there are no steps");
   return data;

@@ -56,6 +56,15 @@ test("a refusal is printed once", async () => {
   });
 });
 
+test("a program that cannot start makes the preview incomplete, and its error is shown", async () => {
+  const diagnostics = [{ severity: "error", message: "error: Cannot read file 'missing.json'.\n" }];
+  expect(await run(["--stack", "dev"], JSON.stringify({ config: {}, diagnostics }))).toMatchObject({
+    code: 2,
+    err: "error: Cannot read file 'missing.json'.\n",
+    out: expect.stringContaining("guard: dev\n! Incomplete: the preview itself failed"),
+  });
+});
+
 test("colours appear only on a terminal, and do not change the text", async () => {
   const coloured = (await run([], unsafe, true)).out;
   expect(coloured).toContain("\x1b[1;31m✗ Unsafe: ");

@@ -11,6 +11,10 @@ test.each([
   ["text", /^the input: .*expected object/],
   [{}, "the input has neither steps nor a changeSummary"],
   [{ version: 3, deployment: {} }, "the input has neither steps nor a changeSummary"],
+  [
+    { diagnostics: [{ severity: "warning", message: SECRET }] },
+    "the input has neither steps nor a changeSummary",
+  ],
   [{ steps: {} }, /^steps: .*expected array/],
   [{ steps: [SECRET] }, /^steps.0: .*expected object/],
   [{ steps: [{ op: SECRET, urn: "x" }] }, "steps.0.op: an unknown operation"],
