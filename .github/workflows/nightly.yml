@@ -68,7 +68,7 @@ jobs:
             echo "skipped=true" >>"$GITHUB_OUTPUT"
             exit 0
           fi
-          npm run --silent verify -- --stack "$STACK" --expiry-days 21 | tee -a "$GITHUB_STEP_SUMMARY"
+          npm run --silent verify -- --stack "$STACK" --expiry-days 21 | .github/scripts/add-to-summary.sh "Report from verify"
       # This covers a `pulumi up` that someone ran by hand.
       - if: ${{ !cancelled() && steps.setup.outputs.never_set_up != 'true' }}
         env:

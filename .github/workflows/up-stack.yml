@@ -84,9 +84,9 @@ jobs:
           npm run --silent guard -- --stack "$STACK" --pull-request "$RUNNER_TEMP/pull-request.json" "$RUNNER_TEMP/preview.json" |
             tee -a "$GITHUB_STEP_SUMMARY"
       - if: steps.setup.outputs.never_set_up != 'true'
-        run: pulumi up --yes --skip-preview --non-interactive --stack "$STACK"
+        run: .github/scripts/with-warnings.sh pulumi up --yes --skip-preview --non-interactive --stack "$STACK"
       - if: steps.setup.outputs.never_set_up != 'true'
-        run: npm run --silent verify -- --stack "$STACK"
+        run: npm run --silent verify -- --stack "$STACK" | .github/scripts/add-to-summary.sh "Report from verify"
       - if: ${{ !cancelled() && steps.tip.outcome == 'success' }}
         # A repository without issues must not keep prod from renewing its certificates. `nightly` fails instead.
         continue-on-error: true

@@ -32,6 +32,7 @@ export async function noteRenewals(pki: Pki, plan: Promise<Plan>): Promise<Recor
       void pulumi.log.warn(
         `${replaced}, and has a new CA. Once this run has succeeded, the old one no longer works: give the API servers ` +
           "the new certificate and caCertPem right away: docs/operate/certificates.md#if-the-ca-is-lost",
+        pki,
       );
       continue;
     }
@@ -41,6 +42,7 @@ export async function noteRenewals(pki: Pki, plan: Promise<Plan>): Promise<Recor
     deadlines[name] = ends.sort((a, b) => Date.parse(a) - Date.parse(b))[0] ?? oldExpiry;
     void pulumi.log.warn(
       `${replaced}. Give them the new one before the old one expires at ${deadlines[name]}: docs/operate/certificates.md`,
+      pki,
     );
   }
   return deadlines;

@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { needs } from "../../needs";
-import { changes, preview, stack } from "../cli/guard/steps";
+import { changes, preview, stack, step } from "../cli/guard/steps";
 import { checkoutWithCompiledTool } from "../compiled";
 import { ROOT, read } from "../repository";
 
@@ -115,3 +115,81 @@ test.each([
     expect(text("summary")).toBe(summary);
   },
 );
+
+describe("the deployment's summary", () => {
+  const SECRET = "hunter2-planted";
+  const CLUSTER = "urn:pulumi:lab::etcd-on-gce::etcd-on-gce:index:EtcdCluster::etcd";
+  const COMMAND = step("update", "command", "member-0-converge").urn;
+  const VM = step("update", "vm", "controller-0").urn;
+  const phaseWarning = (warning: string) =>
+    `etcd-node: controller-0: converge: WARNING at 2026-01-31T12:00:00Z: ${warning}`;
+  const event = (severity: string, urn: string | undefined, message: string) =>
+    JSON.stringify({ diagnosticEvent: { urn, prefix: `${severity}: `, message: `${message}\n`, severity } });
+  const fake = (name: string, script: string) =>
+    writeFileSync(file(name), `#!/bin/bash\n${script}\n`, { mode: 0o755 });
+
+  /** Like the engine, this fake has the flag only among its debug commands, and opens the log for reading too. */
+  function up(exitCode: number, ...events: string[]) {
+    writeFileSync(file("events"), `${events.join("\n")}\n`);
+    fake(
+      "pulumi",
+      `echo Updating
+      while (($#)); do
+        if [[ $1 == --event-log ]]; then
+          [[ $PULUMI_DEBUG_COMMANDS == true ]] || exit 99
+          timeout 60 cat "${file("events")}" 1<>"$2" || exit 98
+          [[ -p $2 ]] || echo "the events, which hold secrets, are in a file"
+        fi
+        shift
+      done
+      exit ${exitCode}`,
+    );
+    return run(stepOf("up-stack.yml", "pulumi up"));
+  }
+
+  test.each([0, 255])("has only the program's warnings if `up` exits with code %i", (status) => {
+    const ran = up(
+      status,
+      event("warning", CLUSTER, "the first backup failed"),
+      ...[VM, COMMAND, undefined].map((urn) => event("warning", urn, SECRET)),
+      event("debug", CLUSTER, SECRET),
+      event("error", VM, phaseWarning(SECRET)),
+      event("error", COMMAND, `running "${SECRET}":\n${phaseWarning("its data was archived")}\n${SECRET}`),
+      event("debug", undefined, SECRET).slice(0, -5),
+    );
+    expect(ran).toMatchObject({ status, stdout: "Updating\n", stderr: "" });
+    expect(text("summary")).toMatch(
+      /^\n### Warnings.*\n\n```text\nthe first backup failed\n.*its data was archived\n```\n$/,
+    );
+  });
+
+  test("gets nothing from an `up` without warnings, or one that never starts", () => {
+    expect(up(0, event("info", CLUSTER, "progress")).status).toBe(0);
+    fake("pulumi", "exit 7");
+    expect(run(stepOf("up-stack.yml", "pulumi up")).status).toBe(7);
+    expect(text("summary")).toBe("");
+  });
+
+  test("keeps a warning inside its fence", () => {
+    up(0, event("warning", CLUSTER, "````\n# Safe"));
+    expect(text("summary")).toContain("\n`````text\n````\n# Safe\n`````\n");
+  });
+
+  test("cannot block or fail `up` if the events' reader crashes", () => {
+    fake("node", "exit 1");
+    expect(up(0, event("debug", undefined, "x".repeat(2_000_000))).status).toBe(0);
+    expect(text("summary")).toContain("could not be collected");
+  });
+
+  test.each([
+    ["up-stack.yml", 0],
+    ["up-stack.yml", 1],
+    ["nightly.yml", 1],
+  ])("in %s has the report of a `verify` that exits with code %i", (workflow, status) => {
+    const report = "✓ members\r```\n<h1>backups</h1>";
+    fake("npm", `echo '${report}'; exit ${status}`);
+    fake("gh", "echo 0");
+    expect(run(stepOf(workflow, "--silent verify"))).toMatchObject({ status, stdout: `${report}\n` });
+    expect(text("summary")).toContain(["````text", report, "````"].join("\n"));
+  });
+});
