@@ -1,5 +1,5 @@
+import { manualBlock } from "../../manual/blocks";
 import { needs } from "../../needs";
-import { read } from "../repository";
 import { LOGIN, type Outcome, type Run, runSteps, stepsOf } from "./fakeGitHub";
 
 const { test } = needs("Linux", "jq");
@@ -85,8 +85,7 @@ if (SUPERSEDE.length > 0)
   });
 
 test("stopping merges as the incident guide says cancels every run that is not deploying", () => {
-  const [, run = ""] =
-    /^gh workflow disable up\.yml &&\n +(.*) &&/m.exec(read("docs/operate/incidents.md")) ?? [];
+  const [, run = ""] = /^gh workflow disable up\.yml &&\n +(.*) &&/m.exec(manualBlock("stop-merges")) ?? [];
   expect(runSteps([{ run, env: { GH_TOKEN: "token" } }], { runs: RUNS })).toMatchObject({
     status: 0,
     changes: cancelled(102, 101, 11, 10, 9),
