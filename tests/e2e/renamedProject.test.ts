@@ -4,7 +4,7 @@ import { join } from "node:path";
 import execa from "execa";
 import { ROOT } from "../../lab/commands/shared/paths";
 import { readToolchain } from "../../lab/commands/shared/toolchain";
-import { manualBlock } from "../manual/blocks";
+import { filledIn, manualBlock } from "../manual/blocks";
 
 // Tests the program in a project whose only change is its name.
 
@@ -18,7 +18,7 @@ const LINKED = [
   "remote",
   "tsconfig.json",
 ];
-const COMMAND = "pulumi config set --stack dev etcd-on-gce:quotaBackendBytes 4294967296";
+const COMMAND = 'pulumi config set --stack prod etcd-on-gce:quotaBackendBytes "$QUOTA"';
 
 let directory: string;
 
@@ -28,7 +28,7 @@ beforeAll(async () => {
   for (const name of LINKED) symlinkSync(join(ROOT, name), join(directory, "program", name));
   const project = readFileSync(join(ROOT, "Pulumi.yaml"), "utf8").replace(/^name: .*$/m, "name: platform");
   writeFileSync(join(directory, "program/Pulumi.yaml"), project);
-  expect(await run("pulumi stack init dev")).toMatchObject({ exitCode: 0 });
+  expect(await run("pulumi stack init prod")).toMatchObject({ exitCode: 0 });
 });
 
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
@@ -55,10 +55,12 @@ function run(line: string) {
 
 test("a quota set with the runbook's command is not ignored: the run prints the command that moves the setting", async () => {
   expect(manualBlock("raise-quota")).toContain(`${COMMAND} &&\n`);
-  expect(await run(COMMAND)).toMatchObject({ exitCode: 0 });
+  expect(await run(filledIn(manualBlock("select-quota"), { QUOTA: "4294967296" }) + COMMAND)).toMatchObject({
+    exitCode: 0,
+  });
   let output = "";
   for (const command of ["preview", "up --yes --skip-preview"]) {
-    const { exitCode, all = "" } = await run(`pulumi ${command} --stack dev --non-interactive`);
+    const { exitCode, all = "" } = await run(`pulumi ${command} --stack prod --non-interactive`);
     output = all;
     expect(exitCode).not.toBe(0);
     expect(output).toContain("1 problem in the settings; nothing was changed:");
@@ -71,9 +73,9 @@ test("a quota set with the runbook's command is not ignored: the run prints the 
 
 test("Pulumi passes loosely typed values to the program without reporting errors of its own", async () => {
   for (const words of ["zones us-west1-b,us-west1-c", "canIpForward True", "controllerCount 4"]) {
-    expect(await run(`pulumi config set --stack dev ${words}`)).toMatchObject({ exitCode: 0 });
+    expect(await run(`pulumi config set --stack prod ${words}`)).toMatchObject({ exitCode: 0 });
   }
-  const { all = "" } = await run("pulumi preview --stack dev --non-interactive");
+  const { all = "" } = await run("pulumi preview --stack prod --non-interactive");
   expect(all).toContain("1 problem in the settings; nothing was changed:\n");
   expect(all).toContain("controllerCount: got 4");
 });

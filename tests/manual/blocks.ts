@@ -44,3 +44,15 @@ export function manualBlock(name: string): string {
   if (others.length > 0) throw new Error(`several blocks in the manual have the name ${name}`);
   return block.text;
 }
+
+/**
+ * Fills in the values that a block leaves to its reader, and changes nothing else.
+ *
+ * @param values `{ BUCKET: "b" }` completes each line `BUCKET=`.
+ */
+export function filledIn(block: string, values: Readonly<Record<string, string>>): string {
+  return block.replace(/^(\w+)=$/gm, (line, name: string) => {
+    const value = values[name] ?? "";
+    return line + (/^[\w.-]*$/.test(value) ? value : `'${value.replaceAll("'", "'\\''")}'`);
+  });
+}

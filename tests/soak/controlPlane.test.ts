@@ -1,15 +1,18 @@
-import { copyFileSync } from "node:fs";
+import { copyFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { ApiClient, ControlPlane } from "../e2e/harness/controlPlane";
 import { Lab } from "../e2e/harness/lab";
-import { restoreBackup } from "../e2e/harness/restorePage";
+import { mustType, mustTypeAndConfirm } from "../e2e/harness/typePage";
+import { manualBlock } from "../manual/blocks";
 
 const HOSTS = controllers(3);
 /** kube-apiserver is built from its Go modules, once for each machine. */
 const BUILD_LIMIT_MS = 3_600_000;
+/** The flags with which curl waits for an API server that has just been started. */
+const UNTIL_STARTED = ["--retry", "30", "--retry-delay", "2", "--retry-all-errors"];
 
 const lab = new Lab();
 const cluster = new Cluster(lab);
@@ -141,18 +144,79 @@ describe("the Kubernetes API", () => {
   });
 });
 
+/** Follows wrong-data.md from the dry run to the start of the API servers. */
+async function restoreBackup(address: string): Promise<void> {
+  const onEachNode = (block: string) =>
+    Promise.all(HOSTS.map((host) => lab.onHost(host, "bash", "-c", block)));
+  const select = manualBlock("select-backup");
+  const values = { BACKUP: address };
+  const pids = await cluster.pids(HOSTS);
+  const report = await mustType(lab.dir, [select, manualBlock("try-backup")], values);
+  expect(report).toMatch(/^Test restore: +succeeded$/m);
+
+  lab.allowsOverlappingStops("a restore stops every member");
+  const output = await mustTypeAndConfirm(
+    lab.dir,
+    [select, manualBlock("restore-backup")],
+    values,
+    async () => {
+      // Up to the question, no member has stopped, and the API accepts writes.
+      expect(await cluster.pids(HOSTS)).toEqual(pids);
+      await client.create("/api/v1/namespaces/default/configmaps", { metadata: { generateName: "last-" } });
+      await onEachNode(manualBlock("stop-api-server"));
+      await expect(client.ask("/livez")).rejects.toThrow("Failed to connect");
+    },
+  );
+  expect(output).toContain(`Restored ${address}`);
+  await onEachNode(manualBlock("start-api-server"));
+}
+
+test("following wrong-data.md brings back a deleted object that the newest backup lacks", async () => {
+  const path = "/api/v1/namespaces/default/configmaps";
+  const object = { metadata: { name: "deleted" }, data: { colour: "green" } };
+  const backUp = async () => {
+    // The read makes every member apply the last write.
+    await backups.revision(HOSTS);
+    return backups.save("controller-1");
+  };
+  await client.create(path, object);
+  await backUp();
+  const damagedAtMs = Date.now();
+  await client.ask(`${path}/deleted`, "--request", "DELETE");
+  await expect(client.ask(`${path}/deleted`)).rejects.toThrow("404");
+  await client.create(path, { metadata: { name: "created-later" } });
+  const later = await backUp();
+
+  const saved = await mustType(lab.dir, [`HOME='${lab.dir}'\n`, manualBlock("save-current-data")]);
+  const [, file = ""] = /^Saved (.*\.db) /m.exec(saved) ?? [];
+  expect(readFileSync(file).includes("/configmaps/default/created-later")).toBe(true);
+
+  const listing = await mustType(lab.dir, [manualBlock("list-backups")]);
+  expect(listing).toContain(later);
+  const [, , chosen = ""] =
+    [...listing.matchAll(/^(.* UTC) .* (gs:\S+)$/gm)].findLast(
+      ([, time = ""]) => Date.parse(time) < damagedAtMs,
+    ) ?? [];
+  await restoreBackup(chosen);
+
+  expect(JSON.parse(await client.ask(`${path}/deleted`, ...UNTIL_STARTED))).toMatchObject(object);
+  await expect(client.ask(`${path}/created-later`)).rejects.toThrow("404");
+  await backups.retryFailed(HOSTS);
+  expect(await mustType(lab.dir, [manualBlock("confirm-recovery")])).toMatch(
+    /3 of 3 members are healthy.*is as declared/s,
+  );
+}, 1_200_000);
+
 test("after each of two restores the API has the backup's objects, and a watcher has to relist", async () => {
   const path = "/api/v1/namespaces/kube-public/configmaps";
   const create = (name: string) => client.create(path, { metadata: { name } });
   const list = async () =>
-    JSON.parse(await client.ask(path, "--retry", "30", "--retry-delay", "2", "--retry-all-errors")) as {
+    JSON.parse(await client.ask(path, ...UNTIL_STARTED)) as {
       metadata: { resourceVersion: string };
       items: { metadata: { name: string } }[];
     };
   const watch = (from: string) =>
     client.ask(`${path}?watch=1&timeoutSeconds=5&resourceVersion=${from}`, "--retry", "5");
-  const apiServers = (verb: string) =>
-    Promise.all(HOSTS.map((host) => lab.onHost(host, "systemctl", verb, "kube-apiserver")));
   await create("kept");
   const restoreFrom = await backups.save("controller-1");
   // The second restore is of the same data, so nothing in the backup can lift its revision above the first one's.
@@ -160,9 +224,7 @@ test("after each of two restores the API has the backup's objects, and a watcher
     await create("lost");
     const before = await list();
 
-    await apiServers("stop");
-    await restoreBackup(lab, address);
-    await apiServers("start");
+    await restoreBackup(address);
 
     const after = await list();
     expect(after.items.map(({ metadata }) => metadata.name)).toEqual(["kept"]);

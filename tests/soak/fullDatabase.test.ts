@@ -1,13 +1,14 @@
 import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
-import { runBlock } from "../e2e/harness/page";
 import { RECOMMENDED } from "../e2e/harness/recommended";
+import { mustType, typeBlocks } from "../e2e/harness/typePage";
 import { manualBlock } from "../manual/blocks";
 
-// Runs the commands in docs/operate/full-database.md.
+// Runs the commands in docs/operate/full-database.md, and those for defragmenting without Pulumi.
 
 const SHRINK = manualBlock("compact-by-hand") + manualBlock("defragment-by-hand");
-const RAISE = manualBlock("raise-quota");
+const DEFRAGMENT = manualBlock("defragment");
+const RAISE = manualBlock("select-quota") + manualBlock("raise-quota");
 const HOSTS = controllers(3);
 const SMALLEST = "67108864";
 
@@ -30,7 +31,15 @@ async function expectWrites(): Promise<void> {
   await cluster.expectAsDeclared();
 }
 
-test("the runbook's commands free the space used by old revisions", async () => {
+test("the runbook's command, which `status` prints too, frees the space used by old revisions", async () => {
+  await cluster.fillDatabase("same-key");
+  const { output } = await typeBlocks(lab.dir, [manualBlock("status")]);
+  expect(output).toMatch(/its database is full.*^Next: .* defrag .*--compact/ms);
+  expect(await mustType(lab.dir, [DEFRAGMENT])).toContain("cluster accepts writes again");
+  await expectWrites();
+}, 600_000);
+
+test("the commands without Pulumi free the space used by old revisions", async () => {
   await cluster.fillDatabase("same-key");
   expect((await lab.run("verify")).output).toContain("The NOSPACE alarm is raised");
   await lab.onHost("controller-1", "bash", "-c", `set -e\n${SHRINK}`);
@@ -43,7 +52,10 @@ test("the runbook's commands raise the quota when live data fills the database",
   await cluster.fillDatabase("more-$i");
   expect(await lab.upRefused({ etcdVersion: "3.7.3" })).toContain("alarm:NOSPACE");
   await lab.set({ etcdVersion: RECOMMENDED });
-  await runBlock(lab, RAISE);
+  expect((await typeBlocks(lab.dir, [DEFRAGMENT])).output).toContain(
+    "the data itself nearly fills the quota",
+  );
+  await mustType(lab.dir, [RAISE], { QUOTA: "4GiB" });
   await expectWrites();
 }, 900_000);
 

@@ -4,7 +4,7 @@ import { readStackExport } from "../../core/stackExport";
 import { Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { commandsOf, runBlock } from "../e2e/harness/page";
-import { manualBlock } from "../manual/blocks";
+import { filledIn, manualBlock } from "../manual/blocks";
 import { enginesOwn, forgedBy, logIn, opensEtcd, type Pair } from "./harness/thief";
 
 /** Runs the commands in docs/operate/leaked-keys.md. After each rotation, a thief tries the keys stolen before it. */
@@ -59,7 +59,7 @@ test("after the deploy key is rotated, every controller rejects the old one, and
 });
 
 test("the old host key is rejected as soon as the first command has run", async () => {
-  const block = manualBlock("replace-host-key");
+  const block = filledIn(manualBlock("replace-host-key"), { CONTROLLER: "controller-1" });
   const [replace = "", ...after] = commandsOf(block);
   await runBlock(lab, replace);
   // The VM still presents the stolen key, as the thief would.
@@ -77,9 +77,10 @@ test("the old host key is rejected as soon as the first command has run", async 
 
 describe("stolen certificate and CA keys", () => {
   const LEAVES = ["kubernetes", "etcd-client", "controller-2"];
-  const both = manualBlock("trust-both-cas");
-  const alone = manualBlock("drop-old-ca");
-  const sign = manualBlock("replace-certificate-keys");
+  const cas = filledIn(manualBlock("select-cas"), { OLD_CA: "1", NEW_CA: "2" });
+  const both = cas + manualBlock("trust-both-cas");
+  const alone = cas + manualBlock("drop-old-ca");
+  const sign = filledIn(manualBlock("replace-certificate-keys"), { NEW_CA: "2" });
   const pairs = new Map<string, Pair>();
 
   const open = async () => {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import execa from "execa";
 import { ROOT } from "../../lab/commands/shared/paths";
 import { readToolchain } from "../../lab/commands/shared/toolchain";
-import { manualBlock } from "../manual/blocks";
+import { filledIn, manualBlock } from "../manual/blocks";
 
 // Follows the runbook for a removed stack with the real Pulumi. What matters here is what its backend keeps and
 // overwrites, so a folder stands in for the bucket, and a program with one secret for the cluster. No lab is started.
@@ -67,8 +67,8 @@ test("a removed stack is recovered as documented, even after `stack init` and `u
   const list = manualBlock("list-state-copies");
   const copy = manualBlock("recover-state");
   const copies = (await shell(list)).stdout.split("\n").map((line) => line.split(" "));
-  const [, largest] = copies.toSorted(([a], [b]) => Number(b) - Number(a))[0] ?? [];
-  await shell(copy.replace(/^COPY=.*/m, `COPY=${largest}`));
+  const [, largest = ""] = copies.toSorted(([a], [b]) => Number(b) - Number(a))[0] ?? [];
+  await shell(filledIn(copy, { COPY: largest }));
 
   await shell("pulumi up --yes --skip-preview --expect-no-changes --stack prod");
   expect((await shell("pulumi stack output --show-secrets --stack prod key")).stdout).toBe("the-ca-key");

@@ -65,7 +65,7 @@ test.each(["hard-way", "kubeadm"])(
   "following move-in.md moves the %s cluster into a new stack",
   async (name) => {
     await lab.must("pulumi", "destroy", "--yes", "--non-interactive");
-    const values = { BUCKET: backups.bucket, FILE: snapshots[name] ?? "" };
+    const values = { BACKUP_PROJECT: "etcd-lab", BUCKET: backups.bucket, FILE: snapshots[name] ?? "" };
     expect(await mustType(lab.dir, [restore], values)).toContain(KEY);
     expect(await backups.valueOf(KEY)).toBe(name);
     await backups.put("written", "after the move");

@@ -67,8 +67,7 @@ async function deployInThreeRuns(change: Change, firstLine?: string): Promise<vo
 }
 
 async function unprotectByHand(hosts: readonly string[]): Promise<void> {
-  for (const host of hosts)
-    await mustType(lab.dir, [UNPROTECT_VM.replace("controller-0", host).replace("us-west1-a", zoneOf(host))]);
+  for (const host of hosts) await mustType(lab.dir, [UNPROTECT_VM], { CONTROLLER: host, ZONE: zoneOf(host) });
 }
 
 /** Reads one field of each of the first three VMs, or of their boot disks, from the API. */

@@ -3,7 +3,7 @@ import { Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { bootAsProduction } from "../e2e/harness/production";
 import { typeBlocks } from "../e2e/harness/typePage";
-import { manualBlock } from "../manual/blocks";
+import { filledIn, manualBlock } from "../manual/blocks";
 import { testMemberAddedAgain } from "./cases/addedAgain";
 import { testProtectedDestroy } from "./cases/destroy";
 import { testFailedGrowth } from "./cases/failedGrowth";
@@ -20,15 +20,16 @@ const cluster = new Cluster(lab);
 const backups = new Backups(lab);
 
 const status = manualBlock("status");
-const select = manualBlock("select-member");
-const setZone = manualBlock("set-zone");
+const select = manualBlock("select-vm");
 const start = manualBlock("start-vm");
-const switchType = manualBlock("switch-machine-type");
+const switchType = (machineType: string) =>
+  filledIn(manualBlock("switch-machine-type"), { MACHINE_TYPE: machineType });
 const reset = manualBlock("reset-vm");
 const deleteVm = manualBlock("delete-vm");
-const recreate = manualBlock("recreate-vms");
+const recreate = manualBlock("recreate-vm");
 const restoreLatest = manualBlock("restore-latest");
-const restoreSurvivor = manualBlock("restore-survivor");
+const restoreSurvivor =
+  filledIn(manualBlock("select-survivor"), { SURVIVOR: "controller-2" }) + manualBlock("restore-survivor");
 
 beforeAll(async () => {
   await bootAsProduction(lab, backups);
@@ -39,7 +40,7 @@ afterAll(() => lab.down());
 /** Prints the output as an operator would see it, and returns it with the wrapped lines of `status` joined. */
 async function type(block: string, result: "succeeds" | "fails", member = 2): Promise<string> {
   const values = { N: String(member), ZONE: `us-west1-${"abc"[member]}` };
-  const { status, output } = await typeBlocks(lab.dir, [select, setZone, block], values);
+  const { status, output } = await typeBlocks(lab.dir, [select, block], values);
   process.stderr.write(`\n$ ${block.trim()}\n${output.split("\n").slice(-50).join("\n")}\n`);
   expect(status === 0 ? "succeeds" : "fails").toBe(result);
   return output.replace(/\n +/g, " ");
@@ -100,7 +101,7 @@ describe("the data is wrong, and a zone has no capacity for the machine type", (
     }
     retry = /npx --no etcd-on-gce restore .*gs:\S+/.exec(refusal)?.[0] ?? "";
     expect(await type(start, "fails")).toContain("does not have enough resources available");
-    await type(switchType, "succeeds");
+    await type(switchType("n2d-standard-4"), "succeeds");
     await backups.revision(HOSTS);
   }, 1_200_000);
 
@@ -118,7 +119,7 @@ describe("the data is wrong, and a zone has no capacity for the machine type", (
   }, 1_200_000);
 
   test("the deleted VM is recreated with another type", async () => {
-    await type(switchType.replace("n2d-", "e2-"), "succeeds");
+    await type(switchType("e2-standard-4"), "succeeds");
     await backups.revision(HOSTS);
   }, 1_200_000);
 

@@ -6,7 +6,7 @@ import { untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
 import { RECOMMENDED } from "../e2e/harness/recommended";
 import { typeBlocks } from "../e2e/harness/typePage";
-import { manualBlock } from "../manual/blocks";
+import { filledIn, manualBlock } from "../manual/blocks";
 
 // Restores that stay unfinished while something else goes wrong.
 
@@ -51,7 +51,8 @@ describe("the manual's steps", () => {
   const status = manualBlock("status");
   const recreate = manualBlock("recreate-vms");
   const restoreLatest = manualBlock("restore-latest");
-  const restoreSurvivor = manualBlock("restore-survivor");
+  const restoreSurvivor =
+    filledIn(manualBlock("select-survivor"), { SURVIVOR: "controller-2" }) + manualBlock("restore-survivor");
 
   async function type(block: string, succeeds: boolean): Promise<string> {
     const { status, output } = await typeBlocks(lab.dir, [block]);

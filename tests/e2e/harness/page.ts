@@ -13,6 +13,8 @@ export function blocksBelow(page: string, heading: string): string[] {
 
 /** A line that gives a variable a constant value, such as `CLUSTER=etcd`. */
 const CONSTANT = /^(\w+)=([\w.-]*)$/gm;
+/** The line that stops a block unless the reader has filled in its variables. */
+const REQUIRED = /^: .*$/m;
 
 /**
  * A block's commands, one per line, with the values of the block's constants in place of their variables. Those that
@@ -20,7 +22,10 @@ const CONSTANT = /^(\w+)=([\w.-]*)$/gm;
  */
 export function commandsOf(block: string): string[] {
   const constants = new Map([...block.matchAll(CONSTANT)].map(([, name, value]) => [name, value]));
+  for (const [, name] of (REQUIRED.exec(block)?.[0] ?? "").matchAll(/\$\{(\w+):\?\}/g))
+    if (!constants.get(name)) throw new Error(`the block stops, because ${name} is not filled in`);
   return block
+    .replace(REQUIRED, "")
     .replace(CONSTANT, "")
     .replace(/\$\{(\w+)\}|\$(\w+)/g, (variable, braced, bare) => constants.get(braced ?? bare) ?? variable)
     .replace(/ \\\n */g, " ")

@@ -5,6 +5,9 @@
 # shellcheck disable=SC2034 # The pages use these variables.
 source() { PROJECT=etcd-lab REGION=us-west1; }
 
+# A test can give the operator another home directory, but the lab still needs the real one.
+LAB_HOME=$HOME
+
 # Runs the lab's command without `--stack NAME`, since the lab has its own stack.
 in_lab() {
   local words=()
@@ -12,7 +15,7 @@ in_lab() {
     if [[ $1 == --stack ]]; then shift; else words+=("$1"); fi
     shift
   done
-  "$LAB" "${words[@]}"
+  HOME=$LAB_HOME "$LAB" "${words[@]}"
 }
 
 pulumi() {
@@ -29,9 +32,9 @@ npm() {
   esac
 }
 
-# `npx --no etcd-on-gce COMMAND…`, answering yes to any confirmation prompt.
+# `npx --no etcd-on-gce COMMAND…`. Without a terminal, it answers yes to any confirmation prompt.
 npx() {
-  [[ $3 != restore && $3 != defrag ]] || set -- "$@" --yes
+  [[ -t 0 || ($3 != restore && $3 != defrag) ]] || set -- "$@" --yes
   in_lab tool "${@:3}"
 }
 

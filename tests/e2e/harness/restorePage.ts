@@ -1,4 +1,5 @@
-import { manualBlock } from "../../manual/blocks";
+import { filledIn, manualBlock } from "../../manual/blocks";
+import { addressOf } from "./cluster";
 import type { Lab } from "./lab";
 import { commandsOf, wordsOf } from "./page";
 import { mustType } from "./typePage";
@@ -48,7 +49,8 @@ export async function restoreCopies(
   minor: string,
 ): Promise<string> {
   const choose = manualBlock("choose-revision");
-  const onEach = manualBlock("restore-by-hand");
+  const cluster = hosts.map((host) => `${host}=https://${addressOf(host)}:2380`).join(",");
+  const onEach = filledIn(manualBlock("restore-by-hand"), { cluster });
   const start = manualBlock("start-after-restore");
   const up = manualBlock("up-after-restore");
   const onAll = (block: string) => Promise.all(hosts.map((host) => run(host, block)));
@@ -62,21 +64,16 @@ const as34 = (block: string) =>
   block.replaceAll("etcdutl", "etcdctl").replace(/ --bump-revision .* --mark-compacted/, "");
 
 /**
- * Saves the data of controller-2 and restores the cluster from it, with the commands in restore.md.
+ * Saves the data of controller-2 and restores the cluster from it, with the commands in lost-disks.md.
  *
  * @returns what they printed.
  */
 export function restoreFromSurvivor(lab: Lab, bucket: string): Promise<string> {
-  const command = manualBlock("restore-survivor");
+  const command = manualBlock("select-survivor") + manualBlock("restore-survivor");
   lab.allowsOverlappingStops(OPERATOR_STOPS_ALL);
-  return mustType(lab.dir, [`${command.trim()} --bucket ${bucket} --bucket-project etcd-lab`]);
-}
-
-/** Restores a backup with the commands in restore.md, and returns what they printed. */
-export function restoreBackup(lab: Lab, address: string): Promise<string> {
-  const commands = manualBlock("restore-latest");
-  lab.allowsOverlappingStops(OPERATOR_STOPS_ALL);
-  return mustType(lab.dir, [commands.replace("latest", `${address} --again`)]);
+  return mustType(lab.dir, [`${command.trim()} --bucket ${bucket} --bucket-project etcd-lab`], {
+    SURVIVOR: "controller-2",
+  });
 }
 
 /** Runs the documented `pulumi up` after a preview with the same flags, and returns the preview. */

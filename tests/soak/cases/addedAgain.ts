@@ -42,7 +42,8 @@ export function testMemberAddedAgain(lab: Lab, backups: Backups): void {
       await changeMembers("remove", oldId);
       await changeMembers("add", host, `--peer-urls=https://${addressOf(host)}:2380`, ...flags);
 
-      await mustType(lab.dir, [SELECT, LOST_DATA.replace("converge", phase)], { N: String(index) });
+      if (phase === "converge") await mustType(lab.dir, [SELECT, LOST_DATA], { N: String(index) });
+      else await lab.mustUp({}, "--replace", `**::member-${index}-${phase}`);
 
       await cluster.expectMembers(3);
       await backups.revision(HOSTS);

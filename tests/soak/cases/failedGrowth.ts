@@ -32,7 +32,10 @@ export function testFailedGrowth(lab: Lab, backups: Backups): void {
   });
 
   test("the steps by hand that both name remove them, and restart no member", async () => {
-    await mustType(lab.dir, [UNPROTECT_VM.replace("controller-0", "controller-3"), UNPROTECT_STATE, APPLY]);
+    await mustType(lab.dir, [UNPROTECT_VM, UNPROTECT_STATE, APPLY], {
+      CONTROLLER: "controller-3",
+      ZONE: zoneOf("controller-3"),
+    });
     await lab.mustUp({ deletionProtection: "true" });
     expect(await cluster.pids(HOSTS)).toEqual(pids);
     await backups.retryFailed(HOSTS);

@@ -35,7 +35,7 @@ export function testLocalSsds(lab: Lab): void {
     expect(lab.membersTakenDown()).toEqual(destroyed);
 
     await lab.set({ machineType: "c3-standard-4" });
-    await mustType(lab.dir, [UNPROTECT_VM]);
+    await mustType(lab.dir, [UNPROTECT_VM], { CONTROLLER: "controller-0", ZONE: "us-west1-a" });
     await mustType(lab.dir, [APPLY]);
     expect(await lab.mustUp({}, "--expect-no-changes")).not.toContain("Local SSDs");
     expect((await lab.must("etcdctl", "get", "written", "--print-value-only")).stdout.trim()).toBe("before");

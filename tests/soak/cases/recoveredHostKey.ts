@@ -3,7 +3,7 @@ import { Cluster } from "../../e2e/harness/cluster";
 import type { Lab } from "../../e2e/harness/lab";
 import { runBlock } from "../../e2e/harness/page";
 import { privateKeyIn } from "../../e2e/harness/secrets";
-import { manualBlock } from "../../manual/blocks";
+import { filledIn, manualBlock } from "../../manual/blocks";
 
 const HOST = "controller-1";
 
@@ -39,7 +39,7 @@ export function testRecoveredHostKey(lab: Lab): void {
       await refresh();
       expect(lab.secrets.take()).toMatchObject([{ property: `${HOST}.outputs.metadata.startup-script` }]);
 
-      await runBlock(lab, manualBlock("replace-host-key"));
+      await runBlock(lab, filledIn(manualBlock("replace-host-key"), { CONTROLLER: HOST }));
       expect(await hostKey()).not.toEqual(leaked);
       await lab.must("ssh", HOST, "true");
       await refresh();

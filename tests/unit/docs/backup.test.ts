@@ -44,7 +44,7 @@ describe("the commands of backup.md, typed by an Owner", () => {
 
   test("still work after a move-in, whose bucket only that Owner can read", async () => {
     const create = manualBlock("create-restore-bucket");
-    const [, bucket] = /^BUCKET=(.*)/m.exec(manualBlock("restore-old-cluster")) ?? [];
+    const [, bucket] = /^BUCKET=(.*)/m.exec(create) ?? [];
     await world.laptop.must(create.replaceAll(/\bprod\b/g, "dev"));
     expect(world.google.get(`buckets/${bucket}`).bindings).toEqual([
       { role: "roles/storage.admin", members: [memberOf(YOU)] },

@@ -1,4 +1,4 @@
-import { BLOCKS, manualBlock as blockNamed } from "../../manual/blocks";
+import { manualBlock as blockNamed } from "../../manual/blocks";
 import { FILES, read } from "../repository";
 
 // Many tests that type the manual's commands run only before a release, so a missing block would go unnoticed until then.

@@ -3,12 +3,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import execa from "execa";
 import { makeRoot } from "../../companyPki";
-import { manualBlock } from "../../manual/blocks";
+import { filledIn, manualBlock } from "../../manual/blocks";
 import { needs } from "../../needs";
 import { exportOf, filesOf, outputsSignedBy } from "../cli/commands/credentialsStack";
 import { checkoutWithCompiledTool } from "../compiled";
 
-const COPY = manualBlock("copy-credentials");
+const COPY = filledIn(manualBlock("copy-credentials"), { NODE: "cp-1" });
 const CHECKOUT = checkoutWithCompiledTool();
 const OUTPUTS = outputsSignedBy(makeRoot());
 const OLD_FILES = { "ca.pem": "old CA", "client.pem": "old certificate", "client-key.pem": "old key" };

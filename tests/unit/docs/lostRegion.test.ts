@@ -6,14 +6,16 @@ import { CONTROLLER_TAG, controllersOf } from "../../../core/etcd/topology";
 import { setUpBackups } from "../../cannedGoogle/backups";
 import { memberOf } from "../../cannedGoogle/cloud";
 import { INIT, World, YOU } from "../../cannedGoogle/world";
-import { manualBlock } from "../../manual/blocks";
+import { filledIn, manualBlock } from "../../manual/blocks";
 
 // The runbook for a lost region. tests/soak/moveIn.test.ts restores onto a new stack in the lab.
 
 const fence = manualBlock("fence-old-cluster");
 const newStack = manualBlock("prepare-new-stack");
 const listBackups = manualBlock("list-backups-for-new-stack");
-const restoreBackup = manualBlock("restore-to-new-stack");
+const restoreBackup = filledIn(manualBlock("restore-to-new-stack"), {
+  BACKUP: "gs://my-etcd-backups/20260131T120000Z-controller-0-3.5.21.db",
+});
 const world = new World("quick");
 
 const settingsOf = (stack: string) =>

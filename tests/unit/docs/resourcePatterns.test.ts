@@ -4,7 +4,7 @@ import type { MockMonitor } from "@pulumi/pulumi/runtime/mocks";
 import { EtcdCluster } from "../../../components/etcdCluster";
 import { parseUrn } from "../../../core/urn";
 import { commandsOf, wordsOf } from "../../e2e/harness/page";
-import { manualBlock } from "../../manual/blocks";
+import { filledIn, manualBlock } from "../../manual/blocks";
 import { needs } from "../../needs";
 import { graphOf } from "../components/mocks";
 import { FILES, read } from "../repository";
@@ -51,7 +51,7 @@ const EXPECTATIONS: readonly Expectation[] = [
     pattern: '"**::${NAME_PREFIX}member-*-install"',
     intended: phase("install", ALL),
   })),
-  ...["incidents.md", "troubleshooting.md"].map((page) => ({
+  ...["member-down.md", "troubleshooting.md"].map((page) => ({
     page,
     pattern: '"**::${NAME_PREFIX}member-$N-converge"',
     intended: phase("converge", [1]),
@@ -88,9 +88,9 @@ const EXPECTATIONS: readonly Expectation[] = [
     pattern: '"**:Instance::${NAME_PREFIX}controller-*"',
     intended: (_, prefix) => ALL.map((index) => `Instance ${prefix}controller-${index}`),
   },
-  ...[1, 3].map((index) => ({
+  ...Object.entries({ FIRST_N: 1, SECOND_N: 3 }).map(([variable, index]) => ({
     page: "replace-member.md",
-    pattern: `"**::\${NAME_PREFIX}member-${index}-converge"`,
+    pattern: `"**::\${NAME_PREFIX}member-$${variable}-converge"`,
     intended: phase("converge", [index]),
     controllerCount: 5,
   })),
@@ -117,9 +117,15 @@ interface Use {
   readonly assignments: readonly string[];
 }
 
-const assignmentsIn = (block: string) => block.match(/^ *\w+=[\w.-]*$/gm)?.map((line) => line.trim()) ?? [];
+/** What a reader with the default cluster fills in. */
+const VALUES = { N: "1", FIRST_N: "1", SECOND_N: "3", CONTROLLER: "controller-1", NEW_CA: "2" };
 
-/** A command in the text of a page, and every command of the incident guide, uses the variables of the guide's step 2. */
+const assignmentsIn = (block: string) =>
+  filledIn(block, VALUES)
+    .match(/^ *\w+=[\w.-]*$/gm)
+    ?.map((line) => line.trim()) ?? [];
+
+/** A command in the text of a page, and every command of member-down.md, uses the variables of that page's step 2. */
 const STEP_2 = assignmentsIn(manualBlock("select-member"));
 
 /** The argument of a flag that takes URNs. In a sentence about the flag, the next word has none of these characters. */
@@ -128,7 +134,7 @@ const FLAG = /--(?:replace|target|target-replace|exclude)[ =]+('[^']*'|"[^"]*"|[
 function usesIn(page: string, text: string): Use[] {
   return text.split(/^ *```.*$/m).flatMap((part, index) => {
     const isBlock = index % 2 === 1;
-    const assignments = isBlock && page !== "incidents.md" ? assignmentsIn(part) : STEP_2;
+    const assignments = isBlock && page !== "member-down.md" ? assignmentsIn(part) : STEP_2;
     const matches = [...part.replace(/\\\n/g, " ").matchAll(FLAG)];
     return matches.map(([, pattern = ""]) => ({ page, pattern, assignments }));
   });
@@ -257,7 +263,7 @@ test("the lab's tests, which run a block without a shell, give its commands the 
     manualBlock("replace-host-key"),
     manualBlock("reinstall-certificates"),
     manualBlock("up-after-restore"),
-  ];
+  ].map((block) => filledIn(block, VALUES));
   for (const block of blocks) {
     const fakes = ["source() { :; }", "gcloud() { echo zone; }", 'pulumi() { echo pulumi "$@" >&3; }'];
     const typed = inShell(["exec 3>&1 >/dev/null", "PROJECT=project", ...fakes, block]);
