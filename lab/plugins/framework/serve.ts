@@ -16,14 +16,15 @@ export async function servePlugin(plugin: PluginDefinition): Promise<void> {
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => process.exit(0));
 }
 
-/** Sends log lines to the engine, which shows each next to its resource. */
-function engineLog(address: string): (urn: string, message: string) => Promise<void> {
+/** Sends log lines to the engine, as the official command plugin does: a terminal shows each until the next one. */
+export function engineLog(address: string): (urn: string, message: string) => Promise<void> {
   const client = new EngineClient(address, grpc.credentials.createInsecure());
   return (urn, message) => {
     const request = new LogRequest();
     request.setUrn(urn);
     request.setSeverity(LogSeverity.INFO);
     request.setMessage(message);
+    request.setEphemeral(true);
     // A lost line must not fail the operation.
     return new Promise((resolve) => client.log(request, () => resolve()));
   };
