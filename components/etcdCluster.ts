@@ -75,6 +75,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
     this.vms = this.createVms(credentials, afterNetwork);
     this.members = this.createMembers(credentials, afterNetwork);
     const membership = this.createMembership();
+    showPhaseWarnings(this.members, membership, this);
     // A Command that `--target` has left out has no stdout.
     this.memberList = membership.stdout.apply((stdout) => stdout && memberListIn(stdout));
     createProtection(`${name}-protection`, run.settings.deletionProtection, run.declaredResources(), this);
@@ -194,14 +195,6 @@ export class EtcdCluster extends pulumi.ComponentResource {
 
   private createMembership(): PhaseCommand {
     const { name, settings } = this.run;
-    const command = createMembership(
-      `${name}-membership`,
-      this.vms,
-      this.members,
-      settings.etcdVersion,
-      this,
-    );
-    showPhaseWarnings(command, this);
-    return command;
+    return createMembership(`${name}-membership`, this.vms, this.members, settings.etcdVersion, this);
   }
 }

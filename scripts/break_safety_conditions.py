@@ -106,14 +106,15 @@ BREAKS = [
     Break("remote/phases/bootstrap.py", "if MEMBER_WAS_HERE.exists():", "if False:", "tests/python/test_bootstrap.py"),
     Break("remote/cluster/join.py", "entries_behind(declared) < MAX_LAG", "True", "tests/python/test_join.py"),
     *(
-        Break("remote/cluster/join.py", condition, replacement, "tests/python/test_added_again.py")
+        Break("remote/cluster/removed_member.py", condition, replacement, "tests/python/test_added_again.py")
         for condition, replacement in [
             ("None if own.name else ", ""),
-            ("return ids.cluster in cluster_ids.values()", "return True"),
+            ("return ids.cluster in cluster_ids_of_others(declared)", "return True"),
             ("in [member.id for member in members]", "== own.id"),
-            (" and not has_wal()", ""),
+            ("or ids.cluster in running", "or True"),
         ]
     ),
+    Break("remote/cluster/join.py", " and not has_wal()", "", "tests/python/test_added_again.py"),
     Break("remote/phases/membership.py", "member.id == leader))", "False))", "tests/python/test_membership.py"),
     Break("remote/cluster/versions.py", "if new > old + 1:", "if False:", "tests/python/test_upgrade.py"),
     Break(

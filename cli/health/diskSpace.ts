@@ -13,7 +13,7 @@ const DATA_DISK = {
   mountPoint: "/mnt/disks/etcd",
   minFreePercent: DATA_DISK_MIN_FREE_PERCENT,
   advice:
-    "etcd exits when it is full. Remove old snapshots and `archive-TIME` folders, or raise dataDiskSizeGb: docs/operate/incidents.md#a-full-disk",
+    "etcd exits when it is full. Remove old snapshots, or raise dataDiskSizeGb. You can also remove `archive-TIME` folders, but each may hold the only copy of some writes: docs/operate/incidents.md#a-full-disk",
 } as const;
 
 const BOOT_DISK = {

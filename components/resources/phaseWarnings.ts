@@ -1,12 +1,27 @@
-import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import { warningsIn } from "../../core/controller/warnings";
+import type { MemberNode } from "./memberNode";
+import type { PhaseCommand } from "./phaseCommand";
 
-/** Repeats a phase's warnings as Pulumi warnings. A Command's own log disappears from the terminal when it succeeds. */
-export function showPhaseWarnings(command: remote.Command, resource: pulumi.Resource): void {
+/**
+ * Repeats each phase's warnings as Pulumi warnings when it succeeds, because its own log then disappears from the
+ * terminal. A phase that fails has its whole log in its error.
+ */
+export function showPhaseWarnings(
+  members: readonly MemberNode[],
+  membership: PhaseCommand,
+  cluster: pulumi.Resource,
+): void {
   if (pulumi.runtime.isDryRun()) return;
   const runBegan = new Date();
-  command.stderr.apply((stderr) => {
-    for (const warning of warningsIn(stderr ?? "", runBegan)) void pulumi.log.warn(warning, resource);
-  });
+  const phases = members.flatMap((member) => [
+    member.install,
+    member.restore,
+    member.bootstrap,
+    member.convergeCommand,
+  ]);
+  for (const command of [...phases, membership])
+    command?.stderr.apply((stderr) => {
+      for (const warning of warningsIn(stderr ?? "", runBegan)) void pulumi.log.warn(warning, cluster);
+    });
 }

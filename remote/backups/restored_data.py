@@ -11,8 +11,8 @@ from typing import Callable, NamedTuple, Optional
 from backups.restore_records import RESTORED_FOR
 from backups.revision import require_above, start_revision
 from cluster.quota import MIB
-from cluster.snapshot import SPARE_MIB, SnapshotStatus, can_bump_revision, is_complete_snapshot, restore_snapshot
-from cluster.snapshot import status_of
+from cluster.snapshot import FULL_DISK_ADVICE, SPARE_MIB, SnapshotStatus, can_bump_revision, is_complete_snapshot
+from cluster.snapshot import restore_snapshot, status_of
 from cluster.versions import series_of
 from errors import Refusal
 from host.files import clear, free_mib, write_file
@@ -20,6 +20,7 @@ from host.log import log
 from host.paths import DISK_MOUNT
 from host.process import run_or_refuse
 from host.storage import download
+from host.warn import warn
 from inputs import Restore, RestoreRun
 
 # The new data directory is built here, next to the old one.
@@ -99,7 +100,8 @@ def make_data(declared: RestoreRun, quota: int, served_revision: Callable[[], in
 
 def restore_file(declared: Restore, file: Path, directory: Path, *flags: str) -> None:
     if not is_complete_snapshot(file):
-        log(f"{declared.backup} has no checksum, so it is restored as a copy of a member's database file")
+        why = "That is normal for a copy of a member's database file"
+        warn(f"{declared.backup} has no checksum, so only its structure and length were checked. {why}")
         flags += ("--skip-hash-check",)
     if not restore_snapshot(declared.version, file, directory, *flags):
         raise damaged(declared, "because etcd's restore tool rejects it")
@@ -110,9 +112,7 @@ def require_room(size_bytes: int) -> None:
     need, free = size_bytes // MIB + SPARE_MIB, free_mib(DISK_MOUNT)
     if free < need:
         raise Refusal(
-            "DATA_DISK_FULL",
-            f"the data disk has {free} MiB free, and the restore needs {need} MiB",
-            f"raise dataDiskSizeGb, or delete the old data in {DISK_MOUNT}/archive-* if you no longer need it",
+            "DATA_DISK_FULL", f"the data disk has {free} MiB free, and the restore needs {need} MiB", FULL_DISK_ADVICE
         )
 
 

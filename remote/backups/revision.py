@@ -12,7 +12,6 @@ from typing import Optional
 from cluster.snapshot import status_of
 from errors import Refusal, Unknown
 from host import clock
-from host.log import log
 from host.paths import DATABASE
 
 # Used only for a backup that is already ahead of the clock. etcd's documentation suggests this amount.
@@ -29,7 +28,6 @@ def start_revision(backup_revision: int, clock_revision: int) -> int:
         raise Refusal("REVISION_UNSAFE", what, f"No data was changed here. Correct that clock, {START_OVER}")
     if clock_revision > backup_revision:
         return clock_revision
-    log(f"the backup's revision {backup_revision} is ahead of the clock; restart every client after this restore")
     return backup_revision + FALLBACK_BUMP
 
 

@@ -21,6 +21,7 @@ from host.openssl import certificates_in, has_expired, is_issued_by, is_valid_no
 from host.openssl import verification_error
 from host.paths import BIN, CURRENT_PKI, DECLARED_PKI
 from host.systemd import is_down, restart_etcd_without_waiting
+from host.warn import warn
 from inputs import Declared
 
 # Certificates are dated by the machine that runs Pulumi, and this node's clock may be a few seconds behind it.
@@ -143,7 +144,7 @@ def replace_unusable_certificate() -> None:
         activate_declared_pki()
     elif all(map(has_expired, certificates_in((CURRENT_PKI / "ca.pem").read_text()))):
         # No member can talk to its peers or to a client, so all members restart at once.
-        log(
+        warn(
             "every installed CA has expired, so the members trust no one: restarting etcd with the declared certificates"
         )
         activate_declared_pki()

@@ -18,6 +18,7 @@ from host.clock import wait_until
 from host.config import linked_version
 from host.log import log
 from host.paths import BIN, RELEASES
+from host.warn import warn
 from inputs import Declared
 
 # The first minor version that supports `etcdctl downgrade`.
@@ -138,7 +139,7 @@ def end_unwanted_downgrade(declared: Declared) -> None:
     series = target(declared) if wanted >= FIRST_MINOR else ""
     if series in ("", series_of(declared.version)):
         return
-    log(f"a downgrade to {series} is in progress, but etcdVersion is {declared.version}: cancelling the downgrade")
+    warn(f"a downgrade to {series} is in progress, but etcdVersion is {declared.version}: cancelling the downgrade")
     if not end_downgrade(declared):
         message = f"the downgrade to {series} could not be cancelled; nothing was changed on {declared.name}"
         raise Refusal("DOWNGRADE_NOT_ENDED", message, "Run 'pulumi up' again")

@@ -8,9 +8,9 @@ from typing import Optional, Sequence
 
 from cluster.blockers import MEMBER_DOWN_ADVICE, Blockers, agreed_or_refuse, alarm_blockers_except_nospace
 from cluster.blockers import health_blockers, others_in, peer_url_blockers, refuse_on, refuse_persistent_alarm
-from cluster.etcd import LOCAL, Member, ask_all, change, is_healthy, known_members, running_version, status
+from cluster.etcd import LOCAL, Member, change, is_healthy, known_members, running_version, status
 from cluster.quota import quota_blockers
-from cluster.snapshot import disk_space_blockers, drop_old_archives, new_archive, save_snapshot
+from cluster.snapshot import disk_space_blockers, new_archive, save_snapshot
 from cluster.versions import cannot_read_old_log, minor_of, series_of, version_blockers
 from errors import Refusal, Unanswered, or_default
 from host.client_port import closed_client_port
@@ -20,7 +20,7 @@ from host.files import has_wal, size_mib, sync
 from host.log import log
 from host.paths import DATA_DIR, DISK_MOUNT
 from host.systemd import is_down, show_journal, stop_etcd
-from host.wal import ids_in_wal
+from host.warn import warn
 from inputs import Declared
 
 # A member has caught up once it is fewer than this many entries behind.
@@ -37,24 +37,6 @@ def healthy_other(declared: Declared) -> str:
 
 def own_member(declared: Declared, members: Sequence[Member]) -> Optional[Member]:
     return next((member for member in members if member.peer_url == declared.own_peer_url), None)
-
-
-def has_data_of_removed_member(declared: Declared, members: Sequence[Member]) -> bool:
-    """
-    After `etcdctl member remove` and `member add`, the cluster lists a new member at the same peer URL. It has no name
-    until it has started, but neither has one in the middle of a join. Only the member ID in the WAL tells them apart.
-
-    On etcd 3.4 and 3.5, a restored member has no name until then either. If only the other members were restored, this
-    disk may have newer data than theirs, so it is kept. Its WAL then has the ID of another cluster.
-    """
-    own = own_member(declared, members)
-    if not own:
-        return bool(members)
-    ids = None if own.name else ids_in_wal()
-    if not ids or ids.member in [member.id for member in members]:
-        return False
-    cluster_ids = ask_all(lambda at: or_default(lambda: status(at)["ClusterID"], default=0), declared.others)
-    return ids.cluster in cluster_ids.values()
 
 
 def remove_member(declared: Declared, member: Member, at: str, asked: Sequence[str]) -> None:
@@ -75,9 +57,12 @@ def archive_data() -> None:
     stop_etcd(timeout_s=100)
     if (DATA_DIR / "member").exists():
         archive = new_archive()
-        log(f"moving the old data to {archive}")
         # DATA_DIR is a bind mount, and a rename cannot cross mounts, so use the path on the disk.
         (DISK_MOUNT / "data/member").rename(archive / "member")
+        warn(
+            f"moved its old data to {archive}, to rejoin with the other members' data. "
+            "The archive may hold the only copy of some writes, and stays until you delete it"
+        )
         # A power loss must not bring the old data back.
         sync(DISK_MOUNT / "data")
 
@@ -116,8 +101,9 @@ def join_cluster(declared: Declared, members: Sequence[Member]) -> None:
     """`members` is empty if no other member answered."""
     if not members or not or_default(lambda: healthy_other(declared), default=""):
         refuse_persistent_alarm(declared)
-        what = f"no data on {declared.name} and no healthy quorum to join; nothing was changed, and a new empty cluster is never started"
-        raise Refusal("NO_QUORUM", what, MEMBER_DOWN_ADVICE)
+        what = f"no data on {declared.name} and no healthy quorum to join, and a new empty cluster is never started"
+        restore = "If it was the only member, restore a backup: 'npx --no etcd-on-gce status' says how"
+        raise Refusal("NO_QUORUM", what, MEMBER_DOWN_ADVICE if declared.others else f"{restore}. {MEMBER_DOWN_ADVICE}")
     for other in others_in(members, declared):
         if other.is_learner and not is_interrupted_join(declared, other):
             raise learner_in_the_way(other)
@@ -148,12 +134,12 @@ def enter_cluster(declared: Declared, members: Sequence[Member], own: Optional[M
     refuse_on(declared, disk_space_blockers(2, needed, [member.client_url for member in others]))
     if own:
         save_snapshot(healthy_other(declared))
-        log(f"removing the lost member {own.id:x}")
         remove_member(declared, own, healthy_other(declared), asked=declared.others)
+        warn(f"removed its old member {own.id:x}, which had no usable data, to rejoin as a new member")
     for learner in interrupted:
         # etcd accepts one learner at a time, and that controller's turn comes only after this one's.
-        log(f"removing the learner at {learner.peer_url}, which never started; it joins again in its turn")
         remove_member(declared, learner, healthy_other(declared), asked=declared.others)
+        warn(f"removed the learner at {learner.peer_url}, which never started; it joins again in its turn")
     # Archive before adding the learner, or a run after an interruption would start it on the old data.
     archive_data()
 
@@ -232,7 +218,6 @@ def finish_join(declared: Declared) -> None:
             start_declared()
         catch_up(declared)
         promote(declared)
-    drop_old_archives()
     log("joined the cluster")
 
 

@@ -22,6 +22,7 @@ from host.log import log, log_output
 from host.paths import DECLARED, DISK_MOUNT, RELEASES
 from host.process import MAX_OUTPUT_BYTES, run, succeeds, without_proxy
 from host.storage import upload
+from host.warn import warn
 
 SNAPSHOTS = DISK_MOUNT / "snapshots"
 KEEP_SNAPSHOTS = 2
@@ -33,6 +34,10 @@ STALL_S = 120
 SPARE_MIB = 256
 # Matches the timestamps that the program names its files with. Files with other names are left alone.
 STAMP = "[0-9]*T[0-9]*Z"
+FULL_DISK_ADVICE = (
+    f"raise dataDiskSizeGb, or delete what you no longer need from {SNAPSHOTS} and {DISK_MOUNT}/archive-*. "
+    "An archive may hold the only copy of some writes"
+)
 
 
 def stamp() -> str:
@@ -40,13 +45,15 @@ def stamp() -> str:
 
 
 def new_archive() -> Path:
+    """Only a person deletes an archive. After a recovery by hand, the program cannot know which copy is newer."""
     archive = DISK_MOUNT / f"archive-{stamp()}"
     archive.mkdir(exist_ok=True)
     return archive
 
 
-def all_but_newest(count: int, directory: Path, pattern: str) -> list[Path]:
-    return sorted(directory.glob(pattern))[:-count]
+def archive_command() -> str:
+    """The shell command with which an operator moves this member's data aside."""
+    return f"sudo systemctl stop etcd && sudo mv {DISK_MOUNT}/data/member {DISK_MOUNT}/archive-{stamp()}"
 
 
 def disk_space_blockers(count: int, what: str, endpoints: Iterable[str]) -> Blockers:
@@ -64,17 +71,7 @@ def disk_space_blockers(count: int, what: str, endpoints: Iterable[str]) -> Bloc
     need = count * max(sizes) + SPARE_MIB
     free = free_mib(DISK_MOUNT)
     if free < need:
-        yield Refusal(
-            "DATA_DISK_FULL",
-            f"the data disk has {free} MiB free, and {what} {need} MiB",
-            f"raise dataDiskSizeGb, or delete snapshots and the old data in {DISK_MOUNT}/archive-* if you no longer need them",
-        )
-
-
-def drop_old_archives() -> None:
-    """Once the member has joined, its old data is no longer needed. The newest archive is kept for investigation."""
-    for archive in all_but_newest(1, DISK_MOUNT, f"archive-{STAMP}"):
-        clear(archive)
+        yield Refusal("DATA_DISK_FULL", f"the data disk has {free} MiB free, and {what} {need} MiB", FULL_DISK_ADVICE)
 
 
 def fetch_snapshot(endpoint: str, file: Path) -> bool:
@@ -172,7 +169,7 @@ def save_snapshot(endpoint: str) -> None:
     log(f"saved a snapshot to {file}")
     if NEWEST_BACKUP.exists():
         upload_copy(file, running_version(endpoint))
-    for old in all_but_newest(KEEP_SNAPSHOTS, SNAPSHOTS, f"{STAMP}.db"):
+    for old in sorted(SNAPSHOTS.glob(f"{STAMP}.db"))[:-KEEP_SNAPSHOTS]:
         old.unlink()
 
 
@@ -183,4 +180,4 @@ def upload_copy(file: Path, version: str) -> None:
         upload(file, address, attempts=1)
         log(f"uploaded the snapshot to {address}")
     except (Refusal, Unknown) as error:
-        log(f"the snapshot was not uploaded, and exists only on this controller: {error}")
+        warn(f"the snapshot {file} was not uploaded, and exists only on this controller: {error}")

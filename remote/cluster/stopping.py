@@ -9,6 +9,7 @@ from cluster.stop_lock import TTL_S
 from cluster.stop_rule import Stop, may_stop
 from host import clock
 from host.log import log
+from host.warn import warn
 from inputs import Declared
 
 # Long enough to wait out the lock of a run that was killed, with time to spare for one more stop.
@@ -34,7 +35,7 @@ def require_permission(declared: Declared, cluster: LiveCluster, stop: Stop, wai
         verdict = may_stop(cluster, stop)
     refuse_on(declared, verdict.reasons)
     if verdict.warning:
-        log(verdict.warning)
+        warn(verdict.warning)
 
 
 @contextmanager

@@ -9,9 +9,10 @@ from cluster.snapshot import new_archive
 from cluster.versions import minor_of, series_of
 from host.config import apply_declared, linked_version, start_declared
 from host.files import put_file, sync
-from host.log import log, log_output
+from host.log import log_output
 from host.paths import BIN, DATABASE, DATA_DIR, DISK_MOUNT, MEMBER_WAS_HERE
 from host.systemd import journal, stop_etcd
+from host.warn import warn
 from inputs import Declared
 
 
@@ -63,7 +64,7 @@ def downgrade_was_enabled() -> bool:
 
 
 def undo_upgrade(declared: Declared) -> None:
-    log(f"not every member is healthy, and this one ran etcd {linked_version()}: rolling back to {declared.version}")
+    warn(f"not every member is healthy, and this one ran etcd {linked_version()}: rolling back to {declared.version}")
     log_output(stop_etcd(timeout_s=60))
     archive_new_snapshots()
     apply_declared(declared)
@@ -82,12 +83,12 @@ def archive_new_snapshots() -> None:
         return
     first_log = DATA_DIR / "member/wal/0000000000000000-0000000000000000.wal"
     if len(new) == len(snapshots) and not first_log.exists():
-        log(
+        warn(
             f"keeping the raft snapshots of {linked_version()}, because the WAL does not go back far enough to replay without them"
         )
         return
     archive = new_archive()
-    log(f"moving the raft snapshots of {linked_version()} to {archive}")
+    warn(f"moving the raft snapshots of {linked_version()} to {archive}")
     for file in new:
         file.rename(archive / file.name)
     sync(DATA_DIR / "member/snap")

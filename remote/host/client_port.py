@@ -6,8 +6,8 @@ elsewhere, whereas all of them skip a member that does not answer.
 from contextlib import contextmanager
 from typing import Iterator
 
-from host.log import log
 from host.process import run, succeeds
+from host.warn import warn
 
 # Blocks replies from the client port, except to this node's own addresses. The rule does not survive a reboot.
 RULE = "pref 89 iif lo ipproto 6 sport 2379 prohibit".split()
@@ -22,7 +22,7 @@ def open_client_port() -> None:
 def closed_client_port() -> Iterator[None]:
     try:
         if not succeeds("ip", "rule", "add", *RULE):
-            log("could not block the client port (see above), so clients may get errors until this member has joined")
+            warn("could not block the client port, so clients may get errors until this member has joined")
         yield
     finally:
         open_client_port()

@@ -2,9 +2,9 @@
 
 from errors import Refusal
 from host.files import put_file
-from host.log import log
 from host.paths import SSHD_SETTINGS, UNITS
 from host.process import output_of, succeeds
+from host.warn import warn
 
 METADATA_UNIT = "etcd-node-metadata.service"
 METADATA_ADDRESS = "169.254.169.254"
@@ -69,7 +69,7 @@ def close_metadata(name: str, has_changed: bool) -> None:
         raise Refusal("METADATA_OPEN", what)
     # This only happens in a container without CAP_NET_ADMIN.
     if missing_metadata_rules():
-        log("the metadata server stays open to every process: this host is not allowed to add routing rules")
+        warn("the metadata server stays open to every process: this host is not allowed to add routing rules")
 
 
 def harden_sshd(name: str) -> None:

@@ -1,4 +1,4 @@
-"""Logs to stderr, which `pulumi up` shows, and to the journal."""
+"""Logs progress to stderr and to the journal. In a terminal, `pulumi up` shows each line only until the next one."""
 
 import re
 import socket

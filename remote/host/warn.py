@@ -1,4 +1,7 @@
-"""Warnings that `pulumi up` repeats after the last phase has succeeded."""
+"""
+What an operator must still know after a run: someone has to act, a safeguard was skipped, or the phase did something to
+data or members that the preview may not have announced. `pulumi up` repeats these lines when the phase ends.
+"""
 
 from host import clock
 from host.log import log

@@ -10,13 +10,14 @@ from cluster.certificates import certificate_blockers, serves_declared_leaf
 from cluster.downgrade import end_unwanted_downgrade
 from cluster.etcd import LOCAL, settled_members
 from cluster.exit_reasons import exited_as_removed, exited_on_unreadable_data
-from cluster.join import MAX_LAG, entries_to_apply, finish_join, has_data_of_removed_member, healthy_other
-from cluster.join import join_cluster, own_member, progress_from_backlog
+from cluster.join import MAX_LAG, entries_to_apply, finish_join, healthy_other, join_cluster, own_member
+from cluster.join import progress_from_backlog
 from cluster.live_cluster import LiveCluster
 from cluster.minor_upgrade import changes_minor, prepare_minor, watch
 from cluster.quota import quota_blockers, raises_quota
+from cluster.removed_member import has_data_of_removed_member
 from cluster.rolled_back import is_rolled_back, require_quorum_to_rejoin
-from cluster.snapshot import stamp
+from cluster.snapshot import archive_command
 from cluster.stop_rule import blockers
 from cluster.stopping import own_stop, permission_to_stop
 from cluster.undo_upgrade import has_to_undo_upgrade, undo_upgrade
@@ -29,6 +30,7 @@ from host.files import clear, has_wal, put_file
 from host.log import log
 from host.paths import CURRENT_PKI, DECLARED_PKI, DISK_MOUNT, ETC, MEMBER_WAS_HERE
 from host.systemd import is_awaiting_restart, is_down, restart_etcd, show_journal
+from host.warn import warn
 from inputs import Converge, Declared
 
 WAITING = "this member is waiting for a quorum"
@@ -123,13 +125,13 @@ def unhealthy_refusal(declared: Declared) -> Refusal:
 
 def unreadable_data(declared: Declared) -> Refusal:
     """Advises moving the data aside only if a healthy member has another copy."""
-    stop, data = "sudo systemctl stop etcd && sudo", f"{DISK_MOUNT}/data/member"
     if or_default(lambda: healthy_other(declared), default=""):
         prefix, _, index = declared.name.rpartition("controller-")
         command = f"'pulumi up' with --replace '**::{prefix}member-{index}-converge'"
-        fix = f"When every other member is healthy, move the data aside on that controller with '{stop} mv {data} {DISK_MOUNT}/archive-{stamp()}', and run {command}"
+        fix = f"When every other member is healthy, move the data aside on that controller with '{archive_command()}', and run {command}"
     else:
-        fix = f"No other member is healthy, so this may be the only copy: leave it in place, and first copy it with '{stop} cp -a {data} {DISK_MOUNT}/only-copy'. Bring the other members back, or restore a snapshot: docs/operate/restore.md"
+        copy = f"sudo systemctl stop etcd && sudo cp -a {DISK_MOUNT}/data/member {DISK_MOUNT}/only-copy"
+        fix = f"No other member is healthy, so this may be the only copy: leave it in place, and first copy it with '{copy}'. Bring the other members back, or restore a snapshot: docs/operate/restore.md"
     what = f"etcd cannot start on its own data on {declared.name}; the rollout stopped here"
     return Refusal("DATA_UNREADABLE", what, fix)
 
@@ -156,7 +158,9 @@ def wait_for_quorum(declared: Declared) -> None:
         # A crash-looping member serves no clients, and the old settings may be the cause, so apply the new ones.
         apply_declared(declared)
         start_declared()
-        log("etcd was in a crash loop; it is now starting with the declared configuration, and is waiting for a quorum")
+        warn(
+            "etcd was in a crash loop; it is now starting with the declared configuration, and is waiting for a quorum"
+        )
     else:
         # A partitioned member looks the same, and no later run would revisit it.
         what = f"{WAITING} and does not run the declared configuration; nothing was changed on {declared.name}"

@@ -9,7 +9,6 @@ from cluster.quota import DatabaseFull, clear_nospace_alarm
 from errors import Refusal
 from host import clock
 from host.clock import wait_until
-from host.log import log
 from host.warn import warn
 from inputs import Declared
 from urls import client_url
@@ -80,8 +79,9 @@ def remove(member: Member, declared: Declared) -> None:
     if status()["Leader"] == member.id and not move_leader(LOCAL, at=member.client_url):
         what = f"{member.name} is the leader, and the leadership transfer failed; nothing was removed"
         raise Refusal("LEADER_STAYS", what, "Run 'pulumi up' again")
-    log(f"removing {member.label}, which is no longer declared")
     remove_member(declared, member, LOCAL, asked=declared.endpoints)
+    # The preview announces a smaller controllerCount, but knows nothing of a member that was added by hand.
+    warn(f"removed the member {member.label} from the cluster, because the settings do not declare it")
 
 
 def print_members() -> None:
@@ -89,6 +89,6 @@ def print_members() -> None:
     found = members()
     if "not-plain" in "".join(map(str, found)):
         fix = "see MEMBER_LIST_INVALID in docs/operate/troubleshooting.md"
-        log(f"a member's name or client URL has unexpected characters, and is shown as 'not-plain': {fix}")
+        warn(f"a member's name or client URL has unexpected characters, and is shown as 'not-plain': {fix}")
     # The empty line sets the list apart from whatever the login has printed, which need not end with a newline.
     print("\n\n" + "\n".join(map(str, found)))

@@ -17,6 +17,7 @@ from host.files import clear, put_file, sync
 from host.log import log
 from host.paths import MEMBER_WAS_HERE
 from host.systemd import stop_etcd
+from host.warn import warn
 from inputs import Restore, RestoreRun
 
 
@@ -27,12 +28,16 @@ def restore(declared: RestoreRun) -> None:
     require_data_disk()
     # The Pulumi program checks this beforehand, but it cannot ask VMs that are stopped or missing.
     if declared.backup in restore_history():
-        log(f"{declared.backup} has already been restored here, so the data is left unchanged")
+        warn(f"{declared.backup} has already been restored here, so the data is left unchanged")
         return
     refuse_on(declared, restore_blockers(declared))
     built = built_in(MEMBER, declared) or replace_data(declared)
     log(f"restored {declared.backup}")
     if built.revision:
+        # This is not left to `start_revision`, which does not run here if the `restore` command has prepared the data.
+        if built.revision > int(declared.revision):
+            fix = "restart every client after this restore"
+            warn(f"the backup's revision {built.backup.revision} is ahead of the clock; {fix}")
         # The program compares this line across the members before it starts any of them.
         print(f"revision {built.revision}")
 

@@ -32,6 +32,17 @@ class Run:
     def reasons(self):
         return re.findall(r"^  - (.*)", self.stderr, re.M)
 
+    def warned(self, *fragments):
+        """Expects one warning for each fragment, in this order, and no other."""
+        warnings = re.findall(r": WARNING at \S+: (.*)", self.stderr)
+        assert len(warnings) == len(fragments), self.stderr
+        for warning, fragment in zip(warnings, fragments):
+            assert fragment in warning
+        return self
+
+    def without_warnings(self):
+        return self.warned()
+
     def ok(self):
         assert (self.exit_code, self.error) == (0, ""), self.stderr
         return self

@@ -200,7 +200,8 @@ SIMULATED = {
     "host.client_port": {"closed_client_port": nullcontext},
 }
 
-# Certificates, quotas, versions, backups and logs are not simulated. These functions do nothing, and find no problem.
+# Certificates, quotas, versions, backups, cluster IDs and logs are not simulated. These functions do nothing, and find
+# no problem.
 LEFT_OUT = {
     "backups.backup": "schedule_backups",
     "backups.first_backup": "make_first_backup",
@@ -211,7 +212,8 @@ LEFT_OUT = {
     "cluster.exit_reasons": "exited_as_removed exited_on_unreadable_data",
     "cluster.minor_upgrade": "changes_minor watch",
     "cluster.quota": "clear_nospace_alarm quota_blockers raises_quota",
-    "cluster.snapshot": "disk_space_blockers drop_old_archives save_snapshot",
+    "cluster.removed_member": "refuse_data_of_other_cluster",
+    "cluster.snapshot": "disk_space_blockers save_snapshot",
     "cluster.undo_upgrade": "has_to_undo_upgrade",
     "cluster.versions": "version_blockers",
     "host.client_port": "open_client_port",
@@ -220,6 +222,7 @@ LEFT_OUT = {
     "host.files": "clear sync take_lock",
     "host.log": "log",
     "host.systemd": "reset_failed_etcd show_journal",
+    "host.warn": "warn",
     "phases.bootstrap": "refuse_new_minor stage_certificates",
 }
 

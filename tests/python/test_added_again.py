@@ -3,6 +3,7 @@ After `etcdctl member remove` and `member add`, the cluster lists a new member a
 still has the data of the removed one.
 """
 
+import re
 from itertools import count
 
 import pytest
@@ -81,8 +82,40 @@ class TestTheRemovedMembersData:
 def test_a_member_that_was_removed_and_not_added_again_rejoins(node, cluster):
     node.write(DATABASE, "the old data")
     cluster.remove(cluster[0].member)
-    assert node.converge().ok().actions == JOINED[1:]
+    assert node.converge().ok().warned("may hold the only copy").actions == JOINED[1:]
     assert_rejoined(node)
+
+
+class TestTheOthersWereRestoredWithoutThisMember:
+    @pytest.fixture(autouse=True)
+    def restored_by_hand(self, node, cluster):
+        node.write(DATABASE, "the old data")
+        node.write(WAL, wal_of(node.etcd.member_id, cluster_id=CLUSTER_ID - 1))
+        cluster.remove(cluster[0].member)
+
+    def test_its_data_stays_and_the_first_advice_is_to_save_it(self, node):
+        run = node.converge().refused("DATA_OF_OTHER_CLUSTER", f"{CLUSTER_ID:x}", f"{CLUSTER_ID - 1:x}").untouched()
+        assert re.search(r"backup --on controller-0 --output (\S+\.db).* restore \1.* sudo mv ", run.error)
+
+    def test_it_rejoins_once_its_data_has_been_moved_as_advised(self, node):
+        data, archive = re.search(r"sudo mv (\S+) ([^ ']+)", node.converge().error).groups()
+        node.path(data).rename(node.path(archive))
+        node.converge().ok()
+        assert (node.etcd.serves, node.cluster.names()) == (True, ALL)
+        assert node.read(f"{archive}/snap/db") == "the old data"
+
+    def test_one_member_that_reports_the_other_id_is_enough(self, node, cluster):
+        cluster.refuse("endpoint status", at=1)
+        node.converge().refused("DATA_OF_OTHER_CLUSTER").untouched()
+
+    def test_members_that_report_no_id_are_not_called_another_cluster(self, node, cluster):
+        cluster.refuse("endpoint status")
+        node.converge().refused("MEMBER_UNHEALTHY").untouched()
+
+    def test_a_wal_without_an_id_is_archived_with_a_warning(self, node):
+        node.write(WAL, "damaged")
+        node.converge().ok().warned(node.archives()[0])
+        assert_rejoined(node)
 
 
 class TestOtherDataIsKept:

@@ -146,6 +146,6 @@ def test_once_every_ca_has_expired_bootstrap_restarts_etcd_with_the_new_one_with
     node.write(f"{PKI}/current/ca.pem", expired)
     for etcd in cluster.etcds:
         etcd.trusted = expired
-    run = node.bootstrap(pki.issue("renewed")).ok()
+    run = node.bootstrap(pki.issue("renewed")).ok().warned("every installed CA has expired")
     assert (run.actions, run.calls_with("systemctl restart")) == (RESTARTED, ["systemctl restart --no-block etcd"])
     assert node.etcd.trusted == pki.ca()

@@ -276,7 +276,7 @@ class TestWithoutMajority:
     def test_a_member_in_a_crash_loop_gets_changed_settings(self, node):
         node.etcd.crash_loop()
         node.declare(OTHER_ENV)
-        assert node.converge().ok().actions == STARTED
+        assert node.converge().ok().warned("crash loop").actions == STARTED
         assert node.read("/etc/etcd/etcd.env") == OTHER_ENV
 
     def test_a_stopped_member_does_not_get_changed_settings(self, node):

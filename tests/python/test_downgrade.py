@@ -107,7 +107,7 @@ class TestInProgress:
         assert node.etcd.version == CURRENT
 
     def test_it_is_cancelled_without_a_restart_if_no_member_has_downgraded(self, node):
-        assert requests(node.converge(CURRENT).ok().untouched()) == ["cancel"]
+        assert requests(node.converge(CURRENT).ok().untouched().warned("cancelling the downgrade")) == ["cancel"]
 
     def test_the_phase_fails_if_it_cannot_be_cancelled(self, node, cluster):
         cluster.refuse("downgrade cancel", "etcdserver: request timed out")

@@ -90,9 +90,9 @@ class TestFreshController:
 
     def test_a_container_without_routing_rules_gets_a_warning(self, node):
         node.skipped_units.add(METADATA_UNIT)
-        assert "stays open" in install(node).ok().stderr
+        install(node).ok().warned("stays open")
         node.skipped_units.clear()
-        assert "stays open" not in install(node).ok().stderr
+        install(node).ok().without_warnings()
 
     @pytest.mark.parametrize(
         "units, code", [({METADATA_UNIT}, "METADATA_OPEN"), ({"ssh.service", "sshd.service"}, "SSHD_REFUSED")]

@@ -3,6 +3,7 @@
 import re
 
 import pytest
+from cluster.snapshot import NEWEST_BACKUP
 from fake_cluster import client_url, initial_cluster, peer_url
 from fake_controller import DATABASE, DISK, PERMIT
 from phase_run import STARTED
@@ -83,14 +84,30 @@ class TestLostData:
         assert node.read(f"{DISK}/{archive}/member/snap/db") == "some of it"
         assert node.path(f"{DISK}/{archive}/member").stat().st_ino == inode
 
-    def test_older_archives_are_deleted_unless_somebody_else_made_them(self, node):
+    def test_older_archives_are_kept_and_a_warning_names_the_new_one(self, node):
         node.write(DATABASE, "some of it")
-        for name in ("archive-20200101T000000Z", "archive-2019-before-the-move", "archive-of-the-old-cluster"):
-            node.write(f"{DISK}/{name}/db", "")
-        node.converge().ok()
-        first, newest, last = node.archives()
-        assert (first, last) == ("archive-2019-before-the-move", "archive-of-the-old-cluster")
-        assert re.fullmatch(r"archive-\d{8}T\d{6}Z", newest) and node.exists(f"{DISK}/{newest}/member")
+        older = ["archive-20200101T000000Z", "archive-20210101T000000Z"]
+        for name in older:
+            node.write(f"{DISK}/{name}/db", name)
+        run = node.converge().ok()
+        *kept, newest = node.archives()
+        assert [node.read(f"{DISK}/{name}/db") for name in kept] == older
+        assert re.fullmatch(r"archive-\d{8}T\d{6}Z", newest)
+        run.warned("removed its old member", f"{DISK}/{newest}")
+
+    def test_a_join_that_fails_later_has_named_its_archive(self, node, cluster):
+        node.write(DATABASE, "some of it")
+        cluster.refuse("member add", "etcdserver: unhealthy cluster")
+        node.converge().refused("MEMBER_CHANGE_REFUSED").warned("removed its old member", node.archives()[0])
+
+    def test_a_snapshot_that_cannot_be_uploaded_causes_a_warning(self, node):
+        NEWEST_BACKUP.write_text("my-backups")
+        node.storage.fail(403)
+        node.converge().ok().warned("was not uploaded", "removed its old member")
+
+    def test_a_client_port_that_cannot_be_blocked_causes_a_warning(self, node):
+        node.before_call("rule add", lambda: (2, "", "RTNETLINK answers: Operation not permitted"))
+        node.converge().ok().warned("removed its old member", "could not block the client port")
 
     def test_it_retries_until_the_cluster_accepts_a_learner(self, node, cluster):
         cluster.refuse("member add", "etcdserver: unhealthy cluster")
@@ -181,7 +198,7 @@ class TestInterruptedJoin:
 
     def test_of_a_new_controller_does_not_keep_a_lost_member_from_rejoining(self, node, cluster):
         cluster.add(3, learner=True)
-        assert "which never started" in node.converge(size=5).ok().stderr
+        node.converge(size=5).ok().warned("removed its old member", "which never started")
         assert_joined_once(node)
 
     def test_promotes_the_learner_although_another_member_briefly_has_a_stale_list(self, node, cluster):
@@ -217,7 +234,9 @@ class TestJoinIsRefused:
         assert f"{client_url(1)} not healthy; {client_url(2)} not healthy" in run.stderr
 
     def test_for_the_only_member(self, lost):
-        lost(size=1).converge().refused("NO_QUORUM").untouched()
+        run = lost(size=1).converge().refused("NO_QUORUM", "restore").untouched()
+        # The same run may just have deleted the data disk.
+        assert "nothing was changed" not in run.error
 
     def test_while_a_member_answers_but_has_no_quorum(self, node, cluster):
         cluster[2].stop()

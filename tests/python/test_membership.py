@@ -34,7 +34,7 @@ def test_an_unsafe_name_is_replaced_and_reported_but_blocks_nothing(node, cluste
     cluster[2].member.name = "x, y\r::stop-commands::z"
     run = node.membership().ok()
     assert run.stdout == listing(cluster, "controller-0", "controller-1", "not-plain")
-    assert "MEMBER_LIST_INVALID" in run.stderr
+    run.warned("removed the member controller-3", "MEMBER_LIST_INVALID")
 
 
 def test_it_prints_no_list_when_etcdctl_is_killed(node):

@@ -34,7 +34,7 @@ class TestFullDatabase:
         node.kill_before("systemctl reset-failed")
         node.converge().killed()
         assert node.read("/etc/etcd/etcd.env") == quota(128)
-        assert node.converge().ok().actions == RESTARTED
+        assert node.converge().ok().warned("continuing without the lock").actions == RESTARTED
 
     @pytest.mark.parametrize("env", [quota(63), f"{quota(64)}ETCD_PRE_VOTE=true\n"], ids=["smaller", "other setting"])
     def test_a_member_does_not_restart_for_anything_else(self, node, env):

@@ -77,7 +77,7 @@ def test_the_same_backup_is_not_restored_twice(node):
 
 def test_a_copy_of_a_database_file_is_restored_although_it_has_no_checksum(node):
     node.storage.objects[NAME] = database_of("the survivor's data")
-    restore(node).ok()
+    restore(node).ok().warned("has no checksum")
     assert node.path(DATABASE).read_bytes() == database_of("the survivor's data")
 
 

@@ -487,3 +487,18 @@ def test_a_stop_counts_only_until_the_member_writes_again(node):
     assert state(node)["mayHaveNewWrites"] is False
     node.write(wal, "a write after `systemctl start etcd`")
     assert state(node)["mayHaveNewWrites"] is True
+
+
+class TestThePhaseWarns:
+    @pytest.mark.parametrize("is_prepared", [False, True])
+    @pytest.mark.parametrize("revision, warnings", [(82, []), (NOW_US, ["restart every client"])], ids=["no", "yes"])
+    def test_of_a_backup_that_is_ahead_of_the_clock(self, node, is_prepared, revision, warnings):
+        node.storage.objects[NAME] = snapshot_of(f"revision={revision}")
+        if is_prepared:
+            prepare(node).ok()
+        stop_all(node)
+        assert ("prepared earlier" in restore(node).ok().warned(*warnings).stderr) == is_prepared
+
+    def test_if_it_leaves_the_data_alone_because_the_backup_was_restored_before(self, node):
+        restore_and_start(node, BACKUP)
+        restore(node).ok().untouched().warned("has already been restored")

@@ -5,7 +5,8 @@ import os
 from datetime import datetime
 
 import pytest
-from fake_controller import DATABASE, DISK
+from fake_cluster import CLUSTER_ID, wal_of
+from fake_controller import DATABASE, DISK, WAL
 from phases import install as install_phase
 from test_install import install
 
@@ -42,6 +43,15 @@ def test_a_member_rejoins_once_for_each_copy_of_its_disk(node):
         node.converge().ok()
         assert node.etcd.serves
         assert (node.etcd.member_id != old_id) == rejoins
+
+
+def test_a_copy_from_an_earlier_cluster_rejoins_and_a_warning_names_its_archive(node, cluster):
+    node.write(WAL, wal_of(node.etcd.member_id, cluster_id=CLUSTER_ID - 1))
+    cluster.remove(cluster[0].member)
+    set_last_write(node, SUNDAY)
+    set_up_new_vm(node, MONDAY)
+    node.converge().ok().warned(node.archives()[0])
+    assert node.etcd.serves
 
 
 def test_a_copy_that_has_been_in_use_under_an_earlier_release_keeps_its_member(node):

@@ -43,7 +43,7 @@ def write_raft_snapshot(node, name, seconds_after_upgrade):
 
 class TestRollsBack:
     def test_in_bootstrap_which_runs_on_all_controllers_at_once(self, node):
-        assert_rolled_back(node, bootstrap(node))
+        assert_rolled_back(node, bootstrap(node).warned(f"rolling back to {OLD}"))
 
     def test_in_converge_without_waiting_for_the_others(self, node):
         run = node.converge(OLD)
@@ -64,13 +64,13 @@ class TestRollsBack:
     def test_and_archives_only_the_raft_snapshots_of_the_new_version(self, node):
         write_raft_snapshot(node, "old.snap", -60)
         write_raft_snapshot(node, "new.snap", 60)
-        assert_rolled_back(node, bootstrap(node))
+        assert_rolled_back(node, bootstrap(node).warned("rolling back", f"{DISK}/archive-"))
         assert node.list(SNAP) == ["db", "old.snap"]
         assert [node.list(f"{DISK}/{archive}") for archive in node.archives()] == [["new.snap"]]
 
     def test_and_keeps_the_only_raft_snapshot_if_the_log_does_not_start_before_it(self, node):
         write_raft_snapshot(node, "new.snap", 60)
-        assert_rolled_back(node, bootstrap(node))
+        assert_rolled_back(node, bootstrap(node).warned("rolling back", "keeping the raft snapshots"))
         assert node.list(SNAP) == ["db", "new.snap"]
 
     def test_according_to_the_last_cluster_version_in_the_journal(self, node):

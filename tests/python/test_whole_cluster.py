@@ -6,15 +6,15 @@ from fake_controller import OTHER_ENV
 from phase_run import RESTARTED
 
 
-def up(nodes, version=None, certificates=None, **changes):
-    """Returns what `converge` did on each controller."""
+def up(nodes, version=None, certificates=None, removes=(), **changes):
+    """Returns what `converge` did on each controller. Only the removal of a member may cause a warning."""
     changes = {"version": version, "size": len(nodes), **changes}
     mode = changes.pop("mode", "update")
     for node in nodes:
         node.install_release(version or node.deployment.version)
-        node.bootstrap(certificates, mode=mode, **changes).ok()
-    actions = [node.converge(**changes).ok().actions for node in nodes]
-    nodes[0].membership(**changes).ok()
+        node.bootstrap(certificates, mode=mode, **changes).ok().without_warnings()
+    actions = [node.converge(**changes).ok().without_warnings().actions for node in nodes]
+    nodes[0].membership(**changes).ok().warned(*removes)
     assert nodes[0].cluster.names() == [node.name for node in nodes]
     assert all(node.etcd.serves for node in nodes)
     return actions
@@ -30,7 +30,7 @@ def test_a_new_cluster_is_created_and_a_second_run_changes_nothing(deploy, size)
 def test_the_cluster_grows_and_shrinks(node):
     nodes = [node.deployment.controller(index) for index in range(5)]
     assert [actions[-1:] for actions in up(nodes)] == [[], [], [], ["promote controller-3"], ["promote controller-4"]]
-    assert up(nodes[:3]) == [[], [], []]
+    assert up(nodes[:3], removes=["controller-3", "controller-4"]) == [[], [], []]
 
 
 @pytest.mark.parametrize(

@@ -45,7 +45,7 @@ describe("the last phase of an up", () => {
     node.write("/fake/storage/answer", "403 denied");
     expect(finishUp()).toEqual([
       expect.stringMatching(
-        /^backupBucket: the first backup to "my-backups" failed: .* add-iam-policy-binding .* systemctl start etcd-backup/,
+        /^controller-0: backupBucket: the first backup to "my-backups" failed: .* add-iam-policy-binding .* systemctl start etcd-backup/,
       ),
     ]);
   });
