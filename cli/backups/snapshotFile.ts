@@ -34,6 +34,11 @@ const PACKED_FORMATS = [
   { format: "tar", offset: 257, magic: "7573746172", unpack: "tar -xf FILE" },
 ];
 
+/** A copy of a member's database is a whole number of pages. A snapshot has a checksum after them. */
+export function lacksChecksum(sizeBytes: number): boolean {
+  return sizeBytes % PAGE_BYTES === 0;
+}
+
 /**
  * Checks everything about a file except its structure, which needs etcd's tools.
  *

@@ -25,7 +25,7 @@ import {
   whyNotServing,
 } from "../members/survey";
 import { openAndAnnounce } from "../stack";
-import { out, sayIfInterrupted } from "../terminal";
+import { out, progress, sayIfInterrupted } from "../terminal";
 
 export const reboot = defineCommand({
   name: "reboot",
@@ -86,6 +86,7 @@ async function restartInTurn(controller: StackController, holder: string, pause:
   for (let waited = 0; ; waited += PAUSE_S) {
     const verdict = await controller.ask("reboot", { holder }).catch((error: ControllerError) => error);
     const hasFailed = verdict instanceof Error;
+    if (!hasFailed && verdict.warning) progress(`warning: ${name}: ${verdict.warning}`);
     if (!hasFailed && verdict.answer === "yes") return;
     if (hasFailed) failures++;
     // Unlike a defragmentation, this request is short, so a time limit means that the VM went down under it.

@@ -1,6 +1,7 @@
 import type { RestoreLimits } from "../../core/controller/phases";
 import { backupTime, revisionWarning } from "../../core/etcd/backup";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
+import { lacksChecksum } from "../backups/snapshotFile";
 import { bucketOf } from "../backups/storage";
 import { formatRelative, formatTime } from "../format";
 import { isDiskGone } from "../members/machines";
@@ -71,6 +72,9 @@ export function describeLosses(source: Source, limits: RestoreLimits, context: R
       `${namesOf(silent)} did not answer. A data disk that still exists there may have newer data.`,
     damaged.length > 0 &&
       `etcd cannot read its data on ${namesOf(damaged)}. That data may be newer, and is kept in /mnt/disks/etcd/archive-*.`,
+    source.sizeBytes &&
+      lacksChecksum(source.sizeBytes) &&
+      "The source has no checksum, so only its structure and length can be checked. That is normal for a copy of a member's database file.",
     revisionWarning(limits.etcdVersion),
     quotaWarning(file?.databaseBytes ?? source.sizeBytes ?? survivor?.status.sizeBytes ?? 0, limits),
   ].filter(Boolean);
@@ -112,7 +116,7 @@ export function describeNextSteps(
       ? [`Check that a backup of the restored data has been made: ${toolCommand("backup list", options)}`]
       : []),
     `Commit the stack's configuration file, which now has ${options.configKey}.`,
-    "When everything works, remove the old data in /mnt/disks/etcd/archive-* on each controller.",
+    "The old data is in /mnt/disks/etcd/archive-* on each controller, and may hold the only copy of some writes. Remove it once you are sure that you do not need them.",
   ];
   return `\nRestored ${address}\n\nNext:\n${steps.map((step, index) => `  ${index + 1}. ${step}\n`).join("")}`;
 }

@@ -85,6 +85,7 @@ export function pulumiStack(
     if (finished.exitCode !== 0) signal.throwIfAborted();
     return finished;
   };
+  const shownWarnings = new Set<string>();
   return {
     facts: () => factsIn(openStack(target), target),
     async machines(names) {
@@ -131,12 +132,15 @@ export function pulumiStack(
         onOutput: target.verbose ? err : undefined,
       });
       const diagnostics = diagnosticsIn(stdout);
+      // A failed attempt may be retried without showing its error, and the next one skips the phases that succeeded.
+      for (const warning of diagnostics.match(/(?<=^ +)warning: .*/gm) ?? []) {
+        if (!target.verbose && !shownWarnings.has(warning)) progress(warning);
+        shownWarnings.add(warning);
+      }
       if (exitCode !== 0)
         throw new Error(
           `\`pulumi up\` failed:\n${`${diagnostics}\n${stderr}`.trim()}\nIf it was killed, see docs/operate/troubleshooting.md#recover-from-a-killed-run`,
         );
-      const warnings = target.verbose ? [] : (diagnostics.match(/(?<=^ +)warning: .*/gm) ?? []);
-      for (const warning of new Set(warnings)) progress(warning);
     },
   };
 }

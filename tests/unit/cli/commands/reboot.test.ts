@@ -113,3 +113,15 @@ test("an unreachable controller stops the command before any reboot", async () =
     calls: [],
   });
 });
+
+test("a reboot without the stop lock prints the controller's warning", async () => {
+  const [controller] = changingControllers([], [DUE, {}]) as [StackController];
+  const ask: StackController["ask"] = async (request, ...rest) => ({
+    ...(await controller.ask(request, ...rest)),
+    ...(request === "reboot" ? { warning: "continuing without the lock" } : {}),
+  });
+  await runReboot({}, [{ ...controller, ask }], async () => undefined);
+  expect(jest.mocked(process.stderr.write).mock.calls.join()).toContain(
+    "warning: controller-0: continuing without the lock",
+  );
+});

@@ -2,6 +2,7 @@ import { runPulumi } from "../../../../cli/pulumi";
 import { pulumiStack } from "../../../../cli/restore/restoreStack";
 import { ENDED_EARLY } from "../../../../core/plan/messages";
 import { CONFIRMED_BACKUP_VARIABLE } from "../../../../core/plan/restore";
+import { captureOutput } from "../../../captureOutput";
 import { ROOT } from "../../repository";
 import { preview, stack } from "../guard/steps";
 import { OLD } from "./world";
@@ -51,4 +52,21 @@ test("a failed preview says why the program has ended early", async () => {
     .mockResolvedValue({ exitCode: 1, stdout: JSON.stringify({ diagnostics }), stderr: "" });
   const restoreStack = pulumiStack({ cwd: ROOT }, new AbortController().signal);
   await expect(restoreStack.preview("restoreFrom", OLD)).rejects.toThrow(/^.* the reason\nit failed$/);
+});
+
+test("each warning of `up` is printed once, including those of an attempt that failed and was retried", async () => {
+  const ended = (exitCode: number, ...warnings: string[]) => ({
+    exitCode,
+    stdout: `Diagnostics:\n  etcd-on-gce:index:EtcdCluster (etcd):\n${warnings.map((text) => `    warning: ${text}\n`).join("")}`,
+    stderr: "",
+  });
+  jest
+    .mocked(runPulumi)
+    .mockResolvedValueOnce(ended(1, "controller-0: first", "both"))
+    .mockResolvedValueOnce(ended(0, "both", "controller-1: second"));
+  const restoreStack = pulumiStack({ cwd: ROOT }, new AbortController().signal);
+  const { stderr } = await captureOutput(() =>
+    restoreStack.up(OLD, []).catch(() => restoreStack.up(OLD, [])),
+  );
+  expect(stderr).toBe("warning: controller-0: first\nwarning: both\nwarning: controller-1: second\n");
 });

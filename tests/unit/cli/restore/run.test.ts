@@ -112,6 +112,15 @@ test.each([
   expect(printed() + notes()).toMatch(/warning: .*98% of the quota.*quotaBackendBytes to at least 1225000/);
 });
 
+// The restore phase reuses the prepared data, so it never sees the file.
+test.each([
+  [8192, true],
+  [8192 + 32, false],
+])("a backup of %i bytes causes a warning that it has no checksum: %s", async (backupBytes, warns) => {
+  await Object.assign(new World({}), { backupBytes }).restore(OLD);
+  expect(/warning: .*no checksum/.test(printed())).toBe(warns);
+});
+
 describe("with a second cluster in the stack", () => {
   const beside = (isUnchanged: boolean) => {
     const command = urnOf(COMMAND_TYPE, restoreName("green-member-0", OLD));
