@@ -2,7 +2,7 @@ import { shellQuote } from "../../core/controller/shell";
 import { printable } from "../../core/printable";
 import { type Route, type Target, toolCommand } from "../../core/toolCommand";
 import { defineCommand, withRouteOptions } from "../command";
-import { etcdctlCommand, snapshotFileIn } from "../ssh/etcdctl";
+import { etcdctlCommand, mayReadStdin, snapshotFileIn } from "../ssh/etcdctl";
 import { sshSession } from "../ssh/session";
 import { err } from "../terminal";
 
@@ -19,9 +19,12 @@ Exit code: etcdctl's own, 255 if ssh failed, 2 if the stack could not be read.`,
       .allowUnknownOption()
       .passThroughOptions(),
   run: (options, [words]) =>
-    sshSession(options, options.on, [etcdctlCommand(words)], (controller) => {
-      const file = snapshotFileIn(words);
-      if (file) err(`${printable(snapshotNotice(file, controller, options))}\n`);
+    sshSession(options, options.on, [etcdctlCommand(words)], {
+      stdin: mayReadStdin(words) ? "inherit" : "ignore",
+      onSuccess(controller) {
+        const file = snapshotFileIn(words);
+        if (file) err(`${printable(snapshotNotice(file, controller, options))}\n`);
+      },
     }),
 });
 

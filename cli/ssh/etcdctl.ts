@@ -33,6 +33,20 @@ const GLOBAL_FLAGS = {
   "write-out": { ...WITH_VALUE, short: "w" },
 } as const;
 
+const COMMANDS_WITHOUT_INPUT = [
+  "alarm",
+  "compaction",
+  "defrag",
+  "del",
+  "endpoint",
+  "get",
+  "lease",
+  "member",
+  "move-leader",
+  "role",
+  "snapshot",
+];
+
 /** The shell command that runs etcdctl on a controller, with the flags of Kubernetes The Hard Way's verification. */
 export function etcdctlCommand(words: readonly string[]): string {
   // A repeated --endpoints adds to the list, so ours would make `defrag` stall a member that the user did not name. For
@@ -50,6 +64,16 @@ export function snapshotFileIn(words: readonly string[]): string | undefined {
   return command === "snapshot" && subcommand === "save" && !values.help && !values.h ? file : undefined;
 }
 
+/** False only if etcdctl is known to read no input with these arguments. */
+export function mayReadStdin(words: readonly string[]): boolean {
+  const { values, positionals } = parse(words);
+  const [command = "", ...operands] = positionals;
+  const asksForPassword = typeof values.user === "string" && !values.user.includes(":") && !values.password;
+  if (asksForPassword || words.some((word) => /\/(stdin|fd\/0)$/.test(word))) return true;
+  return command === "put" ? operands.length < 2 : !COMMANDS_WITHOUT_INPUT.includes(command);
+}
+
 function parse(words: readonly string[]): { values: Record<string, unknown>; positionals: string[] } {
-  return parseArgs({ args: [...words], options: GLOBAL_FLAGS, strict: false });
+  // The ID after `put --lease` must not be taken for the key's value.
+  return parseArgs({ args: [...words], options: { ...GLOBAL_FLAGS, lease: WITH_VALUE }, strict: false });
 }

@@ -76,3 +76,39 @@ test.each([
 ])("`%s` with exit code %i saves nothing, and gets no notice", async (words, exitCode) => {
   expect(await run(words, exitCode)).toMatchObject({ result: exitCode, stdout: "", stderr: "" });
 });
+
+async function stdinOf(words: string) {
+  await run(words);
+  const [, , stdio] = jest.mocked(runSsh).mock.lastCall ?? [];
+  return Array.isArray(stdio) ? stdio[0] : stdio;
+}
+
+test.each([
+  "get key",
+  "-w json del --prefix key",
+  "get txn",
+  "put key value",
+  "put --lease 12 -- key -1",
+  "lease revoke 12",
+  "member remove 12",
+  "--user root:secret get key",
+  "get key --user=root --password secret",
+])("`%s` leaves stdin to the loop that it runs in", async (words) => {
+  expect(await stdinOf(words)).toBe("ignore");
+});
+
+test.each([
+  "put key",
+  "put get",
+  "put key --lease 12",
+  "txn",
+  "watch -i",
+  "user add name",
+  "user passwd name --interactive=false",
+  "--user root get key",
+  "del key --user=root --password=",
+  "get key --cacert=/dev/stdin",
+  "a-future-command",
+])("`%s` gets stdin", async (words) => {
+  expect(await stdinOf(words)).toBe("inherit");
+});
