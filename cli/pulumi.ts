@@ -25,6 +25,9 @@ export const PULUMI_ENV = {
   PULUMI_OPTION_ALL: undefined,
   // The commands that need secrets ask for them.
   PULUMI_OPTION_SHOW_SECRETS: undefined,
+  // With these, `refresh` and `destroy` run the program, which fails if a VM is stopped.
+  PULUMI_RUN_PROGRAM: undefined,
+  PULUMI_OPTION_RUN_PROGRAM: undefined,
 };
 
 /**

@@ -23,6 +23,9 @@ const UNPREDICTED_ADVICE =
 const MEMBER_DOWN_ADVICE =
   `For a member that is down, \`${toolCommand("status")}\` prints the fix. If this run removes that member or ` +
   "replaces its data disk, first go back to the settings that keep it, and run `pulumi up --refresh`.";
+/** With that flag, these operations run the program too, which cannot tell them from an `up`. */
+const RUN_PROGRAM_ADVICE =
+  "If this was `pulumi destroy` or `pulumi refresh`, run it again without --run-program and PULUMI_RUN_PROGRAM instead.";
 const UNFOUNDED_ADVICE =
   "If this cluster has never served clients, delete its VMs in Google Cloud, which keeps their data disks, and run `pulumi up --refresh`.";
 
@@ -141,7 +144,7 @@ class DrivenController implements ControllerSteps {
       if (this.isRunning)
         await this.fail(`${name}: its VM is not running any more, so no further VM was touched; ${advice}`);
       const message = `${name}: its VM is still stopped; ${advice}`;
-      if (outcome === "not-started") this.cluster.driver.failAtEnd(message);
+      if (outcome === "not-started") this.cluster.driver.failAtEnd(`${message}. ${RUN_PROGRAM_ADVICE}`);
       else this.driver.log("warn", message);
     }
     this.isRunning = outcome === "untouched" || outcome === "restarted";

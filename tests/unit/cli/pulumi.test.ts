@@ -21,9 +21,11 @@ test("settings that change what we parse do not reach Pulumi, but their other op
     PULUMI_OPTION_FILE: "state.json",
     PULUMI_OPTION_VERSION: "1",
     PULUMI_OPTION_ALL: "true",
+    PULUMI_OPTION_RUN_PROGRAM: "true",
+    PULUMI_RUN_PROGRAM: "true",
   };
   const { stdout } = await runPulumi({}, ["up"], { env });
   rmSync(bin, { recursive: true });
-  expect(stdout).not.toContain("STREAMING");
+  expect(stdout).not.toMatch(/STREAMING|RUN_PROGRAM/);
   expect(stdout.match(/(?<=^PULUMI_OPTION_).*/gm)?.sort()).toEqual(["COLOR=never", "PARALLEL=4"]);
 });

@@ -36,7 +36,8 @@ test.each(["RUNNING", "TERMINATED"])(
   "a VM that stays stopped with desiredStatus %s fails the run, which still applies everything else",
   async (desiredStatus) => {
     const { error, resources, isRecorded, one } = await upWithStoppedVm({ desiredStatus });
-    expect(error).toBe(ADVICE);
+    expect(error).toContain(ADVICE);
+    expect(error).toMatch(/`pulumi destroy`.*without --run-program/);
     expect(resources.map(({ name }) => name)).toContain("etcd-membership");
     expect(one("etcd-protection").inputs.input).toBe(false);
     expect(isRecorded).toBe(true);
