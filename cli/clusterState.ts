@@ -15,6 +15,11 @@ export const IF_THE_CLUSTER_EXISTS =
   "If the cluster exists, do not run `pulumi stack init` or `pulumi up`. Check that you are logged in to the right backend, " +
   "or recover the state: docs/operate/disasters.md#recover-the-state";
 
+export const VM_NOT_IN_STATE_GUIDE = "docs/operate/troubleshooting.md#a-vm-is-missing-from-the-state";
+
+/** Follows the advice to run `pulumi up`, which cannot adopt a VM that was removed from the state. */
+export const IF_A_VM_EXISTS = `If that fails with error 409 because a VM already exists, see ${VM_NOT_IN_STATE_GUIDE}`;
+
 export const NO_CONTROLLERS = `the stack's state has no controllers. For a new cluster, run \`pulumi up\` first.\n${IF_THE_CLUSTER_EXISTS}`;
 
 /** What the stack's state knows about one controller. After a failed `up` or a refresh, any part can be missing. */

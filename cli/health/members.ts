@@ -2,6 +2,7 @@
 
 import type { FailureKind } from "../../client/errors";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
+import { VM_NOT_IN_STATE_GUIDE } from "../clusterState";
 import { instanceCommand, type Machine, stepFor, vmsInTheWay } from "../members/machines";
 import { isMajority } from "../members/membership";
 import { type Reached, reached, type Surveyed } from "../members/survey";
@@ -136,6 +137,14 @@ function diagnoseSsh(member: Silent, machine: Machine | undefined, evidence: Evi
       ...finding,
       advice: "Check whether its VM is running: docs/operate/incidents.md#3-are-the-vms-running",
       command: "gcloud compute instances list",
+    };
+  if (member.kind === "no-vm")
+    return {
+      ...finding,
+      advice:
+        "Its member may be healthy. If a `pulumi up` is still running, wait for it, and if one was killed, " +
+        `run \`${toolCommand("recover", target)}\`. Otherwise put the earlier state back, or delete the VM while all other members are healthy. ` +
+        `Then run \`${pulumiCommand("up --refresh", target)}\`: ${VM_NOT_IN_STATE_GUIDE}`,
     };
   if (reached(evidence.members).length === 0)
     return {

@@ -70,6 +70,13 @@ describe("one member that is down", () => {
     members: [{}, new ControllerError(kind, "its error"), {}],
   });
   const lost = (machine: object): Situation => ({ members: [{}, "lost", {}], machines: { 1: machine } });
+
+  test("a running VM that the state lacks is not called hung, and gets both ways out", () => {
+    const { ids, text } = judged({ ...failing("no-vm"), machines: { 1: {} } });
+    expect(ids).toEqual(["member-unreachable"]);
+    expect(text).toMatch(/may be healthy.*earlier state.*delete the VM.*#a-vm-is-missing-from-the-state/);
+    expect(text).not.toMatch(/hung|reset/);
+  });
   const gcloud = (verb: string) =>
     `gcloud compute instances ${verb} controller-1 --project=my-project --zone=us-west1-b`;
   const REFRESH = "pulumi up --refresh --stack prod";

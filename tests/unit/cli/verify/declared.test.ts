@@ -32,7 +32,9 @@ test("a member is read from its commands, with secrets decrypted", () => {
 });
 
 test("a cluster whose first up never finished cannot be compared", () => {
-  expect(() => read(without("etcd-membership"))).toThrow("run `pulumi up` until it succeeds");
+  expect(() => read(without("etcd-membership"))).toThrow(
+    /run `pulumi up` until it succeeds.*#a-vm-is-missing-from-the-state/,
+  );
 });
 
 test.each(["member-1-converge", "member-1-bootstrap"])(
