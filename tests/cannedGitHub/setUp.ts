@@ -1,6 +1,6 @@
 import type { Json } from "../cannedGoogle/cloud";
 import type { Gcloud } from "../cannedGoogle/laptop";
-import { blocksBelow } from "../e2e/harness/page";
+import { manualBlock } from "../manual/blocks";
 import { read } from "../unit/repository";
 import { setUpByHand } from "./byHand";
 import { TEAM } from "./state";
@@ -37,7 +37,8 @@ function stateOf({ google, github }: Workplace): Json {
 /** The cases that run both with the quick stand-ins and with the real gh and gcloud. */
 export function testGitHubSetUp(tools: Gcloud): void {
   const world = new Workplace(tools);
-  const [setUp = "", audit = ""] = blocksBelow("github-actions.md", "Set it up once");
+  const setUp = manualBlock("set-up-github");
+  const audit = manualBlock("audit-github");
   let byHand: Json | undefined;
 
   test(

@@ -55,7 +55,9 @@ test("the runbook's commands raise the quota when live data fills the database",
   expect((await typeBlocks(lab.dir, [DEFRAGMENT])).output).toContain(
     "the data itself nearly fills the quota",
   );
-  await mustType(lab.dir, [RAISE], { QUOTA: "4GiB" });
+  expect(await mustType(lab.dir, [RAISE], { QUOTA: "4GiB" })).toMatch(
+    /warning: controller-\d: continuing without the lock/,
+  );
   await expectWrites();
 }, 900_000);
 

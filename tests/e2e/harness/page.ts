@@ -1,15 +1,4 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import type { Lab } from "./lab";
-
-/** Returns the shell blocks below a heading, verbatim. @param page a file in docs/operate. */
-export function blocksBelow(page: string, heading: string): string[] {
-  const text = readFileSync(join(__dirname, "../../../docs/operate", page), "utf8");
-  const section = text.split(/^## /m).find((part) => part.startsWith(`${heading}\n`)) ?? "";
-  const blocks = [...section.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, block = ""]) => block);
-  if (blocks.length === 0) throw new Error(`no commands below ${heading} of ${page}`);
-  return blocks;
-}
 
 /** A line that gives a variable a constant value, such as `CLUSTER=etcd`. */
 const CONSTANT = /^(\w+)=([\w.-]*)$/gm;

@@ -5,7 +5,7 @@ import { recommendedRelease } from "../../../core/etcd/upgrades";
 import { memberOf } from "../../cannedGoogle/cloud";
 import { PULUMI_CLOUD } from "../../cannedGoogle/quickPulumi";
 import { ADMIN, INIT, PROJECT, World, YOU } from "../../cannedGoogle/world";
-import { blocksBelow } from "../../e2e/harness/page";
+import { manualBlock } from "../../manual/blocks";
 
 // Runs `init` and the selftest's checks against the canned Google. logins.test.ts follows the docs as each kind of user.
 
@@ -244,7 +244,7 @@ describe("as an Owner", () => {
   test("the documented commands switch a running cluster to OS Login", async () => {
     await ready();
     await world.laptop.must("source Pulumi.dev.env && pulumi up --stack dev");
-    const [block = ""] = blocksBelow("networks-and-ssh.md", "OS Login");
+    const block = manualBlock("set-up-os-login");
     await world.laptop.must(block.replaceAll(/\bprod\b/g, "dev").replace("--os-login", "--os-login --yes"));
     const report = await ready("--os-login");
     expect(report).toMatch(/ok +Permissions: .* on etcd-ssh@/);

@@ -6,7 +6,7 @@ import { parse } from "yaml";
 import { main } from "../../../../cli/main";
 import { captureOutput } from "../../../captureOutput";
 import { issue, makeRoot } from "../../../companyPki";
-import { read } from "../../repository";
+import { manualBlock } from "../../../manual/blocks";
 import { clusterUrn, exportOf, filesOf, outputsSignedBy, secret } from "./credentialsStack";
 
 // The tests may run as root, whom no permission stops, so a failing disk has to be simulated.
@@ -71,7 +71,7 @@ test("it creates a private directory with three private files, from one read of 
 });
 
 test("stdout is the manual's block for kubeadm, with the stack's endpoints", async () => {
-  const [, documented = ""] = /^```yaml\n(.*?)^```$/ms.exec(read("docs/operate/control-plane.md")) ?? [];
+  const documented = manualBlock("kubeadm-configuration");
   const external = { ...parse(documented).etcd.external, endpoints: OUTPUTS.endpoints };
   expect(parse((await run()).stdout)).toEqual({ etcd: { external } });
 });
