@@ -155,7 +155,7 @@ BREAKS = [
         "tests/unit/components/resources/clusterRestore.test.ts",
     ),
     Break(
-        "components/rollout/schedule.ts",
+        "components/rollout/restoreAdmission.ts",
         "includesBackup(history, backup)",
         "false",
         "tests/unit/components/resources/clusterRestore.test.ts",
@@ -184,7 +184,7 @@ BREAKS = [
         "tests/unit/cli/health/paths.test.ts",
     ),
     Break(
-        "components/rollout/schedule.ts",
+        "components/rollout/restoreAdmission.ts",
         "await requireConsent(plan, cluster, answers);",
         "",
         "tests/unit/components/rollout/restoreConsent.test.ts",

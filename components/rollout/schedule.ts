@@ -1,8 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
-import { includesBackup } from "../../core/etcd/backup";
 import { STOPPED_TITLE } from "../../core/plan/messages";
 import type { Plan } from "../../core/plan/plan";
-import { CONFIRMED_BACKUP_VARIABLE } from "../../core/plan/restore";
 import type { Settings } from "../../core/settings";
 import { endRun } from "../engine/endRun";
 import { settled } from "../engine/settled";
@@ -12,8 +10,8 @@ import type { MemberNode } from "../resources/memberNode";
 import type { Network } from "../resources/network";
 import { DrivenCluster } from "./controllerSteps";
 import { liveDriver } from "./liveSteps";
-import { consentRefusal, missingConsent, type RestoreRequest } from "./restoreConsent";
-import { restoreMayLoseData, rollOut } from "./rollout";
+import { admitRestore, missingRestoredData } from "./restoreAdmission";
+import { rollOut } from "./rollout";
 
 /** The resources whose order matters. */
 export interface Scheduled {
@@ -77,14 +75,8 @@ export class Schedule {
   }
 
   /** Returns a line for each of these controllers that does not confirm that it has the backup's data. */
-  async lacksBackup(backup: string, names: readonly string[]): Promise<string[]> {
-    const states = names.length > 0 ? await this.cluster?.restoreStates() : undefined;
-    return names.flatMap((name) => {
-      const state = states?.get(name);
-      if (!state) return [`${name} did not answer over SSH`];
-      const hasData = [state.unstarted, ...state.history].includes(backup);
-      return hasData ? [] : [`${name} does not, although Pulumi's state says so. Was this restore aborted?`];
-    });
+  lacksBackup(backup: string, names: readonly string[]): Promise<string[]> {
+    return missingRestoredData(this.cluster, backup, names);
   }
 
   /** Starts the rollout, which gives the resources their turns. */
@@ -113,51 +105,10 @@ export class Schedule {
       });
       const cluster = new DrivenCluster(plan, driver);
       this.cluster = cluster;
-      const backupToRestore = plan.backupToRestore && (await this.admitRestore(plan, cluster));
+      const { backupToRestore, beganMs } = await admitRestore(plan, cluster);
+      this.restoreBeganMs = beganMs;
       this.confirmRestore(backupToRestore);
       await rollOut({ ...plan, backupToRestore }, cluster);
     });
   }
-
-  /**
-   * Returns the backup to restore, or "" if it has been restored already. A restore without consent ends the run.
-   *
-   * Asks the members, because the outputs miss a restore if its run failed in the last phase or the state is outdated.
-   * One member is enough: none starts until all of them have the backup.
-   */
-  private async admitRestore(plan: Plan, cluster: DrivenCluster): Promise<string> {
-    const backup = plan.backupToRestore;
-    const answers = await cluster.restoreStates();
-    const states = [...answers.values()];
-    if (states.some(({ history }) => includesBackup(history, backup))) {
-      void pulumi.log.info(`restoreFrom: ${backup} has already been restored`);
-      return "";
-    }
-    await requireConsent(plan, cluster, answers);
-    const times = states.flatMap(
-      ({ inProgress }) => (inProgress?.backup === backup && inProgress.beganMs) || [],
-    );
-    // A time in the future would make every later restore move revisions backwards.
-    if (times.length > 0) this.restoreBeganMs = Math.min(Math.max(...times), Date.now());
-    return backup;
-  }
-}
-
-async function requireConsent(
-  plan: Plan,
-  cluster: DrivenCluster,
-  answers: RestoreRequest["answers"],
-): Promise<void> {
-  const request: RestoreRequest = {
-    backup: plan.backupToRestore,
-    confirmedBackup: process.env[CONFIRMED_BACKUP_VARIABLE],
-    mayLoseData: await restoreMayLoseData(plan, cluster),
-    withDisk: plan.controllers.filter(({ disk }) => disk).map(({ name }) => name),
-    answers,
-  };
-  const reasons = missingConsent(request);
-  if (reasons.length === 0) return;
-  // These say where etcd is still running, or why SSH has failed, with the error codes that people search for.
-  const blockers = await cluster.restoreBlockers();
-  await cluster.driver.fail(consentRefusal(request, [...reasons, ...blockers], { stack: pulumi.getStack() }));
 }

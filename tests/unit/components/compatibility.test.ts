@@ -1,5 +1,7 @@
 import { settled } from "../../../components/engine/settled";
 import { EtcdCluster } from "../../../components/etcdCluster";
+import * as declaredClusters from "../../../components/outputs/declaredClusters";
+import * as requireExport from "../../../components/outputs/requireExport";
 import { marksOf } from "./build";
 import { graphOf } from "./mocks";
 
@@ -16,4 +18,9 @@ test("the deprecated method converge does not add a second Command", async () =>
     new EtcdCluster("etcd").members[1]?.converge([], { vm: "other" }),
   );
   expect(resources.filter(({ name }) => name === "member-1-converge")).toHaveLength(1);
+});
+
+test("requireExport.ts still exports the functions that it used to define", () => {
+  const { declareCluster, findClusterExports } = declaredClusters;
+  expect(requireExport).toMatchObject({ declareCluster, findClusterExports });
 });

@@ -1,0 +1,43 @@
+import * as pulumi from "@pulumi/pulumi";
+import { exportedClusters, findOutputs } from "../../core/contract/findOutputs";
+import { record } from "../../core/json";
+import { runError } from "../engine/endRun";
+
+/** What a program exports, by name. */
+export type Exports = Readonly<Record<string, unknown>>;
+
+/** The name of each cluster by its `namePrefix`, for each run of a program. The Automation API has several in a process. */
+const programs = new WeakMap<pulumi.Resource, Map<string, string>>();
+
+function clustersOfProgram(): Map<string, string> {
+  const stack = pulumi.runtime.getStackResource();
+  const clusters = (stack && programs.get(stack)) ?? new Map<string, string>();
+  if (stack) programs.set(stack, clusters);
+  return clusters;
+}
+
+/**
+ * Notes that the program has this cluster.
+ *
+ * @throws RunError if another cluster of the program has the same `namePrefix`, and so the same resource names.
+ */
+export function declareCluster(cluster: string, namePrefix: string): void {
+  const clusters = clustersOfProgram();
+  const other = clusters.get(namePrefix);
+  if (other !== undefined)
+    throw runError(
+      `namePrefix: got ${JSON.stringify(namePrefix)} for both clusters ${other} and ${cluster}, so their resources would have the same names. ` +
+        "Set `namePrefix` on the new cluster; that of a running cluster cannot change",
+    );
+  clusters.set(namePrefix, cluster);
+}
+
+/** Finds a cluster's outputs, even if it had another name when they were written. Empty if there are none. */
+export function findClusterExports(cluster: string, namePrefix: string, exported: Exports): Exports {
+  const renamed = exportedClusters(exported).find(
+    ({ name, exportName, outputs }) =>
+      ![...clustersOfProgram().values()].includes(name) &&
+      (["", cluster].includes(exportName) || record(outputs.settings).namePrefix === namePrefix),
+  );
+  return findOutputs(exported, cluster) ?? renamed?.outputs ?? {};
+}
