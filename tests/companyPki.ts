@@ -16,6 +16,8 @@ export interface IssueOptions {
   readonly name?: string;
   /** If set, the certificate expired yesterday. */
   readonly expired?: boolean;
+  /** Fixed dates, in openssl's format: YYMMDDHHMMSSZ. */
+  readonly validity?: readonly [from: string, until: string];
   readonly keyType?: keyof typeof KEY_TYPES;
   /** Lines of openssl's configuration. */
   readonly extensions?: readonly string[];
@@ -82,7 +84,8 @@ export function issue(issuer: KeyPair | undefined, options: IssueOptions = {}): 
     openssl("req", "-newkey", ...KEY_TYPES[keyType], "-nodes", "-keyout", "key", "-out", "csr", ...subject);
     const files = ["-config", "config", "-in", "csr", "-extfile", "extensions"];
     const signer = issuer ? ["-cert", "issuer", "-keyfile", "issuer"] : ["-selfsign", "-keyfile", "key"];
-    const validity = expired ? ["-startdate", daysAgo(2), "-enddate", daysAgo(1)] : ["-days", "3650"];
+    const dates = expired ? ([daysAgo(2), daysAgo(1)] as const) : options.validity;
+    const validity = dates ? ["-startdate", dates[0], "-enddate", dates[1]] : ["-days", "3650"];
     const cert = openssl("ca", "-batch", "-create_serial", "-notext", ...files, ...signer, ...validity);
     return { cert, key: readFileSync(join(dir, "key"), "utf8") };
   } finally {

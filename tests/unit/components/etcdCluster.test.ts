@@ -2,38 +2,12 @@ import * as pulumi from "@pulumi/pulumi";
 import { build, commandsBefore } from "./build";
 import type { Graph } from "./mocks";
 
-const MEMBERS =
-  "controller-0=https://10.240.0.10:2380,controller-1=https://10.240.0.11:2380,controller-2=https://10.240.0.12:2380";
+// These tests state the rules that the resources must follow. The snapshots in declared/ have every value.
 
 describe("the default cluster", () => {
   let graph: Graph;
   beforeAll(async () => {
     graph = await build();
-  });
-
-  test("has three controllers at the default addresses, spread over the zones", () => {
-    const instances = graph.byType(":Instance").map(({ inputs }) => ({
-      name: inputs.name,
-      zone: inputs.zone,
-      ip: (inputs.networkInterfaces as { networkIp: string }[])[0]?.networkIp,
-    }));
-    expect(instances).toEqual([
-      { name: "controller-0", zone: "us-west1-a", ip: "10.240.0.10" },
-      { name: "controller-1", zone: "us-west1-b", ip: "10.240.0.11" },
-      { name: "controller-2", zone: "us-west1-c", ip: "10.240.0.12" },
-    ]);
-  });
-
-  test("has nine commands for members and one for the cluster", () => {
-    expect(
-      graph
-        .byType(":Command")
-        .map((r) => r.name)
-        .sort(),
-    ).toEqual([
-      "etcd-membership",
-      ...[0, 1, 2].flatMap((i) => [`member-${i}-bootstrap`, `member-${i}-converge`, `member-${i}-install`]),
-    ]);
   });
 
   test("has phases that depend only on their own member, and membership on all", () => {
@@ -130,20 +104,6 @@ describe("the default cluster", () => {
     }
   });
 
-  test("gives each member's certificate its own names", () => {
-    expect(graph.one("etcd-pki-controller-1-request").inputs).toMatchObject({
-      dnsNames: ["controller-1", "localhost"],
-      ipAddresses: ["10.240.0.11", "127.0.0.1"],
-    });
-    expect(graph.one("etcd-pki-kubernetes-request").inputs.ipAddresses).toEqual([
-      "10.32.0.1",
-      "10.240.0.10",
-      "10.240.0.11",
-      "10.240.0.12",
-      "127.0.0.1",
-    ]);
-  });
-
   test("opens nothing to the world", () => {
     const rules = graph.byType(":Firewall").map(({ name, inputs }) => ({
       name,
@@ -207,10 +167,6 @@ describe("the default cluster", () => {
         ]);
     }
   });
-
-  test("declares the default initial cluster", () => {
-    expect(graph.one("member-2-converge").inputs.create).toContain(`"members": "${MEMBERS}"`);
-  });
 });
 
 test("a CA generation keeps its key and its expiry when settings change", async () => {
@@ -225,35 +181,12 @@ test.each([3, 5, 7])("%i controllers", async (count) => {
   expect(graph.byType(":Command")).toHaveLength(3 * count + 1);
 });
 
-test("one controller, at a version that is safe for a single member", async () => {
-  const graph = await build({ controllerCount: "1", etcdVersion: "3.5.33" });
-  expect(graph.byType(":Command")).toHaveLength(4);
-});
-
-test("sshReach external reserves public addresses, connects to them, and creates no NAT", async () => {
-  const graph = await build({ sshReach: "external", sshSourceRanges: '["203.0.113.0/24"]' });
-  expect(graph.byType(":RouterNat")).toHaveLength(0);
-  const natIp = "address-of-controller-0-external-address";
-  const nics = graph.one("controller-0").inputs.networkInterfaces as { accessConfigs: unknown[] }[];
-  expect(nics[0]?.accessConfigs).toEqual([{ networkTier: "PREMIUM", natIp }]);
-  expect(graph.one("member-0-install").inputs.connection).toMatchObject({ value: { host: natIp } });
-});
-
 test("a VM is replaced when its data disk is, or when its boot disk size or machine lineage changes", async () => {
   const graph = await build({ machineType: "c3-standard-4", dataDiskType: "hyperdisk-balanced" });
   expect(graph.optionsOf("controller-1")).toMatchObject({
     replaceWith: ["controller-1-data"],
     replaceOnChanges: ["bootDisk.initializeParams.size"],
     replacementTrigger: "c3",
-  });
-});
-
-test("the boot disk's type follows from the machine series", async () => {
-  const bootDisk = async (raw: Record<string, string>) =>
-    (await build(raw)).one("controller-0").inputs.bootDisk;
-  expect(await bootDisk({})).toMatchObject({ initializeParams: { type: "pd-balanced" } });
-  expect(await bootDisk({ machineType: "c4-standard-2", dataDiskType: "hyperdisk-balanced" })).toMatchObject({
-    initializeParams: { type: "hyperdisk-balanced" },
   });
 });
 
@@ -272,36 +205,6 @@ test("labels go on the VMs, disks and addresses, and an empty map is omitted", a
   expect((await labelled({})).filter((labels) => labels === undefined)).toHaveLength(9);
 });
 
-describe("settings for organization policies", () => {
-  test("a customer-managed key encrypts the disks", async () => {
-    const diskKmsKey = "projects/p/locations/l/keyRings/r/cryptoKeys/k";
-    const graph = await build({ diskKmsKey });
-    expect(graph.one("controller-0").inputs.bootDisk).toMatchObject({ kmsKeySelfLink: diskKmsKey });
-    expect(graph.one("controller-0-data").inputs.diskEncryptionKey).toEqual({ kmsKeySelfLink: diskKmsKey });
-  });
-
-  test("no service account is created if an existing one is given", async () => {
-    const serviceAccountEmail = "vms@p.iam.gserviceaccount.com";
-    const graph = await build({ serviceAccountEmail });
-    expect(graph.byType(":Account")).toEqual([]);
-    expect(graph.one("controller-0").inputs.serviceAccount).toMatchObject({ email: serviceAccountEmail });
-  });
-
-  test("no IP forwarding", async () => {
-    expect((await build()).one("controller-0").inputs.canIpForward).toBe(true);
-    expect((await build({ canIpForward: "false" })).one("controller-0").inputs.canIpForward).toBe(false);
-  });
-
-  test("a custom subnet range applies to addresses, firewall rules and certificates", async () => {
-    const graph = await build({ subnetCidr: "172.20.0.0/24" });
-    expect(graph.one("etcd-network-subnet").inputs.ipCidrRange).toBe("172.20.0.0/24");
-    expect(graph.one("controller-2-address").inputs.address).toBe("172.20.0.12");
-    expect(graph.one("etcd-network-api").inputs.sourceRanges).toEqual(["172.20.0.0/24", "10.200.0.0/16"]);
-    expect(JSON.stringify(graph.one("etcd-pki-kubernetes-request").inputs)).not.toContain("10.240.0.");
-    expect(graph.one("member-0-converge").inputs.create).toContain("https://172.20.0.11:2380");
-  });
-});
-
 test("every connection goes through the bastion, with its host key pinned", async () => {
   const hostKey = `ssh-ed25519 ${"A".repeat(68)}`;
   const graph = await build({
@@ -317,10 +220,6 @@ test("every connection goes through the bastion, with its host key pinned", asyn
   expect(create).toMatch(/^bash -s -- .*--ip 10\.240\.0\.10 .*--limit 600 /s);
   expect(graph.optionsOf("member-0-reach").dependencies).toContain("controller-0");
   expect(graph.optionsOf("member-0-install").dependencies).toContain("member-0-reach");
-});
-
-test("without a bastion, no command waits for host keys", async () => {
-  expect((await build()).byType(":Command").filter(({ name }) => name.endsWith("-reach"))).toEqual([]);
 });
 
 test("deletion protection covers the active CA's key, but not what a rotation or a reissue replaces", async () => {

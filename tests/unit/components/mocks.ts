@@ -1,5 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
+import * as state from "@pulumi/pulumi/runtime/state";
 import { readAnswer, SshController } from "../../../client/controller";
 import type { Request } from "../../../client/requests";
 import { parsePhase } from "../../../core/controller/phases";
@@ -191,6 +192,14 @@ export async function graphOf(
       return found;
     },
   };
+}
+
+/** Like {@link graphOf}, for a whole stack, whose exports are what `program` returns. */
+export function stackGraphOf(...[program, ...rest]: Parameters<typeof graphOf>): Promise<Graph> {
+  const asStack = () => pulumi.runtime.runInPulumiStack(async () => program());
+  // The next program must not find this stack. The function is missing from the SDK's type declarations.
+  const { setStackResource } = state as unknown as { setStackResource(stack: undefined): void };
+  return graphOf(asStack, ...rest).finally(() => setStackResource(undefined));
 }
 
 /** Far more turns of the event loop than the SDK needs to register a whole cluster, once nothing holds it back. */

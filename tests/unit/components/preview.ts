@@ -1,6 +1,4 @@
-import * as pulumi from "@pulumi/pulumi";
-import * as state from "@pulumi/pulumi/runtime/state";
-import { CLOUD, type Cloud, type Graph, graphOf } from "./mocks";
+import { CLOUD, type Cloud, type Graph, stackGraphOf } from "./mocks";
 
 /**
  * Previews a whole stack, whose exports are what `program` returns. The preview may be refused.
@@ -13,12 +11,9 @@ export function previewOf(
   lastOutputs: Readonly<Record<string, unknown>> = {},
   cloud: Cloud = CLOUD,
 ): Promise<Graph> {
-  const asStack = () => pulumi.runtime.runInPulumiStack(async () => program());
-  // The next program must not find this stack. The function is missing from the SDK's type declarations.
-  const { setStackResource } = state as unknown as { setStackResource(stack: undefined): void };
-  return graphOf(asStack, lastOutputs, cloud, {
+  return stackGraphOf(program, lastOutputs, cloud, {
     isPreview: true,
     mayFail: true,
     step: ({ name }) => (isNew(name) ? "pending" : undefined),
-  }).finally(() => setStackResource(undefined));
+  });
 }

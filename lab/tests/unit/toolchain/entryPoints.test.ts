@@ -109,7 +109,7 @@ test.each([[[]], [["--fast"]], [["--unit"]], [["--all"]]])(
 );
 
 const JEST =
-  "npx jest --selectProjects unit conformance --testPathIgnorePatterns tests/unit/remote/ tests/unit/publicApi";
+  "npx jest --ci --selectProjects unit conformance --testPathIgnorePatterns tests/unit/remote/ tests/unit/publicApi";
 const WITHOUT_LAB = ["check:types", "check:style", "check-scripts --scripts", JEST, "test:python\n"];
 const API_REPORTS = "npx jest --selectProjects unit -- tests/unit/publicApi";
 const REAL_ETCD = "npm run test:python -- --real-etcd -k real and 3.4.10 tests/python/test_fake_cluster.py";
@@ -249,7 +249,7 @@ test.each(["bin/npx", "bin/npm", "tests/workload/test.sh"])(
     fake(failing, "exit 1");
     expect(run("test", "--unit")).toMatchObject({
       status: 1,
-      calls: "npx jest --selectProjects unit\nnpm run test:python\ngo.sh ready\ntest.sh \n",
+      calls: "npx jest --ci --selectProjects unit\nnpm run test:python\ngo.sh ready\ntest.sh \n",
     });
   },
 );
@@ -280,7 +280,7 @@ test("test:unit passes without pytest, and says that it left out the Python test
   expect(run("test", "--unit")).toMatchObject({
     status: 0,
     stdout: expect.stringMatching(/^not run: the Python tests/m),
-    calls: "npx jest --selectProjects unit\ngo.sh ready\ntest.sh \n",
+    calls: "npx jest --ci --selectProjects unit\ngo.sh ready\ntest.sh \n",
   });
 });
 
