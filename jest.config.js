@@ -34,7 +34,7 @@ module.exports = {
     project("conformance", ["lab/tests/conformance"]),
     project("e2e", ["tests/e2e"], "tests/e2e/harness/releases.js"),
     project("soak", ["tests/soak"], "tests/e2e/harness/releases.js"),
-    // scripts/testPulumiVersions.sh runs this one, with the versions to use in its environment.
+    // scripts/testPulumiVersions.sh and the workflow `official-plugins` each run one file of this project.
     project("versions", ["tests/versions"], "tests/e2e/harness/releases.js"),
   ],
 };

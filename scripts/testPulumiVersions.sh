@@ -86,7 +86,7 @@ test_with_mocks() {
   npm install --ignore-scripts --no-audit --no-fund
   printf 'Node.js %s\n%s\n' "$(node --version)" "$packages"
   node node_modules/typescript/bin/tsc --project tsconfig.package.json --noEmit
-  npx --no -- jest --runInBand --selectProjects unit -- tests/unit/components tests/unit/released/cluster
+  npx --no -- jest --ci --runInBand --selectProjects unit -- tests/unit/components tests/unit/released/cluster
 }
 
 # package_from tarball|git: prints what a user would pass to `npm install`.
@@ -113,7 +113,8 @@ test_in_lab() {
   engine_dir=$(engine_at "$2")
   package=$(package_from "$4")
   PATH=$node_dir:$PATH ETCD_LAB_ENGINE_DIR=$engine_dir VERSIONS_INSTALL="$package"$'\n'"$packages" VERSIONS_NETWORK=$3 \
-    node_modules/.bin/jest --runInBand --verbose --selectProjects versions || result=failed
+    node_modules/.bin/jest --runInBand --verbose --selectProjects versions -- tests/versions/installed.test.ts ||
+    result=failed
   # shellcheck disable=SC2046 # one cell for each package
   table+=$(printf '| %s ' "$("$engine_dir/pulumi" version | tr -d v)" $(cut -d@ -f3 <<<"$packages") \
     "$("$node_dir/node" -p process.versions.node)" "$3" "$4" "$result")$'|\n'

@@ -1,9 +1,10 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import execa from "execa";
-import { Lab, UP } from "../e2e/harness/lab";
+import { Lab } from "../e2e/harness/lab";
 import { sumOf } from "../e2e/harness/releasedProgram";
 import { read } from "../unit/repository";
+import { testLifecycle } from "./lifecycle";
 
 // A new TypeScript project that installs the package with npm, beside the versions of Pulumi's packages that
 // scripts/testPulumiVersions.sh chooses. With `subnetwork`, its program is the one in docs/operate/library.md.
@@ -19,7 +20,6 @@ const lab = new Lab(TIMEOUT_MS);
 const project = join(lab.dir, "project");
 const write = (name: string, text: string) => writeFileSync(join(project, name), text);
 const pulumi = (...args: string[]) => lab.must("pulumi", ...args, "-C", project, "--non-interactive");
-const vm = () => lab.api("GET", "zones/us-west1-a/instances/controller-0");
 
 const OWN_NETWORK = `import { EtcdCluster } from "etcd-on-gce";
 
@@ -40,11 +40,6 @@ function writeProgram(settings: object = {}): void {
     .split('sshReach: "iap",');
   expect(after).toBeDefined();
   write("index.ts", `${before}sshReach: "iap", ...${JSON.stringify(added)},${after}`);
-}
-
-async function expectEmptyPreview(): Promise<void> {
-  const { output } = await pulumi("preview", "--expect-no-changes");
-  expect(output).not.toContain("What this run does");
 }
 
 beforeAll(async () => {
@@ -80,26 +75,8 @@ test("the program's types are right, and the first preview shows the VMs", async
   process.env.PULUMI_NODEJS_TRANSPILE_ONLY = "true";
 });
 
-test("one up creates the network and the cluster, and the next preview is empty", async () => {
-  const { output } = await lab.must(...UP, "-C", project);
-  expect(output).toContain("started, controller-2, https://10.240.0.12:2380");
-  const subnetwork = expect.stringMatching(usesSubnetwork ? /\/subnetworks\/etcd$/ : /\/kubernetes$/);
-  expect(await vm()).toMatchObject({ networkInterfaces: [{ subnetwork }] });
-  await expectEmptyPreview();
-});
-
-test("another machine type stops one VM at a time, and the next preview is empty", async () => {
-  writeProgram({ machineType: "e2-standard-4" });
-  await lab.must(...UP, "-C", project);
-  expect([...new Set(lab.membersTakenDown())]).toEqual(["controller-0", "controller-1", "controller-2"]);
-  expect(await vm()).toMatchObject({ machineType: expect.stringMatching(/e2-standard-4$/) });
-  await expectEmptyPreview();
-});
-
-test("destroy deletes the cluster before its network", async () => {
-  lab.allowsOverlappingStops("destroy deletes all VMs at once");
-  await pulumi("destroy", "--yes", "--skip-preview");
-  expect(JSON.stringify(await lab.api("GET", "global/networks"))).not.toMatch(
-    /etcd"|kubernetes-the-hard-way/,
-  );
+testLifecycle(lab, {
+  flags: ["-C", project],
+  subnetName: usesSubnetwork ? "etcd" : "kubernetes",
+  configure: writeProgram,
 });
