@@ -3,20 +3,22 @@ import { testGitHubSetUp } from "../cannedGitHub/setUp";
 import { BackupWorld, testBackupBucket } from "../cannedGoogle/backupBucket";
 import { testLogins } from "../cannedGoogle/logins";
 import { needs } from "../needs";
+import { testInOwnNetwork } from "./harness/ownNetwork";
 
 // The cases of logins.test.ts, github/setUp.test.ts and some of initBackups.test.ts in tests/unit/cli, with the real
-// gcloud and gh. They need no lab.
+// gcloud and gh. They need no lab. They run with no route out, so that neither program can reach a metadata server,
+// Google or GitHub.
 
 const real = (program: string) => ({
   what: `the real ${program} on the PATH`,
   isMet: () => execa.sync("sh", ["-c", `command -v ${program}`], { reject: false }).exitCode === 0,
 });
 
-needs(real("gcloud")).describe("with the real gcloud", () => {
-  describe("init", () => testLogins("real"));
-  describe("init --backup-bucket", () => testBackupBucket(new BackupWorld("real")));
+needs("Linux", "root", real("gcloud")).describe("with the real gcloud", () => {
+  testInOwnNetwork("init", () => testLogins("real"));
+  testInOwnNetwork("init --backup-bucket", () => testBackupBucket(new BackupWorld("real")));
 });
 
-needs(real("gcloud"), real("gh")).describe("init --github with the real gcloud and gh", () =>
-  testGitHubSetUp("real"),
+needs("Linux", "root", real("gcloud"), real("gh")).describe("with the real gcloud and gh", () =>
+  testInOwnNetwork("init --github", () => testGitHubSetUp("real")),
 );

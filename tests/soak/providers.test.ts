@@ -1,8 +1,7 @@
-import execa from "execa";
-import { ROOT } from "../../lab/checkout";
 import { providerBinaries } from "../../lab/commands/shared/providers";
 import { CASES, titleOf } from "../../lab/tests/comparison/cases";
 import { HARMLESS } from "../../lab/tests/comparison/harmless";
+import { inOwnNetwork } from "./harness/ownNetwork";
 
 // Compares the lab's stand-ins for gcp and tls with Google's and HashiCorp's own providers. It needs no cluster.
 // docs/develop/add-a-gce-resource.md says how to add a case, and what to do about a difference.
@@ -13,9 +12,8 @@ let differences: Record<string, string[]>;
 beforeAll(async () => {
   const { gcp, tls } = providerBinaries();
   // Google's provider must have no route out, so the comparison gets a network with nothing but a loopback interface.
-  const isolated = ["--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"];
   const comparison = [process.execPath, "--import", "tsx", "lab/tests/comparison/main.ts", gcp, tls];
-  const { stdout } = await execa("unshare", [...isolated, ...comparison], { cwd: ROOT, timeout: TIMEOUT_MS });
+  const { stdout } = await inOwnNetwork(comparison, { timeout: TIMEOUT_MS });
   differences = JSON.parse(stdout);
 }, TIMEOUT_MS);
 
