@@ -9,7 +9,9 @@ export const OFFICIAL_DOWNLOAD_BASE_URL = "https://github.com/etcd-io/etcd/relea
 
 /**
  * sha256 of the official `etcd-vX.Y.Z-linux-ARCH.tar.gz`. Most come from the copies of each release's SHA256SUMS that
- * kubespray and ansible-etcd keep, and those of 3.6.17 and 3.7.1 from public build scripts that agree with each other.
+ * kubespray and ansible-etcd keep, and those of 3.6.17 and 3.7.1 from public build scripts. Those scripts agree with
+ * each other, but the checksum of 3.6.17 for arm64 has only one source.
+ *
  * `npm run releases -- add VERSION` adds one from SHA256SUMS itself. Any other version needs the setting `etcdSha256`.
  */
 const SHA256: Readonly<Record<string, Readonly<Record<Architecture, string>>>> = checksums;
