@@ -17,7 +17,10 @@ export function endRun(message: string): Promise<never> {
 
 /**
  * Makes the run fail, but only once the program has done everything else. {@link endRun} would also cut off the
- * program's other resources, such as a second cluster in the middle of its rollout. Pulumi then deletes nothing.
+ * program's other resources, such as a second cluster in the middle of its rollout.
+ *
+ * Pulumi then keeps the resources that the program no longer declares, unless it is an inline program of the Automation
+ * API. Replacements still happen, and the new outputs are merged over the old ones.
  */
 export function failAtEnd(message: string): void {
   if (currentMocks()) {

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import execa from "execa";
 import { Lab } from "../e2e/harness/lab";
 import { sumOf } from "../e2e/harness/releasedProgram";
+import { manualBlock } from "../manual/blocks";
 import { read } from "../unit/repository";
 import { testLifecycle } from "./lifecycle";
 
@@ -33,7 +34,7 @@ export const etcd = cluster.outputs();
 
 /** Writes the program, with the lab's release, its mirror and these settings added to the cluster's arguments. */
 function writeProgram(settings: object = {}): void {
-  const documented = /```ts\n(import \* as gcp.*?)```/s.exec(read("docs/operate/library.md"))?.[1] ?? "";
+  const documented = manualBlock("complete-program");
   const added = { etcdDownloadBaseUrl: "http://10.240.0.1:8701/etcd", ...sumOf("3.5.33"), ...settings };
   const [before, after] = (usesSubnetwork ? documented : OWN_NETWORK)
     .replace(/etcdVersion: "[\d.]+"/, 'etcdVersion: "3.5.33"')

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import execa from "execa";
 import { installInto } from "../../installed";
+import { manualBlock } from "../../manual/blocks";
 import { needs } from "../../needs";
 import { ROOT, read } from "../repository";
 
@@ -89,7 +90,7 @@ test("with Jest, the example's tests pass, and plain mocks fail with a message t
 });
 
 test("library.md quotes the example's test", () => {
-  const [, quoted] =
-    /^## Unit-test your program$.*?^```ts\n(.*?)^```$/ms.exec(read("docs/operate/library.md")) ?? [];
-  expect(read("examples/own-program/index.test.ts").replace(/^ {2}/gm, "")).toContain(quoted);
+  expect(read("examples/own-program/index.test.ts").replace(/^ {2}/gm, "")).toContain(
+    manualBlock("unit-test"),
+  );
 });
