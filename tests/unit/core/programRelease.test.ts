@@ -20,6 +20,7 @@ test.each([`${major}.${minor}.${patch + 1}`, `${major}.${minor + 91}.0`, `${majo
 test.each([
   PROGRAM_RELEASE,
   "0.8.99",
+  "0.9.0",
   undefined,
   null,
   99,
