@@ -158,13 +158,13 @@ test.each(["dev", "prod"])("every job stores the state as Pulumi.%s.env does on 
   for (const [, { env }] of jobs) if (env?.PULUMI_BACKEND_URL) expect(env).toMatchObject(settings);
 });
 
-test("no job runs Node.js 20, which no longer gets security fixes", () => {
+test("every job runs Node.js 24 or later, because security fixes for 22 end in April 2027", () => {
   const steps = [...actionSteps, ...jobs.flatMap(([, job]) => job.steps ?? [])];
   const versions = steps
     .filter(({ uses }) => uses?.startsWith("actions/setup-node@"))
     .map((step) => Number(step.with?.["node-version"]));
   expect(versions).not.toEqual([]);
-  expect(Math.min(...versions)).toBeGreaterThanOrEqual(22);
+  expect(Math.min(...versions)).toBeGreaterThanOrEqual(24);
 });
 
 test("no script interpolates an expression, which could hold a pull request's text", () => {
