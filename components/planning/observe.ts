@@ -15,7 +15,7 @@ import { relativeLink } from "../../core/settings/kinds";
 import { explicitProvider, providerRegion } from "../engine/providerSettings";
 import { settled } from "../engine/settled";
 import { ownStack, ownStackLabel } from "../engine/stackName";
-import { findClusterExports } from "../outputs/requireExport";
+import { findClusterExports } from "../outputs/declaredClusters";
 import { ownNetworkDescription } from "../resources/network";
 import { API_DISABLED, lookUpSettings } from "./settingLookups";
 
