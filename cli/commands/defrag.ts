@@ -107,7 +107,7 @@ export async function runDefrag(
   if (fullMembers.length > 0)
     throw new Error(
       `the data itself nearly fills the quota on ${fullMembers.join(", ")}, so no alarm was cleared. ` +
-        "Delete keys and run this again, or raise the quota: docs/operate/full-database.md#raise-the-quota",
+        "Delete keys and run this again, or raise the quota: docs/operate/full-database.md#3-raise-the-quota-if-necessary",
     );
   const wasRaised = alarmsOf(members)?.includes("NOSPACE");
   out(`${wasRaised ? "The NOSPACE alarm is cleared, and the" : "The"} cluster accepts writes again.\n`);

@@ -21,7 +21,7 @@ export function stoppedVmWarnings(planLines: readonly string[], steps: readonly 
     .map(
       (name) =>
         `${name}: Pulumi has no step that starts its VM, ${MAY_STAY_DOWN}. ` +
-        "Apply these settings with `pulumi up --refresh`, and without --target: docs/operate/incidents.md#the-vm-does-not-start",
+        "Apply these settings with `pulumi up --refresh`, and without --target: docs/operate/repairs.md#the-vm-does-not-start",
     );
 }
 

@@ -14,7 +14,7 @@ import { isSplit } from "./split";
 /** The check's name, in `verify`'s table and in what was not checked. */
 export const SAME_DATA = "same data";
 
-const DOCS = "docs/operate/incidents.md#the-members-data-differs";
+const DOCS = "docs/operate/repairs.md#the-members-data-differs";
 const FINDING = { id: "data-differs", severity: "warning" } as const;
 
 type Comparison = "same" | "different" | "unknown";

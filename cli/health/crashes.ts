@@ -7,7 +7,7 @@ import type { Evidence } from "./evidence";
 import type { Finding } from "./finding";
 import { REPEATED_CRASHES } from "./limits";
 
-const DOCS = "docs/operate/incidents.md#crashes";
+const DOCS = "docs/operate/repairs.md#crashes";
 
 /** Acknowledged crashes are only a reminder. Otherwise `verify` would fail the very deployment that has fixed them. */
 export function crashFindings(

@@ -121,7 +121,7 @@ export function slowDiskFindings({ controller: { name }, status: { walFsync } }:
       severity: "reminder",
       member: name,
       problem: `The disk of ${name} is slow: its fsync p99 is ${walFsync.p99Ms} ms, over ${walFsync.samples} writes.`,
-      advice: `etcd needs less than ${SLOW_FSYNC_MS} ms. A larger data disk is faster: docs/operate/incidents.md#slow`,
+      advice: `etcd needs less than ${SLOW_FSYNC_MS} ms. A larger data disk is faster: docs/operate/repairs.md#a-slow-member`,
     },
   ];
 }

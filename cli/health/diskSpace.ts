@@ -13,7 +13,7 @@ const DATA_DISK = {
   mountPoint: "/mnt/disks/etcd",
   minFreePercent: DATA_DISK_MIN_FREE_PERCENT,
   advice:
-    "etcd exits when it is full. Remove old snapshots, or raise dataDiskSizeGb. You can also remove `archive-TIME` folders, but each may hold the only copy of some writes: docs/operate/incidents.md#a-full-disk",
+    "etcd exits when it is full. Remove old snapshots, or raise dataDiskSizeGb. You can also remove `archive-TIME` folders, but each may hold the only copy of some writes: docs/operate/repairs.md#a-full-disk",
 } as const;
 
 const BOOT_DISK = {
@@ -22,7 +22,7 @@ const BOOT_DISK = {
   mountPoint: "/",
   minFreePercent: BOOT_DISK_MIN_FREE_PERCENT,
   advice:
-    "Backups and `pulumi up` fail when it is full. Delete what is filling it, or raise bootDiskSizeGb: docs/operate/incidents.md#disk-space",
+    "Backups and `pulumi up` fail when it is full. Delete what is filling it, or raise bootDiskSizeGb: docs/operate/repairs.md#disk-space",
 } as const;
 
 export function diskSpaceFindings(

@@ -38,7 +38,8 @@ function notJoined(name: string, evidence: Evidence): Omit<Diagnosis, "id"> {
 function withoutData(name: string, evidence: Evidence): Diagnosis {
   const finding = { id: "member-no-data", problem: `${name} has no data.` } as const;
   if (isMajorityDataLost(evidence)) return { ...finding, advice: RESTORE_RECREATES };
-  const advice = "It can rejoin while all other members are healthy: docs/operate/incidents.md#lost-data";
+  const advice =
+    "It can rejoin while all other members are healthy: docs/operate/member-down.md#the-member-has-no-data";
   if (!hasQuorum(evidence)) return { ...finding, advice };
   return { ...finding, advice, command: convergeAgain(name, evidence) };
 }
@@ -67,7 +68,7 @@ function unmounted({ controller: { name }, status }: Reached, evidence: Evidence
   return {
     ...finding,
     advice:
-      "Starting etcd mounts the disk, if it is attached to the VM: docs/operate/incidents.md#an-unmounted-disk",
+      "Starting etcd mounts the disk, if it is attached to the VM: docs/operate/repairs.md#an-unmounted-disk",
     // etcd only reports that it has started once it has a quorum.
     command: toolCommand(`ssh ${name} sudo systemctl start --no-block etcd`, evidence.target),
   };
@@ -78,13 +79,14 @@ function unreadable(name: string, evidence: Evidence, othersDisagree: boolean): 
     id: "data-unreadable",
     problem: `etcd cannot start on its own data on ${name}.`,
   } as const;
-  const docs = "docs/operate/incidents.md#broken-data";
+  const docs = "docs/operate/repairs.md#bad-data-while-other-members-are-unhealthy";
   if (isMajorityDataLost(evidence))
     return { ...finding, advice: `Leave that data in place, and restore the cluster: ${docs}` };
   if (othersDisagree)
     return {
       ...finding,
-      advice: `The other members disagree, so leave that data in place until you have settled that: ${docs}`,
+      advice:
+        "The other members disagree, so leave that data in place until you have settled that: docs/operate/repairs.md#the-members-data-differs",
     };
   if (serving(evidence.members).length < countMembers(evidence) - 1 || !hasQuorum(evidence))
     return {
@@ -93,7 +95,7 @@ function unreadable(name: string, evidence: Evidence, othersDisagree: boolean): 
     };
   return {
     ...finding,
-    advice: `All other members are healthy, so move the data of ${name} aside and let it rejoin. Use the deployed commit: ${docs}`,
+    advice: `All other members are healthy, so move the data of ${name} aside and let it rejoin. Use the deployed commit: docs/operate/member-down.md#the-member-has-bad-data`,
     command: archiveAndRejoin(name, evidence),
   };
 }

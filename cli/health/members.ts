@@ -75,7 +75,7 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Diagnosis | undefine
           id: "member-isolated",
           problem: `etcd on ${name} is running, but cannot reach the other members.`,
           advice:
-            "Check the firewall rules and routes between them: docs/operate/incidents.md#4-what-does-etcd-say",
+            "Check the firewall rules and routes between them: docs/operate/member-down.md#etcd-is-stopped-or-unhealthy",
           command: readLog,
         }
       : undefined;
@@ -83,14 +83,14 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Diagnosis | undefine
   return {
     id: isStopped ? "member-stopped" : "member-unhealthy",
     problem: `etcd on ${name} is ${isStopped ? "stopped. Its VM is running" : "running, but is not healthy"}.`,
-    advice: "Its log says why: docs/operate/incidents.md#4-what-does-etcd-say",
+    advice: "Its log says why: docs/operate/member-down.md#etcd-is-stopped-or-unhealthy",
     command: readLog,
   };
 }
 
 function diagnoseLostVm(name: string, { hasDisk }: Machine, evidence: Evidence): Diagnosis {
   const recreate = {
-    advice: `Pulumi recreates what is missing. Use the deployed commit (docs/operate/incidents.md#a-lost-vm). ${IF_NO_CAPACITY}`,
+    advice: `Pulumi recreates what is missing. Use the deployed commit (docs/operate/member-down.md#the-vm-or-its-disk-is-gone). ${IF_NO_CAPACITY}`,
     command: pulumiCommand("up --refresh", evidence.target),
   };
   if (hasDisk)
@@ -116,7 +116,7 @@ function diagnoseSsh(member: Silent, machine: Machine | undefined, evidence: Evi
       problem: `${name} is running, but refused the login: ${member.error}`,
       advice:
         "etcd is not affected. The deploy key, the VM's metadata or an OS Login role was probably changed by hand, " +
-        "and a refresh restores the key and the metadata: docs/operate/incidents.md#the-login-is-refused",
+        "and a refresh restores the key and the metadata: docs/operate/repairs.md#the-login-is-refused",
       command: pulumiCommand("up --refresh", target),
     };
   if (member.kind === "host-key")
@@ -135,7 +135,7 @@ function diagnoseSsh(member: Silent, machine: Machine | undefined, evidence: Evi
   if (!machine)
     return {
       ...finding,
-      advice: "Check whether its VM is running: docs/operate/incidents.md#3-are-the-vms-running",
+      advice: "Check whether its VM is running: docs/operate/member-down.md",
       command: "gcloud compute instances list",
     };
   if (member.kind === "no-vm")

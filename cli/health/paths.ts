@@ -66,7 +66,7 @@ export function requireQuorumWithout(name: string, members: readonly Surveyed[])
   const problems = pathFindings({ members }).map(({ problem }) => problem);
   throw new Error(
     `${name} was not restarted:\nPEERS_DISCONNECTED: the other members would have no quorum. ${problems.join(" ")}\n` +
-      "Open port 2380 between them, and run the command again: docs/operate/incidents.md#a-blocked-path",
+      "Open port 2380 between them, and run the command again: docs/operate/repairs.md#a-blocked-path",
   );
 }
 
@@ -101,7 +101,7 @@ export function pathFindings({ members }: Pick<Evidence, "members">): Finding[] 
     id: "path-blocked",
     severity: "warning",
     advice:
-      "Check the controllers' own firewalls, and the VPC's firewall rules and routes. Do not restart any member until the path is open: docs/operate/incidents.md#a-blocked-path",
+      "Check the controllers' own firewalls, and the VPC's firewall rules and routes. Do not restart any member until the path is open: docs/operate/repairs.md#a-blocked-path",
   } as const;
   const findings: Finding[] = [];
   if (everywhere.length > 0)

@@ -38,7 +38,7 @@ export function splitFindings({ members, target }: Evidence): Finding[] {
       severity: "critical",
       problem: `The members belong to different clusters: ${running.map(describe).join("; ")}.`,
       advice:
-        "Each part may have writes that the others lack. Stop the API servers, and save the data of every part before you change anything: docs/operate/incidents.md#a-split-cluster",
+        "Each part may have writes that the others lack. Stop the API servers, and save the data of every part before you change anything: docs/operate/repairs.md#a-split-cluster",
       command: name && toolCommand(`backup --on ${name} --output ~/${name}.db`, target),
     },
   ];

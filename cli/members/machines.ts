@@ -131,7 +131,7 @@ export function stepByHand(name: string, machine: Machine): Step {
     return {
       problem,
       advice:
-        "Delete the VM, which has no data, so that it can be recreated with a new disk: docs/operate/incidents.md#a-lost-vm",
+        "Delete the VM, which has no data, so that it can be recreated with a new disk: docs/operate/member-down.md#the-vm-or-its-disk-is-gone",
       command: `${instanceCommand("update", name, machine)} --no-deletion-protection && ${instanceCommand("delete", name, machine)}`,
     };
   const verb = { TERMINATED: "start", SUSPENDED: "resume" }[vmStatus ?? ""];

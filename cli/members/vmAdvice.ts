@@ -5,7 +5,7 @@ import type { FailureKind } from "../../client/errors";
 import type { Machines } from "./machines";
 import { reached, type Surveyed } from "./survey";
 
-export const VM_GUIDE = "docs/operate/incidents.md#a-vm-does-not-come-back";
+export const VM_GUIDE = "docs/operate/repairs.md#a-vm-does-not-come-back";
 
 export const IF_NO_CAPACITY = `If the zone has no capacity, wait, or choose a machineType that the VM can switch to in place. Changing it causes a rolling restart: ${VM_GUIDE}`;
 

@@ -39,7 +39,7 @@ function passedOverAdvice(passedOver: readonly Reached[]): string[] {
   return [
     `The cluster's data also exists on ${namesOf(passedOver)}, and may be newer than this source.`,
     "If the other disks cannot be read, you can still keep one member's data: give its name as the source. " +
-      "That needs --ignore-survivors too: docs/operate/restore.md#save-a-survivors-data",
+      "That needs --ignore-survivors too: docs/operate/restore.md#a-member-may-have-newer-data",
   ];
 }
 
@@ -80,7 +80,7 @@ export function requireNoSurvivor(context: RestoreContext): void {
         `Compare their times. To keep that data, run: ${restoreBest}\nIf this source is newer, add --ignore-survivors.`,
     );
   const instead = canRegainQuorum(context)
-    ? "That is a majority, so start those members instead, which loses nothing: docs/operate/incidents.md#a-majority-is-down"
+    ? "That is a majority, so start those members instead, which loses nothing: docs/operate/majority-down.md"
     : `To keep it, run: ${restoreBest}`;
   throw new Error(
     `nothing was changed: the cluster's data still exists on ${namesOf(survivors)}, and is probably newer than this source.\n` +

@@ -53,7 +53,7 @@ function fixOf(id: DifferenceId, { controller }: DeclaredMember, target: Target)
     case "marked-as-removed":
       return "before you upgrade to 3.6, see docs/operate/upgrade.md#members-marked-as-removed";
     case "exited-as-removed":
-      return "if the member was removed by hand, see docs/operate/incidents.md#lost-data; after an upgrade, see docs/operate/upgrade.md#roll-back-a-failed-upgrade";
+      return "if the member was removed by hand, see docs/operate/member-down.md#the-member-has-no-data; after an upgrade, see docs/operate/upgrade.md#roll-back-a-failed-upgrade";
     // No phase can fix this while the cause remains: a partition, or a frozen or starved machine.
     case "check-failed":
       return `run \`${toolCommand("status", target)}\`, and ${SEE_TROUBLESHOOTING}`;

@@ -45,7 +45,7 @@ function lostDisks({ last }: Observed, controllers: readonly ControllerPlan[]): 
     summary: DELETES_ALL_DATA,
     detail:
       `it replaces the data disk of ${names}, which holds the only copy. The run then fails with etcd down, so a restore must follow. ` +
-      "First save a snapshot outside the VM: docs/operate/restore.md",
+      "First save a snapshot outside the VM: docs/operate/restore.md#take-a-snapshot",
   };
 }
 

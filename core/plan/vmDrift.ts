@@ -103,7 +103,7 @@ function failedUpdateWarning(name: string, { isStopped }: ObservedVm, difference
   const risk = isStopped ? `, ${MAY_STAY_DOWN}` : "";
   return (
     `${name}: ${found}. If the update failed halfway, Pulumi's state does not show it, and a run without --refresh does not change the VM back${risk}. ` +
-    "Unless this run refreshes, apply these settings with `pulumi up --refresh`: docs/operate/incidents.md#the-vm-does-not-start"
+    "Unless this run refreshes, apply these settings with `pulumi up --refresh`: docs/operate/repairs.md#the-vm-does-not-start"
   );
 }
 

@@ -50,5 +50,5 @@ def refuse_data_of_other_cluster(declared: Declared) -> None:
         f"First save it with '{tool} backup --on {name} --output ~/{name}.db'. "
         f"To keep this member's data, save another member's in the same way, and run '{tool} restore ~/{name}.db'. "
         f"To keep the other members' data, run '{archive_command()}' on {name}, and then 'pulumi up' again. "
-        "See docs/operate/incidents.md#a-split-cluster",
+        "See docs/operate/repairs.md#a-split-cluster",
     )

@@ -185,7 +185,7 @@ def path_blockers(cluster: Cluster, target: Member, members: Sequence[Member]) -
         yield Refusal(
             "PEERS_DISCONNECTED",
             f"the other members would have no quorum, because there is no connection between {between}",
-            "Open port 2380 between them, in their own firewalls and in the VPC: docs/operate/incidents.md#a-blocked-path",
+            "Open port 2380 between them, in their own firewalls and in the VPC: docs/operate/repairs.md#a-blocked-path",
         )
 
 

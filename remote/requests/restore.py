@@ -107,7 +107,7 @@ def begin_restore(request: BeginRestore) -> None:
     for endpoint in reachable(silent):
         what = f"etcd is running on {silent[endpoint]}, which does not answer over SSH, so it could not be stopped"
         fix = (
-            "repair your SSH access to it; `status` says what fails: docs/operate/incidents.md#a-vm-does-not-come-back"
+            "repair your SSH access to it; `status` says what fails: docs/operate/repairs.md#a-vm-does-not-come-back"
         )
         raise Refusal("ETCD_RUNS", what, fix)
     with suppress(Unanswered, LockUnavailable):

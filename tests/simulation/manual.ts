@@ -8,7 +8,7 @@ import { type Command, type Controller, declaredBy, losesDisk, type World } from
 
 // What docs/operate tells an operator to do about members that are down.
 
-/** Does what incidents.md and replace-member.md say, and returns the output of the last run. */
+/** Does what the incident guide and replace-member.md say, and returns the output of the last run. */
 export async function repair(world: World, goal: Command): Promise<string> {
   const options = { refreshes: true, consents: true };
   // "If the others have no quorum, bring them back first."

@@ -14,7 +14,7 @@ import { testRevertedUpdate } from "./cases/revertedUpdate";
 // An operator types the incident guide's steps for a VM that does not come back, on the production stack that we ship.
 
 const HOSTS = controllers(3);
-const GUIDE = "docs/operate/incidents.md#a-vm-does-not-come-back";
+const GUIDE = "docs/operate/repairs.md#a-vm-does-not-come-back";
 const lab = new Lab();
 const cluster = new Cluster(lab);
 const backups = new Backups(lab);

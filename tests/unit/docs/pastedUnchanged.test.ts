@@ -1,6 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { BLOCKS, type Block, filledIn } from "../../manual/blocks";
 import { needs } from "../../needs";
+import { read } from "../repository";
 
 // Under stress, people paste a block without reading the text around it. It must then do the right thing, or nothing.
 
@@ -120,4 +121,16 @@ test("the blocks of a page stay on one stack", () => {
     return stacksIn(blocks.join("").replace(/^.* init .* --github .*$/gm, "")).length > 1;
   });
   expect(mixed).toEqual([]);
+});
+
+test("the pages for emergencies, and the repairs that the incident guide links to, name only prod", () => {
+  const listed = /^## Emergencies$.*?^## /ms.exec(read("docs/README.md"))?.[0] ?? "";
+  expect(listed).toContain("incidents.md");
+  const pages = new Set((listed + read("docs/operate/incidents.md")).match(/[\w-]+\.md(?=[#)])/g));
+  // The guide links to this page only for its list of flags.
+  pages.delete("settings.md");
+  const others = [...pages].filter((page) =>
+    stacksIn(read(`docs/operate/${page}`)).some((stack) => stack !== "prod"),
+  );
+  expect(others).toEqual([]);
 });

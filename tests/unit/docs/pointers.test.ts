@@ -2,7 +2,7 @@ import { FILES, read } from "../repository";
 import { anchorsOf } from "./pages";
 
 /**
- * Links to the docs from the messages, stack files and alerts of the releases from 0.2.0 to 0.8.0. They must keep
+ * Links to the docs from the messages, stack files and alerts of the releases from 0.2.0 to 0.9.0. They must keep
  * working, because users of those releases read the current docs. After a release, add the links that
  * `git grep docs/operate/` finds, those in the settings' effects, and any section that a message names by its title.
  */
@@ -144,10 +144,19 @@ test("no page is a stub that only points to another page", () => {
   expect(pages.filter((page) => isStub(read(page)))).toEqual([]);
 });
 
+const references = FILES.filter((file) => /\.(ts|py|sh|ya?ml)$/.test(file)).flatMap(
+  (file) => read(file).match(/docs\/operate\/[\w-]+\.md(#[\w-]+)?/g) ?? [],
+);
+
 test("current messages and comments name pages and anchors that exist", () => {
-  const references = FILES.filter((file) => /\.(ts|py|sh|ya?ml)$/.test(file)).flatMap(
-    (file) => read(file).match(/docs\/operate\/[\w-]+\.md(#[\w-]+)?/g) ?? [],
-  );
   expect(references).not.toEqual([]);
   expect(references.filter((reference) => !exists(reference))).toEqual([]);
+});
+
+test("current messages link to the text itself, not to an old anchor beside a link to it", () => {
+  const indirect = references.filter((reference) => {
+    const [page = "", anchor] = reference.split("#");
+    return new RegExp(`<a id="${anchor}">.*\\]\\(`).test(read(page));
+  });
+  expect(indirect).toEqual([]);
 });

@@ -8,7 +8,7 @@ import { NEW, OLD, World } from "./world";
 // `status` and `restore` give the same advice for a VM that does not come back.
 
 const printed = capturedOutput();
-const GUIDE = "docs/operate/incidents.md#a-vm-does-not-come-back";
+const GUIDE = "docs/operate/repairs.md#a-vm-does-not-come-back";
 const NO_CAPACITY = "The zone does not have enough resources available to fulfill the request.";
 
 async function statusOf(world: World) {
