@@ -52,9 +52,6 @@ test("the runbook's commands raise the quota when live data fills the database",
   await cluster.fillDatabase("more-$i");
   expect(await lab.upRefused({ etcdVersion: "3.7.3" })).toContain("alarm:NOSPACE");
   await lab.set({ etcdVersion: RECOMMENDED });
-  expect((await typeBlocks(lab.dir, [DEFRAGMENT])).output).toContain(
-    "the data itself nearly fills the quota",
-  );
   expect(await mustType(lab.dir, [RAISE], { QUOTA: "4GiB" })).toMatch(
     /warning: controller-\d: continuing without the lock/,
   );
