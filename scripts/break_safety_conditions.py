@@ -109,9 +109,9 @@ BREAKS = [
         Break("remote/cluster/removed_member.py", condition, replacement, "tests/python/test_added_again.py")
         for condition, replacement in [
             ("None if own.name else ", ""),
-            ("return ids.cluster in cluster_ids_of_others(declared)", "return True"),
+            ("return cluster_ids_of(declared, members) == {ids.cluster}", "return True"),
             ("in [member.id for member in members]", "== own.id"),
-            ("or ids.cluster in running", "or True"),
+            ("refuse_data_of_other_cluster(declared, members)", "pass"),
         ]
     ),
     Break("remote/cluster/join.py", " and not has_wal()", "", "tests/python/test_added_again.py"),

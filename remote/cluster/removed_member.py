@@ -23,32 +23,32 @@ def has_data_of_removed_member(declared: Declared, members: Sequence[Member]) ->
         return False
     own = own_member(declared, members)
     if not own:
-        refuse_data_of_other_cluster(declared)
+        refuse_data_of_other_cluster(declared, members)
         return True
     ids = None if own.name else ids_in_wal()
     if not ids or ids.member in [member.id for member in members]:
         return False
-    return ids.cluster in cluster_ids_of_others(declared)
+    return cluster_ids_of(declared, members) == {ids.cluster}
 
 
-def cluster_ids_of_others(declared: Declared) -> list[int]:
-    """Leaves out the members that do not answer."""
-    answers = ask_all(lambda at: or_default(lambda: status(at)["ClusterID"], default=0), declared.others)
-    return [cluster_id for cluster_id in answers.values() if cluster_id]
+def cluster_ids_of(declared: Declared, members: Sequence[Member]) -> set[int]:
+    """Asks only listed members, because a controller that was left out of a restore still reports the earlier ID."""
+    endpoints = [member.client_url for member in members if member.client_url in declared.others]
+    return set(ask_all(lambda at: or_default(lambda: status(at)["ClusterID"], default=0), endpoints).values()) - {0}
 
 
-def refuse_data_of_other_cluster(declared: Declared) -> None:
+def refuse_data_of_other_cluster(declared: Declared, members: Sequence[Member]) -> None:
     """Refuses only if both IDs are known, so that a member with a damaged WAL can still rejoin."""
-    ids, running = ids_in_wal(), cluster_ids_of_others(declared)
-    if not ids or not running or ids.cluster in running:
+    ids = ids_in_wal()
+    if not ids or not (other_ids := cluster_ids_of(declared, members) - {ids.cluster}):
         return
     name, tool = declared.name, "npx --no etcd-on-gce"
     raise Refusal(
         "DATA_OF_OTHER_CLUSTER",
-        f"{name} has the data of cluster {ids.cluster:x}, but the other members form cluster {running[0]:x} without it. "
+        f"{name} has the data of cluster {ids.cluster:x}, but the other members form cluster {min(other_ids):x} without it. "
         "Each side may have writes that the other lacks, so the data was left in place",
-        f"First save it with '{tool} backup --on {name} --output ~/{name}.db'. "
-        f"To keep this member's data, save another member's in the same way, and run '{tool} restore ~/{name}.db'. "
+        f"First save it with '{tool} backup --stack STACK --on {name} --output ~/{name}.db', with this stack's name as STACK. "
+        f"To keep this member's data, save another member's in the same way, and run '{tool} restore --stack STACK ~/{name}.db'. "
         f"To keep the other members' data, run '{archive_command()}' on {name}, and then 'pulumi up' again. "
         "See docs/operate/repairs.md#a-split-cluster",
     )

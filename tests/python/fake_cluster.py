@@ -122,6 +122,7 @@ class Etcd:
         self.lag = 0
         # The member list that it reports instead of the cluster's.
         self.stale_members = None
+        self.cluster_id = CLUSTER_ID
         self.journal = []
 
     @property

@@ -152,12 +152,12 @@ class Etcdctl:
         if self.flags["write-out"] == "json":
             is_shown = cluster.downgrade and min(minor(self.version), minor(server.version)) >= 6
             info = {"enabled": True, "targetVersion": f"3.{cluster.downgrade}.0"} if is_shown else {}
-            header = {"cluster_id": CLUSTER_ID, "member_id": server.member_id, "revision": server.revision}
+            header = {"cluster_id": server.cluster_id, "member_id": server.member_id, "revision": server.revision}
             status = {"header": header, "leader": cluster.leader}
             status.update(dbSize=server.database_size, dbSizeInUse=server.database_size, downgradeInfo=info)
             return json.dumps([{"Status": status}], separators=(",", ":"))
         fields = {
-            "ClusterID": CLUSTER_ID,
+            "ClusterID": server.cluster_id,
             "MemberID": server.member_id,
             "Revision": server.revision,
             "DBSize": server.database_size,

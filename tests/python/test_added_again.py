@@ -95,7 +95,9 @@ class TestTheOthersWereRestoredWithoutThisMember:
 
     def test_its_data_stays_and_the_first_advice_is_to_save_it(self, node):
         run = node.converge().refused("DATA_OF_OTHER_CLUSTER", f"{CLUSTER_ID:x}", f"{CLUSTER_ID - 1:x}").untouched()
-        assert re.search(r"backup --on controller-0 --output (\S+\.db).* restore \1.* sudo mv ", run.error)
+        assert re.search(
+            r"backup --stack STACK --on controller-0 --output (\S+\.db).* restore .*\1.* sudo mv ", run.error
+        )
 
     def test_it_rejoins_once_its_data_has_been_moved_as_advised(self, node):
         data, archive = re.search(r"sudo mv (\S+) ([^ ']+)", node.converge().error).groups()
@@ -116,6 +118,32 @@ class TestTheOthersWereRestoredWithoutThisMember:
         node.write(WAL, "damaged")
         node.converge().ok().warned(node.archives()[0])
         assert_rejoined(node)
+
+
+class TestAnotherControllerStillRunsTheEarlierCluster:
+    """Without a quorum, etcd 3.5 and later report their cluster ID, but no member list."""
+
+    @pytest.fixture
+    def node(self, deploy):
+        node = deploy("3.5.33", size=5)
+        node.cluster.members.remove(node.cluster[4].member)
+        node.cluster[4].cluster_id = CLUSTER_ID - 1
+        for request in ("member list", "endpoint health"):
+            node.cluster.refuse(request, at=4)
+        return node
+
+    @pytest.mark.parametrize("is_listed, code", [(False, "DATA_OF_OTHER_CLUSTER"), (True, "SELF_UNHEALTHY")])
+    def test_data_of_that_cluster_is_kept(self, node, cluster, is_listed, code):
+        node.write(WAL, wal_of(node.etcd.member_id, cluster_id=CLUSTER_ID - 1))
+        cluster.remove(cluster[0].member)
+        if is_listed:
+            cluster.members += [Listed(next(cluster.ids), "", [peer_url(index)]) for index in (0, 4)]
+        run = node.converge().refused(code)
+        assert run.after == run.before
+
+    def test_a_removed_member_of_the_running_cluster_rejoins(self, node, cluster):
+        cluster.remove(cluster[0].member)
+        node.converge().ok().warned(node.archives()[0])
 
 
 class TestOtherDataIsKept:
