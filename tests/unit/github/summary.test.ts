@@ -175,8 +175,14 @@ describe("the deployment's summary", () => {
     expect(text("summary")).toContain("\n`````text\n````\n# Safe\n`````\n");
   });
 
-  test("cannot block or fail `up` if the events' reader crashes", () => {
-    fake("node", "exit 1");
+  test.each([
+    ["crashes", "exit 1"],
+    [
+      "is killed",
+      `exec "${process.execPath}" -e 'process.stdin.on("data", () => process.kill(process.pid, 9))'`,
+    ],
+  ])("cannot block or fail `up` if the events' reader %s", (_, reader) => {
+    fake("node", reader);
     expect(up(0, event("debug", undefined, "x".repeat(2_000_000))).status).toBe(0);
     expect(text("summary")).toContain("could not be collected");
   });
