@@ -1,6 +1,7 @@
-import { DELETES_ALL_DATA, lossesIn } from "../../core/plan/losses";
+import { DELETES_ALL_DATA, lossesIn, REMOVES_MEMBERS } from "../../core/plan/losses";
 import { CHANGES_TITLE, MAY_STAY_DOWN } from "../../core/plan/messages";
 import { WRITES_LOST } from "../../core/plan/restore";
+import { memberOf, TYPES } from "./changes";
 import type { GuardReport } from "./judge";
 import { overrideOf } from "./overrides";
 import { explainProtection } from "./protection";
@@ -58,8 +59,9 @@ export function toneOf(report: GuardReport): GuardReport["verdict"] | "caution" 
 }
 
 /** One sentence for each reason why a reviewer has to read on. */
-function cautionsOf({ program: { changes, warnings } }: GuardReport): string[] {
-  const losses = lossesIn(changes);
+function cautionsOf(report: GuardReport): string[] {
+  const { changes, warnings } = report.program;
+  const losses = lossesOf(report);
   const others = new Intl.ListFormat("en").format(losses.filter((loss) => loss !== DELETES_ALL_DATA));
   return [
     losses.includes(DELETES_ALL_DATA) ? `This run ${DELETES_ALL_DATA}.` : "",
@@ -69,6 +71,15 @@ function cautionsOf({ program: { changes, warnings } }: GuardReport): string[] {
       ? "A member may stay down unless this is applied with `pulumi up --refresh`: see the warnings."
       : "",
   ].filter(Boolean);
+}
+
+/** The plan does not know of a controller that only a failed run has added, so its removal shows only in the steps. */
+function lossesOf({ program, resources, allowed }: GuardReport): string[] {
+  const deletesVm = resources.some(
+    ({ op, type, name }) => op === "delete" && type === TYPES.vm && memberOf(name),
+  );
+  const unplanned = deletesVm && allowed.length === 0 ? [REMOVES_MEMBERS] : [];
+  return [...new Set([...lossesIn(program.changes), ...unplanned])];
 }
 
 function verdictOf(report: GuardReport): string {

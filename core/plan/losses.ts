@@ -7,10 +7,14 @@ import { type Loss, lossOf } from "../settings/losses";
 import { placeholderLike } from "../settings/outputRules";
 import { declaredSettings } from "./changes";
 import type { ControllerPlan } from "./controllerPlan";
+import { hasDisks } from "./generation";
 import type { Observed } from "./observed";
+import { pendingBackup } from "./restore";
 
 /** The summary of the one loss that has a first line of its own. */
 export const DELETES_ALL_DATA = "deletes all of the cluster's data";
+
+export const REMOVES_MEMBERS = "removes members";
 
 /** Returns one line for each thing that this run takes away. */
 export function lossLines(
@@ -21,6 +25,7 @@ export function lossLines(
   const losses = [
     lostDisks(observed, controllers),
     lostMembers(observed),
+    allDisksGone(observed, settings),
     ...lostBySettings(observed, settings),
   ];
   return losses.flatMap((loss) => (loss ? `this run ${loss.summary}: ${loss.detail}` : []));
@@ -50,7 +55,16 @@ function lostDisks({ last }: Observed, controllers: readonly ControllerPlan[]): 
 }
 
 function lostMembers({ leaving = {} }: Observed): Loss | undefined {
-  return lossOf("removes members", "it deletes the VMs and data disks of", Object.keys(leaving));
+  return lossOf(REMOVES_MEMBERS, "it deletes the VMs and data disks of", Object.keys(leaving));
+}
+
+/** The run deletes nothing, but its new, empty disks would look like an ordinary repair. */
+function allDisksGone(observed: Observed, settings: Settings): Loss | undefined {
+  if (!observed.last || hasDisks(observed) || pendingBackup(observed, settings)) return undefined;
+  return {
+    summary: "finds none of the cluster's data disks",
+    detail: "only a restore can bring the data back: docs/operate/lost-disks.md",
+  };
 }
 
 function lostBySettings(

@@ -43,7 +43,7 @@ export function lostRanges(
   admitted: readonly string[],
 ): Loss | undefined {
   const lost = was.filter((range) => !isCoveredBy(range, admitted));
-  return lossOf(summary, `port ${port} is no longer open to every address of`, lost);
+  return lossOf(summary, `port ${port} closes to some or all addresses in`, lost);
 }
 
 /** The old names that the `kubernetes` certificate is no longer valid for, whichever setting they came from. */

@@ -59,7 +59,7 @@ test.each([
   ["exportSshAccess", "true", "false", "removes the output sshAccess", "stack"],
   [API_RANGES, "10.1.0.0/24,10.2.0.0/24", "[]", "locks out the API servers", "10.1.0.0/24, 10.2.0.0/24"],
   [API_RANGES, "10.240.0.1/32", "10.24.0.1/32", API_LOSS, "10.240.0.1/32"],
-  [API_RANGES, "10.1.0.0/24,10.2.0.0/24", "10.1.0.0/24", API_LOSS, "of 10.2.0.0/24"],
+  [API_RANGES, "10.1.0.0/24,10.2.0.0/24", "10.1.0.0/24", API_LOSS, "in 10.2.0.0/24"],
   [API_RANGES, "10.1.0.0/24", "10.1.0.0/25,10.1.0.0/26,10.1.0.192/26", API_LOSS, "10.1.0.0/24"],
   ["metricsSourceRanges", "10.1.0.0/24", "[]", "takes away access to the metrics", "10.1.0.0/24"],
   ["sshSourceRanges", "10.1.0.0/24", "10.1.0.0/25", "takes away SSH access", "10.1.0.0/24"],
@@ -214,3 +214,19 @@ describe("no loss is shown for", () => {
 
 // @ts-expect-error The type check fails here if a setting no longer has to declare what it takes away.
 flag({ default: true, description: "", effect: "vms" });
+
+test("removing controllers that no successful run has recorded asks for a second look", () => {
+  const steps = [0, 1, 2].map((index) => step("same", "vm", `controller-${index}`));
+  for (const name of ["controller-3", "controller-4"])
+    steps.push(step("delete", "vm", name), step("delete", "disk", `${name}-data`));
+  const report = judgePreview(preview([stack(), ...steps]));
+  expect(renderTerminal(report, { isColoured: false }).split("\n")[1]).toBe(secondLook("removes members"));
+});
+
+test("a cluster that has lost every data disk is not called safe, and a restore needs no second line", () => {
+  const one = { ...CURRENT, controllerCount: "1" };
+  const lost = withControllers(runningCluster(one), { "controller-0": { vm: undefined, disk: undefined } });
+  expect(review(lost, settingsOf(one)).firstLine).toBe(secondLook("finds none of the cluster's data disks"));
+  const restoreFrom = "gs://backups/20260131T120000Z-controller-0-3.6.17.db";
+  expect(review(lost, settingsOf({ ...one, restoreFrom })).text).not.toContain("second look");
+});
