@@ -79,6 +79,23 @@ test("an empty state is refused on every run while the cluster exists", async ()
   }
 });
 
+test.each<[string, (earlierState: string) => Promise<void>]>([
+  ["putting the earlier state back", (earlierState) => lab.importState(earlierState)],
+  ["deleting the VM", () => cluster.loseVm("controller-1")],
+])("after a running VM was deleted from the state, the tool names a way out: %s", async (_, wayOut) => {
+  const memberIds = await cluster.memberIds();
+  const { stdout: earlierState } = await lab.quietly("pulumi", "stack", "export");
+  const [urn = ""] = /urn:[^"]*:Instance::controller-1/.exec(earlierState) ?? [];
+  await lab.must("pulumi", "state", "delete", "--yes", "--force", "--target-dependents", urn);
+  expect(await lab.upRefused()).toContain("Error 409");
+  for (const command of ["status", "verify", "recover"])
+    expect((await lab.run("tool", command)).output).toContain("#a-vm-is-missing-from-the-state");
+  await wayOut(earlierState);
+  await lab.mustUp({}, "--refresh");
+  expect([await cluster.memberIds(), lab.membersTakenDown()]).toEqual([memberIds, []]);
+  await cluster.expectAsDeclared();
+});
+
 test("a renamed component is refused with the alias to add, and with that alias nothing restarts", async () => {
   const renamed = ownProgram(lab, "{}", "main");
   const preview = await lab.run(...PREVIEW, ...renamed);
