@@ -39,7 +39,7 @@ main() {
     exit 255
   fi
   if [[ -e $DATA_DIR/member/restored-for ]]; then
-    log "ERROR RESTORE_UNFINISHED: this data was restored from a backup, and the other members may not have it yet. Finish the restore with 'pulumi up', or abort it: docs/operate/restore.md"
+    log "ERROR RESTORE_UNFINISHED: this data was restored from a backup, and the other members may not have it yet. Finish the restore with 'pulumi up', or abort it: docs/operate/restore.md#continue-or-abort-a-restore"
     exit 1
   elif [[ -e $DATA_DIR/member/rolled-back ]]; then
     log "ERROR DATA_ROLLED_BACK: the data disk is a snapshot or another copy, so this member must rejoin or be restored: docs/operate/disasters.md#recover-from-disk-snapshots"

@@ -23,7 +23,7 @@ export function immutableSettingsProblem(last: LastRun, settings: Settings): str
     "a cluster cannot change its region or network: this change would replace all its VMs at once. Nothing was touched:",
     lines,
     "If version 0.1.0 had already begun this change, roll it back with that version, because this one cannot replace the subnet. Then run `pulumi up`.",
-    "For another region or network, create a new stack and restore a snapshot there: docs/operate/restore.md",
+    "For another region or network, create a new stack and restore a snapshot there: docs/operate/restore.md#restore-to-another-stack-or-an-older-version",
   );
 }
 
@@ -36,7 +36,7 @@ export function projectProblem({ last, project }: Observed): string {
   if (!project || !last?.project || project === last.project || /^\d+$/.test(project)) return "";
   return (
     `gcp:project: got ${JSON.stringify(project)}, but the cluster is in ${last.project}, and cannot be moved; set it back to ${last.project}. ` +
-    "For another project, create a new stack and restore a backup there: docs/operate/restore.md"
+    "For another project, create a new stack and restore a backup there: docs/operate/restore.md#restore-to-another-stack-or-an-older-version"
   );
 }
 
@@ -101,7 +101,7 @@ export function widenedSubnetProblem({ subnetRange }: Observed, { subnetCidr }: 
     return `${got}; set subnetCidr to ${subnetRange}, and run \`pulumi up --refresh\``;
   return (
     `${got}. Setting that range would move the controllers' addresses, so this stack can no longer be refreshed or restored. ` +
-    "Create a new stack and restore a backup there: docs/operate/restore.md"
+    "Create a new stack and restore a backup there: docs/operate/restore.md#restore-to-another-stack-or-an-older-version"
   );
 }
 
@@ -117,7 +117,7 @@ export function replacedNetworkProblem(what: string, knownCause: string): string
       (what === "subnet"
         ? "If its range was widened outside Pulumi, set subnetCidr to the new range. "
         : "") +
-      "For another network, create a new stack and restore a backup there: docs/operate/restore.md";
+      "For another network, create a new stack and restore a backup there: docs/operate/restore.md#restore-to-another-stack-or-an-older-version";
   return `Pulumi would replace the cluster's ${what}, which takes down every VM at once. ${fix}`;
 }
 

@@ -21,7 +21,7 @@ export function regionWarning(observed: Observed, settings: Settings): string {
   if (!exists(observed) || !observed.hasExplicitProvider || !isElsewhere(observed, settings)) return "";
   return (
     `the cluster runs in ${settings.region}, although its provider's region is ${observed.providerRegion}. ` +
-    "To move it, create a new stack with region and zones set, and restore a backup there: docs/operate/restore.md"
+    "To move it, create a new stack with region and zones set, and restore a backup there: docs/operate/restore.md#restore-to-another-stack-or-an-older-version"
   );
 }
 

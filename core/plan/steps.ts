@@ -48,7 +48,7 @@ function downgradeAdvice({ minor }: Version): string {
   const oldest = MINORS[minor]?.from;
   return oldest
     ? `from 3.${minor}, etcd can only be downgraded to ${oldest} or later; set it to ${releaseOf(minor - 1)}`
-    : `etcd cannot be downgraded from 3.${minor}; keep the current version, or restore a backup of the older release: docs/operate/restore.md`;
+    : `etcd cannot be downgraded from 3.${minor}; keep the current version, or restore a backup of the older release: docs/operate/restore.md#restore-to-another-stack-or-an-older-version`;
 }
 
 /**

@@ -40,9 +40,9 @@ export const EFFECTS = {
     "data disks are replaced and their data is deleted, which needs `acceptDataLoss`: [replace-member.md](replace-member.md#smaller-or-other-data-disks)",
   consent: "no effect by itself: [replace-member.md](replace-member.md#smaller-or-other-data-disks)",
   subnet:
-    "the range can grow without a restart if the controllers keep their addresses. Any other change is refused: create a new stack and [restore a backup there](restore.md)",
+    "the range can grow without a restart if the controllers keep their addresses. Any other change is refused: create a new stack and [restore a backup there](restore.md#restore-to-another-stack-or-an-older-version)",
   fixed:
-    "refused, because it would replace all VMs at once. Create a new stack and [restore a backup there](restore.md)",
+    "refused, because it would replace all VMs at once. Create a new stack and [restore a backup there](restore.md#restore-to-another-stack-or-an-older-version)",
 } as const;
 
 export type Effect = keyof typeof EFFECTS;

@@ -45,7 +45,7 @@ export const PLACEMENT = {
         report(
           region,
           `the zones are in ${other}. A running cluster cannot change its region: set it back to ${other}, ` +
-            "or create a new stack and restore a backup there (docs/operate/restore.md). " +
+            "or create a new stack and restore a backup there (docs/operate/restore.md#restore-to-another-stack-or-an-older-version). " +
             `For a new cluster, set zones too, such as ${region}-b,${region}-c`,
         );
     },

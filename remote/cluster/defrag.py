@@ -56,7 +56,7 @@ def defragment(cluster: Cluster, member: OwnMember, stop: Stop) -> Verdict:
         has_succeeded = member.defragment_offline()
         if not member.wait_until_serving():
             raise Refusal(
-                "SELF_UNHEALTHY", "the member is not healthy after its restart", "see docs/operate/incidents.md"
+                "SELF_UNHEALTHY", "the member is not healthy after its restart", "see docs/operate/member-down.md"
             )
     finally:
         cluster.unlock(stop.holder)

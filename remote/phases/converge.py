@@ -131,7 +131,7 @@ def unreadable_data(declared: Declared) -> Refusal:
         fix = f"When every other member is healthy, move the data aside on that controller with '{archive_command()}', and run {command}"
     else:
         copy = f"sudo systemctl stop etcd && sudo cp -a {DISK_MOUNT}/data/member {DISK_MOUNT}/only-copy"
-        fix = f"No other member is healthy, so this may be the only copy: leave it in place, and first copy it with '{copy}'. Bring the other members back, or restore a snapshot: docs/operate/restore.md"
+        fix = f"No other member is healthy, so this may be the only copy: leave it in place, and first copy it with '{copy}'. Bring the other members back, or restore a snapshot: docs/operate/restore.md#restore-a-file"
     what = f"etcd cannot start on its own data on {declared.name}; the rollout stopped here"
     return Refusal("DATA_UNREADABLE", what, fix)
 

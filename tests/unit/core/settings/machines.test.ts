@@ -138,7 +138,7 @@ test("another region needs its own zones", () => {
   expect(problemsOf({ region: "europe-west4", zones: '["europe-west4-a"]' })).toEqual([]);
   expect(problemsOf({ region: "europe-west4" })).toEqual([
     'region: got "europe-west4"; the zones are in us-west1. A running cluster cannot change its region: ' +
-      "set it back to us-west1, or create a new stack and restore a backup there (docs/operate/restore.md). " +
+      "set it back to us-west1, or create a new stack and restore a backup there (docs/operate/restore.md#restore-to-another-stack-or-an-older-version). " +
       "For a new cluster, set zones too, such as europe-west4-b,europe-west4-c",
   ]);
 });
