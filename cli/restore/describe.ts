@@ -116,7 +116,7 @@ export function describeNextSteps(
       ? [`Check that a backup of the restored data has been made: ${toolCommand("backup list", options)}`]
       : []),
     `Commit the stack's configuration file, which now has ${options.configKey}.`,
-    "The old data is in /mnt/disks/etcd/archive-* on each controller, and may hold the only copy of some writes. Remove it once you are sure that you do not need them.",
+    "A controller that had data keeps it in /mnt/disks/etcd/archive-*. That may be the only copy of some writes, so remove it only when you are sure that nothing is missing.",
   ];
   return `\nRestored ${address}\n\nNext:\n${steps.map((step, index) => `  ${index + 1}. ${step}\n`).join("")}`;
 }

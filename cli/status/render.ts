@@ -122,10 +122,15 @@ function wrap(text: string, firstPrefix = "", prefix = ""): string {
   return fill(words, firstPrefix, prefix, WIDTH).join("\n");
 }
 
-/** Breaks a command before a flag, with a backslash, so that it can still be pasted into a shell. */
+/** Breaks a command after each `&&` and before a flag, with a backslash, so that it can still be pasted into a shell. */
 function wrapCommand(command: string, firstPrefix: string): string {
-  const parts = command.split(/ (?=--|sudo )/);
-  return fill(parts, firstPrefix, " ".repeat(firstPrefix.length + 2), WIDTH - " \\".length).join(" \\\n");
+  const indent = " ".repeat(firstPrefix.length);
+  const linesOf = (one: string, index: number) =>
+    fill(one.split(/ (?=--|sudo )/), index === 0 ? firstPrefix : indent, `${indent}  `, WIDTH - " \\".length);
+  return command
+    .split(/(?<= &&) /)
+    .flatMap(linesOf)
+    .join(" \\\n");
 }
 
 function fill(

@@ -135,8 +135,11 @@ class DrivenController implements ControllerSteps {
     const { name, status, vm } = this.plan;
     // If the state still has what is gone, the provider can end the run with a bare 404, so the advice comes first.
     if (this.cluster.plan.hasDisks && (status === "missing" || status === "new")) {
-      const advice = "If Pulumi does not create it, run `pulumi up --refresh`";
-      this.driver.log("info", `${name}: its ${vm ? "data disk" : "VM"} has to be created. ${advice}`);
+      const advice = "If it is still missing afterwards, run `pulumi up --refresh`";
+      this.driver.log(
+        "info",
+        `${name}: its ${vm ? "data disk" : "VM"} did not exist when this run began. ${advice}`,
+      );
     }
     const outcome = await this.driver.applyVm();
     if (outcome === "not-running" || outcome === "not-started") {

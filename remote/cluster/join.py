@@ -135,7 +135,7 @@ def enter_cluster(declared: Declared, members: Sequence[Member], own: Optional[M
     if own:
         save_snapshot(healthy_other(declared))
         remove_member(declared, own, healthy_other(declared), asked=declared.others)
-        warn(f"removed its old member {own.id:x}, which had no usable data, to rejoin as a new member")
+        warn(f"it had no usable data, so it rejoins with a new member ID; the old member {own.id:x} was removed")
     for learner in interrupted:
         # etcd accepts one learner at a time, and that controller's turn comes only after this one's.
         remove_member(declared, learner, healthy_other(declared), asked=declared.others)

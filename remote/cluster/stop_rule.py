@@ -96,7 +96,9 @@ def may_stop(cluster: Cluster, stop: Stop) -> Verdict:
         if not f"{holder}/".startswith(f"{stop.holder}/"):
             return Verdict("wait", (Refusal("STOP_IN_PROGRESS", f"another run is stopping a member ({holder})"),))
     except LockUnavailable as error:
-        warning = f"continuing without the lock, so do not run another tool at the same time: {error}"
+        warning = (
+            f"continuing without the lock, so do not run another 'pulumi up', reboot or defrag meanwhile ({error})"
+        )
     except Unanswered as error:
         reasons = [Refusal("NO_QUORUM", str(error))]
     # Without a quorum nobody can take the lock, and a stopped member may need this very change to start again.

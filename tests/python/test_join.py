@@ -93,21 +93,21 @@ class TestLostData:
         *kept, newest = node.archives()
         assert [node.read(f"{DISK}/{name}/db") for name in kept] == older
         assert re.fullmatch(r"archive-\d{8}T\d{6}Z", newest)
-        run.warned("removed its old member", f"{DISK}/{newest}")
+        run.warned("with a new member ID", f"{DISK}/{newest}")
 
     def test_a_join_that_fails_later_has_named_its_archive(self, node, cluster):
         node.write(DATABASE, "some of it")
         cluster.refuse("member add", "etcdserver: unhealthy cluster")
-        node.converge().refused("MEMBER_CHANGE_REFUSED").warned("removed its old member", node.archives()[0])
+        node.converge().refused("MEMBER_CHANGE_REFUSED").warned("with a new member ID", node.archives()[0])
 
     def test_a_snapshot_that_cannot_be_uploaded_causes_a_warning(self, node):
         NEWEST_BACKUP.write_text("my-backups")
         node.storage.fail(403)
-        node.converge().ok().warned("was not uploaded", "removed its old member")
+        node.converge().ok().warned("was not uploaded", "with a new member ID")
 
     def test_a_client_port_that_cannot_be_blocked_causes_a_warning(self, node):
         node.before_call("rule add", lambda: (2, "", "RTNETLINK answers: Operation not permitted"))
-        node.converge().ok().warned("removed its old member", "could not block the client port")
+        node.converge().ok().warned("with a new member ID", "could not block the client port")
 
     def test_it_retries_until_the_cluster_accepts_a_learner(self, node, cluster):
         cluster.refuse("member add", "etcdserver: unhealthy cluster")
@@ -198,7 +198,7 @@ class TestInterruptedJoin:
 
     def test_of_a_new_controller_does_not_keep_a_lost_member_from_rejoining(self, node, cluster):
         cluster.add(3, learner=True)
-        node.converge(size=5).ok().warned("removed its old member", "which never started")
+        node.converge(size=5).ok().warned("with a new member ID", "which never started")
         assert_joined_once(node)
 
     def test_promotes_the_learner_although_another_member_briefly_has_a_stale_list(self, node, cluster):

@@ -132,3 +132,8 @@ describe("with a long namePrefix and many problems", () => {
     expect(text.match(/A larger data disk/g)).toHaveLength(1);
   });
 });
+
+test("each of several commands starts on a line of its own", () => {
+  const text = screen({ members: [{}, { ...STOPPED, data: "unreadable" }, {}] });
+  expect(text).toMatch(/^Next: npx .* stop etcd && \\\n +npx .* && \\\n +pulumi up /ms);
+});
