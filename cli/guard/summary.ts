@@ -75,10 +75,14 @@ function cautionsOf(report: GuardReport): string[] {
 
 /** The plan does not know of a controller that only a failed run has added, so its removal shows only in the steps. */
 function lossesOf({ program, resources, allowed }: GuardReport): string[] {
-  const deletesVm = resources.some(
-    ({ op, type, name }) => op === "delete" && type === TYPES.vm && memberOf(name),
+  const deleted = (kind: string) =>
+    resources.flatMap(({ op, type, name }) => (op === "delete" && type === kind ? name : []));
+  const deletesController = deleted(TYPES.vm).some(
+    (vm) => memberOf(vm) && deleted(TYPES.disk).includes(`${vm}-data`),
   );
-  const unplanned = deletesVm && allowed.length === 0 ? [REMOVES_MEMBERS] : [];
+  // The override for deleting the whole cluster already names a greater loss.
+  const isDestroyed = allowed.some(({ rule }) => rule === "cluster-destroyed");
+  const unplanned = deletesController && !isDestroyed ? [REMOVES_MEMBERS] : [];
   return [...new Set([...lossesIn(program.changes), ...unplanned])];
 }
 

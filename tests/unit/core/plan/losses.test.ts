@@ -230,3 +230,8 @@ test("a cluster that has lost every data disk is not called safe, and a restore 
   const restoreFrom = "gs://backups/20260131T120000Z-controller-0-3.6.17.db";
   expect(review(lost, settingsOf({ ...one, restoreFrom })).text).not.toContain("second look");
 });
+
+test("deleting a program's own VM with a name like a controller's is safe", () => {
+  const steps = [stack(), step("same", "vm", "k8s-controller-0"), step("delete", "vm", "k8s-controller-1")];
+  expect(renderTerminal(judgePreview(preview(steps)), { isColoured: false }).split("\n")[1]).toBe(SAFE);
+});
