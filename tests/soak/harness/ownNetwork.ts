@@ -28,6 +28,13 @@ export function testInOwnNetwork(group: string, defineTests: () => void): void {
 }
 
 async function runGroup(group: string): Promise<void> {
-  const argv = [JEST, ...JEST_FLAGS, "--runTestsByPath", expect.getState().testPath ?? ""];
-  await inOwnNetwork(argv, { env: { [GROUP_VARIABLE]: group }, stdio: "inherit", timeout: GROUP_TIMEOUT_MS });
+  const argv = [JEST, ...JEST_FLAGS, "--json", "--runTestsByPath", expect.getState().testPath ?? ""];
+  const { stdout } = await inOwnNetwork(argv, {
+    env: { [GROUP_VARIABLE]: group },
+    stderr: "inherit",
+    timeout: GROUP_TIMEOUT_MS,
+  });
+  // Jest also succeeds if it has skipped tests.
+  const { numPassedTests, numTotalTests } = JSON.parse(stdout);
+  expect(numPassedTests).toBe(numTotalTests);
 }
