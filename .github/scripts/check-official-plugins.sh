@@ -5,6 +5,6 @@ set -euo pipefail
 plugins=$(lab/toolchain/steps/plugins.sh kinds)
 echo "$plugins"
 if grep -qv ' official$' <<<"$plugins"; then
-  echo "::error::Not every plugin is the official one, so this run has not tested them. Run lab/bin/setup with ETCD_LAB_PLUGINS=official."
+  echo "::error::Not every plugin is the official one, so this run has not tested them. See the log of the step that installs them."
   exit 1
 fi
