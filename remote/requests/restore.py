@@ -106,9 +106,7 @@ def begin_restore(request: BeginRestore) -> None:
     silent = {client_url(request.peer_urls[name]): name for name in request.silent}
     for endpoint in reachable(silent):
         what = f"etcd is running on {silent[endpoint]}, which does not answer over SSH, so it could not be stopped"
-        fix = (
-            "repair your SSH access to it; `status` says what fails: docs/operate/repairs.md#a-vm-does-not-come-back"
-        )
+        fix = "repair your SSH access to it; `status` says what fails: docs/operate/repairs.md#a-vm-does-not-come-back"
         raise Refusal("ETCD_RUNS", what, fix)
     with suppress(Unanswered, LockUnavailable):
         holder = stop_lock.take(LOCK_HOLDER, LOCAL) if not is_down() and self_is_healthy() else LOCK_HOLDER
