@@ -22,7 +22,7 @@ async function expectRestored(): Promise<void> {
 test("up warns but succeeds when the backup bucket does not exist, and verify reports drift", async () => {
   await backups.without(async () => {
     expect(await lab.mustUp({ backupBucket: backups.bucket })).toMatch(
-      /warning: backupBucket: the first backup to "etcd-backups" failed: STORAGE_REFUSED: .* 404/,
+      /warning: controller-0: backupBucket: the first backup to "etcd-backups" failed: STORAGE_REFUSED: .* 404/,
     );
     const { stdout } = await lab.run("verify");
     expect(stdout).toMatch(/^backups +DRIFT +DRIFT +DRIFT$/m);
