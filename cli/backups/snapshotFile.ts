@@ -8,8 +8,6 @@ export interface SnapshotFile {
   readonly sizeBytes: number;
   /** The size that the database's own header records. A member's file can be larger, because it grows in steps. */
   readonly databaseBytes: number;
-  /** A snapshot has one, but a copy of a member's database does not. */
-  readonly hasChecksum: boolean;
   readonly modified: Date;
   /** The SHA-256 of the database, in hex. */
   readonly digest: string;
@@ -77,7 +75,6 @@ export async function inspectSnapshotFile(path: string, name = path): Promise<Sn
   return {
     sizeBytes: size,
     databaseBytes,
-    hasChecksum: checksumBytes > 0,
     modified: mtime,
     digest: digest.toString("hex"),
     clusterVersion: versions.size === 1 ? [...versions][0] : undefined,

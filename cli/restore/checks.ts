@@ -7,7 +7,7 @@ import type { RestoreLimits } from "../../core/controller/phases";
 import { restoreRevision } from "../../core/etcd/backup";
 import { parseVersion } from "../../core/etcd/version";
 import { withTemporaryFile } from "../backups/download";
-import { inspectSnapshotFile, type SnapshotFile } from "../backups/snapshotFile";
+import { inspectSnapshotFile, lacksChecksum, type SnapshotFile } from "../backups/snapshotFile";
 import { formatSize } from "../format";
 import { NEARLY_FULL_PERCENT } from "../health/limits";
 import { namesOf, type Reached, reached } from "../members/survey";
@@ -83,7 +83,7 @@ export async function checkHere(
     });
   const file = source.file ?? (await longStep("Checking the backup on this machine", download, context));
   requireFileFits(file, limits);
-  const rest = `Its ${file.hasChecksum ? "checksum, " : ""}length, version and size are in order, but whether etcd can restore it was not checked.`;
+  const rest = `Its ${lacksChecksum(file.sizeBytes) ? "" : "checksum, "}length, version and size are in order, but whether etcd can restore it was not checked.`;
   return { sizeBytes: file.databaseBytes, found: null, notChecked: [...skipped, rest] };
 }
 
