@@ -168,6 +168,9 @@ async function restoreBackup(address: string): Promise<void> {
     },
   );
   expect(output).toContain(`Restored ${address}`);
+  expect(await mustType(lab.dir, [manualBlock("list-namespaces")])).toMatch(
+    /^\/registry\/namespaces\/default$/m,
+  );
   await onEachNode(manualBlock("start-api-server"));
 }
 
