@@ -95,7 +95,7 @@ export class Fork {
     const steps = Object.values(jobs).flatMap((job) => job.steps.map(({ run = "" }) => run));
     return [
       `source Pulumi.${stack}.env`,
-      `STACK=${stack} RUNNER_TEMP=$HOME GITHUB_STEP_SUMMARY=$HOME/summary GITHUB_EVENT_NAME=schedule`,
+      `export STACK=${stack} RUNNER_TEMP=$HOME GITHUB_STEP_SUMMARY=$HOME/summary GITHUB_EVENT_NAME=schedule`,
       "gh() { if [[ $1 == api ]]; then echo '{}'; else echo 0; fi; }",
       ...steps.filter((step) => /(^| )(pulumi|npm run) /m.test(step)),
     ].join("\n");
