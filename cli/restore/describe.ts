@@ -43,9 +43,8 @@ export function describeRestore(source: Source, pending: PendingChanges, context
 }
 
 export function describeLosses(source: Source, limits: RestoreLimits, context: RestoreContext): string[] {
-  const { address, survivor, file } = source;
+  const { survivor, file } = source;
   const { members, machines, now, restore } = context;
-  const time = backupTime(address) ?? now;
   const silent = members.filter(
     ({ controller, status }) => !status && !isDiskGone(controller.name, machines),
   );
@@ -54,9 +53,6 @@ export function describeLosses(source: Source, limits: RestoreLimits, context: R
   const passedOver = survivor
     ? []
     : passedOverBy(source, context).filter(({ status }) => status.data === "readable");
-  const lost = survivor
-    ? `Writes that never reached ${survivor.controller.name} will be lost.`
-    : `Every write since ${formatTime(time)} (${formatRelative(time, now)}) will be lost.`;
   const warnings = [
     restore.backup &&
       !isResumed(source, context) &&
@@ -81,9 +77,19 @@ export function describeLosses(source: Source, limits: RestoreLimits, context: R
   return [
     members.length === 0
       ? "The stack has no cluster yet, so one is created with this data."
-      : `This replaces the data of all members. ${lost}`,
+      : `This replaces the data of all members. ${describeLostWrites(source, now)}`,
     ...warnings.map((warning) => `warning: ${warning}`),
   ];
+}
+
+function describeLostWrites({ address, survivor, file }: Source, now: Date): string {
+  if (survivor) return `Writes that never reached ${survivor.controller.name} will be lost.`;
+  const time = backupTime(address) ?? now;
+  const when = `${formatTime(time)} (${formatRelative(time, now)})`;
+  // Unless its name has a time, a file is dated by its modification time, which copying it resets.
+  return file
+    ? `Every write that is not in the file will be lost. The file is dated ${when}, but if it is a copy, its data may be older.`
+    : `Every write since ${when} will be lost.`;
 }
 
 /** The restore needs every controller, but finds out whether one comes back only after it has stopped etcd. */

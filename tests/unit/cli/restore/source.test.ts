@@ -205,6 +205,13 @@ describe("a file", () => {
     expect(world.calls).not.toContain("copy");
   });
 
+  test("that was copied a moment ago does not promise that only the writes since then are lost", async () => {
+    writeFileSync(file, snapshot());
+    await new World({}).restore(file);
+    expect(printed()).toMatch(/Every write that is not in the file will be lost.*its data may be older/);
+    expect(printed()).not.toContain("Every write since");
+  });
+
   test("is uploaded once, and only to a bucket of the operator's", async () => {
     const world = new World({});
     writeFileSync(file, snapshot());
