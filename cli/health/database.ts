@@ -50,7 +50,7 @@ export function databaseFindings({ members, target }: Pick<Evidence, "members" |
   const alarms = alarmsOf(members);
   const makeRoom = {
     advice:
-      "Compacting and defragmenting usually makes room. If you have just done that, raise the quota instead: docs/operate/full-database.md",
+      "Compacting and defragmenting usually makes room. If that has just finished without making room, raise the quota instead: docs/operate/full-database.md",
     command: toolCommand("defrag --compact", target),
   };
   const findings = (alarms ?? []).map(
