@@ -1,5 +1,5 @@
 import type { RestoreLimits } from "../../core/controller/phases";
-import { backupTime, revisionWarning } from "../../core/etcd/backup";
+import { backupTime, isUploadedFile, revisionWarning } from "../../core/etcd/backup";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { lacksChecksum } from "../backups/snapshotFile";
 import { bucketOf } from "../backups/storage";
@@ -82,12 +82,11 @@ export function describeLosses(source: Source, limits: RestoreLimits, context: R
   ];
 }
 
-function describeLostWrites({ address, survivor, file }: Source, now: Date): string {
+function describeLostWrites({ address, survivor }: Source, now: Date): string {
   if (survivor) return `Writes that never reached ${survivor.controller.name} will be lost.`;
   const time = backupTime(address) ?? now;
   const when = `${formatTime(time)} (${formatRelative(time, now)})`;
-  // Unless its name has a time, a file is dated by its modification time, which copying it resets.
-  return file
+  return isUploadedFile(address)
     ? `Every write that is not in the file will be lost. The file is dated ${when}, but if it is a copy, its data may be older.`
     : `Every write since ${when} will be lost.`;
 }

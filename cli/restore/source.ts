@@ -1,6 +1,13 @@
 import { existsSync, statSync } from "node:fs";
 import { basename, resolve } from "node:path";
-import { backupName, backupTime, COPIES_FOLDER, isCopyOf, parseBackup } from "../../core/etcd/backup";
+import {
+  backupName,
+  backupTime,
+  COPIES_FOLDER,
+  FILE_SOURCE,
+  isCopyOf,
+  parseBackup,
+} from "../../core/etcd/backup";
 import { formatVersion } from "../../core/etcd/version";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { inspectSnapshotFile, type SnapshotFile } from "../backups/snapshotFile";
@@ -187,7 +194,7 @@ async function fileSource(path: string, context: RestoreContext): Promise<Source
   if (uploaded) return { address: uploaded.address, file, sizeBytes };
   // gcloud would take a relative path that starts with a dash for a flag.
   return {
-    address: folder + backupName(backupTime(named) ?? file.modified, "file", version),
+    address: folder + backupName(backupTime(named) ?? file.modified, FILE_SOURCE, version),
     copyFrom: resolve(path),
     file,
     sizeBytes,

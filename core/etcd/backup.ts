@@ -30,6 +30,17 @@ export function backupName(time: Date, source: string, etcdVersion: string): str
   return `${time.toISOString().replace(/[-:]|\.\d+/g, "")}-${source}-${etcdVersion}.db`;
 }
 
+/** What a backup's name has instead of a controller, if `restore` has uploaded it from a local file. */
+export const FILE_SOURCE = "file";
+
+/**
+ * Whether a backup was uploaded from a local file. Its data may then be older than the time in its URL: unless its own name has
+ * a time, a file is dated by its modification time, which copying it resets.
+ */
+export function isUploadedFile(address: string): boolean {
+  return backupSource(address) === FILE_SOURCE;
+}
+
 /** The folder of a bucket in which `restore --again` gives a backup a new address. */
 export const COPIES_FOLDER = "restored-again";
 

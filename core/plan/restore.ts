@@ -1,4 +1,4 @@
-import { includesBackup, parseBackup } from "../etcd/backup";
+import { includesBackup, isUploadedFile, parseBackup } from "../etcd/backup";
 import { parseVersion } from "../etcd/version";
 import type { Settings } from "../settings";
 import { isFounded } from "./generation";
@@ -57,7 +57,11 @@ export function restoreOverDisksProblem(replaced: readonly string[]): string {
 }
 
 export function restoreLine(backup: string): string {
-  return `all data is rolled back to ${parseBackup(backup)?.time}: ${WRITES_LOST}`;
+  const time = parseBackup(backup)?.time;
+  const when = isUploadedFile(backup)
+    ? `when the uploaded snapshot was taken, which may be before ${time}`
+    : time;
+  return `all data is rolled back to ${when}: ${WRITES_LOST}`;
 }
 
 /** A new stack has no data to lose, but may have copied `restoreFrom` from another stack by accident. */

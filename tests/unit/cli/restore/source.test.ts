@@ -212,6 +212,15 @@ describe("a file", () => {
     expect(printed()).not.toContain("Every write since");
   });
 
+  test("is not dated by its copy in the bucket either, if that is restored by its URL", async () => {
+    const world = new World({});
+    const uploaded = "gs://bucket/imported/0123456789abcdef/20260131T123000Z-file-3.5.33.db";
+    world.objects.push(uploaded);
+    await world.restore(uploaded);
+    expect(printed()).toMatch(/Every write that is not in the file will be lost.*its data may be older/);
+    expect(printed()).not.toContain("Every write since");
+  });
+
   test("is uploaded once, and only to a bucket of the operator's", async () => {
     const world = new World({});
     writeFileSync(file, snapshot());

@@ -12,6 +12,12 @@ test("a new restoreFrom is restored, and the plan says what is lost", () => {
   );
 });
 
+test("the plan does not take an uploaded file's date for the age of its data", () => {
+  expect(restoreLine("gs://my-backups/imported/0123456789abcdef/20260131T120059Z-file-3.4.10.db")).toBe(
+    "all data is rolled back to when the uploaded snapshot was taken, which may be before 2026-01-31 12:00 UTC: every write since then is lost",
+  );
+});
+
 test("nothing is restored if restoreFrom is unchanged or removed", () => {
   const restored = runningCluster({ restoreFrom: backup("3.4.10") });
   expect(planOf(restored, settingsOf({ restoreFrom: backup("3.4.10") })).backupToRestore).toBe("");
