@@ -1,5 +1,5 @@
 import type { RestoreLimits } from "../../core/controller/phases";
-import { backupTime, isUploadedFile, revisionWarning } from "../../core/etcd/backup";
+import { backupTime, isUpload, revisionWarning } from "../../core/etcd/backup";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { lacksChecksum } from "../backups/snapshotFile";
 import { bucketOf } from "../backups/storage";
@@ -86,8 +86,8 @@ function describeLostWrites({ address, survivor }: Source, now: Date): string {
   if (survivor) return `Writes that never reached ${survivor.controller.name} will be lost.`;
   const time = backupTime(address) ?? now;
   const when = `${formatTime(time)} (${formatRelative(time, now)})`;
-  return isUploadedFile(address)
-    ? `Every write that is not in the file will be lost. The file is dated ${when}, but if it is a copy, its data may be older.`
+  return isUpload(address)
+    ? `Every write that is not in this source will be lost. It is dated ${when}, but that may only be when it was copied, so its data may be older.`
     : `Every write since ${when} will be lost.`;
 }
 

@@ -1,5 +1,5 @@
 import type { RestoreLimits } from "../../core/controller/phases";
-import { backupTime } from "../../core/etcd/backup";
+import { backupTime, isUpload } from "../../core/etcd/backup";
 import { restoreProblem } from "../../core/plan/restore";
 import { formatRelative, formatSize, formatTable, formatTime } from "../format";
 import { leaderLast, reached, serving } from "../members/survey";
@@ -91,7 +91,10 @@ function describeDrill(
   const time = backupTime(address) ?? context.now;
   const rows = [
     ["Source:", survivor ? `the data of ${survivor.controller.name}` : (file && copyFrom) || address],
-    ["Time:", `${formatTime(time)} (${formatRelative(time, context.now)})`],
+    [
+      "Time:",
+      `${formatTime(time)} (${formatRelative(time, context.now)})${isUpload(address) ? " or earlier" : ""}`,
+    ],
     ["Size:", sizeBytes ? formatSize(sizeBytes) : "not checked"],
     ["Revision:", String(found?.revision ?? survivor?.status.revision ?? "not checked")],
     [

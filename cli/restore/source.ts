@@ -6,7 +6,9 @@ import {
   COPIES_FOLDER,
   FILE_SOURCE,
   isCopyOf,
+  isSurvivorsData,
   parseBackup,
+  SURVIVORS_FOLDER,
 } from "../../core/etcd/backup";
 import { formatVersion } from "../../core/etcd/version";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
@@ -29,9 +31,8 @@ import {
 } from "./stage";
 import { requireKnownData, requireNoSurvivor } from "./survivors";
 
-/** Folders of the bucket for what this command puts there. `latest` looks only at the top level. */
-const FILES = "imported";
-const SURVIVORS = "survivors";
+/** The folder of a bucket to which local files are uploaded. `latest` looks only at the top level. */
+const FILES_FOLDER = "imported";
 
 /** Where the data comes from. The controllers download it from `address`. */
 export interface Source {
@@ -186,7 +187,7 @@ async function fileSource(path: string, context: RestoreContext): Promise<Source
     throw new Error(`${path} does not say which etcd release wrote it; add --etcd-version, such as 3.5.21`);
   const bucket = await uploadBucket(context);
   // The folder is named after the content, so a rerun recognizes the file even if it was renamed or copied.
-  const folder = `gs://${bucket}/${FILES}/${file.digest.slice(0, 16)}/`;
+  const folder = `gs://${bucket}/${FILES_FOLDER}/${file.digest.slice(0, 16)}/`;
   const uploaded = (await context.storage.list(bucket)).findLast(
     ({ address, etcdVersion }) => address.startsWith(folder) && etcdVersion === version,
   );
@@ -206,7 +207,7 @@ async function survivorSource(member: Surveyed, context: RestoreContext): Promis
   const { name } = member.controller;
   const unfinished = context.restore.backup;
   const last = unfinished || configured;
-  const isItsData = last.includes(`/${SURVIVORS}/`) && basename(last).includes(`Z-${name}-`);
+  const isItsData = isSurvivorsData(last) && basename(last).includes(`Z-${name}-`);
   const hasQuorum = serving(context.members).length > 0;
   if (
     isItsData &&
@@ -241,7 +242,7 @@ async function survivorSource(member: Surveyed, context: RestoreContext): Promis
     throw new Error(`${name} has no data to restore from`);
   // An earlier attempt's copy is not reused, because the member may have taken writes since.
   const file = backupName(context.now, name, member.status.version);
-  return { address: `gs://${await uploadBucket(context)}/${SURVIVORS}/${file}`, survivor: member };
+  return { address: `gs://${await uploadBucket(context)}/${SURVIVORS_FOLDER}/${file}`, survivor: member };
 }
 
 /** A backup that has been restored before needs a new address. An unfinished restore of such a copy keeps its own. */
@@ -256,7 +257,9 @@ async function orCopy(source: Source, context: RestoreContext): Promise<Source> 
       : { ...source, address: unfinished, copyFrom };
   if (!context.options.again || !hasStartedOn(address, context)) return source;
   const folder = `gs://${bucketOf(address)}/${COPIES_FOLDER}/${context.now.getTime()}`;
-  return { ...source, address: `${folder}/${basename(address)}`, copyFrom };
+  // Only its folder tells a survivor's data from a regular backup, so the copy keeps that folder.
+  const subfolder = isSurvivorsData(address) ? `${SURVIVORS_FOLDER}/` : "";
+  return { ...source, address: `${folder}/${subfolder}${basename(address)}`, copyFrom };
 }
 
 async function findStored(address: string, { storage }: RestoreContext): Promise<StoredBackup | undefined> {

@@ -72,7 +72,7 @@ export function consentRefusal(
       ? `Someone may still be running a restore, so see ${command("status")} first.`
       : "",
     `To keep the data, run ${command("restore --abort")}, and repeat this run. If the abort does not reset restoreFrom, remove that setting yourself.`,
-    `To restore this backup, which discards every write since it was made, run ${command(`restore ${backup}`)}: docs/operate/how-restore-works.md#consent`,
+    `To restore this backup, which discards every write that is not in it, run ${command(`restore ${backup}`)}: docs/operate/how-restore-works.md#consent`,
     silent.length > 0
       ? `${silent.join(", ")} did not answer, so that command may ask you to start a VM, or to add --ignore-survivors.`
       : "",

@@ -33,12 +33,20 @@ export function backupName(time: Date, source: string, etcdVersion: string): str
 /** What a backup's name has instead of a controller, if `restore` has uploaded it from a local file. */
 export const FILE_SOURCE = "file";
 
+/** The folder of a bucket to which `restore` uploads the database of a surviving member. */
+export const SURVIVORS_FOLDER = "survivors";
+
+export function isSurvivorsData(address: string): boolean {
+  const folders = address.split("/").slice(3, -1);
+  return folders.at(-1) === SURVIVORS_FOLDER;
+}
+
 /**
- * Whether a backup was uploaded from a local file. Its data may then be older than the time in its URL: unless its own name has
- * a time, a file is dated by its modification time, which copying it resets.
+ * Whether `restore` has uploaded this backup. Its data may then be older than the time in its URL. A survivor may have been
+ * down for days when it was copied. A file without a time in its name is dated by its modification time, which copying resets.
  */
-export function isUploadedFile(address: string): boolean {
-  return backupSource(address) === FILE_SOURCE;
+export function isUpload(address: string): boolean {
+  return backupSource(address) === FILE_SOURCE || isSurvivorsData(address);
 }
 
 /** The folder of a bucket in which `restore --again` gives a backup a new address. */

@@ -1,4 +1,4 @@
-import { includesBackup, isUploadedFile, parseBackup } from "../etcd/backup";
+import { includesBackup, isUpload, parseBackup } from "../etcd/backup";
 import { parseVersion } from "../etcd/version";
 import type { Settings } from "../settings";
 import { isFounded } from "./generation";
@@ -57,10 +57,9 @@ export function restoreOverDisksProblem(replaced: readonly string[]): string {
 }
 
 export function restoreLine(backup: string): string {
-  const time = parseBackup(backup)?.time;
-  const when = isUploadedFile(backup)
-    ? `when the uploaded snapshot was taken, which may be before ${time}`
-    : time;
+  const when = isUpload(backup)
+    ? "the last write in the uploaded copy, however old that is"
+    : parseBackup(backup)?.time;
   return `all data is rolled back to ${when}: ${WRITES_LOST}`;
 }
 

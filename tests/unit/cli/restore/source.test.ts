@@ -208,16 +208,7 @@ describe("a file", () => {
   test("that was copied a moment ago does not promise that only the writes since then are lost", async () => {
     writeFileSync(file, snapshot());
     await new World({}).restore(file);
-    expect(printed()).toMatch(/Every write that is not in the file will be lost.*its data may be older/);
-    expect(printed()).not.toContain("Every write since");
-  });
-
-  test("is not dated by its copy in the bucket either, if that is restored by its URL", async () => {
-    const world = new World({});
-    const uploaded = "gs://bucket/imported/0123456789abcdef/20260131T123000Z-file-3.5.33.db";
-    world.objects.push(uploaded);
-    await world.restore(uploaded);
-    expect(printed()).toMatch(/Every write that is not in the file will be lost.*its data may be older/);
+    expect(printed()).toMatch(/Every write that is not in this source will be lost.*its data may be older/);
     expect(printed()).not.toContain("Every write since");
   });
 

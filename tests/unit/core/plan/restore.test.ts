@@ -12,9 +12,19 @@ test("a new restoreFrom is restored, and the plan says what is lost", () => {
   );
 });
 
-test("the plan does not take an uploaded file's date for the age of its data", () => {
-  expect(restoreLine("gs://my-backups/imported/0123456789abcdef/20260131T120059Z-file-3.4.10.db")).toBe(
-    "all data is rolled back to when the uploaded snapshot was taken, which may be before 2026-01-31 12:00 UTC: every write since then is lost",
+test.each([
+  "imported/0123456789abcdef/20260131T120059Z-file-3.4.10.db",
+  "survivors/20260131T120059Z-controller-0-3.4.10.db",
+  "restored-again/1/survivors/20260131T120059Z-controller-0-3.4.10.db",
+])("the plan does not take the time of an upload for the age of its data: %s", (path) => {
+  expect(restoreLine(`gs://my-backups/${path}`)).toBe(
+    "all data is rolled back to the last write in the uploaded copy, however old that is: every write since then is lost",
+  );
+});
+
+test("a backup in a bucket that is named survivors keeps its time", () => {
+  expect(restoreLine("gs://survivors/20260131T120059Z-controller-0-3.4.10.db")).toContain(
+    "2026-01-31 12:00 UTC",
   );
 });
 
