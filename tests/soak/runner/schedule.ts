@@ -5,17 +5,19 @@ export const NEED_THE_MACHINE_ALONE: readonly string[] = ["sideBySide"];
 export const LONGEST: readonly string[] = [
   "ladder",
   "logins",
-  "production",
-  "productionIncidents",
-  "killed",
   "faultsDuring",
-  "quiet",
-  "restoreLeftovers",
   "largeDatabase",
+  "productionIncidents",
+  "verifyUnderLoad",
+  "production",
+  "downgrade",
+  "faultsIdle",
+  "quiet",
+  "commands",
+  "restoreLeftovers",
+  "hiddenDamage",
   "controlPlane",
-  "restoreFrom",
-  "walk",
-  "unpredicted",
+  "killed",
 ];
 
 /** Runs up to `labs` suites at a time, and then those that need the machine alone. */
