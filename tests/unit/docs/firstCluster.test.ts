@@ -2,10 +2,10 @@ import { shippedSettings } from "../../stacks";
 import { build } from "../components/build";
 import { read } from "../repository";
 
-// The real tunnel would listen on a port, and look for gcloud on this machine.
+// The real check would run this machine's gcloud.
 jest.mock("../../../components/resources/iapTunnel", () => ({
+  ...jest.requireActual("../../../components/resources/iapTunnel"),
   requireGcloud: () => undefined,
-  throughIap: (slot: number) => ({ host: "127.0.0.1", port: slot }),
 }));
 
 const page = read("docs/operate/first-cluster.md");
