@@ -9,7 +9,7 @@ import { resolveSettings } from "../../../../core/settings";
 import { makeAuthority } from "../../remote/harness/pki";
 
 const SECRET = "4dabf18193072939515e22adb298388d";
-const ENV = renderEtcdEnv(resolveSettings({}).settings);
+const withSentFiles = compressedBundle(sentFiles(renderEtcdEnv(resolveSettings({}).settings)));
 const IDS = ["f98dc20bce6225a0", "ffed16798470cab5", "3a57933972cb5131"];
 const SHA256 = "a".repeat(64);
 
@@ -65,7 +65,7 @@ function commandsOf(index: number, bucket: string, version: string) {
       inputs: {
         connection,
         create: "sudo bash -s",
-        stdin: compressedBundle(sentFiles(ENV))(renderSentRun("install", install)),
+        stdin: withSentFiles(renderSentRun("install", install)),
       },
     },
     { urn: urn(`member-${index}-bootstrap`), inputs: { connection, create: "x", stdin: secret(stdin) } },
