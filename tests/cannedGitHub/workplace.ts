@@ -160,7 +160,7 @@ export class Workplace extends World {
   private installQuickGh(): Promise<() => void> {
     const bin = join(this.laptop.home, "bin");
     writeFileSync(join(bin, "gh"), QUICK_GH, { mode: 0o755 });
-    const gh: Program = async (one) => quickGh(this.github, one, one.env.GH_STDIN ?? "");
+    const gh: Program = async (one) => quickGh(this.github, one, one.stdin ?? one.env.GH_STDIN ?? "");
     shortcuts.set("gh", gh);
     return installPrograms(bin, { "quick-gh": gh });
   }

@@ -8,6 +8,8 @@ export interface Invocation {
   readonly args: readonly string[];
   readonly cwd: string;
   readonly env: NodeJS.ProcessEnv;
+  /** Undefined if the program was started through {@link installPrograms}, which passes none. */
+  readonly stdin?: string;
 }
 
 export interface Ended {

@@ -1,9 +1,10 @@
 import type * as real from "../../client/runProgram";
+import { parsePlainCommand } from "./plainCommand";
 import { type Program, run } from "./programs";
 
 /**
- * The stand-ins that `init` calls without starting a process. One run reads from about 60 of them, which would take most
- * of these tests' time. The commands that change something still go through a real shell.
+ * The stand-ins that `init` calls without starting a process. One run calls about 100 of them, which would take most of
+ * these tests' time. A command that needs more from the shell than its quotes still goes through a real one.
  */
 export const shortcuts = new Map<string, Program>();
 
@@ -12,10 +13,13 @@ export function mockRunProgram(): typeof real {
   const actual = jest.requireActual<typeof real>("../../client/runProgram");
   return {
     runProgram(command, options = {}) {
-      const [name = "", ...args] = command;
+      const [shell, flag, script = ""] = command;
+      const plain = shell === "/bin/sh" && flag === "-c" ? parsePlainCommand(script) : undefined;
+      const { words, stdin } = plain ?? { words: command, stdin: options.input ?? "" };
+      const [name = "", ...args] = words;
       const program = shortcuts.get(name);
       if (!program) return actual.runProgram(command, options);
-      return run(program, { args, cwd: options.cwd ?? ".", env: options.env ?? process.env });
+      return run(program, { args, stdin, cwd: options.cwd ?? ".", env: options.env ?? process.env });
     },
   };
 }
