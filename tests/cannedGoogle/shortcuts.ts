@@ -4,7 +4,7 @@ import { type Program, run } from "./programs";
 
 /**
  * The stand-ins that `init` calls without starting a process. One run calls about 100 of them, which would take most of
- * these tests' time. A command that needs more from the shell than its quotes still goes through a real one.
+ * these tests' time. A command that needs the shell for more than quoting still goes through a real one.
  */
 export const shortcuts = new Map<string, Program>();
 
@@ -15,7 +15,8 @@ export function mockRunProgram(): typeof real {
     runProgram(command, options = {}) {
       const [shell, flag, script = ""] = command;
       const plain = shell === "/bin/sh" && flag === "-c" ? parsePlainCommand(script) : undefined;
-      const { words, stdin } = plain ?? { words: command, stdin: options.input ?? "" };
+      const skipsShell = plain !== undefined && shortcuts.has(plain.words[0] ?? "");
+      const { words, stdin } = skipsShell ? plain : { words: command, stdin: options.input ?? "" };
       const [name = "", ...args] = words;
       const program = shortcuts.get(name);
       if (!program) return actual.runProgram(command, options);

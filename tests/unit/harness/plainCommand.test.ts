@@ -20,6 +20,7 @@ test.each([
 
 test.each([
   "tool $HOME",
+  "NAME=value tool",
   "tool `id`",
   'tool "a"',
   "tool pool/*",
