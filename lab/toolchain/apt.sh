@@ -22,8 +22,14 @@ apt_get() {
   [[ -z $errors ]] || log "$errors" >&2
 }
 
-# apt_install PACKAGE…
-apt_install() {
+# Updates the package lists, and then waits for any upgrade, which follows the automatic update of those lists.
+apt_prepare() {
   fetch apt_get update
+  # Ignore other errors, because the installation reports them too.
+  apt_get check || true
+}
+
+# apt_install PACKAGE…: call apt_prepare first.
+apt_install() {
   fetch apt_get install -y --no-install-recommends "$@"
 }

@@ -53,7 +53,10 @@ install_go() (
   mkdir -p "$CACHE"
   exec {lock}>"$CACHE/.install-go.lock"
   flock "$lock"
-  command -v go >/dev/null || apt_install golang-go
+  if ! command -v go >/dev/null; then
+    apt_prepare
+    apt_install golang-go
+  fi
   find_go >/dev/null || download_toolchain
 )
 

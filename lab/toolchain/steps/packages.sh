@@ -69,8 +69,7 @@ make_step() {
     die "apt-get is not available. Install your system's equivalents of these Debian packages and try again: ${packages[*]}"
   log "installing ${packages[*]}"
   # Let running upgrades finish first, because they could not restart their services while the policy below is in place.
-  # Any other problem shows again in the installation.
-  apt_get check || true
+  apt_prepare
   # The tests run their own sshd and Prometheus. Installing the packages must not open ports of this machine.
   keep_services_down
   apt_install "${packages[@]}"

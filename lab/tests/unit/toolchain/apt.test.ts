@@ -20,9 +20,10 @@ function fake(program: string, script: string): void {
 /** Makes one of apt-get's commands fail until setup has slept for this long. */
 function lock(command: keyof typeof LOCKS, seconds: number): void {
   const error = `E: Could not get lock ${LOCKS[command]}. It is held by process 812 (unattended-upgr)`;
+  // `check` takes the same lock as `install`.
   fake(
     "apt-get",
-    `[[ $1 != ${command} ]] || (($(<slept) >= ${seconds})) || { echo "${error}" >&2; exit 100; }`,
+    `[[ \${1/check/install} != ${command} ]] || (($(<slept) >= ${seconds})) || { echo "${error}" >&2; exit 100; }`,
   );
 }
 
@@ -35,7 +36,7 @@ beforeEach(() => {
   fake("sleep", '[[ $1 != *.* ]] || exec /bin/sleep "$1"; echo $(($(<slept) + $1)) >slept');
   // These overrides make each step find its package missing until apt-get has run, and leave this machine alone.
   const step = join(checkout, "lab/toolchain/steps/packages.sh");
-  const overrides = `missing() { [[ -n \${packages:-} ]] || echo jq; }; keep_services_down() { :; }\n`;
+  const overrides = `missing() { [[ -n \${packages:-} ]] || echo jq; }; keep_services_down() { cp slept policy; }\n`;
   writeFileSync(step, readFileSync(step, "utf8").replace(/^run_step_script /m, `${overrides}$&`));
   appendFileSync(
     join(checkout, "lab/toolchain/go.sh"),
@@ -69,6 +70,16 @@ test.each([
   ]);
   expect(status).toBe(0);
 });
+
+test.each(["update", "install"] as const)(
+  "upgrades that lock out `apt-get %s` can still restart their services",
+  (command) => {
+    lock(command, 30);
+    runStep("packages");
+    const sleptBeforePolicy = Number(readFileSync(join(checkout, "policy"), "utf8"));
+    expect(sleptBeforePolicy).toBe(30);
+  },
+);
 
 test("setup gives up after 20 minutes, and blames the lock", () => {
   lock("install", 9999);
