@@ -64,7 +64,7 @@ function checkMachine(): void {
   }
   if (process.getuid?.() !== 0) {
     throw new LabError(
-      'the lab needs root to create network namespaces and mounts; put `sudo env "PATH=$PATH"` before the command',
+      'the lab needs root to create network namespaces and mounts; put `sudo env "PATH=$PATH"` before each command',
     );
   }
 }

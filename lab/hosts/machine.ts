@@ -204,7 +204,7 @@ export class Machine {
       const pid = Number(readFileSync(join(this.dir, "pid"), "utf8"));
       return runsMachine(pid, machineName(this.name)) ? pid : undefined;
     } catch (error) {
-      // Checking for the file first would not do, because the daemon can remove it while another command is asking.
+      // Checking that the file exists would be a race, because the daemon can remove it at any time.
       if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
       throw error;
     }

@@ -7,6 +7,7 @@ import { LAB_DIR } from "./paths";
 const POLL_MS = 500;
 /** A host boots in a few seconds. The rest is for a slow or busy machine. */
 const SSH_LIMIT_MS = 60_000;
+const NO_SSH = `its sshd did not start within ${SSH_LIMIT_MS / 1000} s`;
 
 /**
  * Runs a deployment, and kills its engine if a host fails to boot. The plugins would wait for that host for up to 20
@@ -60,24 +61,27 @@ function failureFinder(since: number): () => BootFailure | undefined {
     if (recorded) return recorded;
     const host = knownHosts(LAB_DIR).find(isOverdue);
     if (!host) return undefined;
-    const reason = `its sshd did not start within ${SSH_LIMIT_MS / 1000} s`;
-    return { host, reason, console: openMachine(LAB_DIR, host).describeConsole(), at: Date.now() };
+    return { host, reason: NO_SSH, console: openMachine(LAB_DIR, host).describeConsole(), at: Date.now() };
   };
 }
 
 function bootError(failure: BootFailure): LabError {
   const { host, reason } = failure;
-  const diagnosis = openMachine(LAB_DIR, host).isRunning()
+  const isRunning = openMachine(LAB_DIR, host).isRunning();
+  const diagnosis = isRunning
     ? [
         `If the console does not say why, read the host's journal: npm run lab -- logs ${host} '*'`,
         "If this machine is busy or short of memory, stop other programs.",
-        "If it is merely slow, deploy without this limit: npm run lab -- down && npm run lab -- boot && npm run lab -- pulumi up",
       ]
     : [
         "The hosts are systemd-nspawn containers. Use a VM, or a container that was started with --privileged.",
         "Check that this machine is one of the platforms in lab/README.md. `dmesg` shows what its kernel refused.",
       ];
   const steps = [...diagnosis, "Then remove this lab and start again: npm run lab -- down && npm start"];
+  if (isRunning && reason === NO_SSH)
+    steps.push(
+      "If this machine is just slow, deploy without this limit instead: npm run lab -- down && npm run lab -- boot && npm run lab -- pulumi up",
+    );
   return new LabError(
     [
       `${host} failed to boot: ${reason}. The deployment was stopped.`,

@@ -140,7 +140,7 @@ test("a host that exits just after it has started ends the run, with its console
 });
 
 test.each([
-  ["hangs", () => undefined, "lab -- logs controller-0.*without this limit"],
+  ["hangs", () => undefined, "lab -- logs controller-0.*npm start\n.*without this limit instead.*pulumi up$"],
   ["shuts down", () => exitWith(0), "dmesg"],
 ])("a host that %s before its sshd listens ends the run after a minute", async (_, act, advice) => {
   const run = startWithEngine(async () => {
