@@ -10,6 +10,7 @@ import { readEtcdStack } from "../../../../components/etcdStack";
 import { requireGcloud, throughIap } from "../../../../components/resources/iapTunnel";
 import { listen } from "../../../../components/resources/tunnelListener";
 import { LOOPBACK, tunnelPort } from "../../../../core/controller/iapTunnel";
+import { freePort } from "../../../../lab/tests/conformance/harness/sshServer";
 import { etcdOutputs } from "../etcdOutputs";
 
 const mockEnds: string[] = [];
@@ -86,12 +87,12 @@ const setStack = (isPreview = false) =>
   );
 
 const PHASES = { controller: VM.name, portGroup: "", isOnlyForPhases: () => true };
-const nextPort = () => tunnelPort(`organization/etcd-on-gce/${STACK}`, slot++);
 
 /** Opens a tunnel for a VM's phases, and returns a function that connects to it. */
 async function way(limits?: Parameters<typeof listen>[3]) {
-  const port = nextPort();
+  const port = await freePort();
   await listen(port, pulumi.output(VM), PHASES.isOnlyForPhases, limits);
+  expect(mockEnds).toEqual([]);
   return dialler(port);
 }
 
@@ -207,7 +208,7 @@ test("the wait for Pulumi to create the VM does not count as failing", async () 
     finishCreating = resolve;
   });
   const askedAtConnection = jest.fn(() => false);
-  const port = nextPort();
+  const port = await freePort();
   await listen(port, created, askedAtConnection);
   const command = dialler(port)();
   await until(() => askedAtConnection.mock.calls.length > 0);
