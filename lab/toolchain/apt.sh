@@ -22,10 +22,11 @@ apt_get() {
   [[ -z $errors ]] || log "$errors" >&2
 }
 
-# Updates the package lists, and then waits for any upgrade, which follows the automatic update of those lists.
+# Updates the package lists, and waits until automatic upgrades have finished. These lock the lists first and dpkg second,
+# so this waits for the two locks in the same order.
 apt_prepare() {
   fetch apt_get update
-  # Ignore other errors, because the installation reports them too.
+  # `check` is here only to wait for dpkg's lock. If it fails for another reason, the installation reports that too.
   apt_get check || true
 }
 
