@@ -2,6 +2,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { backupName, COPIES_FOLDER, SURVIVORS_FOLDER } from "../../../core/etcd/backup";
 import { filledIn, manualBlock } from "../../manual/blocks";
 import { needs } from "../../needs";
 
@@ -19,6 +20,14 @@ const policyWith = (writer: string) =>
       { role: "roles/storage.objectCreator", members: [writer] },
     ],
   });
+const BACKUPS = [
+  backupName(new Date(0), "controller-0", "3.4.10"),
+  `${COPIES_FOLDER}/`,
+  "imported/",
+  `${SURVIVORS_FOLDER}/`,
+]
+  .map((name) => `gs://backups/${name}\n`)
+  .join("");
 
 /** A checkout whose only stack has been destroyed and removed. `answers/` has what the listing commands print. */
 const ALONE = {
@@ -27,6 +36,7 @@ const ALONE = {
   "Pulumi.prod.yaml": `${KEY.replace("acme", "acme-prod")}\nconfig:\n  etcd-on-gce:backupBucket: backups-prod\n`,
   "answers/stacks": "[]\n",
   "answers/contents": "gs://acme-pulumi/.pulumi/\n",
+  "answers/backups": BACKUPS,
   "answers/buckets": "",
   "answers/policy": policyWith(`deleted:${ACCOUNT}?uid=123456789012345678901`),
 };
@@ -36,6 +46,7 @@ const FAKES = `
 pulumi() { test "$*" = "stack ls --all --json" && cat answers/stacks; }
 gcloud() {
   case "$*" in
+    "storage ls gs://backups "*) cat answers/backups ;;
     "storage ls "*) cat answers/contents ;;
     "storage buckets list "*) cat answers/buckets ;;
     "storage buckets get-iam-policy "*) cat answers/policy ;;
@@ -70,6 +81,10 @@ for (const [shell, { test }] of Object.entries({ bash: needs("jq"), zsh: needs("
     });
   });
 
+  test(`in ${shell}, the block for the backups deletes an empty bucket`, () => {
+    expect(paste(shell, BLOCKS.backups, { "answers/backups": "" }).calls).toContain("storage rm");
+  });
+
   test.each([
     ["state", { "answers/stacks": '[{"name": "organization/nodes/dev"}]' }, "organization/nodes/dev"],
     ["state", { "answers/contents": "gs://acme-pulumi/.pulumi/\ngs://acme-pulumi/team/\n" }, "team/"],
@@ -79,6 +94,8 @@ for (const [shell, { test }] of Object.entries({ bash: needs("jq"), zsh: needs("
     ["backups", { "Pulumi.a.yaml": "  etcd-on-gce:backupBucket: backups\n" }, "Pulumi.a.yaml"],
     ["backups", { "Pulumi.b.yaml": '  etcd-on-gce:restoreFrom: "gs://backups/1.db"\n' }, "Pulumi.b.yaml"],
     ["backups", { "answers/policy": policyWith(ACCOUNT) }, ACCOUNT],
+    ["backups", { "answers/backups": `gs://backups/.pulumi/\n${BACKUPS}` }, "gs://backups/.pulumi/\n$"],
+    ["backups", { "answers/backups": `${BACKUPS}gs://backups/users.db\n` }, "gs://backups/users.db"],
   ] as const)(`in ${shell}, the block for the %s deletes nothing with %j`, (name, changes, named) => {
     const stdout = expect.stringMatching(new RegExp(`^Nothing was .*${named}`, "s"));
     expect(paste(shell, BLOCKS[name], changes)).toEqual({ status: 1, stdout, calls: "" });
@@ -89,6 +106,7 @@ for (const [shell, { test }] of Object.entries({ bash: needs("jq"), zsh: needs("
     ["state", "answers/contents"],
     ["key", "answers/buckets"],
     ["backups", "answers/policy"],
+    ["backups", "answers/backups"],
   ] as const)(`in ${shell}, the block for the %s deletes nothing if its check fails`, (name, answer) => {
     expect(paste(shell, BLOCKS[name], { [answer]: undefined })).toMatchObject({ status: 1, calls: "" });
   });
