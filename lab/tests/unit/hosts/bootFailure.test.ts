@@ -78,17 +78,17 @@ beforeEach(() => {
   jest.spyOn(Date, "now").mockImplementation(() => realNow() + skippedMs);
   jest.mocked(killEngines).mockReset();
   jest.mocked(createLabNetwork).mockResolvedValue();
-  poweredOff = [];
+  // The last test's host may report its exit only now, so each backend keeps the list that it was made with.
+  const names: string[] = [];
+  poweredOff = names;
   backend = new NspawnBackend({
     labDir: LAB_DIR,
     baseImageDir: () => "",
     bootMs: () => 0,
-    poweredOff: (name) => poweredOff.push(name),
+    poweredOff: (name) => names.push(name),
   });
 });
 afterEach(async () => {
-  await backend.destroy(NAME);
-  // Queue behind the handler of the host's exit.
   await backend.destroy(NAME);
   jest.restoreAllMocks();
   rmSync(LAB_DIR, { recursive: true });
