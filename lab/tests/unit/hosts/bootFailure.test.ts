@@ -78,7 +78,8 @@ beforeEach(() => {
   jest.spyOn(Date, "now").mockImplementation(() => realNow() + skippedMs);
   jest.mocked(killEngines).mockReset();
   jest.mocked(createLabNetwork).mockResolvedValue();
-  // The last test's host may report its exit only now, so each backend keeps the list that it was made with.
+  // The previous test's backend can report its host's exit during this test. Give each backend a list of its
+  // own, so that such a late report is not mistaken for the exit of this test's host.
   const names: string[] = [];
   poweredOff = names;
   backend = new NspawnBackend({
