@@ -176,8 +176,9 @@ test("following wrong-data.md brings back a deleted object that the newest backu
   const path = "/api/v1/namespaces/default/configmaps";
   const object = { metadata: { name: "deleted" }, data: { colour: "green" } };
   const backUp = async () => {
-    // The read makes every member apply the last write.
-    await backups.revision(HOSTS);
+    // The read makes the member apply the last write. The members' revisions cannot be compared here, because the API
+    // servers keep renewing their leases.
+    await backups.revision(["controller-1"]);
     return backups.save("controller-1");
   };
   await client.create(path, object);
