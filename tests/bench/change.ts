@@ -1,13 +1,13 @@
-import { setTimeout as sleep } from "node:timers/promises";
+import { type Disturbance, describeDisturbance, totalOf, whileBusy } from "../e2e/harness/busy";
 import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
-import { Workload } from "../e2e/harness/workload";
+import { PROD_ETCD_VERSION } from "../stacks";
 import { withPlainSsh } from "./byHand";
 import { compared, lab, timed, UP } from "./lab";
 import { ETCD_VERSION, SETTINGS } from "./settings";
 
-/** How long the clients run before and after the restarts, so that they see the whole of the first and last pause. */
-const MARGIN_MS = 3000;
+/** The number of elections depends on which member leads, and alternates, so the number of restarts is even. */
+const RESTARTS = 4;
 const HOSTS = controllers(3);
 
 async function set(settings: Readonly<Record<string, string>>): Promise<void> {
@@ -15,49 +15,47 @@ async function set(settings: Readonly<Record<string, string>>): Promise<void> {
     await lab("pulumi", "config", "set", `etcd-on-gce:${name}`, value);
 }
 
-/** Compares a rolling restart caused by a setting with the same restarts by hand, each while clients are writing. */
+/** Compares rolling restarts caused by a setting with the same restarts by hand, each under a busy workload. */
 export async function benchChange(): Promise<string> {
+  await lab("build", "etcd", PROD_ETCD_VERSION);
   const running = new Lab(undefined, process.env.ETCD_LAB_DIR);
-  await running.mustUp(CLIENTS_MAY_REACH);
-  const noChange = await underLoad(running, () => lab("pulumi", ...UP));
-  await set(SETTINGS.rollingRestart);
-  const change = await underLoad(running, () => lab("pulumi", ...UP));
+  const up = () => lab("pulumi", ...UP);
+  await running.mustUp({ ...CLIENTS_MAY_REACH, etcdVersion: PROD_ETCD_VERSION });
+  // A user's cluster has the leader that the previous rolling restart has left.
+  await running.mustUp(SETTINGS.rollingRestart);
+  const noChange = await whileBusy(running, up);
+  const changes = await repeated(async (round) => {
+    await set(round % 2 === 0 ? SETTINGS.nextRollingRestart : SETTINGS.rollingRestart);
+    return whileBusy(running, up);
+  });
   const byHand = await withPlainSsh(running, HOSTS, (ssh) =>
-    underLoad(running, async () => {
-      // A careful operator restarts the leader last. The command returns once the member is serving again.
-      for (const host of HOSTS.toReversed()) await ssh(host, "sudo systemctl restart etcd");
+    repeated(async () => {
+      const leader = await new Cluster(running).leader(HOSTS);
+      return whileBusy(running, async () => {
+        // A careful operator restarts the leader last. The command returns once the member is serving again.
+        for (const host of [...HOSTS.filter((one) => one !== leader), leader])
+          await ssh(host, "sudo systemctl restart etcd");
+      });
     }),
   );
+  const [upMs, byHandMs] = [totalOf(changes).ms / RESTARTS, totalOf(byHand).ms / RESTARTS];
   return [
-    compared("a rolling restart of three members by an up", change.ms, "by hand", byHand.ms),
-    compared("  less an up without changes", change.ms - noChange.ms, "by hand", byHand.ms),
-    `  clients during the up: ${change.noticed}`,
-    `  clients during the restarts by hand: ${byHand.noticed}`,
+    compared(
+      `a rolling restart of three members of ${PROD_ETCD_VERSION} by an up`,
+      upMs,
+      "by hand",
+      byHandMs,
+    ),
+    compared("  less an up without changes", upMs - noChange.ms, "by hand", byHandMs),
+    `  with up: ${describeDisturbance(changes)}`,
+    `  by hand: ${describeDisturbance(byHand)}`,
   ].join("\n");
 }
 
-/** Clients notice a leader's restart most, so both sides have to start with the same leader. */
-async function makeFirstMemberLeader(running: Lab): Promise<void> {
-  const cluster = new Cluster(running);
-  const leader = await cluster.leader(HOSTS);
-  if (leader === "controller-0") return;
-  const { "controller-0": id = "" } = await cluster.memberIds();
-  await running.must("etcdctl", `@${leader}`, "move-leader", id);
-}
-
-/** Times the work, and describes what clients have noticed of it. */
-async function underLoad(
-  running: Lab,
-  work: () => PromiseLike<unknown>,
-): Promise<{ ms: number; noticed: string }> {
-  await makeFirstMemberLeader(running);
-  const clients = await Workload.start(running);
-  await sleep(MARGIN_MS);
-  const ms = await timed(work);
-  await sleep(MARGIN_MS);
-  const { acknowledgedWrites, unknownWrites, longestWriteGapMs } = await clients.stop();
-  const failed = `${unknownWrites} of ${acknowledgedWrites + unknownWrites} writes failed`;
-  return { ms, noticed: `${failed}, longest pause ${longestWriteGapMs} ms` };
+async function repeated(restart: (round: number) => Promise<Disturbance>): Promise<Disturbance[]> {
+  const results: Disturbance[] = [];
+  for (let round = 0; round < RESTARTS; round++) results.push(await restart(round));
+  return results;
 }
 
 /** Compares a first `up` of seven members with a first `up` of one. */

@@ -4,7 +4,7 @@ import { parseArgs } from "node:util";
 export const BENCHMARKS = {
   up: "a `pulumi up` without changes (the default)",
   path: "a first `pulumi up` with Google's latencies",
-  change: "a setting change that causes a rolling restart",
+  change: "rolling restarts of a busy cluster, caused by a setting",
   scale: "a first `pulumi up` with seven members",
   restore: "backups under load, a restore after all disks are lost, and the outage of one onto running VMs",
   backup: "only the backup of 1 GB under load",

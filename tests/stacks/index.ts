@@ -10,3 +10,6 @@ export const SHIPPED_STACKS = __dirname;
 export function shippedSettings(stack: string): RawSettings {
   return inNamespace(readYaml(join(SHIPPED_STACKS, `Pulumi.${stack}.yaml`)).config, "etcd-on-gce");
 }
+
+/** The etcd release that the prod stack is shipped with. */
+export const PROD_ETCD_VERSION = String(shippedSettings("prod").etcdVersion);

@@ -20,7 +20,7 @@ test("every command in performance.md is valid, and together they cover all benc
 });
 
 test.each(Object.entries(SETTINGS))("the program accepts the settings for %s", (name, settings) => {
-  const before = name === "rollingRestart" ? runningCluster() : NOTHING;
+  const before = /rollingRestart/i.test(name) ? runningCluster() : NOTHING;
   expect(planOf(before, settingsOf(settings)).refusals).toEqual([]);
 });
 

@@ -32,6 +32,12 @@ export class Cluster {
     return /"ClusterID" : (\d+)/.exec(stdout)?.[1] ?? "";
   }
 
+  /** Raft's term, which rises with each election. */
+  async raftTerm(askOn = "controller-0"): Promise<number> {
+    const fields = await this.lab.onHost(askOn, "sh", "-c", `${etcdctlFor()} endpoint status -w fields`);
+    return Number(/"RaftTerm" : (\d+)/.exec(fields)?.[1]);
+  }
+
   /** The version that each controller's etcd runs. */
   versions(hosts: readonly string[]): Promise<string[]> {
     const ask =
