@@ -4,6 +4,7 @@ export const NEED_THE_MACHINE_ALONE: readonly string[] = ["sideBySide"];
 /** These start first, so that the run does not end with one long suite and an idle core. */
 export const LONGEST: readonly string[] = [
   "ladder",
+  "routine",
   "logins",
   "faultsDuring",
   "largeDatabase",
