@@ -152,14 +152,18 @@ export const REQUESTS = {
       hasServed: z.boolean(),
     }),
   },
-  /** Asks whether the member `target` may be stopped. If the answer is yes, `holder` now has the stop lock. */
+  /**
+   * Asks whether the member `target` may be stopped. If the answer is yes, `holder` now has the stop lock. With
+   * `expectsStop`, a target that is the leader transfers its leadership first.
+   */
   "may-stop": {
     limitS: 120,
-    input: Holder.extend({ target: z.string(), deletesData: z.boolean() }),
+    input: Holder.extend({ target: z.string(), deletesData: z.boolean(), expectsStop: z.boolean() }),
     answer: Verdict,
   },
   "renew-lock": { limitS: 30, input: Holder, answer: Nothing },
-  unlock: { limitS: 120, input: Holder, answer: Nothing },
+  /** The warning is empty unless the lock may still be held. */
+  unlock: { limitS: 120, input: Holder, answer: z.object({ warning: z.string() }) },
   /** If the answer is yes, the VM reboots, and `holder` has the stop lock. */
   reboot: { limitS: 120, input: Holder, answer: Verdict },
 

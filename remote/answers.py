@@ -56,6 +56,10 @@ class Verdict(TypedDict):
     warning: str
 
 
+class Unlocked(TypedDict):
+    warning: str
+
+
 class MemberState(TypedDict):
     state: State
     hasData: Optional[bool]

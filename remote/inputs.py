@@ -162,11 +162,15 @@ class Backup:
 
 @dataclass(frozen=True)
 class MayStop(Declared):
-    """`name` is the controller that is asked, and `target` the one that is to stop. stop_rule.Stop explains the rest."""
+    """
+    `name` is the controller that is asked, and `target` the one that is to stop. `expectsStop` is false if the plan
+    expects its VM to keep running, and the question is only a precaution. stop_rule.Stop explains the rest.
+    """
 
     target: str
     holder: str
     deletesData: bool
+    expectsStop: bool
 
 
 @dataclass(frozen=True)

@@ -82,8 +82,8 @@ BREAKS = [
     # they have a quorum.
     Break(
         STEPS,
-        "deletesData: this.plan.losesData",
-        "deletesData: false",
+        "holder: this.holder, deletesData,",
+        "holder: this.holder, deletesData: false,",
         "tests/unit/components/rollout/controllerSteps.test.ts",
     ),
     # Succeeding although a VM that was to be started is still stopped.
@@ -103,6 +103,14 @@ BREAKS = [
     Break(STOP_RULE, "elif member in unhealthy:", "elif False:", "tests/python/test_converge.py"),
     Break(STOP_RULE, 'if not f"{holder}/".startswith(f"{stop.holder}/"):', "if False:", "tests/python/test_rollout.py"),
     Break(STOP_RULE, "and len(serving) > len(voters) // 2", "", "tests/python/test_stop_rule.py"),
+    Break(STOP_RULE, "if waits_for_reads and health.may_be_stalled:", "if False:", "tests/python/test_stop_rule.py"),
+    # Stopping the former leader on the answer from before the transfer.
+    Break(
+        "remote/cluster/handover.py",
+        "return may_stop(cluster, stop)",
+        "return verdict",
+        "tests/python/test_handover.py",
+    ),
     Break("remote/phases/bootstrap.py", "if MEMBER_WAS_HERE.exists():", "if False:", "tests/python/test_bootstrap.py"),
     Break("remote/cluster/join.py", "entries_behind(declared) < MAX_LAG", "True", "tests/python/test_join.py"),
     *(

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { type ControllerError, describeReason } from "../../client/errors";
 import type { MemberStatus } from "../../client/requests";
+import { releaseStopLock } from "../../client/stopLock";
 import { type Target, toolCommand } from "../../core/toolCommand";
 import { defineCommand, withRouteOptions } from "../command";
 import { confirmedSurvey } from "../health/gatherEvidence";
@@ -66,8 +67,9 @@ export async function runReboot(
       `If ${name} is rebooting, it comes back by itself. Run reboot again to finish.`,
       () => restartInTurn(controller, holder, pause).then(() => waitUntilBack(controller, pause)),
     );
-    // If this fails, the lock expires by itself.
-    await controller.ask("unlock", { holder }).catch(() => undefined);
+    const others = controllers.filter((other) => other !== controller);
+    const warning = await releaseStopLock(holder, [controller, ...others]);
+    if (warning) progress(`warning: ${name}: ${warning}`);
     out(`${name}: healthy again\n`);
     // Stop if the reboot did not help, because it would not help the other controllers either.
     if (rebootReasons.length > 0)

@@ -1,6 +1,7 @@
 import type { ControllerClient } from "../../client/controller";
 import { describeReason } from "../../client/errors";
 import type { AnswerTo, Reason, Verdict } from "../../client/requests";
+import { releaseStopLock } from "../../client/stopLock";
 import { listed } from "../../core/plan/messages";
 import { toolCommand } from "../../core/toolCommand";
 import type { MemberState } from "./queue";
@@ -211,7 +212,8 @@ class DrivenController implements ControllerSteps {
     // will be deleted, ask the others first, because only they can confirm that they have the data.
     const self = this.isRunning ? [this] : [];
     const asked = this.plan.losesData ? [...this.runningPeers, ...self] : [...self, ...this.runningPeers];
-    const stop = { target: this.name, holder: this.holder, deletesData: this.plan.losesData };
+    const { losesData: deletesData, expectsStop } = this.plan;
+    const stop = { target: this.name, holder: this.holder, deletesData, expectsStop };
     const ask = () => firstVerdict(asked, (client) => client.ask("may-stop", stop));
     const deadline = this.now() + LOCK_WAIT_MS;
     let verdict = await ask();
@@ -238,25 +240,19 @@ class DrivenController implements ControllerSteps {
   }
 
   /** Asks another controller, because this one is about to stop. If none answers, the next attempt may succeed. */
-  private renewLock(): Promise<void> {
-    return this.changeLock("renew-lock", this.runningPeers);
-  }
-
-  /** This controller's VM may still be booting. If no controller answers, the lock expires by itself. */
-  async releaseLock(): Promise<void> {
-    await this.stopRenewing?.();
-    await this.changeLock("unlock", [this, ...this.runningPeers]);
-  }
-
-  /** Sends the request to each of these controllers in turn, until one answers. */
-  private async changeLock(
-    request: "renew-lock" | "unlock",
-    through: readonly DrivenController[],
-  ): Promise<void> {
-    for (const { driver } of through) {
-      const answer = await driver.client.ask(request, { holder: this.holder }).catch(() => undefined);
+  private async renewLock(): Promise<void> {
+    for (const { driver } of this.runningPeers) {
+      const answer = await driver.client.ask("renew-lock", { holder: this.holder }).catch(() => undefined);
       if (answer) return;
     }
+  }
+
+  /** This controller's VM may still be booting, so the others are asked too. */
+  async releaseLock(): Promise<void> {
+    await this.stopRenewing?.();
+    const clients = [this, ...this.runningPeers].map(({ driver }) => driver.client);
+    const warning = await releaseStopLock(this.holder, clients);
+    if (warning) this.driver.log("warn", warning);
   }
 
   private get runningPeers(): DrivenController[] {

@@ -59,8 +59,8 @@ def defragment(cluster: Cluster, member: OwnMember, stop: Stop) -> Verdict:
                 "SELF_UNHEALTHY", "the member is not healthy after its restart", "see docs/operate/member-down.md"
             )
     finally:
-        cluster.unlock(stop.holder)
+        warning = cluster.unlock(stop.holder)
     if not has_succeeded:
         what = "the defragmentation failed, and the member is serving its old database again"
         raise Refusal("COMMAND_FAILED", what, "see 'journalctl -u etcd-defrag' on the controller")
-    return verdict
+    return Verdict("yes", warning=verdict.warning or warning)

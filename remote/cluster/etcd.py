@@ -28,6 +28,7 @@ SAFE_URL = re.compile(r"https?://[A-Za-z0-9.-]{1,200}:[0-9]{1,5}")
 VERSION = re.compile(r"(0|[1-9][0-9]{0,3})(\.(0|[1-9][0-9]{0,3})){2}")
 
 Answer = TypeVar("Answer")
+OtherAnswer = TypeVar("OtherAnswer")
 
 
 @dataclass(frozen=True)
@@ -207,6 +208,13 @@ def ask_all(question: Callable[[str], Answer], endpoints: Iterable[str]) -> dict
     endpoints = list(endpoints)
     with ThreadPoolExecutor(max(len(endpoints), 1)) as pool:
         return dict(zip(endpoints, pool.map(question, endpoints)))
+
+
+def ask_both(first: Callable[[], Answer], second: Callable[[], OtherAnswer]) -> tuple[Answer, OtherAnswer]:
+    """Like `ask_all`, for two different questions."""
+    with ThreadPoolExecutor(2) as pool:
+        one, other = pool.submit(first), pool.submit(second)
+        return one.result(), other.result()
 
 
 def member_lists(endpoints: Iterable[str]) -> dict[str, list[Member]]:

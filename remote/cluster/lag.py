@@ -2,7 +2,7 @@
 
 from contextlib import suppress
 
-from cluster.etcd import status
+from cluster.etcd import Status, status
 from errors import Unanswered
 from host.clock import Progress
 from inputs import Declared
@@ -13,7 +13,10 @@ MAX_LAG = 1000
 
 def entries_to_apply() -> int:
     """Returns how many committed entries this member has not applied yet."""
-    fields = status()
+    return backlog_in(status())
+
+
+def backlog_in(fields: Status) -> int:
     return fields["RaftIndex"] - fields["RaftAppliedIndex"]
 
 

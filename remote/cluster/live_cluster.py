@@ -6,8 +6,10 @@ from typing import Iterable, Mapping, Optional, Sequence
 from cluster import stop_lock
 from cluster.blockers import alarm_lines, not_healthy, peer_url_blockers
 from cluster.connections import active_peers
-from cluster.etcd import Member, accepts_tcp, ask_all, known_members
+from cluster.etcd import Member, Status, accepts_tcp, ask_all, ask_both, known_members, status
+from cluster.health import Health
 from errors import Refusal, Unanswered, or_default
+from host.config import election_timeout_s
 from host.systemd import is_awaiting_restart, is_defragmenting, is_down
 from inputs import Declared
 
@@ -19,6 +21,8 @@ class LiveCluster:
         self.declared = declared
         # The member that answered the last request for the lock.
         self.lock_endpoint: Optional[str] = None
+        # The handover reads the leader from here, so that a follower's stop needs no question after the health checks.
+        self.last_health = Health()
 
     def is_stopped(self, peer_url: str) -> bool:
         is_own = peer_url == self.declared.own_peer_url
@@ -30,9 +34,22 @@ class LiveCluster:
     def address_conflicts(self, members: Sequence[Member]) -> Iterable[Refusal]:
         return peer_url_blockers(self.declared, members)
 
-    def unhealthy(self, members: Sequence[Member]) -> Sequence[Member]:
-        endpoints = not_healthy(member.client_url for member in members)
-        return [member for member in members if member.client_url in endpoints]
+    def health(self, voters: Sequence[Member]) -> Health:
+        def ask(endpoint: str) -> Status:
+            return or_default(lambda: status(endpoint), default=Status())
+
+        endpoints = [voter.client_url for voter in voters]
+        statuses, failed = ask_both(lambda: ask_all(ask, endpoints), lambda: not_healthy(endpoints))
+        self.last_health = Health(
+            voters,
+            unhealthy=[voter for voter in voters if voter.client_url in failed],
+            statuses={voter: statuses[voter.client_url] for voter in voters if statuses[voter.client_url]},
+        )
+        return self.last_health
+
+    def longest_stall_s(self) -> float:
+        """This is etcd's request timeout."""
+        return 5 + 2 * election_timeout_s()
 
     def active_peers(self, members: Sequence[Member]) -> Mapping[Member, Mapping[int, bool]]:
         def ask(endpoint: str) -> dict[int, bool]:
@@ -53,6 +70,18 @@ class LiveCluster:
                 return current
         raise Unanswered(f"no member answered a request for the lock {stop_lock.KEY}")
 
-    def unlock(self, holder: str) -> None:
-        if self.lock_endpoint:
-            stop_lock.release(holder, self.lock_endpoint)
+    def unlock(self, holder: str) -> str:
+        if not self.lock_endpoint:
+            return ""
+        others = [endpoint for endpoint in self.declared.endpoints if endpoint != self.lock_endpoint]
+        return release_lock(holder, [self.lock_endpoint, *others])
+
+
+def release_lock(holder: str, endpoints: Iterable[str]) -> str:
+    """Tries each member in turn, because one may be down or stalled. Returns a warning if none releases the lock."""
+    if any(stop_lock.release(holder, endpoint) for endpoint in filter(accepts_tcp, endpoints)):
+        return ""
+    return (
+        "the stop lock could not be released through any member. "
+        "It expires within two minutes, and until then no other member is stopped"
+    )

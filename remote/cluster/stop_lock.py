@@ -6,7 +6,6 @@ lock of a run that was killed expires.
 import base64
 import json
 import re
-from contextlib import suppress
 from typing import NamedTuple
 
 from cluster.etcd import command
@@ -44,13 +43,15 @@ def take(holder: str, at: str) -> str:
 
 
 def release(holder: str, at: str) -> bool:
-    """Releases the lock if this holder has it. Returns False on a failure, which is harmless: the lease expires."""
-    with suppress(Unknown, LockUnavailable):
+    """Releases the lock if this holder has it. Returns False if the holder may still have it."""
+    try:
         entry = read(at)
-        if entry.holder == holder:
-            change_if_unchanged(entry, f"del {KEY}", at)
+        return entry.holder != holder or change_if_unchanged(entry, f"del {KEY}", at)
+    except LockUnavailable:
+        # A user without permission for the key cannot have taken the lock either.
         return True
-    return False
+    except Unknown:
+        return False
 
 
 def read(at: str) -> Entry:

@@ -10,11 +10,13 @@ evidence of its own:
 - rolling back an upgrade that has broken members (undo_upgrade.py).
 """
 
+import math
 from dataclasses import dataclass
 from itertools import combinations
 from typing import Callable, Iterable, Iterator, Literal, Mapping, Protocol, Sequence
 
 from cluster.etcd import Member
+from cluster.health import Health
 from errors import NoMemberList, Refusal, Unanswered
 from host import clock
 
@@ -44,12 +46,16 @@ class Verdict:
 
     answer: Literal["yes", "wait", "no"]
     reasons: tuple[Refusal, ...] = ()
-    # Set if the answer is yes, but the lock could not be taken.
+    # Set if the answer is yes, but the lock could not be taken or released.
     warning: str = ""
 
 
 class LockUnavailable(Exception):
     """etcd answers, but does not allow the write: the database is full, or the member's user lacks the permission."""
+
+
+class ReadsStalled(Exception):
+    """A member has failed its health check, but may only be waiting for a read that a change of leader has dropped."""
 
 
 class Cluster(Protocol):
@@ -67,8 +73,11 @@ class Cluster(Protocol):
     def address_conflicts(self, members: Sequence[Member]) -> Iterable[Refusal]:
         """A reason for each member that etcd lists under another address than its controller has."""
 
-    def unhealthy(self, members: Sequence[Member]) -> Sequence[Member]:
-        """Those of the members that cannot get an answer from a quorum."""
+    def health(self, voters: Sequence[Member]) -> Health:
+        """Checks each of these members once."""
+
+    def longest_stall_s(self) -> float:
+        """For how long a member's reads can stall after a change of leader."""
 
     def active_peers(self, members: Sequence[Member]) -> Mapping[Member, Mapping[int, bool]]:
         """For each member that answers: the IDs of the peers that it has ever reached, and whether it still does."""
@@ -79,12 +88,20 @@ class Cluster(Protocol):
     def lock(self, holder: str) -> str:
         """Takes the lock if it is free or already this holder's, and returns who holds it afterwards."""
 
-    def unlock(self, holder: str) -> None:
-        """Releases the lock if this holder has it."""
+    def unlock(self, holder: str) -> str:
+        """Releases the lock if this holder has it. Returns a warning if that fails, and otherwise an empty string."""
 
 
 def may_stop(cluster: Cluster, stop: Stop) -> Verdict:
     """After a yes, the caller holds the lock, and releases it once the member is healthy again."""
+    verdict = lock_and_check(cluster, stop)
+    # If no member is at fault, the request for the lock or the alarms may have run into a change of leader.
+    if [reason.code for reason in verdict.reasons] == ["NO_QUORUM"]:
+        return lock_and_check(cluster, stop)
+    return verdict
+
+
+def lock_and_check(cluster: Cluster, stop: Stop) -> Verdict:
     # The lock comes first. Otherwise two tools could both see a healthy cluster, and then each stop a member. That goes
     # for a stopped member too: the tool that has stopped it may start it again, and turn to the next one.
     reasons, warning = [], ""
@@ -113,16 +130,23 @@ def may_stop(cluster: Cluster, stop: Stop) -> Verdict:
 
 
 def blockers(cluster: Cluster, stop: Stop) -> list[Refusal]:
-    """Gives disconnected peers a moment, and then checks everything again, so that no answer is out of date."""
-    deadline = clock.monotonic() + RECONNECT_S
+    """
+    Gives disconnected peers and stalled reads a moment, and then checks everything again, so that no answer is out of
+    date.
+    """
+    reconnect_deadline, stall_deadline = clock.monotonic() + RECONNECT_S, math.inf
     while True:
-        reasons = list(current_blockers(cluster, stop))
-        if [reason.code for reason in reasons] != ["PEERS_DISCONNECTED"] or clock.monotonic() >= deadline:
-            return reasons
+        try:
+            reasons = list(current_blockers(cluster, stop, waits_for_reads=clock.monotonic() < stall_deadline))
+        except ReadsStalled:
+            stall_deadline = min(stall_deadline, clock.monotonic() + cluster.longest_stall_s())
+        else:
+            if [reason.code for reason in reasons] != ["PEERS_DISCONNECTED"] or clock.monotonic() >= reconnect_deadline:
+                return reasons
         clock.sleep(1)
 
 
-def current_blockers(cluster: Cluster, stop: Stop) -> Iterator[Refusal]:
+def current_blockers(cluster: Cluster, stop: Stop, waits_for_reads: bool) -> Iterator[Refusal]:
     """Why the member must not stop now. The members are those that etcd lists: the settings may have more, or fewer."""
     try:
         members = cluster.members()
@@ -138,7 +162,11 @@ def current_blockers(cluster: Cluster, stop: Stop) -> Iterator[Refusal]:
     # These questions can take seconds, so they come before the health checks, which must be as fresh as possible.
     alarms = list(alarm_blockers(cluster.alarms, ignores_nospace=stop.relieves_nospace))
     paths = list(path_blockers(cluster, target, members))
-    unhealthy = cluster.unhealthy([member for member in members if member.has_started and not member.is_learner])
+    health = cluster.health([member for member in members if member.has_started and not member.is_learner])
+    # This includes the target. If it were taken to be down, it could stop although another member really is down.
+    if waits_for_reads and health.may_be_stalled:
+        raise ReadsStalled
+    unhealthy = health.unhealthy
     # A member that is down has no connections either, and is not reported twice.
     if all(member.has_started and member not in unhealthy for member in others):
         yield from paths

@@ -4,9 +4,10 @@ from contextlib import contextmanager
 from typing import Iterator
 
 from cluster.blockers import refuse_on
+from cluster.handover import may_stop_after_handover
 from cluster.live_cluster import LiveCluster
 from cluster.stop_lock import TTL_S
-from cluster.stop_rule import Stop, may_stop
+from cluster.stop_rule import Stop
 from host import clock
 from host.log import log
 from host.warn import warn
@@ -27,12 +28,12 @@ def own_stop(declared: Declared, relieves_nospace: bool) -> Stop:
 def require_permission(declared: Declared, cluster: LiveCluster, stop: Stop, wait_s: float) -> None:
     """Returns once the member may stop, and ends the phase if it may not."""
     deadline = clock.monotonic() + wait_s
-    verdict = may_stop(cluster, stop)
+    verdict = may_stop_after_handover(cluster, stop)
     if verdict.answer == "wait" and wait_s:
         log(f"waiting: {verdict.reasons[0]}")
     while verdict.answer == "wait" and clock.monotonic() < deadline:
         clock.sleep(1)
-        verdict = may_stop(cluster, stop)
+        verdict = may_stop_after_handover(cluster, stop)
     refuse_on(declared, verdict.reasons)
     if verdict.warning:
         warn(verdict.warning)
@@ -46,4 +47,5 @@ def permission_to_stop(declared: Declared, stop: Stop) -> Iterator[None]:
     try:
         yield
     finally:
-        cluster.unlock(stop.holder)
+        if warning := cluster.unlock(stop.holder):
+            warn(warning)

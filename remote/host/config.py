@@ -11,7 +11,7 @@ from host.files import put_file, switch_link, write_file
 from host.metadata import required_metadata
 from host.paths import BIN, CURRENT_PKI, DECLARED, DECLARED_FILES, DECLARED_PKI, DROP_IN, ETC, PERMIT, RELEASES, RUN_DIR
 from host.paths import UNIT
-from host.systemd import enable_etcd, reset_failed_etcd, start_etcd
+from host.systemd import enable_etcd, reset_failed_etcd, start_etcd, variables
 from inputs import Declared
 
 # Matches a cluster state and an initial cluster, without any character that is special to systemd or bash.
@@ -56,6 +56,13 @@ def linked_version() -> str:
     link = BIN / "etcd"
     found = re.search(r"/v([0-9.]+)/etcd$", os.readlink(link)) if link.is_symlink() else None
     return found[1] if found else ""
+
+
+def election_timeout_s() -> float:
+    """During a rolling restart, some members have the old timeout and some the new one, so this returns the longer."""
+    files = [file for file in (ETC / "etcd.env", DECLARED / "etcd.env") if file.exists()]
+    timeouts = [variables(file.read_text()).get("ETCD_ELECTION_TIMEOUT", "") for file in files]
+    return max((int(timeout) for timeout in timeouts if timeout.isdecimal()), default=1000) / 1000
 
 
 def link_release(version: str) -> None:

@@ -187,7 +187,7 @@ def restart_member(declared: Declared) -> list[str]:
         refuse_on(declared, blockers(LiveCluster(declared), stop))
         watched = prepare_minor(declared)
     with permission_to_stop(declared, stop):
-        log("restarting etcd with the declared configuration; a leader transfers its leadership first")
+        log("restarting etcd with the declared configuration")
         apply_declared(declared)
         restart_etcd()
         wait_for_self(declared)

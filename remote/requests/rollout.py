@@ -8,10 +8,10 @@ from contextlib import suppress
 
 import answers
 from backups.restore_records import RESTORED_FOR, pending_restore
-from cluster import stop_lock
-from cluster.blockers import majority_is_down, reachable, restore_blockers, self_is_healthy
+from cluster.blockers import majority_is_down, restore_blockers, self_is_healthy
+from cluster.handover import may_stop_after_handover
 from cluster.lag import MAX_LAG, entries_to_apply
-from cluster.live_cluster import LiveCluster
+from cluster.live_cluster import LiveCluster, release_lock
 from cluster.rolled_back import is_rolled_back
 from cluster.stop_rule import LockUnavailable, Stop, Verdict, may_stop
 from errors import or_default
@@ -32,7 +32,9 @@ def answer_may_stop(question: MayStop) -> answers.Verdict:
         # More memory or larger disks may have to come before a larger quota.
         relieves_nospace=True,
     )
-    return as_answer(may_stop(LiveCluster(question), stop))
+    # Moving the leadership away from a VM that then keeps running would cause an election for nothing.
+    ask = may_stop_after_handover if question.expectsStop else may_stop
+    return as_answer(ask(LiveCluster(question), stop))
 
 
 def answer_may_restore(declared: Declared) -> answers.Verdict:
@@ -67,8 +69,7 @@ def renew_lock(question: Lock) -> None:
         LiveCluster(question).lock(question.holder)
 
 
-def unlock(question: Lock) -> None:
-    """This controller's own member may be down."""
-    for endpoint in reachable(question.endpoints):
-        if stop_lock.release(question.holder, endpoint):
-            break
+def unlock(question: Lock) -> answers.Unlocked:
+    warning = release_lock(question.holder, question.endpoints)
+    # Without a quorum, a stopped member is changed without the lock, so there is usually none to warn about.
+    return {"warning": "" if not warning or majority_is_down(question) else warning}

@@ -104,6 +104,8 @@ class Etcd:
         self.hangs = False
         # It votes, but its client port does not answer.
         self.fails_clients = False
+        # Until this time, its linearizable reads get no answer. It votes, writes, and reports its status.
+        self.reads_stall_until = 0.0
         # It runs, but the network separates it from every other controller.
         self.isolated = False
         # The new connections that its firewall drops, as pairs of a controller's index and a port.
@@ -123,6 +125,8 @@ class Etcd:
         # The member list that it reports instead of the cluster's.
         self.stale_members = None
         self.cluster_id = CLUSTER_ID
+        # Orders the processes by when they were started.
+        self.start_number = 0
         self.journal = []
 
     @property
@@ -158,7 +162,11 @@ class Etcd:
     def use(self, certificates):
         self.trusted, self.certificate = certificates.ca, lambda: certificates.cert
 
+    def stall_reads(self, seconds):
+        self.reads_stall_until = self.cluster.clock.elapsed + seconds
+
     def start(self):
+        self.start_number, self.reads_stall_until = next(self.cluster.start_numbers), 0.0
         self.state, self.waits_for_quorum, self.crash_loops, self.hangs = "activating", True, False, False
         if self.member_id in self.cluster.removed:
             self.exit_as_removed()
@@ -188,6 +196,9 @@ class FakeCluster:
         self.etcds = [Etcd(self, index) for index in range(7)]
         self.ids = count(0xF98DC20BCE6225A0, 0x1111)
         self.members, self.removed, self.leader = [], set(), 0
+        self.start_numbers = count(1)
+        # The index of each member that has taken over as the leader, and for how long a new leader's reads stall.
+        self.elections, self.stall_after_election_s = [], 0
         self.minor = 0
         # The minor version that a downgrade in progress goes to.
         self.downgrade = None
@@ -306,7 +317,16 @@ class FakeCluster:
     def hold_lock(self, holder, seconds=TTL_S, cluster_id=CLUSTER_ID):
         self.put(KEY, f"{cluster_id:x}:{holder}", self.grant(seconds))
 
+    def elect(self, etcd):
+        self.leader = etcd.member_id
+        self.elections.append(etcd.index)
+        etcd.stall_reads(self.stall_after_election_s)
+
     def note_stop(self, etcd):
+        """A leader that is told to stop hands over to the peer that has been connected the longest."""
         others = [self.process_of(member) for member in self.members if member is not etcd.member]
         if etcd.serves and not all(each and each.serves for each in others):
             self.unsafe_stops.append(etcd.name)
+        successors = [each for each in others if each and each.serves]
+        if etcd.serves and etcd.member_id == self.leader and successors:
+            self.elect(min(successors, key=lambda each: each.start_number))

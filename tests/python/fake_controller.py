@@ -75,6 +75,10 @@ class InOrder(ExitStack):
 
     map = staticmethod(map)
 
+    @staticmethod
+    def submit(question):
+        return SimpleNamespace(result=question)
+
 
 class Stdout(io.StringIO):
     """Keeps what the program prints apart from the bytes that it writes to `sys.stdout.buffer`."""
@@ -439,6 +443,8 @@ class Controller:
     def status(self):
         return self.run("status", self.document()).untouched().answer()
 
-    def may_stop(self, target=0, holder="up", deletes_data=False, **changes):
-        question = {"target": f"controller-{target}", "holder": holder, "deletesData": deletes_data}
+    def may_stop(self, target=0, holder="up", deletes_data=False, expects_stop=False, **changes):
+        question = dict(
+            target=f"controller-{target}", holder=holder, deletesData=deletes_data, expectsStop=expects_stop
+        )
         return self.run("may-stop", self.document(**question, **changes)).answer()

@@ -16,6 +16,7 @@ NEEDS_PERMISSION = (
     "member add",
     "member remove",
     "member promote",
+    "move-leader",
     "snapshot save",
     "endpoint hashkv",
     "get",
@@ -125,6 +126,8 @@ class Etcdctl:
             raise Failure("etcdserver: rpc not supported for learner")
         if self.needs_quorum() and not server.has_quorum:
             raise Failure(TIMEOUT)
+        if self.request in ("endpoint health", "get"):
+            self.wait_for_read()
         if self.cluster.role and "user" in self.flags:
             raise Failure("etcdserver: authentication failed, invalid user ID or password")
         if self.cluster.role == "none" and self.request in NEEDS_PERMISSION:
@@ -135,6 +138,13 @@ class Etcdctl:
             self.cluster.lost_answers.remove(self.request)
             raise Failure(TIMEOUT)
         return output
+
+    def wait_for_read(self):
+        clock, limit_s = self.cluster.clock, float(self.flags["command-timeout"].removesuffix("s"))
+        stall_s = max(0, self.server.reads_stall_until - clock.elapsed)
+        clock.elapsed += min(stall_s, limit_s)
+        if stall_s > limit_s:
+            raise Failure(TIMEOUT)
 
     def needs_quorum(self):
         if self.request == "member list":
@@ -220,7 +230,7 @@ class Etcdctl:
     def move_leader(self, hex_id):
         if self.server.member_id != self.cluster.leader:
             raise Failure("no leader endpoint given")
-        self.cluster.leader = self.listed(hex_id).id
+        self.cluster.elect(self.cluster.process_of(self.listed(hex_id)))
         return "Leadership transferred\n"
 
     def alarm_list(self):

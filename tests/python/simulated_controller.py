@@ -95,9 +95,9 @@ def members(at=LOCAL):
 
 
 def status(at=LOCAL):
-    """No member lags, and controller-0 leads."""
+    """No member lags, and controller-0 leads. A member without a quorum knows of no leader."""
     require_port(at, "answers", "healthy")
-    return Status(MemberID=index_of(at) + 1, Leader=1, RaftIndex=1, RaftAppliedIndex=1)
+    return Status(MemberID=index_of(at) + 1, Leader=int(port(at) == "healthy"), RaftIndex=1, RaftAppliedIndex=1)
 
 
 def alarms(at):
@@ -184,6 +184,7 @@ SIMULATED = {
         "accepts_tcp": lambda url: port(url) != "closed",
         "is_healthy": lambda url=LOCAL: port(url) == "healthy",
         "ask_all": lambda question, urls: {url: question(url) for url in urls},
+        "ask_both": lambda first, second: (first(), second()),
         "members": members,
         "status": status,
         "alarms": alarms,
@@ -200,8 +201,8 @@ SIMULATED = {
     "host.client_port": {"closed_client_port": nullcontext},
 }
 
-# Certificates, quotas, versions, backups, cluster IDs and logs are not simulated. These functions do nothing, and find
-# no problem.
+# Certificates, quotas, versions, leadership, backups, cluster IDs and logs are not simulated. These functions do
+# nothing, and find no problem.
 LEFT_OUT = {
     "backups.backup": "schedule_backups",
     "backups.first_backup": "make_first_backup",
@@ -211,6 +212,7 @@ LEFT_OUT = {
     "cluster.disk_space": "disk_space_blockers",
     "cluster.downgrade": "end_unwanted_downgrade",
     "cluster.exit_reasons": "exited_as_removed exited_on_unreadable_data",
+    "cluster.handover": "hand_over",
     "cluster.minor_upgrade": "changes_minor watch",
     "cluster.quota": "clear_nospace_alarm quota_blockers raises_quota",
     "cluster.removed_member": "refuse_data_of_other_cluster",

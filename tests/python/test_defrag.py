@@ -50,6 +50,13 @@ def test_the_member_stops_under_the_lock_and_releases_it_afterwards(node):
     assert (member.holder_at_stop, node.cluster.lock_holder) == ("defrag", "")
 
 
+def test_a_lock_that_no_member_releases_is_a_warning(node):
+    member = FakeMember(node)
+    member.wait_until_serving = lambda: node.cluster.refuse("txn") or True
+    verdict = member.defragment()
+    assert verdict.answer == "yes" and "the stop lock could not be released" in verdict.warning
+
+
 @pytest.mark.parametrize(
     "fault, code",
     [

@@ -24,6 +24,49 @@ class TestLock:
         node.run("unlock", node.document(holder="first")).ok()
         assert cluster.value_of(KEY) is None
 
+    @pytest.mark.parametrize("stalled", [0, 1, 2])
+    def test_is_released_after_a_restart_although_the_reads_of_one_member_stall(self, node, cluster, stalled):
+        restarted = node.deployment.controller(2)
+        restarted.declare(OTHER_ENV)
+        restarted.instead_of_start = lambda: (cluster[2].start(), cluster[stalled].stall_reads(7))
+        restarted.converge().ok().without_warnings()
+        assert cluster.value_of(KEY) is None
+
+    def test_that_no_member_releases_after_a_restart_is_a_warning(self, node, cluster):
+        node.declare(OTHER_ENV)
+        node.before_call("systemctl restart", lambda: cluster.refuse("txn"))
+        node.converge().ok().warned("the stop lock could not be released")
+
+    def test_that_no_member_releases_on_request_is_a_warning(self, node, cluster):
+        node.may_stop(holder="first")
+        cluster.refuse("txn")
+        answer = node.run("unlock", node.document(holder="first")).answer()
+        assert "the stop lock could not be released" in answer["warning"]
+
+    def test_that_was_renewed_between_the_read_and_the_write_is_still_released(self, node, cluster):
+        node.may_stop(holder="first")
+
+        def renew_once():
+            node.hooks.clear()
+            cluster.hold_lock("first")
+
+        node.before_call(" txn", renew_once)
+        assert node.run("unlock", node.document(holder="first")).answer() == {"warning": ""}
+        assert cluster.value_of(KEY) is None
+
+    @pytest.mark.parametrize(
+        "obstacle",
+        [
+            pytest.param(lambda cluster: setattr(cluster, "role", "none"), id="no permission"),
+            pytest.param(lambda cluster: cluster.raise_alarm("NOSPACE"), id="full database"),
+            pytest.param(lambda cluster: (cluster[0].stop(), cluster[1].stop()), id="no quorum"),
+        ],
+    )
+    def test_that_could_not_be_taken_causes_no_warning_about_its_release(self, node, cluster, obstacle):
+        obstacle(cluster)
+        assert node.may_stop(holder="first")["answer"] == "yes"
+        assert node.run("unlock", node.document(holder="first")).answer() == {"warning": ""}
+
     def test_outlasts_its_lease_if_its_holder_renews_it(self, node, cluster):
         node.may_stop(holder="first")
         for holder in ("first", "second"):

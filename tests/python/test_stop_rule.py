@@ -9,6 +9,8 @@ from cluster.stop_lock import TTL_S
 from cluster.stop_rule import Stop, may_stop
 from fake_cluster import client_url, peer_url
 
+DECLARED = "/var/lib/etcd-node/declared"
+
 
 def ask(node, target, asker=None, holder="up", **stop):
     """By default the target's own controller asks."""
@@ -199,6 +201,81 @@ def test_a_holder_may_ask_again_and_is_checked_again(node, cluster):
     assert [ask(node, 0).answer, ask(node, 0).answer] == ["yes", "yes"]
     stop(cluster, 1)
     assert ask(node, 0).answer == "no"
+
+
+class TestReadsThatStallAfterALeadershipTransfer:
+    @staticmethod
+    def stall_at_the_health_check(node, indexes, seconds=7):
+        def stall():
+            del node.hooks["endpoint health"]
+            for index in indexes:
+                node.cluster[index].stall_reads(seconds)
+
+        node.before_call("endpoint health", stall)
+
+    @pytest.mark.parametrize("stalled", [[0], [1], [2], [0, 1, 2]])
+    def test_they_are_waited_for(self, node, cluster, stalled):
+        self.stall_at_the_health_check(node, stalled)
+        assert ask(node, 0).answer == "yes"
+        assert all(cluster[index].reads_stall_until <= node.clock.elapsed for index in stalled)
+
+    def test_a_stalled_target_does_not_count_as_down_so_a_member_that_is_down_still_blocks_it(self, deploy):
+        node = deploy(size=5)
+        stop(node.cluster, 4)
+        self.stall_at_the_health_check(node, [0])
+        assert list(map(str, ask(node, 0).reasons)) == [f"MEMBER_UNHEALTHY: {client_url(4)} is not healthy"]
+
+    def test_every_member_is_checked_again_after_the_wait(self, node, cluster):
+        self.stall_at_the_health_check(node, [1])
+        node.clock.on_sleep(cluster[2].stop)
+        assert list(map(str, ask(node, 0).reasons)) == [f"MEMBER_UNHEALTHY: {client_url(2)} is not healthy"]
+
+    def test_the_lock_is_taken_although_they_stalled_on_every_member_when_it_was_requested(self, node, cluster):
+        for index in range(3):
+            cluster[index].stall_reads(18)
+        assert (ask(node, 0).answer, cluster.lock_holder) == ("yes", "up")
+
+    @pytest.mark.parametrize("timeout_in, answer", [("", "no"), ("/etc/etcd", "yes"), (DECLARED, "yes")])
+    def test_the_wait_grows_with_the_old_or_the_new_election_timeout(self, node, cluster, timeout_in, answer):
+        if timeout_in:
+            node.write(f"{timeout_in}/etcd.env", "ETCD_ELECTION_TIMEOUT=5000\n")
+        # Each failed check takes no time here, so that only the rule's own waiting counts.
+        cluster.refuse("endpoint health", at=1)
+        ends = node.clock.elapsed + 15
+        node.before_call("alarm list", lambda: cluster.refusals.clear() if node.clock.elapsed >= ends else None)
+        assert ask(node, 0).answer == answer
+
+    def test_a_member_whose_reads_never_recover_is_down(self, node, cluster):
+        cluster[1].stall_reads(3600)
+        assert codes(ask(node, 0)) == ["MEMBER_UNHEALTHY"]
+        assert ask(node, 1).answer == "yes"
+
+    @pytest.mark.parametrize(
+        "fault",
+        [
+            pytest.param(lambda etcd: etcd.stop(), id="stopped"),
+            pytest.param(lambda etcd: etcd.crash_loop(), id="crashing"),
+            pytest.param(lambda etcd: setattr(etcd, "hangs", True), id="frozen"),
+        ],
+    )
+    @pytest.mark.parametrize("target, answer", [(0, "no"), (2, "yes")])
+    def test_a_member_that_does_not_answer_is_not_waited_for(self, node, cluster, fault, target, answer):
+        fault(cluster[2])
+        node.clock.on_sleep(lambda: pytest.fail("it waited"))
+        assert ask(node, target, asker=0).answer == answer
+
+    @pytest.mark.parametrize("leader", [0, 0xABC])
+    def test_a_member_that_names_no_leader_or_another_one_is_not_waited_for(self, node, cluster, leader):
+        cluster.refuse("endpoint health", at=2)
+        node.before_call(f"{client_url(2)} endpoint status", lambda: (0, f'"Leader" : {leader}\n', ""))
+        node.clock.on_sleep(lambda: pytest.fail("it waited"))
+        assert codes(ask(node, 0)) == ["MEMBER_UNHEALTHY"]
+
+    def test_members_without_a_quorum_are_not_waited_for(self, deploy):
+        node = deploy(size=5)
+        stop(node.cluster, 2, 3, 4)
+        node.clock.on_sleep(lambda: pytest.fail("it waited"))
+        assert ask(node, 0).answer == "no"
 
 
 def disconnect(cluster, *pairs):

@@ -13,7 +13,9 @@ def up(nodes, version=None, certificates=None, removes=(), **changes):
     for node in nodes:
         node.install_release(version or node.deployment.version)
         node.bootstrap(certificates, mode=mode, **changes).ok().without_warnings()
-    actions = [node.converge(**changes).ok().without_warnings().actions for node in nodes]
+    runs = [node.converge(**changes).ok().without_warnings() for node in nodes]
+    # test_handover.py checks the transfers of the leadership.
+    actions = [[action for action in run.actions if not action.startswith("move-leader")] for run in runs]
     nodes[0].membership(**changes).ok().warned(*removes)
     assert nodes[0].cluster.names() == [node.name for node in nodes]
     assert all(node.etcd.serves for node in nodes)

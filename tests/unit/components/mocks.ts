@@ -244,7 +244,7 @@ function answerQuestions(scenario: Scenario, resources: readonly Registered[]): 
     "member-state": serving,
     "may-stop": yes,
     "may-restore": yes,
-    unlock: {},
+    unlock: { warning: "" },
   };
   // A controller has the backup's data once its restore Command has run.
   const restoreStateOf = (controller: string) => {

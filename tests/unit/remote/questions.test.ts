@@ -33,7 +33,13 @@ function ask(question: Request, document: object, listening = LISTENING) {
 
 const asked = (count = 3) => ({ name: node.name, version: VERSION, members: declaredMembers(count) });
 const mayStop = (count = 3) =>
-  ask("may-stop", { ...asked(count), target: node.name, holder: "first", deletesData: false });
+  ask("may-stop", {
+    ...asked(count),
+    target: node.name,
+    holder: "first",
+    deletesData: false,
+    expectsStop: true,
+  });
 
 describe("may-stop", () => {
   test("takes the lock, and only its holder releases it", () => {

@@ -114,14 +114,28 @@ test("an unreachable controller stops the command before any reboot", async () =
   });
 });
 
-test("a reboot without the stop lock prints the controller's warning", async () => {
-  const [controller] = changingControllers([], [DUE, {}]) as [StackController];
-  const ask: StackController["ask"] = async (request, ...rest) => ({
-    ...(await controller.ask(request, ...rest)),
-    ...(request === "reboot" ? { warning: "continuing without the lock" } : {}),
-  });
-  await runReboot({}, [{ ...controller, ask }], async () => undefined);
-  expect(jest.mocked(process.stderr.write).mock.calls.join()).toContain(
-    "warning: controller-0: continuing without the lock",
-  );
+test.each(["reboot", "unlock"])(
+  "a controller's warning about the stop lock is printed: %s",
+  async (warns) => {
+    const [controller] = changingControllers([], [DUE, {}]) as [StackController];
+    const ask: StackController["ask"] = async (request, ...rest) => ({
+      ...(await controller.ask(request, ...rest)),
+      ...(request === warns ? { warning: "something is wrong with the lock" } : {}),
+    });
+    await runReboot({}, [{ ...controller, ask }], async () => undefined);
+    expect(jest.mocked(process.stderr.write).mock.calls.join()).toContain(
+      "warning: controller-0: something is wrong with the lock",
+    );
+  },
+);
+
+test("the lock is released through another controller if the rebooted one does not answer", async () => {
+  const calls: string[] = [];
+  const [first, ...others] = changingControllers(calls, [DUE, {}], [{}], [{}]) as [StackController];
+  const ask: StackController["ask"] = (request, ...rest) =>
+    request === "unlock"
+      ? Promise.reject(new ControllerError("timeout", "timed out"))
+      : first.ask(request, ...rest);
+  await runReboot({}, [{ ...first, ask }, ...others], async () => undefined);
+  expect(calls).toEqual(["reboot 0", "unlock 1"]);
 });

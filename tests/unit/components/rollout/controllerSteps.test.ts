@@ -15,6 +15,7 @@ interface Options {
   readonly settings?: Raw;
   readonly silent?: readonly number[];
   readonly outcome?: VmOutcome;
+  readonly warning?: string;
 }
 
 /** The steps of controller-0, with a log of the requests and of the background task. */
@@ -23,9 +24,11 @@ function firstController({
   settings = {},
   silent = [],
   outcome = "untouched",
+  warning = "",
 }: Options) {
   const log: string[] = [];
   const inputs: unknown[] = [];
+  const warnings: string[] = [];
   const background: (() => Promise<void>)[] = [];
   const controller = (index: number): ControllerDriver => ({
     client: {
@@ -33,7 +36,7 @@ function firstController({
         inputs.push(input);
         log.push(`${request} ${index}`);
         if (silent.includes(index)) throw new Error("timed out");
-        return { answer: "yes", reasons: [], warning: "" } as never;
+        return { answer: "yes", reasons: [], warning } as never;
       },
     },
     inputsResolved: async () => undefined,
@@ -41,7 +44,7 @@ function firstController({
     bootstrapped: async () => "",
     converge: async () => undefined,
     pause: async () => undefined,
-    log: () => undefined,
+    log: (level, message) => void (level === "warn" && warnings.push(message)),
   });
   const cluster = new DrivenCluster(planOf(observed, settingsOf(settings)), {
     controllers: [0, 1, 2].map(controller),
@@ -55,7 +58,7 @@ function firstController({
     fail: (message) => Promise.reject(new Error(message)),
     failAtEnd: () => undefined,
   });
-  return { steps: cluster.controllers[0] as ControllerSteps, log, inputs, background };
+  return { steps: cluster.controllers[0] as ControllerSteps, log, inputs, warnings, background };
 }
 
 test.each([
@@ -82,10 +85,31 @@ test("before a data disk is replaced, the others are asked first, and each is to
   expect(inputs).toMatchObject(log.map(() => ({ deletesData: true })));
 });
 
+test.each([
+  [{ machineType: "e2-standard-4" }, true],
+  [{}, false],
+])(
+  "a leader is asked to hand over only if the plan expects its VM to stop: %j",
+  async (settings, expectsStop) => {
+    const { steps, inputs } = firstController({ settings });
+    await steps.requirePermissionToStop();
+    expect(inputs).toMatchObject([{ expectsStop }]);
+  },
+);
+
 test("the lock is released through another controller if its own does not answer", async () => {
-  const { steps, log } = firstController({ silent: [0] });
+  const { steps, log, warnings } = firstController({ silent: [0] });
   await steps.releaseLock();
-  expect(log).toEqual(["unlock 0", "unlock 1"]);
+  expect([log, warnings]).toEqual([["unlock 0", "unlock 1"], []]);
+});
+
+test.each([
+  [{ warning: "no member released it" }, "no member released it"],
+  [{ silent: [0, 1, 2] }, "the stop lock could not be released, because no controller answered"],
+])("a lock that stays behind is a warning, and does not fail the run: %j", async (options, message) => {
+  const { steps, warnings } = firstController(options);
+  await steps.releaseLock();
+  expect(warnings).toEqual([expect.stringContaining(message)]);
 });
 
 test.each(["not-running", "not-started", "left-out"] as const)(
