@@ -153,17 +153,17 @@ export const REQUESTS = {
     }),
   },
   /**
-   * Asks whether the member `target` may be stopped. If the answer is yes, `holder` now has the stop lock. With
-   * `expectsStop`, a target that is the leader transfers its leadership first.
+   * Asks whether the member `target` may be stopped. After a yes, `holder` has the stop lock, unless etcd could not
+   * grant it. With `expectsStop`, a target that is the leader transfers its leadership first.
    */
   "may-stop": {
     limitS: 120,
     input: Holder.extend({ target: z.string(), deletesData: z.boolean(), expectsStop: z.boolean() }),
-    answer: Verdict,
+    answer: Verdict.extend({ hasLock: z.boolean() }),
   },
   "renew-lock": { limitS: 30, input: Holder, answer: Nothing },
-  /** The warning is empty unless the lock may still be held. */
-  unlock: { limitS: 120, input: Holder, answer: z.object({ warning: z.string() }) },
+  /** Tries every member. `isReleased` is also true if `holder` did not have the lock. */
+  unlock: { limitS: 120, input: Holder, answer: z.object({ isReleased: z.boolean() }) },
   /** If the answer is yes, the VM reboots, and `holder` has the stop lock. */
   reboot: { limitS: 120, input: Holder, answer: Verdict },
 

@@ -1,22 +1,20 @@
 import type { ControllerClient } from "./controller";
 
-/** The controllers give the same advice: see remote/cluster/live_cluster.py. */
-const NO_ANSWER =
-  "the stop lock could not be released, because no controller answered over SSH. " +
-  "It expires within two minutes, and until then no other member is stopped";
+/** remote/cluster/stop_rule.py has the same warning. */
+export const LOCK_NOT_RELEASED =
+  "the stop lock could not be released, so no other member can be stopped until it expires in two minutes";
 
 /**
- * Releases the stop lock through the first of these controllers that answers, which tries every member.
- *
- * @returns a warning if the lock may still be held, and otherwise an empty string.
+ * Asks these controllers in turn to release the stop lock, and returns whether one has. A controller that answers over SSH
+ * may still be unable to reach etcd, as a new VM is until it has its certificates.
  */
 export async function releaseStopLock(
   holder: string,
   controllers: readonly Pick<ControllerClient, "ask">[],
-): Promise<string> {
+): Promise<boolean> {
   for (const controller of controllers) {
     const answer = await controller.ask("unlock", { holder }).catch(() => undefined);
-    if (answer) return answer.warning;
+    if (answer?.isReleased) return true;
   }
-  return NO_ANSWER;
+  return false;
 }

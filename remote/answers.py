@@ -56,8 +56,12 @@ class Verdict(TypedDict):
     warning: str
 
 
+class StopVerdict(Verdict):
+    hasLock: bool
+
+
 class Unlocked(TypedDict):
-    warning: str
+    isReleased: bool
 
 
 class MemberState(TypedDict):

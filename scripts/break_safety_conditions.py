@@ -55,7 +55,12 @@ SIMULATED_BREAKS = [
         ("remote/cluster/stopping.py", "yield", "yield cluster.unlock(stop.holder)", RESTART),
         # Counting no answer as healthy: from a controller, and from a member.
         (STEPS, 'return { answer: "no", reasons,', 'return { answer: "yes", reasons,', TWO_FAULTS),
-        ("remote/cluster/blockers.py", "if not healthy]", "if not healthy and accepts_tcp(endpoint)]", VM_CHANGE),
+        (
+            "remote/cluster/health.py",
+            "if not are_healthy[endpoint]]",
+            "if not are_healthy[endpoint] and endpoint in statuses]",
+            VM_CHANGE,
+        ),
         # Not waiting for the member. The stop rule still refuses the next stop, so it is the recovery that fails.
         (ROLLOUT, "await recover([...earlier, stopped], stopped);", "", VM_CHANGE),
         # Putting a healthy member before one that is down. The same goes for this one.

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { type ControllerError, describeReason } from "../../client/errors";
 import type { MemberStatus } from "../../client/requests";
-import { releaseStopLock } from "../../client/stopLock";
+import { LOCK_NOT_RELEASED, releaseStopLock } from "../../client/stopLock";
 import { type Target, toolCommand } from "../../core/toolCommand";
 import { defineCommand, withRouteOptions } from "../command";
 import { confirmedSurvey } from "../health/gatherEvidence";
@@ -68,8 +68,7 @@ export async function runReboot(
       () => restartInTurn(controller, holder, pause).then(() => waitUntilBack(controller, pause)),
     );
     const others = controllers.filter((other) => other !== controller);
-    const warning = await releaseStopLock(holder, [controller, ...others]);
-    if (warning) progress(`warning: ${name}: ${warning}`);
+    if (!(await releaseStopLock(holder, [controller, ...others]))) progress(`warning: ${LOCK_NOT_RELEASED}`);
     out(`${name}: healthy again\n`);
     // Stop if the reboot did not help, because it would not help the other controllers either.
     if (rebootReasons.length > 0)

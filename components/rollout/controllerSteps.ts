@@ -1,7 +1,7 @@
 import type { ControllerClient } from "../../client/controller";
 import { describeReason } from "../../client/errors";
 import type { AnswerTo, Reason, Verdict } from "../../client/requests";
-import { releaseStopLock } from "../../client/stopLock";
+import { LOCK_NOT_RELEASED, releaseStopLock } from "../../client/stopLock";
 import { listed } from "../../core/plan/messages";
 import { toolCommand } from "../../core/toolCommand";
 import type { MemberState } from "./queue";
@@ -111,6 +111,7 @@ class DrivenController implements ControllerSteps {
   /** Whether its VM is running, as far as this run knows. */
   isRunning: boolean;
   private applied: Promise<boolean> | undefined;
+  private hasLock = false;
   private stopRenewing: (() => Promise<void>) | undefined;
 
   constructor(
@@ -225,6 +226,7 @@ class DrivenController implements ControllerSteps {
     }
     if (verdict.answer !== "yes") await this.fail(this.refusal(verdict));
     if (verdict.warning) this.driver.log("warn", verdict.warning);
+    this.hasLock = "hasLock" in verdict && verdict.hasLock;
     this.stopRenewing = this.cluster.driver.repeat(RENEW_EVERY_MS, () => this.renewLock());
   }
 
@@ -250,9 +252,12 @@ class DrivenController implements ControllerSteps {
   /** This controller's VM may still be booting, so the others are asked too. */
   async releaseLock(): Promise<void> {
     await this.stopRenewing?.();
-    const clients = [this, ...this.runningPeers].map(({ driver }) => driver.client);
-    const warning = await releaseStopLock(this.holder, clients);
-    if (warning) this.driver.log("warn", warning);
+    // Without a quorum, the run has gone ahead without the lock. A renewal may have taken it since, which is worth one
+    // attempt, but no warning.
+    const clients = [this, ...(this.hasLock ? this.runningPeers : [])].map(({ driver }) => driver.client);
+    const isReleased = await releaseStopLock(this.holder, clients);
+    if (this.hasLock && !isReleased) this.driver.log("warn", LOCK_NOT_RELEASED);
+    this.hasLock = false;
   }
 
   private get runningPeers(): DrivenController[] {
@@ -269,10 +274,10 @@ class DrivenController implements ControllerSteps {
 }
 
 /** The verdict of the first controller that answers. If none does, the answer is no. */
-async function firstVerdict(
+async function firstVerdict<Answer extends Verdict>(
   controllers: readonly DrivenController[],
-  ask: (client: ControllerDriver["client"]) => Promise<Verdict>,
-): Promise<Verdict> {
+  ask: (client: ControllerDriver["client"]) => Promise<Answer>,
+): Promise<Answer | Verdict> {
   const reasons: Reason[] =
     controllers.length === 0 ? [{ code: "NO_QUORUM", message: "no other controller is running" }] : [];
   for (const { name, driver } of controllers) {

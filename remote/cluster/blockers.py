@@ -4,6 +4,7 @@ from contextlib import suppress
 from typing import Iterable, Iterator, Optional, Sequence
 
 from cluster.etcd import LOCAL, Member, accepts_tcp, alarms, ask_all, is_healthy, known_members, status
+from cluster.health import is_healthy_despite_stall
 from cluster.stop_rule import alarm_blockers
 from errors import NoMemberList, Refusal, Unanswered, Unknown, or_default
 from host.log import log, log_output
@@ -63,8 +64,9 @@ def peer_url_blockers(declared: Declared, members: Sequence[Member]) -> Blockers
 
 
 def health_blockers(what: str, members: Iterable[Member]) -> Blockers:
-    for endpoint in not_healthy(member.client_url for member in members):
-        yield Refusal("MEMBER_UNHEALTHY", f"{endpoint} {what}")
+    for endpoint, healthy in ask_all(is_healthy_despite_stall, (member.client_url for member in members)).items():
+        if not healthy:
+            yield Refusal("MEMBER_UNHEALTHY", f"{endpoint} {what}")
 
 
 def alarm_lines(declared: Declared) -> list[str]:

@@ -10,7 +10,7 @@ from typing import NamedTuple, Protocol
 
 from cluster.disk_space import SPARE_MIB
 from cluster.quota import MIB
-from cluster.stop_rule import Cluster, Stop, Verdict, may_stop
+from cluster.stop_rule import LOCK_NOT_RELEASED, Cluster, Stop, Verdict, may_stop
 from errors import Refusal
 
 
@@ -59,8 +59,8 @@ def defragment(cluster: Cluster, member: OwnMember, stop: Stop) -> Verdict:
                 "SELF_UNHEALTHY", "the member is not healthy after its restart", "see docs/operate/member-down.md"
             )
     finally:
-        warning = cluster.unlock(stop.holder)
+        is_released = cluster.unlock(stop.holder)
     if not has_succeeded:
         what = "the defragmentation failed, and the member is serving its old database again"
         raise Refusal("COMMAND_FAILED", what, "see 'journalctl -u etcd-defrag' on the controller")
-    return Verdict("yes", warning=verdict.warning or warning)
+    return verdict if is_released else Verdict("yes", warning=LOCK_NOT_RELEASED)

@@ -30,7 +30,7 @@ def may_stop_after_handover(cluster: LiveCluster, stop: Stop) -> Verdict:
     # The stop is safe without the transfer, so a failure only costs an election.
     with suppress(Unknown):
         hand_over(cluster.declared, leader, cluster.last_health)
-    # Even a failed attempt takes time, so the first answer is out of date.
+    # Whether or not the leadership has moved, time has passed, so the first answer is out of date.
     return may_stop(cluster, stop)
 
 

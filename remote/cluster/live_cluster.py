@@ -4,12 +4,11 @@ from contextlib import suppress
 from typing import Iterable, Mapping, Optional, Sequence
 
 from cluster import stop_lock
-from cluster.blockers import alarm_lines, not_healthy, peer_url_blockers
+from cluster.blockers import alarm_lines, peer_url_blockers
 from cluster.connections import active_peers
-from cluster.etcd import Member, Status, accepts_tcp, ask_all, ask_both, known_members, status
-from cluster.health import Health
+from cluster.etcd import Member, accepts_tcp, ask_all, known_members
+from cluster.health import Health, check_health
 from errors import Refusal, Unanswered, or_default
-from host.config import election_timeout_s
 from host.systemd import is_awaiting_restart, is_defragmenting, is_down
 from inputs import Declared
 
@@ -35,21 +34,8 @@ class LiveCluster:
         return peer_url_blockers(self.declared, members)
 
     def health(self, voters: Sequence[Member]) -> Health:
-        def ask(endpoint: str) -> Status:
-            return or_default(lambda: status(endpoint), default=Status())
-
-        endpoints = [voter.client_url for voter in voters]
-        statuses, failed = ask_both(lambda: ask_all(ask, endpoints), lambda: not_healthy(endpoints))
-        self.last_health = Health(
-            voters,
-            unhealthy=[voter for voter in voters if voter.client_url in failed],
-            statuses={voter: statuses[voter.client_url] for voter in voters if statuses[voter.client_url]},
-        )
+        self.last_health = check_health(voters)
         return self.last_health
-
-    def longest_stall_s(self) -> float:
-        """This is etcd's request timeout."""
-        return 5 + 2 * election_timeout_s()
 
     def active_peers(self, members: Sequence[Member]) -> Mapping[Member, Mapping[int, bool]]:
         def ask(endpoint: str) -> dict[int, bool]:
@@ -70,18 +56,13 @@ class LiveCluster:
                 return current
         raise Unanswered(f"no member answered a request for the lock {stop_lock.KEY}")
 
-    def unlock(self, holder: str) -> str:
+    def unlock(self, holder: str) -> bool:
         if not self.lock_endpoint:
-            return ""
+            return True
         others = [endpoint for endpoint in self.declared.endpoints if endpoint != self.lock_endpoint]
         return release_lock(holder, [self.lock_endpoint, *others])
 
 
-def release_lock(holder: str, endpoints: Iterable[str]) -> str:
-    """Tries each member in turn, because one may be down or stalled. Returns a warning if none releases the lock."""
-    if any(stop_lock.release(holder, endpoint) for endpoint in filter(accepts_tcp, endpoints)):
-        return ""
-    return (
-        "the stop lock could not be released through any member. "
-        "It expires within two minutes, and until then no other member is stopped"
-    )
+def release_lock(holder: str, endpoints: Iterable[str]) -> bool:
+    """Tries each member in turn, because one may be down or stalled."""
+    return any(stop_lock.release(holder, endpoint) for endpoint in filter(accepts_tcp, endpoints))

@@ -16,12 +16,16 @@ from itertools import combinations
 from typing import Callable, Iterable, Iterator, Literal, Mapping, Protocol, Sequence
 
 from cluster.etcd import Member
-from cluster.health import Health
+from cluster.health import Health, longest_stall_s
 from errors import NoMemberList, Refusal, Unanswered
 from host import clock
 
 # How long a member that has just restarted may take to reconnect to its peers.
 RECONNECT_S = 10
+# client/stopLock.ts has the same warning.
+LOCK_NOT_RELEASED = (
+    "the stop lock could not be released, so no other member can be stopped until it expires in two minutes"
+)
 
 
 @dataclass(frozen=True)
@@ -76,9 +80,6 @@ class Cluster(Protocol):
     def health(self, voters: Sequence[Member]) -> Health:
         """Checks each of these members once."""
 
-    def longest_stall_s(self) -> float:
-        """For how long a member's reads can stall after a change of leader."""
-
     def active_peers(self, members: Sequence[Member]) -> Mapping[Member, Mapping[int, bool]]:
         """For each member that answers: the IDs of the peers that it has ever reached, and whether it still does."""
 
@@ -88,20 +89,12 @@ class Cluster(Protocol):
     def lock(self, holder: str) -> str:
         """Takes the lock if it is free or already this holder's, and returns who holds it afterwards."""
 
-    def unlock(self, holder: str) -> str:
-        """Releases the lock if this holder has it. Returns a warning if that fails, and otherwise an empty string."""
+    def unlock(self, holder: str) -> bool:
+        """Releases the lock if this holder has it. Returns False if the holder may still have it."""
 
 
 def may_stop(cluster: Cluster, stop: Stop) -> Verdict:
     """After a yes, the caller holds the lock, and releases it once the member is healthy again."""
-    verdict = lock_and_check(cluster, stop)
-    # If no member is at fault, the request for the lock or the alarms may have run into a change of leader.
-    if [reason.code for reason in verdict.reasons] == ["NO_QUORUM"]:
-        return lock_and_check(cluster, stop)
-    return verdict
-
-
-def lock_and_check(cluster: Cluster, stop: Stop) -> Verdict:
     # The lock comes first. Otherwise two tools could both see a healthy cluster, and then each stop a member. That goes
     # for a stopped member too: the tool that has stopped it may start it again, and turn to the next one.
     reasons, warning = [], ""
@@ -139,7 +132,7 @@ def blockers(cluster: Cluster, stop: Stop) -> list[Refusal]:
         try:
             reasons = list(current_blockers(cluster, stop, waits_for_reads=clock.monotonic() < stall_deadline))
         except ReadsStalled:
-            stall_deadline = min(stall_deadline, clock.monotonic() + cluster.longest_stall_s())
+            stall_deadline = min(stall_deadline, clock.monotonic() + longest_stall_s())
         else:
             if [reason.code for reason in reasons] != ["PEERS_DISCONNECTED"] or clock.monotonic() >= reconnect_deadline:
                 return reasons

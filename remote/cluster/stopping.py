@@ -7,7 +7,7 @@ from cluster.blockers import refuse_on
 from cluster.handover import may_stop_after_handover
 from cluster.live_cluster import LiveCluster
 from cluster.stop_lock import TTL_S
-from cluster.stop_rule import Stop
+from cluster.stop_rule import LOCK_NOT_RELEASED, Stop
 from host import clock
 from host.log import log
 from host.warn import warn
@@ -47,5 +47,5 @@ def permission_to_stop(declared: Declared, stop: Stop) -> Iterator[None]:
     try:
         yield
     finally:
-        if warning := cluster.unlock(stop.holder):
-            warn(warning)
+        if not cluster.unlock(stop.holder):
+            warn(LOCK_NOT_RELEASED)

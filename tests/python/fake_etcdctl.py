@@ -230,7 +230,13 @@ class Etcdctl:
     def move_leader(self, hex_id):
         if self.server.member_id != self.cluster.leader:
             raise Failure("no leader endpoint given")
-        self.cluster.elect(self.cluster.process_of(self.listed(hex_id)))
+        member = self.listed(hex_id)
+        if member.is_learner:
+            raise Failure("etcdserver: bad leader transferee")
+        successor = self.cluster.process_of(member)
+        if not successor or successor.hangs or not self.server.reaches(successor):
+            raise Failure(TIMEOUT)
+        self.cluster.elect(successor)
         return "Leadership transferred\n"
 
     def alarm_list(self):

@@ -78,6 +78,15 @@ def test_a_member_that_has_not_caught_up_is_passed_over(deploy, lagging, success
     assert node.cluster.elections == [successor]
 
 
+def test_an_unhealthy_member_is_passed_over_when_an_unhealthy_leader_stops(deploy):
+    node = deploy(size=5)
+    make_leader(node.cluster, 0)
+    for index in (0, 4):
+        node.cluster[index].stall_reads(3600)
+    assert node.deployment.controller(1).may_stop(target=0, expects_stop=True)["answer"] == "yes"
+    assert node.cluster.elections == [3]
+
+
 @pytest.mark.parametrize("listed, declared", [(5, 3), (3, 5)])
 def test_a_member_that_is_about_to_leave_or_has_yet_to_join_is_passed_over(deploy, listed, declared):
     node = deploy(size=listed)

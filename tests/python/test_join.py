@@ -327,3 +327,10 @@ class TestVersions:
     def test_it_does_not_join_with_a_minor_version_that_another_member_is_too_old_for(self, node, cluster):
         cluster[1].version, cluster[2].version = "3.5.20", "3.6.14"
         node.converge("3.6.14").blocked_by(("UPGRADE_PATH", f"{client_url(1)} runs etcd 3.5.20", "3.5.32 or later"))
+
+
+def test_a_join_waits_for_a_member_whose_reads_have_stalled(node, cluster):
+    node.lose_data()
+    cluster[2].stall_reads(8)
+    node.converge().ok()
+    assert node.etcd.serves

@@ -11,7 +11,7 @@ from phase_run import RESTARTED
 
 class TestLock:
     def test_is_taken_by_may_stop_and_released_only_by_its_holder(self, node, cluster):
-        assert node.may_stop(holder="first") == {"answer": "yes", "reasons": [], "warning": ""}
+        assert node.may_stop(holder="first") == {"answer": "yes", "reasons": [], "warning": "", "hasLock": True}
         assert node.actions == []
         node.run("unlock", node.document(holder="second")).ok()
         assert cluster.value_of(KEY) == f"{CLUSTER_ID:x}:first"
@@ -37,11 +37,10 @@ class TestLock:
         node.before_call("systemctl restart", lambda: cluster.refuse("txn"))
         node.converge().ok().warned("the stop lock could not be released")
 
-    def test_that_no_member_releases_on_request_is_a_warning(self, node, cluster):
+    def test_that_no_member_releases_on_request_is_reported(self, node, cluster):
         node.may_stop(holder="first")
         cluster.refuse("txn")
-        answer = node.run("unlock", node.document(holder="first")).answer()
-        assert "the stop lock could not be released" in answer["warning"]
+        assert node.run("unlock", node.document(holder="first")).answer() == {"isReleased": False}
 
     def test_that_was_renewed_between_the_read_and_the_write_is_still_released(self, node, cluster):
         node.may_stop(holder="first")
@@ -51,7 +50,7 @@ class TestLock:
             cluster.hold_lock("first")
 
         node.before_call(" txn", renew_once)
-        assert node.run("unlock", node.document(holder="first")).answer() == {"warning": ""}
+        assert node.run("unlock", node.document(holder="first")).answer() == {"isReleased": True}
         assert cluster.value_of(KEY) is None
 
     @pytest.mark.parametrize(
@@ -62,10 +61,10 @@ class TestLock:
             pytest.param(lambda cluster: (cluster[0].stop(), cluster[1].stop()), id="no quorum"),
         ],
     )
-    def test_that_could_not_be_taken_causes_no_warning_about_its_release(self, node, cluster, obstacle):
+    def test_that_could_not_be_taken_is_not_reported_as_held(self, node, cluster, obstacle):
         obstacle(cluster)
-        assert node.may_stop(holder="first")["answer"] == "yes"
-        assert node.run("unlock", node.document(holder="first")).answer() == {"warning": ""}
+        verdict = node.may_stop(holder="first")
+        assert (verdict["answer"], verdict["hasLock"]) == ("yes", False)
 
     def test_outlasts_its_lease_if_its_holder_renews_it(self, node, cluster):
         node.may_stop(holder="first")
@@ -131,6 +130,8 @@ def test_may_stop_counts_the_members_that_etcd_lists_although_only_one_is_declar
     "change, state",
     [
         pytest.param(lambda cluster: None, "serving", id="healthy"),
+        pytest.param(lambda cluster: cluster[0].stall_reads(8), "serving", id="stalled reads"),
+        pytest.param(lambda cluster: cluster[0].stall_reads(3600), "unhealthy", id="no reads"),
         pytest.param(lambda cluster: setattr(cluster[0], "lag", 1000), "unhealthy", id="lagging"),
         pytest.param(lambda cluster: cluster[0].stop("failed"), "stopped", id="failed"),
         pytest.param(lambda cluster: cluster[0].crash_loop(), "stopped", id="crash loop"),

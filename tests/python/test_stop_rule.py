@@ -225,6 +225,14 @@ class TestReadsThatStallAfterALeadershipTransfer:
         self.stall_at_the_health_check(node, [0])
         assert list(map(str, ask(node, 0).reasons)) == [f"MEMBER_UNHEALTHY: {client_url(4)} is not healthy"]
 
+    def test_that_also_holds_if_the_election_was_still_going_on_when_the_checks_began(self, deploy):
+        node = deploy(size=5)
+        stop(node.cluster, 4)
+        self.stall_at_the_health_check(node, [0])
+        no_leader = iter([(0, '"Leader" : 0\n', "")] * 3)
+        node.before_call("endpoint status", lambda: next(no_leader, None))
+        assert codes(ask(node, 0)) == ["MEMBER_UNHEALTHY"]
+
     def test_every_member_is_checked_again_after_the_wait(self, node, cluster):
         self.stall_at_the_health_check(node, [1])
         node.clock.on_sleep(cluster[2].stop)
@@ -232,7 +240,7 @@ class TestReadsThatStallAfterALeadershipTransfer:
 
     def test_the_lock_is_taken_although_they_stalled_on_every_member_when_it_was_requested(self, node, cluster):
         for index in range(3):
-            cluster[index].stall_reads(18)
+            cluster[index].stall_reads(15)
         assert (ask(node, 0).answer, cluster.lock_holder) == ("yes", "up")
 
     @pytest.mark.parametrize("timeout_in, answer", [("", "no"), ("/etc/etcd", "yes"), (DECLARED, "yes")])
@@ -263,6 +271,9 @@ class TestReadsThatStallAfterALeadershipTransfer:
         fault(cluster[2])
         node.clock.on_sleep(lambda: pytest.fail("it waited"))
         assert ask(node, target, asker=0).answer == answer
+        # These two questions are asked at once, and each further one would cost another timeout.
+        checks = [call.partition(f"{client_url(2)} endpoint ")[2] for call in node.calls]
+        assert list(filter(None, checks)) == ["status -w fields", "health"]
 
     @pytest.mark.parametrize("leader", [0, 0xABC])
     def test_a_member_that_names_no_leader_or_another_one_is_not_waited_for(self, node, cluster, leader):

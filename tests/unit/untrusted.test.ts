@@ -54,7 +54,7 @@ function verifyReport(value: string): string {
 }
 
 const verdictIn = (said: object) =>
-  readAnswer("may-stop", JSON.stringify({ reasons: [], warning: "", ...said }));
+  readAnswer("may-stop", JSON.stringify({ reasons: [], warning: "", hasLock: false, ...said }));
 
 interface Crossing {
   /** What comes out of the check, for any value. */

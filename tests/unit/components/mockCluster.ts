@@ -90,7 +90,7 @@ export class MockCluster {
       code: "MEMBER_UNHEALTHY",
       message: `${other} is not healthy`,
     }));
-    return { answer: reasons.length > 0 ? "no" : "yes", reasons, warning: "" };
+    return { answer: reasons.length > 0 ? "no" : "yes", reasons, warning: "", hasLock: reasons.length === 0 };
   }
 
   private memberState(name: string): object {

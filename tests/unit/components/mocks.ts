@@ -242,9 +242,9 @@ function answerQuestions(scenario: Scenario, resources: readonly Registered[]): 
   const serving = { state: "serving", hasData: true, hasServed: true };
   const answers: Record<string, object> = {
     "member-state": serving,
-    "may-stop": yes,
+    "may-stop": { ...yes, hasLock: true },
     "may-restore": yes,
-    unlock: { warning: "" },
+    unlock: { isReleased: true },
   };
   // A controller has the backup's data once its restore Command has run.
   const restoreStateOf = (controller: string) => {

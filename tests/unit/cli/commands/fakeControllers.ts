@@ -58,6 +58,7 @@ export function fakeControllers(calls: string[], ...members: FakeMember[]): Stac
         reasons: [],
         warning: "",
         revision: status.revision,
+        isReleased: true,
         fullMembers: [],
         address: null,
         failure: null,

@@ -114,28 +114,35 @@ test("an unreachable controller stops the command before any reboot", async () =
   });
 });
 
-test.each(["reboot", "unlock"])(
-  "a controller's warning about the stop lock is printed: %s",
-  async (warns) => {
-    const [controller] = changingControllers([], [DUE, {}]) as [StackController];
-    const ask: StackController["ask"] = async (request, ...rest) => ({
-      ...(await controller.ask(request, ...rest)),
-      ...(request === warns ? { warning: "something is wrong with the lock" } : {}),
+test("a reboot without the stop lock prints the controller's warning", async () => {
+  const [controller] = changingControllers([], [DUE, {}]) as [StackController];
+  const ask: StackController["ask"] = async (request, ...rest) => ({
+    ...(await controller.ask(request, ...rest)),
+    ...(request === "reboot" ? { warning: "continuing without the lock" } : {}),
+  });
+  await runReboot({}, [{ ...controller, ask }], async () => undefined);
+  expect(jest.mocked(process.stderr.write).mock.calls.join()).toContain(
+    "warning: controller-0: continuing without the lock",
+  );
+});
+
+test.each([
+  [1, ["unlock 0", "unlock 1"], false],
+  [3, ["unlock 0", "unlock 1", "unlock 2"], true],
+])(
+  "if %i controllers cannot release the lock, the next is asked, or it warns",
+  async (count, asked, warns) => {
+    const calls: string[] = [];
+    const controllers = changingControllers(calls, [DUE, {}], [{}], [{}]).map((controller, index) => {
+      const ask: StackController["ask"] = async (request, ...rest) => ({
+        ...(await controller.ask(request, ...rest)),
+        ...(request === "unlock" ? { isReleased: index >= count } : {}),
+      });
+      return { ...controller, ask };
     });
-    await runReboot({}, [{ ...controller, ask }], async () => undefined);
-    expect(jest.mocked(process.stderr.write).mock.calls.join()).toContain(
-      "warning: controller-0: something is wrong with the lock",
-    );
+    await runReboot({}, controllers, async () => undefined);
+    expect(calls).toEqual(["reboot 0", ...asked]);
+    const errors = jest.mocked(process.stderr.write).mock.calls.join();
+    expect(errors.includes("warning: the stop lock could not be released")).toBe(warns);
   },
 );
-
-test("the lock is released through another controller if the rebooted one does not answer", async () => {
-  const calls: string[] = [];
-  const [first, ...others] = changingControllers(calls, [DUE, {}], [{}], [{}]) as [StackController];
-  const ask: StackController["ask"] = (request, ...rest) =>
-    request === "unlock"
-      ? Promise.reject(new ControllerError("timeout", "timed out"))
-      : first.ask(request, ...rest);
-  await runReboot({}, [{ ...first, ask }, ...others], async () => undefined);
-  expect(calls).toEqual(["reboot 0", "unlock 1"]);
-});

@@ -15,7 +15,9 @@ interface Options {
   readonly settings?: Raw;
   readonly silent?: readonly number[];
   readonly outcome?: VmOutcome;
-  readonly warning?: string;
+  /** The controllers that answer over SSH, but cannot reach etcd to release the lock. */
+  readonly cutOff?: readonly number[];
+  readonly hasLock?: boolean;
 }
 
 /** The steps of controller-0, with a log of the requests and of the background task. */
@@ -24,7 +26,8 @@ function firstController({
   settings = {},
   silent = [],
   outcome = "untouched",
-  warning = "",
+  cutOff = [],
+  hasLock = true,
 }: Options) {
   const log: string[] = [];
   const inputs: unknown[] = [];
@@ -36,7 +39,8 @@ function firstController({
         inputs.push(input);
         log.push(`${request} ${index}`);
         if (silent.includes(index)) throw new Error("timed out");
-        return { answer: "yes", reasons: [], warning } as never;
+        if (request === "unlock") return { isReleased: !cutOff.includes(index) } as never;
+        return { answer: "yes", reasons: [], warning: "", hasLock } as never;
       },
     },
     inputsResolved: async () => undefined,
@@ -97,20 +101,23 @@ test.each([
   },
 );
 
-test("the lock is released through another controller if its own does not answer", async () => {
-  const { steps, log, warnings } = firstController({ silent: [0] });
-  await steps.releaseLock();
-  expect([log, warnings]).toEqual([["unlock 0", "unlock 1"], []]);
-});
-
 test.each([
-  [{ warning: "no member released it" }, "no member released it"],
-  [{ silent: [0, 1, 2] }, "the stop lock could not be released, because no controller answered"],
-])("a lock that stays behind is a warning, and does not fail the run: %j", async (options, message) => {
-  const { steps, warnings } = firstController(options);
-  await steps.releaseLock();
-  expect(warnings).toEqual([expect.stringContaining(message)]);
-});
+  ["its own does not answer", { silent: [0] }, [0, 1], 0],
+  ["its own cannot reach etcd", { cutOff: [0] }, [0, 1], 0],
+  ["none succeeds, which is a warning", { silent: [1], cutOff: [0, 2] }, [0, 1, 2], 1],
+  ["etcd had no quorum to grant it, which is no warning", { hasLock: false, cutOff: [0, 1, 2] }, [0], 0],
+])(
+  "the controllers that are asked to release the lock if %s",
+  async (_what, options, asked, warningCount) => {
+    const { steps, log, warnings } = firstController(options);
+    await steps.requirePermissionToStop();
+    await steps.releaseLock();
+    expect(log.filter((line) => line.startsWith("unlock"))).toEqual(asked.map((index) => `unlock ${index}`));
+    // The rollout can release the lock twice.
+    await steps.releaseLock();
+    expect(warnings).toEqual(Array(warningCount).fill(expect.stringContaining("could not be released")));
+  },
+);
 
 test.each(["not-running", "not-started", "left-out"] as const)(
   "a stopped VM that Pulumi does not start does not interrupt the rollout: %s",

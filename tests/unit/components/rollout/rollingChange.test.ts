@@ -39,7 +39,12 @@ function verdicts(target: string, ...answers: ("no" | "wait")[]): Scenario {
     answer(_controller, request, input) {
       const answer = request === "may-stop" && input.target === target ? answers.shift() : undefined;
       return (
-        answer && { answer, reasons: [{ code: "ALARM_RAISED", message: "as the test says" }], warning: "" }
+        answer && {
+          answer,
+          reasons: [{ code: "ALARM_RAISED", message: "as the test says" }],
+          warning: "",
+          hasLock: false,
+        }
       );
     },
   };
