@@ -2,16 +2,21 @@ import { parseArgs } from "node:util";
 import { jsonOf } from "../../core/json";
 import { printableLines } from "../../core/printable";
 import { OLDER_CHECKOUT } from "../../core/programRelease";
-import type { Target } from "../../core/toolCommand";
+import type { StateResource } from "../../core/stackExport";
+import type { Route, Target } from "../../core/toolCommand";
 import { defineCommand, localPath, withRouteOptions } from "../command";
 import { type GuardReport, judgePreview } from "../guard/judge";
 import { readPreview } from "../guard/preview";
 import { messagesIn } from "../guard/program";
 import { renderTerminal } from "../guard/terminal";
 import { databaseFindings } from "../health/database";
-import { fixOf } from "../health/finding";
+import type { Evidence } from "../health/evidence";
+import { type Finding, fixOf } from "../health/finding";
+import { type Google, gatherEvidence, googleFor } from "../health/gatherEvidence";
+import { memberFindings } from "../health/members";
+import { quorumFindings, restoreFindings } from "../health/service";
 import { controllersIn, type StackController } from "../members/stackController";
-import { survey } from "../members/survey";
+import { reached, serving, survey } from "../members/survey";
 import { pulumiFlags, pulumiInTerminal } from "../pulumi";
 import { exportEncrypted, openStack } from "../stack";
 import { warnOfOlderCheckout } from "../stack/olderCheckout";
@@ -59,8 +64,9 @@ Exit code: 0 safe, 1 unsafe, 2 if the preview failed or is incomplete.`,
       err,
       isColoured: hasColour(),
     });
-    // The preview only queries Google Cloud, which does not know how full the database is.
-    out(await databaseWarnings(target, () => controllersIn(openStack(target), target)));
+    // The preview only queries Google Cloud, which knows neither whether etcd is running nor how full its database is.
+    // The exit code stays as it is, because the change may be the repair.
+    out(await healthWarnings(target));
     return exitCode;
   },
 });
@@ -139,21 +145,42 @@ function withoutCheckoutWarning(report: GuardReport): GuardReport {
   return { ...report, program: { ...report.program, warnings: warnings.filter((one) => one !== found) } };
 }
 
+/** What it takes to ask about a cluster's health. */
+interface OpenCluster {
+  readonly state: readonly StateResource[];
+  readonly controllers: readonly StackController[];
+  readonly google: Google;
+}
+
+function openCluster(target: Target & Route): OpenCluster {
+  const state = openStack(target);
+  return { state, controllers: controllersIn(state, target), google: googleFor(state) };
+}
+
 /**
- * Returns a line for each alarm and each nearly full database. Controllers that do not answer are skipped, and so is a
- * stack that cannot be read.
+ * Returns a line for each member that is down, each alarm and each nearly full database. It returns none if the stack
+ * cannot be read.
  */
-export async function databaseWarnings(
-  target: Target,
-  controllers: () => StackController[],
+export async function healthWarnings(
+  target: Target & Route,
+  open: (target: Target & Route) => OpenCluster = openCluster,
 ): Promise<string> {
   try {
-    const members = await survey(controllers(), SURVEY_LIMIT_S);
-    return databaseFindings({ members, target })
+    const { state, controllers, google } = open(target);
+    const members = await survey(controllers, SURVEY_LIMIT_S);
+    // If no controller answers, this machine probably has no SSH access, which says nothing about the members.
+    const mayBeDown = reached(members).length > 0 && serving(members).length < members.length;
+    const outage = mayBeDown ? outageFindings(await gatherEvidence(target, state, controllers, google)) : [];
+    return [...outage, ...databaseFindings({ members, target })]
       .filter(({ severity }) => severity !== "reminder")
       .map((finding) => `! ${finding.problem} ${fixOf(finding)}\n`)
       .join("");
   } catch {
     return "";
   }
+}
+
+/** Members that a restore has stopped have no finding of their own. */
+function outageFindings(evidence: Evidence): Finding[] {
+  return [...restoreFindings(evidence), ...quorumFindings(evidence), ...memberFindings(evidence)];
 }

@@ -2,10 +2,14 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { preview as command, databaseWarnings, runPreview } from "../../../../cli/commands/preview";
+import { preview as command, healthWarnings, runPreview } from "../../../../cli/commands/preview";
+import { readStackExport } from "../../../../core/stackExport";
 import { ROOT } from "../../repository";
 import { changes, preview, refusal, stack, step } from "../guard/steps";
-import { fakeControllers } from "./fakeControllers";
+import { NO_QUORUM, STOPPED } from "../health/evidence";
+import { stackExport } from "../verify/cluster";
+import { resource } from "../verify/computeResources";
+import { type FakeMember, fakeControllers } from "./fakeControllers";
 
 async function run(args: string[], printed: string | undefined, isColoured = false) {
   const said = { out: "", err: "", asked: [] as readonly string[] };
@@ -107,11 +111,50 @@ test.each([
   expect(await run([], printed)).toMatchObject({ code: 2, out: "", err: expect.stringContaining(problem) });
 });
 
-test("warns of a nearly full database as status does, and not of a reminder or an unreachable controller", async () => {
-  const controllers = fakeControllers([], { sizeBytes: 2 ** 28 }, "lost", { sizeBytes: 0.9 * 2 ** 31 });
-  expect(await databaseWarnings({ stack: "prod" }, () => controllers)).toMatch(
-    /^! The database on controller-2 is at 90% of its quota\. Run `.* defrag --stack prod`.*\n$/,
-  );
+describe("the warnings after the verdict", () => {
+  const state = readStackExport(JSON.stringify(stackExport(3)));
+  const disk = resource("gcp:compute:Disk", "controller-1-data", {}, { project: "p", zone: "us-west1-b" });
+  const read = jest.fn(async (path: string) => (path.includes("/disks/") ? {} : { status: "TERMINATED" }));
+  beforeEach(() => read.mockClear());
+
+  async function warningsFor(...members: FakeMember[]) {
+    const text = await healthWarnings({ stack: "prod" }, () => ({
+      state: [...state, disk],
+      controllers: fakeControllers([], ...members),
+      google: { read, storage: { list: async () => [] } },
+    }));
+    return text.split("\n").slice(0, -1);
+  }
+
+  test("name a nearly full database as status does, and leave out reminders", async () => {
+    expect(await warningsFor({ sizeBytes: 2 ** 28 }, {}, { sizeBytes: 0.9 * 2 ** 31 })).toEqual([
+      expect.stringMatching(
+        /^! The database on controller-2 is at 90% of its quota\. Run `.* defrag --stack prod`/,
+      ),
+    ]);
+  });
+
+  test("name the outage, and each member that is stopped", async () => {
+    expect(await warningsFor(NO_QUORUM, STOPPED, STOPPED)).toEqual([
+      expect.stringMatching(/^! A quorum needs 2 of the 3 members\./),
+      expect.stringMatching(/^! etcd on controller-1 is stopped\..* --stack prod/),
+      expect.stringMatching(/^! etcd on controller-2 is stopped\..* --stack prod/),
+    ]);
+  });
+
+  test("say why one controller does not answer while the others do", async () => {
+    expect(await warningsFor({}, "lost", {})).toEqual([
+      expect.stringMatching(/^! The VM of controller-1 is not running.* instances start controller-1 /),
+    ]);
+  });
+
+  test.each<[string, FakeMember]>([
+    ["for a healthy cluster", {}],
+    ["on a machine without SSH access", "lost"],
+  ])("are empty %s, and Google is not asked", async (_, member) => {
+    expect(await warningsFor(member, member, member)).toEqual([]);
+    expect(read).not.toHaveBeenCalled();
+  });
 });
 
 test("the command runs the Pulumi on the PATH", () => {
@@ -130,7 +173,7 @@ test("the command runs the Pulumi on the PATH", () => {
   }
 });
 
-describe("every look at the state, as for the database warnings, is at the stack that Pulumi previews", () => {
+describe("every look at the state, as for the health warnings, is at the stack that Pulumi previews", () => {
   const dir = mkdtempSync(join(tmpdir(), "etcd-preview-"));
   const log = join(dir, "asked");
   afterEach(() => jest.restoreAllMocks());
