@@ -183,10 +183,12 @@ describe("the command", () => {
     expect(readFileSync(join(directory, "imported.json"), "utf8")).toContain("zones/us-west1-b/disks");
   });
 
-  test("with nothing to repair, names the way out for a VM that the state has lost", () => {
+  test("with nothing to repair, names the way out for any resource that the state has lost", () => {
     standIn("exit 1");
     writeFileSync(join(directory, "export.json"), JSON.stringify({ deployment: { resources: [] } }));
-    expect(runRecover({})).toMatch(/no pending operations.*409.*#a-vm-is-missing-from-the-state/s);
+    expect(runRecover({})).toMatch(
+      /no pending operations.*409 because a disk, a VM or another resource already exists.*#a-vm-is-missing-from-the-state/s,
+    );
   });
 
   test("reports who has locked the stack", () => {
