@@ -108,7 +108,8 @@ function lostMetadata(
   was: Readonly<Record<string, string>>,
   now: Readonly<Record<string, string>>,
 ): Loss | undefined {
-  const isOn = (value = "") => value.toLowerCase() === "true";
+  // Compute Engine accepts all of these for a Boolean value.
+  const isOn = (value = "") => /^(true|y|yes|1)$/i.test(value);
   const lost = Object.keys(was).filter(
     (key) => !Object.hasOwn(now, key) || (isOn(was[key]) && !isOn(now[key])),
   );
