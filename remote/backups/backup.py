@@ -63,8 +63,10 @@ def schedule_backups(declared: Converge) -> None:
             put_file(BUCKET_RECORD, declared.bucket)
         # This also reloads the units, and starts the retry timer if the main one was already running.
         run_or_refuse("systemctl", "enable", "--quiet", "--now", TIMER.name)
-    elif TIMER.exists():
-        run_or_refuse("systemctl", "disable", "--quiet", "--now", TIMER.name)
+    else:
+        if TIMER.exists():
+            run_or_refuse("systemctl", "disable", "--quiet", "--now", TIMER.name)
+        # A backup that was running when the timer was removed may have left records since.
         records = (BUCKET_RECORD, LAST_GOOD, LAST_GOOD_ACCOUNT, LAST_FAILURE)
         for file in (*records, RETRY_TIMER, RETRY_SERVICE, SERVICE, TIMER):
             clear(file)

@@ -1,6 +1,8 @@
 """Records how this member's backups went, and reads that record for `status` and `verify`."""
 
+import os
 import re
+from contextlib import suppress
 
 from cluster.disk_space import SPARE_MIB
 from errors import Refusal
@@ -41,7 +43,9 @@ def record_failure(reason: str) -> None:
 def record_success(address: str, account: str) -> None:
     write_file(LAST_GOOD, address)
     write_file(LAST_GOOD_ACCOUNT, account)
-    BUCKET_RECORD.touch()
+    # If backupBucket was removed during the backup, a new file would make backups count as set up again.
+    with suppress(FileNotFoundError):
+        os.utime(BUCKET_RECORD)
     clear(LAST_FAILURE)
 
 

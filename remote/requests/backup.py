@@ -7,7 +7,7 @@ from pathlib import Path
 import answers
 from backups.database_copy import copy_database, has_room_for_local_copy, local_copy
 from backups.status import SERVICE_NAME, is_running, last_failure, last_good_backup
-from cluster.disk_space import require_scratch_space
+from cluster.disk_space import SPARE_MIB
 from cluster.etcd import LOCAL, status
 from cluster.quota import MIB, database_size
 from cluster.snapshot import fetch_snapshot
@@ -15,6 +15,7 @@ from errors import Refusal
 from host import clock
 from host.clock import wait_until
 from host.disk import require_data_disk
+from host.files import free_mib
 from host.paths import BUCKET_RECORD, DATABASE, SCRATCH
 from host.process import run
 from host.systemd import is_down
@@ -33,15 +34,16 @@ def back_up_now(_: Declared) -> answers.BackupResult:
     # Two backups that start in the same second would have the same name.
     clock.sleep(1)
     # With the unit of earlier releases, `start` hangs while a failed backup waits for its retry.
-    if run("systemctl", "restart", SERVICE_NAME, timeout_s=BACKUP_TIMEOUT_S).status == 0:
-        return {"address": last_good_backup(BUCKET_RECORD.read_text()), "failure": None}
-    return {"address": None, "failure": last_failure() or "the backup did not run"}
+    if run("systemctl", "restart", SERVICE_NAME, timeout_s=BACKUP_TIMEOUT_S).status != 0:
+        return {"address": None, "failure": last_failure() or "the backup did not run"}
+    if not BUCKET_RECORD.exists():
+        return {"address": None, "failure": "backupBucket was removed while the backup ran"}
+    return {"address": last_good_backup(BUCKET_RECORD.read_text()), "failure": None}
 
 
 def send_data(declared: Declared) -> None:
-    """Writes the member's data to stdout: a snapshot if etcd gives one, and otherwise its database file."""
-    if is_answering():
-        require_scratch_space("the snapshot", database_size(LOCAL) // MIB)
+    """Writes the member's data to stdout: a snapshot if etcd gives one and it fits, otherwise its database file."""
+    if is_answering() and has_room_for_snapshot():
         with tempfile.TemporaryDirectory(prefix="etcd-snapshot-", dir=SCRATCH) as scratch:
             file = Path(scratch) / "snapshot.db"
             if fetch_snapshot(LOCAL, file):
@@ -53,6 +55,10 @@ def send_data(declared: Declared) -> None:
 def is_answering() -> bool:
     """A running etcd serves no client until it has had a quorum. It may also hang, or be about to crash again."""
     return not is_down() and wait_until(PROBE_S, "etcd answers", lambda: bool(status()))
+
+
+def has_room_for_snapshot() -> bool:
+    return free_mib(SCRATCH) >= database_size(LOCAL) // MIB + SPARE_MIB
 
 
 def send_database_file(name: str) -> None:

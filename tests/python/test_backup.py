@@ -1,5 +1,6 @@
 """Scheduled backups, the first backup to a new bucket, and what a member reports about them."""
 
+import json
 import os
 import re
 from pathlib import Path
@@ -40,6 +41,24 @@ class TestTimer:
         run = node.converge().ok().untouched()
         assert run.calls_with("--now") == ["systemctl disable --quiet --now etcd-backup.timer"]
         assert node.list(UNITS) == before and not node.exists(f"{STATE}/newest-backup")
+
+    def test_stays_removed_if_a_backup_was_running_at_the_time(self, node):
+        node.before_call("snapshot save", lambda: node.remove(f"{STATE}/newest-backup"))
+        back_up(node).ok()
+        assert not node.exists(f"{STATE}/newest-backup")
+        assert node.status()["backups"] is None
+        assert "WARNING" not in node.membership().ok().stderr
+
+    def test_a_requested_backup_says_that_the_bucket_was_removed_while_it_ran(self, node):
+        node.before_call("snapshot save", lambda: node.remove(f"{STATE}/newest-backup"))
+        answer = json.loads(node.run("backup-now", node.document()).ok().stdout)
+        assert answer == {"address": None, "failure": "backupBucket was removed while the backup ran"}
+
+    def test_the_empty_record_that_earlier_releases_could_leave_is_deleted(self, deploy):
+        node = deploy()
+        node.write(f"{STATE}/newest-backup", "")
+        node.converge().ok().untouched()
+        assert node.status()["backups"] is None
 
     @pytest.mark.parametrize("size", [1, 3, 5, 7])
     def test_gives_the_members_their_turns_in_order_and_one_interval_apart(self, deploy, size):

@@ -78,6 +78,11 @@ class TestAMemberThatAnswers:
         cluster.refuse("snapshot save", error)
         assert send_data(node).ok().data == database_after(1)
 
+    def test_sends_its_database_file_if_the_boot_disk_has_no_room_for_a_snapshot(self, node):
+        node.free_mib = 0
+        run = send_data(node).ok()
+        assert (run.data, run.calls_with("snapshot save")) == (database_after(1), [])
+
     def test_sends_its_database_file_if_it_crashes_during_the_snapshot(self, node):
         node.before_call("snapshot save", node.etcd.crash_loop)
         assert send_data(node).ok().data == database_after(1)
