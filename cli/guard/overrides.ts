@@ -40,12 +40,11 @@ export function overrideOf({ rule, subject }: Violation): string {
   return `${rule}:${subject}`;
 }
 
-/** True if the override names the violation, or a larger set of resources that an interrupted run has partly changed. */
+/** True if the override names the violation. Earlier releases printed one override for several subjects, joined by `+`. */
 function allows(override: string, violation: Violation): boolean {
   if (override === overrideOf(violation)) return true;
   const prefix = `${violation.rule}:`;
-  const subjects = new Set(override.startsWith(prefix) ? override.slice(prefix.length).split("+") : []);
-  return subjects.size > 1 && violation.subject.split("+").every((part) => subjects.has(part));
+  return override.startsWith(prefix) && override.slice(prefix.length).split("+").includes(violation.subject);
 }
 
 /**

@@ -61,7 +61,7 @@ export function bindingOf(...values: readonly unknown[]): string {
   return contentHash([JSON.stringify(values)]).slice(0, 8);
 }
 
-/** Builds a subject from names, replacing whitespace and unusual characters with `-`. */
-export function subjectOf(...names: readonly string[]): string {
-  return names.join("+").replace(/[^\w.:/@+-]+/g, "-");
+/** Builds a subject from a name, replacing whitespace and unusual characters with `-`. */
+export function subjectOf(name: string): string {
+  return name.replace(/[^\w.:/@+-]+/g, "-");
 }
