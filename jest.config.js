@@ -16,10 +16,6 @@ const project = (name, folders, globalSetup) => ({
   ...(globalSetup ? { globalSetup: `<rootDir>/${globalSetup}` } : {}),
 });
 
-// Jest starts its workers with this process's flags. Pulumi's SDK creates so many short-lived promises that Node.js's
-// default young generation is collected all the time. The collector's helper threads would only compete with other workers.
-process.execArgv.push("--min-semi-space-size=64", "--max-semi-space-size=64", "--single-threaded-gc");
-
 module.exports = {
   // By default Jest leaves one core idle.
   maxWorkers: "100%",

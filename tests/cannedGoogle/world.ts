@@ -13,15 +13,6 @@ export { INIT, PROJECT, YOU } from "./newUser";
 
 jest.mock("../../client/runProgram", () => require("./shortcuts").mockRunProgram());
 
-// Each run of `init` parses the stack files and the workflows several times, and few tests change them.
-jest.mock("../../cli/preflight/stackFile", () => {
-  const actual = jest.requireActual("../../cli/preflight/stackFile");
-  const { parsePulumiYaml } = require("../../cli/preflight/pulumiYaml");
-  const { remembered } = require("../remembered");
-  const readYaml = (path: string, parse = parsePulumiYaml) => actual.readYaml(path, remembered(parse));
-  return { ...actual, readYaml };
-});
-
 /** An Owner of every project, who runs the commands that the user is told to ask for. */
 export const ADMIN = "admin@example.com";
 

@@ -1,10 +1,8 @@
 import { runWithMocks } from "../../../components";
 import { CONTRACT_OUTPUTS } from "../../../core/contract/outputs";
 import { recommendedRelease } from "../../../core/etcd/upgrades";
-import { turnOffStackTraces } from "../components/stackTraces";
 
 test("the example runs the recommended release without a warning, and exports what its next run reads", async () => {
-  turnOffStackTraces();
   const warn = jest.spyOn(console, "warn");
   const { outputs } = await runWithMocks(() => import("../../../examples/own-program/index"), {
     config: { team: "platform" },
