@@ -16,6 +16,9 @@ const project = (name, folders, globalSetup) => ({
   ...(globalSetup ? { globalSetup: `<rootDir>/${globalSetup}` } : {}),
 });
 
+// Many tests create a controller's files, whose modes must not depend on the umask of whoever runs the tests.
+process.umask(0o022);
+
 module.exports = {
   // By default Jest leaves one core idle.
   maxWorkers: "100%",

@@ -25,6 +25,8 @@ const STORAGE_PORT = 443;
  * The lab's only daemon. It runs the API, the metadata server, the mirror and the hosts, inside the lab's namespace.
  */
 async function main(): Promise<void> {
+  // The daemon creates each host's root directory and some of its files, which the host's other users must be able to read.
+  process.umask(0o022);
   const labDir = needed("ETCD_LAB_DIR");
   const cacheDir = process.env.ETCD_LAB_CACHE ?? join(homedir(), ".cache", "etcd-on-gce");
   mkdirSync(labDir, { recursive: true, mode: 0o700 });

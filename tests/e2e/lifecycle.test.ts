@@ -25,7 +25,9 @@ let firstUp = "";
 let processArguments = "";
 
 beforeAll(async () => {
-  await lab.boot();
+  // The hosts must work even if the lab is started by a user whose files nobody else may read.
+  const umask = process.umask(0o077);
+  await lab.boot().finally(() => process.umask(umask));
   refusedUp = await lab.upRefused({ machineType: "e2-standard-3" });
   await lab.unset("machineType");
   const watch = new ProcessWatch();

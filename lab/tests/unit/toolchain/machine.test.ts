@@ -1,4 +1,4 @@
-import { spawnSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -70,7 +70,7 @@ testAsRoot.each(["mknod", "sys_chroot"])("CAP_%s is needed", (name) => {
 testOnLinux("an ordinary user is told that the lab needs root", () => {
   // Copy the scripts, because other users may not be able to read the checkout.
   cpSync(join(ROOT, "lab/toolchain"), join(directory, "toolchain"), { recursive: true });
-  chmodSync(directory, 0o755);
+  execFileSync("chmod", ["-R", "a+rX", directory]);
   const become = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"];
   const machine = [...(process.getuid?.() === 0 ? become : []), join(directory, "toolchain/machine.sh")];
   expect(lines(machine)[0]).toBe("root: the lab creates network namespaces and mounts");
