@@ -51,6 +51,11 @@ test("it touches nothing with a member down, or with --if-due when it is not due
   expect([calls, printed()]).toEqual([[], "No defragmentation is due.\n"]);
 });
 
+test("with --if-due, one member for which it is due is enough", async () => {
+  await run(fakeControllers(calls, {}, { sizeBytes: 2 ** 30 }, {}), { ifDue: true });
+  expect(calls).toEqual(ALL);
+});
+
 test("it touches nothing while two followers cannot reach each other", async () => {
   const cutFrom = (name: string) => ({ reaches: { [name]: { client: true, peer: false } } });
   const members = fakeControllers(
@@ -135,4 +140,15 @@ test.each([
   const [first, ...others] = fakeControllers(calls, {}, {}, {}) as [StackController];
   await expect(run([refusing(first, ...Array(9).fill(["no", reason])), ...others])).rejects.toThrow(reason);
   expect(calls).toEqual(Array(attempts).fill("defrag 0"));
+});
+
+test("a refusal is not repeated if one of its reasons will not pass by itself", async () => {
+  const [first, ...others] = fakeControllers(calls, {}, {}, {}) as [StackController];
+  const reasons = ["MEMBER_UNHEALTHY", "DATA_DISK_FULL"].map((code) => ({ code, message: "" }));
+  const ask = (async (request, ...rest) => {
+    const answer = await first.ask(request, ...rest);
+    return request === "defrag" ? { answer: "no", reasons, warning: "" } : answer;
+  }) as StackController["ask"];
+  await expect(run([{ ...first, ask }, ...others])).rejects.toThrow("DATA_DISK_FULL");
+  expect(calls).toEqual(["defrag 0"]);
 });

@@ -1,5 +1,7 @@
 import { judgePreview } from "../../../../cli/guard/judge";
 import type { PreviewStep } from "../../../../cli/guard/preview";
+import { renderTerminal } from "../../../../cli/guard/terminal";
+import { REMOVES_MEMBERS } from "../../../../core/plan/losses";
 import { DISK_REPLACED } from "../../../../core/plan/messages";
 import { changes, type Inputs, machines, preview, refusedIn, stack, step } from "./steps";
 
@@ -85,6 +87,15 @@ test.each<[string, PreviewStep[], string[]]>([
     ["ca-swapped:ca-1"],
   ],
   ["the state has lost a CA", [step("create", "ca", "etcd-pki-ca-1")], ["ca-swapped:ca-1"]],
+  [
+    "one CA is recreated while another is added",
+    [
+      step("same", "key", "etcd-pki-ca-2-key"),
+      step("create", "ca", "etcd-pki-ca-2"),
+      step("create", "key", "etcd-pki-ca-3-key"),
+    ],
+    ["ca-swapped:ca-2"],
+  ],
   ["all members go", machines("delete", ...all), ["cluster-destroyed:dev"]],
 ])("refused: %s", (_, steps, expected) => {
   expect(refusedIn(...steps)).toEqual(expected);
@@ -125,4 +136,15 @@ test("a data disk may be replaced only if acceptDataLoss covers it", () => {
     judgePreview(preview([stack(), ...disks], changes(line)), { overrides });
   expect(judge().refused.map(({ subject }) => subject)).toEqual(["controller-1"]);
   expect(judge("data-disk-replaced:controller-0", "data-disk-replaced:controller-1").exitCode).toBe(0);
+});
+
+test("each of several data disks may be replaced if acceptDataLoss covers them all", () => {
+  const disks = [0, 1].map((i) => step("replace", "disk", `controller-${i}-data`));
+  const lines = [0, 1].map((i) => `controller-${i}: its disk would have another type: ${DISK_REPLACED}`);
+  expect(judgePreview(preview([stack(), ...disks], changes(...lines))).refused).toEqual([]);
+});
+
+test("removing one controller with its disk asks for a second look, although another keeps its disk", () => {
+  const steps = [stack(), ...machines("delete", 3), step("delete", "vm", "controller-4")];
+  expect(renderTerminal(judgePreview(preview(steps)), { isColoured: false })).toContain(REMOVES_MEMBERS);
 });

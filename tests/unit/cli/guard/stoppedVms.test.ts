@@ -37,6 +37,14 @@ test.each<[string, PreviewStep[]]>([
   });
 });
 
+test("the first line names --refresh even if the run has another warning too", () => {
+  const other = { severity: "warning", message: "warning: something else\n", urn: stack().urn };
+  expect(judge([], other)).toMatchObject({
+    firstLine: expect.stringContaining("A member may stay down"),
+    program: { warnings: [expect.any(String), expect.any(String)] },
+  });
+});
+
 test.each<[string, PreviewStep]>([
   ["desiredStatus for the first time", update(undefined)],
   ["desiredStatus again after a refresh", update("TERMINATED")],

@@ -1,4 +1,4 @@
-import { clusterIn } from "../../../../cli/clusterState";
+import { type ControllerState, clusterIn } from "../../../../cli/clusterState";
 import { accessOf, controllerNamesIn, pulumiConnectsInside } from "../../../../cli/ssh/access";
 import type { StateResource } from "../../../../core/stackExport";
 
@@ -104,6 +104,19 @@ test("by default, uses the internal address if Pulumi does, and the tunnel other
     false,
     false,
   ]);
+});
+
+test("Pulumi connects inside if it dials the address of any one controller", () => {
+  const install = resource(
+    "command:remote:Command",
+    "member-1-install",
+    {},
+    { connection: { host: "10.240.0.11" } },
+  );
+  const [dialled] = clusterIn([...STATE, install]).controllers.filter(({ index }) => index === 1) as [
+    ControllerState,
+  ];
+  expect(pulumiConnectsInside([{ ...dialled, ip: "10.240.0.10", phases: {} }, dialled])).toBe(true);
 });
 
 test.each([{ host: "10.240.0.11" }, { host: "10.240.0.11", proxy: PROXY }])(

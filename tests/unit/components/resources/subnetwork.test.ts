@@ -3,7 +3,7 @@ import { endRun } from "../../../../components/engine/endRun";
 import type { EtcdCluster } from "../../../../components/etcdCluster";
 import { type Network, requireNetworkKept } from "../../../../components/resources/network";
 import { planOf } from "../../../../core/plan/plan";
-import { runningCluster, settingsOf } from "../../core/plan/cases";
+import { oneGone, runningCluster, settingsOf } from "../../core/plan/cases";
 import { build } from "../build";
 import { CLOUD, type Cloud } from "../mocks";
 
@@ -59,4 +59,12 @@ test("the preview of a running cluster accepts a subnet whose ID the SDK leaves 
   expect(endRun).not.toHaveBeenCalled();
   await requireNetworkKept({ ...read, isOwned: true } as Network, plan);
   expect(endRun).toHaveBeenCalledWith(expect.stringContaining("Pulumi would replace the cluster's network"));
+});
+
+test("the network must be kept while any VM is in it, even if another VM is gone", async () => {
+  jest.mocked(endRun).mockClear();
+  const replaced = { id: pulumi.output(pulumi.unknown) };
+  const network = { vpc: replaced, subnet: replaced, isOwned: true } as unknown as Network;
+  await requireNetworkKept(network, Promise.resolve(planOf(oneGone(), settingsOf())));
+  expect(endRun).toHaveBeenCalledWith(expect.stringContaining("network"));
 });

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { AnswerTo } from "../../../../client/requests";
-import { missingConsent } from "../../../../components/rollout/restoreConsent";
+import { consentRefusal, missingConsent } from "../../../../components/rollout/restoreConsent";
 import { WRITES_LOST } from "../../../../core/plan/restore";
 import { build, cloudOf } from "../build";
 import { CLOUD, type Cloud, DISABLED_FOR_RESTORE, type Graph, type Scenario } from "../mocks";
@@ -62,6 +62,23 @@ test.each<[string, Controller[], string]>([
 ])("a plain up has no consent if %s", (_, controllers, reason) =>
   expect(reasonsFor(controllers)).toContain(reason),
 );
+
+test("the refusal says that someone may be running a restore if one member records it", () => {
+  const answers = new Map<string, AnswerTo<"restore-state">>([
+    ["controller-0", DISABLED_FOR_RESTORE],
+    ["controller-1", { ...DISABLED_FOR_RESTORE, ...marked(backup) }],
+  ]);
+  const request = {
+    backup,
+    confirmedBackup: undefined,
+    mayLoseData: true,
+    withDisk: [...answers.keys()],
+    answers,
+  };
+  expect(consentRefusal(request, missingConsent(request), {})).toContain(
+    "Someone may still be running a restore",
+  );
+});
 
 test("the command consents only to the backup that was confirmed", () => {
   expect(reasonsFor([marked(backup), "silent"], backup)).toBe("");

@@ -145,6 +145,13 @@ test("so does every later VM if the started one never answers", async () => {
   );
 });
 
+test("one of two started VMs that never answers is enough for that", async () => {
+  const five = { controllerCount: "5" };
+  const observed = withVm(withVm(runningCluster(five), 3, { isStopped: true }), 4, { isStopped: true });
+  const world = { states: { 4: { ...STOPPED, state: "unknown" as const } }, fails: "ask-0" };
+  expect(await stepsOf(observed, five, world)).toMatch(/ask-0 END$/);
+});
+
 test.each([
   [[3], "ask-0 vm-0 unlock-0"],
   [[4], "ask-0 vm-0 unlock-0"],
@@ -294,6 +301,16 @@ describe("disks without the outputs of a successful run", () => {
     const steps = await stepsOf(lost, { zones: "us-west1-a,us-west1-b" }, world);
     expect(steps).toContain(`${STATES} vm-0 bootstrap-0 boot-0`);
     expect(steps).toMatch(end);
+  });
+
+  test("are not deleted unasked if one of two VMs that keep their disks has served", async () => {
+    const lost = withControllers(observed, {
+      "controller-0": { vm: undefined },
+      "controller-1": { vm: undefined },
+      "controller-2": { vm: undefined },
+    });
+    const world = { states: { 0: unused, 1: unused, 2: unused }, afterBoot: { 1: STOPPED }, fails: "ask-2" };
+    expect(await stepsOf(lost, { zones: "us-west1-a,us-west1-b" }, world)).toMatch(/ask-2 END$/);
   });
 
   test("converge only once the stopped VMs have booted, because those may hold the quorum", async () => {

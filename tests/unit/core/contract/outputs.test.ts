@@ -91,6 +91,7 @@ const WRONG: [name: string, value: unknown][] = [
   ["kubernetesKeyPem", CERT],
   ["kubernetesKeyPem", "x-----BEGIN EC PRIVATE KEY-----\n"],
   ["certificateExpiry", { kubernetes: "soon" }],
+  ["certificateExpiry", { ...GOOD.certificateExpiry, kubernetes: "soon" }],
   ["certificateExpiry", { kubernetes: 5 }],
   ["certificateExpiry", { kubernetes: "2027-13-01T00:00:00Z" }],
   ["certificateExpiry", ["2027-01-01T00:00:00Z"]],
@@ -148,6 +149,10 @@ describe("SSH access", () => {
     ["no list", { sshAccess: { a: 1 } }],
     ["an empty list", { sshAccess: [] }],
     ["no connection", { sshAccess: [{ name: "controller-0" }] }],
+    [
+      "one of two without a connection",
+      { sshAccess: [...access(endpoint).sshAccess, { name: "controller-1" }] },
+    ],
     ["no host key", access({ ...endpoint, hostKey: "" })],
     ["a port as text", access({ ...endpoint, port: "22" })],
     ["half a way through IAP", { sshAccess: [{ name: "c", connection: endpoint, iap: { name: "c" } }] }],

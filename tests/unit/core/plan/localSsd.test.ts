@@ -58,6 +58,11 @@ describe("a stack that already runs such a type", () => {
     },
   );
 
+  test("is sent there until the last VM has lost its protection", () => {
+    const observed = withVm(runningCluster(WITH_SSD), 1, { isProtected: true });
+    expect(plan(observed, WITHOUT_SSD).warnings.join()).toContain("remove the protection by hand");
+  });
+
   test("gets no warning in the run that leaves it", () => {
     expect(plan(runningCluster(WITH_SSD), WITHOUT_SSD)).toMatchObject({ refusals: [], warnings: [] });
   });

@@ -45,6 +45,13 @@ const ONE_MEMBER = { controllerCount: "1", etcdVersion: "3.5.33" };
 
 test.each<[string, Observed, Raw]>([
   ["another lineage", withoutImage(), { machineType: "c3-standard-4" }],
+  [
+    "another lineage that only a refresh would adopt",
+    withVm(withoutImage(ONE_MEMBER), 0, {
+      hardware: hardwareOf({ machineType: "c3-standard-8", bootDiskSizeGb: 20 }),
+    }),
+    { ...ONE_MEMBER, machineType: "c3-standard-4" },
+  ],
   ["another boot disk size", withoutImage(), { bootDiskSizeGb: "30" }],
   ["another image", withoutImage(), { image: "projects/debian-cloud/global/images/family/debian-12-x" }],
   ["other data disks", withoutImage(), { dataDiskType: "pd-balanced" }],

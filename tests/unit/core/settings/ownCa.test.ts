@@ -25,6 +25,11 @@ const refusals = (from: Raw | undefined, to: Raw) =>
   planOf(from ? runningCluster(from) : NOTHING, settingsOf(to)).refusals;
 const keyBody = (pair: KeyPair) => pair.key.split("\n")[1] as string;
 
+test("a map of CAs is refused if one of its values is not a string", () => {
+  const caCertificates = JSON.stringify({ "ca-1": ca.cert, "ca-2": 5 });
+  expect(problemsOf({ ...asFirst(ca), caCertificates }).join()).toContain("write a map from CA generations");
+});
+
 test.each(["P-256", "P-384", "RSA-2048"] as const)("an intermediate with a %s key is accepted", (keyType) => {
   expect(refusals(undefined, asFirst(issue(root, { keyType })))).toEqual([]);
 });
@@ -127,6 +132,7 @@ describe("a CA that etcd cannot use", () => {
     ["excluded;IP:10.240.0.12/255.255.255.255", "10.240.0.12"],
     ["excluded;IP:0.0.0.0/0.0.0.0", "10.240.0.10, 127.0.0.1, 10.240.0.11, 10.240.0.12"],
     ["excluded;DNS:LOCALHOST", "localhost"],
+    ["excluded;DNS:example.com,excluded;DNS:localhost", "localhost"],
   ])("is refused for the name constraint %s, with the names that it forbids", (constraints, names) => {
     expect(refusals(undefined, constrained(constraints))).toEqual([
       expect.stringContaining(`certificates: ${names};`),
