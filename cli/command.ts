@@ -52,7 +52,8 @@ export function defineCommand<Args extends unknown[], Options extends OptionValu
     flags,
     run,
   } = definition;
-  const commandLine = () => flags(commonLine(name, description, ignoresSelectedStack));
+  const commandLine = () =>
+    allowEqualsAfterShortFlags(flags(commonLine(name, description, ignoresSelectedStack)));
   const parse = (args: readonly string[]): [Options, Args] => {
     const line = commandLine().parse(args, { from: "user" });
     if (!ignoresSelectedStack) refuseFlagsTakenByNpm(line);
@@ -77,10 +78,10 @@ export function configFileOption() {
 
 /**
  * Parses a path on this machine. A shell does not expand the `~` in `--output=~/keys`, so the files would end up in a
- * folder named `~`. After a short flag, as in `-o=~/keys`, the value includes the `=`.
+ * folder named `~`.
  */
 export function localPath(text: string): string {
-  return text.replace(/^=?~(?=\/|$)/, () => homedir());
+  return text.replace(/^~(?=\/|$)/, () => homedir());
 }
 
 /** `--yes`, for a command that calls `confirm`. */
@@ -115,6 +116,15 @@ function commonLine(name: string, description: string, allowsEmptyStack: boolean
     .exitOverride();
 }
 
+/** Pulumi accepts `-s=dev`, so people also type `-o=/etc/keys`. Commander would take the `=` for part of the value. */
+function allowEqualsAfterShortFlags<Line extends CommandUnknownOpts>(line: Line): Line {
+  for (const option of line.options.filter(({ short, required }) => short && required)) {
+    const { parseArg = (text: string) => text } = option;
+    option.argParser((text, previous) => parseArg(text.replace(/^=/, ""), previous));
+  }
+  return line;
+}
+
 /**
  * npm keeps a flag that comes before the command's name, or before the `--` of `npm run`, and turns it into a variable.
  * The command would then act on another cluster, or act for real. The variable's value is never used, because it can
@@ -139,10 +149,8 @@ function refuseFlagsTakenByNpm(line: CommandUnknownOpts): void {
 
 /** An empty value usually comes from an unset shell variable, and must not fall back to the selected stack. */
 function nonEmpty(text: string): string {
-  // Pulumi also accepts `-s=dev`.
-  const value = text.replace(/^=/, "");
-  if (value === "") throw new InvalidArgumentError("Give a value, or leave the flag out.");
-  return value;
+  if (text === "") throw new InvalidArgumentError("Give a value, or leave the flag out.");
+  return text;
 }
 
 function nonEmptyPath(text: string): string {

@@ -17,11 +17,26 @@ test.each(COMMANDS)("~/ is the home directory in every option of $name that take
 
 test.each([
   ["-o=~/keys", IN_HOME],
+  ["-o=/etc/keys", "/etc/keys"],
+  ["-o=./=keys", "./=keys"],
   ["--output=~", homedir()],
   ["--output=./~/keys", "./~/keys"],
   ["--output=~keys", "~keys"],
 ])("%s means %s", (flag, path) => {
   expect(credentials.parse([flag])[0].output).toBe(path);
+});
+
+test.each(COMMANDS)("the = after a short flag of $name is not part of its value", (command) => {
+  const line = command.commandLine();
+  const options = line.options.filter(({ short, required }) => short && required);
+  line.parseOptions(options.map(({ short }) => `${short}=value`));
+  expect(new Set(options.map((each) => line.getOptionValue(each.attributeName())))).toEqual(
+    new Set(["value"]),
+  );
+});
+
+test("an argument keeps its leading =", () => {
+  expect(restore.parse(["=snap.db"])[1]).toEqual(["=snap.db"]);
 });
 
 test("~/ is expanded in an argument, unless the path is on a controller", () => {
