@@ -39,7 +39,7 @@ export function runSsh(
   started: (ssh: ChildProcess) => void = () => undefined,
 ): Promise<number> {
   return withSsh(access, command, async ([program = "", ...words]) => {
-    const ssh = spawn(program, words, { stdio, env: { ...process.env, ...GCLOUD_ENV } });
+    const ssh = spawn(program, words, { stdio, env: sshEnv() });
     started(ssh);
     const [code] = await ifInterrupted(
       () => ssh.kill(),
@@ -47,6 +47,14 @@ export function runSsh(
     );
     return code ?? SSH_FAILED;
   });
+}
+
+/**
+ * The environment for ssh. It runs the command for a tunnel or bastion through `$SHELL`, which is `nologin` for many
+ * accounts that run jobs.
+ */
+export function sshEnv(): NodeJS.ProcessEnv {
+  return { ...process.env, ...GCLOUD_ENV, SHELL: "/bin/sh" };
 }
 
 /** Makes ssh notice within 15 s that a VM has been deleted or has lost power. Such a VM does not close its connections. */

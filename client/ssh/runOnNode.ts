@@ -1,11 +1,10 @@
 import type { ChildProcess } from "node:child_process";
 import { ControllerError } from "../errors";
-import { GCLOUD_ENV } from "../gcloudEnv";
 import { ifInterrupted } from "../interruption";
 import { runProgram } from "../runProgram";
 import type { Access } from "./access";
 import { localFailure } from "./agent";
-import { withKeepalive, withSsh } from "./client";
+import { sshEnv, withKeepalive, withSsh } from "./client";
 import { SSH_FAILED, sshFailure } from "./failure";
 import { withOutputMarked, withoutLoginOutput } from "./loginOutput";
 
@@ -33,7 +32,7 @@ export async function runOnNode(
       () =>
         runProgram(argv, {
           input: withOutputMarked(script),
-          env: { ...process.env, ...GCLOUD_ENV },
+          env: sshEnv(),
           limitMs,
           maxOutputChars: MAX_OUTPUT_CHARS,
           onStart,

@@ -185,6 +185,21 @@ test("a tunnel's failure is recognised whatever log format the user has given gc
   }
 });
 
+test("a tunnel or bastion works for an account whose shell runs no commands", async () => {
+  prints('{"revision": 1}');
+  const directory = mkdtempSync(join(tmpdir(), "download-"));
+  const env = jest.replaceProperty(process, "env", { ...process.env, SHELL: "/usr/bin/false" });
+  try {
+    expect(await controller(bastion()).ask("stored-revision")).toEqual({ revision: 1 });
+    prints("data");
+    await controller(bastion()).download(join(directory, "data"));
+    expect(readFileSync(join(directory, "data"), "utf8")).toBe("data");
+  } finally {
+    env.restore();
+    rmSync(directory, { recursive: true });
+  }
+});
+
 const IAP = "ERROR: (gcloud.compute.start-iap-tunnel) Error while connecting";
 test.each([
   ["ssh: connect to host 10.240.0.10 port 22: Connection timed out", "timeout"],
