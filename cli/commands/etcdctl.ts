@@ -2,7 +2,7 @@ import { shellQuote } from "../../core/controller/shell";
 import { printable } from "../../core/printable";
 import { type Route, type Target, toolCommand } from "../../core/toolCommand";
 import { defineCommand, withRouteOptions } from "../command";
-import { etcdctlCommand, mayReadStdin, snapshotFileIn } from "../ssh/etcdctl";
+import { interruptibleEtcdctlCommand, mayReadStdin, snapshotFileIn } from "../ssh/etcdctl";
 import { sshSession } from "../ssh/session";
 import { err } from "../terminal";
 
@@ -19,7 +19,7 @@ Exit code: etcdctl's own, 255 if ssh failed, 2 if the stack could not be read.`,
       .allowUnknownOption()
       .passThroughOptions(),
   run: (options, [words]) =>
-    sshSession(options, options.on, [etcdctlCommand(words)], {
+    sshSession(options, options.on, [interruptibleEtcdctlCommand(words)], {
       stdin: mayReadStdin(words) ? "inherit" : "ignore",
       onSuccess(controller) {
         const file = snapshotFileIn(words);

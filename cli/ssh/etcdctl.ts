@@ -47,14 +47,34 @@ const COMMANDS_WITHOUT_INPUT = [
   "snapshot",
 ];
 
+/**
+ * Runs its arguments, and ends their process group once the process whose ID is in `$0` has exited. The loop stops by
+ * itself when the command ends first.
+ */
+const WHILE_PROCESS_LIVES =
+  'while sleep 1 && kill -0 $$; do kill -0 "$0" || kill 0; done >/dev/null 2>&1 & exec "$@"';
+
 /** The shell command that runs etcdctl on a controller, with the flags of Kubernetes The Hard Way's verification. */
 export function etcdctlCommand(words: readonly string[]): string {
+  return `sudo ${withoutSudo(words)}`;
+}
+
+/**
+ * Like {@link etcdctlCommand}, but etcdctl ends with the SSH connection, whose sshd is the login shell's parent. Without
+ * a terminal, sshd sends the command no signal, so `lock` would keep its lock after Ctrl-C. A terminal would mix stderr
+ * into stdout, and change binary values.
+ */
+export function interruptibleEtcdctlCommand(words: readonly string[]): string {
+  return `sudo sh -c ${shellQuote(WHILE_PROCESS_LIVES)} "$PPID" ${withoutSudo(words)}`;
+}
+
+function withoutSudo(words: readonly string[]): string {
   // A repeated --endpoints adds to the list, so ours would make `defrag` stall a member that the user did not name. For
   // the other flags, etcdctl uses the last value.
   const flags = "endpoints" in parse(words).values ? CERTIFICATES : [LOCAL_ENDPOINT, ...CERTIFICATES];
   // sudo may pass on /etc/environment. A proxy from there would get the calls to the other members, and etcdctl exits if
   // one of its flags is also set as a variable. So etcdctl starts with an empty environment.
-  return ["sudo", "env", "-i", SEARCH_PATH, "etcdctl", ...flags, ...words].map(shellQuote).join(" ");
+  return ["env", "-i", SEARCH_PATH, "etcdctl", ...flags, ...words].map(shellQuote).join(" ");
 }
 
 /** The file to which etcdctl saves a snapshot if it succeeds with these arguments. */
