@@ -1,5 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { httpRequest } from "../client/http/request";
 import { OFFICIAL_DOWNLOAD_BASE_URL } from "../core/etcd/releases";
 import { refuseVersion } from "../core/etcd/upgrades";
 import { compareVersions, parseVersion, type Version } from "../core/etcd/version";
@@ -43,12 +44,11 @@ function readSums(file: string): Sums {
 
 async function download(url: string): Promise<string> {
   try {
-    const answer = await fetch(url, { signal: AbortSignal.timeout(30_000) });
-    if (answer.ok) return await answer.text();
-    throw new Error(`HTTP status ${answer.status}`);
+    const { ok, status, text } = await httpRequest(new URL(url), { limitMs: 30_000 });
+    if (ok) return text;
+    throw new Error(`HTTP status ${status}`);
   } catch (error) {
-    const { message, cause } = error as Error;
-    throw new Error(`${url}: ${cause instanceof Error ? cause.message : message}`);
+    throw new Error(`${url}: ${(error as Error).message}`);
   }
 }
 

@@ -1,5 +1,6 @@
+import { httpRequest } from "../../client/http/request";
 import { shellQuote } from "../../core/controller/shell";
-import { at } from "../../core/json";
+import { at, jsonOf } from "../../core/json";
 import { gcloudJson } from "../gcloud";
 import { Policy } from "../iamPolicy";
 import type { Login } from "./tools";
@@ -114,14 +115,12 @@ export async function grantedOf(
   // Cloud Storage takes the permissions in the URL, and the other APIs in the body.
   if (api === "storage")
     for (const permission of permissions) url.searchParams.append("permissions", permission);
-  const response = await fetch(url, {
-    ...(api === "storage" ? {} : { method: "POST", body: JSON.stringify({ permissions }) }),
-    headers: { Authorization: `Bearer ${login.accessToken}`, "Content-Type": "application/json" },
-    signal: AbortSignal.timeout(30_000),
-  }).catch(() => {
-    throw new Error(`${url.host} cannot be reached without a proxy, or did not answer`);
+  const response = await httpRequest(url, {
+    accessToken: login.accessToken,
+    json: api === "storage" ? undefined : { permissions },
+    limitMs: 30_000,
   });
-  const body: unknown = await response.json().catch(() => undefined);
+  const body = jsonOf(response.text);
   if (!response.ok || body === undefined)
     throw new Error(
       String(at(body, "error", "message") ?? `${url.host} answered with HTTP ${response.status}`),

@@ -1,3 +1,4 @@
+import { httpRequest } from "../../client/http/request";
 import type { StateResource } from "../../core/stackExport";
 import { gcloudWith } from "../gcloud";
 
@@ -13,16 +14,16 @@ export function computeApi(state: readonly StateResource[]): ReadResource {
   let token: Promise<string> | undefined;
   return async (path) => {
     token ??= accessToken();
-    const response = await fetch(`${endpoint}${path}`, {
-      headers: { Authorization: `Bearer ${await token}` },
-      signal: AbortSignal.timeout(TIMEOUT_MS),
+    const response = await httpRequest(new URL(`${endpoint}${path}`), {
+      accessToken: await token,
+      limitMs: TIMEOUT_MS,
     });
     if (response.status === 404) return undefined;
     if (!response.ok)
       throw new Error(
         `the Compute Engine API returned HTTP ${response.status} for ${path}; your login needs roles/compute.viewer`,
       );
-    return response.json();
+    return JSON.parse(response.text);
   };
 }
 

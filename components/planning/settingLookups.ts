@@ -2,11 +2,13 @@ import { getImage, getMachineTypes, getSubnetwork } from "@pulumi/gcp/compute";
 import { getClientConfig } from "@pulumi/gcp/organizations";
 import { getAccount } from "@pulumi/gcp/serviceaccount";
 import * as pulumi from "@pulumi/pulumi";
+import { httpRequest, NoAnswerError } from "../../client/http/request";
 import { containsRange } from "../../core/cidr";
 import type { Observed } from "../../core/plan/observed";
 import type { Settings } from "../../core/settings";
 import { seriesName } from "../../core/settings/machineSeries";
 import { NOT_KNOWN } from "../../core/settings/outputRules";
+import { currentMocks } from "../engine/mockRun";
 import { providerSetting } from "../engine/providerSettings";
 
 type CheckedSettings = Pick<
@@ -61,7 +63,7 @@ export async function lookUpSettings(
 interface Result {
   readonly setting: keyof CheckedSettings;
   readonly problem?: string;
-  /** Set if the call failed in a way that says nothing about the value. It holds Google's message, if there is one. */
+  /** Set if the call failed in a way that says nothing about the value. It holds the cause, if that is known. */
   readonly inconclusive?: string;
 }
 
@@ -69,6 +71,7 @@ async function run([setting, ask]: Check, isFirstRun: boolean): Promise<Result> 
   try {
     return { setting, problem: await ask() };
   } catch (error) {
+    if (error instanceof NoAnswerError) return { setting, inconclusive: error.message };
     const { message } = error as Error;
     const [answer = ""] = /(?:error retrieving|googleapi:)[^\n]*|\S+ not found$/im.exec(message) ?? [];
     const isInconclusive =
@@ -110,16 +113,16 @@ async function isDenied(email: string, parent: pulumi.Resource): Promise<boolean
   const { accessToken } = await getClientConfig({ parent });
   if (!accessToken) return false;
   const iam = (await providerSetting(parent, "iamBetaCustomEndpoint")) ?? "https://iam.googleapis.com/v1/";
-  const response = await fetch(
-    `${iam}projects/-/serviceAccounts/${encodeURIComponent(email)}:testIamPermissions`,
+  const response = await httpRequest(
+    new URL(`${iam}projects/-/serviceAccounts/${encodeURIComponent(email)}:testIamPermissions`),
     {
-      method: "POST",
-      headers: { Authorization: `Bearer ${accessToken}`, "Content-Type": "application/json" },
-      body: JSON.stringify({ permissions: ["iam.serviceAccounts.actAs"] }),
-      signal: AbortSignal.timeout(10_000),
+      accessToken,
+      json: { permissions: ["iam.serviceAccounts.actAs"] },
+      limitMs: 10_000,
+      ignoresProxy: currentMocks() !== undefined,
     },
   );
-  const { permissions = [] } = (await response.json()) as { permissions?: string[] };
+  const { permissions = [] } = JSON.parse(response.text) as { permissions?: string[] };
   return response.ok && permissions.length === 0;
 }
 

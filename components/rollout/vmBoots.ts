@@ -1,6 +1,9 @@
 import { getClientConfig } from "@pulumi/gcp/organizations";
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
+import { httpRequest } from "../../client/http/request";
 import type { ObservedVm } from "../../core/plan/observed";
+import { currentMocks } from "../engine/mockRun";
+import { perRun } from "../engine/perRun";
 import { providerSetting } from "../engine/providerSettings";
 import { lookUpVm } from "../planning/observe";
 import type { VmOutcome } from "./controllerSteps";
@@ -10,7 +13,7 @@ import type { VmOutcome } from "./controllerSteps";
  *
  * Google's `lastStartTimestamp` catches every restart, including one that leaves all properties as they were, which
  * happens when Pulumi's state is out of date. The provider does not expose it, so this calls the API directly. If that
- * fails, as it does behind a proxy, it compares the VM's ID and properties instead.
+ * fails, it warns, and compares the VM's ID and properties instead.
  */
 export async function watchVm(
   name: string,
@@ -18,7 +21,7 @@ export async function watchVm(
   zone: string,
   parent: pulumi.Resource,
 ): Promise<() => Promise<VmOutcome>> {
-  const lastStart = () => lastStartOf(name, before, parent).catch(() => undefined);
+  const lastStart = () => lastStartOf(name, before, parent).catch(warnOfNoStartTime);
   // Starting a stopped VM is not a restart, so for such a VM only a new ID counts.
   const startBefore = before.isStopped ? undefined : await lastStart();
   return async () => {
@@ -42,10 +45,23 @@ async function lastStartOf(
   if (!accessToken) return undefined;
   const api =
     (await providerSetting(parent, "computeCustomEndpoint")) ?? "https://compute.googleapis.com/compute/v1/";
-  const response = await fetch(`${api}projects/${project}/zones/${zone}/instances/${name}`, {
-    headers: { Authorization: `Bearer ${accessToken}` },
-    signal: AbortSignal.timeout(5_000),
+  const response = await httpRequest(new URL(`${api}projects/${project}/zones/${zone}/instances/${name}`), {
+    accessToken,
+    limitMs: 5_000,
+    ignoresProxy: currentMocks() !== undefined,
   });
-  const { lastStartTimestamp } = (await response.json()) as { lastStartTimestamp?: string };
-  return response.ok ? lastStartTimestamp : undefined;
+  return response.ok
+    ? (JSON.parse(response.text) as { lastStartTimestamp?: string }).lastStartTimestamp
+    : undefined;
+}
+
+const warning = perRun(() => ({ isGiven: false }));
+
+/** The calls for all VMs usually fail for the same reason, so a run warns once. */
+function warnOfNoStartTime({ message }: Error): undefined {
+  if (warning().isGiven) return;
+  warning().isGiven = true;
+  void pulumi.log.warn(
+    `could not check when the VMs last started: ${message}. The run may miss a restart: docs/operate/limits.md#no-direct-access-to-the-compute-api`,
+  );
 }

@@ -8,8 +8,8 @@ const RULES: readonly (readonly [files: RegExp, allowed: RegExp])[] = [
   [/^core\/contract\//, /^core\/contract\//],
   // Pure functions: no Pulumi, no files.
   [/^core\//, /^(core\/|node:crypto$|fflate$|@peculiar\/asn1-)/],
-  // How to talk to a controller, without Pulumi.
-  [/^client\//, /^(client\/|core\/|node:|zod$)/],
+  // How to talk to a controller and to Google's APIs, without Pulumi.
+  [/^client\//, /^(client\/|core\/|node:|undici$|zod$)/],
   [/^(index\.ts$|components\/|examples\/)/, /^(?!(cli|policy|scripts|lab|tests)\/)/],
   // The Pulumi program that the selftest runs. The rest of the tool starts without loading Pulumi's SDK.
   [/^cli\/selftest\/program\.ts$/, /^(?!(lab|tests)\/)/],
@@ -37,6 +37,12 @@ test.each(RULES)("%s imports only what its folder may", (of, allowed) => {
     importsOf(file).flatMap((word) => (allowed.test(word) ? [] : `${file}: ${word}`)),
   );
   expect(foreign).toEqual([]);
+});
+
+test("only client/http calls `fetch`, which by itself ignores a proxy and hides why it failed", () => {
+  const sources = FILES.filter((file) => /^(cli|client|components|core|policy|scripts)\/.*\.ts$/.test(file));
+  const callers = sources.filter((file) => /\bfetch\(/.test(read(file)));
+  expect(new Set(callers.map(dirname))).toEqual(new Set(["client/http"]));
 });
 
 test("the package builds every file in cli/, because the selftest loads its program by path", () => {

@@ -124,11 +124,13 @@ describe("as an Owner", () => {
     ]);
   });
 
-  test("behind a proxy that only gcloud uses, permissions are not checked, and init still works", async () => {
-    const fetch = jest.spyOn(globalThis, "fetch").mockRejectedValue(new Error("no route"));
+  test("if only gcloud reaches Google, init says why permissions are not checked, and still works", async () => {
+    const fetch = jest
+      .spyOn(globalThis, "fetch")
+      .mockRejectedValue(new TypeError("fetch failed", { cause: new Error("no route") }));
     try {
       const report = await ready();
-      expect(report).toMatch(/not checked +Permissions: on the project/);
+      expect(report).toMatch(/not checked +Permissions: on the project .*: could not reach \S+: no route/);
       expect(report).not.toMatch(/ok +Permissions/);
       expect(await ready()).not.toContain("It will");
     } finally {

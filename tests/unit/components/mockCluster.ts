@@ -19,7 +19,7 @@ export class MockCluster {
   readonly down = new Set<string>();
   /** The controllers whose member does not come back after its VM has restarted. */
   readonly losesItsData = new Set<string>();
-  /** Whether the program's own calls to the Compute API get through. They do not behind a proxy. */
+  /** Whether the program's own calls to the Compute API get through. */
   reachesComputeApi = true;
   private readonly restarted = new Map<string, { machineType: unknown; isReplaced: boolean }>();
   private readonly booting = new Set<string>();

@@ -60,13 +60,20 @@ describe("the permission to run VMs as serviceAccountEmail", () => {
     expect([problems, requests.length]).toEqual([[], 1]);
   });
 
-  test("gets only a warning if IAM cannot be reached", async () => {
+  test("gets only a warning if IAM cannot be reached, which names the cause", async () => {
     const unreachable = () => {
-      throw new TypeError("fetch failed");
+      throw new TypeError("fetch failed", { cause: new Error("certificate has expired") });
     };
     expect(await lookUpWith(unreachable)).toMatchObject({
       problems: [],
-      warnings: [expect.stringContaining("could not check serviceAccountEmail")],
+      warnings: [
+        "could not check serviceAccountEmail against Google Cloud: could not reach iam.googleapis.com: certificate has expired",
+      ],
     });
+  });
+
+  test("is asked of a unit test's own `fetch`, even on a machine with a proxy", async () => {
+    jest.replaceProperty(process, "env", { HTTPS_PROXY: "http://127.0.0.1:9" });
+    expect((await lookUpWith(denied)).requests).toHaveLength(1);
   });
 });

@@ -3,7 +3,7 @@ import { lookUpVm } from "../../../../components/planning/observe";
 import type { VmOutcome } from "../../../../components/rollout/controllerSteps";
 import { watchVm } from "../../../../components/rollout/vmBoots";
 import type { ObservedVm } from "../../../../core/plan/observed";
-import { CLOUD, type Cloud, graphOf } from "../mocks";
+import { CLOUD, type Cloud, graphOf, stackGraphOf } from "../mocks";
 
 const [NAME, ZONE] = ["controller-0", "us-west1-a"];
 
@@ -11,7 +11,7 @@ const RUNNING = {
   currentStatus: "RUNNING",
   instanceId: "1",
   machineType: "e2-standard-2",
-  /** Only the Compute API has this property. Undefined makes the call fail, as it does behind a proxy. */
+  /** Only the Compute API has this property. Undefined makes the call fail. */
   lastStartTimestamp: "2020-01-01T00:00:00.000-08:00" as string | undefined,
 };
 
@@ -76,4 +76,23 @@ describe.each<[string, Vm, Vm]>([
   ])("a VM with %s counts as %s", async (_, outcome, changed) => {
     expect(await outcomeOf(before, { ...after, ...changed })).toBe(outcome);
   });
+});
+
+test("a run that cannot reach the Compute API says why, once for all VMs", async () => {
+  const cause = new Error("certificate has expired");
+  jest.spyOn(globalThis, "fetch").mockRejectedValue(new TypeError("fetch failed", { cause }));
+  const cloud: Cloud = (_, asked) => ({ ...asked, ...RUNNING, accessToken: "token" });
+  async function program(): Promise<void> {
+    const parent = new pulumi.ComponentResource("a:b:Cluster", "etcd");
+    for (const name of [NAME, "controller-1"])
+      await watchVm(name, (await lookUpVm(name, ZONE, parent)) as ObservedVm, ZONE, parent);
+  }
+  expect((await stackGraphOf(program, {}, cloud)).warnings).toEqual([
+    expect.stringContaining("could not reach compute.googleapis.com: certificate has expired"),
+  ]);
+});
+
+test("a unit test's own `fetch` gets the calls, even on a machine with a proxy", async () => {
+  jest.replaceProperty(process, "env", { HTTPS_PROXY: "http://127.0.0.1:9" });
+  expect(await outcomeOf({}, STARTED_AGAIN)).toBe("restarted");
 });

@@ -1,0 +1,37 @@
+import { gatherEvidence } from "../../../../cli/health/gatherEvidence";
+import { renderStatus } from "../../../../cli/status/render";
+import { statusReport } from "../../../../cli/status/report";
+import { checkCloud } from "../../../../cli/verify/cloud";
+import { computeApi } from "../../../../cli/verify/computeApi";
+import { readStackExport } from "../../../../core/stackExport";
+import { companyNetwork } from "../../client/http/companyNetwork";
+import { fakeControllers } from "../commands/fakeControllers";
+import { stackExport } from "./cluster";
+import { resource, STATE } from "./computeResources";
+import { verified } from "./verified";
+
+jest.mock("../../../../cli/gcloud", () => ({ gcloudWith: async () => "token\n" }));
+
+describe("behind a proxy whose CA Node.js does not know", () => {
+  const network = companyNetwork();
+  const CAUSE =
+    /could not reach api\.test through the proxy in HTTPS_PROXY: unable to verify .* set NODE_EXTRA_CA_CERTS/;
+  const read = computeApi([
+    resource("pulumi:providers:gcp", "default", { computeCustomEndpoint: "https://api.test/compute/v1/" }),
+  ]);
+
+  beforeEach(() => jest.replaceProperty(process, "env", { HTTPS_PROXY: network.proxyAddress() }));
+  afterEach(() => jest.restoreAllMocks());
+
+  test("verify prints the cause and the fix", async () => {
+    expect(verified({ cloud: await checkCloud(STATE, read) }).text).toMatch(CAUSE);
+  });
+
+  test("status prints them for a controller that does not answer", async () => {
+    const disk = resource("gcp:compute:Disk", "controller-1-data", {}, { project: "p", zone: "us-west1-b" });
+    const state = [...readStackExport(JSON.stringify(stackExport())), disk];
+    const google = { read, storage: { list: async () => [] } };
+    const evidence = await gatherEvidence({}, state, fakeControllers([], {}, "lost", {}), google);
+    expect(renderStatus(statusReport(evidence), evidence.now).replace(/\s+/g, " ")).toMatch(CAUSE);
+  });
+});

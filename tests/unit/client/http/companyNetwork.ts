@@ -1,0 +1,53 @@
+import { once } from "node:events";
+import { createServer as createHttpServer, type IncomingMessage } from "node:http";
+import { createServer as createTlsServer } from "node:https";
+import { type AddressInfo, connect, type Server } from "node:net";
+import type { Duplex } from "node:stream";
+import { text } from "node:stream/consumers";
+import { issue, makeRoot } from "../../../companyPki";
+
+const portOf = (server: Server) => (server.address() as AddressInfo).port;
+
+/**
+ * An API whose certificate comes from a company's CA, and a proxy. Both are on loopback, and the proxy connects every
+ * tunnel to that API, whatever host is asked for. Call this where `beforeAll` may be called.
+ */
+export function companyNetwork() {
+  const ca = makeRoot();
+  const extensions = ["subjectAltName = DNS:api.test, DNS:downloads.test, IP:127.0.0.1"];
+  const api = createTlsServer(issue(ca, { name: "api.test", extensions }), async (request, response) => {
+    const { method, url, headers } = request;
+    if (url === "/moved") response.writeHead(302, { Location: "https://downloads.test/file" }).end();
+    else response.end(JSON.stringify({ method, url, headers, body: await text(request) }));
+  });
+  const openTunnel = (socket: Duplex) => {
+    socket.write("HTTP/1.1 200 Connection established\r\n\r\n");
+    const upstream = connect(portOf(api), "127.0.0.1").on("error", () => undefined);
+    socket.on("close", () => upstream.destroy());
+    socket.pipe(upstream).pipe(socket);
+  };
+  const proxy = createHttpServer().on("connect", (request, socket) => {
+    network.tunnels.push(request);
+    network.answerConnect(socket.on("error", () => undefined));
+  });
+  const network = {
+    ca: ca.cert,
+    /** The CONNECT requests that the proxy has got in this test. */
+    tunnels: [] as IncomingMessage[],
+    answerConnect: openTunnel,
+    apiAddress: () => `127.0.0.1:${portOf(api)}`,
+    proxyAddress: () => `127.0.0.1:${portOf(proxy)}`,
+  };
+
+  beforeAll(() =>
+    Promise.all([api, proxy].map((server) => once(server.listen(0, "127.0.0.1"), "listening"))),
+  );
+  afterEach(() => {
+    for (const { socket } of network.tunnels.splice(0)) socket.destroy();
+    network.answerConnect = openTunnel;
+  });
+  afterAll(() => {
+    for (const server of [api, proxy]) server.close().closeAllConnections();
+  });
+  return network;
+}
