@@ -70,8 +70,8 @@ export function lookUpFailed(check: string, error: Error, role: string): CheckRe
 /**
  * Asks a resource which of the permissions in `use` and `manage` the login has.
  *
- * Behind a proxy only gcloud gets through. The answer then comes from the resource's policy, and assumes that anyone who
- * may read the policy may also manage the resource.
+ * If only gcloud can reach Google, the answer comes from the resource's policy, and assumes that anyone who may
+ * read the policy may also manage the resource.
  */
 export async function permissionsOn(
   login: Login,
