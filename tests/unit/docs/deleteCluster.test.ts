@@ -8,10 +8,8 @@ import { needs } from "../../needs";
 
 const BLOCKS = {
   state: filledIn(manualBlock("delete-state-bucket"), { STACK: "dev" }),
-  key: filledIn(manualBlock("destroy-state-key"), { STACK: "dev" }),
   backups: filledIn(manualBlock("delete-backup-bucket"), { BACKUP_PROJECT: "vault", BUCKET: "backups" }),
 };
-const KEY = "secretsprovider: gcpkms://projects/acme/locations/us-west1/keyRings/pulumi/cryptoKeys/etcd";
 const ACCOUNT = "serviceAccount:etcd-controller@acme.iam.gserviceaccount.com";
 const policyWith = (writer: string) =>
   JSON.stringify({
@@ -29,26 +27,27 @@ const BACKUPS = [
   .map((name) => `gs://backups/${name}\n`)
   .join("");
 
+/** The files that `pulumi stack rm` leaves in the state bucket, and these others. */
+const stateBucketWith = (...others: string[]) =>
+  [".pulumi/meta.yaml", ".pulumi/stacks/etcd-on-gce/dev.json.gz.bak", ...others]
+    .map((name) => `gs://acme-pulumi/${name}\n`)
+    .join("");
+
 /** A checkout whose only stack has been destroyed and removed. `answers/` has what the listing commands print. */
 const ALONE = {
   "Pulumi.dev.env": "export PROJECT=acme REGION=us-west1 PULUMI_BACKEND_URL=gs://acme-pulumi\n",
-  "Pulumi.dev.yaml": `${KEY}\n`,
-  "Pulumi.prod.yaml": `${KEY.replace("acme", "acme-prod")}\nconfig:\n  etcd-on-gce:backupBucket: backups-prod\n`,
-  "answers/stacks": "[]\n",
-  "answers/contents": "gs://acme-pulumi/.pulumi/\n",
+  "Pulumi.prod.yaml": "config:\n  etcd-on-gce:backupBucket: backups-prod\n",
+  "answers/state": stateBucketWith(),
   "answers/backups": BACKUPS,
-  "answers/buckets": "",
   "answers/policy": policyWith(`deleted:${ACCOUNT}?uid=123456789012345678901`),
 };
 
-/** Both programs are shell functions. A listing fails if its answer is missing, and any other call is recorded. */
+/** gcloud is a shell function. A listing fails if its answer is missing, and any other call is recorded. */
 const FAKES = `
-pulumi() { test "$*" = "stack ls --all --json" && cat answers/stacks; }
 gcloud() {
   case "$*" in
     "storage ls gs://backups "*) cat answers/backups ;;
-    "storage ls "*) cat answers/contents ;;
-    "storage buckets list "*) cat answers/buckets ;;
+    "storage ls gs://acme-pulumi/** "*) cat answers/state ;;
     "storage buckets get-iam-policy "*) cat answers/policy ;;
     *) echo "$*" >>calls ;;
   esac
@@ -71,7 +70,6 @@ function paste(shell: string, block: string, changes: Record<string, string | un
 for (const [shell, { test }] of Object.entries({ bash: needs("jq"), zsh: needs("jq", "zsh") })) {
   test.each([
     ["state", /^storage rm --recursive gs:\/\/acme-pulumi /],
-    ["key", /^kms keys versions destroy 1 .*--location=us-west1 --project=acme$/m],
     ["backups", /--clear-retention-period .*\nstorage rm --recursive gs:\/\/backups /],
   ] as const)(`in ${shell}, the block for the %s deletes what no other stack uses`, (name, calls) => {
     expect(paste(shell, BLOCKS[name])).toEqual({
@@ -81,16 +79,29 @@ for (const [shell, { test }] of Object.entries({ bash: needs("jq"), zsh: needs("
     });
   });
 
+  test(`in ${shell}, the block for the state accepts a URL that ends with a slash`, () => {
+    const env = { "Pulumi.dev.env": "export PROJECT=acme PULUMI_BACKEND_URL=gs://acme-pulumi/\n" };
+    expect(paste(shell, BLOCKS.state, env).calls).toMatch(/^storage rm --recursive gs:\/\/acme-pulumi /);
+  });
+
+  test.each([
+    ["a stack of another Pulumi project", ".pulumi/stacks/nodes/dev.json.gz"],
+    ["a stack in Pulumi's old layout, which `pulumi stack ls` omits", ".pulumi/stacks/old.json"],
+    ["a stack in a folder", "team/.pulumi/stacks/nodes/dev.json"],
+    ["another file", "team/notes.txt"],
+  ])(`in ${shell}, the block for the state deletes nothing if the bucket has %s`, (_, file) => {
+    expect(paste(shell, BLOCKS.state, { "answers/state": stateBucketWith(file) })).toEqual({
+      status: 1,
+      stdout: expect.stringMatching(`^Nothing was deleted, .*: gs://acme-pulumi/${file}\n$`),
+      calls: "",
+    });
+  });
+
   test(`in ${shell}, the block for the backups deletes an empty bucket`, () => {
     expect(paste(shell, BLOCKS.backups, { "answers/backups": "" }).calls).toContain("storage rm");
   });
 
   test.each([
-    ["state", { "answers/stacks": '[{"name": "organization/nodes/dev"}]' }, "organization/nodes/dev"],
-    ["state", { "answers/contents": "gs://acme-pulumi/.pulumi/\ngs://acme-pulumi/team/\n" }, "team/"],
-    ["key", { "nodes/Pulumi.dev.yaml": `${KEY}\n` }, "nodes/Pulumi.dev.yaml"],
-    ["key", { "Pulumi.dev.yaml": `${KEY}-hsm\n` }, "none"],
-    ["key", { "answers/buckets": "acme-pulumi-staging\n" }, "acme-pulumi-staging"],
     ["backups", { "Pulumi.a.yaml": "  etcd-on-gce:backupBucket: backups\n" }, "Pulumi.a.yaml"],
     ["backups", { "Pulumi.b.yaml": '  etcd-on-gce:restoreFrom: "gs://backups/1.db"\n' }, "Pulumi.b.yaml"],
     ["backups", { "answers/policy": policyWith(ACCOUNT) }, ACCOUNT],
@@ -102,9 +113,7 @@ for (const [shell, { test }] of Object.entries({ bash: needs("jq"), zsh: needs("
   });
 
   test.each([
-    ["state", "answers/stacks"],
-    ["state", "answers/contents"],
-    ["key", "answers/buckets"],
+    ["state", "answers/state"],
     ["backups", "answers/policy"],
     ["backups", "answers/backups"],
   ] as const)(`in ${shell}, the block for the %s deletes nothing if its check fails`, (name, answer) => {
