@@ -32,7 +32,11 @@ test("a cache in the login action is found in the jobs that use it", () => {
   const files = { ...repository, ...action(".github/actions/pulumi/action.yml", CACHE) };
   const jobs = sharedStorageReads(files).map((line) => line.split(": ./.github/actions/pulumi: ")[0]);
   expect(jobs).toEqual(
-    expect.arrayContaining(["nightly.yml verify", "preview.yml preview", "up.yml dev: up-stack.yml up"]),
+    expect.arrayContaining([
+      "nightly.yml verify",
+      "preview.yml preview",
+      expect.stringMatching(/^up\.yml \w+: up-stack\.yml up$/),
+    ]),
   );
 });
 

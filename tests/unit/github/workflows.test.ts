@@ -233,7 +233,9 @@ needs("Linux").test.each([
 if (workflow("up.yml").jobs.prod)
   test("prod waits until earlier runs have been cancelled", () => {
     const { supersede, prod } = workflow("up.yml").jobs;
-    expect(prod).toMatchObject({ needs: expect.arrayContaining([supersede?.needs, "supersede"].flat()) });
+    // A fork may have no dev stack, and then nothing runs before `supersede`.
+    const earlier = [supersede?.needs ?? [], "supersede"].flat();
+    expect([prod?.needs].flat()).toEqual(expect.arrayContaining(earlier));
     expect(supersede?.permissions).toMatchObject({ actions: "write" });
   });
 
