@@ -3,6 +3,7 @@ import { delimiter, join, relative, resolve } from "node:path";
 
 /** The programs that a test can ask for, with their Debian packages. lab/toolchain/steps/packages.sh installs them. */
 const PACKAGES = {
+  curl: "curl",
   jq: "jq",
   python3: "python3",
   ssh: "openssh-client",

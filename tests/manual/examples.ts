@@ -1,6 +1,7 @@
 import { stripVTControlCharacters } from "node:util";
 import { type GeneratedPart, htmlMarks, updateFiles } from "../../scripts/generatedParts";
 import { backupList, restoreDryRun, restoreQuestion } from "./backups";
+import { manualBlock } from "./blocks";
 import { newDevStatus, statusWithStoppedVm, verifyWithDrift } from "./health";
 import { initQuestion } from "./init";
 import { previewInLab, pullRequestComment } from "./preview";
@@ -18,6 +19,18 @@ export const EXAMPLES: readonly GeneratedPart[] = [
   { file: "docs/operate/workflows.md", marks: htmlMarks("comment"), render: quoted(pullRequestComment) },
 ];
 
+/** The commands that production.md shares with the pages that explain them, so that its reader need not leave it. */
+export const SHARED_BLOCKS: readonly GeneratedPart[] = Object.entries({
+  "set-up-backups": manualBlock("set-up-backups"),
+  "repeat-backups": manualBlock("set-up-backups"),
+  "set-up-github": manualBlock("set-up-github"),
+  "copy-credentials": manualBlock("copy-credentials"),
+}).map(([mark, block]) => ({
+  file: "docs/operate/production.md",
+  marks: htmlMarks(mark),
+  render: () => `\`\`\`sh\n${block}\`\`\``,
+}));
+
 /** The colours are removed, because the renderers add them if `npm run generate` runs in a terminal. */
 function fenced(print: () => string | Promise<string>): GeneratedPart["render"] {
   return async () => ["```text", stripVTControlCharacters(await print()).trimEnd(), "```"].join("\n");
@@ -28,4 +41,4 @@ function quoted(print: () => string): GeneratedPart["render"] {
   return async () => print().trimEnd().replace(/^/gm, "> ").replace(/ $/gm, "");
 }
 
-if (require.main === module) void updateFiles(EXAMPLES);
+if (require.main === module) void updateFiles([...EXAMPLES, ...SHARED_BLOCKS]);

@@ -1,8 +1,11 @@
+import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { createServer } from "node:https";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import execa from "execa";
-import { makeRoot } from "../../companyPki";
+import { issue, makeRoot } from "../../companyPki";
 import { filledIn, manualBlock } from "../../manual/blocks";
 import { needs } from "../../needs";
 import { exportOf, filesOf, outputsSignedBy } from "../cli/commands/credentialsStack";
@@ -10,7 +13,8 @@ import { checkoutWithCompiledTool } from "../compiled";
 
 const COPY = filledIn(manualBlock("copy-credentials"), { NODE: "cp-1" });
 const CHECKOUT = checkoutWithCompiledTool();
-const OUTPUTS = outputsSignedBy(makeRoot());
+const CA = makeRoot();
+const OUTPUTS = outputsSignedBy(CA);
 const OLD_FILES = { "ca.pem": "old CA", "client.pem": "old certificate", "client-key.pem": "old key" };
 
 let dir: string;
@@ -67,3 +71,44 @@ for (const [shell, test] of SHELLS) {
     expect([failed, filesOnNode(), temporaryKeys()]).toEqual([true, OLD_FILES, []]);
   });
 }
+
+needs("curl").describe("production.md's check from the node", () => {
+  const MEMBERS = ["10.240.0.10", "10.240.0.11", "10.240.0.12"];
+  const extensions = [`subjectAltName=${MEMBERS.map((address) => `IP:${address}`).join(",")}`];
+  let unhealthy: string | undefined;
+  // One server answers for all members. Like them, it demands a client certificate from the CA.
+  const etcd = createServer(
+    { ...issue(CA, { name: "member", extensions }), ca: CA.cert, requestCert: true },
+    ({ headers }, answer) =>
+      headers.host === `${unhealthy}:2379`
+        ? answer.writeHead(503).end('{"health":"false","reason":"RAFT NO LEADER"}')
+        : answer.end('{"health":"true","reason":""}'),
+  );
+
+  beforeAll(() => once(etcd.listen(0, "127.0.0.1"), "listening"));
+  afterAll(() => etcd.close());
+
+  /** Copies the files, and runs the check in the node's directory. curl connects only to the server above. */
+  function copyAndCheck() {
+    const { port } = etcd.address() as AddressInfo;
+    writeProgram("sudo", `exec "$@" --noproxy '*' --connect-to ::127.0.0.1:${port}`);
+    const check = manualBlock("check-from-node").replaceAll(" /etc/", " node/etc/");
+    return execa("bash", ["-c", `{\n${COPY}} >/dev/null\n${check}`], {
+      cwd: dir,
+      env: { PATH: `${dir}/bin:${process.env.PATH}`, TMPDIR: join(dir, "tmp") },
+      stdin: "ignore",
+      reject: false,
+      stripFinalNewline: false,
+    });
+  }
+
+  test("prints what the page shows, with the files that were copied", async () => {
+    unhealthy = undefined;
+    expect(await copyAndCheck()).toMatchObject({ exitCode: 0, stdout: manualBlock("healthy-from-node") });
+  });
+
+  test("fails if only the first member is unhealthy", async () => {
+    unhealthy = MEMBERS[0];
+    expect(await copyAndCheck()).toMatchObject({ failed: true, stderr: expect.stringContaining("503") });
+  });
+});

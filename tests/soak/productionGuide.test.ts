@@ -1,0 +1,71 @@
+import { Backups } from "../e2e/harness/backups";
+import { Lab } from "../e2e/harness/lab";
+import { bootAsProduction } from "../e2e/harness/production";
+import { RECOMMENDED } from "../e2e/harness/recommended";
+import { mustType } from "../e2e/harness/typePage";
+import { manualBlock } from "../manual/blocks";
+
+// Follows docs/operate/production.md on a real cluster. tests/unit/docs/production.test.ts runs its `init` commands,
+// which need more of Google Cloud than the lab has.
+
+const ZONE = "zones/us-west1-a";
+const NODE = "control-plane-0";
+const VALUES = { VERSION: RECOMMENDED, API_SERVERS: "10.240.0.32/28", SCRAPER: "10.240.0.101/32", NODE };
+/** The lab has its own build of etcd, whose checksum is already set as etcdSha256. */
+const SKIP_RELEASES = "npm() { :; }\n";
+
+const lab = new Lab();
+const backups = new Backups(lab);
+const type = (...blocks: string[]) => mustType(lab.dir, blocks, VALUES);
+
+beforeAll(async () => {
+  await bootAsProduction(lab, backups);
+  await lab.unset("apiServerSourceRanges");
+  // `init --backup-bucket` can grant nothing to the controllers before the first `up` has created their account.
+  backups.grant();
+});
+afterAll(() => lab.down());
+
+/** Creates a VM in the cluster's subnet, and returns the PID through which to enter it. */
+async function createNode(networkIP: string): Promise<string> {
+  const sourceImage = "projects/debian-cloud/global/images/family/debian-12";
+  const created = await lab.api("POST", `${ZONE}/instances`, {
+    name: NODE,
+    machineType: `${ZONE}/machineTypes/e2-small`,
+    disks: [{ boot: true, autoDelete: true, initializeParams: { sourceImage } }],
+    networkInterfaces: [
+      { subnetwork: "projects/etcd-lab/regions/us-west1/subnetworks/kubernetes", networkIP },
+    ],
+  });
+  expect(created).not.toHaveProperty("error");
+  await lab.onHost(NODE, "sh", "-c", "until systemctl is-active --quiet multi-user.target; do sleep 1; done");
+  return (await lab.pathOn(NODE, "")).replace(/\D/g, "");
+}
+
+test("the first up has all the settings, and only warns that its backup was refused", async () => {
+  await type(SKIP_RELEASES, manualBlock("choose-release"));
+  await type(manualBlock("allow-clients"));
+  const output = await type(manualBlock("create-prod"));
+  expect(output).toContain("✓ Safe");
+  expect(output).toMatch(/warning: .*the first backup .* 403 /);
+  expect((await lab.outputs()).metricsTargets).toHaveLength(3);
+});
+
+test("after the grant, a backup succeeds, it can be restored, and verify finds nothing", async () => {
+  backups.grant("objectCreator");
+  const output = await type(manualBlock("first-backup"));
+  expect(output).toMatch(/^Saved gs:.*^Test restore: +succeeded$.*^Everything .*is as declared/ms);
+  expect(backups.objects()).not.toEqual([]);
+});
+
+test("a preview is then empty", async () => {
+  await lab.must("pulumi", "preview", "--expect-no-changes");
+});
+
+test("a node in the API servers' range gets the files, and finds every member healthy", async () => {
+  const pid = await createNode("10.240.0.32");
+  const ssh = `ssh() { nsenter -t ${pid} -m -u -i -n -p -- sh -c "\${*:2}"; }\n`;
+  await type(ssh, manualBlock("copy-credentials"));
+  const answers = await lab.onHost(NODE, "bash", "-c", manualBlock("check-from-node"));
+  expect(answers).toBe(manualBlock("healthy-from-node").trimEnd());
+});

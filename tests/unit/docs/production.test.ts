@@ -1,0 +1,140 @@
+import { once } from "node:events";
+import { readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { parse } from "yaml";
+import { inNamespace } from "../../../cli/preflight/stackFile";
+import checksums from "../../../core/etcd/checksums.json";
+import { run as runReleases } from "../../../scripts/releases";
+import { accountOf, Workplace } from "../../cannedGitHub/workplace";
+import { memberOf } from "../../cannedGoogle/cloud";
+import { installPrograms, type Program } from "../../cannedGoogle/programs";
+import { YOU } from "../../cannedGoogle/world";
+import { BLOCKS, filledIn, manualBlock } from "../../manual/blocks";
+import { shippedSettings } from "../../stacks";
+import { read } from "../repository";
+
+// Follows production.md from top to bottom, with the canned Google and GitHub. controlPlane.test.ts runs its two blocks
+// for the control plane's node, and tests/soak/productionGuide.test.ts runs the commands that need a real cluster.
+
+const FOR_THE_NODE = [manualBlock("copy-credentials"), manualBlock("check-from-node")];
+const STEPS = BLOCKS.filter(
+  ({ page, language }) => page === "docs/operate/production.md" && language === "sh",
+)
+  .map(({ text }) => text)
+  .filter((text) => !FOR_THE_NODE.includes(text));
+const AFTER_FIRST_UP = STEPS.indexOf(manualBlock("create-prod")) + 1;
+
+const VALUES = {
+  VERSION: "3.6.9999",
+  API_SERVERS: "10.240.0.32/28",
+  SCRAPER: "10.240.0.101/32",
+  GROUP: "oncall@example.com",
+  BACKUP_PROJECT: "my-backup-project",
+  BUCKET: "my-etcd-backups",
+};
+const SETTINGS = {
+  ...shippedSettings("prod"),
+  etcdVersion: VALUES.VERSION,
+  backupBucket: VALUES.BUCKET,
+  apiServerSourceRanges: VALUES.API_SERVERS,
+  metricsSourceRanges: VALUES.SCRAPER,
+};
+
+/** Answers yes to `init`, and skips the tool's other commands, because the canned Google has no controllers. */
+const READER = 'npx() { [ "$3" != init ] || command npx "$@" --yes; }\n';
+const CLONE = `git init --quiet --bare ~/origin.git
+git init --quiet
+git remote add origin ~/origin.git
+git config user.name You
+git config user.email ${YOU}
+git add --all
+git commit --quiet --message "Finish the tutorial"`;
+
+const world = new Workplace("quick");
+const mirror = createServer((_request, answer) =>
+  answer.end(
+    ["amd64", "arm64"]
+      .map((cpu) => `${"a".repeat(64)}  etcd-v${VALUES.VERSION}-linux-${cpu}.tar.gz\n`)
+      .join(""),
+  ),
+);
+let uninstallNpm: () => void;
+
+/** `npm run releases`, with a local mirror. The tool runs in this process, so its table gets the new checksums too. */
+const npm: Program = async ({ args, cwd }) => {
+  expect(args.slice(0, 3)).toEqual(["run", "releases", "--"]);
+  const file = join(cwd, "checksums.json");
+  const url = `http://127.0.0.1:${(mirror.address() as AddressInfo).port}`;
+  const stdout = await runReleases([...args.slice(3), url], file);
+  Object.assign(checksums, JSON.parse(readFileSync(file, "utf8")));
+  return { stdout, stderr: "", exitCode: 0 };
+};
+
+beforeAll(() => once(mirror.listen(0, "127.0.0.1"), "listening"));
+afterAll(() => mirror.close());
+
+beforeEach(async () => {
+  const { laptop, google } = world;
+  world.logInToBoth();
+  google.grant(world.addProject(VALUES.BACKUP_PROJECT).name, memberOf(YOU), "roles/owner");
+  uninstallNpm = await installPrograms(join(laptop.home, "bin"), { npm });
+  writeFileSync(join(laptop.fork, "checksums.json"), "{}");
+  await laptop.must([READER, manualBlock("first-init"), manualBlock("first-up"), CLONE].join(""));
+});
+afterEach(() => uninstallNpm());
+
+/** Pastes the blocks into a shell in which the tutorial has sourced dev's file. @throws Error if one of them fails. */
+async function paste(blocks: readonly string[]): Promise<void> {
+  const typed = blocks.map((block) => `{\n${filledIn(block, VALUES)}} || exit\n`);
+  await world.laptop.must([READER, "source Pulumi.dev.env\n", ...typed].join(""));
+}
+
+function settingsIn(stackFile: string) {
+  return inNamespace(parse(stackFile, { schema: "failsafe" }).config, "etcd-on-gce");
+}
+
+function rolesOf(member: string, resource: string): string[] {
+  const { bindings } = world.google.get(resource);
+  return bindings.filter(({ members }) => members.includes(member)).map(({ role }) => role);
+}
+
+test("prod has its final settings at the first up, and ends with backups, reviews and access for those on call", async () => {
+  const bucket = `buckets/${VALUES.BUCKET}`;
+  const controllers = memberOf(accountOf("controller"));
+  await paste(STEPS.slice(0, AFTER_FIRST_UP));
+  expect(settingsIn(world.laptop.read("Pulumi.prod.yaml"))).toEqual(SETTINGS);
+  expect(rolesOf(controllers, bucket)).toEqual([]);
+
+  await paste(STEPS.slice(AFTER_FIRST_UP));
+  const pushed = await world.laptop.must("git -C ~/origin.git show production:Pulumi.prod.yaml");
+  expect(settingsIn(pushed)).toEqual(SETTINGS);
+  expect(await world.laptop.must("git -C ~/origin.git show production:checksums.json")).toContain(
+    VALUES.VERSION,
+  );
+  expect(rolesOf(controllers, bucket)).toEqual(["roles/storage.objectCreator"]);
+  expect(rolesOf(memberOf(accountOf("verify")), bucket)).toEqual(["roles/storage.legacyBucketReader"]);
+  expect([world.grants().length, world.exposedGrants()]).toEqual([3, []]);
+  expect(await world.audit("prod")).toMatchObject({ exitCode: 0, commands: [], problems: [] });
+
+  const [, rolesForUp = ""] =
+    /^\| every `pulumi up` \|(.*)\|$/m.exec(read("docs/operate/permissions.md")) ?? [];
+  const places = [
+    "projects/my-prod-project",
+    "buckets/my-prod-project-pulumi",
+    "projects/my-prod-project/locations/us-west1/keyRings/pulumi/cryptoKeys/etcd",
+    bucket,
+  ];
+  expect(places.map((place) => rolesOf(`group:${VALUES.GROUP}`, place))).toEqual([
+    ...rolesForUp.split("|").map((cell) => cell.match(/roles\/[\w.]+/g)),
+    ["roles/storage.admin"],
+  ]);
+});
+
+test("in a private repository on the Team plan, the same commands let only the nightly check into prod", async () => {
+  Object.assign(world.github, { visibility: "private", plan: "team" });
+  world.nameStacks({ preview: ["dev"] });
+  await paste(STEPS);
+  expect([world.grants(), world.exposedGrants()]).toEqual([["verify attribute.ref/refs/heads/main"], []]);
+});
