@@ -75,7 +75,7 @@ config:
     description: Protect the VMs, data disks and active CA's key in Pulumi, the VMs also in Compute Engine, and the whole cluster from `pulumi destroy`.
   etcdVersion:
     default: 3.4.10
-    description: etcd version, as MAJOR.MINOR.PATCH of 3.4, 3.5, 3.6 or 3.7. The default comes from Kubernetes The Hard Way and has known vulnerabilities. Use 3.6.17 for a new cluster. Upgrade an existing one from 3.4 to 3.5.33 first.
+    description: etcd version, as MAJOR.MINOR.PATCH of 3.4, 3.5, 3.6 or 3.7. The default comes from Kubernetes The Hard Way and has known vulnerabilities. Use 3.6.17 for a trial, and the newest patch release for production. Upgrade an existing cluster from 3.4 to 3.5.33 first.
   etcdDownloadBaseUrl:
     default: https://github.com/etcd-io/etcd/releases/download
     description: "Where the controllers download etcd from: an http, https or `gs://` URL with the same layout as the official releases. Credentials in it, as in `https://USER:PASSWORD@…`, are kept secret."

@@ -13,7 +13,7 @@ const GIB = 1024 ** 3;
 export const RELEASE = {
   etcdVersion: text({
     default: "3.4.10",
-    description: `etcd version, as MAJOR.MINOR.PATCH of ${supportedMinorsText()}. The default comes from Kubernetes The Hard Way and has known vulnerabilities. Use ${recommendedRelease()} for a new cluster. Upgrade an existing one from 3.4 to ${recommendedRelease(5)} first.`,
+    description: `etcd version, as MAJOR.MINOR.PATCH of ${supportedMinorsText()}. The default comes from Kubernetes The Hard Way and has known vulnerabilities. Use ${recommendedRelease()} for a trial, and the newest patch release for production. Upgrade an existing cluster from 3.4 to ${recommendedRelease(5)} first.`,
     effect: "upgrade",
     takesAway: lostMinorVersion,
     // etcd's Git tags have a leading `v`.
