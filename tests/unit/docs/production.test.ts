@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
@@ -19,11 +19,12 @@ import { read } from "../repository";
 // for the control plane's node, and tests/soak/productionGuide.test.ts runs the commands that need a real cluster.
 
 const FOR_THE_NODE = [manualBlock("copy-credentials"), manualBlock("check-from-node")];
+const BY_HAND = manualBlock("deploy-by-hand");
 const STEPS = BLOCKS.filter(
   ({ page, language }) => page === "docs/operate/production.md" && language === "sh",
 )
   .map(({ text }) => text)
-  .filter((text) => !FOR_THE_NODE.includes(text));
+  .filter((text) => ![...FOR_THE_NODE, BY_HAND].includes(text));
 const AFTER_FIRST_UP = STEPS.indexOf(manualBlock("create-prod")) + 1;
 
 const VALUES = {
@@ -45,12 +46,13 @@ const SETTINGS = {
 /** Answers yes to `init`, and skips the tool's other commands, because the canned Google has no controllers. */
 const READER = 'npx() { [ "$3" != init ] || command npx "$@" --yes; }\n';
 const CLONE = `git init --quiet --bare ~/origin.git
-git init --quiet
+git init --quiet --initial-branch main
 git remote add origin ~/origin.git
 git config user.name You
 git config user.email ${YOU}
 git add --all
-git commit --quiet --message "Finish the tutorial"`;
+git commit --quiet --message "Finish the tutorial"
+git push --quiet --set-upstream origin main`;
 
 const world = new Workplace("quick");
 const mirror = createServer((_request, answer) =>
@@ -64,6 +66,7 @@ let uninstallNpm: () => void;
 
 /** `npm run releases`, with a local mirror. The tool runs in this process, so its table gets the new checksums too. */
 const npm: Program = async ({ args, cwd }) => {
+  if (args[0] === "ci") return { stdout: "", stderr: "", exitCode: 0 };
   expect(args.slice(0, 3)).toEqual(["run", "releases", "--"]);
   const file = join(cwd, "checksums.json");
   const url = `http://127.0.0.1:${(mirror.address() as AddressInfo).port}`;
@@ -137,4 +140,22 @@ test("in a private repository on the Team plan, the same commands let only the n
   world.nameStacks({ preview: ["dev"] });
   await paste(STEPS);
   expect([world.grants(), world.exposedGrants()]).toEqual([["verify attribute.ref/refs/heads/main"], []]);
+});
+
+test("deploying by hand takes what was merged on GitHub, and not the checkout's old main", async () => {
+  await paste(STEPS);
+  await world.laptop.must("git -C ~/origin.git branch --force main production\ngit switch main");
+  await paste([BY_HAND]);
+  expect(settingsIn(world.laptop.read("Pulumi.prod.yaml"))).toEqual(SETTINGS);
+});
+
+test("an existing subnet can be set before step 1", async () => {
+  const lines = manualBlock("existing-subnet").replace("my-network-project", "my-prod-project");
+  appendFileSync(join(world.laptop.fork, "Pulumi.prod.yaml"), lines);
+  await paste(STEPS.slice(0, AFTER_FIRST_UP));
+  expect(settingsIn(world.laptop.read("Pulumi.prod.yaml"))).toEqual({
+    ...SETTINGS,
+    subnetwork: "projects/my-prod-project/regions/us-west1/subnetworks/backend",
+    subnetCidr: "10.10.3.0/24",
+  });
 });
