@@ -47,6 +47,11 @@ const SUMS: [version: string, amd64: string, arm64: string][] = [
     "e8cd3fa8064c98137c5dbd78b76f969417ace84efb83c481041d7a52ffdd8fb9",
     "d7e25e08f694b6ed7792fc7b7a891fe2c3f3d3dccfe2f3bfdb1547b0eb75b6da",
   ],
+  [
+    "3.7.3",
+    "5dfa9cc3b3ce3b4b491fbcc2057d3daa166bcc6676f743fcd20f8e5760cb9775",
+    "ce4c08f5f43d99f0d1993552ce2906829c0366077a97e5e52529337f151a29fb",
+  ],
 ];
 
 test("the checksum table lists supported or known-bad releases, oldest first, each with two checksums", () => {
