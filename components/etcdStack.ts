@@ -88,7 +88,7 @@ function connectionFrom(
   if (!iap) return pulumi.output(connection);
   // The VM identifies the controller, because a program can spell the names of one stack and cluster in several ways.
   const controller = `${iap.name} (project ${iap.project}, zone ${iap.zone})`;
-  const tunnel = throughIap(index, iap, { controller, portGroup, isOnlyForPhases: () => false });
+  const tunnel = throughIap(index, iap, { controller, portGroup });
   return pulumi.output({ ...connection, ...tunnel });
 }
 

@@ -42,7 +42,7 @@ export function bastionEndpoint(
 
 /** Returns a controller's entry in the `sshAccess` output. Retry limits are left to the stack that reads it. */
 export function sshAccessOf(vm: ControllerVm, isThroughIap: boolean): pulumi.Output<SshAccess> {
-  return pulumi.all([vm.phaseConnection, vm.iapTarget]).apply(([known, iap]) => {
+  return pulumi.all([vm.connection, vm.iapTarget]).apply(([known, iap]) => {
     const { proxy, ...node } = known as pulumi.Unwrap<Connection>;
     const { name } = vm.controller;
     // With IAP, the connection points at a local port of this program, so export the VM's own address instead.

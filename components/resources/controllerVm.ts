@@ -72,14 +72,18 @@ export class ControllerVm extends pulumi.ComponentResource {
   /** The public SSH host key, in authorized_keys format. */
   readonly hostKey: pulumi.Output<string>;
   /**
-   * The SSH connection for the cluster's own phases. While only they use it, an IAP tunnel can close old connections.
+   * The SSH connection, which any number of Commands may use in parallel. Give yours `dependsOn: [cluster]`, so that
+   * they run only once the VM is ready and no rollout can stop it.
+   */
+  readonly connection: pulumi.Output<Connection>;
+  /**
+   * The name that {@link ControllerVm.connection} has in the VMs that 0.11.0 exported, which other stacks may read.
    *
    * @internal
    */
   readonly phaseConnection: pulumi.Output<Connection>;
   /** The reserved public address, if `sshReach` is `external`. */
   readonly externalIp: pulumi.Output<string> | undefined;
-  private isConnectionShared = false;
 
   constructor(
     private readonly name: string,
@@ -97,12 +101,13 @@ export class ControllerVm extends pulumi.ComponentResource {
     this.instance = this.createInstance(address, disk, requireCreated(hostKey, hostKey.privateKeyOpenssh));
     this.controller = args.controller;
     this.ip = args.controller.ip;
-    this.phaseConnection = connectionTo(args, {
+    this.connection = connectionTo(args, {
       ...(args.sshReach === "iap" ? this.openTunnel() : { host: this.sshHost }),
       user: args.osLogin?.user ?? DEPLOY_USER,
       hostKey: this.hostKey,
       privateKey: args.deployKey.privateKeyOpenssh,
     });
+    this.phaseConnection = this.connection;
     this.instanceId = this.instance.instanceId.apply(async (id) => {
       const { status } = await args.plan;
       if (id && status === "missing") await this.checkRecovered();
@@ -111,18 +116,6 @@ export class ControllerVm extends pulumi.ComponentResource {
       return id;
     });
     this.registerOutputs({ instanceId: this.instanceId });
-  }
-
-  /**
-   * The SSH connection for your own Commands, which may use it in parallel. Give them `dependsOn: [cluster]`, so that
-   * they run only once the VM is ready and no rollout can stop it.
-   *
-   * With `sshReach: iap`, reading it makes the tunnel keep every connection, and its gcloud process, until the run ends.
-   */
-  get connection(): pulumi.Output<Connection> {
-    // This cannot be an enumerable property, because Pulumi's SDK reads those of every resource.
-    this.isConnectionShared = true;
-    return this.phaseConnection;
   }
 
   /** The address that Pulumi or the bastion connects to. */
@@ -188,7 +181,6 @@ export class ControllerVm extends pulumi.ComponentResource {
     return throughIap(controller.index, this.iapTarget, {
       controller: `${controller.name} (created by this program)`,
       portGroup: namePrefix,
-      isOnlyForPhases: () => !this.isConnectionShared,
     });
   }
 

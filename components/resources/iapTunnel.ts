@@ -15,8 +15,6 @@ export interface TunnelUse {
   readonly controller: string;
   /** Selects one of this stack's sets of ports: a cluster's `namePrefix`, or the `portGroup` of `readEtcdStack`. */
   readonly portGroup: string;
-  /** Whether only the cluster's phases use the tunnel. Otherwise it keeps every live connection open. */
-  readonly isOnlyForPhases: () => boolean;
 }
 
 interface Tunnel {
@@ -28,7 +26,8 @@ const tunnelsByPort = perRun(() => new Map<number, Tunnel>());
 
 /**
  * Returns the local host and port through which Pulumi reaches a VM over IAP. This program listens there once, however
- * often it is asked. It does not listen during a preview or a unit test.
+ * often it is asked. It does not listen during a preview or a unit test. In a real run, the host resolves only after
+ * the target. It does not depend on the target, so a preview knows it, and a new VM reruns no Command.
  *
  * The run fails, even in a preview, if another controller has the port. Choosing a free one would make the ports depend
  * on the order of the calls, and a Command reruns when its port changes.
@@ -38,7 +37,7 @@ const tunnelsByPort = perRun(() => new Map<number, Tunnel>());
 export function throughIap(
   slot: number,
   target: pulumi.Input<IapTarget>,
-  { controller, portGroup, isOnlyForPhases }: TunnelUse,
+  { controller, portGroup }: TunnelUse,
 ): { host: pulumi.Input<string>; port: number } {
   const port = tunnelPort(prefixed(portGroup, ownStack()), slot);
   const tunnels = tunnelsByPort();
@@ -46,7 +45,7 @@ export function throughIap(
   if (existing?.controller === controller) return { host: existing.host, port };
   if (existing) return { host: endRun(sharedPortProblem(port, existing.controller, controller)), port };
   const needsListener = !pulumi.runtime.isDryRun() && !currentMocks();
-  const host = needsListener ? listen(port, target, isOnlyForPhases).then(() => LOOPBACK) : LOOPBACK;
+  const host = needsListener ? listen(port, target).then(() => LOOPBACK) : LOOPBACK;
   tunnels.set(port, { controller, host });
   return { host, port };
 }

@@ -25,7 +25,7 @@ export function createMembership(
   const converges = members.map((member) => member.convergeCommand);
   const stdin = pulumi.all(converges.map(({ stdout }) => stdout)).apply((runs) => runs.join("\n"));
   const inputs = {
-    connection: first.phaseConnection,
+    connection: first.connection,
     create,
     update: create,
     stdin,

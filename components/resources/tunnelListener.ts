@@ -6,6 +6,7 @@ import { GCLOUD_ENV } from "../../client/gcloudEnv";
 import { ifInterrupted } from "../../client/interruption";
 import { type IapTarget, LOOPBACK, tunnelCommand, tunnelProblem } from "../../core/controller/iapTunnel";
 import { endRun } from "../engine/endRun";
+import { settled } from "../engine/settled";
 
 const LIMITS = {
   /**
@@ -17,35 +18,27 @@ const LIMITS = {
 };
 
 /**
- * The command plugin leaves a connection open after its Command has finished, and each one keeps a gcloud process alive.
- * The tunnel cannot tell such a connection from one that is in use. But a controller runs one phase at a time, so a
- * tunnel that carries only phases can close the oldest. The second newest is kept, because its phase may still be
- * running if the newest is not Pulumi's. For example, the plugin of a run that was killed can go on dialling.
- */
-const MAX_PHASE_CONNECTIONS = 2;
-
-/**
  * Listens on a local port, and forwards each SSH connection to the VM through its own gcloud process.
  *
- * @param isOnlyForPhases whether the tunnel may close its older connections. It is asked at each new connection.
+ * The command plugin leaves a connection open after its Command has finished. The tunnel cannot tell such a connection
+ * from one that is in use, so each keeps its gcloud process until the run ends.
+ *
+ * It resolves only once Pulumi has finished with the VM. A Command that connected earlier would wait in one of Pulumi's
+ * workers, and enough such Commands would leave no worker for the VM itself.
  */
 export async function listen(
   port: number,
   target: pulumi.Input<IapTarget>,
-  isOnlyForPhases: () => boolean,
   { idleTimeoutMs, retryLimitMs }: typeof LIMITS = LIMITS,
 ): Promise<void> {
-  const known = new Promise<IapTarget>((resolve) => {
-    pulumi.output(target).apply((vm) => resolve(vm as IapTarget));
-  });
-  const open = new Set<Socket>();
+  const settledVm = settled(target);
   let failingSince: number | undefined;
   const server = createServer(async (socket) => {
     if (!(await isSshClient(socket))) return void socket.destroy();
-    open.add(socket.once("close", () => open.delete(socket)));
-    if (isOnlyForPhases()) for (const old of [...open].slice(0, -MAX_PHASE_CONNECTIONS)) old.destroy();
-    const vm = await known;
-    // A Command may connect long before Pulumi has created the VM, and that wait is no failure.
+    // The plugin of a run that was killed may connect long before the VM exists, and that wait is no failure.
+    const { value: vm } = await settledVm;
+    // The VM has failed under `--continue-on-error`.
+    if (!vm) return void socket.destroy();
     failingSince ??= Date.now();
     const stderrText = await forward(socket, vm, idleTimeoutMs, () => (failingSince = undefined));
     if (stderrText === undefined || Date.now() - (failingSince ?? Date.now()) < retryLimitMs) return;
@@ -57,16 +50,17 @@ export async function listen(
   });
   // Pending registrations keep the program alive. The server must not, or the run would never finish.
   server.unref().listen(port, LOOPBACK);
-  await once(server, "listening").catch((error: Error) =>
+  const listening = once(server, "listening").catch((error: Error) =>
     endRun(
       `port ${port} of this machine must be free, because Pulumi uses it to reach a controller (${error.message}). Stop the program that \`lsof -nP -iTCP:${port}\` shows, or wait for it to exit, and run \`pulumi up\` again`,
     ),
   );
+  await Promise.all([listening, settledVm]);
 }
 
 /**
  * Whether a connection begins like SSH. It consumes nothing. Port scanners and editors that forward ports also connect
- * here, and must neither displace a phase's connection nor count as a failed attempt.
+ * here, and must neither start gcloud nor count as a failed attempt.
  */
 function isSshClient(socket: Socket): Promise<boolean> {
   return new Promise((resolve) => {

@@ -23,18 +23,23 @@ let count = 0;
  * @returns the flags that make `lab pulumi` run it on the lab's stack.
  */
 export function ownProgram(lab: Lab, options: string, name = "etcd", preamble = ""): string[] {
-  const dir = join(lab.dir, `own-program-${count++}`);
-  mkdirSync(dir);
-  for (const path of SHARED) symlinkSync(join(ROOT, path), join(dir, path));
-  writeFileSync(join(dir, "Pulumi.yaml"), readFileSync(join(ROOT, "Pulumi.yaml")));
-  writeFileSync(
-    join(dir, "index.ts"),
+  return programWith(
+    lab,
     `import * as pulumi from "@pulumi/pulumi";
 import { EtcdCluster, stackSettings } from "./components";
 ${preamble}
 export = new EtcdCluster(${JSON.stringify(name)}, stackSettings(), ${options}).outputs();
 `,
   );
+}
+
+/** Writes a program with this index.ts, and returns the flags that make `lab pulumi` run it on the lab's stack. */
+export function programWith(lab: Lab, index: string): string[] {
+  const dir = join(lab.dir, `own-program-${count++}`);
+  mkdirSync(dir);
+  for (const path of SHARED) symlinkSync(join(ROOT, path), join(dir, path));
+  writeFileSync(join(dir, "Pulumi.yaml"), readFileSync(join(ROOT, "Pulumi.yaml")));
+  writeFileSync(join(dir, "index.ts"), index);
   return ["-C", dir];
 }
 

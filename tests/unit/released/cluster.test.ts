@@ -3,6 +3,7 @@ import { EtcdCluster, type EtcdClusterArgs } from "../../../components/etcdClust
 import { lastOutputs, lastUp } from "../../../components/ownStack";
 import { startPlugins } from "../../../components/plugins";
 import { readStackSettings, stackSettings } from "../../../components/stackSettings";
+import { runWithMocks } from "../../../components/testing/runWithMocks";
 import { leaveOutUnreadMessages, leaveOutUnreadStacks } from "../../../components/unread";
 import { type Graph, graphOf } from "../components/mocks";
 
@@ -145,6 +146,41 @@ test("a program can use the cluster's public members", async () => {
   });
   const used = await new Promise((resolve) => pulumi.output(graph.exported as object).apply(resolve));
   expect(used).toEqual({ urns: Array(8).fill(expect.any(String)), texts: Array(3).fill(expect.any(String)) });
+});
+
+describe.each([
+  ["0.10.0", "connection"],
+  ["0.11.0", "phaseConnection"],
+] as const)("a program of %s finds each VM's %s", (_release, property) => {
+  const connections = [0, 1, 2].map((index) => ({
+    [property]: {
+      host: "127.0.0.1",
+      port: expect.any(Number),
+      user: "etcd-deploy",
+      hostKey: `ssh-ed25519 ${btoa(`controller-${index}-host-key`)}`,
+      privateKey: expect.stringContaining("etcd-deploy-key"),
+    },
+  }));
+
+  test.each([
+    ["exports", (vms: EtcdCluster["vms"]) => vms],
+    ["spreads", (vms: EtcdCluster["vms"]) => vms.map((vm) => ({ [property]: { ...vm }[property] }))],
+  ])("when it %s the VMs", async (_how, exported) => {
+    const { outputs } = await runWithMocks(() => {
+      const cluster = new EtcdCluster("etcd", { sshReach: "iap" });
+      return { etcd: cluster.outputs(), vms: exported(cluster.vms) };
+    });
+    expect(outputs.vms).toMatchObject(connections);
+  });
+});
+
+test("a program's test can replace a VM's connection", async () => {
+  const { outputs } = await runWithMocks(() => {
+    const cluster = new EtcdCluster("etcd");
+    for (const vm of cluster.vms) jest.replaceProperty(vm, "connection", pulumi.output({ host: "replaced" }));
+    return { etcd: cluster.outputs(), hosts: cluster.vms.map(({ connection }) => connection.host) };
+  });
+  expect(outputs.hosts).toEqual(["replaced", "replaced", "replaced"]);
 });
 
 test("a program that passes in the last outputs declares the same resources", async () => {

@@ -2,17 +2,12 @@ import { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 import { EtcdCluster } from "../../../../components/etcdCluster";
 import type { ControllerVm } from "../../../../components/resources/controllerVm";
-import type { TunnelUse } from "../../../../components/resources/iapTunnel";
 import { build } from "../build";
 import { type Graph, graphOf } from "../mocks";
 
-const mockUses: TunnelUse[] = [];
 jest.mock("../../../../components/resources/iapTunnel", () => ({
   requireGcloud: () => undefined,
-  throughIap: (slot: number, _target: unknown, use: TunnelUse) => {
-    mockUses[slot] = use;
-    return { host: "127.0.0.1", port: 20_000 + slot };
-  },
+  throughIap: (slot: number) => ({ host: "127.0.0.1", port: 20_000 + slot }),
 }));
 
 const connectionOf = (graph: Graph, name: string) =>
@@ -43,14 +38,13 @@ test("sshAccess exports the controllers' addresses and IAP targets", async () =>
   });
 });
 
-test("only the tunnel whose connection the program has read stops closing old connections", async () => {
+test("a program's own Command shares the tunnel of the controller's phases", async () => {
   const graph = await graphOf(() => {
     const cluster = new EtcdCluster("etcd", { sshReach: "iap", exportSshAccess: true });
     const { connection } = cluster.vms[1] as ControllerVm;
     new remote.Command("own", { connection, create: "hostname" }, { dependsOn: [cluster] });
     return cluster.outputs();
   });
-  expect(mockUses.map(({ isOnlyForPhases }) => isOnlyForPhases())).toEqual([true, false, true]);
   expect(connectionOf(graph, "own")).toEqual(connectionOf(graph, "member-1-converge"));
   expect(graph.optionsOf("own").dependencies).toEqual(
     expect.arrayContaining(["controller-1", "etcd-membership"]),

@@ -86,14 +86,23 @@ const setStack = (isPreview = false) =>
     "organization",
   );
 
-const PHASES = { controller: VM.name, portGroup: "", isOnlyForPhases: () => true };
+const USE = { controller: VM.name, portGroup: "" };
 
-/** Opens a tunnel for a VM's phases, and returns a function that connects to it. */
+/** Opens a tunnel to the VM, and returns a function that connects to it. */
 async function way(limits?: Parameters<typeof listen>[3]) {
   const port = await freePort();
-  await listen(port, pulumi.output(VM), PHASES.isOnlyForPhases, limits);
+  await listen(port, pulumi.output(VM), limits);
   expect(mockEnds).toEqual([]);
   return dialler(port);
+}
+
+/** A VM that Pulumi is still creating. */
+function pendingVm() {
+  let finishCreating = (_: typeof VM) => {};
+  const target = new Promise<typeof VM>((resolve) => {
+    finishCreating = resolve;
+  });
+  return { target, finishCreating };
 }
 
 /** Returns a function that connects to a port as Pulumi would. */
@@ -162,13 +171,15 @@ test("the tunnel's gcloud gets the default log settings, whatever the user has c
   expect(read.text).toBe("standard false\n");
 });
 
-test("a tunnel that carries only phases closes its connections, except for the newest two", async () => {
+test("a tunnel keeps every connection that is alive", async () => {
   fakeGcloud(carrying());
   const dial = await way();
-  const [first, second, third] = [await answered(dial()), await answered(dial()), await answered(dial())];
-  await until(() => first.isOver && isGone(ran()[0]));
-  expect(ran().map(isGone)).toEqual([true, false, false]);
-  for (const { socket } of [second, third]) socket.destroy();
+  const commands = Array.from({ length: 4 }, () => dial());
+  await until(() => commands.every(({ text, isOver }) => text !== "" || isOver));
+  for (const { socket } of commands) socket.write("still here");
+  await until(() => commands.every(({ text, isOver }) => text.endsWith("still here") || isOver));
+  expect(commands.map(({ isOver }) => isOver)).toEqual([false, false, false, false]);
+  for (const { socket } of commands) socket.destroy();
 });
 
 test("stray connections do not cut a running phase, and only an SSH client gets a tunnel", async () => {
@@ -203,20 +214,42 @@ test("the wait for Pulumi to create the VM does not count as failing", async () 
   const told = jest.spyOn(pulumi.log, "error").mockResolvedValue().mockClear();
   jest.useFakeTimers({ doNotFake: ["nextTick", "setImmediate", "setTimeout", "clearTimeout"] });
   fakeGcloud(REFUSED);
-  let finishCreating = (_: typeof VM) => {};
-  const created = new Promise<typeof VM>((resolve) => {
-    finishCreating = resolve;
-  });
-  const askedAtConnection = jest.fn(() => false);
-  const port = await freePort();
-  await listen(port, created, askedAtConnection);
+  const { target, finishCreating } = pendingVm();
+  const { port } = throughIap(slot++, target, USE);
   const command = dialler(port)();
-  await until(() => askedAtConnection.mock.calls.length > 0);
+  // The tunnel has accepted the Command by the time that it turns a later connection away.
+  await untilOver(dialler(port)("GET / HTTP/1.1\r\n\r\n"));
   jest.setSystemTime(Date.now() + 3_600_000);
   finishCreating(VM);
   await untilOver(command);
   jest.useRealTimers();
+  expect(ran()).toHaveLength(1);
   expect(told).not.toHaveBeenCalled();
+});
+
+test("the host resolves only once Pulumi has the VM, so that no Command waits for it in a worker", async () => {
+  fakeGcloud(carrying());
+  const { target, finishCreating } = pendingVm();
+  const { host, port } = throughIap(slot++, target, USE);
+  const hasResolved = jest.fn();
+  void Promise.resolve(host).then(hasResolved);
+  // The port is taken at once, so that a conflict ends the run before any VM is touched.
+  const browser = dialler(port)("GET / HTTP/1.1\r\n\r\n");
+  const refused = jest.fn();
+  browser.socket.on("error", refused);
+  await untilOver(browser);
+  expect(refused).not.toHaveBeenCalledWith(expect.objectContaining({ code: "ECONNREFUSED" }));
+  expect(hasResolved).not.toHaveBeenCalled();
+  finishCreating(VM);
+  expect(await host).toBe(LOOPBACK);
+});
+
+test("a Command is turned away, and does not wait forever, if Pulumi has failed to create the VM", async () => {
+  fakeGcloud(carrying());
+  const { host, port } = throughIap(slot++, pulumi.output(pulumi.unknown as typeof VM), USE);
+  expect(await host).toBe(LOOPBACK);
+  await untilOver(dialler(port)());
+  expect(ran()).toEqual([]);
 });
 
 test("a tunnel that dies closes its connection", async () => {
@@ -243,7 +276,7 @@ test("a port that is in use fails the run, and the error names it", async () => 
   const port = tunnelPort(`organization/etcd-on-gce/${STACK}`, slot);
   const otherProgram = createServer().listen(port, LOOPBACK);
   await until(() => otherProgram.listening);
-  await throughIap(slot++, VM, PHASES).host;
+  await throughIap(slot++, VM, USE).host;
   otherProgram.close();
   expect(mockEnds[0]).toMatch(
     new RegExp(`^port ${port} of this machine must be free,.*lsof -nP -iTCP:${port}`),
@@ -256,7 +289,7 @@ test.each([
 ])("in %s nothing listens, and nothing is started", async (_, isPreview) => {
   await setStack(isPreview);
   mockIsHidden = isPreview;
-  const { host, port } = throughIap(slot++, VM, PHASES);
+  const { host, port } = throughIap(slot++, VM, USE);
   mockIsHidden = true;
   await setStack();
   const socket = connect(port, LOOPBACK);
@@ -287,17 +320,6 @@ describe("the tunnel of a program that reads the etcd stack", () => {
     const [port = 0, ...others] = await portsOf(0, 3);
     expect([mockEnds, others]).toEqual([[], [port, port]]);
     (await answered(dialler(port)())).socket.destroy();
-  });
-
-  test("keeps every connection that is alive", async () => {
-    fakeGcloud(carrying());
-    const [port = 0] = await portsOf(1, 1);
-    const commands = Array.from({ length: 4 }, () => dialler(port)());
-    await until(() => commands.every(({ text, isOver }) => text !== "" || isOver));
-    for (const { socket } of commands) socket.write("still here");
-    await until(() => commands.every(({ text, isOver }) => text.endsWith("still here") || isOver));
-    expect(commands.map(({ isOver }) => isOver)).toEqual([false, false, false, false]);
-    for (const { socket } of commands) socket.destroy();
   });
 });
 
