@@ -13,6 +13,7 @@ import type { LastRun } from "./lastRun";
 import { localSsdProblem } from "./localSsd";
 import { listed } from "./messages";
 import type { Observed } from "./observed";
+import { ownAccountProblem } from "./ownAccount";
 import { ownCaProblems } from "./ownCa";
 import { protectionProblem } from "./protection";
 import { regionProblem } from "./region";
@@ -47,7 +48,9 @@ export function refusalsOf(
   const restore = restoreProblem(backup, settings);
   const ownCa = ownCaProblems(observed, settings, new Date());
   const localSsd = localSsdProblem(observed, settings);
-  return [restore, localSsd, ...suspendedVmProblems(observed), ...clusterProblems, ...ownCa].filter(Boolean);
+  const account = ownAccountProblem(observed, settings);
+  const suspended = suspendedVmProblems(observed);
+  return [restore, localSsd, account, ...suspended, ...clusterProblems, ...ownCa].filter(Boolean);
 }
 
 function unknownProblem(name: string): string {

@@ -1,0 +1,37 @@
+// The program declares the VMs' service account only while `serviceAccountEmail` is empty. So a run that sets it
+// deletes that account at its end, even if the settings still name it.
+
+import { controllersOf } from "../etcd/topology";
+import type { Settings } from "../settings";
+import type { Observed } from "./observed";
+import { isFingerprintOf, ownAccountId } from "./vmShape";
+
+const ACCOUNT_SETTINGS = ["serviceAccountEmail", "osLoginServiceAccount"] as const;
+
+/** Refuses settings that name the account which this run would delete. */
+export function ownAccountProblem(observed: Observed, settings: Settings): string {
+  if (!settings.serviceAccountEmail || !hasCreatedAccount(observed, settings)) return "";
+  const email = ownAccountEmail(observed, settings);
+  const name = ACCOUNT_SETTINGS.find((setting) => settings[setting].toLowerCase() === email);
+  if (!name) return "";
+  return (
+    `${name}: got ${JSON.stringify(settings[name])}, but this stack has created that account, and this run would delete it, ` +
+    "because serviceAccountEmail is set; remove serviceAccountEmail to keep the account, or name one that you have created yourself"
+  );
+}
+
+/** A run that failed has recorded no settings, but its VMs' fingerprints show that it named no account. */
+function hasCreatedAccount({ last, controllers }: Observed, settings: Settings): boolean {
+  if (last?.settings.serviceAccountEmail === "") return true;
+  const withOwnAccount = { ...settings, serviceAccountEmail: "" };
+  return controllersOf(settings).some((controller) =>
+    isFingerprintOf(controllers[controller.name]?.vm?.fingerprint, withOwnAccount, controller),
+  );
+}
+
+function ownAccountEmail({ last, controllers }: Observed, { namePrefix }: Settings): string {
+  const project = last?.project ?? Object.values(controllers).find(({ vm }) => vm)?.vm?.project ?? "";
+  // In an account's address, the project `example.com:name` is written `name.example.com`.
+  const domain = project.split(":").reverse().join(".");
+  return `${ownAccountId(namePrefix)}@${domain}.iam.gserviceaccount.com`;
+}
