@@ -156,6 +156,7 @@ export class ControllerVm extends pulumi.ComponentResource {
       instanceId: vm.instanceId,
       project: vm.project,
       hardware: hardware.apply((properties) => hardwareHash(hardwareOf(properties))),
+      wasStarted: this.args.plan.then(({ vm: observed }) => observed?.isStopped || undefined),
     });
   }
 

@@ -13,6 +13,8 @@ export interface AppliedVm {
   readonly project: string;
   /** See `hardwareHash`. */
   readonly hardware: string;
+  /** The run found it stopped, and left a `desiredStatus` in Pulumi's state to start it. */
+  readonly wasStarted?: boolean | undefined;
 }
 
 /** A member as a successful run left it. */

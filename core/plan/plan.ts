@@ -103,6 +103,7 @@ export function planOf(observed: Observed, settings: Settings): Plan {
             observed.late,
           ),
           ...controllerChanges(controllers),
+          ...controllers.flatMap((controller) => clearedStartLine(controller, last) || []),
           ...lost.map((line) => `${line}: ${DISK_REPLACED}`),
         ]
       : losses,
@@ -132,6 +133,13 @@ function controllerChanges(controllers: readonly ControllerPlan[]): string[] {
     ...controllers.flatMap(({ name, drift }) => (drift.length > 0 ? [driftLine(name, drift)] : [])),
     ...controllers.flatMap(({ name, vm }) => (vm?.isStopped ? [`${name}${WILL_BE_STARTED}`] : [])),
   ];
+}
+
+/** Without this line, the run after one that has started a VM would update that VM for no visible reason. */
+function clearedStartLine({ name, vm }: ControllerPlan, last: LastRun): string {
+  const applied = last.vms[name];
+  if (!applied?.wasStarted || vm?.instanceId !== applied.instanceId || vm.isStopped) return "";
+  return `${name}: the desiredStatus that started its VM in the last run is removed, which restarts nothing`;
 }
 
 function driftLine(name: string, drift: readonly string[]): string {

@@ -1,7 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
 import { endRun } from "../../../../components/engine/endRun";
+import { settled } from "../../../../components/engine/settled";
 import { EtcdCluster } from "../../../../components/etcdCluster";
 import { acceptedPlan } from "../../../../components/planning/acceptedPlan";
+import type { AppliedVm } from "../../../../core/plan/lastRun";
 import { REFUSED_TITLE, STOPPED_TITLE } from "../../../../core/plan/messages";
 import { parseSettings } from "../../core/settings/parsed";
 import { build, cloudOf, outputsOf } from "../build";
@@ -229,6 +231,12 @@ test("desiredStatus is set only to start a stopped VM", async () => {
   };
   expect(await statusIn(stoppedAtFirst())).toEqual([undefined, "RUNNING", undefined]);
   expect(await statusIn(gone("controller-1"))).toEqual([undefined, undefined, undefined]);
+});
+
+test("the outputs tell the next run which VM this one has started", async () => {
+  const { exported } = await graphOf(() => new EtcdCluster("etcd").outputs(), outputsOf(), stoppedAtFirst());
+  const { value: vms = {} } = await settled((exported as ReturnType<EtcdCluster["outputs"]>).appliedVms);
+  expect(Object.values(vms).map((vm) => (vm as AppliedVm).wasStarted)).toEqual([undefined, true, undefined]);
 });
 
 test.each([

@@ -99,6 +99,26 @@ test("a stopped VM comes first in the order, unless its data disk would be repla
   expect(order({ dataDiskSizeGb: "20" })).toEqual(["0", "1", "2"]);
 });
 
+describe("after a run has started a stopped VM", () => {
+  const { last, ...rest } = runningCluster();
+  const started = { instanceId: "controller-2", project: "p", hardware: "", wasStarted: true };
+  const observed = { ...rest, last: { ...last, vms: { ...last.vms, "controller-2": started } } };
+
+  test("the plan says why Pulumi updates that VM again", () => {
+    expect(planOf(observed, settingsOf()).changes).toEqual([
+      "controller-2: the desiredStatus that started its VM in the last run is removed, which restarts nothing",
+    ]);
+  });
+
+  test.each([
+    ["has stopped again", withVm(observed, 2, { isStopped: true })],
+    ["has been replaced since", withVm(observed, 2, { instanceId: "another" })],
+    ["is gone", withControllers(observed, { "controller-2": { vm: undefined } })],
+  ])("the plan does not say so if the VM %s", (_what, now) => {
+    expect(planOf(now, settingsOf()).changes.join()).not.toContain("desiredStatus");
+  });
+});
+
 test("the settings recorded for the next run contain no password", () => {
   const { settings } = parseSettings({ etcdDownloadBaseUrl: "https://me:secret@mirror.example/etcd" });
   expect(declaredSettings(settings).etcdDownloadBaseUrl).toBe("https://mirror.example/etcd");
