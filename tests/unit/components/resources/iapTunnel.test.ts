@@ -89,7 +89,7 @@ const setStack = (isPreview = false) =>
 const USE = { controller: VM.name, portGroup: "" };
 
 /** Opens a tunnel to the VM, and returns a function that connects to it. */
-async function way(limits?: Parameters<typeof listen>[3]) {
+async function way(limits?: Parameters<typeof listen>[2]) {
   const port = await freePort();
   await listen(port, pulumi.output(VM), limits);
   expect(mockEnds).toEqual([]);
