@@ -179,7 +179,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
           restoreBarrier: (phase) => schedule.restoreBarrier(phase),
           files,
           bundle,
-          connection: vm.phaseConnection,
+          connection: vm.connection,
           reachable: reachable(settings, reach, deployKey.privateKeyOpenssh),
           dataDiskCopiedAt: vm.dataDiskCopiedAt,
           instanceId: vm.instanceId,
