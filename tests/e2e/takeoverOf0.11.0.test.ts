@@ -11,7 +11,7 @@ import { bootAsProduction } from "./harness/production";
 import { commitOf, PROGRAM, programOf } from "./harness/releasedProgram";
 
 /** The latest release. The soak tests take over clusters of the earlier ones. */
-const RELEASED = commitOf("0.10.0");
+const RELEASED = commitOf("0.11.0");
 /** A commit whose index.ts still added the last outputs to the cluster itself. */
 const EARLIER = "f6a11969d1a8eced4d79225ffde7e2f664639ad2";
 const DESTROY = ["pulumi", "destroy", "--yes", "--skip-preview", "--non-interactive"];
