@@ -18,8 +18,7 @@ def membership(declared: Declared) -> None:
     if not_healthy(declared.endpoints):
         refuse_persistent_alarm(declared)
         if not all_become_healthy(declared):
-            fix = f"bring them back, or have them rejoin by running 'pulumi up --replace' on their converge commands (docs/operate/replace-member.md). {MEMBER_DOWN_ADVICE}"
-            raise Refusal("MEMBER_UNHEALTHY", f"not healthy: {unhealthy_as_seen_here(declared)}", fix)
+            raise Refusal("MEMBER_UNHEALTHY", f"not healthy: {unhealthy_as_seen_here(declared)}", MEMBER_DOWN_ADVICE)
     refuse_other_versions(declared)
     # `converge` could not cancel a failed downgrade if no member was running at the time.
     end_unwanted_downgrade(declared)

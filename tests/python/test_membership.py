@@ -115,7 +115,8 @@ class TestNothingIsRemoved:
 
     def test_while_a_declared_member_is_unhealthy(self, node, cluster):
         cluster[1].hangs = True
-        run = node.membership().refused("MEMBER_UNHEALTHY", ": controller-1", "docs/operate/replace-member.md")
+        run = node.membership().refused("MEMBER_UNHEALTHY", ": controller-1", "status' prints the fix")
+        assert "rejoin" not in run.stderr
         assert run.untouched().stdout == ""
 
     def test_while_this_controller_is_isolated_which_the_error_mentions(self, node):
