@@ -38,6 +38,8 @@ const MemberStatus = z.object({
   memberIds: z.record(z.string(), HexId).nullable(),
   clusterId: HexId.nullable(),
   role: z.enum(["leader", "follower", "learner"]).nullable(),
+  /** Whether it knows of a leader. Only an unhealthy member is asked. */
+  hasLeader: z.boolean().nullish(),
   revision: Count,
   /** For each member whose revision it could read: whether its own stayed lower even after it had caught up. */
   isBehind: z.record(z.string(), z.boolean()).nullish(),
@@ -75,6 +77,7 @@ const MemberStatus = z.object({
       last: z.string(),
       ageSeconds: z.number().nonnegative(),
       failure: z.string(),
+      failureTime: Time.nullish(),
       isTimerOn: z.boolean(),
       /** The backup that it made of the restored data, right after the last restore. */
       afterRestore: z.string().optional(),

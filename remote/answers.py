@@ -165,6 +165,7 @@ class Backups(TypedDict):
     last: str
     ageSeconds: int
     failure: str
+    failureTime: Optional[int]
     isTimerOn: bool
     afterRestore: str
 
@@ -175,6 +176,7 @@ class MemberStatus(TypedDict):
     memberIds: Optional[dict[str, str]]
     clusterId: Optional[str]
     role: Optional[Role]
+    hasLeader: Optional[bool]
     revision: Optional[int]
     isBehind: Optional[dict[str, bool]]
     reaches: Optional[dict[str, OpenPorts]]

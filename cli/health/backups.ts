@@ -1,12 +1,14 @@
 // Whether the cluster has a recent backup, and whether each member makes its own.
 
-import { backupSource, backupTime } from "../../core/etcd/backup";
+import type { MemberStatus } from "../../client/requests";
+import { shellQuote } from "../../core/controller/shell";
+import { backupSource, backupTime, WRITER_ROLE } from "../../core/etcd/backup";
 import { toolCommand } from "../../core/toolCommand";
 import { UNDELETE_DOCS } from "../backups/storage";
-import { formatRelative } from "../format";
+import { formatRelative, formatTime } from "../format";
 import { type Reached, reached } from "../members/survey";
 import type { Bucket, Evidence } from "./evidence";
-import type { Finding } from "./finding";
+import type { Diagnosis, Finding } from "./finding";
 import { backupAgeLimitMs, memberBackupAgeLimitMs } from "./limits";
 import { convergeAgain } from "./memberData";
 
@@ -14,6 +16,9 @@ const DOCS = "docs/operate/backup.md#when-a-backup-fails";
 
 /** A backup is named by the controller's clock, which may be a little ahead of this machine's. */
 const CLOCK_SKEW_MS = 10 * 60_000;
+
+/** How remote/host/storage.py records that Cloud Storage has answered with HTTP 403. */
+const ACCESS_DENIED = /^STORAGE_REFUSED: .*: 403 /;
 
 export interface Backup {
   readonly address: string;
@@ -108,14 +113,7 @@ function ownBackupFindings({ controller, status }: Reached, bucket: Bucket, evid
   }
 
   const findings: Finding[] = [];
-  if (backups.failure)
-    findings.push({
-      ...about,
-      id: "backup-failed",
-      problem: `The last backup on ${name} failed: ${backups.failure}`,
-      advice: `Once the cause is fixed, a new backup on that member clears this: ${DOCS}`,
-      command: toolCommand(`backup --on ${name}`, target),
-    });
+  if (backups.failure) findings.push({ ...about, ...diagnoseFailure(name, backups, bucket, evidence) });
   if (!backups.isTimerOn)
     findings.push({
       ...about,
@@ -135,4 +133,33 @@ function ownBackupFindings({ controller, status }: Reached, bucket: Bucket, evid
       command: toolCommand(`ssh ${name} sudo journalctl -u etcd-backup -n 30`, target),
     });
   return findings;
+}
+
+function diagnoseFailure(
+  name: string,
+  { failure, failureTime }: NonNullable<MemberStatus["backups"]>,
+  bucket: Bucket,
+  { now, target }: Evidence,
+): Diagnosis {
+  const time = failureTime ? new Date(failureTime * 1000) : undefined;
+  const when = time ? ` ${formatRelative(time, now)}, at ${formatTime(time)}` : "";
+  const failed = (reason: string) => `The last backup on ${name} failed${when}: ${reason}`;
+  const backUp = toolCommand(`backup --on ${name}`, target);
+  const writer = bucket.writers[name];
+  if (!writer || !ACCESS_DENIED.test(failure))
+    return {
+      id: "backup-failed",
+      problem: failed(failure),
+      advice: `If the cause has passed or is fixed, a new backup on that member clears this: ${DOCS}`,
+      command: backUp,
+    };
+  const grant = [`gs://${bucket.name}`, `--role=${WRITER_ROLE}`, `--member=serviceAccount:${writer}`];
+  return {
+    id: "backup-failed",
+    // The record ends with the controller's own version of the command below.
+    problem: failed(failure.replace(/\. To grant access: .*/, "")),
+    advice: `The VM's service account needs the role ${WRITER_ROLE} on the bucket. A new grant takes a few minutes to propagate. Then run \`${backUp}\`: ${DOCS}`,
+    // Without `--condition`, gcloud refuses to change a policy that has a conditional binding.
+    command: `gcloud storage buckets add-iam-policy-binding ${grant.map(shellQuote).join(" ")} --condition=None`,
+  };
 }

@@ -10,6 +10,8 @@ import type { RestoreProgress } from "../restore/stage";
 export interface Bucket {
   readonly name: string;
   readonly intervalMinutes: number;
+  /** The service account that each controller writes to it as, by controller name, if the stack's state has one. */
+  readonly writers: Readonly<Record<string, string | undefined>>;
   /** Its backups, oldest first. `missing` means that the bucket does not exist. */
   readonly contents: readonly StoredBackup[] | "missing" | "not checked";
 }

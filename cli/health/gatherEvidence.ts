@@ -1,7 +1,7 @@
-import { record } from "../../core/json";
+import { at, record } from "../../core/json";
 import type { StateResource } from "../../core/stackExport";
 import { BucketNotFound, gcloudStorage, type Storage } from "../backups/storage";
-import { clusterIn } from "../clusterState";
+import { type ClusterState, clusterIn } from "../clusterState";
 import { lookUpMachines } from "../members/machines";
 import type { StackController } from "../members/stackController";
 import { reached, type Surveyed, surveyWithProbes } from "../members/survey";
@@ -64,6 +64,7 @@ export async function gatherEvidence(
     bucket: contents && {
       name: cluster.backupBucket,
       intervalMinutes: cluster.backupIntervalMinutes,
+      writers: writersOf(cluster),
       contents,
     },
     recordedExpiry: record(cluster.outputs.certificateExpiry) as Record<string, string>,
@@ -97,6 +98,15 @@ function unreadFacts(members: readonly Surveyed[]): Evidence["unchecked"] {
     if (!status.dataDisk) unread[checkOf("data disk", name)] = "it is not mounted, or could not be read";
   }
   return unread;
+}
+
+function writersOf({ controllers }: ClusterState): Bucket["writers"] {
+  return Object.fromEntries(
+    controllers.map(({ name, vm }) => [
+      name,
+      at(vm?.outputs, "serviceAccount", "email") as string | undefined,
+    ]),
+  );
 }
 
 async function contentsOf(bucket: string, { storage }: Google): Promise<Bucket["contents"] | undefined> {

@@ -10,9 +10,9 @@ import { databaseFindings, isFull, slowDiskFindings } from "./database";
 import { diskSpaceFindings } from "./diskSpace";
 import type { Evidence } from "./evidence";
 import { type Finding, SEVERITIES } from "./finding";
-import { memberFindings } from "./members";
+import { memberFindings, waitForRun } from "./members";
 import { pathFindings } from "./paths";
-import { alarmsOf, hasQuorum, quorumFindings, restoreFindings } from "./service";
+import { alarmsOf, hasQuorum, lockHolderOf, quorumFindings, restoreFindings } from "./service";
 import { isSplit, splitFindings } from "./split";
 
 export interface Health {
@@ -22,6 +22,8 @@ export interface Health {
   readonly isHealthy: boolean;
   /** The most urgent first. */
   readonly findings: readonly Finding[];
+  /** The findings whose fixes can be applied now. The others have to wait until every member is well. */
+  readonly actionable: readonly Finding[];
   /** The command to run first, if any can help. */
   readonly nextCommand: string | undefined;
 }
@@ -53,7 +55,7 @@ export function assess(evidence: Evidence, expiryDays = 0): Health {
     ...reached(members).flatMap(slowDiskFindings),
   ].sort((a, b) => rank(a) - rank(b));
   // Until every member is well, only a repair comes next. `defrag` and `reboot` would be refused, or do harm.
-  const candidates = findings.filter(
+  const actionable = findings.filter(
     (finding) => areAllWell || repairs.includes(finding) || explainsOutage(finding),
   );
   const acceptsWrites = isWritable(evidence);
@@ -61,7 +63,8 @@ export function assess(evidence: Evidence, expiryDays = 0): Health {
     acceptsWrites,
     isHealthy: acceptsWrites === true && areAllWell,
     findings,
-    nextCommand: candidates.map(({ command }) => command).find(Boolean),
+    actionable,
+    nextCommand: actionable.map(({ command }) => command).find(Boolean),
   };
 }
 
@@ -80,15 +83,22 @@ function isWritable(evidence: Evidence): boolean | null {
   return alarms && alarms.length === 0;
 }
 
-function unfinishedUpFindings({ pendingPhases, target }: Evidence): Finding[] {
+/** The state looks the same during a run as after one that has failed. Only the stop lock shows that a run is going. */
+function unfinishedUpFindings({ members, pendingPhases, target }: Evidence): Finding[] {
   if (pendingPhases.length === 0) return [];
+  const isRestartingMember = lockHolderOf(members)?.startsWith("pulumi-up/");
   return [
     {
       id: "up-unfinished",
       severity: "warning",
-      problem: `The last \`pulumi up\` has failed or is still running. Phases left: ${pendingPhases.join(", ")}.`,
-      advice: "A new run continues where the last one stopped, once the cause of its failure is fixed.",
-      command: pulumiCommand("up", target),
+      problem: `The last \`pulumi up\` is still running, or has failed. Phases left: ${pendingPhases.join(", ")}.`,
+      ...(isRestartingMember
+        ? waitForRun(target)
+        : {
+            advice:
+              "If a colleague or a workflow is still running it, wait for that run. If it has failed, fix the cause, and a new run continues where it stopped.",
+            command: pulumiCommand("up", target),
+          }),
     },
   ];
 }

@@ -29,7 +29,7 @@ function notJoined(name: string, evidence: Evidence): Omit<Diagnosis, "id"> {
   return {
     problem: `${name} has not joined the cluster yet.`,
     advice:
-      "The run that adds it has failed or is still running. A new run adds it, or removes it if you set controllerCount back. " +
+      "If the run that adds it is still going, wait for it. If it has failed, a new run adds it, or removes it if you set controllerCount back. " +
       `Removing it needs steps by hand if it is protected: ${PROTECTION_GUIDE}`,
     command: hasQuorum(evidence) ? pulumiCommand("up", evidence.target) : undefined,
   };

@@ -31,6 +31,14 @@ export function memberFindings(evidence: Evidence): Finding[] {
   return findings.sort((a, b) => rank(a) - rank(b));
 }
 
+/** The fix while another run holds the stop lock. */
+export function waitForRun(target: Evidence["target"]): Pick<Finding, "advice" | "command"> {
+  return {
+    advice: "Wait for that run, and check again in a few minutes.",
+    command: toolCommand("status", target),
+  };
+}
+
 function diagnose(member: Surveyed, evidence: Evidence): Diagnosis | undefined {
   if (member.status?.state === "serving") return undefined;
   const { name } = member.controller;
@@ -40,8 +48,7 @@ function diagnose(member: Surveyed, evidence: Evidence): Diagnosis | undefined {
     return {
       id: "member-restarting",
       problem: `${name} is being restarted by another run (${holder}).`,
-      advice: "Wait for that run, and check again in a few minutes.",
-      command: toolCommand("status", evidence.target),
+      ...waitForRun(evidence.target),
     };
   const machine = evidence.machines.get(name);
   if (machine?.vmStatus === null) return diagnoseLostVm(name, machine, evidence);
@@ -67,23 +74,24 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Diagnosis | undefine
   const othersDisagree = isSplit(evidence.members) || consistencyFindings(evidence).length > 0;
   const ofData = diagnoseData(member, evidence, othersDisagree);
   if (ofData) return ofData;
-  // A member that cannot reach a majority is only at fault if a majority is running.
-  const running = reached(evidence.members).filter((other) => other.status.state !== "stopped");
-  if (status.state === "no-quorum")
-    return hasQuorum(evidence) || isMajority(running, evidence)
-      ? {
-          id: "member-isolated",
-          problem: `etcd on ${name} is running, but cannot reach the other members.`,
-          advice:
-            "Check the firewall rules and routes between them: docs/operate/member-down.md#etcd-is-stopped-or-unhealthy",
-          command: readLog,
-        }
-      : undefined;
+  // A controller only probes the client ports, so it reports a blocked peer port as `unhealthy`.
+  const lacksLeader = status.state === "no-quorum" || status.hasLeader === false;
+  // A member without a leader is only at fault if enough members are running to elect one.
+  const running = reached(evidence.members).filter((other) => other.status.clusterId !== null);
+  if (lacksLeader && (hasQuorum(evidence) || isMajority(running, evidence)))
+    return {
+      id: "member-isolated",
+      problem: `etcd on ${name} is running, but is cut off from the other members.`,
+      advice:
+        "Its log shows which connections fail. Check the firewalls and routes between the controllers: docs/operate/repairs.md#a-blocked-path",
+      command: readLog,
+    };
+  if (status.state === "no-quorum") return undefined;
   const isStopped = status.state === "stopped";
   return {
     id: isStopped ? "member-stopped" : "member-unhealthy",
     problem: `etcd on ${name} is ${isStopped ? "stopped. Its VM is running" : "running, but is not healthy"}.`,
-    advice: "Its log says why: docs/operate/member-down.md#etcd-is-stopped-or-unhealthy",
+    advice: `Read its log, and then ${isStopped ? "start etcd or fix the error that it shows" : "look up what you see"}: docs/operate/member-down.md#etcd-is-stopped-or-unhealthy`,
     command: readLog,
   };
 }
@@ -171,7 +179,8 @@ const SEE_CONTROLLER =
 /** These failures say nothing about whether the VM is running. */
 const ADVICE_BY_KIND: Partial<Record<FailureKind, string>> = {
   local: "The problem is on this machine. Check that OpenSSH's ssh, ssh-agent and ssh-add are installed.",
-  tunnel: "Check your gcloud login and your permission to use IAP: docs/operate/networks-and-ssh.md#ssh-iap",
+  tunnel:
+    "The cluster may be healthy. If your gcloud login has expired, run `gcloud auth login --update-adc`. Otherwise check your permission to use IAP: docs/operate/networks-and-ssh.md#ssh-iap",
   bastion: "Check the bastion, and its copy of the deploy key: docs/operate/networks-and-ssh.md#ssh-bastion",
   "invalid-answer": SEE_CONTROLLER,
   failed: SEE_CONTROLLER,

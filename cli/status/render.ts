@@ -68,7 +68,7 @@ function healthCount(members: StatusReport["members"]): string {
 }
 
 function clusterFacts(report: StatusReport, now: Date): string[] {
-  const { members, lockHolder, firstExpiry } = report;
+  const { members, lockHolder } = report;
   const distinct = (values: readonly (string | null)[]) =>
     [...new Set(values.filter(Boolean))].join(", ") || "?";
   const facts = {
@@ -76,7 +76,7 @@ function clusterFacts(report: StatusReport, now: Date): string[] {
     Quota: distinct(members.map(({ quotaBytes }) => (quotaBytes ? formatSize(quotaBytes) : null))),
     "Stop lock": lockHolder === null ? "?" : lockHolder ? `held by ${lockHolder}` : "free",
     "Newest backup": backupFact(report, now),
-    Certificates: firstExpiry ? `valid until ${firstExpiry.time.slice(0, 10)} (${firstExpiry.of})` : "?",
+    Certificates: expiryFact(report, now),
   };
   const indent = Math.max(...Object.keys(facts).map((label) => label.length)) + 3;
   return Object.entries(facts).map(([label, text]) =>
@@ -84,10 +84,16 @@ function clusterFacts(report: StatusReport, now: Date): string[] {
   );
 }
 
+function expiryFact({ firstExpiry }: StatusReport, now: Date): string {
+  if (!firstExpiry) return "?";
+  const { time, of } = firstExpiry;
+  return `${new Date(time) > now ? "valid until" : "expired on"} ${time.slice(0, 10)} (${of})`;
+}
+
 function backupFact({ backups }: StatusReport, now: Date): string {
   if (!backups) return "none, because backupBucket is not set";
   const age = backups.newest && formatRelative(new Date(backups.newest.time), now);
-  if (!backups.isChecked) return `${age ?? "none"}, according to the members that answered`;
+  if (!backups.isChecked) return age ? `${age}, according to the members that answered` : "?";
   return age ? `${age}, in gs://${backups.bucket}` : `none in gs://${backups.bucket}`;
 }
 
@@ -116,9 +122,9 @@ function lastParagraph({ notices, nextCommand }: StatusReport): string[] {
 
 /** Breaks text between words. A word that is longer than a line, such as a URL, stays whole. */
 function wrap(text: string, firstPrefix = "", prefix = ""): string {
-  // A command in backticks counts as one word if it fits a line. And a controller's text must not start a line with
+  // A command in backticks counts as one word, so that it can be pasted. And a controller's text must not start a line with
   // `::`, which GitHub's runner takes for a command.
-  const words = text.trim().match(/(?:`[^`]{1,90}`|[^ ]| (?= *::))+/g) ?? [""];
+  const words = text.trim().match(/(?:`[^`]+`|[^ ]| (?= *::))+/g) ?? [""];
   return fill(words, firstPrefix, prefix, WIDTH).join("\n");
 }
 

@@ -11,11 +11,11 @@ from typing import Callable, Optional, TypeVar
 import answers
 from backups.restore_records import RESTORED_FOR, restore_state
 from backups.revision import stored_revision
-from backups.status import backup_after_restore, is_timer_on, last_failure, last_good_backup
+from backups.status import LAST_FAILURE, backup_after_restore, is_timer_on, last_failure, last_good_backup
 from cluster import stop_lock
 from cluster.connections import probe_others
 from cluster.consistency import members_ahead
-from cluster.etcd import LOCAL, etcdctl, member_ids, versions
+from cluster.etcd import LOCAL, etcdctl, member_ids, status, versions
 from cluster.exit_reasons import exited_on_unreadable_data
 from cluster.fsync import wal_fsync_times
 from cluster.live_member import own_status
@@ -61,19 +61,20 @@ def report_status(declared: Declared) -> answers.MemberStatus:
     state = member_state(declared)
     # A frozen etcd would make every further request wait for its timeout.
     running = None if state == "stopped" else or_null(lambda: versions().server)
-    status = or_null(own_status) if running else None
+    own = or_null(own_status) if running else None
     lock_holder, is_denied = read_lock() if state == "serving" else (None, False)
     return {
         "state": state,
         "version": running or linked_version(),
         "memberIds": None if state == "stopped" else or_null(lambda: ids_by_name(declared)),
-        "clusterId": status.cluster_id if status else None,
-        "role": status.role if status else None,
-        "revision": status.revision if status else None,
+        "clusterId": own.cluster_id if own else None,
+        "role": own.role if own else None,
+        "hasLeader": or_null(has_leader) if own and state == "unhealthy" else None,
+        "revision": own.revision if own else None,
         "isBehind": None,
         "reaches": None,
-        "sizeBytes": status.usage.size if status else None,
-        "inUseBytes": status.usage.in_use if status else None,
+        "sizeBytes": own.usage.size if own else None,
+        "inUseBytes": own.usage.in_use if own else None,
         "quotaBytes": or_null(quota_in_use),
         "alarms": or_null(alarms) if running and state != "no-quorum" else None,
         "lockHolder": lock_holder,
@@ -91,6 +92,10 @@ def report_status(declared: Declared) -> answers.MemberStatus:
         "isRolledBack": or_null(is_rolled_back),
         "restore": restore_state(),
     }
+
+
+def has_leader() -> bool:
+    return status()["Leader"] != 0
 
 
 def read_lock() -> tuple[Optional[str], bool]:
@@ -149,6 +154,7 @@ def backups() -> answers.Backups:
         # Without abs(), a timestamp from a clock that was ahead would make the backup look recent forever.
         "ageSeconds": int(abs(clock.now() - BUCKET_RECORD.stat().st_mtime)),
         "failure": last_failure(),
+        "failureTime": or_null(lambda: int(LAST_FAILURE.stat().st_mtime)),
         "afterRestore": backup_after_restore(),
         "isTimerOn": is_timer_on(),
     }

@@ -1,5 +1,7 @@
 """The facts that a controller reports to the command-line tool."""
 
+import os
+
 import pki
 import pytest
 from cluster.rolled_back import mark_if_rolled_back
@@ -31,6 +33,20 @@ def test_a_member_without_a_quorum_reports_its_revision_and_the_ids_of_all_membe
     report = node.status()
     assert (report["state"], report["revision"]) == ("no-quorum", node.cluster.revision)
     assert (report["memberIds"], report["lockHolder"], report["alarms"]) == (ids_of(node.cluster), None, None)
+
+
+def test_a_member_that_only_reaches_the_client_ports_is_unhealthy_and_reports_that_it_has_no_leader(node, monkeypatch):
+    monkeypatch.setattr(type(node.etcd), "has_quorum", False)
+    report = node.status()
+    assert (report["state"], report["hasLeader"]) == ("unhealthy", False)
+
+
+def test_a_failed_backup_is_reported_with_the_time_of_its_record(node):
+    node.write("/var/lib/etcd-node/newest-backup", "backups")
+    assert node.status()["backups"]["failureTime"] is None
+    node.write("/var/lib/etcd-node/last-backup-failure", "it failed")
+    os.utime(node.path("/var/lib/etcd-node/last-backup-failure"), (1000, 1000))
+    assert node.status()["backups"]["failureTime"] == 1000
 
 
 def test_a_stopped_member_reports_what_is_on_its_disks(node):

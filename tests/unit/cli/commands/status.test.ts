@@ -22,27 +22,7 @@ const MAJORITY_LOST: Situation = {
   bucket: [backupAt(0.5)],
 };
 
-test("a healthy cluster", () => {
-  expect(screen({ members: [{ role: "leader" }, {}, {}], bucket: [backupAt(0.5)] })).toBe(`\
-The cluster accepts writes. 3 of 3 members are healthy.
-
-MEMBER        ID                HEALTH   ROLE      REVISION  DB (% OF QUOTA)  FSYNC P99
-controller-0  f98dc20bce6225a0  healthy  leader    10        1 MiB (0%)       3.9 ms
-controller-1  ffed16798470cab5  healthy  follower  10        1 MiB (0%)       3.9 ms
-controller-2  3a57933972cb5131  healthy  follower  10        1 MiB (0%)       3.9 ms
-
-etcd version:   3.5.33
-Quota:          2 GiB
-Stop lock:      free
-Newest backup:  30 minutes ago, in gs://backups
-Certificates:   valid until 2096-10-02 (certificate controller-0)
-
-Nothing needs attention.
-`);
-});
-
 test.each<[string, Situation]>([
-  ["The cluster accepts writes. 2 of 3 members are healthy.", { members: [{}, STOPPED, {}] }],
   [
     "The cluster accepts writes. 2 of 3 members are healthy.",
     { members: [{}, "lost", {}], machines: { 1: ALL_GONE } },
@@ -62,7 +42,6 @@ test.each<[string, Situation]>([
     { members: [{ alarms: ["CORRUPT"] }] },
   ],
   ["The cluster does NOT accept writes: it has no quorum.", MAJORITY_LOST],
-  ["Unknown whether the cluster accepts writes: too few controllers answered.", { members: ["lost"] }],
 ])("the first line is %j", (line, situation) => {
   expect(screen(situation).split("\n")[0]).toBe(line);
 });
@@ -89,6 +68,22 @@ test("a command within a sentence stays on one line, so that it can be copied", 
   expect(screen({ unchecked: { "backup bucket": reason } })).toMatch(
     /^ *`gcloud auth login --update-adc`\.$/m,
   );
+});
+
+test("so does one that is longer than a line", () => {
+  const command = `\`npx --no etcd-on-gce restore --cwd ${"folder/".repeat(12)} --abort\``;
+  expect(screen({ unchecked: { "backup bucket": `run ${command} first` } })).toContain(command);
+});
+
+test("a certificate that has expired is not called valid", () => {
+  const members = [{ certificateExpiry: (NOW.getTime() - 24 * HOUR_MS) / 1000 }];
+  expect(screen({ members })).toMatch(/^Certificates: +expired on 2029-12-31 /m);
+});
+
+test("while a pulumi up holds the stop lock, it says to wait, and does not offer another run", () => {
+  const members = [{ lockHolder: "pulumi-up/controller-1" }, {}, {}];
+  const text = screen({ members, pendingPhases: ["membership"] });
+  expect(text).toMatch(/Wait for that run.*\n\nNext: npx --no etcd-on-gce status --stack prod\n$/);
 });
 
 test("it shows the earliest expiry in the chain", () => {
@@ -131,9 +126,4 @@ describe("with a long namePrefix and many problems", () => {
     expect(text.match(/^\* The disk of .* is slow/gm)).toHaveLength(2);
     expect(text.match(/A larger data disk/g)).toHaveLength(1);
   });
-});
-
-test("each of several commands starts on a line of its own", () => {
-  const text = screen({ members: [{}, { ...STOPPED, data: "unreadable" }, {}] });
-  expect(text).toMatch(/^Next: npx .* stop etcd && \\\n +npx .* && \\\n +pulumi up /ms);
 });

@@ -69,6 +69,7 @@ export function evidenceOf(situation: Situation = {}): Evidence {
     bucket: bucket && {
       name: situation.bucketName ?? "backups",
       intervalMinutes,
+      writers: {},
       contents: typeof bucket === "string" ? bucket : bucket.map(stored),
     },
     recordedExpiry: situation.recordedExpiry ?? {},

@@ -207,6 +207,14 @@ describe("without a quorum", () => {
     expect(next).toContain("journalctl -u etcd ");
   });
 
+  test("so are members whose peer ports are all blocked, but not one whose peers hang", () => {
+    const leaderless = { ...NO_QUORUM, state: "unhealthy", hasLeader: false } as const;
+    const hung = { ...STOPPED, state: "unhealthy" } as const;
+    const { ids } = judged({ members: [leaderless, leaderless, leaderless] });
+    expect(ids).toEqual(["no-quorum", ...Array(3).fill("member-isolated")]);
+    expect(judged({ members: [leaderless, hung, hung] }).ids).not.toContain("member-isolated");
+  });
+
   test("an expired certificate is named before the members that it has broken", () => {
     const broken = {
       ...NO_QUORUM,
