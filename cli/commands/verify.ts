@@ -62,7 +62,6 @@ export async function runVerify(
       withRefreshes(compared, history, state, options),
     ),
   ]);
-  // The key comes first, because most other fixes run `pulumi up`, which would re-encrypt the state.
   const cloud = {
     differences: [...stackKey.differences, ...resources.differences],
     unchecked: { ...stackKey.unchecked, ...resources.unchecked },

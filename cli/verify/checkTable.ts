@@ -5,6 +5,8 @@ import { SAME_DATA } from "../health/consistency";
 import type { FindingId } from "../health/finding";
 import { PATHS } from "../health/paths";
 
+export type Need = "VM" | "etcd" | "quorum";
+
 export interface CheckRules {
   /**
    * Who has to answer for a cell to say `ok`:
@@ -15,6 +17,17 @@ export interface CheckRules {
    * - `cloud`: Google Cloud.
    */
   readonly by: "node" | "tool" | "members" | "cloud";
+  /**
+   * What the check needs of a controller besides that answer. Without it, the check has not run there, and the finding
+   * that says what is missing stands alone.
+   *
+   * - `VM`: the VM exists.
+   * - `etcd`: etcd is running, and answers.
+   * - `quorum`: it also belongs to a quorum.
+   */
+  readonly needs?: Need;
+  /** If only a part of the check has that need: the one difference that means nothing without it. */
+  readonly neededFor?: DifferenceId;
   /** The row is left out unless the cluster has backups, or unless the check has found something. */
   readonly onlyWith?: "backups" | "findings";
 }
@@ -28,18 +41,19 @@ export const CHECKS = {
   files: { by: "node" },
   unit: { by: "node" },
   release: { by: "node" },
-  process: { by: "node" },
-  certificates: { by: "node" },
+  process: { by: "node", needs: "etcd" },
+  certificates: { by: "node", needs: "etcd", neededFor: "certificate-not-served" },
   "data disk": { by: "node" },
-  database: { by: "tool" },
-  version: { by: "node" },
-  health: { by: "node" },
+  database: { by: "tool", needs: "etcd" },
+  version: { by: "node", needs: "etcd" },
+  health: { by: "node", needs: "quorum", neededFor: "check-failed" },
   crashes: { by: "tool" },
   "boot disk": { by: "tool" },
   backups: { by: "tool", onlyWith: "backups" },
   reboot: { by: "tool" },
-  "member list": { by: "tool" },
-  "one cluster": { by: "tool" },
+  // Some versions of etcd list the members without a quorum, and a list that differs may be why it is missing.
+  "member list": { by: "tool", needs: "quorum", neededFor: "check-failed" },
+  "one cluster": { by: "tool", needs: "etcd" },
   [PATHS]: { by: "members" },
   [SAME_DATA]: { by: "members" },
   "brought up": { by: "tool" },
@@ -49,7 +63,7 @@ export const CHECKS = {
   addresses: { by: "cloud" },
   disks: { by: "cloud" },
   "VM properties": { by: "cloud" },
-  metadata: { by: "cloud" },
+  metadata: { by: "cloud", needs: "VM" },
   "API servers": { by: "tool", onlyWith: "findings" },
 } as const satisfies Record<string, CheckRules>;
 

@@ -1,6 +1,8 @@
 import type { CheckReport } from "../../client/requests";
 import { isRenewalPending } from "../../core/etcd/renewalDeadline";
 import { type Target, toolCommand } from "../../core/toolCommand";
+import type { Evidence } from "../health/evidence";
+import { serving } from "../members/survey";
 import type { Check, DifferenceId } from "./checkTable";
 import type { DeclaredCluster, DeclaredMember } from "./declared";
 
@@ -46,7 +48,7 @@ export function nodeDifferences(
 function fixOf(id: DifferenceId, { controller }: DeclaredMember, target: Target): string | undefined {
   switch (id) {
     case "unit-drop-in":
-      return "remove the drop-in and run `systemctl daemon-reload`; `pulumi up` does not remove drop-ins";
+      return "on the controller, remove the drop-in and run `sudo systemctl daemon-reload`; `pulumi up` does not remove drop-ins";
     // `install` restores the rules too, but only while root can still reach the metadata server.
     case "metadata-rule-missing":
       return toolCommand(`ssh ${controller} sudo systemctl restart etcd-node-metadata`, target);
@@ -62,13 +64,21 @@ function fixOf(id: DifferenceId, { controller }: DeclaredMember, target: Target)
   }
 }
 
-/** Checks that all members report the same cluster ID and leader. */
-export function clusterDifferences(nodes: ReadonlyMap<string, CheckReport>): Difference[] {
+/** Checks that the members report the same cluster ID, and that those with a quorum report the same leader. */
+export function clusterDifferences(
+  nodes: ReadonlyMap<string, CheckReport>,
+  { members }: Evidence,
+): Difference[] {
+  const healthy = serving(members).map(({ controller }) => controller.name);
   return (["cluster", "leader"] as const).flatMap((name) => {
-    const values = [...nodes].map(([controller, node]) => [controller, node[name] || "none"] as const);
-    const allAgree = new Set(values.map(([, value]) => value)).size <= 1;
-    const isKnown = values.every(([, value]) => !["none", "0"].includes(value));
-    if (allAgree && isKnown) return [];
+    const values = [...nodes]
+      .filter(
+        ([controller, node]) => node[name] !== "" && (name === "cluster" || healthy.includes(controller)),
+      )
+      .map(([controller, node]) => [controller, node[name]] as const);
+    const distinct = new Set(values.map(([, value]) => value));
+    // etcd reports the leader as 0 while there is none.
+    if (distinct.size <= 1 && !distinct.has("0")) return [];
     const found = values.map(([controller, value]) => `${controller}: ${value}`).join(", ");
     const [id, what, guide] =
       name === "leader"

@@ -95,16 +95,13 @@ async function checkResource(
     };
   }
   if (!live) {
-    const what = (check: Check): string => (check === "metadata" ? `metadata of ${subject}` : subject);
-    const differences = checks.map((check) =>
-      located(check, {
-        id: "cloud-resource-deleted",
-        what: what(check),
-        declared: "exists",
-        found: "deleted",
-      }),
-    );
-    return { differences, unchecked: {} };
+    const deleted = {
+      id: "cloud-resource-deleted",
+      what: subject,
+      declared: "exists",
+      found: "deleted",
+    } as const;
+    return { differences: [located(kind.check, deleted)], unchecked: {} };
   }
 
   // The other inputs that are left out here tell the provider what to do, and are not properties of the resource.
@@ -112,7 +109,9 @@ async function checkResource(
     kind.declared?.(resource) ?? resource.inputs;
   const { differences, unanswered } = compareInputs(inputs, live, kind.unset);
   const fix = cloudFix(resource, differences, refresh);
-  const ofMetadata = checks.includes("metadata") ? metadataDifferences(subject, metadata, live.metadata) : [];
+  const ofMetadata = checks.includes("metadata")
+    ? metadataDifferences(subject, metadata, live.metadata, refresh)
+    : [];
   return {
     differences: [
       ...differences.map((difference) => located(kind.check, explain(difference, subject, fix))),

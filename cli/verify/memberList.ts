@@ -1,17 +1,23 @@
 import { type Member, parseMemberList } from "../../core/contract/memberList";
-import type { Difference } from "./checks";
+import { type Target, toolCommand } from "../../core/toolCommand";
+import { type Difference, SEE_TROUBLESHOOTING } from "./checks";
 import type { DeclaredCluster } from "./declared";
 
 /** Compares the member list that one member reports with the declared list. */
-export function memberDifferences(cluster: DeclaredCluster, list: string): Difference[] {
+export function memberDifferences(cluster: DeclaredCluster, list: string, target: Target): Difference[] {
+  const what = "member list";
+  if (list === "")
+    return [
+      { id: "check-failed", what, declared: "an answer", found: "no answer", fix: SEE_TROUBLESHOOTING },
+    ];
   const declared = declaredMembers(cluster);
-  const live = list === "" ? [] : parseMemberList(list);
-  const fix = list === "" ? "see docs/operate/troubleshooting.md" : peerUrlFixes(declared, live);
+  const live = parseMemberList(list);
+  const fix = peerUrlFixes(declared, live, target);
   const difference: Difference = {
     id: "member-list-differs",
-    what: "member list",
+    what,
     declared: lines(declared),
-    found: lines(live) || "no answer",
+    found: lines(live),
   };
   return difference.declared === difference.found ? [] : [{ ...difference, ...(fix ? { fix } : {}) }];
 }
@@ -25,11 +31,11 @@ function declaredMembers({ memberList, members }: DeclaredCluster): readonly Mem
 }
 
 /** Returns the commands that restore the declared peer URLs. No phase does this itself. */
-function peerUrlFixes(declared: readonly Member[], live: readonly Member[]): string {
+function peerUrlFixes(declared: readonly Member[], live: readonly Member[], target: Target): string {
   return declared
     .filter(({ id, peerUrls }) => live.some((m) => m.id === id && `${m.peerUrls}` !== `${peerUrls}`))
-    .map(({ id, peerUrls }) => `run \`etcdctl member update ${id} --peer-urls=${peerUrls}\` on a controller`)
-    .join("; ");
+    .map(({ id, peerUrls }) => toolCommand(`etcdctl member update ${id} --peer-urls=${peerUrls}`, target))
+    .join(" && ");
 }
 
 function lines(members: readonly Member[]): string {

@@ -1,8 +1,18 @@
 import { at, record } from "../../core/json";
+import { RESERVED_METADATA_KEYS } from "../../core/settings/vmAttributes";
 import type { Difference } from "./checks";
 
-/** Compares a VM's metadata with Google's answer. Never prints a value: the startup script contains the private host key. */
-export function metadataDifferences(vm: string, metadata: unknown, answer: unknown): Difference[] {
+/**
+ * Compares a VM's metadata with Google's answer. Never prints a value: the startup script contains the private host key.
+ *
+ * @param refresh the command line of `pulumi up --refresh`.
+ */
+export function metadataDifferences(
+  vm: string,
+  metadata: unknown,
+  answer: unknown,
+  refresh: string,
+): Difference[] {
   const declared = record(metadata);
   const items = at(answer, "items");
   const actual = Object.fromEntries(
@@ -23,9 +33,17 @@ export function metadataDifferences(vm: string, metadata: unknown, answer: unkno
         what: `metadata ${key} of ${vm}`,
         declared: want ? "as Pulumi set it" : "not set",
         found,
+        fix:
+          want === "" && isAllowedInSettings(key)
+            ? `to keep the key, first add it to the setting vmMetadata, or this command removes it: ${refresh}`
+            : refresh,
       },
     ];
   });
+}
+
+function isAllowedInSettings(key: string): boolean {
+  return !RESERVED_METADATA_KEYS.some((reserved) => reserved.toLowerCase() === key.toLowerCase());
 }
 
 /** Each line is `USER:KEY`. `gcloud compute ssh` appends one, which grants root access. */

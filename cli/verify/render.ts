@@ -1,23 +1,63 @@
 import { printable } from "../../core/printable";
 import { formatTable } from "../format";
-import type { VerifyReport } from "./report";
+import type { DifferenceId } from "./checkTable";
+import type { ReportedFinding, VerifyReport } from "./report";
 
-/** Renders the table, and then each difference with its fix. */
+/** These fail `verify` because something is unknown. They do not show that anything differs. */
+const NO_ANSWER: readonly DifferenceId[] = [
+  "member-unreachable",
+  "check-failed",
+  "alarms-unknown",
+  "expiry-unknown",
+];
+
+/** The same finding in one or more places. */
+type Group = readonly [ReportedFinding, ...ReportedFinding[]];
+
+/** Renders the table, and then each fault with its fix. */
 export function renderText({ controllers, rows, findings, unchecked, notes }: VerifyReport): string {
   const table = formatTable([["", ...controllers], ...rows.map(({ check, cells }) => [check, ...cells])]);
-  const details = findings.flatMap(({ where, what, declared, found, fix }) => [
-    `${where}: ${printable(what)}`,
+  const groups = groupBy(
+    findings.filter(({ isConsequence }) => !isConsequence),
+    ({ id, what, declared, fix }) => JSON.stringify([id, what, declared, fix]),
+  );
+  const skipped = groupBy(Object.entries(unchecked), ([, why]) => why).map(
+    (group) => `Not checked: ${group.map(([check]) => check).join(", ")}: ${printable(group[0][1])}`,
+  );
+  const advice = notes.map((note) => `Note: ${printable(note)}`);
+  const verdict = verdictOf(groups, skipped.length > 0);
+  return `${[table, ...groups.flatMap(detailsOf), ...advice, ...skipped, verdict].join("\n")}\n`;
+}
+
+function detailsOf(group: Group): string[] {
+  const [{ what, declared, fix }] = group;
+  const places = new Set(group.map(({ where }) => where));
+  const values = groupBy(group, ({ found }) => found).map(([{ found }]) => found);
+  return [
+    `${[...places].join(", ")}: ${printable(what)}`,
     `  declared: ${printable(declared)}`,
-    `  found:    ${printable(found)}`,
+    ...values.map((found) => `  found:    ${printable(found)}`),
     `  fix:      ${printable(fix)}`,
     "",
-  ]);
-  const skipped = Object.entries(unchecked).map(([check, why]) => `Not checked: ${check}: ${printable(why)}`);
-  const advice = notes.map((note) => `Note: ${printable(note)}`);
-  const count = findings.filter(({ isReminder }) => !isReminder).length;
-  const verdict =
-    count > 0
-      ? `${count} ${count === 1 ? "difference" : "differences"} between the declared and the running cluster.`
-      : `Everything ${skipped.length > 0 ? "that was checked " : ""}is as declared.`;
-  return `${[table, ...details, ...advice, ...skipped, verdict].join("\n")}\n`;
+  ];
+}
+
+function verdictOf(groups: readonly Group[], hasSkipped: boolean): string {
+  const failures = groups.filter((group) => group.some(({ isReminder }) => !isReminder));
+  const count = failures.filter(([{ id }]) => !NO_ANSWER.includes(id)).length;
+  if (failures.length === 0) return `Everything ${hasSkipped ? "that was checked " : ""}is as declared.`;
+  if (count === 0) return "The cluster could not be verified, because some checks got no answer.";
+  const differences = `${count} ${count === 1 ? "difference" : "differences"} between the declared and the running cluster.`;
+  return count < failures.length ? `${differences} Some checks got no answer.` : differences;
+}
+
+/** Keeps the order in which each key first appears. */
+function groupBy<T>(items: readonly T[], keyOf: (item: T) => string): [T, ...T[]][] {
+  const groups = new Map<string, [T, ...T[]]>();
+  for (const item of items) {
+    const group = groups.get(keyOf(item));
+    if (group) group.push(item);
+    else groups.set(keyOf(item), [item]);
+  }
+  return [...groups.values()];
 }

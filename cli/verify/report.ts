@@ -1,13 +1,11 @@
 import type { CheckReport } from "../../client/requests";
 import { releaseAdvice } from "../../core/etcd/defects";
-import { pulumiCommand } from "../../core/toolCommand";
+import { pulumiCommand, type Target } from "../../core/toolCommand";
 import { checkOf, type Evidence } from "../health/evidence";
-import { fixOf } from "../health/finding";
 import { assess } from "../health/health";
 import { PATHS, probedMembers } from "../health/paths";
-import { splitFindings } from "../health/split";
-import { stepByHand } from "../members/machines";
 import { reached, serving } from "../members/survey";
+import { causeOf, mayExplain } from "./causes";
 import {
   clusterDifferences,
   type Difference,
@@ -17,11 +15,12 @@ import {
   pendingRenewals,
   SEE_TROUBLESHOOTING,
 } from "./checks";
-import { CHECKS, type Check, checksWhere, type DifferenceId } from "./checkTable";
+import { CHECKS, type Check, checksWhere } from "./checkTable";
 import type { CloudResult } from "./cloud";
 import type { DeclaredCluster } from "./declared";
 import { asDifference, CLUSTER } from "./healthRows";
 import { memberDifferences } from "./memberList";
+import { canRun, wasCompared } from "./needs";
 import type { Answer } from "./runChecks";
 
 /** What was found out about the running cluster. */
@@ -32,12 +31,17 @@ export interface LiveState {
   readonly cloud: CloudResult;
 }
 
+export interface ReportedFinding extends Required<LocatedDifference> {
+  /** It follows from another finding, and has that one's fix. Only the JSON lists it. */
+  readonly isConsequence: boolean;
+}
+
 /** The outcome of a verification. */
 export interface VerifyReport {
   readonly controllers: readonly string[];
   /** Rows of the table: a check and its result on each controller. */
   readonly rows: readonly { readonly check: string; readonly cells: readonly Cell[] }[];
-  readonly findings: readonly Required<LocatedDifference>[];
+  readonly findings: readonly ReportedFinding[];
   /** The checks that could not run, each with the reason. */
   readonly unchecked: CloudResult["unchecked"];
   /** Advice about what is declared. It is kept out of the findings, which scripts expect to be empty for a sound cluster. */
@@ -48,22 +52,6 @@ export interface VerifyReport {
 /** `due` is a reminder, not drift. `-` means that the check could not run. */
 export type Cell = "ok" | "DRIFT" | "due" | "-";
 
-/** The rows whose health findings are listed before their symptoms, because the operator starts with the first fix. */
-const CAUSES: readonly Check[] = ["one cluster", "reached by SSH", "data disk", "boot disk", "brought up"];
-
-/** The rows that fail while a firewall rule is missing or wrong. */
-const SYMPTOMS_OF_FIREWALL: readonly Check[] = [
-  "reached by SSH",
-  "version",
-  "health",
-  PATHS,
-  "member list",
-  "one cluster",
-];
-
-/** Running a member's phases again is the usual fix, but not for the symptoms of these findings. */
-const BLOCKS_PHASES: readonly DifferenceId[] = ["data-unreadable", "data-disk-unmounted"];
-
 /**
  * Compares the running cluster with what is declared.
  *
@@ -72,28 +60,27 @@ const BLOCKS_PHASES: readonly DifferenceId[] = ["data-unreadable", "data-disk-un
 export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 0): VerifyReport {
   const { evidence, cloud } = live;
   const { nodes, failures } = reportsIn(cluster, live);
-  const health = assess(evidence, expiryDays).findings.flatMap(asDifference);
+  const health = assess(evidence, expiryDays);
+  const shared = [...new Set([...health.actionable, ...health.findings])].flatMap(asDifference);
   const ofCluster = (check: Check, differences: readonly Difference[]): LocatedDifference[] =>
     differences.map((difference) => ({ where: CLUSTER, check, ...difference }));
-  const isCause = ({ id, check }: LocatedDifference) => CAUSES.includes(check) || BLOCKS_PHASES.includes(id);
-  const blockingFix = ({ where, fix }: LocatedDifference) =>
-    fix ? undefined : health.find((cause) => cause.where === where && BLOCKS_PHASES.includes(cause.id))?.fix;
-  const findings = [
+  const own = [
     ...cloud.differences,
-    ...health.filter(isCause),
     ...failures,
     ...reportedDifferences(cluster, nodes, evidence).filter(
-      ({ id, where }) => !health.some((finding) => finding.id === id && finding.where === where),
+      ({ id, where }) => !shared.some((finding) => finding.id === id && finding.where === where),
     ),
-    ...health.filter((finding) => !isCause(finding)),
-    ...ofCluster("one cluster", clusterDifferences(nodes)),
+    ...ofCluster("one cluster", clusterDifferences(nodes, evidence)),
     ...ofCluster("expiry", missingExpiry(evidence.recordedExpiry)),
     ...ofCluster("API servers", pendingRenewals(cluster, evidence.now)),
-  ].map((finding) => ({
-    isReminder: false,
-    ...finding,
-    fix: blockingFix(finding) ?? fixFor(finding, cluster, live),
-  }));
+  ];
+  const findings = inOrderOfRepair(shared, own)
+    .map((finding): ReportedFinding => {
+      const cause = causeOf(finding, shared, evidence);
+      const fix = fixFor(cause ?? finding, cluster, live);
+      return { isReminder: false, ...finding, fix, isConsequence: cause !== undefined };
+    })
+    .sort((a, b) => rankOf(a) - rankOf(b));
   return {
     controllers: cluster.members.map(({ controller }) => controller),
     rows: rowsOf(cluster, nodes, findings, live),
@@ -102,6 +89,24 @@ export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 
     notes: notesAbout(cluster),
     hasDrift: findings.some(({ isReminder }) => !isReminder),
   };
+}
+
+/** The operator starts with the first command, so that is the one that `status` gives, unless `verify` has found a cause. */
+function inOrderOfRepair(
+  shared: readonly LocatedDifference[],
+  own: readonly LocatedDifference[],
+): LocatedDifference[] {
+  const withSuspects = shared.flatMap((finding) => [
+    ...own.filter((each) => mayExplain(each, finding)),
+    finding,
+  ]);
+  return [...new Set([...withSuspects, ...own])];
+}
+
+function rankOf({ id, isConsequence, isReminder }: ReportedFinding): number {
+  // Most other fixes run `pulumi up`, which would re-encrypt the state.
+  if (id === "state-key-differs") return 0;
+  return isConsequence ? 3 : isReminder ? 2 : 1;
 }
 
 /** The members have different releases after an upgrade that stopped halfway. */
@@ -136,24 +141,27 @@ function reportsIn({ members }: DeclaredCluster, { evidence, answers }: LiveStat
 function reportedDifferences(
   cluster: DeclaredCluster,
   nodes: ReadonlyMap<string, CheckReport>,
-  { target }: Evidence,
+  evidence: Evidence,
 ): LocatedDifference[] {
+  const { target } = evidence;
   return checksWhere(({ by }, check) => by === "node" || check === "member list").flatMap((check) =>
     cluster.members.flatMap((member) => {
       const node = nodes.get(member.controller);
       if (!node) return [];
       const differences =
         check === "member list"
-          ? listDifferences(cluster, node)
+          ? listDifferences(cluster, node, target)
           : nodeDifferences(check, node, member, target);
-      return differences.map((difference) => ({ where: member.controller, check, ...difference }));
+      return differences
+        .map((difference): LocatedDifference => ({ where: member.controller, check, ...difference }))
+        .filter((difference) => wasCompared(difference, evidence));
     }),
   );
 }
 
-function listDifferences(cluster: DeclaredCluster, { members }: CheckReport): Difference[] {
+function listDifferences(cluster: DeclaredCluster, { members }: CheckReport, target: Target): Difference[] {
   try {
-    return memberDifferences(cluster, members.join("\n"));
+    return memberDifferences(cluster, members.join("\n"), target);
   } catch (error) {
     const found = (error as Error).message;
     return [
@@ -173,19 +181,10 @@ function fixFor(
   cluster: DeclaredCluster,
   { evidence, cloud }: LiveState,
 ): string {
-  // Any other fix could discard the writes that only one part of a split cluster has.
-  const [split] = splitFindings(evidence);
-  if (split && ["member list", "one cluster"].includes(finding.check)) return fixOf(split);
-  // Pulumi would give a VM that has lost its data disk a new one, which nothing sets up.
-  const machine = evidence.machines.get(finding.where);
-  if (machine?.vmStatus && !machine.hasDisk) return fixOf(stepByHand(finding.where, machine));
-  // Running a member's phases again cannot help while a firewall rule is missing or wrong.
-  const rule = cloud.differences.find(({ check }) => check === "firewall");
-  if (rule && SYMPTOMS_OF_FIREWALL.includes(finding.check))
-    return `first restore the ${rule.what}: ${rule.fix}`;
+  // The finding's own advice, such as resetting a VM, cannot help while a firewall rule is missing or wrong.
+  const rule = cloud.differences.find((each) => each.check === "firewall" && mayExplain(each, finding));
+  if (rule) return `first restore the ${rule.what}: ${rule.fix}`;
   if (finding.fix) return finding.fix;
-  // An `up` that stopped halfway leaves differences on every member, and finishing it removes them all.
-  if (evidence.pendingPhases.length > 0) return pulumiCommand("up", evidence.target);
   // Replacing a phase's Command runs that phase again, and every phase after it.
   const member = cluster.members.find(({ controller }) => controller === finding.where);
   return pulumiCommand(`up --replace '**::${member?.install ?? cluster.membership}'`, evidence.target);
@@ -200,6 +199,7 @@ function rowsOf(
   const cell = (check: Check, controller: string): Cell => {
     const found = findings.filter((f) => f.check === check && [controller, CLUSTER].includes(f.where));
     if (found.length > 0) return found.every(({ isReminder }) => isReminder) ? "due" : "DRIFT";
+    if (!canRun(check, controller, evidence)) return "-";
     if (CHECKS[check].by === "cloud") return cloud.unchecked[check] === undefined ? "ok" : "-";
     const compared = (check === PATHS ? probedMembers : serving)(evidence.members).map(
       (each) => each.controller.name,

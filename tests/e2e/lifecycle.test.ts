@@ -234,8 +234,8 @@ describe("verify", () => {
     const stopped = await verify();
     await lab.onHost("controller-2", "systemctl", "start", "etcd");
     expect(stopped.status).toBe(1);
-    expect(stopped.output).toContain("controller-2: unit ActiveState\n");
     expect(stopped.output).toContain("controller-2: endpoint health\n");
+    expect(stopped.output).toContain("\n1 difference between");
 
     await lab.onHost("controller-0", "systemctl", "stop", "ssh");
     const silent = await verify();

@@ -1,11 +1,18 @@
 """What a controller reports about itself to `verify`."""
 
+import shutil
+
 import pytest
 from fake_controller import DATABASE
 
 LIB = "/usr/local/lib/etcd-node"
 METADATA_UNIT = "etcd-node-metadata.service"
 SSHD_SETTINGS = "/etc/ssh/sshd_config.d/10-etcd-node.conf"
+
+
+@pytest.fixture(autouse=True)
+def database_belongs_to_etcd(node):
+    shutil.chown(node.path(DATABASE), "etcd", "etcd")
 
 
 def differences(node):
@@ -57,6 +64,13 @@ def test_a_check_without_an_answer_is_a_difference_and_hides_no_other(node):
     node.etcd.stop("failed")
     node.remove(DATABASE)
     assert {"unit: unit ActiveState", "version: version"} <= set(differences(node))
+
+
+def test_a_stopped_member_reports_a_database_that_etcd_does_not_own(node):
+    node.etcd.stop("failed")
+    assert node.check()["data disk"] == []
+    shutil.chown(node.path(DATABASE), "root", "root")
+    assert [(declared, found) for _, _, declared, found in node.check()["data disk"]] == [("etcd:etcd", "root:root")]
 
 
 def test_a_member_that_exited_as_removed_is_reported(node):

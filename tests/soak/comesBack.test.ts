@@ -78,8 +78,8 @@ test("etcd does not start without its data: systemd stops retrying, and verify n
   expect([await show("ActiveState"), await show("Result")]).toEqual(["inactive", "exec-condition"]);
   expect(Number(await show("NRestarts")) - before).toBeLessThanOrEqual(1);
   const { output } = await lab.run("verify");
-  expect(output).toMatch(/controller-1: write-ahead log\n.*\n.*missing/);
-  await lab.mustUp({}, "--replace", "**::member-1-install");
+  expect(output).toMatch(/controller-1 has no data\.\n.*--replace '\*\*::member-1-converge'/);
+  await lab.mustUp({}, "--replace", "**::member-1-converge");
   await expectWhole();
 }, 600_000);
 

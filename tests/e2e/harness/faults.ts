@@ -62,11 +62,12 @@ export async function repair(
     const { status, output } = await lab.run("verify");
     // After an `up` that the fault has stopped, the remedy is to finish that run.
     const isUnfinished = /^brought up +DRIFT/m.test(output);
-    const remedy = isUnfinished ? "Run `pulumi up`" : `pulumi up --replace '**::${memberOf(host)}-install'`;
+    const phase = `**::${memberOf(host)}-${fault.takesData ? "converge" : "install"}`;
+    const remedy = isUnfinished ? "Run `pulumi up`" : `pulumi up --replace '${phase}'`;
     // An `up` that ran into the fault may have fixed it already.
     if (status !== 0) {
       if (!output.includes(remedy)) throw new Error(`verify does not say how to repair ${host}:\n${output}`);
-      await reinstall(lab, host, settingsBefore);
+      await runAgain(lab, phase, settingsBefore);
     }
   }
   await untilWell(lab, host);
@@ -75,8 +76,8 @@ export async function repair(
 }
 
 /** Follows docs/operate/replace-member.md: if a change is refused while the member is down, revert it first. */
-async function reinstall(lab: Lab, host: string, settingsBefore: string): Promise<void> {
-  const again = ["--replace", `**::${memberOf(host)}-install`];
+async function runAgain(lab: Lab, phase: string, settingsBefore: string): Promise<void> {
+  const again = ["--replace", phase];
   const { status, output } = await lab.up({}, ...again);
   if (status === 0) return;
   const declared = lab.settings();

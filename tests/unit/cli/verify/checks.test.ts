@@ -22,6 +22,7 @@ test("a node's difference keeps its ID, and gets a manual fix only where the pha
       found: "failed",
       fix: "pulumi up --replace '**::member-1-install' --stack prod",
       isReminder: false,
+      isConsequence: false,
     },
   ]);
   expect(found(differing("unit", "unit-drop-in", "any wording", "", "/etc/x.conf"))).toMatchObject([
@@ -70,8 +71,8 @@ test("every difference of a VM whose data disk was deleted has the fix that stat
     /--no-deletion-protection && gcloud compute instances delete controller-1 /,
   );
   expect(findings).toMatchObject([
-    { id: "cloud-resource-deleted", fix },
     { id: "disk-missing", fix },
+    { id: "cloud-resource-deleted", fix },
     { id: "unit-state", fix },
   ]);
 });
@@ -98,7 +99,7 @@ test.each(["https://controller-2:2380", "https://10.240.0.12:2380,https://contro
     expect(withMembers(list)).toMatchObject([
       {
         check: "member list",
-        fix: "run `etcdctl member update 3a57933972cb5131 --peer-urls=https://10.240.0.12:2380` on a controller",
+        fix: "npx --no etcd-on-gce etcdctl --stack prod member update 3a57933972cb5131 --peer-urls=https://10.240.0.12:2380",
       },
     ]);
   },
@@ -119,7 +120,6 @@ test("a member that has renamed itself is drift, whether before or after the las
 test.each([
   ["cluster", "1", "cluster ID"],
   ["leader", "1", "leader"],
-  ["leader", "", "leader"],
 ])("members that report a different %s (%j) are not one cluster", (fact, value, what) => {
   expect(found(report({ [fact]: value }))).toMatchObject([{ where: "cluster", check: "one cluster", what }]);
 });

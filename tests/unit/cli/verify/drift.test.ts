@@ -53,7 +53,7 @@ test.each<[string, Changes, string]>([
     metadata({ "ssh-keys": "deploy:ssh-ed25519 A\nann:ssh-rsa B" }),
     "extra keys for ann",
   ],
-  ["metadata shutdown-script of VM controller-1", metadata({ "shutdown-script": "true" }), "a value"],
+  ["metadata serial-port-enable of VM controller-1", metadata({ "serial-port-enable": "true" }), "a value"],
   ["disk controller-1-etcd-data (size)", { disk: { sizeGb: "20" } }, "20"],
   ["address controller-1", { address: null }, "deleted"],
 ])("%s is drift on its controller after %j", async (what, changes, found) => {
@@ -210,14 +210,6 @@ describe("the image", () => {
 test("the fix names the stack that was verified, which may not be the selected one", async () => {
   const { differences } = await checkCloud(STATE, readerOf({ rule: null }), { stack: "prod" });
   expect(differences).toMatchObject([{ fix: "pulumi up --refresh --stack prod" }]);
-});
-
-test("neither row of a deleted VM is ok", async () => {
-  const { differences } = await check({ vm: null });
-  expect(differences.map(({ check, found }) => `${check}: ${found}`)).toEqual([
-    "VM properties: deleted",
-    "metadata: deleted",
-  ]);
 });
 
 test("an input that only a transform sets is compared too", async () => {
