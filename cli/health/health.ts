@@ -96,7 +96,7 @@ function unfinishedUpFindings({ members, pendingPhases, target }: Evidence): Fin
         ? waitForRun(target)
         : {
             advice:
-              "If a colleague or a workflow is still running it, wait for that run. If it has failed, fix the cause, and a new run continues where it stopped.",
+              "If a colleague or a workflow is still running it, wait for that run, and start no other. If it has failed, fix the cause first. A new run continues where the last one stopped.",
             command: pulumiCommand("up", target),
           }),
     },

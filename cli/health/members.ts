@@ -76,8 +76,10 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Diagnosis | undefine
   if (ofData) return ofData;
   // A controller only probes the client ports, so it reports a blocked peer port as `unhealthy`.
   const lacksLeader = status.state === "no-quorum" || status.hasLeader === false;
-  // A member without a leader is only at fault if enough members are running to elect one.
-  const running = reached(evidence.members).filter((other) => other.status.clusterId !== null);
+  // A member without a leader is only at fault if enough members are running to elect one. One that hangs is not.
+  const running = reached(evidence.members).filter(
+    ({ status: other }) => other.state === "no-quorum" || other.clusterId !== null,
+  );
   if (lacksLeader && (hasQuorum(evidence) || isMajority(running, evidence)))
     return {
       id: "member-isolated",
@@ -91,7 +93,7 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Diagnosis | undefine
   return {
     id: isStopped ? "member-stopped" : "member-unhealthy",
     problem: `etcd on ${name} is ${isStopped ? "stopped. Its VM is running" : "running, but is not healthy"}.`,
-    advice: `Read its log, and then ${isStopped ? "start etcd or fix the error that it shows" : "look up what you see"}: docs/operate/member-down.md#etcd-is-stopped-or-unhealthy`,
+    advice: `Read its log. ${isStopped ? "If that shows no error, start etcd" : "If it logs nothing new, etcd is hung"}: docs/operate/member-down.md#etcd-is-stopped-or-unhealthy`,
     command: readLog,
   };
 }

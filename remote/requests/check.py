@@ -24,7 +24,7 @@ from host.metadata import metadata
 from host.openssl import has_matching_key, is_valid_now
 from host.paths import BIN, DATABASE, DATA_DIR, DROP_IN, ETC, LIB, RELEASES, SSHD_SETTINGS, UNIT
 from host.process import output_of
-from host.systemd import is_awaiting_restart, is_down, variables
+from host.systemd import etcd_state, variables
 from inputs import Check
 
 Differences = Iterator[answers.Difference]
@@ -130,7 +130,7 @@ def data_disk(_: Check) -> Differences:
         return
     yield "file-changed", str(DATA_DIR), "0700 etcd:etcd", access_to(DATA_DIR)
     # An offline tool that is run with sudo, such as `etcdutl defrag`, leaves a file that etcd cannot open.
-    if (is_down() or is_awaiting_restart()) and DATABASE.exists():
+    if etcd_state() != "active" and DATABASE.exists():
         yield "file-changed", str(DATABASE), "etcd:etcd", access_to(DATABASE).split()[1]
     yield "wal-missing", "write-ahead log", "present", "present" if has_wal() else "missing"
 

@@ -207,6 +207,11 @@ describe("without a quorum", () => {
     expect(next).toContain("journalctl -u etcd ");
   });
 
+  test("so are members that were restarted meanwhile, and do not answer until they have a quorum", () => {
+    const starting = { ...STOPPED, state: "no-quorum" } as const;
+    expect(judged({ members: [starting, starting, starting] }).ids).toContain("member-isolated");
+  });
+
   test("so are members whose peer ports are all blocked, but not one whose peers hang", () => {
     const leaderless = { ...NO_QUORUM, state: "unhealthy", hasLeader: false } as const;
     const hung = { ...STOPPED, state: "unhealthy" } as const;
