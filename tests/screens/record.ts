@@ -1,0 +1,77 @@
+// Records the answers behind the screens in a lab of its own, and checks that following `verify` ends each fault.
+// See docs/develop/testing.md#the-screens-of-status-and-verify.
+
+import { join } from "node:path";
+import execa from "execa";
+import type { VerifyReport } from "../../cli/verify/report";
+import { Backups } from "../e2e/harness/backups";
+import { controllers } from "../e2e/harness/cluster";
+import { untilWell } from "../e2e/harness/faults";
+import { Lab } from "../e2e/harness/lab";
+import { bootAsProduction } from "../e2e/harness/production";
+import { mustType } from "../e2e/harness/typePage";
+import { firstCommand } from "./firstCommand";
+import { ANSWERS_DIR, BASE } from "./recording";
+import { STATES, type Visit } from "./states";
+
+const HOSTS = controllers(3);
+const ALL = Object.keys(STATES);
+
+function visitOf(name: string, lab: Lab, backups: Backups): Visit {
+  let report: VerifyReport | undefined;
+  const type = async (block: string) => {
+    console.log(`$ ${block.trim()}`);
+    await mustType(lab.dir, [block]);
+  };
+  return {
+    lab,
+    backups,
+    type,
+    async record(programs) {
+      const script = [join(__dirname, "verifyAndRecord.ts"), name, ...(programs ? [programs] : [])];
+      const { stdout } = await lab.inNetwork([process.execPath, "--import=tsx", ...script], {
+        env: { ETCD_LAB_DIR: lab.dir },
+      });
+      report = JSON.parse(stdout) as VerifyReport;
+      console.log(`verify: ${report.findings.map(({ id }) => id).join(", ") || "no findings"}`);
+    },
+    async followVerify() {
+      const command = firstCommand(report?.findings.map(({ fix }) => fix) ?? []);
+      if (!command) throw new Error("verify has printed no command");
+      await type(command);
+    },
+  };
+}
+
+async function main(names: readonly string[]): Promise<void> {
+  const unknown = names.filter((name) => !ALL.includes(name));
+  if (unknown.length > 0)
+    throw new Error(`unknown state ${unknown.join(", ")}; choose from ${ALL.join(", ")}`);
+  if (names.includes(BASE))
+    throw new Error(`the other recordings build on ${BASE}; give no name to record all`);
+  const lab = new Lab();
+  const backups = new Backups(lab);
+  try {
+    await bootAsProduction(lab, backups);
+    await lab.mustUp();
+    for (const [name, visit] of Object.entries(STATES)) {
+      if (names.length > 0 && !names.includes(name)) continue;
+      console.log(`\n${name}`);
+      await visit(visitOf(name, lab, backups));
+      if (name === ALL.at(-1)) break;
+      for (const host of HOSTS) await untilWell(lab, host);
+      // The hourly backup follows the real clock, so it can fail during an outage.
+      await backups.retryFailed(HOSTS);
+      await lab.must("verify");
+      console.log("The cluster is healthy, and verify passes.");
+    }
+  } finally {
+    await lab.down();
+    await execa("biome", ["format", "--write", ANSWERS_DIR], { preferLocal: true });
+  }
+}
+
+main(process.argv.slice(2)).catch((error: Error) => {
+  console.error(error.message);
+  process.exitCode = 1;
+});

@@ -1,0 +1,178 @@
+// The states whose screens are kept: how each comes about in the lab, and how an operator ends it.
+
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { enginesOf } from "../../lab/commands/shared/engine";
+import type { Backups } from "../e2e/harness/backups";
+import { Cluster, controllers, zoneOf } from "../e2e/harness/cluster";
+import { untilWell } from "../e2e/harness/faults";
+import type { Lab } from "../e2e/harness/lab";
+import { filledIn, manualBlock } from "../manual/blocks";
+import { editDatabase } from "../soak/harness/damage";
+
+export interface Visit {
+  readonly lab: Lab;
+  readonly backups: Backups;
+  /** Runs `verify`, and records the answers. `programs` is a directory whose programs replace the lab's. */
+  record(programs?: string): Promise<void>;
+  /** Types the first command that the recorded `verify` has printed. */
+  followVerify(): Promise<void>;
+  /** Types commands from the manual. */
+  type(block: string): Promise<void>;
+}
+
+const HOSTS = controllers(3);
+const HOST = "controller-2";
+const VM = `zones/${zoneOf(HOST)}/instances/${HOST}`;
+
+const forMember = (host: string, block: string) =>
+  filledIn(manualBlock("select-member"), { N: host.slice(-1) }) + block;
+
+async function stopEtcd(lab: Lab, ...hosts: string[]): Promise<void> {
+  for (const host of hosts) await lab.onHost(host, "systemctl", "stop", "etcd");
+}
+
+/** Waits until systemd is about to start etcd again. */
+async function untilExited(lab: Lab): Promise<void> {
+  while ((await lab.onHost(HOST, "systemctl", "show", "etcd", "-p", "SubState")) !== "SubState=auto-restart")
+    await sleep(200);
+}
+
+function majorityStopped(...hosts: string[]) {
+  return async ({ lab, record, followVerify, type }: Visit) => {
+    await stopEtcd(lab, ...hosts);
+    await record();
+    await followVerify();
+    for (const host of hosts) await type(forMember(host, manualBlock("start-etcd-for-quorum")));
+  };
+}
+
+/** Each begins and ends with a healthy cluster, except for the last. Crashes are reported for a day, so they come late. */
+export const STATES: Readonly<Record<string, (visit: Visit) => Promise<void>>> = {
+  healthy: ({ record }) => record(),
+
+  "login-expired": ({ record }) => record(join(__dirname, "expiredLogin")),
+
+  async "member-stopped"({ lab, record, followVerify, type }) {
+    await stopEtcd(lab, HOST);
+    await record();
+    await followVerify();
+    await type(forMember(HOST, manualBlock("start-etcd")));
+  },
+
+  async "member-frozen"({ lab, record, followVerify, type }) {
+    await lab.must("freeze", HOST);
+    for (const host of HOSTS.slice(0, 2)) await untilWell(lab, host);
+    await record();
+    await followVerify();
+    await type(forMember(HOST, manualBlock("start-etcd").replace("systemctl start", "systemctl restart")));
+  },
+
+  "two-members-stopped": majorityStopped(...HOSTS.slice(1)),
+
+  "three-members-stopped": majorityStopped(...HOSTS),
+
+  async "peer-port-blocked"({ lab, record, followVerify }) {
+    await lab.must("partition", HOST, "peer");
+    for (const host of HOSTS.slice(0, 2)) await untilWell(lab, host);
+    await record();
+    await followVerify();
+    await lab.must("heal", HOST);
+  },
+
+  async "backup-failed-in-past-outage"({ lab, backups, record, followVerify }) {
+    await stopEtcd(lab, ...HOSTS.slice(1));
+    await backups.start("controller-0").catch(() => undefined);
+    for (const host of HOSTS.slice(1)) await lab.onHost(host, "systemctl", "start", "--no-block", "etcd");
+    for (const host of HOSTS) await untilWell(lab, host);
+    await record();
+    await followVerify();
+  },
+
+  async "backup-denied"({ backups, record, followVerify, type }) {
+    backups.grant();
+    await backups.start("controller-0").catch(() => undefined);
+    await record();
+    await followVerify();
+    await type("npx --no etcd-on-gce backup --on controller-0");
+  },
+
+  async "metadata-key-added"({ lab, record, followVerify }) {
+    const { metadata } = (await lab.api("GET", VM)) as { metadata: { items: object[] } };
+    const items = [...metadata.items, { key: "enable-osconfig", value: "TRUE" }];
+    await lab.api("POST", `${VM}/setMetadata`, { ...metadata, items });
+    await record();
+    await followVerify();
+  },
+
+  async "vm-stopped"({ lab, record, followVerify }) {
+    await lab.api("POST", `${VM}/stop`);
+    await record();
+    await followVerify();
+  },
+
+  async "up-running"({ lab, record }) {
+    const up = lab.startUp("--replace", "**::member-2-install");
+    await up.shows((output) => /member-2-bootstrap +updated/.exec(output) ?? undefined);
+    // The run must not finish before `verify` has looked.
+    const engines = enginesOf(lab.dir);
+    for (const pid of engines) process.kill(pid, "SIGSTOP");
+    await record().finally(() => {
+      for (const pid of engines) process.kill(pid, "SIGCONT");
+    });
+    await up.ended;
+  },
+
+  async "member-stopped-by-edited-file"({ lab, record, followVerify }) {
+    await stopEtcd(lab, HOST);
+    await lab.onHost(HOST, "sh", "-c", "echo ETCD_HEARTBEAT_INTERVAL=fast >>/etc/etcd/etcd.env");
+    await lab.onHost(HOST, "systemctl", "start", "--no-block", "etcd");
+    await untilExited(lab);
+    await record();
+    await followVerify();
+  },
+
+  async "member-stopped-by-wrong-owner"({ lab, record, followVerify }) {
+    await stopEtcd(lab, HOST);
+    await lab.onHost(HOST, "etcdutl", "defrag", "--data-dir", "/var/lib/etcd");
+    await lab.onHost(HOST, "systemctl", "start", "--no-block", "etcd");
+    await untilExited(lab);
+    await record();
+    await followVerify();
+  },
+
+  async "member-crashing-on-its-data"({ lab, record, followVerify }) {
+    await editDatabase(lab, HOST, (file) => file.fill(0xff, 0, 8192));
+    await untilExited(lab);
+    await record();
+    await followVerify();
+  },
+
+  async "member-crashed-twice"({ lab, record, followVerify, type }) {
+    for (let crashes = 0; crashes < 2; crashes++) {
+      await lab.onHost(HOST, "systemctl", "kill", "--signal=KILL", "etcd");
+      await untilExited(lab);
+      await untilWell(lab, HOST);
+    }
+    await record();
+    await followVerify();
+    await type(`npx --no etcd-on-gce ssh ${HOST} sudo systemctl reset-failed etcd`);
+  },
+
+  async "vm-deleted"({ lab, record, followVerify }) {
+    await new Cluster(lab).loseVm(HOST);
+    await record();
+    await followVerify();
+  },
+
+  async "cluster-split"({ lab, record }) {
+    await stopEtcd(lab, HOST);
+    // The partition keeps the others from learning that this member has removed them.
+    await lab.must("partition", HOST, "peer");
+    const script = `echo ETCD_FORCE_NEW_CLUSTER=true >>/etc/etcd/etcd.env && systemctl start etcd &&
+      sed -i /FORCE_NEW_CLUSTER/d /etc/etcd/etcd.env && systemctl restart etcd`;
+    await lab.onHost(HOST, "sh", "-c", script);
+    for (const host of HOSTS) await untilWell(lab, host);
+    await record();
+  },
+};

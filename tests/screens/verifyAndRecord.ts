@@ -1,0 +1,69 @@
+// Runs `verify --format json` on a lab's stack, and records what it is told. record.ts starts this in the lab's network.
+//
+// Usage: verifyAndRecord.ts STATE [DIRECTORY], where the directory has programs that replace the lab's.
+
+import { runVerify } from "../../cli/commands/verify";
+import { googleFor } from "../../cli/health/gatherEvidence";
+import { controllersIn, type StackController } from "../../cli/members/stackController";
+import { openStack } from "../../cli/stack";
+import { stackHistory } from "../../cli/verify/refreshes";
+import type { ControllerError } from "../../client/errors";
+import { engineEnvironment } from "../../lab/commands/shared/engine";
+import { type Recording, type Reply, writeRecording } from "./recording";
+import { excerptOf, withoutKeys } from "./stackExcerpt";
+
+const OPTIONS = { stack: "lab", format: "json", expiryDays: 0 } as const;
+
+async function noted<T>(answer: Promise<T>, note: (reply: Reply) => unknown): Promise<T> {
+  await answer.then(
+    (value) => note({ answer: value ?? null }),
+    ({ message, kind }: ControllerError) => note({ error: message, kind }),
+  );
+  return answer;
+}
+
+async function main(name: string, programs?: string): Promise<void> {
+  process.env = engineEnvironment();
+  if (programs) process.env.PATH = `${programs}:${process.env.PATH}`;
+  const state = openStack(OPTIONS);
+  const runs = await stackHistory(OPTIONS)(1);
+  const ofControllers: Recording["controllers"] = {};
+  const ofGoogle: Recording["google"] = {};
+
+  const controllers = controllersIn(state).map(
+    (controller): StackController => ({
+      name: controller.name,
+      zone: controller.zone,
+      download: (path) => controller.download(path),
+      ask: (request, ...rest) =>
+        noted(controller.ask(request, ...rest), (reply) => {
+          const question = `${controller.name} ${request}`;
+          ofControllers[question] = [...(ofControllers[question] ?? []), reply];
+        }),
+    }),
+  );
+  const askGoogle = <T>(path: string, answer: Promise<T>) =>
+    noted(answer, (reply) => Object.assign(ofGoogle, { [path]: reply }));
+  const { read, storage } = googleFor(state);
+  const google = {
+    read: (path: string) => askGoogle(path, read(path)),
+    storage: { list: (bucket: string) => askGoogle(`gs://${bucket}`, storage.list(bucket)) },
+  };
+  await runVerify(OPTIONS, state, controllers, google, stackHistory(OPTIONS));
+
+  const sorted = <T>(entries: Record<string, T>) =>
+    Object.fromEntries(Object.entries(entries).sort(([a], [b]) => a.localeCompare(b)));
+  const recording: Recording = {
+    now: new Date().toISOString(),
+    controllers: sorted(ofControllers),
+    google: sorted(ofGoogle),
+    stack: excerptOf(state),
+    // A run's environment names the machine and the commit. Nothing before the last `up` is read.
+    history: runs
+      .slice(0, runs.findIndex(({ kind, result }) => kind === "update" && result === "succeeded") + 1)
+      .map(({ environment, ...run }) => run),
+  };
+  writeRecording(name, JSON.parse(JSON.stringify(recording, withoutKeys)));
+}
+
+void main(process.argv[2] ?? "", process.argv[3]);
