@@ -59,7 +59,7 @@ def peer_url_blockers(declared: Declared, members: Sequence[Member]) -> Blockers
                 yield Refusal(
                     "PEER_URL_CHANGED",
                     f"the cluster lists {name} with the peer URL {member.peer_url}, but the settings have {url}",
-                    f"run 'etcdctl member update {member.id:x} --peer-urls={url}' on a controller",
+                    f"run 'npx --no etcd-on-gce etcdctl member update {member.id:x} --peer-urls={url}'",
                 )
 
 

@@ -61,7 +61,7 @@ def is_interrupted_join(declared: Declared, member: Member) -> bool:
 
 def learner_in_the_way(learner: Member) -> Refusal:
     """etcd accepts one learner at a time. No run starts one that is not declared, so waiting for it does not help."""
-    remove = f"'etcdctl member remove {learner.id:x}'"
+    remove = f"'npx --no etcd-on-gce etcdctl member remove {learner.id:x}'"
     if learner.has_started:
         what = f"{learner.label} is still joining; run 'pulumi up' again when it is a full member"
         fix = f"If it has lost its data too, or if this run removes it or replaces its data disk, first run {remove}"

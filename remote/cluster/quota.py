@@ -103,5 +103,5 @@ def clear_nospace_alarm(declared: Declared) -> None:
     # The answer may be lost, so check the alarms afterwards instead.
     change("alarm", "disarm")
     if not wait_until(20, "no alarm is raised", lambda: not alarm_lines(declared)):
-        fix = "run 'etcdctl alarm disarm' on a member, then run 'pulumi up' again"
+        fix = "run 'npx --no etcd-on-gce etcdctl alarm disarm', then run 'pulumi up' again"
         raise Refusal("ALARM_RAISED", "the NOSPACE alarm could not be cleared", fix)

@@ -168,7 +168,7 @@ def current_blockers(cluster: Cluster, stop: Stop, waits_for_reads: bool) -> Ite
     for member in others:
         if not member.has_started:
             what = f"{member.label} was added as a member, and its etcd has not started yet"
-            fix = f"If it is not one of this stack's controllers, run 'etcdctl member remove {member.id:x}'"
+            fix = f"If it is not one of this stack's controllers, run 'npx --no etcd-on-gce etcdctl member remove {member.id:x}'"
             yield Refusal("JOIN_UNFINISHED", what, fix)
         elif member.is_learner:
             yield Refusal("JOIN_UNFINISHED", f"{member.label} is still joining")

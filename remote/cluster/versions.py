@@ -58,7 +58,7 @@ def version_blockers(declared: Declared, has_data: bool = False) -> Blockers:
             yield Refusal(
                 "AUTH_ENABLED",
                 "authentication is enabled, which etcd does not support during an upgrade from 3.4 to 3.5",
-                "run 'etcdctl auth disable' first",
+                "run 'npx --no etcd-on-gce etcdctl auth disable' first",
             )
 
 

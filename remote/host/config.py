@@ -121,7 +121,7 @@ def grant_permit(state: str, initial_cluster: str) -> None:
     permit = f"INITIAL_CLUSTER_STATE={state}\nINITIAL_CLUSTER={initial_cluster}\n"
     if not VALID_PERMIT.fullmatch(permit):
         what = "the initial cluster has unexpected characters or is too long, so nothing was started"
-        fix = "check 'etcdctl member list | cat -v' on another member"
+        fix = "check 'npx --no etcd-on-gce etcdctl member list | cat -v'"
         raise Refusal("MEMBER_LIST_INVALID", what, fix)
     write_file(PERMIT, permit, 0o600)
 

@@ -11,7 +11,7 @@ def update(cluster, index, urls):
     """Changes the peer URLs, and returns the reason that the program should give."""
     member = cluster[index].member
     member.peer_urls = urls.split(",")
-    fix = f"'etcdctl member update {member.id:x} --peer-urls={peer_url(index)}'"
+    fix = f"'npx --no etcd-on-gce etcdctl member update {member.id:x} --peer-urls={peer_url(index)}'"
     return "PEER_URL_CHANGED", f"controller-{index} with the peer URL {urls}", fix
 
 

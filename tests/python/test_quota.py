@@ -68,7 +68,7 @@ class TestFullDatabase:
 
     def test_the_last_phase_fails_if_the_alarm_stays(self, node, cluster):
         cluster.refuse("alarm disarm")
-        node.membership().refused("ALARM_RAISED", "'etcdctl alarm disarm'")
+        node.membership().refused("ALARM_RAISED", "'npx --no etcd-on-gce etcdctl alarm disarm'")
 
     def test_a_member_does_not_restart_for_a_larger_quota_that_is_still_too_small(self, node, cluster):
         set_sizes(cluster, 64)

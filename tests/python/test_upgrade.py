@@ -77,7 +77,7 @@ class TestPatchVersionBefore36:
 
 
 class TestAuthentication:
-    REASON = ("AUTH_ENABLED", "'etcdctl auth disable'")
+    REASON = ("AUTH_ENABLED", "'npx --no etcd-on-gce etcdctl auth disable'")
 
     @pytest.mark.parametrize("role", ["root", "none"])
     def test_blocks_the_upgrade_from_3_4_to_3_5_whatever_the_users_role(self, node, cluster, role):
