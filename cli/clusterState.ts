@@ -18,7 +18,7 @@ export const IF_THE_CLUSTER_EXISTS =
 export const VM_NOT_IN_STATE_GUIDE = "docs/operate/failed-runs.md#a-vm-is-missing-from-the-state";
 
 /** Follows the advice to run `pulumi up`, which cannot adopt a VM, or any other resource, that the state lacks. */
-export const IF_A_VM_EXISTS = `If that fails with error 409 because a disk, a VM or another resource already exists, see ${VM_NOT_IN_STATE_GUIDE}`;
+export const IF_A_RESOURCE_EXISTS = `If that fails with error 409 because a disk, a VM or another resource already exists, see ${VM_NOT_IN_STATE_GUIDE}`;
 
 export const NO_CONTROLLERS = `the stack's state has no controllers. For a new cluster, run \`pulumi up\` first.\n${IF_THE_CLUSTER_EXISTS}`;
 

@@ -1,7 +1,7 @@
 import { isObject } from "../../core/json";
 import type { Target } from "../../core/toolCommand";
 import { parseUrn } from "../../core/urn";
-import { IF_A_VM_EXISTS } from "../clusterState";
+import { IF_A_RESOURCE_EXISTS } from "../clusterState";
 import { defineCommand } from "../command";
 import { pulumi } from "../pulumi";
 import { announceStack, exportEncrypted } from "../stack";
@@ -150,7 +150,7 @@ export function runRecover(target: Target): string {
   // The repair covers all of the stack's clusters.
   announceStack(exported, { ...target, cluster: undefined });
   const found = recovered(exported);
-  if (!found) return `The state has no pending operations; run \`pulumi up\`.\n${IF_A_VM_EXISTS}\n`;
+  if (!found) return `The state has no pending operations; run \`pulumi up\`.\n${IF_A_RESOURCE_EXISTS}\n`;
   // `stack import` fails while another run holds the stack's lock.
   pulumi(target, ["stack", "import"], found.state);
   const list = found.urns.map((urn) => `  ${parseUrn(urn).name}\n`).join("");

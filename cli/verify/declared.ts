@@ -11,7 +11,7 @@ import {
 } from "../../core/controller/phases";
 import { record } from "../../core/json";
 import type { StateResource } from "../../core/stackExport";
-import { type ControllerState, clusterIn, IF_A_VM_EXISTS, NO_CONTROLLERS } from "../clusterState";
+import { type ControllerState, clusterIn, IF_A_RESOURCE_EXISTS, NO_CONTROLLERS } from "../clusterState";
 
 /** One member, as declared by the last `pulumi up` that reached it. */
 export interface DeclaredMember {
@@ -55,7 +55,7 @@ export function declaredCluster(state: readonly StateResource[]): DeclaredCluste
   const list = membership?.outputs.stdout;
   if (!membership || typeof list !== "string")
     throw new Error(
-      `the stack has no member list yet; run \`pulumi up\` until it succeeds. ${IF_A_VM_EXISTS}`,
+      `the stack has no member list yet; run \`pulumi up\` until it succeeds. ${IF_A_RESOURCE_EXISTS}`,
     );
   const isComplete = ({ phases }: ControllerState) => MEMBER_PHASES.every((phase) => phases[phase]);
   return {
