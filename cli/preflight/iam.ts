@@ -1,6 +1,7 @@
+import { googleJsonIn } from "../../client/http/googleJson";
 import { httpRequest } from "../../client/http/request";
 import { shellQuote } from "../../core/controller/shell";
-import { at, jsonOf } from "../../core/json";
+import { at } from "../../core/json";
 import { gcloudJson } from "../gcloud";
 import { Policy } from "../iamPolicy";
 import type { Login } from "./tools";
@@ -120,11 +121,6 @@ export async function grantedOf(
     json: api === "storage" ? undefined : { permissions },
     limitMs: 30_000,
   });
-  const body = jsonOf(response.text);
-  if (!response.ok || body === undefined)
-    throw new Error(
-      String(at(body, "error", "message") ?? `${url.host} answered with HTTP ${response.status}`),
-    );
   // Google leaves the list out if it is empty.
-  return (at(body, "permissions") ?? []) as string[];
+  return (at(googleJsonIn(response), "permissions") ?? []) as string[];
 }

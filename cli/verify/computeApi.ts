@@ -1,3 +1,4 @@
+import { googleJsonIn } from "../../client/http/googleJson";
 import { httpRequest } from "../../client/http/request";
 import type { StateResource } from "../../core/stackExport";
 import { gcloudWith } from "../gcloud";
@@ -19,11 +20,12 @@ export function computeApi(state: readonly StateResource[]): ReadResource {
       limitMs: TIMEOUT_MS,
     });
     if (response.status === 404) return undefined;
-    if (!response.ok)
-      throw new Error(
-        `the Compute Engine API returned HTTP ${response.status} for ${path}; your login needs roles/compute.viewer`,
-      );
-    return JSON.parse(response.text);
+    try {
+      return googleJsonIn(response);
+    } catch (error) {
+      const advice = response.status === 403 ? "; check that your login has roles/compute.viewer" : "";
+      throw new Error(`${(error as Error).message}${advice}`);
+    }
   };
 }
 

@@ -12,13 +12,14 @@ export interface HttpOptions {
 }
 
 export interface HttpAnswer {
+  readonly host: string;
   readonly ok: boolean;
   readonly status: number;
   readonly text: string;
 }
 
-/** A request got no answer. The message names the host, the cause and the fix, and is one line that is safe to print. */
-export class NoAnswerError extends Error {}
+/** A request got no usable answer. The message says why, and is one line that is safe to print. */
+export class RequestError extends Error {}
 
 /** Node.js's codes for a certificate whose issuer it does not trust. */
 const UNKNOWN_ISSUER = /SELF_SIGNED|UNABLE_TO_GET_ISSUER|UNABLE_TO_VERIFY_LEAF/;
@@ -30,7 +31,7 @@ const NO_ROUTE = /ENOTFOUND|EAI_AGAIN|UNREACH|ECONNREFUSED|ECONNRESET|ETIMEDOUT|
  * proxy, and reports every failure as "fetch failed".
  *
  * @returns the server's answer, whatever its status.
- * @throws NoAnswerError
+ * @throws RequestError that names the host, the cause and the fix.
  */
 export async function httpRequest(url: URL, options: HttpOptions): Promise<HttpAnswer> {
   const { limitMs, accessToken, json, ignoresProxy } = options;
@@ -46,7 +47,7 @@ export async function httpRequest(url: URL, options: HttpOptions): Promise<HttpA
   try {
     proxy = ignoresProxy ? undefined : proxyFor(url);
     const response = await (proxy ? tunnel().fetchThrough(proxy.url, url.href, init) : fetch(url.href, init));
-    return { ok: response.ok, status: response.status, text: await response.text() };
+    return { host: url.host, ok: response.ok, status: response.status, text: await response.text() };
   } catch (error) {
     const { message, code = "" } = init.signal.aborted
       ? { message: `no answer after ${limitMs / 1000} s`, code: "ETIMEDOUT" }
@@ -54,7 +55,7 @@ export async function httpRequest(url: URL, options: HttpOptions): Promise<HttpA
     const route = proxy ? ` through the proxy in ${proxy.variable}` : "";
     // `fetch` quotes a header that it finds invalid.
     const cause = message.replace(/Bearer .*/s, "Bearer …").trim();
-    throw new NoAnswerError(
+    throw new RequestError(
       printable(`could not reach ${url.host}${route}: ${cause}${fixFor(String(code), message, proxy)}`),
     );
   }

@@ -2,7 +2,8 @@ import { getImage, getMachineTypes, getSubnetwork } from "@pulumi/gcp/compute";
 import { getClientConfig } from "@pulumi/gcp/organizations";
 import { getAccount } from "@pulumi/gcp/serviceaccount";
 import * as pulumi from "@pulumi/pulumi";
-import { httpRequest, NoAnswerError } from "../../client/http/request";
+import { googleJsonIn } from "../../client/http/googleJson";
+import { httpRequest, RequestError } from "../../client/http/request";
 import { containsRange } from "../../core/cidr";
 import type { Observed } from "../../core/plan/observed";
 import type { Settings } from "../../core/settings";
@@ -71,7 +72,7 @@ async function run([setting, ask]: Check, isFirstRun: boolean): Promise<Result> 
   try {
     return { setting, problem: await ask() };
   } catch (error) {
-    if (error instanceof NoAnswerError) return { setting, inconclusive: error.message };
+    if (error instanceof RequestError) return { setting, inconclusive: error.message };
     const { message } = error as Error;
     const [answer = ""] = /(?:error retrieving|googleapi:)[^\n]*|\S+ not found$/im.exec(message) ?? [];
     const isInconclusive =
@@ -122,8 +123,8 @@ async function isDenied(email: string, parent: pulumi.Resource): Promise<boolean
       ignoresProxy: currentMocks() !== undefined,
     },
   );
-  const { permissions = [] } = JSON.parse(response.text) as { permissions?: string[] };
-  return response.ok && permissions.length === 0;
+  const { permissions = [] } = googleJsonIn(response) as { permissions?: string[] };
+  return permissions.length === 0;
 }
 
 async function subnetProblem(

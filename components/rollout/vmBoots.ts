@@ -1,5 +1,6 @@
 import { getClientConfig } from "@pulumi/gcp/organizations";
 import * as pulumi from "@pulumi/pulumi";
+import { googleJsonIn } from "../../client/http/googleJson";
 import { httpRequest } from "../../client/http/request";
 import type { ObservedVm } from "../../core/plan/observed";
 import { currentMocks } from "../engine/mockRun";
@@ -50,9 +51,9 @@ async function lastStartOf(
     limitMs: 5_000,
     ignoresProxy: currentMocks() !== undefined,
   });
-  return response.ok
-    ? (JSON.parse(response.text) as { lastStartTimestamp?: string }).lastStartTimestamp
-    : undefined;
+  // The lookup that follows reports a VM that is gone.
+  if (response.status === 404) return undefined;
+  return (googleJsonIn(response) as { lastStartTimestamp?: string }).lastStartTimestamp;
 }
 
 const warning = perRun(() => ({ isGiven: false }));

@@ -35,3 +35,18 @@ describe("behind a proxy whose CA Node.js does not know", () => {
     expect(renderStatus(statusReport(evidence), evidence.now).replace(/\s+/g, " ")).toMatch(CAUSE);
   });
 });
+
+test.each([
+  [429, '{"error": {"message": "Quota exceeded"}}', "Quota exceeded"],
+  [403, '{"error": {"message": "Denied"}}', "Denied; check that your login has roles/compute.viewer"],
+  [503, "<html>Blocked</html>", "127.0.0.1:9 answered with HTTP 503"],
+  [200, "<html>Blocked</html>", "127.0.0.1:9 answered with HTTP 200, but not with JSON"],
+])("an answer with status %i and the body %s gives its reason", async (status, body, message) => {
+  const fetched = jest.spyOn(globalThis, "fetch").mockResolvedValue(new Response(body, { status }));
+  const read = computeApi([
+    resource("pulumi:providers:gcp", "default", { computeCustomEndpoint: "http://127.0.0.1:9/" }),
+  ]);
+  const error = await read("projects/p").catch((failure: Error) => failure.message);
+  fetched.mockRestore();
+  expect(error).toBe(message);
+});

@@ -54,10 +54,13 @@ describe("the permission to run VMs as serviceAccountEmail", () => {
   });
 
   test.each([403, 429, 503])("does not count as missing if the call fails with status %i", async (code) => {
-    const { problems, requests } = await lookUpWith(() =>
-      Response.json({ error: { code } }, { status: code }),
+    const { problems, warnings } = await lookUpWith(() =>
+      Response.json({ error: { code, message: "Google's reason" } }, { status: code }),
     );
-    expect([problems, requests.length]).toEqual([[], 1]);
+    expect([problems, warnings]).toEqual([
+      [],
+      [expect.stringMatching(/^could not check .*: Google's reason$/)],
+    ]);
   });
 
   test("gets only a warning if IAM cannot be reached, which names the cause", async () => {

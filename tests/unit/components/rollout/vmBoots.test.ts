@@ -78,19 +78,25 @@ describe.each<[string, Vm, Vm]>([
   });
 });
 
-test("a run that cannot reach the Compute API says why, once for all VMs", async () => {
-  const cause = new Error("certificate has expired");
-  jest.spyOn(globalThis, "fetch").mockRejectedValue(new TypeError("fetch failed", { cause }));
-  const cloud: Cloud = (_, asked) => ({ ...asked, ...RUNNING, accessToken: "token" });
-  async function program(): Promise<void> {
-    const parent = new pulumi.ComponentResource("a:b:Cluster", "etcd");
-    for (const name of [NAME, "controller-1"])
-      await watchVm(name, (await lookUpVm(name, ZONE, parent)) as ObservedVm, ZONE, parent);
-  }
-  expect((await stackGraphOf(program, {}, cloud)).warnings).toEqual([
-    expect.stringContaining("could not reach compute.googleapis.com: certificate has expired"),
-  ]);
-});
+test.each([
+  [
+    "could not reach compute.googleapis.com: certificate has expired",
+    () => Promise.reject(new TypeError("fetch failed", { cause: new Error("certificate has expired") })),
+  ],
+  ["Quota exceeded", async () => Response.json({ error: { message: "Quota exceeded" } }, { status: 429 })],
+])(
+  "a run that gets no start time from the Compute API says why, once for all VMs: %s",
+  async (reason, answer) => {
+    jest.spyOn(globalThis, "fetch").mockImplementation(answer);
+    const cloud: Cloud = (_, asked) => ({ ...asked, ...RUNNING, accessToken: "token" });
+    async function program(): Promise<void> {
+      const parent = new pulumi.ComponentResource("a:b:Cluster", "etcd");
+      for (const name of [NAME, "controller-1"])
+        await watchVm(name, (await lookUpVm(name, ZONE, parent)) as ObservedVm, ZONE, parent);
+    }
+    expect((await stackGraphOf(program, {}, cloud)).warnings).toEqual([expect.stringContaining(reason)]);
+  },
+);
 
 test("a unit test's own `fetch` gets the calls, even on a machine with a proxy", async () => {
   jest.replaceProperty(process, "env", { HTTPS_PROXY: "http://127.0.0.1:9" });
