@@ -152,12 +152,17 @@ export class ControllerVm extends pulumi.ComponentResource {
       ...Object.fromEntries(HARDWARE_INPUTS.map((name) => [name, vm[name]])),
       bootDiskSizeGb: vm.bootDisk.apply((disk) => disk?.initializeParams?.size),
     });
-    return pulumi.output({
+    const applied = {
       instanceId: vm.instanceId,
       project: vm.project,
       hardware: hardware.apply((properties) => hardwareHash(hardwareOf(properties))),
-      wasStarted: this.args.plan.then(({ vm: observed }) => observed?.isStopped || undefined),
-    });
+    };
+    // Users' unit tests may compare the outputs exactly, so the key is left out unless it is true.
+    return pulumi.output(
+      this.args.plan.then(({ vm: observed }) =>
+        observed?.isStopped ? { ...applied, wasStarted: true } : applied,
+      ),
+    );
   }
 
   /** Identifies the VM for an IAP tunnel. */

@@ -14,7 +14,7 @@ export interface AppliedVm {
   /** See `hardwareHash`. */
   readonly hardware: string;
   /** The run found it stopped, and left a `desiredStatus` in Pulumi's state to start it. */
-  readonly wasStarted?: boolean | undefined;
+  readonly wasStarted?: boolean;
 }
 
 /** A member as a successful run left it. */
