@@ -5,9 +5,9 @@ import tempfile
 from pathlib import Path
 
 import answers
-from backups.database_copy import copy_database, has_room_for_local_copy, local_copy
+from backups.database_copy import TornCopyError, copy_database, has_room_for_local_copy, local_copy
 from backups.status import SERVICE_NAME, is_running, last_failure, last_good_backup
-from cluster.disk_space import SPARE_MIB
+from cluster.disk_space import require_scratch_space
 from cluster.etcd import LOCAL, status
 from cluster.quota import MIB, database_size
 from cluster.snapshot import fetch_snapshot
@@ -15,7 +15,6 @@ from errors import Refusal
 from host import clock
 from host.clock import wait_until
 from host.disk import require_data_disk
-from host.files import free_mib
 from host.paths import BUCKET_RECORD, DATABASE, SCRATCH
 from host.process import run
 from host.systemd import is_down
@@ -43,22 +42,25 @@ def back_up_now(_: Declared) -> answers.BackupResult:
 
 def send_data(declared: Declared) -> None:
     """Writes the member's data to stdout: a snapshot if etcd gives one and it fits, otherwise its database file."""
-    if is_answering() and has_room_for_snapshot():
+    if is_answering():
+        try:
+            require_scratch_space("the snapshot", database_size(LOCAL) // MIB)
+        except Refusal as no_room:
+            try:
+                return send_database_file(declared.name)
+            except TornCopyError:
+                # Freeing some space is a better way out than stopping a member that serves clients.
+                raise no_room from None
         with tempfile.TemporaryDirectory(prefix="etcd-snapshot-", dir=SCRATCH) as scratch:
             file = Path(scratch) / "snapshot.db"
             if fetch_snapshot(LOCAL, file):
-                send_file(file)
-                return
+                return send_file(file)
     send_database_file(declared.name)
 
 
 def is_answering() -> bool:
     """A running etcd serves no client until it has had a quorum. It may also hang, or be about to crash again."""
     return not is_down() and wait_until(PROBE_S, "etcd answers", lambda: bool(status()))
-
-
-def has_room_for_snapshot() -> bool:
-    return free_mib(SCRATCH) >= database_size(LOCAL) // MIB + SPARE_MIB
 
 
 def send_database_file(name: str) -> None:

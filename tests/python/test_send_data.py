@@ -124,6 +124,13 @@ class TestADatabaseThatChangesDuringTheCopy:
         commit_during_copies(8)
         assert send_data(node).refused("DATABASE_CHANGING").data == b""
 
+    def test_blames_the_boot_disk_if_only_that_kept_a_serving_member_from_giving_a_snapshot(
+        self, node, commit_during_copies
+    ):
+        node.free_mib = 0
+        commit_during_copies(1)
+        send_data(node).refused("BOOT_DISK_FULL", "free some space")
+
     def test_fails_the_download_if_a_stopped_member_is_started_meanwhile(self, node, commit_during_copies):
         node.etcd.stop()
         commit_during_copies(1)
