@@ -16,11 +16,15 @@ export function ownAccountProblem(observed: Observed, settings: Settings): strin
   if (!name) return "";
   return (
     `${name}: got ${JSON.stringify(settings[name])}, but this stack has created that account, and this run would delete it, ` +
-    "because serviceAccountEmail is set; remove serviceAccountEmail to keep the account, or name one that you have created yourself"
+    "because serviceAccountEmail is set; remove serviceAccountEmail to keep the account, or name one that you have created yourself. " +
+    "If you have taken the account out of this stack, run `pulumi up` with another account first, and then name this one again"
   );
 }
 
-/** A run that failed has recorded no settings, but its VMs' fingerprints show that it named no account. */
+/**
+ * A program cannot read Pulumi's state, so this goes by the last run's settings. A run that failed has recorded none, but
+ * its VMs' fingerprints show that it named no account.
+ */
 function hasCreatedAccount({ last, controllers }: Observed, settings: Settings): boolean {
   if (last?.settings.serviceAccountEmail === "") return true;
   const withOwnAccount = { ...settings, serviceAccountEmail: "" };

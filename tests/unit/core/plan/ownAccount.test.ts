@@ -14,7 +14,8 @@ const withoutOutputs = (observed: Observed): Observed => ({ ...observed, last: u
 test("naming the account that the stack has created is refused, because the run would delete it", () => {
   expect(refusals(runningCluster(), { serviceAccountEmail: OWN })).toEqual([
     `serviceAccountEmail: got "${OWN}", but this stack has created that account, and this run would delete it, ` +
-      "because serviceAccountEmail is set; remove serviceAccountEmail to keep the account, or name one that you have created yourself",
+      "because serviceAccountEmail is set; remove serviceAccountEmail to keep the account, or name one that you have created yourself. " +
+      "If you have taken the account out of this stack, run `pulumi up` with another account first, and then name this one again",
   ]);
 });
 
