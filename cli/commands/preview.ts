@@ -9,6 +9,7 @@ import { type GuardReport, judgePreview } from "../guard/judge";
 import { readPreview } from "../guard/preview";
 import { messagesIn } from "../guard/program";
 import { renderTerminal } from "../guard/terminal";
+import { configuredBackup } from "../health/configuredBackup";
 import { databaseFindings } from "../health/database";
 import type { Evidence } from "../health/evidence";
 import { type Finding, fixOf } from "../health/finding";
@@ -150,11 +151,18 @@ interface OpenCluster {
   readonly state: readonly StateResource[];
   readonly controllers: readonly StackController[];
   readonly google: Google;
+  /** Reads `restoreFrom`, which changes the advice during a restore. */
+  readonly restoreFrom?: () => string;
 }
 
 function openCluster(target: Target & Route): OpenCluster {
   const state = openStack(target);
-  return { state, controllers: controllersIn(state, target), google: googleFor(state) };
+  return {
+    state,
+    controllers: controllersIn(state, target),
+    google: googleFor(state),
+    restoreFrom: () => configuredBackup(target),
+  };
 }
 
 /**
@@ -166,11 +174,13 @@ export async function healthWarnings(
   open: (target: Target & Route) => OpenCluster = openCluster,
 ): Promise<string> {
   try {
-    const { state, controllers, google } = open(target);
+    const { state, controllers, google, restoreFrom } = open(target);
     const members = await survey(controllers, SURVEY_LIMIT_S);
     // If no controller answers, this machine probably has no SSH access, which says nothing about the members.
     const mayBeDown = reached(members).length > 0 && serving(members).length < members.length;
-    const outage = mayBeDown ? outageFindings(await gatherEvidence(target, state, controllers, google)) : [];
+    const outage = mayBeDown
+      ? outageFindings(await gatherEvidence(target, state, controllers, google, restoreFrom?.()))
+      : [];
     return [...outage, ...databaseFindings({ members, target })]
       .filter(({ severity }) => severity !== "reminder")
       .map((finding) => `! ${finding.problem} ${fixOf(finding)}\n`)
