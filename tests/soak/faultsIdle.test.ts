@@ -1,3 +1,4 @@
+import type { VerifyReport } from "../../cli/verify/report";
 import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
 import { FAULTS, type Fault, repair } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
@@ -39,15 +40,14 @@ async function expectServing(host: string): Promise<void> {
 async function expectSurvivedAndTold(fault: Fault, victim: string): Promise<void> {
   const others = HOSTS.filter((host) => host !== victim);
   for (const host of others) await expectServing(host);
-  const { status, output } = await lab.run("verify");
-  process.stderr.write(`${fault.name}, ${victim}:\n${output}\n`);
+  const { status, stdout } = await lab.run("tool", "verify", "--format=json");
+  process.stderr.write(`${fault.name}, ${victim}:\n${stdout}\n`);
   expect(status).toBe(1);
-  expect(output).toMatch(new RegExp(`^${victim}: (?!recent crashes)`, "m"));
-  for (const host of others) {
-    // The crashes of an earlier test's victim are still listed.
-    const exception = victims.has(host) ? "(?!recent crashes)" : "";
-    expect(output).not.toMatch(new RegExp(`^${host}: ${exception}`, "m"));
-  }
+  const { findings }: VerifyReport = JSON.parse(stdout);
+  // The crashes of an earlier test's victim are still listed.
+  const current = findings.filter(({ id, where }) => id !== "member-crashed" || !victims.has(where));
+  expect(current.map(({ where }) => where)).toContain(victim);
+  expect(current.filter(({ where }) => others.includes(where))).toEqual([]);
 }
 
 // Each fault hits the leader, which is the worst case.
