@@ -9,7 +9,7 @@ import { crashFindings } from "./crashes";
 import { databaseFindings, isFull, slowDiskFindings } from "./database";
 import { diskSpaceFindings } from "./diskSpace";
 import type { Evidence } from "./evidence";
-import { type Finding, SEVERITIES } from "./finding";
+import { type Finding, type FindingId, SEVERITIES } from "./finding";
 import { memberFindings, waitForRun } from "./members";
 import { pathFindings } from "./paths";
 import { alarmsOf, hasQuorum, lockHolderOf, quorumFindings, restoreFindings } from "./service";
@@ -27,6 +27,9 @@ export interface Health {
   /** The command to run first, if any can help. */
   readonly nextCommand: string | undefined;
 }
+
+/** The first step for these is not a command, and the command of a later finding must not take its place. */
+const BEGINS_BY_HAND: readonly FindingId[] = ["cluster-split", "up-unfinished"];
 
 /** @param expiryDays a certificate that expires within this many days is a warning, and not just a reminder. */
 export function assess(evidence: Evidence, expiryDays = 0): Health {
@@ -64,7 +67,7 @@ export function assess(evidence: Evidence, expiryDays = 0): Health {
     isHealthy: acceptsWrites === true && areAllWell,
     findings,
     actionable,
-    nextCommand: actionable.map(({ command }) => command).find(Boolean),
+    nextCommand: actionable.find(({ id, command }) => command || BEGINS_BY_HAND.includes(id))?.command,
   };
 }
 
@@ -84,7 +87,7 @@ function isWritable(evidence: Evidence): boolean | null {
 }
 
 /** The state looks the same during a run as after one that has failed. Only the stop lock shows that a run is going. */
-function unfinishedUpFindings({ members, pendingPhases, target }: Evidence): Finding[] {
+export function unfinishedUpFindings({ members, pendingPhases, target }: Evidence): Finding[] {
   if (pendingPhases.length === 0) return [];
   const isRestartingMember = lockHolderOf(members)?.startsWith("pulumi-up/");
   return [
@@ -96,8 +99,8 @@ function unfinishedUpFindings({ members, pendingPhases, target }: Evidence): Fin
         ? waitForRun(target)
         : {
             advice:
-              "If a colleague or a workflow is still running it, wait for that run, and start no other. If it has failed, fix the cause first. A new run continues where the last one stopped.",
-            command: pulumiCommand("up", target),
+              "First find out whether it is still running: ask your colleagues, and look at the workflow's runs. If it is, wait, and start no other run. " +
+              `Only if it has failed, fix the cause, and run \`${pulumiCommand("up", target)}\` from that run's commit: docs/operate/repairs.md#a-run-has-not-finished`,
           }),
     },
   ];

@@ -6,6 +6,7 @@ import { countMembers, isMember } from "../members/membership";
 import { type Reached, serving } from "../members/survey";
 import type { Evidence } from "./evidence";
 import type { Diagnosis } from "./finding";
+import { convergeOf, isPending } from "./pendingPhases";
 import { hasQuorum, isMajorityDataLost } from "./service";
 
 export const RESTORE_RECREATES = "The restore recreates what is missing.";
@@ -18,20 +19,20 @@ export function diagnoseData(
 ): Diagnosis | undefined {
   const { name } = member.controller;
   const { data, dataDisk, isRolledBack } = member.status;
-  const ifNew = isMember(member, evidence) ? {} : notJoined(name, evidence);
+  const ifNew = isMember(member, evidence) ? {} : notJoined(name);
   if (data === "absent") return { ...withoutData(name, evidence), ...ifNew };
   if (data === "unknown" && !dataDisk) return { ...unmounted(member, evidence), ...ifNew };
   if (isRolledBack) return rolledBack(name, evidence);
   return data === "unreadable" ? unreadable(name, evidence, othersDisagree) : undefined;
 }
 
-function notJoined(name: string, evidence: Evidence): Omit<Diagnosis, "id"> {
+function notJoined(name: string): Omit<Diagnosis, "id"> {
   return {
     problem: `${name} has not joined the cluster yet.`,
     advice:
       "If the run that adds it is still going, wait for it. If it has failed, a new run adds it, or removes it if you set controllerCount back. " +
       `Removing it needs steps by hand if it is protected: ${PROTECTION_GUIDE}`,
-    command: hasQuorum(evidence) ? pulumiCommand("up", evidence.target) : undefined,
+    command: undefined,
   };
 }
 
@@ -114,7 +115,6 @@ export function archiveAndRejoin(name: string, evidence: Evidence): string {
 
 /** The command that runs a member's converge phase again. Pulumi needs no flag for a phase that has not finished. */
 export function convergeAgain(controller: string, { pendingPhases, target }: Evidence): string {
-  const converge = controller.replace(/controller-(\d+)$/, "member-$1-converge");
-  const isPending = pendingPhases.some((phase) => converge.endsWith(phase));
-  return pulumiCommand(isPending ? "up" : `up --replace '**::${converge}'`, target);
+  const again = `up --replace '**::${convergeOf(controller)}'`;
+  return pulumiCommand(isPending(controller, pendingPhases) ? "up" : again, target);
 }

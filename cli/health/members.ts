@@ -5,7 +5,7 @@ import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { VM_NOT_IN_STATE_GUIDE } from "../clusterState";
 import { instanceCommand, type Machine, stepFor, vmsInTheWay } from "../members/machines";
 import { isMajority } from "../members/membership";
-import { type Reached, reached, type Surveyed } from "../members/survey";
+import { namesOf, type Reached, reached, type Surveyed } from "../members/survey";
 import { IF_ACCESS_WORKS, IF_NO_CAPACITY, ifMemberIsDown } from "../members/vmAdvice";
 import { consistencyFindings } from "./consistency";
 import type { Evidence } from "./evidence";
@@ -90,10 +90,15 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Diagnosis | undefine
     };
   if (status.state === "no-quorum") return undefined;
   const isStopped = status.state === "stopped";
+  const step = isStopped ? "5-start-etcd-where-it-is-stopped" : "6-repair-any-member-that-is-still-down";
+  const guide =
+    hasQuorum(evidence) === false
+      ? `docs/operate/majority-down.md#${step}`
+      : "docs/operate/member-down.md#etcd-is-stopped-or-unhealthy";
   return {
     id: isStopped ? "member-stopped" : "member-unhealthy",
     problem: `etcd on ${name} is ${isStopped ? "stopped. Its VM is running" : "running, but is not healthy"}.`,
-    advice: `Read its log. ${isStopped ? "If that shows no error, start etcd" : "If it logs nothing new, etcd is hung"}: docs/operate/member-down.md#etcd-is-stopped-or-unhealthy`,
+    advice: `Read its log. ${isStopped ? "If that shows no error, start etcd" : "If it logs nothing new, etcd is hung"}: ${guide}`,
     command: readLog,
   };
 }
@@ -136,10 +141,14 @@ function diagnoseSsh(member: Silent, machine: Machine | undefined, evidence: Evi
       advice: "Another machine answers at its address, or its startup script has not yet installed the key.",
       command: readConsole,
     };
-  const finding = {
-    id: "member-unreachable",
-    problem: `${name} did not answer${machine ? ", although its VM is running" : ""}: ${member.error}`,
-  } as const;
+  const finding = { id: "member-unreachable", problem: describeSilence(member, evidence) } as const;
+  // A login that has expired fails for every controller.
+  if (member.kind === "tunnel" && reached(evidence.members).length === 0)
+    return {
+      ...finding,
+      advice: `The cluster may be healthy. Your gcloud login has probably expired. If a new login does not help, check ${IAP_PERMISSION}`,
+      command: "gcloud auth login --update-adc",
+    };
   const advice = ADVICE_BY_KIND[member.kind];
   if (advice) return { ...finding, advice };
   if (!machine)
@@ -175,14 +184,28 @@ function diagnoseSsh(member: Silent, machine: Machine | undefined, evidence: Evi
   };
 }
 
+/** Controllers that fail in the same way get the same sentence, which the screens show once. */
+function describeSilence({ controller, error }: Silent, { members, machines }: Evidence): string {
+  const vmStatusOf = (name: string) => machines.get(name)?.vmStatus;
+  const alike = members.filter(
+    (other) =>
+      !other.status &&
+      other.error === error &&
+      vmStatusOf(other.controller.name) === vmStatusOf(controller.name),
+  );
+  const although = `, although ${alike.length === 1 ? "its VM is" : "their VMs are"} running`;
+  return `${namesOf(alike)} did not answer${machines.has(controller.name) ? although : ""}: ${error}`;
+}
+
+const IAP_PERMISSION = "your permission to use IAP: docs/operate/networks-and-ssh.md#ssh-iap";
+
 const SEE_CONTROLLER =
   "The login worked, but the controller could not report. It may be overloaded, or its boot disk full.";
 
 /** These failures say nothing about whether the VM is running. */
 const ADVICE_BY_KIND: Partial<Record<FailureKind, string>> = {
   local: "The problem is on this machine. Check that OpenSSH's ssh, ssh-agent and ssh-add are installed.",
-  tunnel:
-    "The cluster may be healthy. If your gcloud login has expired, run `gcloud auth login --update-adc`. Otherwise check your permission to use IAP: docs/operate/networks-and-ssh.md#ssh-iap",
+  tunnel: `The member may be healthy. Check ${IAP_PERMISSION}`,
   bastion: "Check the bastion, and its copy of the deploy key: docs/operate/networks-and-ssh.md#ssh-bastion",
   "invalid-answer": SEE_CONTROLLER,
   failed: SEE_CONTROLLER,

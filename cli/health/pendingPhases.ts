@@ -21,6 +21,16 @@ export function pendingPhases({ controllers, membership }: ClusterState): string
   return [...ofMembers, ...(isListPending ? ["membership"] : [])];
 }
 
+/** Whether any of this controller's phases is left. `converge` is the last of them. */
+export function isPending(controller: string, pending: readonly string[]): boolean {
+  return pending.some((phase) => convergeOf(controller).endsWith(phase));
+}
+
+/** The name of the Command that runs this controller's converge phase. */
+export function convergeOf(controller: string): string {
+  return controller.replace(/controller-(\d+)$/, "member-$1-converge");
+}
+
 function isBehind(command: StateResource | undefined, previous: StateResource | undefined): boolean {
   if (!command) return true;
   const stdin = String(command.inputs.stdin ?? "");

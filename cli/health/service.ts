@@ -120,7 +120,7 @@ export function quorumFindings(evidence: Evidence): Finding[] {
     {
       id: "no-quorum",
       severity: "critical",
-      problem: `A quorum needs ${needed} of the ${voters} members. ${whereTheDataIs(evidence)}`,
+      problem: `A quorum needs ${needed} of the ${voters} members. The cluster has no quorum, and accepts no writes. ${whereTheDataIs(evidence)}`,
       advice: "Bring the members back, and delete no data disk: docs/operate/majority-down.md",
     },
   ];

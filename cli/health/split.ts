@@ -27,21 +27,27 @@ function disagree(answers: readonly unknown[]): boolean {
 export function splitFindings({ members, target }: Evidence): Finding[] {
   if (!isSplit(members)) return [];
   const running = reached(members).filter(({ status }) => status.state !== "stopped");
-  // The smallest part is the one whose data is most likely to be discarded.
-  const [smallest] = running.toSorted(
-    (a, b) => (sizeOf(a) ?? members.length) - (sizeOf(b) ?? members.length),
+  const showsIds = disagree(running.map(({ status }) => status.clusterId));
+  const backups = oneOfEachPart(running).map(
+    ({ controller: { name } }) => `\`${toolCommand(`backup --on ${name} --output ~/${name}.db`, target)}\``,
   );
-  const name = smallest?.controller.name;
   return [
     {
       id: "cluster-split",
       severity: "critical",
-      problem: `The members belong to different clusters: ${running.map(describe).join("; ")}.`,
-      advice:
-        "Each part may have writes that the others lack. Stop the API servers, and save the data of every part before you change anything: docs/operate/repairs.md#a-split-cluster",
-      command: name && toolCommand(`backup --on ${name} --output ~/${name}.db`, target),
+      problem: `The members have split into separate clusters: ${running.map((member) => describe(member, showsIds)).join("; ")}.`,
+      advice: `Stop the API servers first. Each part may have writes that the others lack, so then save the data of every part, with ${backups.join(" and ")}. Change nothing else before that: docs/operate/repairs.md#a-split-cluster`,
     },
   ];
+}
+
+/** Every leader, and one member of each part that has none. */
+function oneOfEachPart(running: readonly Reached[]): Reached[] {
+  const partOf = ({ status }: Reached) => [status.clusterId, status.memberIds];
+  const chosen = running.filter(({ status }) => status.role === "leader");
+  for (const member of running)
+    if (!chosen.some((other) => isDeepStrictEqual(partOf(other), partOf(member)))) chosen.push(member);
+  return chosen;
 }
 
 /** How many of the controllers this one lists as members. */
@@ -49,8 +55,9 @@ function sizeOf({ status: { memberIds } }: Reached): number | null {
   return memberIds && Object.keys(memberIds).length;
 }
 
-function describe(member: Reached): string {
+function describe(member: Reached, showsId: boolean): string {
   const { role, clusterId } = member.status;
   const verb = role === "leader" ? "leads" : "is in";
-  return `${member.controller.name} ${verb} a cluster of ${sizeOf(member) ?? "?"} (ID ${clusterId ?? "?"})`;
+  const id = showsId ? ` (ID ${clusterId ?? "?"})` : "";
+  return `${member.controller.name} ${verb} a cluster of ${sizeOf(member) ?? "?"}${id}`;
 }

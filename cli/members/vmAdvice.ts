@@ -7,7 +7,8 @@ import { reached, type Surveyed } from "./survey";
 
 export const VM_GUIDE = "docs/operate/repairs.md#a-vm-does-not-come-back";
 
-export const IF_NO_CAPACITY = `If the zone has no capacity, wait, or choose a machineType that the VM can switch to in place. Changing it causes a rolling restart: ${VM_GUIDE}`;
+export const IF_NO_CAPACITY =
+  "If the zone has no capacity, wait, or choose another machineType, to which the existing VMs can switch in place. Changing it causes a rolling restart: docs/operate/repairs.md#the-zone-has-no-capacity";
 
 export const IF_ACCESS_WORKS = `If your access is not the cause, read the VMs' consoles: ${VM_GUIDE}`;
 

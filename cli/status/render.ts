@@ -106,8 +106,9 @@ function groupedByFix(notices: readonly Notice[]): Notice[][] {
 /** The next command is left out here, because the last line has it. */
 function renderNotices(group: readonly Notice[], nextCommand: string | null): string {
   const { advice, command } = group[0] as Notice;
+  const distinct = new Map(group.map((notice) => [notice.problem, notice]));
   return [
-    ...group.map(({ problem, severity }) =>
+    ...[...distinct.values()].map(({ problem, severity }) =>
       paint(severity === "reminder" ? "yellow" : "red", wrap(problem, "* ", "  ")),
     ),
     wrap(advice, "  ", "  "),

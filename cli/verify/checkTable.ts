@@ -47,7 +47,8 @@ export const CHECKS = {
   database: { by: "tool", needs: "etcd" },
   version: { by: "node", needs: "etcd" },
   health: { by: "node", needs: "quorum", neededFor: "check-failed" },
-  crashes: { by: "tool" },
+  // A start that fails is not counted as a crash.
+  crashes: { by: "tool", needs: "etcd" },
   "boot disk": { by: "tool" },
   backups: { by: "tool", onlyWith: "backups" },
   reboot: { by: "tool" },
@@ -92,3 +93,11 @@ export const DIFFERENCE_IDS = [
 
 /** Scripts match on these IDs, so they never change. */
 export type DifferenceId = FindingId | (typeof DIFFERENCE_IDS)[number];
+
+/** These fail `verify` because something is unknown. They do not show that anything differs. */
+export const NO_ANSWER: readonly DifferenceId[] = [
+  "member-unreachable",
+  "check-failed",
+  "alarms-unknown",
+  "expiry-unknown",
+];

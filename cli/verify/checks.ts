@@ -1,7 +1,12 @@
+import { extname } from "node:path";
 import type { CheckReport } from "../../client/requests";
 import { isRenewalPending } from "../../core/etcd/renewalDeadline";
-import { type Target, toolCommand } from "../../core/toolCommand";
+import { pulumiCommand, type Target, toolCommand } from "../../core/toolCommand";
 import type { Evidence } from "../health/evidence";
+import { type FindingId, fixOf as fixOfFinding } from "../health/finding";
+import { unfinishedUpFindings } from "../health/health";
+import { isPending } from "../health/pendingPhases";
+import { hasQuorum } from "../health/service";
 import { serving } from "../members/survey";
 import type { Check, DifferenceId } from "./checkTable";
 import type { DeclaredCluster, DeclaredMember } from "./declared";
@@ -18,6 +23,10 @@ export interface Difference {
   readonly fix?: string;
   /** It can wait for a convenient time, so it is not drift. */
   readonly isReminder?: boolean;
+  /** The findings of `status` that explain it, the most direct first. */
+  readonly followsFrom?: readonly FindingId[];
+  /** The findings of `status` whose cause it may be. */
+  readonly mayCause?: readonly FindingId[];
 }
 
 /** One difference and where it was found. */
@@ -30,18 +39,74 @@ export interface LocatedDifference extends Difference {
 
 export const SEE_TROUBLESHOOTING = "see docs/operate/troubleshooting.md";
 
+/** The findings that say why etcd is not running on a controller, or is not ready. */
+const ETCD_IS_DOWN: readonly FindingId[] = [
+  "member-restarting",
+  "member-stopped",
+  "member-unhealthy",
+  "member-isolated",
+  "member-no-data",
+  "data-rolled-back",
+  "data-unreadable",
+  "data-disk-unmounted",
+  "restore-unfinished",
+  "majority-data-lost",
+  "no-quorum",
+];
+
 /** The differences that a controller reports for one check. A check that it leaves out does not pass. */
 export function nodeDifferences(
   check: Check,
   { differences }: CheckReport,
   member: DeclaredMember,
-  target: Target,
+  evidence: Evidence,
 ): Difference[] {
   const reported = differences[check] ?? [["check-failed", check, "an answer", "none"]];
-  return reported.map(([id, what, declared, found]) => {
-    const fix = fixOf(id, member, target);
-    return { id, what, declared: declared || "none", found: found || "nothing", ...(fix ? { fix } : {}) };
+  return reported.map(([id, what, declared, found]): Difference => {
+    const fix = fixOf(id, member, evidence.target);
+    const difference = { id, what, declared: declared || "none", found: found || "nothing" };
+    const { followsFrom = [], mayCause = [] } = relationsOf(difference, check);
+    // An unfinished run explains whatever its remaining phases set up. What needs a fix by hand may have stopped it.
+    const needsFixByHand = fix !== undefined && id !== "check-failed";
+    const isLeftByRun = !needsFixByHand && isPending(member.controller, evidence.pendingPhases);
+    return {
+      ...difference,
+      ...(fix ? { fix } : {}),
+      followsFrom: isLeftByRun ? ["up-unfinished"] : followsFrom,
+      // The phases fail without a quorum, so the steps that bring it back stay first.
+      mayCause: hasQuorum(evidence)
+        ? [...mayCause, ...(needsFixByHand ? ["up-unfinished" as const] : [])]
+        : [],
+    };
   });
+}
+
+function relationsOf(
+  { id, what, declared }: Difference,
+  check: Check,
+): Pick<Difference, "followsFrom" | "mayCause"> {
+  switch (id) {
+    case "unit-state":
+      // These are systemd's values for a running unit. A restore also disables the unit.
+      return {
+        followsFrom: ["active", "running"].includes(declared) ? ETCD_IS_DOWN : ["restore-unfinished"],
+      };
+    case "wal-missing":
+      return { followsFrom: ["member-no-data", "restore-unfinished"] };
+    case "file-changed":
+      // Here `what` is a path. etcd starts without sshd's settings, and without the program's modules.
+      return check === "hardening" || extname(what) === ".py" ? {} : { mayCause: ["member-stopped"] };
+    case "unit-drop-in":
+    case "wrong-release":
+    case "exited-as-removed":
+      return { mayCause: ["member-stopped"] };
+    case "certificate-invalid":
+      return { mayCause: ["member-stopped", "member-unhealthy", "member-isolated"] };
+    case "metadata-rule-missing":
+      return { mayCause: ["backup-failed"] };
+    default:
+      return {};
+  }
 }
 
 /** Chooses the fix here, not on the node: root on a controller could otherwise trick an operator into running a command. */
@@ -64,13 +129,22 @@ function fixOf(id: DifferenceId, { controller }: DeclaredMember, target: Target)
   }
 }
 
+/** The usual fix: replacing a phase's Command runs that phase again, and every phase after it. */
+export function runPhases(command: string, evidence: Evidence): string {
+  // An `up` that stopped halfway leaves differences on every member, and has to finish before anything is replaced.
+  const [unfinished] = unfinishedUpFindings(evidence);
+  if (unfinished) return fixOfFinding(unfinished);
+  const replace = pulumiCommand(`up --replace '**::${command}'`, evidence.target);
+  return hasQuorum(evidence) === false ? `once the cluster has a quorum: ${replace}` : replace;
+}
+
 /** Checks that the members report the same cluster ID, and that those with a quorum report the same leader. */
 export function clusterDifferences(
   nodes: ReadonlyMap<string, CheckReport>,
   { members }: Evidence,
 ): Difference[] {
   const healthy = serving(members).map(({ controller }) => controller.name);
-  return (["cluster", "leader"] as const).flatMap((name) => {
+  return (["cluster", "leader"] as const).flatMap((name): Difference[] => {
     const values = [...nodes]
       .filter(
         ([controller, node]) => node[name] !== "" && (name === "cluster" || healthy.includes(controller)),
@@ -84,7 +158,16 @@ export function clusterDifferences(
       name === "leader"
         ? (["leader-differs", "leader", "docs/operate/incidents.md"] as const)
         : (["cluster-id-differs", "cluster ID", "docs/operate/repairs.md#a-split-cluster"] as const);
-    return [{ id, what, declared: "the same on every member", found, fix: `see ${guide}` }];
+    return [
+      {
+        id,
+        what,
+        declared: "the same on every member",
+        found,
+        fix: `see ${guide}`,
+        followsFrom: ["cluster-split"],
+      },
+    ];
   });
 }
 

@@ -3,6 +3,7 @@ import type { StateResource } from "../../core/stackExport";
 import { pulumiCommand, type Target } from "../../core/toolCommand";
 import type { Difference, LocatedDifference } from "./checks";
 import { type Check, checksWhere } from "./checkTable";
+import { effectsOf } from "./cloudEffects";
 import { cloudFix } from "./cloudFixes";
 import type { ReadResource } from "./computeApi";
 import { apiPathOf, COMPUTE_KINDS, type ComputeKind } from "./computeKinds";
@@ -82,6 +83,7 @@ async function checkResource(
     where: controllerOf(resource) ?? "cluster",
     check,
     fix: refresh,
+    mayCause: effectsOf(resource),
     ...difference,
   });
 
@@ -100,6 +102,7 @@ async function checkResource(
       what: subject,
       declared: "exists",
       found: "deleted",
+      followsFrom: resource.type === VM_TYPE ? (["vm-missing"] as const) : [],
     } as const;
     return { differences: [located(kind.check, deleted)], unchecked: {} };
   }
@@ -114,7 +117,12 @@ async function checkResource(
     : [];
   return {
     differences: [
-      ...differences.map((difference) => located(kind.check, explain(difference, subject, fix))),
+      ...differences.map((difference) =>
+        located(kind.check, {
+          ...explain(difference, subject, fix),
+          mayCause: effectsOf(resource, difference.path),
+        }),
+      ),
       ...ofMetadata.map((difference) => located("metadata", difference)),
     ],
     unchecked: unanswered.length > 0 ? { [subject]: `Google's answer has no ${unanswered.join(", ")}` } : {},

@@ -1,7 +1,7 @@
 import { googleJsonIn } from "../../client/http/googleJson";
 import { httpRequest } from "../../client/http/request";
 import type { StateResource } from "../../core/stackExport";
-import { gcloudWith } from "../gcloud";
+import { type GcloudError, gcloudWith } from "../gcloud";
 
 /** Reads a Compute Engine resource by its path, `projects/…`. Resolves to undefined if it does not exist. */
 export type ReadResource = (path: string) => Promise<unknown>;
@@ -30,8 +30,11 @@ export function computeApi(state: readonly StateResource[]): ReadResource {
 }
 
 async function accessToken(): Promise<string> {
-  const token = await gcloudWith({ limitMs: TIMEOUT_MS }, "auth", "print-access-token").catch(() => {
-    throw new Error("no access token; install gcloud and run `gcloud auth login`");
-  });
+  const token = await gcloudWith({ limitMs: TIMEOUT_MS }, "auth", "print-access-token").catch(
+    (error: GcloudError) => {
+      const install = error.isMissing ? "install gcloud, and " : "";
+      throw new Error(`no access token; ${install}run \`gcloud auth login --update-adc\``);
+    },
+  );
   return token.trim();
 }

@@ -1,10 +1,11 @@
 import { type Member, parseMemberList } from "../../core/contract/memberList";
 import { type Target, toolCommand } from "../../core/toolCommand";
-import { type Difference, SEE_TROUBLESHOOTING } from "./checks";
-import type { DeclaredCluster } from "./declared";
+import type { Evidence } from "../health/evidence";
+import { type Difference, runPhases, SEE_TROUBLESHOOTING } from "./checks";
+import type { DeclaredCluster, DeclaredMember } from "./declared";
 
 /** Compares the member list that one member reports with the declared list. */
-export function memberDifferences(cluster: DeclaredCluster, list: string, target: Target): Difference[] {
+export function memberDifferences(cluster: DeclaredCluster, list: string, evidence: Evidence): Difference[] {
   const what = "member list";
   if (list === "")
     return [
@@ -12,20 +13,38 @@ export function memberDifferences(cluster: DeclaredCluster, list: string, target
     ];
   const declared = declaredMembers(cluster);
   const live = parseMemberList(list);
-  const fix = peerUrlFixes(declared, live, target);
-  const difference: Difference = {
+  if (lines(declared) === lines(live)) return [];
+  const difference = {
     id: "member-list-differs",
     what,
     declared: lines(declared),
     found: lines(live),
-  };
-  return difference.declared === difference.found ? [] : [{ ...difference, ...(fix ? { fix } : {}) }];
+  } as const;
+  const fix = peerUrlFixes(declared, live, evidence.target);
+  if (fix) return [{ ...difference, fix, followsFrom: ["cluster-split"], mayCause: ["up-unfinished"] }];
+  // Every member reports the same list, so the fix is for the member whose entry is wrong, and not for the reporter.
+  const changed = declared.filter((member) => !live.some((each) => lines([each]) === lines([member])));
+  const owner = cluster.members.find(({ controller }) => changed.some(({ name }) => name === controller));
+  const hasStranger = live.some(
+    (each) => !ownerOf(each, cluster) && !declared.some(({ id }) => id === each.id),
+  );
+  return [
+    {
+      ...difference,
+      fix: runPhases(owner?.install ?? cluster.membership, evidence),
+      followsFrom: hasStranger ? ["cluster-split"] : ["cluster-split", "up-unfinished"],
+    },
+  ];
+}
+
+function ownerOf({ peerUrls }: Member, { members }: DeclaredCluster): DeclaredMember | undefined {
+  return members.find(({ ip }) => peerUrls.includes(`https://${ip}:2380`));
 }
 
 /** Returns the last `up`'s list with the declared names, because a member may have renamed itself before that run. */
-function declaredMembers({ memberList, members }: DeclaredCluster): readonly Member[] {
-  return memberList.map((member) => {
-    const own = members.find(({ ip }) => member.peerUrls.includes(`https://${ip}:2380`));
+function declaredMembers(cluster: DeclaredCluster): readonly Member[] {
+  return cluster.memberList.map((member) => {
+    const own = ownerOf(member, cluster);
     return own ? { ...member, name: own.controller } : member;
   });
 }

@@ -35,7 +35,7 @@ export function metadataDifferences(
         found,
         fix:
           want === "" && isAllowedInSettings(key)
-            ? `to keep the key, first add it to the setting vmMetadata, or this command removes it: ${refresh}`
+            ? `Run \`${refresh}\`, which removes the key. If you want the key, add it to the setting vmMetadata before that run.`
             : refresh,
       },
     ];

@@ -1,15 +1,11 @@
 import { printable } from "../../core/printable";
 import { formatTable } from "../format";
-import type { DifferenceId } from "./checkTable";
+import { DIFFERENCE_IDS, NO_ANSWER } from "./checkTable";
 import type { ReportedFinding, VerifyReport } from "./report";
 
-/** These fail `verify` because something is unknown. They do not show that anything differs. */
-const NO_ANSWER: readonly DifferenceId[] = [
-  "member-unreachable",
-  "check-failed",
-  "alarms-unknown",
-  "expiry-unknown",
-];
+/** `pulumi up` deploys the checkout, which may have changes that nobody has approved. */
+const FROM_DEPLOYED_COMMIT =
+  "Check out the deployed commit first: docs/operate/incidents.md#check-out-the-deployed-commit";
 
 /** The same finding in one or more places. */
 type Group = readonly [ReportedFinding, ...ReportedFinding[]];
@@ -26,11 +22,16 @@ export function renderText({ controllers, rows, findings, unchecked, notes }: Ve
   );
   const advice = notes.map((note) => `Note: ${printable(note)}`);
   const verdict = verdictOf(groups, skipped.length > 0);
-  return `${[table, ...groups.flatMap(detailsOf), ...advice, ...skipped, verdict].join("\n")}\n`;
+  // An unfinished run has its own commit, and its finding says so.
+  const isDeployed = !findings.some(({ id }) => id === "up-unfinished");
+  const details = groups.flatMap((group) => detailsOf(group, isDeployed));
+  return `${[table, ...details, ...advice, ...skipped, verdict].join("\n")}\n`;
 }
 
-function detailsOf(group: Group): string[] {
-  const [{ what, declared, fix }] = group;
+function detailsOf(group: Group, isDeployed: boolean): string[] {
+  const [{ id, what, declared, fix }] = group;
+  // The findings of `status` bring their own advice.
+  const deploys = DIFFERENCE_IDS.some((own) => own === id) && fix.includes("pulumi up");
   const places = new Set(group.map(({ where }) => where));
   const values = groupBy(group, ({ found }) => found).map(([{ found }]) => found);
   return [
@@ -38,12 +39,15 @@ function detailsOf(group: Group): string[] {
     `  declared: ${printable(declared)}`,
     ...values.map((found) => `  found:    ${printable(found)}`),
     `  fix:      ${printable(fix)}`,
+    ...(deploys && isDeployed ? [`            ${FROM_DEPLOYED_COMMIT}`] : []),
     "",
   ];
 }
 
 function verdictOf(groups: readonly Group[], hasSkipped: boolean): string {
-  const failures = groups.filter((group) => group.some(({ isReminder }) => !isReminder));
+  const failing = groups.filter((group) => group.some(({ isReminder }) => !isReminder));
+  // A lost quorum is the sum of the members' faults, and not one more.
+  const failures = failing.filter(([{ id }]) => id !== "no-quorum" || failing.length === 1);
   const count = failures.filter(([{ id }]) => !NO_ANSWER.includes(id)).length;
   if (failures.length === 0) return `Everything ${hasSkipped ? "that was checked " : ""}is as declared.`;
   if (count === 0) return "The cluster could not be verified, because some checks got no answer.";

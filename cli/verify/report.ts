@@ -1,11 +1,10 @@
 import type { CheckReport } from "../../client/requests";
 import { releaseAdvice } from "../../core/etcd/defects";
-import { pulumiCommand, type Target } from "../../core/toolCommand";
 import { checkOf, type Evidence } from "../health/evidence";
 import { assess } from "../health/health";
 import { PATHS, probedMembers } from "../health/paths";
 import { reached, serving } from "../members/survey";
-import { causeOf, mayExplain } from "./causes";
+import { causeOf, suspectsFor } from "./causes";
 import {
   clusterDifferences,
   type Difference,
@@ -13,9 +12,10 @@ import {
   missingExpiry,
   nodeDifferences,
   pendingRenewals,
+  runPhases,
   SEE_TROUBLESHOOTING,
 } from "./checks";
-import { CHECKS, type Check, checksWhere } from "./checkTable";
+import { CHECKS, type Check, checksWhere, NO_ANSWER } from "./checkTable";
 import type { CloudResult } from "./cloud";
 import type { DeclaredCluster } from "./declared";
 import { asDifference, CLUSTER } from "./healthRows";
@@ -31,7 +31,7 @@ export interface LiveState {
   readonly cloud: CloudResult;
 }
 
-export interface ReportedFinding extends Required<LocatedDifference> {
+export interface ReportedFinding extends Required<Omit<LocatedDifference, "followsFrom" | "mayCause">> {
   /** It follows from another finding, and has that one's fix. Only the JSON lists it. */
   readonly isConsequence: boolean;
 }
@@ -49,7 +49,7 @@ export interface VerifyReport {
   readonly hasDrift: boolean;
 }
 
-/** `due` is a reminder, not drift. `-` means that the check could not run. */
+/** `due` is a reminder, not drift. `-` means that the check could not run, or got no answer. */
 export type Cell = "ok" | "DRIFT" | "due" | "-";
 
 /**
@@ -74,11 +74,18 @@ export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 
     ...ofCluster("expiry", missingExpiry(evidence.recordedExpiry)),
     ...ofCluster("API servers", pendingRenewals(cluster, evidence.now)),
   ];
-  const findings = inOrderOfRepair(shared, own)
+  const suspects = own.filter((difference) => !causeOf(difference, shared));
+  // The operator starts with the first command, so that is the one that `status` gives, unless `verify` has found a cause.
+  const inOrder = new Set([
+    ...shared.flatMap((finding) => [...suspectsFor(finding, suspects), finding]),
+    ...own,
+  ]);
+  const findings = [...inOrder]
     .map((finding): ReportedFinding => {
-      const cause = causeOf(finding, shared, evidence);
-      const fix = fixFor(cause ?? finding, cluster, live);
-      return { isReminder: false, ...finding, fix, isConsequence: cause !== undefined };
+      const cause = causeOf(finding, shared);
+      const fix = fixFor(cause ?? finding, suspects, cluster, evidence);
+      const { followsFrom, mayCause, ...reported } = finding;
+      return { isReminder: false, ...reported, fix, isConsequence: cause !== undefined };
     })
     .sort((a, b) => rankOf(a) - rankOf(b));
   return {
@@ -89,18 +96,6 @@ export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 
     notes: notesAbout(cluster),
     hasDrift: findings.some(({ isReminder }) => !isReminder),
   };
-}
-
-/** The operator starts with the first command, so that is the one that `status` gives, unless `verify` has found a cause. */
-function inOrderOfRepair(
-  shared: readonly LocatedDifference[],
-  own: readonly LocatedDifference[],
-): LocatedDifference[] {
-  const withSuspects = shared.flatMap((finding) => [
-    ...own.filter((each) => mayExplain(each, finding)),
-    finding,
-  ]);
-  return [...new Set([...withSuspects, ...own])];
 }
 
 function rankOf({ id, isConsequence, isReminder }: ReportedFinding): number {
@@ -143,15 +138,14 @@ function reportedDifferences(
   nodes: ReadonlyMap<string, CheckReport>,
   evidence: Evidence,
 ): LocatedDifference[] {
-  const { target } = evidence;
   return checksWhere(({ by }, check) => by === "node" || check === "member list").flatMap((check) =>
     cluster.members.flatMap((member) => {
       const node = nodes.get(member.controller);
       if (!node) return [];
       const differences =
         check === "member list"
-          ? listDifferences(cluster, node, target)
-          : nodeDifferences(check, node, member, target);
+          ? listDifferences(cluster, node, evidence)
+          : nodeDifferences(check, node, member, evidence);
       return differences
         .map((difference): LocatedDifference => ({ where: member.controller, check, ...difference }))
         .filter((difference) => wasCompared(difference, evidence));
@@ -159,9 +153,13 @@ function reportedDifferences(
   );
 }
 
-function listDifferences(cluster: DeclaredCluster, { members }: CheckReport, target: Target): Difference[] {
+function listDifferences(
+  cluster: DeclaredCluster,
+  { members }: CheckReport,
+  evidence: Evidence,
+): Difference[] {
   try {
-    return memberDifferences(cluster, members.join("\n"), target);
+    return memberDifferences(cluster, members.join("\n"), evidence);
   } catch (error) {
     const found = (error as Error).message;
     return [
@@ -178,16 +176,16 @@ function listDifferences(cluster: DeclaredCluster, { members }: CheckReport, tar
 
 function fixFor(
   finding: LocatedDifference,
+  suspects: readonly LocatedDifference[],
   cluster: DeclaredCluster,
-  { evidence, cloud }: LiveState,
+  evidence: Evidence,
 ): string {
-  // The finding's own advice, such as resetting a VM, cannot help while a firewall rule is missing or wrong.
-  const rule = cloud.differences.find((each) => each.check === "firewall" && mayExplain(each, finding));
-  if (rule) return `first restore the ${rule.what}: ${rule.fix}`;
-  if (finding.fix) return finding.fix;
-  // Replacing a phase's Command runs that phase again, and every phase after it.
   const member = cluster.members.find(({ controller }) => controller === finding.where);
-  return pulumiCommand(`up --replace '**::${member?.install ?? cluster.membership}'`, evidence.target);
+  const fix = finding.fix ?? runPhases(member?.install ?? cluster.membership, evidence);
+  const [suspect] = suspectsFor(finding, suspects);
+  return suspect
+    ? `First fix the likely cause, which is listed above (in the row "${suspect.check}"). If that does not help: ${fix}`
+    : fix;
 }
 
 function rowsOf(
@@ -198,6 +196,7 @@ function rowsOf(
 ): VerifyReport["rows"] {
   const cell = (check: Check, controller: string): Cell => {
     const found = findings.filter((f) => f.check === check && [controller, CLUSTER].includes(f.where));
+    if (found.length > 0 && found.every(({ id }) => NO_ANSWER.includes(id))) return "-";
     if (found.length > 0) return found.every(({ isReminder }) => isReminder) ? "due" : "DRIFT";
     if (!canRun(check, controller, evidence)) return "-";
     if (CHECKS[check].by === "cloud") return cloud.unchecked[check] === undefined ? "ok" : "-";

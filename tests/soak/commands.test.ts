@@ -96,7 +96,7 @@ test("after a failed up, verify suggests a plain up", async () => {
   await lab.upRefused({ quotaBackendBytes: "134217728" }).finally(() => movePeer("10.240.0.10"));
   const report = await tool(1, "verify");
   expect(report).toMatch(/^brought up +DRIFT/m);
-  expect(report).toMatch(/fix: +Run `pulumi up`/);
+  expect(report).toMatch(/fix: +First find out .* run `pulumi up` from that run's commit/);
   expect(report).not.toContain("--replace");
 });
 

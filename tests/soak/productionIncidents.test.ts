@@ -96,7 +96,7 @@ describe("the data is wrong, and a zone has no capacity for the machine type", (
 
     const refusal = await type(restoreLatest, "fails");
     for (const text of [refusal, await type(status, "fails")]) {
-      expect(text).toMatch(new RegExp(`machineType that the VM can switch to in place.*${GUIDE}`));
+      expect(text).toMatch(/another machineType.*repairs\.md#the-zone-has-no-capacity/);
       expect(text).not.toMatch(/delete/i);
     }
     retry = /npx --no etcd-on-gce restore .*gs:\S+/.exec(refusal)?.[0] ?? "";

@@ -63,7 +63,7 @@ export async function repair(
     // After an `up` that the fault has stopped, the remedy is to finish that run.
     const isUnfinished = /^brought up +DRIFT/m.test(output);
     const phase = `**::${memberOf(host)}-${fault.takesData ? "converge" : "install"}`;
-    const remedy = isUnfinished ? "Run `pulumi up`" : `pulumi up --replace '${phase}'`;
+    const remedy = isUnfinished ? "run `pulumi up` from that run's commit" : `pulumi up --replace '${phase}'`;
     // An `up` that ran into the fault may have fixed it already.
     if (status !== 0) {
       if (!output.includes(remedy)) throw new Error(`verify does not say how to repair ${host}:\n${output}`);

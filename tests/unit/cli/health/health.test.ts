@@ -191,13 +191,14 @@ describe("without a quorum", () => {
     expect(next).toBe(`${TOOL} restore --stack prod latest`);
   });
 
-  test("a cluster whose first up failed has lost no data, and the next command is up", () => {
+  test("a cluster whose first up failed has lost no data, and needs another up", () => {
     const pendingPhases = ["member-0-bootstrap", "member-0-converge", "membership"];
     const { ids, text, next } = judged({
       members: [{ ...STOPPED, data: "absent" as const }],
       pendingPhases,
     });
-    expect([ids, next]).toEqual([["up-unfinished"], "pulumi up --stack prod"]);
+    expect([ids, next]).toEqual([["up-unfinished"], undefined]);
+    expect(text).toContain("run `pulumi up --stack prod`");
     expect(text).not.toContain("restore");
   });
 

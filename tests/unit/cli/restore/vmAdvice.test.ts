@@ -131,7 +131,7 @@ describe("in a zone without capacity", () => {
     const { advice, nextCommand } = await statusOf(world);
     expect(nextCommand).toContain("instances start controller-2");
     for (const text of [advice, await errorOf(world.restore(OLD))]) {
-      expect(text).toMatch(new RegExp(`no capacity.*machineType.*${GUIDE}`));
+      expect(text).toMatch(/no capacity.*machineType.*repairs\.md#the-zone-has-no-capacity/);
       expect(text).not.toMatch(/delete/i);
     }
   });

@@ -1,7 +1,10 @@
 import { assess } from "../../../../cli/health/health";
+import { checkCloud } from "../../../../cli/verify/cloud";
+import { metadataDifferences } from "../../../../cli/verify/metadata";
 import type { CheckReport } from "../../../../client/requests";
-import { evidenceOf, NO_QUORUM, STOPPED } from "../health/evidence";
+import { backupAt, evidenceOf, NO_QUORUM, NOW, OWN_BACKUPS, STOPPED } from "../health/evidence";
 import { differing, report } from "./cluster";
+import { readerOf, STATE } from "./computeResources";
 import { verified } from "./verified";
 
 // The screens in tests/screens have one fault each. These tests add a second one.
@@ -140,4 +143,126 @@ test("a state key that differs comes before any fix that runs Pulumi", () => {
     "state-key-differs cluster",
     "up-unfinished cluster",
   ]);
+});
+
+describe("while an up is unfinished", () => {
+  const pendingPhases = ["member-1-converge", "membership"];
+  const listing = (members: string[]) => Array(3).fill(report({ members }));
+  const listDiffers = [0, 1, 2].map((n) => `member-list-differs controller-${n}`);
+
+  test("a changed peer URL comes first, with its own fix", () => {
+    const reports = listing(report().members.map((line) => line.replace("10.240.0.10:2380", "other:2380")));
+    expect(shown({ reports, pendingPhases })).toEqual([...listDiffers, "up-unfinished cluster"]);
+    expect(verified({ reports, pendingPhases }).findings[0]?.fix).toContain("member update");
+  });
+
+  test("a member that was added by hand is shown", () => {
+    const reports = listing([...report().members, "aaaa, unstarted, , https://10.240.0.99:2380, , false"]);
+    expect(shown({ reports, pendingPhases })).toEqual(["up-unfinished cluster", ...listDiffers]);
+  });
+
+  test("it explains every check of a new VM that it has not set up yet", () => {
+    const blank = silent({
+      unit: [["unit-state", "unit LoadState", "loaded", "not-found"]],
+      files: [[...EDITED]],
+      certificates: [["check-failed", "certificates", "an answer", "no file"]],
+    });
+    expect(
+      shown({ members: [{}, STOPPED, {}], reports: [report(), blank, report()], pendingPhases }),
+    ).toEqual(["member-stopped controller-1", "up-unfinished cluster"]);
+  });
+
+  test("a wrong version on a member that it has finished is shown, and nothing is to be replaced", () => {
+    const reports = [differing("version", "wrong-version", "etcd server", "a", "b"), report(), report()];
+    expect(shown({ reports, pendingPhases })).toEqual([
+      "up-unfinished cluster",
+      "wrong-version controller-0",
+    ]);
+    expect(verified({ reports, pendingPhases }).text).not.toContain("--replace");
+  });
+
+  test("the command of a later finding does not become the next one", () => {
+    const members = [{ rebootReasons: ["a new kernel"] }, {}, {}];
+    expect(assess(evidenceOf({ members, pendingPhases })).nextCommand).toBeUndefined();
+  });
+});
+
+describe("a failed backup", () => {
+  const failed = {
+    members: [{}, { backups: { ...OWN_BACKUPS, failure: "no token" } }, {}],
+    bucket: [backupAt(0.5)],
+  };
+
+  test("comes after a missing routing rule, but before a check that has failed", () => {
+    const node = differing("hardening", "metadata-rule-missing", "routing rule 90", "present", "missing");
+    node.differences.VM = [["check-failed", "VM", "an answer", "curl failed"]];
+    expect(shown({ ...failed, reports: [report(), node, report()] })).toEqual([
+      "metadata-rule-missing controller-1",
+      "backup-failed controller-1",
+      "check-failed controller-1",
+    ]);
+  });
+
+  test.each([
+    ["machine type", { machineType: "zones/z/machineTypes/e2-micro" }, "backup-failed"],
+    [
+      "service account",
+      { serviceAccounts: [{ email: "other@example.com", scopes: [] }] },
+      "cloud-property-differs",
+    ],
+  ])("with a changed %s", async (_, vm, first) => {
+    const ids = shown({ ...failed, cloud: await checkCloud(STATE, readerOf({ vm })) });
+    expect(ids).toEqual(
+      expect.arrayContaining(["backup-failed controller-1", "cloud-property-differs controller-1"]),
+    );
+    expect(ids[0]).toBe(`${first} controller-1`);
+  });
+});
+
+test.each([
+  ["a silent controller", "22", "lost" as const, "cloud-resource-deleted"],
+  ["a silent controller", "2380", "lost" as const, "member-unreachable"],
+  ["a frozen member", "2379", FROZEN, "member-unhealthy"],
+  ["an isolated member", "2379", NO_QUORUM, "member-isolated"],
+  ["an isolated member", "2379-2380", NO_QUORUM, "cloud-resource-deleted"],
+])("with %s and a deleted firewall rule for port %s", async (_, port, member, first) => {
+  const rules = STATE.filter(({ type }) => type === "gcp:compute:Firewall").map((rule) => ({
+    ...rule,
+    inputs: { ...rule.inputs, allows: [{ protocol: "tcp", ports: [port] }] },
+  }));
+  const cloud = await checkCloud(rules, async () => undefined);
+  expect(verified({ members: [{}, member, {}], cloud }).findings[0]?.id).toBe(first);
+});
+
+test("a crash loop is shown while the member is stopped between two crashes", () => {
+  const last = { time: NOW.getTime() / 1000 - 5, result: "oom-kill" };
+  const crashes = { windowHours: 24, count: 40, last, areAcknowledged: false };
+  expect(
+    shown({ members: [{}, { ...STOPPED, crashes }, {}], reports: [report(), silent(), report()] }),
+  ).toEqual(["member-stopped controller-1", "member-crashed controller-1"]);
+});
+
+test("without a quorum, an edited file comes after the stopped members", () => {
+  const reports = [silent({ files: [[...EDITED]] }), silent(), silent()];
+  expect(verified({ members: [STOPPED, STOPPED, STOPPED], reports }).findings.at(-1)).toMatchObject({
+    id: "file-changed",
+    fix: expect.stringMatching(/^once the cluster has a quorum: /),
+  });
+});
+
+test("a member that was removed by hand is one difference in the list, whose fix is for that member", () => {
+  const survivor = report({ members: report().members.slice(0, 2) });
+  const { text } = verified({ members: [{}, {}, STOPPED], reports: [survivor, survivor, silent()] });
+  expect(text).toContain("controller-0, controller-1: member list\n");
+  expect(text.match(/member-\d-install/g)).toEqual(["member-2-install"]);
+});
+
+test("the fix for an added metadata key begins with its removal", () => {
+  const [difference] = metadataDifferences(
+    "VM",
+    {},
+    { items: [{ key: "shutdown-script", value: "x" }] },
+    "REFRESH",
+  );
+  expect(difference?.fix).toMatch(/^Run `REFRESH`, which removes the key\. .*vmMetadata/);
 });

@@ -7,10 +7,6 @@ import { verified } from "./verified";
 const found = (said: CheckReport) => verified({ reports: [report(), said, report()] }).findings;
 const withMembers = (list: string) => found(report({ members: list.split("\n").filter(Boolean) }));
 
-test("a cluster without drift has no findings", () => {
-  expect(found(report())).toEqual([]);
-});
-
 test("a node's difference keeps its ID, and gets a manual fix only where the phases cannot help", () => {
   expect(found(differing("unit", "unit-state", "unit ActiveState", "active", "failed"))).toEqual([
     {

@@ -1,3 +1,4 @@
+import { gcloudWith } from "../../../../cli/gcloud";
 import { gatherEvidence } from "../../../../cli/health/gatherEvidence";
 import { renderStatus } from "../../../../cli/status/render";
 import { statusReport } from "../../../../cli/status/report";
@@ -10,7 +11,7 @@ import { stackExport } from "./cluster";
 import { resource, STATE } from "./computeResources";
 import { verified } from "./verified";
 
-jest.mock("../../../../cli/gcloud", () => ({ gcloudWith: async () => "token\n" }));
+jest.mock("../../../../cli/gcloud", () => ({ gcloudWith: jest.fn(async () => "token\n") }));
 
 describe("behind a proxy whose CA Node.js does not know", () => {
   const network = companyNetwork();
@@ -49,4 +50,15 @@ test.each([
   const error = await read("projects/p").catch((failure: Error) => failure.message);
   fetched.mockRestore();
   expect(error).toBe(message);
+});
+
+test.each([
+  [false, "no access token; run `gcloud auth login --update-adc`"],
+  [true, "no access token; install gcloud, and run `gcloud auth login --update-adc`"],
+])("without a token, it says to install gcloud only if that is missing (%s)", async (isMissing, message) => {
+  jest.mocked(gcloudWith).mockRejectedValueOnce(Object.assign(new Error("failed"), { isMissing }));
+  const read = computeApi([
+    resource("pulumi:providers:gcp", "default", { computeCustomEndpoint: "http://127.0.0.1:9/" }),
+  ]);
+  await expect(read("projects/p")).rejects.toThrow(message);
 });

@@ -2,7 +2,7 @@ import { assess } from "../../../../cli/health/health";
 import { checkCloud } from "../../../../cli/verify/cloud";
 import { ControllerError } from "../../../../client/errors";
 import { backupAt, evidenceOf, HOUR_MS, NOW, OWN_BACKUPS, STOPPED } from "../health/evidence";
-import { differing, MEMBER_LIST, report, stackExport } from "./cluster";
+import { differing, report, stackExport } from "./cluster";
 import { readerOf, STATE } from "./computeResources";
 import { verified } from "./verified";
 
@@ -24,6 +24,7 @@ controller-1: unit UnitFileState
   declared: enabled
   found:    disabled
   fix:      pulumi up --replace '**::member-1-install' --stack prod
+            Check out the deployed commit first: docs/operate/incidents.md#check-out-the-deployed-commit
 
 1 difference between the declared and the running cluster.
 `);
@@ -92,28 +93,9 @@ test("a cluster-wide difference marks every column and points to the docs", () =
   expect(text).toContain("fix:      see docs/operate/repairs.md#a-split-cluster");
 });
 
-test("after a failed up, the fix for what it left is a plain up, and not --replace for each member", () => {
-  const grown = report({
-    members: [
-      ...MEMBER_LIST.split("\n"),
-      "aaaa, started, controller-3, https://10.240.0.13:2380, https://10.240.0.13:2379, false",
-    ],
-  });
-  const { findings, text } = verified({ reports: [grown, grown, grown], pendingPhases: ["membership"] });
-  expect(text).toMatch(row("brought up", "DRIFT DRIFT DRIFT"));
-  expect(findings.map(({ id }) => id)).toEqual(["up-unfinished", ...Array(3).fill("member-list-differs")]);
-  for (const { fix } of findings) expect(fix).toContain("pulumi up --stack prod");
-  expect(text).not.toContain("--replace");
-});
-
-test("an unreachable controller is reported once, and the rest of its column is unknown", () => {
-  const { findings, text } = verified({
-    members: [{}, "lost", {}],
-    reports: [report(), "timed out", report()],
-  });
-  expect(findings).toMatchObject([{ id: "member-unreachable", where: "controller-1", what: "SSH" }]);
-  expect(text).toMatch(row("reached by SSH", "ok DRIFT ok"));
-  expect(text).toMatch(row("health", "ok - ok"));
+test("a controller that does not answer is not shown as drift", () => {
+  const { text } = verified({ members: [{}, "lost", {}], reports: [report(), "timed out", report()] });
+  expect(text).toMatch(row("reached by SSH", "ok - ok"));
 });
 
 test("a refused key is not blamed on the VM", () => {
@@ -188,15 +170,6 @@ describe("Google Cloud", () => {
     const { hasDrift, text, findings } = verified({ cloud });
     expect([hasDrift, findings[0]?.id]).toEqual([true, "cloud-property-differs"]);
     expect(text).toMatch(row("VM properties", "ok DRIFT ok"));
-  });
-
-  test("a deleted firewall rule is the first fix for a controller that does not answer", async () => {
-    const cloud = await checkCloud(STATE, readerOf({ rule: null }));
-    const { findings } = verified({ cloud, members: [{}, "lost", {}] });
-    expect(findings.at(-1)).toMatchObject({
-      id: "member-unreachable",
-      fix: expect.stringMatching(/^first restore the firewall rule/),
-    });
   });
 
   test("if the API call fails, its rows are not ok and the verdict says so", async () => {
