@@ -1,3 +1,4 @@
+import { statSync, utimesSync } from "node:fs";
 import { NODE_LIB_DIR } from "../../../core/controller/layout";
 import { parseBackup } from "../../../core/etcd/backup";
 import { needs } from "../../needs";
@@ -50,7 +51,7 @@ describe("a backup", () => {
   beforeEach(() => {
     node = scheduled.copy();
     node.forgetCalls();
-    node.remove(NEWEST);
+    utimesSync(node.at(NEWEST), 0, 0);
   });
 
   test("is restored locally as a test, and uploaded without exposing the token", () => {
@@ -65,7 +66,8 @@ describe("a backup", () => {
       `POST /upload/storage/v1/b/my-backups/o?uploadType=multipart&ifGenerationMatch=0&name=${object} Bearer ${TOKEN}\n`,
     );
     expect(`${run.stdout}${run.stderr}${node.calls().join("\n")}`).not.toContain(TOKEN);
-    expect([node.exists(NEWEST), node.list("/var/tmp"), actions(node)]).toEqual([true, [], []]);
+    expect(statSync(node.at(NEWEST)).mtimeMs).toBeGreaterThan(0);
+    expect([node.list("/var/tmp"), actions(node)]).toEqual([[], []]);
   });
 
   test("reports the reason if it is rejected during the upload", () => {
