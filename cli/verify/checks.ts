@@ -63,7 +63,7 @@ export function nodeDifferences(
 ): Difference[] {
   const reported = differences[check] ?? [["check-failed", check, "an answer", "none"]];
   return reported.map(([id, what, declared, found]): Difference => {
-    const fix = fixOf(id, member, evidence.target);
+    const fix = fixOf(id, member, evidence.target) ?? fixAfterUnfinishedRun(check, id, member, evidence);
     const difference = { id, what, declared: declared || "none", found: found || "nothing" };
     const { followsFrom = [], mayCause = [] } = relationsOf(difference, check);
     // An unfinished run explains whatever its remaining phases set up. What needs a fix by hand may have stopped it.
@@ -127,6 +127,19 @@ function fixOf(id: DifferenceId, { controller }: DeclaredMember, target: Target)
     default:
       return undefined;
   }
+}
+
+/** Only `install` sets up the hardening and the data disk, and a run that has got past it does not repeat it. */
+function fixAfterUnfinishedRun(
+  check: Check,
+  id: DifferenceId,
+  { install }: DeclaredMember,
+  { pendingPhases, target }: Evidence,
+): string | undefined {
+  const needsInstall = check === "hardening" || (check === "data disk" && id === "file-changed");
+  const isPastInstall = pendingPhases.length > 0 && !pendingPhases.some((phase) => install.endsWith(phase));
+  if (!needsInstall || !isPastInstall) return undefined;
+  return `once no other run is going: ${pulumiCommand(`up --replace '**::${install}'`, target)}`;
 }
 
 /** The usual fix: replacing a phase's Command runs that phase again, and every phase after it. */

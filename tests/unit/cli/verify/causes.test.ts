@@ -172,6 +172,19 @@ describe("while an up is unfinished", () => {
     ).toEqual(["member-stopped controller-1", "up-unfinished cluster"]);
   });
 
+  test("it does not explain what only an install phase that has finished could repair", () => {
+    const node = silent({
+      "data disk": [["file-changed", "/var/lib/etcd/member/snap/db", "etcd:etcd", "root:root"]],
+    });
+    const situation = { members: [{}, STOPPED, {}], reports: [report(), node, report()], pendingPhases };
+    expect(shown(situation)[0]).toBe("file-changed controller-1");
+    expect(verified(situation).findings[0]?.fix).toMatch(
+      /^once no other run .* --replace '\*\*::member-1-install'/,
+    );
+    const beforeInstall = { ...situation, pendingPhases: ["member-1-install", ...pendingPhases] };
+    expect(shown(beforeInstall)).not.toContain("file-changed controller-1");
+  });
+
   test("a wrong version on a member that it has finished is shown, and nothing is to be replaced", () => {
     const reports = [differing("version", "wrong-version", "etcd server", "a", "b"), report(), report()];
     expect(shown({ reports, pendingPhases })).toEqual([
