@@ -245,15 +245,18 @@ class DrivenController implements ControllerSteps {
   private async renewLock(): Promise<void> {
     for (const { driver } of this.runningPeers) {
       const answer = await driver.client.ask("renew-lock", { holder: this.holder }).catch(() => undefined);
-      if (answer) return;
+      if (!answer) continue;
+      // A renewal also takes a lock that is free.
+      this.hasLock = true;
+      return;
     }
   }
 
   /** This controller's VM may still be booting, so the others are asked too. */
   async releaseLock(): Promise<void> {
     await this.stopRenewing?.();
-    // Without a quorum, the run has gone ahead without the lock. A renewal may have taken it since, which is worth one
-    // attempt, but no warning.
+    // Without a quorum, the run has gone ahead without the lock. A renewal that timed out may still have taken it,
+    // which is worth one attempt, but no warning.
     const clients = [this, ...(this.hasLock ? this.runningPeers : [])].map(({ driver }) => driver.client);
     const isReleased = await releaseStopLock(this.holder, clients);
     if (this.hasLock && !isReleased) this.driver.log("warn", LOCK_NOT_RELEASED);

@@ -46,11 +46,14 @@ def release(holder: str, at: str) -> bool:
     """Releases the lock if this holder has it. Returns False if the holder may still have it."""
     try:
         entry = read(at)
-        return entry.holder != holder or change_if_unchanged(entry, f"del {KEY}", at)
     except LockUnavailable:
         # A user without permission for the key cannot have taken the lock either.
         return True
     except Unknown:
+        return False
+    try:
+        return entry.holder != holder or change_if_unchanged(entry, f"del {KEY}", at)
+    except (LockUnavailable, Unknown):
         return False
 
 

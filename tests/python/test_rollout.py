@@ -42,6 +42,16 @@ class TestLock:
         cluster.refuse("txn")
         assert node.run("unlock", node.document(holder="first")).answer() == {"isReleased": False}
 
+    def test_that_a_full_database_refuses_to_delete_is_not_reported_as_released(self, node):
+        # etcd 3.4.10 rejects every transaction once its file has reached the quota, even one that only deletes.
+        node.may_stop(holder="first")
+        node.before_call(" txn", lambda: (1, "", "Error: etcdserver: mvcc: database space exceeded"))
+        assert node.run("unlock", node.document(holder="first")).answer() == {"isReleased": False}
+
+    def test_that_the_members_user_may_not_read_needs_no_release(self, node, cluster):
+        cluster.role = "none"
+        assert node.run("unlock", node.document(holder="first")).answer() == {"isReleased": True}
+
     def test_that_was_renewed_between_the_read_and_the_write_is_still_released(self, node, cluster):
         node.may_stop(holder="first")
 

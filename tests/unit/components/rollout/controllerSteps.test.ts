@@ -119,6 +119,14 @@ test.each([
   },
 );
 
+test("a lock that only a renewal has taken is released through the other controllers too", async () => {
+  const { steps, log, background } = firstController({ hasLock: false, cutOff: [0] });
+  await steps.requirePermissionToStop();
+  await background[0]?.();
+  await steps.releaseLock();
+  expect(log).toEqual(["may-stop 0", "renew-lock 1", "stop repeating", "unlock 0", "unlock 1"]);
+});
+
 test.each(["not-running", "not-started", "left-out"] as const)(
   "a stopped VM that Pulumi does not start does not interrupt the rollout: %s",
   async (outcome) => {
