@@ -2,7 +2,7 @@ import { FILES, read } from "../repository";
 import { anchorsOf } from "./pages";
 
 /**
- * Links to the docs from the messages, stack files and alerts of the releases from 0.2.0 to 0.10.0. They must keep
+ * Links to the docs from the messages, stack files and alerts of the releases from 0.2.0 to 0.11.0. They must keep
  * working, because users of those releases read the current docs. After a release, add the links that
  * `git grep docs/operate/` finds, those in the settings' effects, and any section that a message names by its title.
  */
@@ -24,8 +24,13 @@ const RELEASED = [
   "command-line.md#log-in-to-a-controller",
   "command-line.md#reboot-for-kernel-patches",
   "control-plane.md",
+  "control-plane.md#let-the-api-servers-connect",
+  "control-plane.md#several-clusters",
   "disasters.md#recover-from-disk-snapshots",
   "disasters.md#recover-the-state",
+  "error-codes.md",
+  "failed-runs.md#a-vm-is-missing-from-the-state",
+  "failed-runs.md#recover-from-a-killed-run",
   "findings.md",
   "findings.md#comparing-the-data",
   "findings.md#finding-ids",
@@ -88,7 +93,9 @@ const RELEASED = [
   "repairs.md#a-slow-member",
   "repairs.md#a-split-cluster",
   "repairs.md#a-vm-does-not-come-back",
+  "repairs.md#alarms",
   "repairs.md#an-unmounted-disk",
+  "repairs.md#authentication",
   "repairs.md#bad-data-while-other-members-are-unhealthy",
   "repairs.md#crashes",
   "repairs.md#disk-space",
@@ -112,6 +119,7 @@ const RELEASED = [
   "restore.md#restore-a-file",
   "restore.md#restore-to-another-stack-or-an-older-version",
   "restore.md#save-a-survivors-data",
+  "restore.md#save-the-data-of-a-member-that-is-not-serving",
   "restore.md#take-a-snapshot",
   "security.md#the-states-key",
   "selftest.md",
@@ -124,6 +132,7 @@ const RELEASED = [
   "troubleshooting.md#codes",
   "troubleshooting.md#recover-from-a-killed-run",
   "upgrade-program.md",
+  "upgrade-program.md#an-outdated-checkout",
   "upgrade-program.md#every-upgrade",
   "upgrade-program.md#if-your-stacks-share-one-pool",
   "upgrade.md",
@@ -133,6 +142,7 @@ const RELEASED = [
   "upgrade.md#roll-back-a-failed-upgrade",
   "upgrade.md#take-a-new-patch-release",
   "upgrade.md#which-release",
+  "workflows.md#outdated-runs",
 ].map((name) => `docs/operate/${name}`);
 
 /** The pages and sections that only version 0.1.0 names. A table in the upgrade steps says where they are now. */
