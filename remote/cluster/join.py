@@ -10,7 +10,7 @@ from cluster.blockers import MEMBER_DOWN_ADVICE, Blockers, agreed_or_refuse, ala
 from cluster.blockers import health_blockers, others_in, refuse_on, refuse_persistent_alarm
 from cluster.disk_space import disk_space_blockers
 from cluster.etcd import LOCAL, Member, change, known_members, running_version, status
-from cluster.lag import MAX_LAG, entries_behind, progress_from_backlog
+from cluster.lag import MAX_LAG, entries_behind, progress_from_backlog, while_log_advances
 from cluster.member_list import healthy_other, own_member, remove_member
 from cluster.quota import quota_blockers
 from cluster.snapshot import save_snapshot
@@ -172,7 +172,8 @@ def catch_up(declared: Declared) -> None:
             lambda: progress_from_backlog(entries_behind(declared)), default=Progress(mib, f"{mib} MiB received")
         )
 
-    if not wait_until(300, "the learner has caught up", lambda: entries_behind(declared) < MAX_LAG, progress):
+    has_caught_up = while_log_advances(declared, lambda: entries_behind(declared) < MAX_LAG)
+    if not wait_until(300, "the learner has caught up", has_caught_up, progress):
         show_journal()
         what = "the learner did not catch up; it stays a learner, and the quorum is not affected. Run 'pulumi up' again"
         raise Refusal("NOT_CAUGHT_UP", what, MEMBER_DOWN_ADVICE)

@@ -1,9 +1,10 @@
-"""Measures how far this controller's member is behind the cluster, in raft entries."""
+"""Measures how far this controller's member is behind the cluster, in raft entries, and helps it to catch up."""
 
 from contextlib import suppress
+from typing import Callable
 
-from cluster.etcd import Status, status
-from errors import Unanswered
+from cluster.etcd import Status, accepts_tcp, alarms, status
+from errors import Unanswered, or_default
 from host.clock import Progress
 from inputs import Declared
 
@@ -43,3 +44,24 @@ def progress_from_backlog(entries: int) -> Progress:
     down from 2^60.
     """
     return Progress((1 << 60) - entries, f"{entries} entries to go")
+
+
+def while_log_advances(declared: Declared, condition: Callable[[], bool]) -> Callable[[], bool]:
+    """
+    Wraps a condition on this starting member, so that the others commit a raft entry each time that it is false.
+
+    After a snapshot from the leader, etcd updates its applied index only with the next entry. From 3.6 on, it does not
+    finish starting while that index is more than 5000 behind, so it would wait forever in a cluster without writes.
+    """
+
+    def check() -> bool:
+        if or_default(condition, default=False):
+            return True
+        for endpoint in filter(accepts_tcp, declared.others):
+            with suppress(Unanswered):
+                # Listing the alarms goes through raft, but changes nothing, and works with a full database.
+                alarms(endpoint)
+                break
+        return False
+
+    return check

@@ -12,7 +12,7 @@ from cluster.downgrade import end_unwanted_downgrade
 from cluster.etcd import LOCAL, settled_members
 from cluster.exit_reasons import exited_as_removed, exited_on_unreadable_data
 from cluster.join import finish_join, join_cluster
-from cluster.lag import MAX_LAG, entries_to_apply, progress_from_backlog
+from cluster.lag import MAX_LAG, entries_to_apply, progress_from_backlog, while_log_advances
 from cluster.live_cluster import LiveCluster
 from cluster.member_list import healthy_other, own_member
 from cluster.minor_upgrade import changes_minor, prepare_minor, watch
@@ -97,7 +97,7 @@ def join_if_needed(declared: Declared) -> None:
 def wait_for_self(declared: Declared) -> None:
     if not self_is_healthy():
         refuse_persistent_alarm(declared)
-        if not wait_until(180, f"etcd on {declared.name} is healthy", self_is_healthy):
+        if not wait_until(180, f"etcd on {declared.name} is healthy", while_log_advances(declared, self_is_healthy)):
             raise unhealthy_refusal(declared)
     if not wait_until(
         120,

@@ -191,6 +191,8 @@ SIMULATED = {
         "change": change,
         "running_version": returns(""),
     },
+    # The raft log is not simulated.
+    "cluster.lag": {"while_log_advances": lambda _, condition: condition},
     "cluster.connections": {"active_peers": active_peers},
     "host.data_presence": {"has_data": lambda: phase.sees("hasData")},
     "cluster.stop_lock": {"take": take_lock, "release": release_lock},

@@ -1,0 +1,34 @@
+"""From etcd 3.6 on, a member that starts and then receives a snapshot may answer only after one more raft entry."""
+
+import pytest
+from fake_cluster import client_url
+
+SNAPSHOT_APPLIED_AFTER_S = 20
+
+
+@pytest.fixture
+def node(deploy):
+    """A controller whose etcd stays silent until another member commits an entry after the snapshot."""
+    node = deploy(version="3.6.14")
+    node.etcd.stop()
+    node.etcd.fails_clients = True
+    applied_at = node.clock.elapsed + SNAPSHOT_APPLIED_AFTER_S
+
+    def commit_entry():
+        if node.clock.elapsed > applied_at:
+            node.etcd.fails_clients = False
+
+    for index in (1, 2):
+        node.before_call(f"{client_url(index)} alarm list", commit_entry)
+    return node
+
+
+def test_a_learner_joins_although_no_client_writes(node):
+    node.lose_data()
+    node.converge("3.6.14").ok()
+    assert node.etcd.serves and not node.etcd.member.is_learner
+
+
+def test_a_member_that_was_down_comes_back_although_no_client_writes(node):
+    node.converge("3.6.14").ok()
+    assert node.etcd.serves
