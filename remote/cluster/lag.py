@@ -3,7 +3,7 @@
 from contextlib import suppress
 from typing import Callable
 
-from cluster.etcd import Status, accepts_tcp, alarms, status
+from cluster.etcd import Status, accepts_tcp, alarms, ask_all, status
 from errors import Unanswered, or_default
 from host.clock import Progress
 from inputs import Declared
@@ -46,22 +46,25 @@ def progress_from_backlog(entries: int) -> Progress:
     return Progress((1 << 60) - entries, f"{entries} entries to go")
 
 
-def while_log_advances(declared: Declared, condition: Callable[[], bool]) -> Callable[[], bool]:
+def advance_log(declared: Declared) -> None:
     """
-    Wraps a condition on this starting member, so that the others commit a raft entry each time that it is false.
+    Has the other members commit a raft entry, which this member may be waiting for in a cluster without writes.
 
-    After a snapshot from the leader, etcd updates its applied index only with the next entry. From 3.6 on, it does not
-    finish starting while that index is more than 5000 behind, so it would wait forever in a cluster without writes.
+    After a snapshot from the leader, etcd updates its applied index only with the next entry. Until then it reports a
+    backlog and, from 3.6 on, does not finish starting if that backlog is more than 5000 entries.
     """
+    # Listing the alarms goes through raft, but changes nothing, and works with a full database.
+    with suppress(Unanswered):
+        ask_all(lambda endpoint: alarms(endpoint) if accepts_tcp(endpoint) else [], declared.others)
+
+
+def while_log_advances(declared: Declared, condition: Callable[[], bool]) -> Callable[[], bool]:
+    """Wraps a condition on this member for `wait_until`, and advances the log each time that it is false."""
 
     def check() -> bool:
-        if or_default(condition, default=False):
-            return True
-        for endpoint in filter(accepts_tcp, declared.others):
-            with suppress(Unanswered):
-                # Listing the alarms goes through raft, but changes nothing, and works with a full database.
-                alarms(endpoint)
-                break
-        return False
+        is_met = or_default(condition, default=False)
+        if not is_met:
+            advance_log(declared)
+        return is_met
 
     return check

@@ -7,7 +7,7 @@ from answers import Role
 from cluster.blockers import self_is_healthy
 from cluster.defrag import Usage
 from cluster.etcd import etcdctl
-from cluster.lag import MAX_LAG, entries_to_apply
+from cluster.lag import MAX_LAG, entries_to_apply, while_log_advances
 from cluster.snapshot_file import snapshot_tool
 from errors import Unanswered, or_default
 from host.clock import wait_until
@@ -16,6 +16,7 @@ from host.files import free_mib
 from host.paths import DATA_DIR
 from host.process import succeeds
 from host.systemd import DEFRAG_UNIT
+from inputs import Declared
 
 DEFRAG_TIMEOUT_S = 1800
 RECOVERY_TIMEOUT_S = 300
@@ -46,6 +47,9 @@ def own_status() -> OwnStatus:
 class LiveMember:
     """Implements `defrag.OwnMember`."""
 
+    def __init__(self, declared: Declared) -> None:
+        self.declared = declared
+
     def is_serving(self) -> bool:
         return self_is_healthy() and or_default(entries_to_apply, default=MAX_LAG) < MAX_LAG
 
@@ -72,4 +76,5 @@ class LiveMember:
         return succeeds(*unit, *flags, *as_etcd, *defrag, timeout_s=DEFRAG_TIMEOUT_S + 120)
 
     def wait_until_serving(self) -> bool:
-        return wait_until(RECOVERY_TIMEOUT_S, "the member is serving again", self.is_serving)
+        is_serving = while_log_advances(self.declared, self.is_serving)
+        return wait_until(RECOVERY_TIMEOUT_S, "the member is serving again", is_serving)

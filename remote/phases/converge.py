@@ -102,7 +102,7 @@ def wait_for_self(declared: Declared) -> None:
     if not wait_until(
         120,
         "the member has caught up",
-        lambda: entries_to_apply() < MAX_LAG,
+        while_log_advances(declared, lambda: entries_to_apply() < MAX_LAG),
         lambda: progress_from_backlog(entries_to_apply()),
     ):
         raise Refusal("NOT_CAUGHT_UP", "the member did not catch up with the leader")

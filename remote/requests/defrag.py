@@ -25,7 +25,7 @@ def compact(_: Declared) -> None:
 
 def defrag(declared: Defrag) -> answers.Verdict:
     stop = Stop(declared.own_peer_url, declared.holder, relieves_nospace=True, is_maintenance=True)
-    return as_answer(defragment(LiveCluster(declared), LiveMember(), stop))
+    return as_answer(defragment(LiveCluster(declared), LiveMember(declared), stop))
 
 
 def clear_nospace(declared: Declared) -> answers.FullMembers:

@@ -12,7 +12,7 @@ from backups.restore_records import RESTORED_FOR, pending_restore
 from cluster.blockers import majority_is_down, restore_blockers, self_is_healthy
 from cluster.handover import may_stop_after_handover
 from cluster.health import is_healthy_despite_stall
-from cluster.lag import MAX_LAG, entries_to_apply
+from cluster.lag import MAX_LAG, advance_log, entries_to_apply
 from cluster.live_cluster import LiveCluster, release_lock
 from cluster.rolled_back import is_rolled_back
 from cluster.stop_rule import LockUnavailable, Stop, Verdict, may_stop
@@ -63,6 +63,8 @@ def answer_member_state(declared: Declared) -> answers.MemberState:
     has_own_data = has_data() and not is_rolled_back()
     # A member that counts as down changes the order of the rollout.
     state = member_state(declared, is_healthy_despite_stall)
+    if state == "unhealthy":
+        advance_log(declared)
     return {"state": state, "hasData": has_own_data, "hasServed": has_served}
 
 

@@ -191,8 +191,6 @@ SIMULATED = {
         "change": change,
         "running_version": returns(""),
     },
-    # The raft log is not simulated.
-    "cluster.lag": {"while_log_advances": lambda _, condition: condition},
     "cluster.connections": {"active_peers": active_peers},
     "host.data_presence": {"has_data": lambda: phase.sees("hasData")},
     "cluster.stop_lock": {"take": take_lock, "release": release_lock},
@@ -215,6 +213,7 @@ LEFT_OUT = {
     "cluster.downgrade": "end_unwanted_downgrade",
     "cluster.exit_reasons": "exited_as_removed exited_on_unreadable_data",
     "cluster.handover": "hand_over",
+    "cluster.lag": "advance_log",
     "cluster.minor_upgrade": "changes_minor watch",
     "cluster.quota": "clear_nospace_alarm quota_blockers raises_quota",
     "cluster.removed_member": "refuse_data_of_other_cluster",
