@@ -55,12 +55,7 @@ SIMULATED_BREAKS = [
         ("remote/cluster/stopping.py", "yield", "yield cluster.unlock(stop.holder)", RESTART),
         # Counting no answer as healthy: from a controller, and from a member.
         (STEPS, 'return { answer: "no", reasons,', 'return { answer: "yes", reasons,', TWO_FAULTS),
-        (
-            "remote/cluster/health.py",
-            "if not are_healthy[endpoint]]",
-            "if not are_healthy[endpoint] and endpoint in statuses]",
-            VM_CHANGE,
-        ),
+        ("remote/cluster/blockers.py", "if not healthy]", "if not healthy and accepts_tcp(endpoint)]", VM_CHANGE),
         # Not waiting for the member. The stop rule still refuses the next stop, so it is the recovery that fails.
         (ROLLOUT, "await recover([...earlier, stopped], stopped);", "", VM_CHANGE),
         # Putting a healthy member before one that is down. The same goes for this one.
@@ -90,6 +85,14 @@ BREAKS = [
         "holder: this.holder, deletesData,",
         "holder: this.holder, deletesData: false,",
         "tests/unit/components/rollout/controllerSteps.test.ts",
+    ),
+    # Counting a silent member as healthy in the stop rule. The check of the peers' connections hides this from the
+    # simulation.
+    Break(
+        "remote/cluster/health.py",
+        "if not are_healthy[endpoint]]",
+        "if not are_healthy[endpoint] and endpoint in statuses]",
+        "tests/python/test_stop_rule.py",
     ),
     # Succeeding although a VM that was to be started is still stopped.
     Break(
