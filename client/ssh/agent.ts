@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -15,7 +15,7 @@ const MAX_TMPDIR_CHARS = 80;
  * Runs the agent until stdin closes. The kernel closes it when this process ends in any way, so the key does not outlive
  * even a SIGKILL. Only the agent keeps stderr open, so the end of stderr means that the agent has exited.
  */
-const SUPERVISOR = `ssh-agent -D -a "$1/agent" >/dev/null & exec 2>/dev/null; read -r _; kill $!; rm -rf "$1"`;
+const SUPERVISOR = `ssh-agent -D -a "$1/agent" & exec >/dev/null 2>&1; read -r _; kill $!; rm -rf "$1"`;
 
 /** A private ssh-agent, and a directory for the session's other files. Only this user can use either. */
 export interface Agent {
@@ -30,17 +30,20 @@ export function withAgent<T>(privateKey: string, use: (agent: Agent) => Promise<
   // In its own process group, the supervisor survives a signal to this process's group, and can still clean up.
   const supervisor = spawn("/bin/sh", ["-c", SUPERVISOR, "sh", directory], {
     detached: true,
-    stdio: ["pipe", "ignore", "pipe"],
+    stdio: "pipe",
   });
   let stderr = "";
   supervisor.on("error", (error) => (stderr += error.message));
   supervisor.stderr.on("data", (text: Buffer) => (stderr += text));
+  // The socket exists a moment before it accepts connections. The agent prints its address only after that.
+  let isListening = false;
+  supervisor.stdout.on("data", () => (isListening = true));
   const cleanUp = () => {
     supervisor.stdin.destroy();
     rmSync(directory, { recursive: true, force: true });
   };
   return withCleanUp(cleanUp, async () => {
-    for (const deadline = Date.now() + START_LIMIT_MS; !existsSync(socket); await sleep(20))
+    for (const deadline = Date.now() + START_LIMIT_MS; !isListening; await sleep(20))
       if (supervisor.stderr.closed || Date.now() > deadline) throw localFailure("ssh-agent", stderr);
     const env = { ...process.env, SSH_AUTH_SOCK: socket };
     const added = await runProgram(["ssh-add", "-q", "-"], { input: privateKey, env });

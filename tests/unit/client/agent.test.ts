@@ -72,3 +72,16 @@ test("the error of an agent that does not start is shown", async () => {
   const { stdout } = await owner("exit", { PATH: `${scratch}:${process.env.PATH}` });
   expect(stdout).toBe("local ssh-agent failed on this machine: bind: No space left");
 });
+
+test("the key is added only once the agent listens, although its socket exists before that", async () => {
+  const bin = join(scratch, "slow");
+  mkdirSync(bin);
+  // Like a socket on which nobody listens yet, a regular file refuses connections.
+  const slowAgent = `#!/bin/sh
+for socket; do :; done
+touch "$socket" && sleep 1 && rm "$socket" && PATH=\${PATH#*:} exec ssh-agent "$@"
+`;
+  writeFileSync(join(bin, "ssh-agent"), slowAgent, { mode: 0o755 });
+  const { stdout } = await owner("exit", { PATH: `${bin}:${process.env.PATH}` });
+  expect(stdout).toMatch(/\/etcd-ssh-\w+\/agent$/);
+});
