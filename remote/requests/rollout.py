@@ -64,6 +64,7 @@ def answer_member_state(declared: Declared) -> answers.MemberState:
     # A member that counts as down changes the order of the rollout.
     state = member_state(declared, is_healthy_despite_stall)
     if state == "unhealthy":
+        # After a boot, the caller repeats this request until the member is serving.
         advance_log(declared)
     return {"state": state, "hasData": has_own_data, "hasServed": has_served}
 
