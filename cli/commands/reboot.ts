@@ -21,7 +21,6 @@ import {
   reached,
   requireControllers,
   type Surveyed,
-  serving,
   survey,
   whyNotServing,
 } from "../members/survey";
@@ -110,8 +109,10 @@ async function waitUntilBack(controller: StackController, pause: Pause): Promise
   for (let waited = 0; waited < WAIT_LIMIT_S; waited += PAUSE_S) {
     await pause(PAUSE_S);
     lastSeen = await survey([controller]);
-    const status = serving(lastSeen)[0]?.status;
-    if (status && !status.isRebooting) return status;
+    const status = lastSeen[0]?.status;
+    if (status?.state === "serving" && !status.isRebooting) return status;
+    // In a cluster without writes, the member may be waiting for a raft entry, which this request has the others commit.
+    if (status?.state === "unhealthy") await controller.ask("member-state").catch(() => undefined);
   }
   throw new Error(
     [

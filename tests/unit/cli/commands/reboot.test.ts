@@ -19,7 +19,7 @@ async function run(timelines: FakeMember[][], ...verdicts: [string, string][]) {
 }
 
 test("controllers that need a reboot get one, one at a time and the leader last", async () => {
-  const later: FakeMember[] = [{ ...DUE, isRebooting: true }, "lost", { ...DUE, state: "unhealthy" }, {}];
+  const later: FakeMember[] = [{ ...DUE, isRebooting: true }, "lost", { ...DUE, state: "stopped" }, {}];
   expect(await run([[{}], [{ ...DUE, role: "leader" }, ...later], [DUE, ...later]])).toEqual({
     ended: "done",
     calls: ["reboot 2", "unlock 2", "reboot 1", "unlock 1"],
@@ -30,6 +30,14 @@ controller-1: restarting (a new kernel)
 controller-1: healthy again
 No controller needs a reboot.
 `);
+});
+
+test("a member that is unhealthy after its reboot gets the request that advances an idle cluster's log", async () => {
+  const unhealthy: FakeMember = { state: "unhealthy" };
+  expect(await run([[DUE, "lost", unhealthy, unhealthy, {}], [{}], [{}]])).toEqual({
+    ended: "done",
+    calls: ["reboot 0", "member-state 0", "member-state 0", "unlock 0"],
+  });
 });
 
 test("while two followers cannot reach each other, they may reboot, but the leader may not", async () => {
