@@ -55,12 +55,13 @@ export function processesWith(variable: string): number[] {
   return readdirSync("/proc")
     .filter((entry) => /^\d+$/.test(entry))
     .map(Number)
-    .filter((pid) => environment(pid).includes(variable));
+    .filter((pid) => procList(pid, "environ").includes(variable));
 }
 
-function environment(pid: number): string[] {
+/** A process's arguments or environment. The list is empty if the process has exited. */
+export function procList(pid: number, file: "cmdline" | "environ"): string[] {
   try {
-    return readFileSync(`/proc/${pid}/environ`, "utf8").split("\0");
+    return readFileSync(`/proc/${pid}/${file}`, "utf8").split("\0");
   } catch {
     return [];
   }

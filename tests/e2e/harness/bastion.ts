@@ -61,8 +61,9 @@ export async function makeBastion(lab: Lab): Promise<Record<string, string>> {
   const instance = (await lab.api("GET", `${ZONE}/instances/bastion`)) as {
     networkInterfaces: { accessConfigs: { natIP: string }[] }[];
   };
-  const ready =
-    "for i in $(seq 50); do id jump && systemctl is-active ssh && break; sleep 1; done; sshd -T; cat /etc/ssh/ssh_host_ed25519_key.pub";
+  // The second unit is active only once the startup script has finished.
+  const isReady = "id jump && systemctl is-active ssh && systemctl is-active google-startup-scripts";
+  const ready = `for i in $(seq 50); do ${isReady} && break; sleep 1; done; sshd -T; cat /etc/ssh/ssh_host_ed25519_key.pub`;
   const output = await lab.onHost("bastion", "sh", "-c", ready);
   if (!/^channeltimeout direct-tcpip=1m$/m.test(output)) throw new Error(output);
   return {

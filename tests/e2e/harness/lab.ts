@@ -5,7 +5,7 @@ import execa from "execa";
 import { type Document, parseDocument } from "yaml";
 import { recovered } from "../../../cli/commands/recover";
 import { killEngines } from "../../../lab/commands/shared/engine";
-import { processesWith, signal } from "../../../lab/commands/shared/processes";
+import { processesWith, procList, signal } from "../../../lab/commands/shared/processes";
 import { machinesWithCgroups, processesOf } from "../../../lab/hosts/cgroups";
 import { netnsOf } from "../../../lab/hosts/names";
 import { inNetwork } from "../../../lab/hosts/namespaces";
@@ -342,7 +342,7 @@ export class Lab {
   /** Kills this lab's processes that have one of these words as an argument, as when a laptop loses power. */
   killCommands(...words: string[]): void {
     for (const pid of processesWith(`ETCD_LAB_DIR=${this.dir}`)) {
-      const argv = existsSync(`/proc/${pid}`) ? readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0") : [];
+      const argv = procList(pid, "cmdline");
       if (words.some((word) => argv.includes(word))) signal(pid, "SIGKILL");
     }
     this.cutNow();
