@@ -111,7 +111,8 @@ async function waitUntilBack(controller: StackController, pause: Pause): Promise
     lastSeen = await survey([controller]);
     const status = lastSeen[0]?.status;
     if (status?.state === "serving" && !status.isRebooting) return status;
-    // In a cluster without writes, the member may be waiting for a raft entry, which this request has the others commit.
+    // A member that has received a snapshot can stay unhealthy until the next raft entry, which never comes in a cluster
+    // without writes. This request makes the other members commit one: see advance_log in remote/cluster/lag.py.
     if (status?.state === "unhealthy") await controller.ask("member-state").catch(() => undefined);
   }
   throw new Error(

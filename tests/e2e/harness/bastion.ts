@@ -61,7 +61,7 @@ export async function makeBastion(lab: Lab): Promise<Record<string, string>> {
   const instance = (await lab.api("GET", `${ZONE}/instances/bastion`)) as {
     networkInterfaces: { accessConfigs: { natIP: string }[] }[];
   };
-  // The second unit is active only once the startup script has finished.
+  // google-startup-scripts is active only once the startup script has finished.
   const isReady = "id jump && systemctl is-active ssh && systemctl is-active google-startup-scripts";
   const ready = `for i in $(seq 50); do ${isReady} && break; sleep 1; done; sshd -T; cat /etc/ssh/ssh_host_ed25519_key.pub`;
   const output = await lab.onHost("bastion", "sh", "-c", ready);

@@ -76,7 +76,8 @@ test("the error of an agent that does not start is shown", async () => {
 test("the key is added only once the agent listens, although its socket exists before that", async () => {
   const bin = join(scratch, "slow");
   mkdirSync(bin);
-  // Like a socket on which nobody listens yet, a regular file refuses connections.
+  // This wrapper puts a regular file at the socket's path, its last argument, before it starts the real agent. Like a
+  // socket on which nobody listens yet, that file refuses connections.
   const slowAgent = `#!/bin/sh
 for socket; do :; done
 touch "$socket" && sleep 1 && rm "$socket" && PATH=\${PATH#*:} exec ssh-agent "$@"

@@ -19,10 +19,10 @@ async function run(timelines: FakeMember[][], ...verdicts: [string, string][]) {
 }
 
 test("controllers that need a reboot get one, one at a time and the leader last", async () => {
-  const later: FakeMember[] = [{ ...DUE, isRebooting: true }, "lost", { ...DUE, state: "stopped" }, {}];
+  const later: FakeMember[] = [{ ...DUE, isRebooting: true }, "lost", { ...DUE, state: "unhealthy" }, {}];
   expect(await run([[{}], [{ ...DUE, role: "leader" }, ...later], [DUE, ...later]])).toEqual({
     ended: "done",
-    calls: ["reboot 2", "unlock 2", "reboot 1", "unlock 1"],
+    calls: ["reboot 2", "member-state 2", "unlock 2", "reboot 1", "member-state 1", "unlock 1"],
   });
   expect(printed()).toBe(`controller-2: restarting (a new kernel)
 controller-2: healthy again
