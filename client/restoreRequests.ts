@@ -24,7 +24,7 @@ export const RestoreState = z.object({
   history: z.array(z.string()),
   /** Changes whenever these records do, or another run of the `restore` command claims the controller. */
   fingerprint: z.string(),
-  /** The controllers that did not answer when the restore began. Releases up to 0.3.0 did not record them. */
+  /** The controllers that did not answer when the restore began. Formats before a18383a4 do not record them. */
   silentAtStart: z.array(z.string()).nullish(),
   /** The restore has not stopped this member yet, or etcd has written to its log since. */
   mayHaveNewWrites: z.boolean().optional(),

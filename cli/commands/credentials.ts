@@ -59,7 +59,7 @@ function requireDirectory(path: string): void {
     throw new Error(`--output: got "${path}"; give a directory`);
 }
 
-/** False if the stack has not recorded its settings, as the first release did not. */
+/** False for format f9972ad, which does not record the settings. */
 function admitsOnlyControllers(outputs: ClusterOutputs): boolean {
   const ranges = at(outputs, "settings", "apiServerSourceRanges");
   return Array.isArray(ranges) && ranges.length === 0;

@@ -70,7 +70,7 @@ export function recovered(exported: string): { state: string; urns: string[] } |
   const { resources = [], pending_operations: pending = [] } = stack.deployment;
   const project = resources.findLast(({ type }) => type === "pulumi:providers:gcp")?.inputs?.project;
   const refilled = resources.map((resource) =>
-    // Up to 0.7.0, this command added resources without outputs, and they may not have been refreshed yet.
+    // In formats before fe73b562, a resource that this command added has no outputs until it is refreshed.
     IDS[resource.type] ? withOutputs(resource, project) : withReplacedContent(resource, resources),
   );
   const records = refilled.filter((resource, index) => resource !== resources[index]);

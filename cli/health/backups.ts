@@ -17,7 +17,7 @@ const DOCS = "docs/operate/backup.md#when-a-backup-fails";
 /** A backup is named by the controller's clock, which may be a little ahead of this machine's. */
 const CLOCK_SKEW_MS = 10 * 60_000;
 
-/** How remote/host/storage.py records that Cloud Storage has answered with HTTP 403. Earlier releases have stored the same text. */
+/** How remote/host/storage.py records that Cloud Storage has answered with HTTP 403. The text dates from format 9ceef1f. */
 const ACCESS_DENIED = /^STORAGE_REFUSED: .*: 403 /;
 
 export interface Backup {

@@ -33,7 +33,7 @@ export interface StackFacts extends StateRecords {
   readonly accounts: readonly string[];
   /** The settings of the last `pulumi up` that succeeded, if there was one. */
   readonly limits: RestoreLimits | undefined;
-  /** Whether any `pulumi up` has succeeded. The first releases did not record their settings. */
+  /** Whether any `pulumi up` has succeeded. Format f9972ad has no `limits` even then. */
   readonly hasFinishedUp: boolean;
   /** The controllers that had a data disk after that run. A `destroy` that failed can leave a disk without a controller. */
   readonly diskOwners: readonly string[];

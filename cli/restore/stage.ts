@@ -124,7 +124,7 @@ export function restoreProgress(evidence: RestoreEvidence): RestoreProgress {
   const backup = marker?.backup ?? (isSettingPending(evidence) ? evidence.configured : "");
   const stage = stageOf(backup, marker, evidence);
   const { hasStoppedEtcd } = STAGES[stage];
-  // Nothing records who granted the access if a restore had no controller to write to, or an earlier release began it.
+  // Nothing records who granted the access if a restore had no controller to write to, or is of a format before 8b7490b2.
   const mayBeRecordedElsewhere = marker !== undefined && !evidence.members.every(hasKnownRecords);
   const ownsAccess = marker?.grant ?? (hasStoppedEtcd !== "no" && !mayBeRecordedElsewhere);
   // Once its `pulumi up` has succeeded, the restore has started every member again.
@@ -185,7 +185,7 @@ function hasStoppedCluster({ members, facts: { joins } }: RestoreEvidence): bool
     .every(({ controller, status }) => {
       if (status?.data === "readable" || status?.data === "unreadable") return false;
       if (records.some((names) => names?.includes(controller.name))) return true;
-      // An empty disk without a marker may have lost its data after an abort. Earlier releases left no record to tell.
+      // An empty disk without a marker may have lost its data after an abort. Formats before a18383a4 have no record to tell.
       return status?.data === "absent" && (status.restore.inProgress !== null || !records.some(Boolean));
     });
 }
@@ -199,7 +199,10 @@ function isStoppedForRestore(member: Surveyed): boolean {
   );
 }
 
-/** A pull request, an earlier release and a restore onto lost VMs write no marker. Silence alone does not show a stop. */
+/**
+ * A restore has no marker if a pull request began it, if the VMs were lost, or in formats before 8b7490b2. Silence alone
+ * does not show a stop.
+ */
 function stageWithoutMarker(backup: string, { facts, members }: RestoreEvidence): Stage {
   if (reached(members).some((member) => member.status.data !== "absent" && !isStoppedForRestore(member)))
     return "requested";

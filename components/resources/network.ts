@@ -87,7 +87,7 @@ export class Network extends pulumi.ComponentResource {
         autoCreateSubnetworks: false,
         description: ownNetworkDescription(),
       },
-      // Changing the description would replace the network, and networks from earlier releases have no description.
+      // Changing the description would replace the network, and a network of format f9972ad has none.
       { parent: this, ...CREATE_FIRST, ignoreChanges: ["description"] },
     );
   }

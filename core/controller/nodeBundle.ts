@@ -72,7 +72,7 @@ function renderFile([name, content]: readonly [string, string]): string[] {
 }
 
 /**
- * Reads the files and the command back from a bundle, compressed or not. Older releases wrote `put` lines with each file's
+ * Reads the files and the command back from a bundle, compressed or not. Format f9972ad has `put` lines with each file's
  * final path, and for those the file's name is the last part of the path.
  *
  * @throws Error if the text is not a bundle.

@@ -88,7 +88,7 @@ export function phaseDocument<P extends Phase>(phase: P, values: PhaseValues<P>)
 
 /**
  * Parses the options and triggers in a phase's command, or returns `undefined` if it has none. Other releases may have
- * sent different ones, and early releases passed them as command-line options of a script.
+ * sent different ones, and format f9972ad has them as command-line options of a script.
  */
 export function parsePhase<P extends Phase>(phase: P, command: string): Partial<PhaseValues<P>> | undefined {
   const names: readonly string[] = [...PHASES[phase].options, ...PHASES[phase].triggers];
@@ -111,7 +111,7 @@ function documentIn(command: string): Record<string, unknown> | undefined {
 
 /**
  * The member list in the stdout of the membership phase. An empty line separates it from anything that the login's
- * startup files have printed. Earlier releases printed only the list.
+ * startup files have printed. Formats before a18383a4 have only the list.
  */
 export function memberListIn(stdout: string): string {
   return stdout.replace(/^.*\n\n(?=\S)/s, "");

@@ -105,7 +105,7 @@ function othersHoldTheData({ last, controllers }: Observed, name: string): boole
   const holders = Object.entries(controllers).filter(([other, { vm, disk }]) => {
     if (other === name || !vm || vm.isStopped || !disk) return false;
     const member = last.members[other];
-    // Earlier releases did not record the disk, but replacing a disk also replaces its VM.
+    // Formats before 8b7490b2 do not record the disk, but replacing a disk also replaces its VM.
     return member ? member.diskCreatedAt === disk.createdAt : last.vms[other]?.instanceId === vm.instanceId;
   });
   return holders.length > last.addresses.length / 2;

@@ -77,7 +77,7 @@ export function nameConflictProblem(
   { namePrefix, networkName }: Settings,
 ): string {
   const vms = Object.entries(controllers).flatMap(([name, { vm }]) => (vm && !isOwn(vm) ? [name] : []));
-  // A network without this stack's description may still be its own (docs/develop/compatibility.md), so check the VMs.
+  // A network of format f9972ad has no description even if it is this stack's own, so check the VMs.
   const hasOwn = Object.values(controllers).some(({ vm }) => isOwn(vm));
   const taken = [
     ...(isNetworkTaken && !hasOwn ? [`the network ${prefixed(namePrefix, networkName)}`] : []),

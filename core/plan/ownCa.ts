@@ -20,7 +20,7 @@ export function ownCaProblems(observed: Observed, settings: Settings, now: Date)
     .filter(Boolean);
 }
 
-/** Earlier releases accepted any CA, so one that is already in use gets a warning instead of a refusal. */
+/** A cluster of format 9ceef1f may have any CA, so one that is already in use gets a warning instead of a refusal. */
 export function ownCaWarnings(observed: Observed, settings: Settings): string[] {
   const last = observed.last?.settings ?? {};
   return settings.caTrusted

@@ -16,7 +16,7 @@ export function regionProblem(observed: Observed, settings: Settings): string {
   );
 }
 
-/** Warns about an existing cluster of that kind. Earlier releases created it without a look at an explicit provider. */
+/** Warns about an existing cluster of that kind. Before format 8b7490b2, an explicit provider's region was not checked. */
 export function regionWarning(observed: Observed, settings: Settings): string {
   if (!exists(observed) || !observed.hasExplicitProvider || !isElsewhere(observed, settings)) return "";
   return (

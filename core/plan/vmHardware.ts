@@ -27,7 +27,7 @@ export const HARDWARE_INPUTS = [
   "advancedMachineFeatures",
 ] as const satisfies readonly (keyof HardwareProperties)[];
 
-/** The properties that the hash in a stack's outputs has always included, even if they are unset. */
+/** The properties that the hash in a stack's outputs has included since format 9ceef1f, even if they are unset. */
 const ALWAYS_HASHED = [
   "machineType",
   "minCpuPlatform",

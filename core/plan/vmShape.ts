@@ -46,8 +46,8 @@ export function vmFingerprint(settings: VmSettings, controller: Controller): str
 }
 
 /**
- * Whether a VM's fingerprint is that of these settings. Earlier releases hashed the image as it was written, which may
- * have been a URL: see docs/develop/compatibility.md.
+ * Whether a VM's fingerprint is that of these settings. Formats before 8b7490b2 hash the image as it was written, which
+ * may have been a URL.
  */
 export function isFingerprintOf(
   fingerprint: string | undefined,

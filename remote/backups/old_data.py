@@ -53,7 +53,7 @@ def discard_restored_data() -> None:
     if not RESTORED_FOR.exists():
         return
     if not OLD_DATA_IS_IN.exists():
-        note_archive(archive_of_earlier_release())
+        note_archive(unnoted_archive())
     MEMBER.rename(DISCARDED)
     sync(DATA)
     clear(DISCARDED)
@@ -64,10 +64,10 @@ def note_archive(archive: Optional[Path]) -> None:
     sync(DISK_MOUNT)
 
 
-def archive_of_earlier_release() -> Optional[Path]:
+def unnoted_archive() -> Optional[Path]:
     """
-    Earlier releases did not note the archive. Each of their attempts built the new data first, and then archived
-    whatever was in its place, which may have been the data of the attempt before.
+    Formats before 8b7490b2 do not note the archive. Each attempt of such a restore built the new data first, and then
+    archived whatever was in its place, which may have been the data of the attempt before.
     """
     built = RESTORED_FOR.stat().st_mtime_ns
     for archive in sorted(DISK_MOUNT.glob(f"archive-{STAMP}"), reverse=True):

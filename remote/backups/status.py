@@ -16,7 +16,6 @@ TIMER_NAME = "etcd-backup.timer"
 # Holds the address of the last good backup, and is empty until there is one in the current bucket.
 LAST_GOOD = BUCKET_RECORD.with_name("last-good-backup")
 # Holds the VM's service account at the last good backup, and is empty from a change of account until the next good one.
-# It is a file of its own, because earlier releases read all of LAST_GOOD as an address.
 LAST_GOOD_ACCOUNT = BUCKET_RECORD.with_name("backup-account")
 # Holds the reason why the last backup failed. It is written before a backup starts, so a killed one leaves it too.
 LAST_FAILURE = BUCKET_RECORD.with_name("last-backup-failure")
@@ -51,7 +50,7 @@ def record_success(address: str, account: str) -> None:
 
 def record_current_account(account: str) -> None:
     """
-    Earlier releases recorded no account, so their last good backup is taken to be this account's.
+    Formats before f8d4cd7d record no account, so their last good backup is taken to be this account's.
 
     Clears the record when the account has changed, so that a revert is tested too. Pulumi deletes its own account when
     the VMs get another one, and an account that is created again with the same address has none of the old one's grants.
@@ -83,7 +82,7 @@ def last_good_backup(bucket: str) -> str:
     if LAST_GOOD.exists():
         address = LAST_GOOD.read_text()
         return address if address.startswith(f"gs://{bucket}/") else ""
-    # Older versions of this program recorded a good backup only in the journal.
+    # Format b4a7ead records a good backup only in the journal.
     journal = run("journalctl", "--unit", SERVICE_NAME, "--reverse", "--no-pager", "--output", "cat").output
     saved = re.search(rf"saved (gs://{re.escape(bucket)}/\S*)", journal)
     return saved[1] if saved else ""

@@ -36,8 +36,9 @@ def mark_if_rolled_back(copied: str) -> None:
 
 def is_in_use(copied: str) -> bool:
     """
-    True if etcd already works on this copy, because someone attached it by hand or an earlier release set it up. Its
-    data is then the member's current data, even while etcd is stopped.
+    True if etcd already works on this copy, because someone attached it by hand, or because it was set up without
+    EXAMINED_COPY, which formats up to 8b7490b2 may lack. Its data is then the member's current data, even while etcd is
+    stopped.
     """
     if etcd_state() == "active":
         return True

@@ -1,6 +1,7 @@
 """
 Installs this program. The backup timer and etcd's start guard can run at any moment, also after an install was killed, so
-the whole directory is replaced in one step. That also removes the files of earlier releases.
+the whole directory is replaced in one step. That also removes files that the program no longer has, such as the shell
+scripts of format f9972ad.
 """
 
 import ctypes

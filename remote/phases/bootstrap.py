@@ -176,7 +176,7 @@ def refuse_new_minor(declared: Bootstrap) -> None:
     A new VM must not start another minor version on an old disk, because the checks for an upgrade need a running
     member.
     """
-    # Releases up to 0.1.0 did not record the version, so ask the other members instead.
+    # Format f9972ad does not record the version, so ask the other members instead.
     recorded = MEMBER_WAS_HERE.read_text().strip()
     ran = recorded or cluster_version(declared.others, DECLARED_PKI)
     if ran and minor_of(ran) != minor_of(declared.version):

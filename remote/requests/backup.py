@@ -32,7 +32,7 @@ def back_up_now(_: Declared) -> answers.BackupResult:
     wait_until(BACKUP_TIMEOUT_S, "the running backup has finished", lambda: not is_running())
     # Two backups that start in the same second would have the same name.
     clock.sleep(1)
-    # With the unit of earlier releases, `start` hangs while a failed backup waits for its retry.
+    # With the unit of format b4a7ead, `start` hangs while a failed backup waits for its retry.
     if run("systemctl", "restart", SERVICE_NAME, timeout_s=BACKUP_TIMEOUT_S).status != 0:
         return {"address": None, "failure": last_failure() or "the backup did not run"}
     if not BUCKET_RECORD.exists():

@@ -54,7 +54,7 @@ class TestTimer:
         answer = json.loads(node.run("backup-now", node.document()).ok().stdout)
         assert answer == {"address": None, "failure": "backupBucket was removed while the backup ran"}
 
-    def test_the_empty_record_that_earlier_releases_could_leave_is_deleted(self, deploy):
+    def test_an_empty_record_in_formats_b4a7ead_to_f8d4cd7d_is_deleted(self, deploy):
         node = deploy()
         node.write(f"{STATE}/newest-backup", "")
         node.converge().ok().untouched()
@@ -73,7 +73,7 @@ class TestTimer:
             starts = range(17 % interval, 24 * 60, interval)
             assert sorted(day) == [(start, turn % size) for turn, start in enumerate(starts)]
 
-    def test_keeps_the_schedule_of_earlier_releases_by_default(self, node):
+    def test_keeps_the_schedule_of_format_b4a7ead_by_default(self, node):
         [line] = re.findall("OnCalendar.*", node.read(f"{UNITS}/etcd-backup.timer"))
         assert line == f"OnCalendar=*-*-* {node.name[-1]}/3:17 UTC"
 
@@ -230,7 +230,7 @@ class TestStatusReports:
         os.utime(node.path(f"{STATE}/newest-backup"), (0, node.clock.time() - hours * 3600))
         assert round(reported(node, "ageSeconds") / 3600) == abs(hours)
 
-    def test_a_backup_that_an_older_release_recorded_only_in_the_journal(self, node):
+    def test_a_backup_that_format_b4a7ead_records_only_in_the_journal(self, node):
         node.remove(f"{STATE}/last-good-backup")
         assert reported(node, "last") == ""
         address = f"gs://{BUCKET}/20260131T120000Z-controller-0-3.4.10.db"
@@ -295,7 +295,7 @@ class TestAnotherServiceAccount:
         node.metadata["email"] = self.OTHER
         assert self.backups_made(node) == 1
 
-    def test_leaves_the_record_that_earlier_releases_read_a_plain_address(self, node):
+    def test_the_last_good_backup_stays_a_plain_address_as_in_format_9ceef1f(self, node):
         assert re.fullmatch(f"gs://{BUCKET}/{NAME}", node.read(f"{STATE}/last-good-backup"))
 
     def test_an_account_that_cannot_be_read_is_a_warning(self, node):

@@ -223,7 +223,7 @@ class TestNewVmWithTheOldDisk:
         node.write(MARKER, "3.6.14\n")
         node.bootstrap(mode="update").refused("UPGRADE_TOO_EARLY", "etcdVersion 3.6.14").untouched()
 
-    def test_asks_the_cluster_if_an_earlier_release_did_not_record_the_version(self, node):
+    def test_asks_the_cluster_because_format_f9972ad_does_not_record_the_version(self, node):
         node.write(MARKER, "")
         node.bootstrap(mode="update", version="3.6.14").refused("UPGRADE_TOO_EARLY", "etcd 3.5,").untouched()
         assert node.bootstrap(mode="update").ok().actions == STARTED

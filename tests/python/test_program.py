@@ -1,4 +1,4 @@
-"""Installing the program over an earlier release."""
+"""Installing the program over one that has other files."""
 
 from itertools import count
 
@@ -24,7 +24,7 @@ def installed(lib):
     return {name: (lib / name).read_text() for name in program.files_in(lib)}
 
 
-def test_no_module_of_the_earlier_release_stays(lib):
+def test_no_module_of_the_replaced_program_stays(lib):
     program.install_program(NEW)
     assert installed(lib) == NEW
     assert list(lib.parent.iterdir()) == [lib]

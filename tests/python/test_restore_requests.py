@@ -272,7 +272,7 @@ class TestHistory:
         assert state(node)["history"] == [BACKUP, OTHER]
         assert node.path(DATABASE).read_bytes() == snapshot_of("other data")
 
-    def test_begins_with_the_record_of_an_earlier_release(self, node):
+    def test_begins_with_the_record_of_format_9ceef1f(self, node):
         node.write(f"{DISK}/restored-from", BACKUP)
         restore_and_start(node, OTHER)
         assert state(node)["history"] == [BACKUP, OTHER]
@@ -310,8 +310,8 @@ class TestAbort:
         assert node.list(f"{DISK}/data") == []
 
 
-class TestLeftUnfinishedByAnEarlierRelease:
-    """It wrote no marker, did not note its archive, and archived the data of its own earlier attempts."""
+class TestLeftUnfinishedInFormat9ceef1f:
+    """Such a restore wrote no marker, did not note its archive, and archived the data of its own earlier attempts."""
 
     @staticmethod
     def leave(node, *archived):
@@ -488,7 +488,7 @@ def test_the_program_learns_whether_there_is_data_to_lose_and_a_unit_to_disable(
     assert state(node)["hasData"] is False
 
 
-def test_silent_controllers_are_recorded_without_changing_the_marker_that_earlier_releases_read(node):
+def test_silent_controllers_are_recorded_beside_the_marker_of_format_8b7490b2(node):
     stop_all(node)
     begin(node, "controller-1", "controller-2").ok()
     assert state(node)["silentAtStart"] == ["controller-1", "controller-2"]
@@ -497,7 +497,7 @@ def test_silent_controllers_are_recorded_without_changing_the_marker_that_earlie
     assert state(node)["silentAtStart"] is None
 
 
-def test_a_restore_that_an_earlier_release_has_stopped_is_recognised(node):
+def test_a_member_that_a_restore_of_format_8b7490b2_has_stopped_is_recognised(node):
     node.write(f"{DISK}/restore-in-progress", json.dumps(MARKER))
     node.is_enabled = False
     found = state(node)

@@ -54,7 +54,7 @@ def test_a_copy_from_an_earlier_cluster_rejoins_and_a_warning_names_its_archive(
     assert node.etcd.serves
 
 
-def test_a_copy_that_has_been_in_use_under_an_earlier_release_keeps_its_member(node):
+def test_a_copy_that_is_in_use_without_a_record_as_in_format_8b7490b2_keeps_its_member(node):
     set_last_write(node, FRIDAY)
     set_up_new_vm(node, MONDAY)
     assert node.etcd.serves

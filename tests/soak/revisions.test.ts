@@ -53,7 +53,7 @@ test("taking over a restored cluster neither restarts nor restores it, and verif
   await cluster.expectAsDeclared();
 });
 
-test("a saved plan restores the released program's backup again, at a higher revision", async () => {
+test("a saved plan restores the backup of format b4a7ead again, at a higher revision", async () => {
   await lab.set({ restoreFrom: await backups.copy(oldBackup, "second") });
   await backups.turnOff(HOSTS);
   const plan = join(lab.dir, "plan.json");

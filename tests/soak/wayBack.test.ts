@@ -3,8 +3,8 @@ import { Lab } from "../e2e/harness/lab";
 import { marks } from "../e2e/harness/membership";
 
 /**
- * Tests a cluster that an earlier program upgraded from 3.4 to 3.5 while it was idle, so that its data marks current
- * members as removed. The test simulates that program by switching the release's symlinks by hand.
+ * Tests a cluster that was upgraded from 3.4 to 3.5 without the program's checks while it was idle, so that its data
+ * marks current members as removed. The test upgrades it by switching the release's symlinks by hand.
  */
 
 const HOSTS = controllers(3);

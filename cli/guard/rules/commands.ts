@@ -34,7 +34,7 @@ function runsUnknown({ op, type, name, old, new: now }: Change): boolean {
   const { create, update, delete: onDelete, environment } = now?.inputs ?? {};
   const isPhase = type === COMMAND_TYPE && parseCommandName(name) !== undefined;
   if (!isPhase || onDelete !== undefined || environment !== undefined) return true;
-  // An update runs `update`. `bootstrap` keeps its first `create`, which an earlier release may have written.
+  // An update runs `update`. `bootstrap` keeps its first `create`, which is a shell script in format f9972ad.
   const isCreateUnused = op === "update" && update !== undefined && create === old?.inputs?.create;
   // A command is unknown in a preview only when a phase's options are. It is never a secret.
   const texts = [isCreateUnused ? undefined : create, update].filter(

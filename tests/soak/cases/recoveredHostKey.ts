@@ -7,7 +7,7 @@ import { filledIn, manualBlock } from "../../manual/blocks";
 
 const HOST = "controller-1";
 
-/** Follows the upgrade steps for a state in which `recover` of 0.7.0 or earlier has added a VM. */
+/** Follows the upgrade steps for a state of a format before fe73b562 to which `recover` has added a VM. */
 export function testRecoveredHostKey(lab: Lab): void {
   const cluster = new Cluster(lab);
   const refresh = () => lab.must("pulumi", "refresh", "--yes", "--skip-preview", "--non-interactive");
@@ -23,7 +23,7 @@ export function testRecoveredHostKey(lab: Lab): void {
     return state.find(({ name }) => name === `${HOST}-host-key`)?.outputs.publicKeyOpenssh;
   }
 
-  describe("a VM that an earlier recover added", () => {
+  describe("a VM that recover added in a format before fe73b562", () => {
     test("keeps its host key secret if recover runs again, even if the next up has no --refresh", async () => {
       await addVmWithoutOutputs();
       expect((await lab.must("tool", "recover")).stdout).toContain(HOST);

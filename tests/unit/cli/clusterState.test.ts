@@ -32,7 +32,7 @@ test("the last successful run's settings are used when no converge Command is le
 test.each([
   [["15", "15", "15"], 15],
   [["15", "30", "30"], 30],
-  // Earlier releases sent no interval.
+  // Formats before 8b7490b2 have no interval.
   [["15", undefined, undefined], 60],
 ])("controllers that were given the intervals %j are backed up every %i minutes", (intervals, minutes) => {
   const state = stateWith("backups")

@@ -54,7 +54,7 @@ describe("stack references", () => {
 });
 
 describe("the ports of IAP tunnels", () => {
-  test("are those of earlier releases, however a program names the controller", async () => {
+  test("are those of format f8d4cd7d, however a program names the controller", async () => {
     const { outputs } = await run(async () => ({
       ports: [
         await portOf(2, "organization/etcd/prod"),

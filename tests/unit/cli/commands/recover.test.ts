@@ -108,7 +108,7 @@ describe("a refresh encrypts only the outputs that were secret before it", () =>
   });
 
   // Pulumi leaves empty outputs out of an export.
-  test.each([{}, { outputs: {} }])("so a VM that 0.7.0 added with %j gets its outputs", (more) => {
+  test.each([{}, { outputs: {} }])("so a VM of format a18383a4 with %j gets its outputs", (more) => {
     const state = exported([], [vm({ id: "the-id", ...more })]);
     expect(deploymentOf(state).resources).toEqual([
       PROVIDER,

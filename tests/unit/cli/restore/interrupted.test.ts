@@ -163,15 +163,12 @@ describe("an abort", () => {
 test.each([
   ["continued", OLD, (world: World) => world.restore()],
   ["aborted", OWN_DATA, (world: World) => world.abort()],
-])(
-  "a restore that an earlier release left unfinished, without a marker, can be %s",
-  async (_, data, command) => {
-    const world = await killedBeforeBootstrap();
-    for (const member of world.members) member.marker = null;
-    await command(world);
-    expectServing(world, data);
-  },
-);
+])("an unfinished restore of format 9ceef1f, which has no marker, can be %s", async (_, data, command) => {
+  const world = await killedBeforeBootstrap();
+  for (const member of world.members) member.marker = null;
+  await command(world);
+  expectServing(world, data);
+});
 
 test.each([
   ["prepare-restore 0", "--abort"],

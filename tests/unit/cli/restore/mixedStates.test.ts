@@ -20,7 +20,7 @@ const inProgress = { backup: OLD, source: OLD, beganMs: 1, configKey: null, gran
 const empty = { ...STOPPED, data: "absent" } as const;
 const NO_RECORDS = stateRecordsIn([]);
 
-/** @param silentAtStart the controllers that did not answer when the restore began. Earlier releases left no record. */
+/** @param silentAtStart the controllers that did not answer when the restore began. Format 8b7490b2 has no record. */
 const stopped = (silentAtStart?: string[]): FakeMember => ({
   ...STOPPED,
   restore: { ...HEALTHY.restore, inProgress, isEtcdDisabled: true, silentAtStart },

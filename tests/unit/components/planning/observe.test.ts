@@ -74,7 +74,7 @@ describe("a VM", () => {
 
   test.each([
     ["belongs to another stack if its label says so", { [STACK_LABEL]: "another" }, true],
-    ["counts as this stack's without that label, which earlier releases did not set", {}, false],
+    ["counts as this stack's without that label, which format f9972ad lacks", {}, false],
   ])("%s", async (_, labels, isOfAnotherStack) => {
     expect(await vmWith({ labels })).toMatchObject({ isOfAnotherStack });
   });

@@ -59,7 +59,7 @@ test("changing the backup bucket stops no VM", async () => {
   expect((await build({ backupBucket: "b-2" }, { backupBucket: "b-1" })).questions).toEqual([]);
 });
 
-test("a VM from an earlier release, with its fingerprint in a label, is adopted without querying a controller", async () => {
+test("a VM of format b4a7ead, with its fingerprint in a label, is adopted without querying a controller", async () => {
   expect(marksOf()).toEqual({
     "controller-0": "22731c77f3ff9435",
     "controller-1": "1b8a4659e7ae10de",

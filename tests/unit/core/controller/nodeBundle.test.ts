@@ -78,7 +78,7 @@ test("files and command are read back as they were", () => {
   expect(() => parseNodeBundle("echo")).toThrow("it has no function main");
 });
 
-test("bundles of earlier releases, which named files by their final paths, are read back too", () => {
+test("bundles of format f9972ad, which name files by their final paths, are read back too", () => {
   const text =
     "put() { :; }\nmain() {\nput /opt/lib/a.sh 0755 <<'__END_OF_NODE_FILE__'\n}\n__END_OF_NODE_FILE__\nplace\nrun \\\n  --x y\n}\nmain </dev/null\n";
   expect(parseNodeBundle(text)).toEqual({ files: { "a.sh": "}\n" }, command: "run \\\n  --x y" });

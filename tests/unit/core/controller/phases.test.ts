@@ -27,7 +27,7 @@ test("any value can be parsed back", () => {
   expect(parsePhase("membership", renderPhase("membership", odd))).toEqual(odd);
 });
 
-test("the command-line options of earlier releases are parsed too", () => {
+test("the command-line options of format f9972ad are parsed too", () => {
   expect(parsePhase("membership", "x.sh \\\n  --name a \\\n  --mode create")).toEqual({ name: "a" });
   expect(parsePhase("membership", "sudo bash -s")).toBeUndefined();
 });

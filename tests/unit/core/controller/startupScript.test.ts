@@ -46,7 +46,7 @@ needs("Linux").describe("run by bash at each boot", () => {
     expect(boot(KEY)).toMatch(/restart ssh.service\nreset-failed sshd.service\nrestart sshd.service\n$/);
   });
 
-  test("a configuration of an earlier release is recreated", () => {
+  test("a configuration that lacks a line is recreated", () => {
     boot(KEY);
     writeFileSync(conf(), `HostKey ${keyFile()}\n`);
     expect(boot(KEY)).toBe(RESTARTED);

@@ -115,9 +115,9 @@ test.each<[string, Observed, Raw, boolean[]]>([
     {},
     [true, true, true],
   ],
-  ["an earlier release has left every VM as it is", withoutMembers(runningCluster()), {}, [true, true, true]],
+  ["every VM is as format 9ceef1f records it", withoutMembers(runningCluster()), {}, [true, true, true]],
   [
-    "a VM has been replaced since an earlier release ran",
+    "a VM has been replaced since a run of format 9ceef1f",
     withoutMembers(withVm(runningCluster(), 1, { instanceId: "2" })),
     {},
     [false, true, false],

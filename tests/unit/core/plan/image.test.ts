@@ -8,7 +8,7 @@ import { runningCluster, settingsOf, withVm } from "./cases";
 const SHORT = "projects/debian-cloud/global/images/family/debian-12";
 const URL = `https://www.googleapis.com/compute/v1/${SHORT}`;
 
-/** A cluster that an earlier release created, with the image as it was written in its fingerprints and outputs. */
+/** A cluster of format 9ceef1f, with the image as it was written in its fingerprints and outputs. */
 function createdWith(image: string) {
   const settings = { ...settingsOf(), image };
   const last = lastRunOf({ settings: declaredSettings(settings), vmFingerprints: { any: "any" } });

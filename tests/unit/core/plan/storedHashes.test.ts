@@ -2,7 +2,7 @@ import { hardwareHash, hardwareOf } from "../../../../core/plan/vmHardware";
 import { HARDWARE, type Raw, runningCluster } from "./cases";
 
 // VMs and stack outputs store these hashes, so with other values a takeover would find every VM changed. The expected
-// values are those that release 0.1.0c computes.
+// values are those of format 9ceef1f.
 
 test.each<[Raw, string]>([
   [{}, "22731c77f3ff9435"],
@@ -12,11 +12,11 @@ test.each<[Raw, string]>([
   [{ backupBucket: "my-backups" }, "4154ea96f07acf33"],
   [{ etcdDownloadBaseUrl: "gs://my-releases/etcd" }, "6d6ca0752a41962c"],
   [{ machineType: "n4-standard-2", dataDiskType: "hyperdisk-balanced" }, "db507c01222563eb"],
-])("a VM with %j has the released fingerprint", (raw, fingerprint) => {
+])("a VM with %j has the fingerprint of format 9ceef1f", (raw, fingerprint) => {
   expect(runningCluster(raw).controllers["controller-0"]?.vm?.fingerprint).toBe(fingerprint);
 });
 
-test("a VM's properties have the released hash", () => {
+test("a VM's properties have the hash of format 9ceef1f", () => {
   const shieldedInstanceConfig = { enableVtpm: true, enableSecureBoot: true };
   expect(hardwareHash(hardwareOf({ ...HARDWARE, shieldedInstanceConfig }))).toBe("6933ed8dc8492e0b");
 });
