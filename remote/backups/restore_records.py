@@ -23,7 +23,7 @@ RESTORED_FROM = DISK_MOUNT / "restored-from"
 HISTORY = DISK_MOUNT / "restore-history"
 # The `restore` command writes this as its first step, and removes it as its last step.
 MARKER = DISK_MOUNT / "restore-in-progress"
-# Lists the controllers that did not answer when the marker was written. The marker itself cannot get a new field.
+# Lists the controllers that did not answer when the marker was written.
 SILENT_AT_START = DISK_MOUNT / "restore-began-without"
 # Has the time of the last write to the WAL when the restore stopped etcd.
 STOPPED_AT = DISK_MOUNT / "restore-stopped-at"
@@ -34,10 +34,7 @@ JUST_RESTORED = RUN_DIR / "just-restored"
 
 
 class Marker(NamedTuple):
-    """
-    A restore in progress. The fields after `backup` let anyone continue it the way it was begun. An earlier release in a
-    colleague's checkout reads this too, and fails on a field that it does not know.
-    """
+    """A restore in progress. The fields after `backup` let anyone continue it the way it was begun."""
 
     backup: str
     # The command's argument: the name of a survivor, or the backup's address.

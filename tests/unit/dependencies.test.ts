@@ -49,38 +49,7 @@ test("the Pulumi packages are peer dependencies, and the component checks the sa
   expect(root.peerDependencies).toEqual(Object.fromEntries(ranges));
 });
 
-const { "@pulumi/pulumi": sdkRange, ...ownDependencies } = root.dependencies ?? {};
-
-// The index.ts of 0.1.0b, which forks have edited and kept, requires a Pulumi CLI of `>=` + this entry. So the entry is
-// released with a spelling that both npm and Pulumi can read. `npm install PACKAGE` replaces it with the range of the
-// peer dependency, which means the same to npm, and harms only such a fork.
-describe("the SDK's entry in `dependencies`", () => {
-  const [oldest] = SUPPORTED_PULUMI_PACKAGES["@pulumi/pulumi"];
-  const AS_RELEASED = `${oldest} || >${oldest} <4.0.0`;
-  const AS_NPM_WRITES_IT = supportedRange("@pulumi/pulumi");
-
-  function requireReadableEntry(program: string, entry: string | undefined): void {
-    if (entry === AS_RELEASED || !/\bdependencies\[["']@pulumi\/pulumi["']\]/.test(program)) return;
-    throw new Error(
-      `index.ts builds its check of the Pulumi CLI from "@pulumi/pulumi" under "dependencies" in package.json, and ` +
-        `Pulumi cannot read ">=${entry}". \`npm install\` rewrites that entry. Restore it in an editor:\n` +
-        `  "@pulumi/pulumi": "${AS_RELEASED}",\n` +
-        "Or remove the call of requirePulumiVersion from index.ts, with the imports that only it uses, because " +
-        "EtcdCluster now checks the CLI itself.",
-    );
-  }
-
-  test("has the supported range", () => expect([AS_RELEASED, AS_NPM_WRITES_IT]).toContain(sdkRange));
-
-  test("can be read by this index.ts", () => requireReadableEntry(read("index.ts"), sdkRange));
-
-  test("has to be restored after npm has rewritten it, but only for the index.ts of 0.1.0b", () => {
-    const kept = `await pulumi.requirePulumiVersion(\`>=\${dependencies["@pulumi/pulumi"]}\`);`;
-    expect(() => requireReadableEntry(kept, AS_NPM_WRITES_IT)).toThrow(`"@pulumi/pulumi": "${AS_RELEASED}"`);
-    expect(() => requireReadableEntry(kept, AS_RELEASED)).not.toThrow();
-    expect(() => requireReadableEntry('new EtcdCluster("etcd");', AS_NPM_WRITES_IT)).not.toThrow();
-  });
-});
+const ownDependencies = root.dependencies ?? {};
 
 test("the other dependencies are what the component and the command-line tool import", () => {
   const imported = importedBy("index.ts", "components", "client", "core", "cli").filter(

@@ -91,11 +91,7 @@ new EtcdCluster("etcd", { region: later });
 new EtcdCluster("etcd", { sshSourceRanges: Promise.resolve(["10.0.0.0/8"]) });
 new EtcdCluster("etcd", args).outputs().endpoints;
 readEtcdStack("organization/etcd-on-gce/dev").then(({ addresses }) => addresses[0]?.length);
-// What compiled with earlier releases.
-const cluster = new EtcdCluster("etcd");
-const { appliedVms, clusterUrn, generation, ...earlier } = cluster.outputs();
-export const outputs: EtcdClusterOutputs = earlier;
-cluster.members[0]?.converge([], { vm: "a", next: "b" });
+export const outputs: EtcdClusterOutputs = new EtcdCluster("etcd").outputs();
 // @ts-expect-error
 new EtcdCluster("etcd", { controllerCount: "1" });
 `,

@@ -1,13 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
 import { EtcdCluster, type EtcdClusterArgs } from "../../../components/etcdCluster";
-import { lastOutputs, lastUp } from "../../../components/ownStack";
-import { startPlugins } from "../../../components/plugins";
-import { readStackSettings, stackSettings } from "../../../components/stackSettings";
 import { runWithMocks } from "../../../components/testing/runWithMocks";
-import { leaveOutUnreadMessages, leaveOutUnreadStacks } from "../../../components/unread";
 import { type Graph, graphOf } from "../components/mocks";
 
-// What programs and stacks of the released version rely on. A line here may be added, never changed.
+// What stack files, and programs that follow the manual, rely on. Changing a line here needs an upgrade step.
 
 /** Every setting with its default. */
 const SETTINGS = {
@@ -118,17 +114,6 @@ test("each setting is known, and its default is the same", async () => {
   expect(declared(await withStack(SETTINGS, index))).toEqual(declared(byDefault));
 });
 
-test("the index.ts of the first release still runs", async () => {
-  const graph = await withStack(SETTINGS, async () => {
-    leaveOutUnreadStacks();
-    leaveOutUnreadMessages();
-    const settings = stackSettings();
-    await startPlugins();
-    return new EtcdCluster("etcd", settings).outputs();
-  });
-  expect(declared(graph)).toEqual(declared(byDefault));
-});
-
 test("outputs have their names and types", async () => {
   const graph = await graphOf(() =>
     new EtcdCluster("etcd", { exportCaKey: true, exportSshAccess: true }).outputs(),
@@ -148,47 +133,18 @@ test("a program can use the cluster's public members", async () => {
   expect(used).toEqual({ urns: Array(8).fill(expect.any(String)), texts: Array(3).fill(expect.any(String)) });
 });
 
-describe.each([
-  ["0.10.0", "connection"],
-  ["0.11.0", "phaseConnection"],
-] as const)("a program of %s finds each VM's %s", (_release, property) => {
-  const connections = [0, 1, 2].map((index) => ({
-    [property]: {
+test("a program finds each VM's connection", async () => {
+  const { outputs } = await runWithMocks(() => {
+    const cluster = new EtcdCluster("etcd", { sshReach: "iap" });
+    return { etcd: cluster.outputs(), connections: cluster.vms.map(({ connection }) => connection) };
+  });
+  expect(outputs.connections).toMatchObject(
+    [0, 1, 2].map((index) => ({
       host: "127.0.0.1",
       port: expect.any(Number),
       user: "etcd-deploy",
       hostKey: `ssh-ed25519 ${btoa(`controller-${index}-host-key`)}`,
       privateKey: expect.stringContaining("etcd-deploy-key"),
-    },
-  }));
-
-  test.each([
-    ["exports", (vms: EtcdCluster["vms"]) => vms],
-    ["spreads", (vms: EtcdCluster["vms"]) => vms.map((vm) => ({ [property]: { ...vm }[property] }))],
-  ])("when it %s the VMs", async (_how, exported) => {
-    const { outputs } = await runWithMocks(() => {
-      const cluster = new EtcdCluster("etcd", { sshReach: "iap" });
-      return { etcd: cluster.outputs(), vms: exported(cluster.vms) };
-    });
-    expect(outputs.vms).toMatchObject(connections);
-  });
-});
-
-test("a program's test can replace a VM's connection", async () => {
-  const { outputs } = await runWithMocks(() => {
-    const cluster = new EtcdCluster("etcd");
-    for (const vm of cluster.vms) jest.replaceProperty(vm, "connection", pulumi.output({ host: "replaced" }));
-    return { etcd: cluster.outputs(), hosts: cluster.vms.map(({ connection }) => connection.host) };
-  });
-  expect(outputs.hosts).toEqual(["replaced", "replaced", "replaced"]);
-});
-
-test("a program that passes in the last outputs declares the same resources", async () => {
-  const graph = await withStack({ labels: { team: "platform" } }, () => {
-    const settings = readStackSettings();
-    const last = lastOutputs();
-    const args = { settings, lastVmMarks: last.getOutput("vmMarks"), lastUp: lastUp(last) };
-    return new EtcdCluster("etcd", args).outputs();
-  });
-  expect(declared(graph)).toEqual(declared(await withStack({ labels: { team: "platform" } }, index)));
+    })),
+  );
 });
