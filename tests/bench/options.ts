@@ -34,9 +34,6 @@ export function parseOptions(args: string[]): "help" | { benchmark: Benchmark; r
   if (values.help) return "help";
   const [name = "up", ...more] = positionals;
   const runs = Number(values.runs);
-  // Release 0.1.0 had this benchmark.
-  if (name === "bucket")
-    throw new Error("the bucket benchmark was removed: it measured Pulumi, not this program");
   if (!Object.hasOwn(BENCHMARKS, name) || more.length > 0)
     throw new Error(`unknown benchmark: ${positionals.join(" ")}\n\n${USAGE}`);
   if (!(Number.isInteger(runs) && runs >= 1 && runs <= MAX_RUNS))

@@ -29,7 +29,6 @@ test.each([
   ["up path", "unknown benchmark: up path"],
   ["--runs 0", "--runs: got 0"],
   ["--runs 1.5", "--runs: got 1.5"],
-  ["bucket", "was removed"],
 ])("`bench %s` is refused", (args, message) => {
   expect(() => parseOptions(args.split(" "))).toThrow(message);
 });

@@ -63,8 +63,7 @@ describe.each(COMMANDS)("$name", ({ name }) => {
   });
 });
 
-// The guard only prints the stack's name.
-describe.each(COMMANDS.filter(({ name }) => name !== "guard"))("$name", ({ name, failureCode }) => {
+describe.each(COMMANDS)("$name", ({ name, failureCode }) => {
   test("rejects an empty --stack instead of using the selected stack", async () => {
     const stderr = expect.stringMatching(/--stack.*Give a value/);
     expect(await run(name, "--stack", "")).toEqual({

@@ -75,7 +75,7 @@ const VARIABLES = [
     .concat(read(".github/workflows/nightly.yml"))
     .matchAll(/format\('(\w+)_\{0\}'/g),
 ];
-const NAMES = [...new Set(VARIABLES.map(([, name]) => `${name}_PROD`)), "GCP_WORKLOAD_IDENTITY_PROVIDER"];
+const NAMES = [...new Set(VARIABLES.map(([, name]) => `${name}_PROD`))];
 
 describe.each([
   ["preview.yml", "preview"],

@@ -1,4 +1,3 @@
-import { runInNewContext } from "node:vm";
 import { parse } from "yaml";
 import { needs } from "../../needs";
 import { read } from "../repository";
@@ -35,18 +34,4 @@ describe.each([
   test("goes on if every variable is set", () => {
     expect(logIn("pool", "account", "gs://state")).toMatchObject({ status: 0, output: "" });
   });
-});
-
-test.each([
-  [{}, false],
-  [{ GCP_WORKLOAD_IDENTITY_PROVIDER: "shared" }, true],
-  [{ GCP_WORKLOAD_IDENTITY_PROVIDER: "shared", GCP_WORKLOAD_IDENTITY_PROVIDER_dev: "dev's" }, true],
-  [{ GCP_WORKLOAD_IDENTITY_PROVIDER: "shared", GCP_WORKLOAD_IDENTITY_PROVIDER_prod: "own" }, false],
-  [{ GCP_WORKLOAD_IDENTITY_PROVIDER_prod: "own" }, false],
-])("with the variables %j, whether prod is warned of a shared pool is %s", (vars, isWarned) => {
-  const step = stepsOf("up-stack.yml", "up").find(({ run }) => run?.includes("shared pool"));
-  // The condition's operators mean the same in JavaScript.
-  const condition = step?.if?.replace(/^\$\{\{|\}\}$/g, "") ?? "true";
-  const format = (text: string, value: string) => text.replace("{0}", value);
-  expect(Boolean(runInNewContext(condition, { vars, format, inputs: { stack: "prod" } }))).toBe(isWarned);
 });

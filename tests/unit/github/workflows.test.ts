@@ -121,23 +121,18 @@ test("each stack has separate service accounts for deploying and for read-only j
       .map(({ with: inputs }) => [name, inputs?.service_account]),
   );
   expect(Object.fromEntries(accounts)).toEqual({
-    "nightly.yml verify": expression(
-      "vars[format('GCP_VERIFY_SERVICE_ACCOUNT_{0}', matrix.stack)] || vars[format('GCP_PREVIEW_SERVICE_ACCOUNT_{0}', matrix.stack)]",
-    ),
+    "nightly.yml verify": ofStack("GCP_VERIFY_SERVICE_ACCOUNT", "matrix.stack"),
     "preview.yml preview": ofStack("GCP_PREVIEW_SERVICE_ACCOUNT", "matrix.stack"),
     "up-stack.yml up": ofStack("GCP_UP_SERVICE_ACCOUNT", "inputs.stack"),
   });
 });
 
-test("each stack logs in through its own identity pool, and a fork with one shared pool keeps working", () => {
+test("each stack logs in through its own identity pool", () => {
   const providers = jobs.flatMap(([, job]) =>
     (job.steps ?? []).flatMap(({ with: inputs }) => inputs?.workload_identity_provider ?? []),
   );
-  const ownOrShared = (stack: string) =>
-    expression(
-      `vars[format('GCP_WORKLOAD_IDENTITY_PROVIDER_{0}', ${stack})] || vars.GCP_WORKLOAD_IDENTITY_PROVIDER`,
-    );
-  expect(providers).toEqual(["matrix.stack", "matrix.stack", "inputs.stack"].map(ownOrShared));
+  const ownPool = (stack: string) => ofStack("GCP_WORKLOAD_IDENTITY_PROVIDER", stack);
+  expect(providers).toEqual(["matrix.stack", "matrix.stack", "inputs.stack"].map(ownPool));
 });
 
 test("each stack has its own state bucket, so write access to one cannot affect another's up", () => {

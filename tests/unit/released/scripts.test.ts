@@ -4,10 +4,11 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import execa from "execa";
+import { RULES } from "../../../cli/guard/violation";
 import { checkoutWithCompiledTool } from "../compiled";
 import { ROOT } from "../repository";
 
-// Command lines of the released version that people, pages and workflows use.
+// The npm scripts, as the manual and the workflows run them.
 
 const CHECKOUT = checkoutWithCompiledTool();
 const dir = mkdtempSync(join(tmpdir(), "etcd-scripts-"));
@@ -62,28 +63,6 @@ test.each(["generate", "bench"])("npm run %s", (script) => {
 
 describe("npm run guard", () => {
   const PREVIEW = join(ROOT, "tests/previews/nothing.json");
-  const RULES = [
-    "several-members-down",
-    "data-disk-deleted",
-    "data-disk-replaced",
-    "etcd-minor-skipped",
-    "etcd-downgraded",
-    "etcd-upgrade-floor",
-    "etcd-version-hidden",
-    "ca-swapped",
-    "ca-no-overlap",
-    "ca-active-too-early",
-    "controllers-even",
-    "quorum-shrunk",
-    "founders-changed",
-    "peers-cut-off",
-    "open-to-world",
-    "unknown-command",
-    "network-replaced",
-    "address-replaced",
-    "protected-deleted",
-    "cluster-destroyed",
-  ];
   const body = (rules: readonly string[]) =>
     rules.flatMap((rule) => [`etcd-guard-allow: ${rule}:x`, `etcd-guard-allow: dev ${rule}:x`]).join("\n");
 
@@ -92,10 +71,6 @@ describe("npm run guard", () => {
       run("guard", "--format", "json", "--pr-body-file", file("body.md", body(rules)), PREVIEW);
     expect((await judge(RULES)).status).toBe(0);
     expect((await judge(["no-such-rule"])).status).toBe(1);
-  });
-
-  test("takes an empty --stack", async () => {
-    expect((await run("guard", "--stack", "", PREVIEW)).status).toBe(0);
   });
 
   test("takes a pull request, and an override as a flag", async () => {

@@ -88,14 +88,6 @@ test("npm test refuses an unknown argument before it runs anything", () => {
   });
 });
 
-test("test:unit warns about an unknown argument, and still runs", () => {
-  expect(run("test", "--unit", "--ci")).toMatchObject({
-    status: 0,
-    calls: expect.stringContaining("npx jest"),
-    stderr: expect.stringMatching(/^warning: .*--ci/),
-  });
-});
-
 test.each([[[]], [["--fast"]], [["--unit"]], [["--all"]]])(
   "on macOS, test %j runs Jest and lists what needs Linux",
   (flags) => {

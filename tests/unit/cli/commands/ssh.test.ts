@@ -33,7 +33,3 @@ test("etcdctl's own flags may come before its command", () => {
 test("everything after etcdctl's first word belongs to etcdctl", () => {
   expect(etcdctl.parse(["put", "--help", "--", "-s"])[1]).toEqual([["put", "--help", "--", "-s"]]);
 });
-
-test("ssh still accepts --on, which released versions ignored", () => {
-  expect(ssh.parse(["--on", "controller-1", "controller-0"])[1]).toEqual(["controller-0", []]);
-});

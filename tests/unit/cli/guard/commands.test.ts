@@ -75,6 +75,6 @@ test("an override stops matching when the command changes", () => {
     refusedIn(step("create", "command", "debug", { new: { create, stdin, triggers: ["1"] } }))[0];
   const subjects = [subject("id", "a"), subject("id", "b"), subject("reboot", "a")];
   expect(new Set(subjects).size).toBe(3);
-  // Released versions printed this override line, so it must keep working.
+  // People copy the subject into a pull request, so it must be the same in every run.
   expect(subjects[0]).toBe("unknown-command:debug@49b08092");
 });

@@ -35,8 +35,8 @@ test.each(["data-disk-replaced", "data-disk-replaced:", "no-such-rule:x", "*:*",
   },
 );
 
-test.each(["etcd-downgraded:3.5.33-to-3.4.27", "quorum-shrunk:5-to-1", "several-members-down:controller-0"])(
-  "%s, which the program decides itself, is taken and has no effect",
+test.each(["data-disk-replaced:controller-0", "network-replaced:etcd-network"])(
+  "%s may be unused, because the program also checks that change",
   (text) => {
     const given = [{ overrides: [text] }, { inBody: [`dev ${text}`] }];
     for (const each of given)
@@ -45,32 +45,35 @@ test.each(["etcd-downgraded:3.5.33-to-3.4.27", "quorum-shrunk:5-to-1", "several-
 );
 
 describe("an override in a pull request's description", () => {
-  const all = "data-disk-replaced:controller-0+controller-1+controller-2";
+  const forDisks = (rule: string, ...members: number[]) =>
+    members.map((index) => `${rule}:controller-${index}`);
+  const all = forDisks("data-disk-replaced", 0, 1, 2);
+  const allOf = (name: string) => all.map((override) => `${name} ${override}`);
   const rolling = (...members: number[]) =>
     preview([stack(), ...members.map((index) => step("replace", "disk", `controller-${index}-data`))]);
   const code = (json: unknown, ...inBody: string[]) => judgePreview(json, { inBody }).exitCode;
   const { stack: own } = judgePreview(rolling(0));
 
   test("applies to the stack that it names, and is ignored by others", () => {
-    expect(code(rolling(0, 1, 2), `${own} ${all}`)).toBe(0);
-    expect(code(rolling(0, 1, 2), `other ${all}`)).toBe(1);
-    expect(code(preview([stack()]), `other ${all}`)).toBe(0);
+    expect(code(rolling(0, 1, 2), ...allOf(own))).toBe(0);
+    expect(code(rolling(0, 1, 2), ...allOf("other"))).toBe(1);
+    expect(code(preview([stack()]), ...allOf("other"))).toBe(0);
   });
 
   test("applies to every stack if it names none, and may match nothing", () => {
-    expect(code(rolling(0, 1, 2), all)).toBe(0);
-    expect(code(preview([stack()]), all)).toBe(0);
+    expect(code(rolling(0, 1, 2), ...all)).toBe(0);
+    expect(code(preview([stack()]), ...all)).toBe(0);
   });
 
   test("allows the remainder of an interrupted run, and nothing else", () => {
-    expect(code(rolling(1, 2), all)).toBe(0);
-    expect(code(rolling(0, 1, 2), "data-disk-replaced:controller-0+controller-1")).toBe(1);
-    expect(code(rolling(0, 1), "data-disk-deleted:controller-0+controller-1")).toBe(1);
+    expect(code(rolling(1, 2), ...all)).toBe(0);
+    expect(code(rolling(0, 1, 2), ...forDisks("data-disk-replaced", 0, 1))).toBe(1);
+    expect(code(rolling(0, 1), ...forDisks("data-disk-deleted", 0, 1))).toBe(1);
   });
 
   test("is an error if it is malformed", () => {
     expect(code(preview([stack()]), `${own} no-such-rule:x`)).toBe(1);
-    expect(code(preview([stack()]), `${own} ${all} because`)).toBe(1);
+    expect(code(preview([stack()]), `${own} ${all[0]} because`)).toBe(1);
   });
 });
 
