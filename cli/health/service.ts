@@ -87,7 +87,7 @@ export function restoreFindings(evidence: Evidence): Finding[] {
     id: "restore-unfinished",
     severity: hasStoppedEtcd !== "no" && hasQuorum(evidence) === false ? "critical" : "warning",
     problem: describeProgress(restore) + (beganMs ? ` It began at ${formatTime(new Date(beganMs))}.` : ""),
-    advice: `${caution}${steps} See docs/operate/restore.md#abort-a-restore`,
+    advice: `${caution}${steps} See docs/operate/restore.md#continue-or-abort-a-restore`,
     command,
   };
   return [withConfigFileStep(finding, evidence)];

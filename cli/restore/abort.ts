@@ -27,7 +27,7 @@ export async function abortRestore(context: RestoreContext): Promise<void> {
         `nothing was changed. ${describeProgress(restore)}\n` +
           (silent.length > 0 ? `Bring ${namesOf(silent)} back, or finish` : "Finish") +
           ` the restore: ${toolCommand("restore --continue", options)}\n` +
-          "The old data is in /mnt/disks/etcd/archive-* on each controller: docs/operate/restore.md#abort-a-restore",
+          "The old data is in /mnt/disks/etcd/archive-* on each controller: docs/operate/restore.md#continue-or-abort-a-restore",
         context,
       ),
     );

@@ -90,7 +90,7 @@ def restore_blockers(declared: Declared) -> Blockers:
         yield Refusal(
             "ETCD_RUNS",
             f"etcd is running at {endpoint}, and a restore would discard every write since the backup",
-            "abort the restore to keep the data, or continue it to discard those writes: docs/operate/restore.md#abort-a-restore",
+            "abort the restore to keep the data, or continue it to discard those writes: docs/operate/restore.md#continue-or-abort-a-restore",
         )
 
 

@@ -89,7 +89,7 @@ test.each<[string, (earlierState: string) => Promise<void>]>([
   await lab.must("pulumi", "state", "delete", "--yes", "--force", "--target-dependents", urn);
   expect(await lab.upRefused()).toContain("Error 409");
   for (const command of ["status", "verify", "recover"])
-    expect((await lab.run("tool", command)).output).toContain("#a-vm-is-missing-from-the-state");
+    expect((await lab.run("tool", command)).output).toContain("#a-resource-is-missing-from-the-state");
   await wayOut(earlierState);
   await lab.mustUp({}, "--refresh");
   expect([await cluster.memberIds(), lab.membersTakenDown()]).toEqual([memberIds, []]);

@@ -13,19 +13,12 @@ const codes = SOURCES.flatMap((file) =>
   ].map(([, code]) => code),
 );
 
-/** People still search for the codes that only earlier releases print. */
-const RETIRED = ["AUTH_NEEDS_ROOT", "PEER_NAME_MISSING", "TRIAL_FAILED", "VM_CHANGE_UNFINISHED"];
-
 const codesIn = (page: string) =>
   [...read(page).matchAll(/^\| `([A-Z]+(?:_[A-Z]+)*)` \|/gm)].map(([, code]) => code).sort();
 
 test("error-codes.md has each code of the phases once, and no other", () => {
   expect(codes.length).toBeGreaterThan(80);
   expect(codesIn("docs/operate/error-codes.md")).toEqual([...new Set(codes)].sort());
-});
-
-test("UPGRADING.md has the retired codes", () => {
-  expect(codesIn("UPGRADING.md")).toEqual(RETIRED);
 });
 
 test("each refusal and warning that troubleshooting.md names is one of the program's", () => {

@@ -187,7 +187,7 @@ describe("the command", () => {
     standIn("exit 1");
     writeFileSync(join(directory, "export.json"), JSON.stringify({ deployment: { resources: [] } }));
     expect(runRecover({})).toMatch(
-      /no pending operations.*409 because a disk, a VM or another resource already exists.*#a-vm-is-missing-from-the-state/s,
+      /no pending operations.*409 because a disk, a VM or another resource already exists.*#a-resource-is-missing-from-the-state/s,
     );
   });
 

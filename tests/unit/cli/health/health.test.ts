@@ -74,7 +74,9 @@ describe("one member that is down", () => {
   test("a running VM that the state lacks is not called hung, and gets both ways out", () => {
     const { ids, text } = judged({ ...failing("no-vm"), machines: { 1: {} } });
     expect(ids).toEqual(["member-unreachable"]);
-    expect(text).toMatch(/may be healthy.*earlier state.*delete the VM.*#a-vm-is-missing-from-the-state/);
+    expect(text).toMatch(
+      /may be healthy.*earlier state.*delete the VM.*#a-resource-is-missing-from-the-state/,
+    );
     expect(text).not.toMatch(/hung|reset/);
   });
   const gcloud = (verb: string) =>

@@ -33,7 +33,7 @@ test("a member is read from its commands, with secrets decrypted", () => {
 
 test("a cluster whose first up never finished cannot be compared", () => {
   expect(() => read(without("etcd-membership"))).toThrow(
-    /run `pulumi up` until it succeeds.*#a-vm-is-missing-from-the-state/,
+    /run `pulumi up` until it succeeds.*#a-resource-is-missing-from-the-state/,
   );
 });
 
