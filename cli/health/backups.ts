@@ -8,7 +8,7 @@ import { UNDELETE_DOCS } from "../backups/storage";
 import { formatRelative, formatTime } from "../format";
 import { type Reached, reached } from "../members/survey";
 import type { Bucket, Evidence } from "./evidence";
-import type { Diagnosis, Finding } from "./finding";
+import type { Finding } from "./finding";
 import { backupAgeLimitMs, memberBackupAgeLimitMs } from "./limits";
 import { convergeAgain } from "./memberData";
 
@@ -63,7 +63,6 @@ function clusterFindings(bucket: Bucket, evidence: Evidence): Finding[] {
     return [
       {
         id: "backup-bucket-missing",
-        severity: "warning",
         problem: `The backup bucket gs://${bucket.name} does not exist.`,
         advice: `If it was deleted recently, recover it with \`gcloud storage restore\`, which a new bucket of that name would prevent. Otherwise create it, or correct backupBucket: ${UNDELETE_DOCS}`,
       },
@@ -83,7 +82,6 @@ function clusterFindings(bucket: Bucket, evidence: Evidence): Finding[] {
   return [
     {
       id: newest ? "backup-too-old" : "backup-missing",
-      severity: "warning",
       problem: newest
         ? `The newest backup was made ${formatRelative(newest.time, now)}. One is due every ${bucket.intervalMinutes} minutes.`
         : none,
@@ -97,13 +95,12 @@ function ownBackupFindings({ controller, status }: Reached, bucket: Bucket, evid
   const { name } = controller;
   const { backups } = status;
   const { target, members, pendingPhases } = evidence;
-  const about = { severity: "warning", member: name } as const;
   if (!backups) {
     // An unfinished `up` has its own finding, and may not have reached this member yet.
     if (pendingPhases.length > 0) return [];
     return [
       {
-        ...about,
+        member: name,
         id: "backup-not-scheduled",
         problem: `${name} has no record of a backup schedule.`,
         advice: "Its converge phase sets the schedule up again.",
@@ -113,10 +110,10 @@ function ownBackupFindings({ controller, status }: Reached, bucket: Bucket, evid
   }
 
   const findings: Finding[] = [];
-  if (backups.failure) findings.push({ ...about, ...diagnoseFailure(name, backups, bucket, evidence) });
+  if (backups.failure) findings.push({ member: name, ...diagnoseFailure(name, backups, bucket, evidence) });
   if (!backups.isTimerOn)
     findings.push({
-      ...about,
+      member: name,
       id: "backup-timer-off",
       problem: `The backup timer on ${name} is off.`,
       advice: "Until the timer is on again, this member misses its turns.",
@@ -126,7 +123,7 @@ function ownBackupFindings({ controller, status }: Reached, bucket: Bucket, evid
     backups.ageSeconds * 1000 >= memberBackupAgeLimitMs(bucket.intervalMinutes, members.length);
   if (isOverdue && findings.length === 0)
     findings.push({
-      ...about,
+      member: name,
       id: "backup-overdue",
       problem: `${name} has missed its turns to make a backup: none for ${Math.floor(backups.ageSeconds / 3600)} hours.`,
       advice: `Its journal says why: ${DOCS}`,
@@ -140,7 +137,7 @@ function diagnoseFailure(
   { failure, failureTime }: NonNullable<MemberStatus["backups"]>,
   bucket: Bucket,
   { now, target }: Evidence,
-): Diagnosis {
+): Finding {
   const time = failureTime ? new Date(failureTime * 1000) : undefined;
   const when = time ? ` ${formatRelative(time, now)}, at ${formatTime(time)}` : "";
   const failed = (reason: string) => `The last backup on ${name} failed${when}: ${reason}`;

@@ -53,6 +53,7 @@ export function certificateFindings(evidence: Evidence, requiredDays: number): F
     const finding = {
       severity: isOutage ? "critical" : daysLeft > requiredDays ? "reminder" : "warning",
       subject: name,
+      traits: isOutage ? [] : ["routine" as const],
       problem: `The ${describeExpiry(expiry)} ${when}.`,
     } as const;
     if (isCa) {

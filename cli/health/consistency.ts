@@ -15,7 +15,7 @@ import { isSplit } from "./split";
 export const SAME_DATA = "same data";
 
 const DOCS = "docs/operate/repairs.md#the-members-data-differs";
-const FINDING = { id: "data-differs", severity: "warning" } as const;
+const FINDING = { id: "data-differs" } as const;
 
 type Comparison = "same" | "different" | "unknown";
 

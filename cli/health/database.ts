@@ -75,7 +75,6 @@ export function databaseFindings({ members, target }: Pick<Evidence, "members" |
   if (!alarms && serving(members).length > 0)
     findings.push({
       id: "alarms-unknown",
-      severity: "warning",
       problem: "No member could list the alarms.",
       advice: "etcd's own error says why: docs/operate/repairs.md#alarms",
       command: toolCommand("etcdctl alarm list", target),
@@ -98,7 +97,6 @@ export function databaseFindings({ members, target }: Pick<Evidence, "members" |
       const fix = isNearlyFull(inUseBytes, quotaBytes) ? makeRoom : defragment;
       findings.push({
         id: "database-nearly-full",
-        severity: "warning",
         member,
         problem: `${share}.`,
         ...fix,

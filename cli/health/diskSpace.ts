@@ -41,7 +41,6 @@ export function diskSpaceFindings(
     return [
       {
         id: disk.id,
-        severity: "warning",
         member: name,
         problem: `The ${disk.label} of ${name} has used ${percent}% of its ${resource}.`,
         advice: disk.advice,

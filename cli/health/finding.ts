@@ -1,50 +1,5 @@
-/** Scripts match on these IDs, so they never change. docs/operate/findings.md#finding-ids lists them. */
-export const FINDING_IDS = [
-  "cluster-split",
-  "no-quorum",
-  "majority-data-lost",
-  "restore-unfinished",
-  "up-unfinished",
-  "access-denied",
-  "vm-missing",
-  "disk-missing",
-  "vm-not-running",
-  "member-unreachable",
-  "login-refused",
-  "host-key-mismatch",
-  "member-restarting",
-  "member-stopped",
-  "member-unhealthy",
-  "member-isolated",
-  "member-no-data",
-  "data-rolled-back",
-  "data-unreadable",
-  "data-disk-unmounted",
-  "path-blocked",
-  "data-differs",
-  "member-crashed",
-  "boot-disk-full",
-  "data-disk-full",
-  "alarm-nospace",
-  "alarm-raised",
-  "alarms-unknown",
-  "database-over-quota",
-  "database-nearly-full",
-  "defrag-due",
-  "slow-disk",
-  "backup-bucket-missing",
-  "backup-missing",
-  "backup-too-old",
-  "backup-failed",
-  "backup-timer-off",
-  "backup-not-scheduled",
-  "backup-overdue",
-  "certificate-expiring",
-  "ca-expiring",
-  "reboot-due",
-] as const;
-
-export type FindingId = (typeof FINDING_IDS)[number];
+import type { Check } from "../verify/checkTable";
+import type { FindingId } from "./catalogue";
 
 /**
  * From the most to the least urgent:
@@ -54,28 +9,55 @@ export type FindingId = (typeof FINDING_IDS)[number];
  * - `reminder`: it can wait for a convenient time, and no command fails.
  */
 export const SEVERITIES = ["critical", "warning", "reminder"] as const;
+export type Severity = (typeof SEVERITIES)[number];
 
-/**
- * Something that needs the operator's attention. The advice and the command never contain text from a controller: root
- * on a controller could otherwise trick an operator into running a command.
- */
-export interface Finding {
-  readonly id: FindingId;
-  readonly severity: (typeof SEVERITIES)[number];
-  /** The controller's name, unless the finding is about the whole cluster. */
-  readonly member?: string;
-  /** What it is about, if the ID and the member do not say: a certificate's name. */
-  readonly subject?: string;
-  readonly problem: string;
-  /** What to do. It makes sense with or without the command next to it. */
+/** A fix never contains text from a controller: root there could otherwise trick an operator into running a command. */
+export interface Fix {
+  /** What to do. It makes sense with or without the command next to it, and is empty if the command says it all. */
   readonly advice: string;
   readonly command?: string | undefined;
+  /** It runs `pulumi up` only to put back what was deployed, so it needs the deployed commit. */
+  readonly deploys?: boolean;
 }
 
-/** Why one member is down. */
-export type Diagnosis = Omit<Finding, "severity" | "member">;
+/** A check of `verify`, what it has compared, and the declared value. */
+export type Row = readonly [check: Check, what: string, declared: string];
+
+/** Tells apart findings with the same ID that have different causes or effects. The catalogue refers to them. */
+export type Trait =
+  | "run-state" // The unit's state says that etcd is not running.
+  | "read-at-start" // etcd needs this file to start.
+  | "left-by-run" // The remaining phases of an unfinished `up` set it up.
+  | "fixed-by-hand" // No phase repairs it.
+  | "whole-vm"
+  | "ssh-path"
+  | "peer-path"
+  | "disk-attachment"
+  | "bucket-access"
+  | "routine"; // It has not caused an outage.
+
+/** Something that needs the operator's attention. */
+export interface Finding extends Fix {
+  readonly id: FindingId;
+  /** @default "warning" */
+  readonly severity?: Severity;
+  /** The controller's name, unless the finding is about the whole cluster. */
+  readonly member?: string | undefined;
+  /** What it is about, if the ID and the member do not say: a certificate's name. */
+  readonly subject?: string | undefined;
+  /** What was found. */
+  readonly problem: string;
+  /** Only for an ID whose row in the catalogue is not fixed. */
+  readonly row?: Row;
+  readonly traits?: readonly Trait[];
+}
+
+/** The fix that consists of one `pulumi up`. */
+export function deploy(command: string): Fix {
+  return { advice: "", command, deploys: true };
+}
 
 /** The advice and the command on one line. */
-export function fixOf({ advice, command }: Pick<Finding, "advice" | "command">): string {
-  return command ? `Run \`${command}\`. ${advice}` : advice;
+export function fixOf({ advice, command }: Fix): string {
+  return command && advice ? `Run \`${command}\`. ${advice}` : (command ?? advice);
 }

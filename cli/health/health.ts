@@ -3,14 +3,16 @@
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { type Reached, reached, serving } from "../members/survey";
 import { backupFindings } from "./backups";
+import { CATALOGUE } from "./catalogue";
 import { certificateFindings } from "./certificates";
 import { consistencyFindings } from "./consistency";
 import { crashFindings } from "./crashes";
 import { databaseFindings, isFull, slowDiskFindings } from "./database";
 import { diskSpaceFindings } from "./diskSpace";
 import type { Evidence } from "./evidence";
-import { type Finding, type FindingId, SEVERITIES } from "./finding";
+import type { Finding } from "./finding";
 import { memberFindings, waitForRun } from "./members";
+import { inOrder, nextCommandOf, type Ordered } from "./order";
 import { pathFindings } from "./paths";
 import { alarmsOf, hasQuorum, lockHolderOf, quorumFindings, restoreFindings } from "./service";
 import { isSplit, splitFindings } from "./split";
@@ -20,60 +22,45 @@ export interface Health {
   readonly acceptsWrites: boolean | null;
   /** Every member is healthy, can be reached and agrees with the others, and the cluster accepts writes. */
   readonly isHealthy: boolean;
-  /** The most urgent first. */
-  readonly findings: readonly Finding[];
-  /** The findings whose fixes can be applied now. The others have to wait until every member is well. */
-  readonly actionable: readonly Finding[];
+  readonly findings: readonly Ordered[];
   /** The command to run first, if any can help. */
   readonly nextCommand: string | undefined;
 }
 
-/** The first step for these is not a command, and the command of a later finding must not take its place. */
-const BEGINS_BY_HAND: readonly FindingId[] = ["cluster-split", "up-unfinished"];
-
-/** @param expiryDays a certificate that expires within this many days is a warning, and not just a reminder. */
-export function assess(evidence: Evidence, expiryDays = 0): Health {
+export function assess(evidence: Evidence): Health {
   const { members } = evidence;
-  const allServe = serving(members).length === members.length;
-  const betweenMembers = [...pathFindings(evidence), ...consistencyFindings(evidence)];
-  const areAllWell = allServe && betweenMembers.length === 0;
-  const repairs = [
-    ...restoreFindings(evidence),
-    ...splitFindings(evidence),
-    ...quorumFindings(evidence),
-    ...memberFindings(evidence),
-    ...betweenMembers,
-    ...reached(members).flatMap((member) => diskSpaceFindings(member, evidence)),
-    ...unfinishedUpFindings(evidence),
-  ];
-  const rank = ({ severity }: Finding) => SEVERITIES.indexOf(severity);
-  const findings = [
-    ...repairs,
-    ...reached(members).flatMap((member) => crashFindings(member, evidence)),
-    ...authenticationFindings(evidence),
-    ...databaseFindings(evidence),
-    ...backupFindings(evidence),
-    ...certificateFindings(evidence, expiryDays),
-    ...reached(members).flatMap((member) => rebootFindings(member, evidence)),
-    ...reached(members).flatMap(slowDiskFindings),
-  ].sort((a, b) => rank(a) - rank(b));
-  // Until every member is well, only a repair comes next. `defrag` and `reboot` would be refused, or do harm.
-  const actionable = findings.filter(
-    (finding) => areAllWell || repairs.includes(finding) || explainsOutage(finding),
-  );
+  const findings = inOrder(findingsIn(evidence));
   const acceptsWrites = isWritable(evidence);
+  const areAllWell =
+    serving(members).length === members.length && !findings.some(({ id }) => CATALOGUE[id].caveat);
   return {
     acceptsWrites,
     isHealthy: acceptsWrites === true && areAllWell,
     findings,
-    actionable,
-    nextCommand: actionable.find(({ id, command }) => command || BEGINS_BY_HAND.includes(id))?.command,
+    nextCommand: nextCommandOf(findings),
   };
 }
 
-/** Corrupt data and an expired certificate are causes of unhealthy members. A full database is not. */
-function explainsOutage({ id, severity }: Finding): boolean {
-  return severity === "critical" && (id === "alarm-raised" || id === "certificate-expiring");
+/** @param expiryDays a certificate that expires within this many days is a warning, and not just a reminder. */
+export function findingsIn(evidence: Evidence, expiryDays = 0): Finding[] {
+  const answered = reached(evidence.members);
+  return [
+    ...restoreFindings(evidence),
+    ...splitFindings(evidence),
+    ...quorumFindings(evidence),
+    ...memberFindings(evidence),
+    ...pathFindings(evidence),
+    ...consistencyFindings(evidence),
+    ...answered.flatMap((member) => diskSpaceFindings(member, evidence)),
+    ...unfinishedUpFindings(evidence),
+    ...answered.flatMap((member) => crashFindings(member, evidence)),
+    ...authenticationFindings(evidence),
+    ...databaseFindings(evidence),
+    ...backupFindings(evidence),
+    ...certificateFindings(evidence, expiryDays),
+    ...answered.flatMap((member) => rebootFindings(member, evidence)),
+    ...answered.flatMap(slowDiskFindings),
+  ];
 }
 
 /** Concluded without writing anything: etcd rejects writes only without a quorum, during an alarm, or when it is full. */
@@ -93,7 +80,6 @@ export function unfinishedUpFindings({ members, pendingPhases, target }: Evidenc
   return [
     {
       id: "up-unfinished",
-      severity: "warning",
       problem: `The last \`pulumi up\` is still running, or has failed. Phases left: ${pendingPhases.join(", ")}.`,
       ...(isRestartingMember
         ? waitForRun(target)

@@ -5,7 +5,7 @@ import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { countMembers, isMember } from "../members/membership";
 import { type Reached, serving } from "../members/survey";
 import type { Evidence } from "./evidence";
-import type { Diagnosis } from "./finding";
+import type { Finding } from "./finding";
 import { convergeOf, isPending } from "./pendingPhases";
 import { hasQuorum, isMajorityDataLost } from "./service";
 
@@ -16,7 +16,7 @@ export function diagnoseData(
   member: Reached,
   evidence: Evidence,
   othersDisagree: boolean,
-): Diagnosis | undefined {
+): Finding | undefined {
   const { name } = member.controller;
   const { data, dataDisk, isRolledBack } = member.status;
   const ifNew = isMember(member, evidence) ? {} : notJoined(name);
@@ -26,7 +26,7 @@ export function diagnoseData(
   return data === "unreadable" ? unreadable(name, evidence, othersDisagree) : undefined;
 }
 
-function notJoined(name: string): Omit<Diagnosis, "id"> {
+function notJoined(name: string): Omit<Finding, "id"> {
   return {
     problem: `${name} has not joined the cluster yet.`,
     advice:
@@ -36,7 +36,7 @@ function notJoined(name: string): Omit<Diagnosis, "id"> {
   };
 }
 
-function withoutData(name: string, evidence: Evidence): Diagnosis {
+function withoutData(name: string, evidence: Evidence): Finding {
   const finding = { id: "member-no-data", problem: `${name} has no data.` } as const;
   if (isMajorityDataLost(evidence)) return { ...finding, advice: RESTORE_RECREATES };
   const advice =
@@ -45,7 +45,7 @@ function withoutData(name: string, evidence: Evidence): Diagnosis {
   return { ...finding, advice, command: convergeAgain(name, evidence) };
 }
 
-function rolledBack(name: string, evidence: Evidence): Diagnosis {
+function rolledBack(name: string, evidence: Evidence): Finding {
   return {
     id: "data-rolled-back",
     problem: `The data disk of ${name} is a snapshot or another copy, so etcd does not start on it.`,
@@ -55,7 +55,7 @@ function rolledBack(name: string, evidence: Evidence): Diagnosis {
   };
 }
 
-function unmounted({ controller: { name }, status }: Reached, evidence: Evidence): Diagnosis {
+function unmounted({ controller: { name }, status }: Reached, evidence: Evidence): Finding {
   const finding = {
     id: "data-disk-unmounted",
     problem: `The data disk of ${name} is not mounted. Its data may be intact.`,
@@ -75,7 +75,7 @@ function unmounted({ controller: { name }, status }: Reached, evidence: Evidence
   };
 }
 
-function unreadable(name: string, evidence: Evidence, othersDisagree: boolean): Diagnosis {
+function unreadable(name: string, evidence: Evidence, othersDisagree: boolean): Finding {
   const finding = {
     id: "data-unreadable",
     problem: `etcd cannot start on its own data on ${name}.`,

@@ -9,7 +9,7 @@ import { namesOf, type Reached, reached, type Surveyed } from "../members/survey
 import { IF_ACCESS_WORKS, IF_NO_CAPACITY, ifMemberIsDown } from "../members/vmAdvice";
 import { consistencyFindings } from "./consistency";
 import type { Evidence } from "./evidence";
-import type { Diagnosis, Finding } from "./finding";
+import type { Finding, Fix } from "./finding";
 import { diagnoseData, RESTORE_RECREATES } from "./memberData";
 import { hasQuorum, isMajorityDataLost, isNeverStarted, lockHolderOf } from "./service";
 import { isSplit } from "./split";
@@ -20,7 +20,7 @@ type Silent = Exclude<Surveyed, Reached>;
 export function memberFindings(evidence: Evidence): Finding[] {
   const findings = evidence.members.flatMap((member): Finding[] => {
     const diagnosis = diagnose(member, evidence);
-    return diagnosis ? [{ ...diagnosis, severity: "warning", member: member.controller.name }] : [];
+    return diagnosis ? [{ ...diagnosis, member: member.controller.name }] : [];
   });
   // A member that is back may be all that the others lack, so the VMs come before the members that are running.
   const first = [
@@ -32,14 +32,14 @@ export function memberFindings(evidence: Evidence): Finding[] {
 }
 
 /** The fix while another run holds the stop lock. */
-export function waitForRun(target: Evidence["target"]): Pick<Finding, "advice" | "command"> {
+export function waitForRun(target: Evidence["target"]): Fix {
   return {
     advice: "Wait for that run, and check again in a few minutes.",
     command: toolCommand("status", target),
   };
 }
 
-function diagnose(member: Surveyed, evidence: Evidence): Diagnosis | undefined {
+function diagnose(member: Surveyed, evidence: Evidence): Finding | undefined {
   if (member.status?.state === "serving") return undefined;
   const { name } = member.controller;
   const holder = lockHolderOf(evidence.members);
@@ -64,7 +64,7 @@ function diagnose(member: Surveyed, evidence: Evidence): Diagnosis | undefined {
   return member.status ? diagnoseEtcd(member, evidence) : diagnoseSsh(member, machine, evidence);
 }
 
-function diagnoseEtcd(member: Reached, evidence: Evidence): Diagnosis | undefined {
+function diagnoseEtcd(member: Reached, evidence: Evidence): Finding | undefined {
   const { name } = member.controller;
   const { status } = member;
   const { target } = evidence;
@@ -103,7 +103,7 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Diagnosis | undefine
   };
 }
 
-function diagnoseLostVm(name: string, { hasDisk }: Machine, evidence: Evidence): Diagnosis {
+function diagnoseLostVm(name: string, { hasDisk }: Machine, evidence: Evidence): Finding {
   const recreate = {
     advice: `Pulumi recreates what is missing. Use the deployed commit (docs/operate/member-down.md#the-vm-or-its-disk-is-gone). ${IF_NO_CAPACITY}`,
     command: pulumiCommand("up --refresh", evidence.target),
@@ -121,7 +121,7 @@ function diagnoseLostVm(name: string, { hasDisk }: Machine, evidence: Evidence):
   };
 }
 
-function diagnoseSsh(member: Silent, machine: Machine | undefined, evidence: Evidence): Diagnosis {
+function diagnoseSsh(member: Silent, machine: Machine | undefined, evidence: Evidence): Finding {
   const { name } = member.controller;
   const { target } = evidence;
   const readConsole = machine && instanceCommand("get-serial-port-output", name, machine);

@@ -100,7 +100,6 @@ export function pathFindings({ members }: Pick<Evidence, "members">): Finding[] 
   );
   const finding = {
     id: "path-blocked",
-    severity: "warning",
     advice: isSplit(members)
       ? "The cluster is split, so leave the path closed until you have saved the data of every part. Open it before you restore the cluster: docs/operate/repairs.md#a-split-cluster"
       : "Check the controllers' own firewalls, and the VPC's firewall rules and routes. Do not restart any member until the path is open: docs/operate/repairs.md#a-blocked-path",

@@ -1,16 +1,11 @@
 import { printable } from "../../core/printable";
 import { formatRelative, formatSize } from "../format";
+import { CATALOGUE } from "../health/catalogue";
 import { paint } from "../terminal";
 import type { Notice, StatusReport } from "./report";
 import { memberTable, tableFootnote } from "./table";
 
 const WIDTH = 100;
-
-/** With these findings, a count of healthy members would be misleading. */
-const CAVEATS: Partial<Record<Notice["id"], string>> = {
-  "path-blocked": "some connections to its members are blocked",
-  "data-differs": "its members do not have the same data",
-};
 
 /** The verdict, the members, the cluster's own facts, whatever needs attention, and the next command. */
 export function renderStatus(report: StatusReport, now: Date, isWide = false): string {
@@ -35,7 +30,7 @@ function verdictOf({ acceptsWrites, hasQuorum, alarms, members, notices }: Statu
     healthCount(members.filter((member) => !outsiders.includes(member))),
     ...outsiders.map(({ name }) => `${name} is not a member.`),
   ].join(" ");
-  const caveat = notices.map(({ id }) => CAVEATS[id]).find(Boolean);
+  const caveat = notices.map(({ id }) => CATALOGUE[id].caveat).find(Boolean);
   if (acceptsWrites && caveat) return `The cluster accepts writes, but ${caveat}.`;
   if (acceptsWrites) return `The cluster accepts writes. ${count}`;
   if (hasQuorum === null) return "Unknown whether the cluster accepts writes: too few controllers answered.";

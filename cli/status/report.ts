@@ -1,11 +1,13 @@
 import type { MemberStatus } from "../../client/requests";
 import { backupTime } from "../../core/etcd/backup";
 import { newestBackup } from "../health/backups";
+import type { SharedId } from "../health/catalogue";
 import { describeExpiry, expiries } from "../health/certificates";
 import { isDefragDue } from "../health/database";
 import type { Evidence } from "../health/evidence";
-import { type Finding, fixOf } from "../health/finding";
+import { fixOf, SEVERITIES } from "../health/finding";
 import { assess } from "../health/health";
+import type { Ordered } from "../health/order";
 import { alarmsOf, hasQuorum, lockHolderOf } from "../health/service";
 import { reached, type Surveyed } from "../members/survey";
 
@@ -52,8 +54,10 @@ export interface MemberReport {
   readonly certificateExpiry: string | null;
 }
 
-/** A finding, with its advice and its command joined in `fix`. */
-export interface Notice extends Finding {
+/** A finding in `status --format json`, with its advice and its command joined in `fix`. */
+export interface Notice
+  extends Pick<Ordered, "severity" | "member" | "subject" | "problem" | "advice" | "command"> {
+  readonly id: SharedId;
   readonly fix: string;
 }
 
@@ -101,10 +105,17 @@ export function statusReport(evidence: Evidence): StatusReport {
       : null,
     firstExpiry: first ? { of: describeExpiry(first), time: first.time.toISOString() } : null,
     members: members.map((member) => memberReport(member, evidence)),
-    notices: health.findings.map((finding) => ({ ...finding, fix: fixOf(finding) })),
+    notices: health.findings
+      .map(asNotice)
+      .sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity)),
     unchecked,
     nextCommand: health.nextCommand ?? null,
   };
+}
+
+function asNotice(finding: Ordered): Notice {
+  const { id, severity, member, subject, problem, advice, command } = finding;
+  return { id: id as SharedId, severity, member, subject, problem, advice, command, fix: fixOf(finding) };
 }
 
 function memberReport({ controller, status }: Surveyed, evidence: Evidence): MemberReport {

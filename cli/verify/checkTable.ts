@@ -1,8 +1,6 @@
-// The checks of `verify`. A difference can only name a check and an ID from here, so every check has its row in the table.
+// The checks of `verify`. A finding can only name a check from here, so every check has its row in the table.
 
-import { NODE_DIFFERENCE_IDS } from "../../client/requests";
 import { SAME_DATA } from "../health/consistency";
-import type { FindingId } from "../health/finding";
 import { PATHS } from "../health/paths";
 
 export type Need = "VM" | "etcd" | "quorum";
@@ -27,7 +25,7 @@ export interface CheckRules {
    */
   readonly needs?: Need;
   /** If only a part of the check has that need: the one difference that means nothing without it. */
-  readonly neededFor?: DifferenceId;
+  readonly neededFor?: "certificate-not-served" | "check-failed";
   /** The row is left out unless the cluster has backups, or unless the check has found something. */
   readonly onlyWith?: "backups" | "findings";
 }
@@ -74,30 +72,3 @@ export type Check = keyof typeof CHECKS;
 export function checksWhere(matches: (rules: CheckRules, check: Check) => boolean): Check[] {
   return (Object.keys(CHECKS) as Check[]).filter((check) => matches(CHECKS[check], check));
 }
-
-/** The kinds of difference, besides the findings that `verify` shares with `status`. docs/operate/findings.md lists them. */
-export const DIFFERENCE_IDS = [
-  ...NODE_DIFFERENCE_IDS,
-  "member-list-differs",
-  "cluster-id-differs",
-  "leader-differs",
-  "expiry-unknown",
-  "client-certificate-replaced",
-  "cloud-resource-deleted",
-  "cloud-property-differs",
-  "metadata-differs",
-  "image-missing",
-  "state-refreshed",
-  "state-key-differs",
-] as const;
-
-/** Scripts match on these IDs, so they never change. */
-export type DifferenceId = FindingId | (typeof DIFFERENCE_IDS)[number];
-
-/** These fail `verify` because something is unknown. They do not show that anything differs. */
-export const NO_ANSWER: readonly DifferenceId[] = [
-  "member-unreachable",
-  "check-failed",
-  "alarms-unknown",
-  "expiry-unknown",
-];

@@ -1,19 +1,19 @@
 import { record } from "../../core/json";
 import type { StateResource } from "../../core/stackExport";
 import { pulumiCommand, type Target } from "../../core/toolCommand";
-import type { Difference, LocatedDifference } from "./checks";
+import { deploy, type Finding } from "../health/finding";
 import { type Check, checksWhere } from "./checkTable";
-import { effectsOf } from "./cloudEffects";
 import { cloudFix } from "./cloudFixes";
+import { traitsOf } from "./cloudTraits";
 import type { ReadResource } from "./computeApi";
 import { apiPathOf, COMPUTE_KINDS, type ComputeKind } from "./computeKinds";
-import { compareInputs, describeValue, type PropertyDifference } from "./differences";
+import { compareInputs, describeValue } from "./differences";
 import { imageReminders, imagesOf } from "./image";
 import { metadataDifferences } from "./metadata";
 
 /** The changes that were made in Google Cloud outside Pulumi. */
 export interface CloudResult {
-  readonly differences: readonly LocatedDifference[];
+  readonly differences: readonly Finding[];
   /** The checks that could not run, each with the reason. */
   readonly unchecked: Readonly<Record<string, string>>;
 }
@@ -79,13 +79,7 @@ async function checkResource(
 ): Promise<CloudResult> {
   const subject = `${kind.noun} ${resource.inputs.name}`;
   const checks = checksOf(resource.type);
-  const located = (check: Check, difference: Difference): LocatedDifference => ({
-    where: controllerOf(resource) ?? "cluster",
-    check,
-    fix: refresh,
-    mayCause: effectsOf(resource),
-    ...difference,
-  });
+  const member = controllerOf(resource);
 
   let live: Readonly<Record<string, unknown>> | undefined;
   try {
@@ -97,14 +91,15 @@ async function checkResource(
     };
   }
   if (!live) {
-    const deleted = {
+    const deleted: Finding = {
       id: "cloud-resource-deleted",
-      what: subject,
-      declared: "exists",
-      found: "deleted",
-      followsFrom: resource.type === VM_TYPE ? (["vm-missing"] as const) : [],
-    } as const;
-    return { differences: [located(kind.check, deleted)], unchecked: {} };
+      member,
+      row: [kind.check, subject, "exists"],
+      problem: "deleted",
+      traits: traitsOf(resource),
+      ...deploy(refresh),
+    };
+    return { differences: [deleted], unchecked: {} };
   }
 
   // The other inputs that are left out here tell the provider what to do, and are not properties of the resource.
@@ -117,13 +112,17 @@ async function checkResource(
     : [];
   return {
     differences: [
-      ...differences.map((difference) =>
-        located(kind.check, {
-          ...explain(difference, subject, fix),
-          mayCause: effectsOf(resource, difference.path),
+      ...differences.map(
+        ({ path, declared, found }): Finding => ({
+          id: "cloud-property-differs",
+          member,
+          row: [kind.check, `${subject} (${path})`, describeValue(declared)],
+          problem: describeValue(found),
+          traits: traitsOf(resource, path),
+          ...fix,
         }),
       ),
-      ...ofMetadata.map((difference) => located("metadata", difference)),
+      ...ofMetadata.map((difference) => ({ ...difference, member })),
     ],
     unchecked: unanswered.length > 0 ? { [subject]: `Google's answer has no ${unanswered.join(", ")}` } : {},
   };
@@ -137,16 +136,6 @@ async function readLive(
   const answer = await read(apiPathOf(resource));
   if (answer === undefined) return undefined;
   return kind.live ? kind.live(record(answer), resource, read) : record(answer);
-}
-
-function explain({ path, declared, found }: PropertyDifference, subject: string, fix: string): Difference {
-  return {
-    id: "cloud-property-differs",
-    what: `${subject} (${path})`,
-    declared: describeValue(declared),
-    found: describeValue(found),
-    fix,
-  };
 }
 
 /** A controller's resources are named after it, such as `controller-0-data`. */

@@ -1,6 +1,7 @@
 import { shellQuote } from "../../core/controller/shell";
 import { KEEP_ONE_LABEL } from "../../core/plan/emptiedLabels";
 import type { StateResource } from "../../core/stackExport";
+import { deploy, type Fix } from "../health/finding";
 import { apiPathOf, nameOf } from "./computeKinds";
 import { isEmpty, type PropertyDifference } from "./differences";
 
@@ -43,13 +44,14 @@ export function cloudFix(
   resource: StateResource,
   differences: readonly PropertyDifference[],
   refresh: string,
-): string {
+): Fix {
   const removal = gcloudRemoval(resource, differences) ?? bootDiskLabelFix(resource, differences);
   // If a refresh has put the value into the state, the provider would send it again with its next update.
-  if (removal) return `${removal} && ${refresh}`;
-  return (
-    differences.map((difference) => settingFix(resource.type, difference, refresh)).find(Boolean) ?? refresh
-  );
+  if (removal) return deploy(`${removal} && ${refresh}`);
+  const advice = differences
+    .map((difference) => settingFix(resource.type, difference, refresh))
+    .find(Boolean);
+  return advice ? { advice } : deploy(refresh);
 }
 
 function gcloudRemoval(

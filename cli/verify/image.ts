@@ -1,7 +1,7 @@
 import { at } from "../../core/json";
 import { MISSING_IMAGE_ADVICE } from "../../core/plan/lookups";
 import type { StateResource } from "../../core/stackExport";
-import type { LocatedDifference } from "./checks";
+import type { Finding } from "../health/finding";
 import type { ReadResource } from "./computeApi";
 
 /** The setting always has this form. A transform may use one of the provider's shorthands, which the API does not know. */
@@ -14,18 +14,15 @@ export function imagesOf(vms: readonly StateResource[]): string[] {
 }
 
 /** Running VMs do not need their image, so its removal is a reminder and not drift. @throws Error if Google does not say. */
-export async function imageReminders(image: string, read: ReadResource): Promise<LocatedDifference[]> {
+export async function imageReminders(image: string, read: ReadResource): Promise<Finding[]> {
   if ((await read(image)) !== undefined) return [];
   return [
     {
       id: "image-missing",
-      where: "cluster",
-      check: "VM properties",
-      what: `image ${image}`,
-      declared: "exists",
-      found: "deleted, so a VM that is lost cannot be recreated",
-      fix: MISSING_IMAGE_ADVICE,
-      isReminder: true,
+      row: ["VM properties", `image ${image}`, "exists"],
+      problem: "deleted, so a VM that is lost cannot be recreated",
+      advice: MISSING_IMAGE_ADVICE,
+      severity: "reminder",
     },
   ];
 }

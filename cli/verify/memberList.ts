@@ -1,40 +1,43 @@
 import { type Member, parseMemberList } from "../../core/contract/memberList";
 import { type Target, toolCommand } from "../../core/toolCommand";
 import type { Evidence } from "../health/evidence";
-import { type Difference, runPhases, SEE_TROUBLESHOOTING } from "./checks";
+import type { Finding } from "../health/finding";
+import { runPhases, SEE_TROUBLESHOOTING } from "./checks";
 import type { DeclaredCluster, DeclaredMember } from "./declared";
 
 /** Compares the member list that one member reports with the declared list. */
-export function memberDifferences(cluster: DeclaredCluster, list: string, evidence: Evidence): Difference[] {
-  const what = "member list";
-  if (list === "")
-    return [
-      { id: "check-failed", what, declared: "an answer", found: "no answer", fix: SEE_TROUBLESHOOTING },
-    ];
+export function memberDifferences(cluster: DeclaredCluster, list: string, evidence: Evidence): Finding[] {
+  const failed = (declared: string, problem: string, advice: string): Finding[] => [
+    { id: "check-failed", row: ["member list", "member list", declared], problem, advice },
+  ];
+  if (list === "") return failed("an answer", "no answer", SEE_TROUBLESHOOTING);
+  let live: readonly Member[];
+  try {
+    live = parseMemberList(list);
+  } catch (error) {
+    return failed(
+      "a valid response",
+      (error as Error).message,
+      "see MEMBER_LIST_INVALID in docs/operate/error-codes.md",
+    );
+  }
   const declared = declaredMembers(cluster);
-  const live = parseMemberList(list);
   if (lines(declared) === lines(live)) return [];
   const difference = {
     id: "member-list-differs",
-    what,
-    declared: lines(declared),
-    found: lines(live),
+    row: ["member list", "member list", lines(declared)],
+    problem: lines(live),
   } as const;
-  const fix = peerUrlFixes(declared, live, evidence.target);
-  if (fix) return [{ ...difference, fix, followsFrom: ["cluster-split"], mayCause: ["up-unfinished"] }];
+  const command = peerUrlFixes(declared, live, evidence.target);
+  if (command) return [{ ...difference, advice: "", command, traits: ["fixed-by-hand"] }];
   // Every member reports the same list, so the fix is for the member whose entry is wrong, and not for the reporter.
   const changed = declared.filter((member) => !live.some((each) => lines([each]) === lines([member])));
   const owner = cluster.members.find(({ controller }) => changed.some(({ name }) => name === controller));
   const hasStranger = live.some(
     (each) => !ownerOf(each, cluster) && !declared.some(({ id }) => id === each.id),
   );
-  return [
-    {
-      ...difference,
-      fix: runPhases(owner?.install ?? cluster.membership, evidence),
-      followsFrom: hasStranger ? ["cluster-split"] : ["cluster-split", "up-unfinished"],
-    },
-  ];
+  const fix = runPhases(owner?.install ?? cluster.membership, evidence);
+  return [{ ...difference, ...fix, traits: hasStranger ? [] : ["left-by-run"] }];
 }
 
 function ownerOf({ peerUrls }: Member, { members }: DeclaredCluster): DeclaredMember | undefined {

@@ -1,6 +1,6 @@
 import { at, record } from "../../core/json";
 import { RESERVED_METADATA_KEYS } from "../../core/settings/vmAttributes";
-import type { Difference } from "./checks";
+import { deploy, type Finding } from "../health/finding";
 
 /**
  * Compares a VM's metadata with Google's answer. Never prints a value: the startup script contains the private host key.
@@ -12,7 +12,7 @@ export function metadataDifferences(
   metadata: unknown,
   answer: unknown,
   refresh: string,
-): Difference[] {
+): Finding[] {
   const declared = record(metadata);
   const items = at(answer, "items");
   const actual = Object.fromEntries(
@@ -22,7 +22,7 @@ export function metadataDifferences(
     const [want = "", have = ""] = [declared[key], actual[key]].map((value) => String(value ?? "").trim());
     if (want === have) return [];
     const users = /^ssh-?keys$/i.test(key) ? extraUsers(want, have) : "";
-    const found = users
+    const problem = users
       ? `extra keys for ${users}`
       : have
         ? `${want ? "a different" : "a"} value`
@@ -30,13 +30,14 @@ export function metadataDifferences(
     return [
       {
         id: "metadata-differs",
-        what: `metadata ${key} of ${vm}`,
-        declared: want ? "as Pulumi set it" : "not set",
-        found,
-        fix:
-          want === "" && isAllowedInSettings(key)
-            ? `Run \`${refresh}\`, which removes the key. If you want the key, add it to the setting vmMetadata before that run.`
-            : refresh,
+        row: ["metadata", `metadata ${key} of ${vm}`, want ? "as Pulumi set it" : "not set"],
+        problem,
+        ...(want === "" && isAllowedInSettings(key)
+          ? {
+              advice: `Run \`${refresh}\`, which removes the key. If you want the key, add it to the setting vmMetadata before that run.`,
+              deploys: true,
+            }
+          : deploy(refresh)),
       },
     ];
   });

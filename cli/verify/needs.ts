@@ -1,7 +1,7 @@
 // Whether a controller has what a check needs. The health model says why it does not.
 
+import type { FindingId } from "../health/catalogue";
 import type { Evidence } from "../health/evidence";
-import type { LocatedDifference } from "./checks";
 import { CHECKS, type Check, type CheckRules } from "./checkTable";
 
 export function canRun(check: Check, controller: string, { members, machines }: Evidence): boolean {
@@ -20,7 +20,7 @@ export function canRun(check: Check, controller: string, { members, machines }: 
 }
 
 /** False if the difference only shows that something is missing which its check needs. */
-export function wasCompared({ id, check, where }: LocatedDifference, evidence: Evidence): boolean {
-  const { neededFor = id }: CheckRules = CHECKS[check];
-  return id !== neededFor || canRun(check, where, evidence);
+export function wasCompared(id: FindingId, check: Check, controller: string, evidence: Evidence): boolean {
+  const { neededFor }: CheckRules = CHECKS[check];
+  return id !== (neededFor ?? id) || canRun(check, controller, evidence);
 }

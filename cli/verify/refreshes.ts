@@ -2,11 +2,10 @@ import { z } from "zod";
 import { jsonOf } from "../../core/json";
 import type { StateResource } from "../../core/stackExport";
 import { pulumiCommand, type Target } from "../../core/toolCommand";
+import type { Finding } from "../health/finding";
 import { runPulumi } from "../pulumi";
-import type { LocatedDifference } from "./checks";
 import { checksWhere } from "./checkTable";
 import type { CloudResult } from "./cloud";
-import { CLUSTER } from "./healthRows";
 
 // A refresh overwrites the inputs in the state with Google's values, and drops deleted resources. Until the next complete
 // `up`, comparing the state with Google proves nothing. Only the stack's history shows that this has happened.
@@ -46,7 +45,7 @@ export async function withRefreshes(
   state: readonly StateResource[],
   target: Target,
 ): Promise<CloudResult> {
-  const inDoubt = (reason: string, ...differences: LocatedDifference[]): CloudResult => {
+  const inDoubt = (reason: string, ...differences: Finding[]): CloudResult => {
     const why = `${reason}; run \`${pulumiCommand("preview", target)}\``;
     return {
       differences: [...cloud.differences, ...differences],
@@ -69,8 +68,8 @@ export async function withRefreshes(
   if (possible)
     return inDoubt("a refresh may have rewritten the state", {
       ...refreshFinding(possible, target),
-      found: `a refresh at ${possible.startTime} may have recorded changes that were made outside Pulumi`,
-      isReminder: true,
+      problem: `a refresh at ${possible.startTime} may have recorded changes that were made outside Pulumi`,
+      severity: "reminder",
     });
   // The history does not say what these refreshes found.
   const isUnclear = (run: Run) =>
@@ -120,14 +119,11 @@ function seconds(time: string | null | undefined): number {
   return Math.floor(Date.parse(time ?? "") / 1000);
 }
 
-function refreshFinding({ startTime }: Run, target: Target): LocatedDifference {
+function refreshFinding({ startTime }: Run, target: Target): Finding {
   return {
     id: "state-refreshed",
-    where: CLUSTER,
-    check: "brought up",
-    what: "Pulumi's state",
-    declared: "as the last `pulumi up` left it",
-    found: `a refresh at ${startTime} recorded changes that were made outside Pulumi`,
-    fix: `\`${pulumiCommand("preview --diff", target)}\` shows them, and \`${pulumiCommand("up --refresh", target)}\` reverts them`,
+    problem: `a refresh at ${startTime} recorded changes that were made outside Pulumi`,
+    deploys: true,
+    advice: `\`${pulumiCommand("preview --diff", target)}\` shows them, and \`${pulumiCommand("up --refresh", target)}\` reverts them`,
   };
 }

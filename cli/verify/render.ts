@@ -1,6 +1,6 @@
 import { printable } from "../../core/printable";
 import { formatTable } from "../format";
-import { DIFFERENCE_IDS, NO_ANSWER } from "./checkTable";
+import { CATALOGUE, ONLY_VERIFY } from "../health/catalogue";
 import type { ReportedFinding, VerifyReport } from "./report";
 
 /** `pulumi up` deploys the checkout, which may have changes that nobody has approved. */
@@ -31,7 +31,7 @@ export function renderText({ controllers, rows, findings, unchecked, notes }: Ve
 function detailsOf(group: Group, isDeployed: boolean): string[] {
   const [{ id, what, declared, fix }] = group;
   // The findings of `status` bring their own advice.
-  const deploys = DIFFERENCE_IDS.some((own) => own === id) && fix.includes("pulumi up");
+  const deploys = id in ONLY_VERIFY && fix.includes("pulumi up");
   const places = new Set(group.map(({ where }) => where));
   const values = groupBy(group, ({ found }) => found).map(([{ found }]) => found);
   return [
@@ -46,9 +46,8 @@ function detailsOf(group: Group, isDeployed: boolean): string[] {
 
 function verdictOf(groups: readonly Group[], hasSkipped: boolean): string {
   const failing = groups.filter((group) => group.some(({ isReminder }) => !isReminder));
-  // A lost quorum is the sum of the members' faults, and not one more.
-  const failures = failing.filter(([{ id }]) => id !== "no-quorum" || failing.length === 1);
-  const count = failures.filter(([{ id }]) => !NO_ANSWER.includes(id)).length;
+  const failures = failing.filter(([{ id }]) => !CATALOGUE[id].isSummary || failing.length === 1);
+  const count = failures.filter(([{ id }]) => !CATALOGUE[id].isNoAnswer).length;
   if (failures.length === 0) return `Everything ${hasSkipped ? "that was checked " : ""}is as declared.`;
   if (count === 0) return "The cluster could not be verified, because some checks got no answer.";
   const differences = `${count} ${count === 1 ? "difference" : "differences"} between the declared and the running cluster.`;

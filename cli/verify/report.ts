@@ -1,27 +1,27 @@
 import type { CheckReport } from "../../client/requests";
 import { releaseAdvice } from "../../core/etcd/defects";
+import { CATALOGUE } from "../health/catalogue";
 import { checkOf, type Evidence } from "../health/evidence";
-import { assess } from "../health/health";
+import { type Finding, fixOf } from "../health/finding";
+import { findingsIn } from "../health/health";
+import { inOrder, type Ordered } from "../health/order";
 import { PATHS, probedMembers } from "../health/paths";
 import { reached, serving } from "../members/survey";
-import { causeOf, suspectsFor } from "./causes";
 import {
   clusterDifferences,
-  type Difference,
-  type LocatedDifference,
   missingExpiry,
   nodeDifferences,
   pendingRenewals,
-  runPhases,
   SEE_TROUBLESHOOTING,
 } from "./checks";
-import { CHECKS, type Check, checksWhere, NO_ANSWER } from "./checkTable";
+import { CHECKS, type Check, checksWhere } from "./checkTable";
 import type { CloudResult } from "./cloud";
 import type { DeclaredCluster } from "./declared";
-import { asDifference, CLUSTER } from "./healthRows";
 import { memberDifferences } from "./memberList";
 import { canRun, wasCompared } from "./needs";
 import type { Answer } from "./runChecks";
+
+const CLUSTER = "cluster";
 
 /** What was found out about the running cluster. */
 export interface LiveState {
@@ -31,9 +31,16 @@ export interface LiveState {
   readonly cloud: CloudResult;
 }
 
-export interface ReportedFinding extends Required<Omit<LocatedDifference, "followsFrom" | "mayCause">> {
-  /** It follows from another finding, and has that one's fix. Only the JSON lists it. */
-  readonly isConsequence: boolean;
+/** A finding in `verify --format json`. */
+export interface ReportedFinding extends Pick<Ordered, "id" | "isConsequence"> {
+  /** A controller's name, or `cluster`. */
+  readonly where: string;
+  readonly check: Check;
+  readonly what: string;
+  readonly declared: string;
+  readonly found: string;
+  readonly fix: string;
+  readonly isReminder: boolean;
 }
 
 /** The outcome of a verification. */
@@ -60,34 +67,18 @@ export type Cell = "ok" | "DRIFT" | "due" | "-";
 export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 0): VerifyReport {
   const { evidence, cloud } = live;
   const { nodes, failures } = reportsIn(cluster, live);
-  const health = assess(evidence, expiryDays);
-  const shared = [...new Set([...health.actionable, ...health.findings])].flatMap(asDifference);
-  const ofCluster = (check: Check, differences: readonly Difference[]): LocatedDifference[] =>
-    differences.map((difference) => ({ where: CLUSTER, check, ...difference }));
-  const own = [
+  const shared = findingsIn(evidence, expiryDays);
+  const findings = inOrder([
+    ...shared,
     ...cloud.differences,
     ...failures,
     ...reportedDifferences(cluster, nodes, evidence).filter(
-      ({ id, where }) => !shared.some((finding) => finding.id === id && finding.where === where),
+      ({ id, member }) => !shared.some((finding) => finding.id === id && finding.member === member),
     ),
-    ...ofCluster("one cluster", clusterDifferences(nodes, evidence)),
-    ...ofCluster("expiry", missingExpiry(evidence.recordedExpiry)),
-    ...ofCluster("API servers", pendingRenewals(cluster, evidence.now)),
-  ];
-  const suspects = own.filter((difference) => !causeOf(difference, shared));
-  // The operator starts with the first command, so that is the one that `status` gives, unless `verify` has found a cause.
-  const inOrder = new Set([
-    ...shared.flatMap((finding) => [...suspectsFor(finding, suspects), finding]),
-    ...own,
-  ]);
-  const findings = [...inOrder]
-    .map((finding): ReportedFinding => {
-      const cause = causeOf(finding, shared);
-      const fix = fixFor(cause ?? finding, suspects, cluster, evidence);
-      const { followsFrom, mayCause, ...reported } = finding;
-      return { isReminder: false, ...reported, fix, isConsequence: cause !== undefined };
-    })
-    .sort((a, b) => rankOf(a) - rankOf(b));
+    ...clusterDifferences(nodes, evidence),
+    ...missingExpiry(evidence.recordedExpiry),
+    ...pendingRenewals(cluster, evidence.now),
+  ]).flatMap(asReported);
   return {
     controllers: cluster.members.map(({ controller }) => controller),
     rows: rowsOf(cluster, nodes, findings, live),
@@ -98,10 +89,29 @@ export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 
   };
 }
 
-function rankOf({ id, isConsequence, isReminder }: ReportedFinding): number {
-  // Most other fixes run `pulumi up`, which would re-encrypt the state.
-  if (id === "state-key-differs") return 0;
-  return isConsequence ? 3 : isReminder ? 2 : 1;
+/** Empty for a finding that has no row. */
+export function asReported(finding: Ordered): ReportedFinding[] {
+  const rowOf = ({ id, row }: Finding) => row ?? CATALOGUE[id].row;
+  const { id, member, subject, problem, severity, suspect, isConsequence } = finding;
+  const row = rowOf(finding);
+  if (!row) return [];
+  const [check, what, declared] = row;
+  const first = suspect
+    ? `First fix the likely cause, which is listed above (in the row "${rowOf(suspect)?.[0]}"). If that does not help: `
+    : "";
+  return [
+    {
+      id,
+      where: member ?? CLUSTER,
+      check,
+      what: subject ? `${what} ${subject}` : what,
+      declared,
+      found: problem,
+      fix: first + fixOf(finding),
+      isReminder: severity === "reminder",
+      isConsequence,
+    },
+  ];
 }
 
 /** The members have different releases after an upgrade that stopped halfway. */
@@ -114,7 +124,7 @@ function notesAbout({ members }: DeclaredCluster): string[] {
 function reportsIn({ members }: DeclaredCluster, { evidence, answers }: LiveState) {
   const withStatus = reached(evidence.members).map(({ controller }) => controller.name);
   const nodes = new Map<string, CheckReport>();
-  const failures: LocatedDifference[] = [];
+  const failures: Finding[] = [];
   for (const [index, { controller }] of members.entries()) {
     const answer = answers[index] ?? { error: "the check was not run" };
     if (!withStatus.includes(controller)) continue;
@@ -122,12 +132,10 @@ function reportsIn({ members }: DeclaredCluster, { evidence, answers }: LiveStat
     else
       failures.push({
         id: "check-failed",
-        where: controller,
-        check: "reached by SSH",
-        what: "SSH",
-        declared: "an answer",
-        found: answer.error,
-        fix: SEE_TROUBLESHOOTING,
+        member: controller,
+        row: ["reached by SSH", "SSH", "an answer"],
+        problem: answer.error,
+        advice: SEE_TROUBLESHOOTING,
       });
   }
   return { nodes, failures };
@@ -137,66 +145,31 @@ function reportedDifferences(
   cluster: DeclaredCluster,
   nodes: ReadonlyMap<string, CheckReport>,
   evidence: Evidence,
-): LocatedDifference[] {
+): Finding[] {
   return checksWhere(({ by }, check) => by === "node" || check === "member list").flatMap((check) =>
     cluster.members.flatMap((member) => {
       const node = nodes.get(member.controller);
       if (!node) return [];
       const differences =
         check === "member list"
-          ? listDifferences(cluster, node, evidence)
+          ? memberDifferences(cluster, node.members.join("\n"), evidence)
           : nodeDifferences(check, node, member, evidence);
       return differences
-        .map((difference): LocatedDifference => ({ where: member.controller, check, ...difference }))
-        .filter((difference) => wasCompared(difference, evidence));
+        .map((difference) => ({ ...difference, member: member.controller }))
+        .filter(({ id }) => wasCompared(id, check, member.controller, evidence));
     }),
   );
-}
-
-function listDifferences(
-  cluster: DeclaredCluster,
-  { members }: CheckReport,
-  evidence: Evidence,
-): Difference[] {
-  try {
-    return memberDifferences(cluster, members.join("\n"), evidence);
-  } catch (error) {
-    const found = (error as Error).message;
-    return [
-      {
-        id: "check-failed",
-        what: "member list",
-        declared: "a valid response",
-        found,
-        fix: "see MEMBER_LIST_INVALID in docs/operate/error-codes.md",
-      },
-    ];
-  }
-}
-
-function fixFor(
-  finding: LocatedDifference,
-  suspects: readonly LocatedDifference[],
-  cluster: DeclaredCluster,
-  evidence: Evidence,
-): string {
-  const member = cluster.members.find(({ controller }) => controller === finding.where);
-  const fix = finding.fix ?? runPhases(member?.install ?? cluster.membership, evidence);
-  const [suspect] = suspectsFor(finding, suspects);
-  return suspect
-    ? `First fix the likely cause, which is listed above (in the row "${suspect.check}"). If that does not help: ${fix}`
-    : fix;
 }
 
 function rowsOf(
   cluster: DeclaredCluster,
   nodes: ReadonlyMap<string, CheckReport>,
-  findings: readonly LocatedDifference[],
+  findings: readonly ReportedFinding[],
   { evidence, cloud }: LiveState,
 ): VerifyReport["rows"] {
   const cell = (check: Check, controller: string): Cell => {
     const found = findings.filter((f) => f.check === check && [controller, CLUSTER].includes(f.where));
-    if (found.length > 0 && found.every(({ id }) => NO_ANSWER.includes(id))) return "-";
+    if (found.length > 0 && found.every(({ id }) => CATALOGUE[id].isNoAnswer)) return "-";
     if (found.length > 0) return found.every(({ isReminder }) => isReminder) ? "due" : "DRIFT";
     if (!canRun(check, controller, evidence)) return "-";
     if (CHECKS[check].by === "cloud") return cloud.unchecked[check] === undefined ? "ok" : "-";

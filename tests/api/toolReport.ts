@@ -1,8 +1,7 @@
 import type { Argument, CommandUnknownOpts, Option } from "@commander-js/extra-typings";
 import type { ToolCommand } from "../../cli/command";
-import { FINDING_IDS } from "../../cli/health/finding";
+import { CATALOGUE, ONLY_VERIFY } from "../../cli/health/catalogue";
 import { COMMANDS, overview } from "../../cli/main";
-import { asDifference } from "../../cli/verify/healthRows";
 import { ToolSources } from "./toolSources";
 
 /** The tool's commands with their flags, exit codes and JSON fields. */
@@ -40,8 +39,10 @@ function commandReport({ name, failureCode, commandLine }: ToolCommand, sources:
 
 /** The type of these fields is only `string`, but scripts compare their values. */
 function findingLines(): string[] {
-  return FINDING_IDS.flatMap((id) => asDifference({ id, severity: "warning", problem: "", advice: "" }))
-    .map(({ id, check, what }) => `${id}: ${JSON.stringify({ check, what })}`)
+  return Object.entries(CATALOGUE)
+    .flatMap(([id, { row }]) =>
+      row && !(id in ONLY_VERIFY) ? `${id}: ${JSON.stringify({ check: row[0], what: row[1] })}` : [],
+    )
     .sort();
 }
 

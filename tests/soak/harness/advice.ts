@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { FindingId } from "../../../cli/health/finding";
+import type { FindingId } from "../../../cli/health/catalogue";
 import type { StatusReport } from "../../../cli/status/report";
 import type { VerifyReport } from "../../../cli/verify/report";
 import type { Lab } from "../../e2e/harness/lab";

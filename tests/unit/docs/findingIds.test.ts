@@ -1,5 +1,4 @@
-import { FINDING_IDS } from "../../../cli/health/finding";
-import { DIFFERENCE_IDS } from "../../../cli/verify/checkTable";
+import { CATALOGUE } from "../../../cli/health/catalogue";
 import { read } from "../repository";
 
 const idsIn = (text: string, pattern: RegExp) => [...text.matchAll(pattern)].map(([, id]) => id);
@@ -7,7 +6,5 @@ const idsIn = (text: string, pattern: RegExp) => [...text.matchAll(pattern)].map
 test("findings.md lists each finding ID once, and no other", () => {
   const tables =
     read("docs/operate/findings.md").split("## Finding IDs")[1]?.match(/^\|.*/gm)?.join("\n") ?? "";
-  expect(idsIn(tables, /`([a-z]+(?:-[a-z]+)+)`/g).sort()).toEqual(
-    [...new Set([...FINDING_IDS, ...DIFFERENCE_IDS])].sort(),
-  );
+  expect(idsIn(tables, /`([a-z]+(?:-[a-z]+)+)`/g).sort()).toEqual(Object.keys(CATALOGUE).sort());
 });

@@ -137,8 +137,8 @@ test("the last line counts a difference, but not the controller that did not ans
 });
 
 test("a state key that differs comes before any fix that runs Pulumi", () => {
-  const key = { id: "state-key-differs", where: "cluster", check: "brought up" } as const;
-  const cloud = { differences: [{ ...key, what: "key", declared: "a", found: "b", fix: "" }], unchecked: {} };
+  const key = { id: "state-key-differs", row: ["brought up", "key", "a"] } as const;
+  const cloud = { differences: [{ ...key, problem: "b", advice: "" }], unchecked: {} };
   expect(shown({ cloud, pendingPhases: ["membership"] })).toEqual([
     "state-key-differs cluster",
     "up-unfinished cluster",
@@ -277,5 +277,5 @@ test("the fix for an added metadata key begins with its removal", () => {
     { items: [{ key: "shutdown-script", value: "x" }] },
     "REFRESH",
   );
-  expect(difference?.fix).toMatch(/^Run `REFRESH`, which removes the key\. .*vmMetadata/);
+  expect(difference?.advice).toMatch(/^Run `REFRESH`, which removes the key\. .*vmMetadata/);
 });

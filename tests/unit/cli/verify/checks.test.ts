@@ -50,12 +50,11 @@ test("every difference of a VM whose data disk was deleted has the fix that stat
   ];
   const deleted = {
     id: "cloud-resource-deleted",
-    where: "controller-1",
-    check: "disks",
-    what: "disk controller-1-data",
-    declared: "exists",
-    found: "deleted",
-    fix: "pulumi up --refresh --stack prod",
+    member: "controller-1",
+    row: ["disks", "disk controller-1-data", "exists"],
+    problem: "deleted",
+    advice: "",
+    command: "pulumi up --refresh --stack prod",
   } as const;
   const { findings } = verified({
     members: [{}, { ...STOPPED, data: "unknown", dataDisk: null }, {}],

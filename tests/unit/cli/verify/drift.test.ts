@@ -1,8 +1,9 @@
 import { checkCloud } from "../../../../cli/verify/cloud";
 import { COMPUTE_KINDS } from "../../../../cli/verify/computeKinds";
 import { ANSWERS, type Changes, readerOf, resource, STATE } from "./computeResources";
+import { reported } from "./verified";
 
-const check = (changes: Changes = {}, state = STATE) => checkCloud(state, readerOf(changes));
+const check = (changes: Changes = {}, state = STATE) => checkCloud(state, readerOf(changes)).then(reported);
 const withInputs = (name: string, inputs: object) =>
   STATE.map((one) => (one.name === name ? { ...one, inputs: { ...one.inputs, ...inputs } } : one));
 const withVmInputs = (inputs: object) => withInputs("controller-1", inputs);
@@ -194,7 +195,7 @@ describe("the image", () => {
 
   test("gets a reminder only once it is gone", async () => {
     expect(await checkWith(async () => ({}))).toEqual({ differences: [], unchecked: {} });
-    expect((await checkWith(async () => undefined)).differences).toMatchObject([
+    expect(reported(await checkWith(async () => undefined)).differences).toMatchObject([
       { id: "image-missing", what: `image ${FAMILY}`, isReminder: true },
     ]);
   });
@@ -208,7 +209,7 @@ describe("the image", () => {
 });
 
 test("the fix names the stack that was verified, which may not be the selected one", async () => {
-  const { differences } = await checkCloud(STATE, readerOf({ rule: null }), { stack: "prod" });
+  const { differences } = reported(await checkCloud(STATE, readerOf({ rule: null }), { stack: "prod" }));
   expect(differences).toMatchObject([{ fix: "pulumi up --refresh --stack prod" }]);
 });
 

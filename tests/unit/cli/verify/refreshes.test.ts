@@ -56,7 +56,9 @@ describe("a refresh that has updated something that the program only reads", () 
     const read = { urn: "", type, name: "self", inputs: {}, outputs: {}, isExternal: true, modified };
     const history = async () => [{ ...run, endTime: "2026-01-05T00:00:09.000Z" }, UP];
     const { differences } = await withRefreshes(CLEAN, history, [read], {});
-    expect(differences.map(({ isReminder }) => (isReminder ? "reminder" : "drift"))).toEqual(findings);
+    expect(differences.map(({ severity }) => (severity === "reminder" ? "reminder" : "drift"))).toEqual(
+      findings,
+    );
   });
 });
 

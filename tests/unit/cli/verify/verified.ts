@@ -1,7 +1,8 @@
+import { inOrder } from "../../../../cli/health/order";
 import type { CloudResult } from "../../../../cli/verify/cloud";
 import { declaredCluster } from "../../../../cli/verify/declared";
 import { renderText } from "../../../../cli/verify/render";
-import { compare } from "../../../../cli/verify/report";
+import { asReported, compare } from "../../../../cli/verify/report";
 import type { CheckReport } from "../../../../client/requests";
 import { readStackExport } from "../../../../core/stackExport";
 import { evidenceOf, type Situation } from "../health/evidence";
@@ -28,4 +29,9 @@ export function verified(situation: Verified = {}) {
   };
   const result = compare(state ? declaredIn(state) : DEFAULT_CLUSTER, live, expiryDays);
   return { ...result, text: renderText(result) };
+}
+
+/** The result of a comparison, with its findings as the JSON has them. */
+export function reported({ differences, unchecked }: CloudResult) {
+  return { differences: inOrder(differences).flatMap(asReported), unchecked };
 }

@@ -1,25 +1,26 @@
-// Which findings of `status` a change in Google Cloud may cause.
+// What a change in Google Cloud touches. The catalogue says which findings that may cause.
 
 import { record } from "../../core/json";
 import type { StateResource } from "../../core/stackExport";
-import type { FindingId } from "../health/finding";
+import type { Trait } from "../health/finding";
 
 /** A firewall rule matters only for the ports that it is declared to admit. */
-const BY_PORT: readonly (readonly [number, readonly FindingId[]])[] = [
-  [22, ["member-unreachable"]],
-  [2380, ["member-isolated", "path-blocked"]],
+const BY_PORT: readonly (readonly [number, Trait])[] = [
+  [22, "ssh-path"],
+  [2380, "peer-path"],
 ];
 
-const BY_PROPERTY: Readonly<Record<string, readonly FindingId[]>> = {
-  attachedDisks: ["data-disk-unmounted"],
-  serviceAccount: ["backup-failed"],
-  privateIpGoogleAccess: ["backup-failed"],
+const BY_PROPERTY: Readonly<Record<string, readonly Trait[]>> = {
+  attachedDisks: ["disk-attachment"],
+  serviceAccount: ["bucket-access"],
+  privateIpGoogleAccess: ["bucket-access"],
 };
 
 /** @param path the property that differs, unless the whole resource is gone. */
-export function effectsOf({ type, inputs }: StateResource, path = ""): readonly FindingId[] {
+export function traitsOf({ type, inputs }: StateResource, path = ""): readonly Trait[] {
   if (type === "gcp:compute:Firewall")
-    return BY_PORT.flatMap(([port, effects]) => (admits(inputs.allows, port) ? effects : []));
+    return BY_PORT.flatMap(([port, trait]) => (admits(inputs.allows, port) ? trait : []));
+  if (type === "gcp:compute:Instance" && path === "") return ["whole-vm"];
   const [property = ""] = path.split(/\W/);
   return BY_PROPERTY[property] ?? [];
 }
