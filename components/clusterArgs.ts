@@ -25,14 +25,14 @@ type SettingInput<K extends Name, Plain> = [RuleOf<K>] extends [never]
   ? Plain
   : RuleOf<K> extends "elements"
     ? readonly pulumi.Input<string>[]
-    : pulumi.Input<Plain>;
+    : pulumi.Input<Nested<Plain>>;
 
 /** Lets the elements of a list or the values of a map be outputs too. */
 type Nested<T> = T extends string ? T : { readonly [K in keyof T]: pulumi.Input<T[K]> };
 
 type Arguments = {
   readonly [K in keyof SettingValues]?:
-    | ([RuleOf<K>] extends [never] ? SettingValues[K] : SettingInput<K, Nested<SettingValues[K]>>)
+    | ([RuleOf<K>] extends [never] ? SettingValues[K] : SettingInput<K, SettingValues[K]>)
     | undefined;
 };
 
@@ -98,7 +98,10 @@ export function splitArgs(args: EtcdClusterArgs): SplitArgs {
   const awaited = Object.entries(outputs).filter(([name]) => !late.includes(name));
   const resolved = resolveOutputs(awaited, (known) => check(known).settings);
   const lateInput = (name: string) =>
-    applyCheck(asOutput(outputs[name]), (value) => check({ [name]: value }).settings[name as Name]);
+    shapedLike(
+      outputs[name],
+      applyCheck(asOutput(outputs[name]), (value) => check({ [name]: value }).settings[name as Name]),
+    );
   const inputs = {
     ...settings,
     ...Object.fromEntries(late.map((name) => [name, lateInput(name)])),
@@ -111,7 +114,8 @@ export function splitArgs(args: EtcdClusterArgs): SplitArgs {
 
 const asOutput = (value: unknown) => pulumi.output(value) as pulumi.Output<unknown>;
 
-function containsOutput(value: unknown): boolean {
+/** Whether a value is an output, or a list or map that has one. */
+export function containsOutput(value: unknown): boolean {
   return (
     isOutput(value) || (typeof value === "object" && value !== null && Object.values(value).some(isOutput))
   );
@@ -192,7 +196,13 @@ function plannedInput(name: string, given: unknown, resolved: Promise<ResolvedSe
       unknown.includes(name) ? pulumi.unknown : settings[name as Name],
     ),
   );
-  if (name === SECRET_SETTING) return pulumi.secret(value);
-  if (settingNamed(name)?.output !== "elements") return value;
-  return (given as unknown[]).map((_, index) => value.apply((list) => (list as string[])[index]));
+  return name === SECRET_SETTING ? pulumi.secret(value) : shapedLike(given, value);
+}
+
+/** If the program passed a plain list or map of outputs, returns `value` as one too, so that it can still be spread. */
+function shapedLike(given: unknown, value: pulumi.Output<unknown>): unknown {
+  if (isOutput(given)) return value;
+  const entry = (key: string | number) => value.apply((entries) => (entries as Values)[key]);
+  if (Array.isArray(given)) return given.map((_, index) => entry(index));
+  return Object.fromEntries(Object.keys(given as Values).map((key) => [key, entry(key)]));
 }

@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { CertRequest, LocallySignedCert } from "@pulumi/tls";
 import { type LeafRole, leafSubject, type Sans } from "../../core/etcd/certificates";
 import type { Settings } from "../../core/settings";
+import { applyIfOutput } from "../engine/applyIfOutput";
 import { requireCreated } from "../engine/requireCreated";
 import { createKey } from "./privateKey";
 
@@ -26,14 +27,13 @@ export class LeafCertificate extends pulumi.ComponentResource {
   constructor(name: string, args: LeafCertificateArgs, opts?: pulumi.ComponentResourceOptions) {
     super("etcd-on-gce:index:LeafCertificate", name, {}, opts);
     const key = createKey(`${name}-key`, args.certKeyAlgorithm, { parent: this });
-    const sans = pulumi.output(args.sans);
     const request = new CertRequest(
       `${name}-request`,
       {
         privateKeyPem: key.privateKeyPem,
         subject: leafSubject(args.role.commonName),
-        dnsNames: sans.apply(({ dnsNames }) => [...dnsNames]),
-        ipAddresses: sans.apply(({ ipAddresses }) => [...ipAddresses]),
+        dnsNames: applyIfOutput(args.sans, ({ dnsNames }) => [...dnsNames]),
+        ipAddresses: applyIfOutput(args.sans, ({ ipAddresses }) => [...ipAddresses]),
       },
       { parent: this },
     );

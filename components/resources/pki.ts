@@ -16,7 +16,7 @@ import { replacedCaProblem } from "../../core/plan/foundations";
 import { REFUSED_TITLE } from "../../core/plan/messages";
 import type { Plan } from "../../core/plan/plan";
 import type { Settings } from "../../core/settings";
-import type { SettingInputs } from "../clusterArgs";
+import { containsOutput, type SettingInputs } from "../clusterArgs";
 import { endRun } from "../engine/endRun";
 import { requireCreated } from "../engine/requireCreated";
 import { settled } from "../engine/settled";
@@ -80,9 +80,11 @@ export class Pki extends pulumi.ComponentResource {
     this.members = args.controllers.map((c) =>
       this.createLeaf(c.name, "member", memberSans(c, args.memberDnsNames), active),
     );
-    const sans = pulumi
-      .output(args.extraSans)
-      .apply((extra) => kubernetesSans(args.controllers, args.serviceCidr, extra));
+    const withOwnSans = (extra: readonly string[]) =>
+      kubernetesSans(args.controllers, args.serviceCidr, extra);
+    const sans = containsOutput(args.extraSans)
+      ? pulumi.output(args.extraSans).apply(withOwnSans)
+      : withOwnSans(args.extraSans as readonly string[]);
     this.kubernetes = this.createLeaf("kubernetes", "kubernetes", sans, active);
     this.etcdClient = this.createLeaf("etcd-client", "client", CLIENT_SANS, active);
     const expiries: Record<string, pulumi.Output<string>> = {
