@@ -1,19 +1,14 @@
-import { join } from "node:path";
-import { shellQuote } from "../../core/controller/shell";
 import { shortcuts } from "../cannedGoogle/shortcuts";
-import { ROOT } from "../unit/repository";
 import { TEAM } from "./state";
 import { Workplace } from "./workplace";
 
 const TOOL = "npx --no etcd-on-gce";
 
 /**
- * Kills `init` at its first change, again and again, until it has nothing left to change.
- *
- * @param how `process` starts the tool as a process of its own, and sends it SIGKILL while the command that made the
- * change still runs. That takes seconds for each change. `simulated` lets it start no further program instead.
+ * Kills `init` at its first change, again and again, until it has nothing left to change. A kill is simulated by
+ * letting `init` start no further program.
  */
-export function testKills(how: "process" | "simulated"): void {
+export function testKills(): void {
   const world = new Workplace("quick");
 
   test("init can be killed after each change, and no grant ever exists without its protection", async () => {
@@ -26,7 +21,6 @@ export function testKills(how: "process" | "simulated"): void {
 
     const alive = [...shortcuts];
     const kill = () => {
-      if (how === "process") return void process.kill(Number(laptop.read("pid")), "SIGKILL");
       for (const name of ["/bin/sh", ...shortcuts.keys()])
         shortcuts.set(name, async () => ({ stdout: "", stderr: "killed", exitCode: 137 }));
     };
@@ -35,9 +29,7 @@ export function testKills(how: "process" | "simulated"): void {
         kill();
         return Array.prototype.push.call(changes, line);
       };
-    const tool =
-      how === "process" ? `echo $$ >pid && exec node ${shellQuote(join(ROOT, "cli/bin.js"))}` : TOOL;
-    const command = world.command("prod", `--yes --reviewer ${TEAM}`).replace(TOOL, () => tool);
+    const command = world.command("prod", `--yes --reviewer ${TEAM}`);
 
     const grantsAfterEachKill: number[] = [];
     while (grantsAfterEachKill.length < 50) {

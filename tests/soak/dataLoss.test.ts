@@ -1,5 +1,6 @@
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
+import { commentOnPreview } from "../e2e/harness/pullRequest";
 import { RECOMMENDED } from "../e2e/harness/recommended";
 
 const lab = new Lab();
@@ -61,7 +62,12 @@ test("moving members to other zones is refused, and the error names each control
 test("with acceptDataLoss, the disks are replaced one at a time and the cluster keeps its data", async () => {
   const clusterId = await cluster.clusterId();
   const acceptDataLoss = await expectRefusal({ dataDiskSizeGb: "20" });
-  await lab.mustUp({ acceptDataLoss });
+  await lab.set({ acceptDataLoss });
+  expect(await commentOnPreview(lab)).toEqual([
+    0,
+    expect.stringMatching(/Take a second look: this run replaces data disks\..*its data deleted/s),
+  ]);
+  await lab.mustUp();
   await cluster.expectMembers(3);
   expect(await kept()).toBe("value");
   expect(await cluster.clusterId()).toBe(clusterId);

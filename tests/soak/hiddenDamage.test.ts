@@ -139,6 +139,30 @@ test("a member with a damaged page has unreadable data, and rejoins", async () =
   await expectRepairedByVerify("data-unreadable", "cannot start on its own data");
 });
 
+test("a corrupt WAL is named by status, preview and up, and the member rejoins", async () => {
+  // etcd would repair damage at the end of its WAL.
+  await writeKeys("logged");
+  const corrupt = `printf garbage | dd of=$(ls /var/lib/etcd/member/wal/*.wal | head -n1) bs=1 seek=600 conv=notrunc`;
+  await lab.onHost(VICTIM, "bash", "-ec", `systemctl stop etcd; ${corrupt}; systemctl start --no-block etcd`);
+  await advice.statusWith("data-unreadable");
+  const problem = `etcd cannot start on its own data on ${VICTIM}`;
+  expect((await lab.run("preview")).stdout).toContain(problem);
+  expect(await lab.upRefused({}, "--replace", "**::member-1-install")).toContain(problem);
+  const { findings } = await advice.verify();
+  await advice.follow(findings.find(({ id }) => id === "data-unreadable")?.fix);
+  await expectRepaired();
+});
+
+test("a hung member does not count towards the quorum", async () => {
+  await lab.must("freeze", "controller-2");
+  await lab.onHost(VICTIM, "systemctl", "stop", "etcd");
+  expect((await lab.run("etcdctl", "@controller-0", "endpoint", "health")).status).not.toBe(0);
+  await lab.must("thaw", "controller-2");
+  await untilWell(lab, "controller-0");
+  await lab.onHost(VICTIM, "systemctl", "start", "etcd");
+  await expectRepaired();
+});
+
 test("a majority of unmounted disks is mounted again, not restored", async () => {
   for (const host of HOSTS.slice(1)) await lab.onHost(host, "systemctl", "stop", "mnt-disks-etcd.mount");
   const { members, notices } = await advice.status();

@@ -28,18 +28,33 @@ const phaseLog = (host: string) =>
 
 test("a single-member cluster is healthy", () => expectMembers(1));
 
-test.each([3, 5])("grows to %i members, and no new member bootstraps a cluster", async (count) => {
-  const before = await cluster.pids(["controller-0"]);
-  await lab.mustUp({ controllerCount: String(count) });
-  await expectMembers(count);
-  expect(await cluster.pids(["controller-0"])).toEqual(before);
-  expect(await phaseLog("controller-0")).toContain("creating the cluster");
-  for (const host of controllers(count).slice(1)) {
-    expect(await phaseLog(host)).not.toContain("creating the cluster");
-    const journal = await lab.onHost(host, "journalctl", "-u", "etcd", "-o", "cat", "--no-pager");
-    expect(journal).toContain('"initial-cluster-state":"existing"');
-    expect(journal).not.toContain('"initial-cluster-state":"new"');
-  }
+test.each([
+  [1, 3],
+  [3, 7],
+])(
+  "grows from %i to %i members without a restart, and no new member bootstraps a cluster",
+  async (from, count) => {
+    const before = await cluster.pids(controllers(from));
+    await lab.mustUp({ controllerCount: String(count) });
+    await expectMembers(count);
+    expect(await cluster.pids(controllers(from))).toEqual(before);
+    expect(await phaseLog("controller-0")).toContain("creating the cluster");
+    for (const host of controllers(count).slice(1)) {
+      expect(await phaseLog(host)).not.toContain("creating the cluster");
+      const journal = await lab.onHost(host, "journalctl", "-u", "etcd", "-o", "cat", "--no-pager");
+      expect(journal).toContain('"initial-cluster-state":"existing"');
+      expect(journal).not.toContain('"initial-cluster-state":"new"');
+    }
+  },
+);
+
+test("shrinks to 5 when one of the members that leave is the leader", async () => {
+  const id = (await cluster.memberIds())["controller-6"] ?? "";
+  const leader = await cluster.leader(controllers(7));
+  if (leader !== "controller-6") await lab.must("etcdctl", `@${leader}`, "move-leader", id);
+  expect(await cluster.leader(controllers(7))).toBe("controller-6");
+  await lab.mustUp({ controllerCount: "5" });
+  await expectMembers(5);
 });
 
 test.each([3, 1])("shrinks to %i", async (count) => {
@@ -50,4 +65,4 @@ test.each([3, 1])("shrinks to %i", async (count) => {
 });
 
 test("no acknowledged write is lost", () =>
-  expectNothingLost(clients, "1, 3, 5, 3, 1 members", { longestGapMs: "unlimited" }));
+  expectNothingLost(clients, "1, 3, 7, 5, 3, 1 members", { longestGapMs: "unlimited" }));

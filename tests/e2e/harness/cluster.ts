@@ -109,14 +109,6 @@ export class Cluster {
     expect(output).toContain("mvcc: database space exceeded");
   }
 
-  /** Writes until the database file has this size. The file grows by more than is written, so it has to be measured. */
-  async growDatabaseTo(bytes: number): Promise<void> {
-    const size = `${etcdctlFor()} endpoint status -w fields | sed -n 's/^"DBSize" : //p'`;
-    const put = `head -c 500000 /dev/urandom | ${etcdctlFor()} put key-$RANDOM >/dev/null`;
-    const loop = `while [ "$(${size})" -lt ${Math.ceil(bytes)} ]; do ${put}; done`;
-    await this.lab.onHost("controller-0", "bash", "-c", `set -e -o pipefail; ${loop}`);
-  }
-
   /** Writes `count` keys of 1 MB each, starting with `key-0`. */
   async writeMegabytes(count: number): Promise<void> {
     const put = `head -c 1000000 /dev/urandom | ${etcdctlFor()} put key-$i >/dev/null`;

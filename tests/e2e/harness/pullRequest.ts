@@ -5,10 +5,10 @@ import type { Lab } from "./lab";
 /** Previews the stack as the workflows do, and returns the guard's exit code and comment. */
 export async function commentOnPreview(
   lab: Lab,
-  { pulumiFlags = [], guardFlags = [] }: { pulumiFlags?: string[]; guardFlags?: string[] } = {},
+  { pulumiFlags = [] }: { pulumiFlags?: string[] } = {},
 ): Promise<[number, string]> {
   const preview = await lab.run("pulumi", "preview", "--json", "--non-interactive", ...pulumiFlags);
-  const { exitCode, stdout } = await execa(join(__dirname, "../../../cli/bin.js"), ["guard", ...guardFlags], {
+  const { exitCode, stdout } = await execa(join(__dirname, "../../../cli/bin.js"), ["guard"], {
     input: preview.stdout,
     reject: false,
   });

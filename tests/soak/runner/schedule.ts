@@ -13,7 +13,6 @@ export const LONGEST: readonly string[] = [
   "production",
   "downgrade",
   "faultsIdle",
-  "quiet",
   "commands",
   "restoreLeftovers",
   "hiddenDamage",

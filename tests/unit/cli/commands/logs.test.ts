@@ -1,4 +1,16 @@
-import { type LogsIo, runLogs } from "../../../../cli/commands/logs";
+import { generateKeyPairSync } from "node:crypto";
+import { type LogsIo, logs, runLogs } from "../../../../cli/commands/logs";
+import { readJournal } from "../../../../cli/ssh/readJournal";
+import { exportStack } from "../../../../cli/stack";
+import { captureOutput } from "../../../captureOutput";
+import { stackExport } from "../verify/cluster";
+
+jest.mock("../../../../cli/stack");
+jest.mock("../../../../cli/ssh/readJournal");
+jest.mock("../../../../cli/ssh/access", () => ({
+  controllerNamesIn: () => ["controller-0"],
+  accessOf: () => ({}),
+}));
 
 const at = (second: number, text: string) => `2026-01-31T12:00:0${second}.000009+0000 ${text}`;
 const NOON = Date.parse("2026-01-31T12:00:00Z") / 1000;
@@ -82,5 +94,24 @@ test("a time that journalctl rejects is reported once, also with --follow", asyn
   expect(await run({ a: rejects(), b: rejects() }, { since: "soon", follow: true })).toMatchObject({
     result: expect.stringMatching(/^--since: got soon; give a time such as 30m/),
     warnings: [],
+  });
+});
+
+test("the command hides a private key of the stack that a controller has logged", async () => {
+  const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+  const privateKeyPem = String(privateKey.export({ type: "pkcs8", format: "pem" }));
+  const exported = stackExport(1);
+  exported.deployment.resources.push({
+    urn: "urn:pulumi:dev::etcd-on-gce::tls:index/privateKey:PrivateKey::etcd-key",
+    outputs: { privateKeyPem },
+  });
+  jest.mocked(exportStack).mockReturnValue(JSON.stringify(exported));
+  jest.mocked(readJournal).mockImplementation(async (_access, _flags, onLine) => {
+    onLine(at(1, `etcd said ${privateKeyPem.split("\n")[1]}`));
+    return undefined;
+  });
+  expect(await captureOutput(() => logs.run([]))).toMatchObject({
+    result: 0,
+    stdout: `${at(1, "etcd said [a private key]")}\n`,
   });
 });

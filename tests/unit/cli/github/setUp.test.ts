@@ -2,4 +2,4 @@ import { testKills } from "../../../cannedGitHub/kills";
 import { testGitHubSetUp } from "../../../cannedGitHub/setUp";
 
 describe("the whole path", () => testGitHubSetUp("quick"));
-describe("a run that ends early", () => testKills("simulated"));
+describe("a run that ends early", () => testKills());
