@@ -5,6 +5,7 @@ import { Command } from "@commander-js/extra-typings";
 import execa from "execa";
 import { asksForProviders } from "../../../lab/commands/shared/providers";
 import { pluginKinds } from "../../../lab/commands/shared/toolchain";
+import { RELEASE_SET } from "./releaseSet";
 import { type Result, Results } from "./results";
 import { JEST, JEST_FLAGS, runSuite } from "./runSuite";
 import { schedule } from "./schedule";
@@ -17,9 +18,12 @@ const command = new Command("npm run test:soak --")
   .description(
     `Runs the soak suites that have not passed on this source tree yet, two at a time. Stop it with Ctrl-C, and run it again to continue. The results and logs are in .soak/. With ETCD_LAB_PLUGINS=terraform, the suites run on the real providers, and have results of their own.
 
-With any of Jest's own options, such as -t, it runs Jest directly and records nothing.`,
+With any of Jest's own options, such as -t, it runs Jest directly and records nothing. The default is then all suites.`,
   )
-  .argument("[suites...]", "names of suites, or patterns for their paths (default: all)")
+  .argument(
+    "[suites...]",
+    `names of suites, or patterns for their paths, such as "." for all (default: ${RELEASE_SET.join(" ")})`,
+  )
   .option("--rerun", "run these suites even if they have passed")
   .option(
     "--accept-other-trees",
@@ -70,7 +74,7 @@ async function main(): Promise<number> {
   if (args.some((arg) => arg.startsWith("-")))
     return (await execa(JEST, [...JEST_FLAGS, ...args], { stdio: "inherit", reject: false })).exitCode ?? 1;
 
-  const suites = args.length > 0 ? [...new Set(args.flatMap(suitesMatching))] : SUITES;
+  const suites = [...new Set((args.length > 0 ? args : RELEASE_SET).flatMap(suitesMatching))];
   const plugins = pluginsInUse();
   // A result counts only for the plugins that it ran on.
   const results = new Results(`.soak/${plugins}`);

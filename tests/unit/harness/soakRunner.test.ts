@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import { setImmediate, setTimeout } from "node:timers/promises";
 import execa from "execa";
 import { needs } from "../../needs";
+import { RELEASE_SET } from "../../soak/runner/releaseSet";
 import { LONGEST, NEED_THE_MACHINE_ALONE, schedule } from "../../soak/runner/schedule";
 import { compiled } from "../compiled";
 import { FILES, ROOT } from "../repository";
@@ -19,12 +20,17 @@ test("two suites run at a time, the longest first, and nothing runs beside one t
   expect(together).toEqual(["killed", "killed,a", "a,b", "sideBySide"]);
 });
 
-test("the schedule names only suites that exist", () => {
-  const named = [...LONGEST, ...NEED_THE_MACHINE_ALONE];
+test("the schedule and the release's set name only suites that exist", () => {
+  const named = [
+    ...LONGEST,
+    ...NEED_THE_MACHINE_ALONE,
+    ...RELEASE_SET.filter((name) => name !== "takeoverOf"),
+  ];
   expect(named.filter((suite) => !FILES.includes(`tests/soak/${suite}.test.ts`))).toEqual([]);
 });
 
 needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
+  const ALL = ".";
   const reports = (passed: number) => `echo '{"numPassedTests": ${passed}, "numTotalTests": 2}' >"$report"`;
   const runner = compiled(join(ROOT, "tests/soak/runner/main.ts"));
   let dir: string;
@@ -79,15 +85,22 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
   });
   afterEach(() => rmSync(dir, { recursive: true }));
 
+  test("without arguments, it runs the release's set, which includes every takeover", async () => {
+    const names = [...RELEASE_SET.filter((name) => name !== "takeoverOf"), "takeoverOf1", "takeoverOf2"];
+    for (const name of [...names, "productionGuide"]) suite(name, reports(2));
+    const { exitCode, ran } = await soak();
+    expect([exitCode, [...ran].sort()]).toEqual([0, names.sort()]);
+  });
+
   test("a second run repeats only what has not passed, and the table keeps each suite's commit", async () => {
     suite("crashes", "kill -9 $$");
     suite("fails", `${reports(1)}; exit 1`);
     suite("skips", reports(0));
     const first = commit();
-    expect(await soak()).toMatchObject({ exitCode: 1, ran: ["a", "ab", "crashes", "fails", "skips"] });
+    expect(await soak(ALL)).toMatchObject({ exitCode: 1, ran: ["a", "ab", "crashes", "fails", "skips"] });
     // This commit has the same files.
     const second = commit();
-    const { exitCode, ran, stdout } = await soak();
+    const { exitCode, ran, stdout } = await soak(ALL);
     expect([exitCode, ran]).toEqual([1, ["crashes", "fails", "skips"]]);
     expect(
       stdout
@@ -109,15 +122,15 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
     ["a commit", commit],
     ["a new file that is not committed", () => undefined],
   ])("after %s, earlier passes count only if the user asks for that", async (_, record) => {
-    await soak();
+    await soak(ALL);
     writeFileSync(join(dir, "new.ts"), "");
     record();
-    expect(await soak("--accept-other-trees")).toMatchObject({
+    expect(await soak("--accept-other-trees", ALL)).toMatchObject({
       exitCode: 0,
       ran: [],
       stdout: expect.stringMatching(/^a +passed .*another source tree: accepted/m),
     });
-    expect(await soak()).toMatchObject({
+    expect(await soak(ALL)).toMatchObject({
       exitCode: 0,
       ran: ["a", "ab"],
       stdout: expect.not.stringContaining("another"),
@@ -126,7 +139,7 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
 
   test("a pass does not count if the checkout changes before the run ends", async () => {
     suite("ab", `touch new.ts; ${reports(2)}`);
-    const { exitCode, stdout } = await soak();
+    const { exitCode, stdout } = await soak(ALL);
     expect([exitCode, stdout.match(/does not count/g)?.length]).toEqual([1, 2]);
   });
 
@@ -138,32 +151,32 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
 
   test("a skipped suite is not a pass", async () => {
     suite("skips", reports(0));
-    expect(await soak()).toMatchObject({
+    expect(await soak(ALL)).toMatchObject({
       exitCode: 1,
       stderr: expect.stringMatching(/Not passed: skips\n.*\.soak\/stand-in\/skips\.log/),
     });
   });
 
   test("a result counts only for the plugins that it ran on", async () => {
-    await soak();
+    await soak(ALL);
     plugins = "terraform";
     expect(await soak("a")).toMatchObject({
       ran: ["a"],
       stdout: expect.stringMatching(/^a +passed .* terraform +\w+$/m),
     });
-    expect((await soak()).ran).toEqual(["ab"]);
+    expect((await soak(ALL)).ran).toEqual(["ab"]);
     plugins = "";
-    expect((await soak()).ran).toEqual([]);
+    expect((await soak(ALL)).ran).toEqual([]);
   });
 
   test("--rerun forgets the named suites, --start-over all of them, and a mistyped name none", async () => {
-    await soak();
+    await soak(ALL);
     expect(await soak("--rerun", "a")).toMatchObject({ exitCode: 0, ran: ["a"] });
     expect(await soak("--start-over", "typo")).toMatchObject({
       exitCode: 1,
       stderr: expect.stringContaining('"typo"'),
     });
-    expect(await soak()).toMatchObject({ exitCode: 0, ran: [] });
+    expect(await soak(ALL)).toMatchObject({ exitCode: 0, ran: [] });
     expect((await soak("--start-over", "a")).ran).toEqual(["a"]);
     expect((await soak("tests/soak/a")).ran).toEqual(["ab"]);
   });
@@ -173,12 +186,12 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
       "aa",
       `[[ -e booted ]] || { mkdir -p "$ETCD_LAB_TESTS/lab/hosts"; touch booted; sleep 600; }; ${reports(2)}`,
     );
-    const running = start();
+    const running = start(ALL);
     while (!existsSync(join(dir, "booted")) && running.exitCode === null) await setTimeout(20);
     running.kill("SIGINT");
     expect(await running).toMatchObject({ exitCode: 130, stdout: expect.stringMatching(/^aa +not run$/m) });
     expect(existsSync(join(dir, "down"))).toBe(true);
-    expect(await soak()).toMatchObject({ exitCode: 0, ran: ["aa", "ab"] });
+    expect(await soak(ALL)).toMatchObject({ exitCode: 0, ran: ["aa", "ab"] });
   });
 
   test("Jest's own options go to Jest, and such a partial run is not recorded", async () => {
