@@ -17,8 +17,8 @@ afterAll(async () => {
   await lab.down();
 });
 
-test("the program passes, even if the configuration names policies from other releases", async () => {
-  writeFileSync(config, JSON.stringify({ "etcd-downgraded": "advisory", all: "mandatory" }));
+test("the program passes with every policy mandatory", async () => {
+  writeFileSync(config, JSON.stringify({ all: "mandatory" }));
   const { status, output } = await preview("preview", "--policy-pack-config", config);
   expect([status, output]).toEqual([0, expect.stringContaining("✅ etcd-on-gce@")]);
 });

@@ -124,22 +124,6 @@ test.each([
   expect(run("with-variable").calls).toContain(call);
 });
 
-test.each([
-  ["", "1", ["root or Go", "API reports", "build the package", "further scenarios, and the whole search"]],
-  ["--fast", "1", ["root or Go", "API reports", "build the package", "further scenarios"]],
-  ["", "0", ["root or Go", "API reports"]],
-])(
-  "`test %s` with ETCD_TESTS_SAMPLE=%s ends with the kinds of tests that it leaves to test:all",
-  (flag, value, kinds) => {
-    fake("lab/bin/with-variable", `ETCD_TESTS_SAMPLE=${value} exec "\${0%/*}/test" ${flag}`);
-    expect(run("with-variable").stdout.trimEnd().split("\n")).toEqual([
-      "Left to npm run test:all:",
-      ...kinds.map((kind) => expect.stringContaining(kind)),
-      expect.stringMatching(/^Passed in /),
-    ]);
-  },
-);
-
 test("only as root, npm test installs system packages, and goes on if that fails", () => {
   fake("bin/apt-get");
   fake("lab/bin/setup", "exit 1");

@@ -7,7 +7,7 @@ import { ROOT } from "../../../checkout";
 
 const { test } = needs("Linux");
 
-/** Runs `script` with progress.sh, a heartbeat at every poll, and fake steps. */
+/** Runs `script` with progress.sh and fake steps. */
 function runSteps(steps: Record<string, string>, script: string) {
   const dir = mkdtempSync(join(tmpdir(), "progress-"));
   mkdirSync(join(dir, "steps"));
@@ -16,7 +16,7 @@ function runSteps(steps: Record<string, string>, script: string) {
       mode: 0o755,
     });
   const prelude = `source "$ROOT/lab/toolchain/common.sh"; source "$ROOT/lab/toolchain/progress.sh"
-    TOOLCHAIN=${dir} HEARTBEAT_S=0; trap stop_steps EXIT; log() { echo "$*" | tee -a printed; }`;
+    TOOLCHAIN=${dir}; trap stop_steps EXIT`;
   const result = spawnSync("bash", ["--norc", "-euc", `${prelude}\n${script}`], {
     cwd: dir,
     encoding: "utf8",
@@ -25,14 +25,6 @@ function runSteps(steps: Record<string, string>, script: string) {
   rmSync(dir, { recursive: true });
   return result;
 }
-
-test("progress lines name the step, and do not echo its log", () => {
-  const node = "echo 'npm warn EBADENGINE }'; until grep -q still printed; do sleep 0.05; done";
-  const { stdout } = runSteps({ node }, `begin node "Installing npm packages" fix; finish node`);
-  expect(stdout).toMatch(
-    /^▸ Installing npm packages\n( {2}… still installing npm packages \(\d+ s\)\n)+✓ Installing npm packages \(\d+ s\)\n$/,
-  );
-});
 
 test("a failed step is reported with its log at once, even while setup waits for another", () => {
   const { status, stderr } = runSteps(

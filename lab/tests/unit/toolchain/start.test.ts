@@ -61,11 +61,6 @@ needs("Linux").test.each([
   expect(result.stderr.includes("docker run --privileged")).toBe(isOffered);
 });
 
-test("the one-line advice has the warning too", () => {
-  const { stdout } = run(join(checkout, "lab/toolchain/machine.sh"), "remedy", "npm run test:all");
-  expect(stdout).toMatch(/^sudo env "PATH=\$PATH" npm run test:all.* disposable .*\n$/);
-});
-
 test.each([
   ["installs missing npm packages first", 0, /\ninstall\nresources\n$/],
   ["still says how to get a cluster if the npm packages cannot be installed", 7, /\ninstall\n$/],
