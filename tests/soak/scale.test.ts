@@ -48,6 +48,16 @@ test.each([
   },
 );
 
+test("`logs` merges what etcd and the phases have logged on every controller, in time order", async () => {
+  const { stdout } = await lab.must("journals");
+  const times = stdout.match(/^\d{4}-\S{21}/gm) ?? [];
+  expect(times).toEqual(times.toSorted());
+  for (const host of controllers(7)) {
+    expect(stdout).toMatch(new RegExp(`^\\S+ ${host} etcd-node\\[\\d+\\]: converge: `, "m"));
+    expect(stdout).toMatch(new RegExp(`^\\S+ ${host} etcd\\[\\d+\\]: `, "m"));
+  }
+});
+
 test("shrinks to 5 when one of the members that leave is the leader", async () => {
   const id = (await cluster.memberIds())["controller-6"] ?? "";
   const leader = await cluster.leader(controllers(7));
