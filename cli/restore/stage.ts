@@ -185,7 +185,8 @@ function hasStoppedCluster({ members, facts: { joins } }: RestoreEvidence): bool
     .every(({ controller, status }) => {
       if (status?.data === "readable" || status?.data === "unreadable") return false;
       if (records.some((names) => names?.includes(controller.name))) return true;
-      // An empty disk without a marker may have lost its data after an abort. Formats before a18383a4 have no record to tell.
+      // An empty disk without a marker may have lost its data after an abort.
+      // Formats before a18383a4 have no record to tell.
       return status?.data === "absent" && (status.restore.inProgress !== null || !records.some(Boolean));
     });
 }

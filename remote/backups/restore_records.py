@@ -17,7 +17,7 @@ from host.systemd import etcd_property
 DATA = DISK_MOUNT / "data"
 # Marks restored data that `bootstrap` has not accepted yet. While it exists, start-guard.sh does not let etcd start.
 RESTORED_FOR = DATA / "member/restored-for"
-# Earlier releases named the last restored backup here. The next `bootstrap` moves it into the history.
+# Format 9ceef1f names the last restored backup here. The next `bootstrap` moves it into the history.
 RESTORED_FROM = DISK_MOUNT / "restored-from"
 # Lists every backup that this disk's cluster has started on, oldest first.
 HISTORY = DISK_MOUNT / "restore-history"
@@ -82,7 +82,7 @@ def record_stop() -> None:
 
 
 def may_have_new_writes() -> bool:
-    """Someone may have started or disabled etcd by hand. Releases up to 0.3.0 wrote neither of these two files."""
+    """Someone may have started or disabled etcd by hand. Formats before a18383a4 have neither of these two files."""
     if not STOPPED_AT.exists():
         return SILENT_AT_START.exists()
     try:
@@ -99,7 +99,7 @@ def unstarted_backup() -> str:
 
 
 def restore_in_progress() -> Optional[Marker]:
-    """A restore by `pulumi up` alone, or by an earlier release, has no marker. Its restored data gives it away."""
+    """A restore by `pulumi up` alone, or of a format before 8b7490b2, has no marker. Its data gives it away."""
     backup = unstarted_backup()
     return read_marker() or (Marker(backup, source=backup) if backup else None)
 

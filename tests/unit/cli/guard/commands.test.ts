@@ -32,7 +32,7 @@ test.each<[string, PreviewStep]>([
     step("create", "command", "member-1-install", { new: { create: withTimeLimit("install", "bash -s") } }),
   ],
   [
-    "a bootstrap that keeps the unused create of an earlier release",
+    "a bootstrap that keeps the unused create of format f9972ad",
     step("update", "command", "member-0-bootstrap", {
       old: { create: "old.sh" },
       new: { create: "old.sh", update: CONVERGE },
