@@ -1,11 +1,8 @@
-import { mkdirSync, readdirSync, symlinkSync, unlinkSync } from "node:fs";
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { ROOT } from "../../lab/commands/shared/paths";
 import type { Backups } from "../e2e/harness/backups";
 import { controllers, etcdctlFor } from "../e2e/harness/cluster";
 import { type Lab, UP } from "../e2e/harness/lab";
-import { commitOf, PROGRAM, programOf, sumOf } from "../e2e/harness/releasedProgram";
+import { commitOf, programOf, sumOf } from "../e2e/harness/releasedProgram";
 import { compared } from "./lab";
 import { ETCD_VERSION } from "./settings";
 
@@ -21,7 +18,7 @@ found=$($e get after-backup) && [ -z "$found" ] && $e put first write`;
 export async function compareOutages(lab: Lab, backups: Backups): Promise<string> {
   const { outageMs, address } = await timeOutage(lab, backups);
   // The baseline gets a cluster of its own with the same data, so that it is not measured while it takes over this one.
-  const project = projectOf(commitOf(BASELINE), lab);
+  const project = programOf(commitOf(BASELINE), lab);
   await lab.must("pulumi", "destroy", "--yes", "--non-interactive");
   backups.grant("objectCreator", "objectViewer");
   await lab.set({ ...sumOf(ETCD_VERSION), restoreFrom: address });
@@ -61,16 +58,4 @@ async function timeOutage(lab: Lab, backups: Backups, ...flags: string[]) {
   const [, outageMs] = await Promise.all([restoring, probe()]);
   for (const host of HOSTS) await lab.onHost(host, "sh", "-c", "rm -r /mnt/disks/etcd/archive-*");
   return { outageMs, address };
-}
-
-/** Extracts a commit as a project with its own copy of the tool, which `lab tool -C` then runs. */
-function projectOf(commit: string, lab: Lab): string {
-  const project = programOf(commit, lab, [...PROGRAM, "client", "cli"]);
-  const modules = join(project, "node_modules");
-  unlinkSync(modules);
-  mkdirSync(join(modules, ".bin"), { recursive: true });
-  for (const name of readdirSync(join(ROOT, "node_modules")).filter((each) => each !== ".bin"))
-    symlinkSync(join(ROOT, "node_modules", name), join(modules, name));
-  symlinkSync(join(project, "cli/bin.js"), join(modules, ".bin/etcd-on-gce"));
-  return project;
 }

@@ -1,50 +1,32 @@
-import { programFiles } from "../../client/remoteFiles";
-import { Cluster, controllers } from "../e2e/harness/cluster";
-import { Lab, UP } from "../e2e/harness/lab";
 import { lastingParts } from "../e2e/harness/lasting";
-import { commitOf, programOf, sumOf } from "../e2e/harness/releasedProgram";
+import { sumOf } from "../e2e/harness/releasedProgram";
+import { HOSTS, Takeover } from "../e2e/harness/takeover";
 
-/** A release that users have created clusters with. */
-const RELEASED = commitOf("0.1.0a");
+// Format f9972ad has no `settings` output and no backups, and its controllers have shell scripts.
 
-const HOSTS = controllers(3);
 /** One of the flags that take effect at a member's next restart. */
 const ADVISED = "ETCD_EXPERIMENTAL_INITIAL_CORRUPT_CHECK=true";
 
-const lab = new Lab();
-const cluster = new Cluster(lab);
-let before: Awaited<ReturnType<typeof lastingParts>>;
+const takeover = new Takeover("0.1.0a");
+const { lab, cluster } = takeover;
 
 beforeAll(async () => {
   await lab.boot();
-  const program = programOf(RELEASED, lab);
-  await lab.set({ ...sumOf("3.4.10"), "labels.team": "platform", quotaBackendBytes: "3221225472" });
-  await lab.must(...UP, "-C", program);
-  await lab.must("etcdctl", "put", "written", "before");
-  before = await lastingParts(lab);
+  await takeover.create({ ...sumOf("3.4.10"), "labels.team": "platform", quotaBackendBytes: "3221225472" });
 });
 afterAll(() => lab.down());
 
-test("one up takes over a cluster created by the released program, without replacing or restarting anything", async () => {
-  expect(before.resources.length).toBeGreaterThan(30);
-  await lab.mustUp();
-  expect(await lastingParts(lab)).toEqual({ ...before, resources: expect.arrayContaining(before.resources) });
-  expect((await lab.must("etcdctl", "get", "written", "--print-value-only")).stdout.trim()).toBe("before");
-  await cluster.expectAsDeclared();
-  expect(await cluster.flags("controller-0")).not.toContain(ADVISED);
-  // The systemd unit refers to the start guard, so it stays. That release's other scripts are removed.
+takeover.testStatus();
+takeover.testUp();
+
+test("of the shell scripts, only the start guard is left, because etcd's unit refers to it", async () => {
   const scripts = await lab.onHost("controller-0", "find", "/usr/local/lib/etcd-node", "-name", "*.sh");
   expect(scripts.trim()).toBe("/usr/local/lib/etcd-node/start-guard.sh");
-  const installed = await lab.onHost("controller-0", "find", "/usr/local/lib", "-path", "*/etcd-node*.py");
-  const modules = Object.keys(programFiles()).map((name) => `/usr/local/lib/etcd-node/${name}`);
-  expect(installed.trim().split("\n").sort()).toEqual(modules.sort());
 });
 
-test("the next up changes nothing", async () => {
-  await lab.mustUp({}, "--expect-no-changes");
-});
-
-test("a later setting change causes a rolling restart", async () => {
+test("a later setting change causes a rolling restart, which applies the new flags", async () => {
+  const before = await lastingParts(lab);
+  expect(await cluster.flags("controller-0")).not.toContain(ADVISED);
   await lab.mustUp({ quotaBackendBytes: "4294967296" });
   const { pids, ...others } = await lastingParts(lab);
   for (const [index, pid] of pids.entries()) expect(pid).not.toBe(before.pids[index]);

@@ -1,29 +1,33 @@
-import { Cluster } from "../e2e/harness/cluster";
-import { Lab, UP } from "../e2e/harness/lab";
-import { lastingParts } from "../e2e/harness/lasting";
-import { commitOf, programOf, sumOf } from "../e2e/harness/releasedProgram";
+import { BACKUP_RECORDS, HOSTS, Takeover } from "../e2e/harness/takeover";
 
-/** The release that ordered VM changes with a gate Command, run IDs and recorded dependencies. */
-const RELEASED = commitOf("0.1.0b");
+// Format b4a7ead has the first backups, which only the journal records, and resources that put VM changes in order.
 
-const lab = new Lab();
-const cluster = new Cluster(lab);
+const takeover = new Takeover("0.1.0b");
+const { lab, backups } = takeover;
 
 beforeAll(async () => {
-  await lab.boot();
-  const program = programOf(RELEASED, lab);
-  await lab.set(sumOf("3.4.10"));
-  await lab.must(...UP, "-C", program);
-  // After a VM change, that release's state has the most resources that the current program no longer declares.
-  await lab.set({ machineType: "e2-standard-4" });
-  await lab.must(...UP, "-C", program);
+  await takeover.createWithBackups();
+  // After a VM change, the state has the most resources that the checkout no longer declares.
+  await takeover.oldUp({ machineType: "e2-standard-4" });
 });
 afterAll(() => lab.down());
 
-test("one up takes over the cluster without a restart, and the next changes nothing", async () => {
-  const before = await lastingParts(lab);
-  expect(await lab.mustUp()).toContain("etcd-vm-gate deleted");
-  expect(await lastingParts(lab)).toEqual(before);
-  await cluster.expectAsDeclared();
-  await lab.mustUp({}, "--expect-no-changes");
+takeover.testOldRestore(async (backup) => {
+  backups.grant("objectCreator", "objectViewer");
+  await backups.turnOff(HOSTS);
+  await takeover.oldUp({ restoreFrom: backup });
 });
+takeover.testStatus();
+
+test("verify finds the last good backup in the journal", async () => {
+  expect(await takeover.onEachHost(`${BACKUP_RECORDS}/last-good-backup`)).toEqual(HOSTS.map(() => undefined));
+  expect((await lab.run("verify")).stdout).toMatch(/^backups +ok +ok +ok$/m);
+});
+
+takeover.testUp();
+
+test("the takeover has deleted the resources that put VM changes in order", () => {
+  expect(takeover.upOutput).toContain("etcd-vm-gate deleted");
+});
+
+takeover.testRestoreAgain();

@@ -3,7 +3,7 @@ import { Backups } from "../e2e/harness/backups";
 import { BUILD_LIMIT_MS, ControlPlane } from "../e2e/harness/controlPlane";
 import { Lab, UP } from "../e2e/harness/lab";
 import { bootAsProduction } from "../e2e/harness/production";
-import { commitOf, PROGRAM, programOf } from "../e2e/harness/releasedProgram";
+import { commitOf, programOf } from "../e2e/harness/releasedProgram";
 
 // A stack that reads the etcd stack has the URN of its stack reference and the ports of its IAP tunnels in its state.
 
@@ -15,7 +15,7 @@ const previewWithoutChanges = () =>
 beforeAll(async () => {
   await bootAsProduction(lab, new Backups(lab));
   await lab.set({ exportSshAccess: "true" });
-  const released = programOf(commitOf("0.10.0"), lab, [...PROGRAM, "client", "examples/control-plane"]);
+  const released = programOf(commitOf("0.12.0"), lab);
   await lab.must(...UP, "-C", released);
   const releasedControlPlane = new ControlPlane(lab, join(released, "examples/control-plane"));
   await releasedControlPlane.build();
@@ -23,7 +23,7 @@ beforeAll(async () => {
 }, BUILD_LIMIT_MS);
 afterAll(() => lab.down());
 
-test("the control plane of 0.10.0 has nothing to change after an upgrade of its own program", async () => {
+test("the control plane of 0.12.0 has nothing to change after an upgrade of its own program", async () => {
   const state = await lab.quietly("pulumi", "-C", controlPlane.project, "stack", "export", "--show-secrets");
   expect(state.stdout).toMatch(/host\W+127\.0\.0\.1/);
   expect(await previewWithoutChanges()).toMatchObject({ status: 0 });

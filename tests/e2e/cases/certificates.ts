@@ -1,4 +1,4 @@
-import { Cluster, controllers, SEED_IDS } from "../harness/cluster";
+import { Cluster, controllers } from "../harness/cluster";
 import type { Lab } from "../harness/lab";
 import { expectNothingLost, startClients } from "../harness/watched";
 import type { Workload } from "../harness/workload";
@@ -10,8 +10,10 @@ const CA_1_AND_2 = { "caTrusted[0]": "1", "caTrusted[1]": "2" };
 export function testCertificates(lab: Lab): void {
   const cluster = new Cluster(lab);
   let clients: Workload;
+  let memberIds: Record<string, string>;
 
   beforeAll(async () => {
+    memberIds = await cluster.memberIds();
     clients = await startClients(lab);
   });
 
@@ -93,7 +95,7 @@ export function testCertificates(lab: Lab): void {
   });
 
   test("no acknowledged write is lost", async () => {
-    expect(Object.values(await cluster.memberIds())).toEqual(SEED_IDS);
+    expect(await cluster.memberIds()).toEqual(memberIds);
     await expectNothingLost(clients, "renewal and CA rotation", { longestGapMs: "unlimited" });
   });
 }

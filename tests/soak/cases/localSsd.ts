@@ -1,7 +1,7 @@
 import { Cluster } from "../../e2e/harness/cluster";
 import { type Lab, UP } from "../../e2e/harness/lab";
 import { RECOMMENDED } from "../../e2e/harness/recommended";
-import { commitOf, PROGRAM, programOf, sumOf } from "../../e2e/harness/releasedProgram";
+import { commitOf, programOf, sumOf } from "../../e2e/harness/releasedProgram";
 import { mustType } from "../../e2e/harness/typePage";
 import { manualBlock } from "../../manual/blocks";
 
@@ -27,7 +27,7 @@ export function testLocalSsds(lab: Lab): void {
     expect(refusal).toMatch(/Local SSDs.*; use c3-standard-4$/m);
 
     // This release still accepted such a type.
-    await lab.must(...UP, "-C", programOf(commitOf("0.6.0"), lab, [...PROGRAM, "client"]));
+    await lab.must(...UP, "-C", programOf(commitOf("0.6.0"), lab));
     await lab.must("etcdctl", "put", "written", "before");
     expect(await lab.upRefused({ deletionProtection: "false" })).toMatch(
       /Set machineType to c3-standard-4,.*remove the protection by hand/,

@@ -1,58 +1,39 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { programFiles } from "../../client/remoteFiles";
 import { installInto } from "../installed";
 import { testCertificates } from "./cases/certificates";
-import { Backups } from "./harness/backups";
-import { Cluster, controllers } from "./harness/cluster";
-import { Lab, UP } from "./harness/lab";
-import { lastingParts } from "./harness/lasting";
 import { bootAsProduction } from "./harness/production";
-import { commitOf, PROGRAM, programOf } from "./harness/releasedProgram";
+import { BACKUP_RECORDS, Takeover } from "./harness/takeover";
 
-/** The latest release. The soak tests take over clusters of the earlier ones. */
-const RELEASED = commitOf("0.11.0");
-/** A commit whose index.ts still added the last outputs to the cluster itself. */
-const EARLIER = "f6a11969d1a8eced4d79225ffde7e2f664639ad2";
+// The latest release stands for the newest format, f8d4cd7d, which records the account of the last good backup. The soak
+// suites take over the other formats.
+
 const DESTROY = ["pulumi", "destroy", "--yes", "--skip-preview", "--non-interactive"];
 
-const lab = new Lab();
-const cluster = new Cluster(lab);
-const backups = new Backups(lab);
+const takeover = new Takeover("0.12.0");
+const { lab, backups } = takeover;
 
 beforeAll(async () => {
   await bootAsProduction(lab, backups);
-  await lab.must(...UP, "-C", programOf(RELEASED, lab, [...PROGRAM, "client"]));
-  await lab.must("etcdctl", "put", "written", "before");
+  await takeover.create();
 });
 afterAll(() => lab.down());
 
-test("the tool reads the cluster while its controllers still have the released program", async () => {
-  expect((await lab.must("tool", "status")).stdout).toMatch(/^controller-\d .* leader /m);
+takeover.testOldRestore();
+
+test("0.12.0 has recorded the account of its backup", async () => {
+  const accounts = await takeover.onEachHost(`${BACKUP_RECORDS}/backup-account`);
+  expect(accounts).toContain("etcd-controller@etcd-lab.iam.gserviceaccount.com");
 });
 
-test("one up takes over the cluster, without replacing or restarting anything", async () => {
-  const before = await lastingParts(lab);
-  expect(before.resources.length).toBeGreaterThan(30);
-  await lab.mustUp();
-  expect(await lastingParts(lab)).toEqual(before);
-  expect((await lab.must("etcdctl", "get", "written", "--print-value-only")).stdout.trim()).toBe("before");
-  await backups.retryFailed(controllers(3));
-  await cluster.expectAsDeclared();
-  const installed = await lab.onHost("controller-0", "find", "/usr/local/lib", "-path", "*/etcd-node*.py");
-  const modules = Object.keys(programFiles()).map((name) => `/usr/local/lib/etcd-node/${name}`);
-  expect(installed.trim().split("\n").sort()).toEqual(modules.sort());
-});
+takeover.testStatus();
+takeover.testUp();
+takeover.testRestoreAgain();
 
 // tests/soak/cases/destroy.ts tries the other forms of the command.
 test("deletion protection keeps destroy from deleting anything, and the next up changes nothing", async () => {
   expect((await lab.run(...DESTROY)).output).toContain("because it is protected");
   await lab.mustUp({}, "--expect-no-changes");
-});
-
-test("an earlier index.ts declares the same cluster", async () => {
-  const program = programOf(EARLIER, lab, ["index.ts"]);
-  await lab.must("pulumi", "preview", "-C", program, "--non-interactive", "--expect-no-changes");
 });
 
 test("the installed package declares the same cluster from a plain JavaScript module", async () => {

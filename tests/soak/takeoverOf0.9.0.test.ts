@@ -1,4 +1,0 @@
-import { PROGRAM } from "../e2e/harness/releasedProgram";
-import { testTakeoverOf } from "./harness/takeover";
-
-testTakeoverOf("0.9.0", [...PROGRAM, "client"]);

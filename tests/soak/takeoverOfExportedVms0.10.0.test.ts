@@ -1,3 +1,0 @@
-import { testExportedVmsOf } from "./harness/exportedVms";
-
-testExportedVmsOf("0.10.0", "connection");
