@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { caName } from "../../core/etcd/ownCa";
-import { isSignedByAny } from "../../core/etcd/renewalDeadline";
+import { isSignedByAny, whoUses } from "../../core/etcd/renewalDeadline";
 import { record } from "../../core/json";
 import type { Plan } from "../../core/plan/plan";
 import { settled } from "../engine/settled";
@@ -10,13 +10,14 @@ import type { Pki } from "../resources/pki";
  * Warns when a run replaces a certificate of the API servers. Nothing here can deliver the new one, and API servers that
  * keep the old one are locked out when it or its CA expires, or as soon as the members no longer trust that CA.
  *
- * @returns the output `replacedCertificateExpiry`, from which `verify` and the workflows repeat the deadline.
+ * @returns the output `replacedCertificateExpiry`, from which the tool and the workflows repeat the deadline.
  */
 export async function noteRenewals(pki: Pki, plan: Promise<Plan>): Promise<Record<string, string>> {
   const { lastOutputs } = await plan;
   const deadlines = { ...record(lastOutputs?.replacedCertificateExpiry) } as Record<string, string>;
   const oldExpiries = record(lastOutputs?.certificateExpiry);
   const oldCaExpiry = oldExpiries[caName(Number(record(lastOutputs?.settings).caActive))];
+  const now = new Date().toISOString().replace(/\.\d+/, "");
   for (const [name, leaf, oldPem] of [
     ["kubernetes", pki.kubernetes, lastOutputs?.kubernetesCertPem],
     ["etcd-client", pki.etcdClient, lastOutputs?.etcdClientCertPem],
@@ -28,7 +29,7 @@ export async function noteRenewals(pki: Pki, plan: Promise<Plan>): Promise<Recor
     if (!isKnown && !pulumi.runtime.isDryRun()) continue;
     const replaced = `the API servers' certificate ${name} ${isKnown ? "was" : "will be"} replaced`;
     if (await hasLostItsCa(oldPem, pki)) {
-      deadlines[name] = new Date().toISOString().replace(/\.\d+/, "");
+      deadlines[name] = now;
       void pulumi.log.warn(
         `${replaced}, and has a new CA. Once this run has succeeded, the old one no longer works: give the API servers ` +
           "the new certificate and caCertPem right away: docs/operate/certificates.md#if-the-ca-is-lost",
@@ -39,13 +40,34 @@ export async function noteRenewals(pki: Pki, plan: Promise<Plan>): Promise<Recor
     // After two replacements in a row, the API servers may still have the first certificate.
     const pending = [deadlines[name] ?? ""].filter((time) => Date.parse(time) > Date.now());
     const ends = [oldExpiry, ...pending, ...(typeof oldCaExpiry === "string" ? [oldCaExpiry] : [])];
-    deadlines[name] = ends.sort((a, b) => Date.parse(a) - Date.parse(b))[0] ?? oldExpiry;
+    const end = ends.sort((a, b) => Date.parse(a) - Date.parse(b))[0] ?? oldExpiry;
+    const hasPassed = Date.parse(end) <= Date.now();
+    // The reminders end a day after the deadline, so one that is long past would never be shown.
+    deadlines[name] = hasPassed ? now : end;
+    const when = hasPassed
+      ? `right away, because the old one expired at ${end}`
+      : `before the old one expires at ${end}`;
     void pulumi.log.warn(
-      `${replaced}. Give them the new one before the old one expires at ${deadlines[name]}: docs/operate/certificates.md`,
+      `${replaced}. ${whoUses(name)} Give them the new one ${when}: docs/operate/certificates.md`,
       pki,
     );
   }
   return deadlines;
+}
+
+/** Warns when a run adds members. An API server only ever connects to the endpoints that it was given. */
+export async function noteNewEndpoints(
+  endpoints: readonly string[],
+  plan: Promise<Plan>,
+  cluster: pulumi.Resource,
+): Promise<void> {
+  const known = (await plan).lastOutputs?.endpoints;
+  const added = Array.isArray(known) ? endpoints.filter((endpoint) => !known.includes(endpoint)) : [];
+  if (added.length === 0) return;
+  void pulumi.log.warn(
+    `the cluster gets new endpoints. Once this run has succeeded, add ${added.join(",")} to --etcd-servers on every API server: docs/operate/control-plane.md#when-to-update-the-control-plane`,
+    cluster,
+  );
 }
 
 /** Whether none of the CAs that this run trusts has signed a certificate of the last run. False if that is unknown. */

@@ -16,3 +16,10 @@ export function isSignedByAny(certificatePem: string, bundlePem: string): boolea
 export function isRenewalPending(deadline: string, now: Date): boolean {
   return Date.parse(deadline) > now.getTime() - DAY_MS;
 }
+
+/** Says whom the replacement of one of the API servers' certificates concerns. Most control planes use only one of them. */
+export function whoUses(name: string): string {
+  return name === "kubernetes"
+    ? "This concerns only API servers that use the output kubernetesCertPem, which those of kubeadm do not."
+    : "This concerns every API server that uses the output etcdClientCertPem, as those of kubeadm do.";
+}

@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
-import { noteRenewals } from "../../../../components/outputs/renewalNotice";
+import { noteNewEndpoints, noteRenewals } from "../../../../components/outputs/renewalNotice";
 import type { Pki } from "../../../../components/resources/pki";
+import { isRenewalPending } from "../../../../core/etcd/renewalDeadline";
 import type { Plan } from "../../../../core/plan/plan";
 import { issue, LEAF_EXTENSIONS } from "../../../companyPki";
 
@@ -58,4 +59,25 @@ test.each([
     deadline,
     warning: expect.stringContaining(`before the old one expires at ${deadline}`),
   });
+});
+
+test("a deadline that has passed is not named as one to meet, and the reminders begin with this run", async () => {
+  const { deadline, warning } = await replaceClientCertificate(OLD_CA.cert, "2020-01-01T00:00:00Z");
+  expect(warning).toContain("right away, because the old one expired at 2020-01-01T00:00:00Z");
+  expect(isRenewalPending(deadline, new Date())).toBe(true);
+});
+
+test("the warning says which API servers it concerns", async () => {
+  expect((await replaceClientCertificate(OLD_CA.cert)).warning).toContain("the output etcdClientCertPem");
+});
+
+test.each([
+  [["a"], [expect.stringContaining("add b,c to --etcd-servers")]],
+  [["a", "b", "c", "d"], []],
+  [undefined, []],
+])("after a run with the endpoints %j, only new ones get a warning", async (endpoints, warnings) => {
+  const warn = jest.spyOn(pulumi.log, "warn").mockClear().mockResolvedValue();
+  const plan = Promise.resolve({ lastOutputs: { endpoints } } as Plan);
+  await noteNewEndpoints(["a", "b", "c"], plan, {} as pulumi.Resource);
+  expect(warn.mock.calls.map(([text]) => text)).toEqual(warnings);
 });
