@@ -123,7 +123,8 @@ def wait_for_validity(pki: Path) -> None:
             )
         since, until = map(date, validity_period(pki))
         what = f"openssl rejects the certificate: {found}. The certificate chain is valid from {since} until {until}, and this controller's clock says {date(clock.now())}"
-        fix = "If the clock is wrong here or on the machine that runs 'pulumi up', correct it. Otherwise renew the certificate: docs/operate/certificates.md"
+        # A certificate keeps the dates that a wrong clock has given it.
+        fix = "If the clock is wrong here or on the machine that runs 'pulumi up', correct it first. Unless this controller's clock was the wrong one, then renew the certificate: docs/operate/certificates.md#one-certificate-or-a-new-key"
         raise Refusal("CERTIFICATE_NOT_VALID", what, fix)
 
 

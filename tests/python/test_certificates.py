@@ -76,6 +76,8 @@ class TestDelivery:
     def test_a_certificate_that_is_not_valid_now_is_refused_with_its_period_and_the_time(self, node, period, text):
         run = node.bootstrap(pki.issue(period=period)).refused("CERTIFICATE_NOT_VALID", text).untouched()
         assert run.error.count(" UTC ") == 3
+        # A certificate keeps its dates after the operator has corrected the clock that issued it.
+        assert "correct it first" in run.error and "then renew the certificate" in run.error
         assert node.list(PKI) == []
 
 
