@@ -11,7 +11,17 @@ export type FailureKind =
   | "timeout"
   /** The VM is running, but nothing listens on its SSH port. */
   | "port-closed"
-  /** gcloud could not open the IAP tunnel. */
+  /** This machine's user database has no entry for the user, as in some containers, so ssh does not start. */
+  | "no-local-user"
+  /** gcloud, which opens the IAP tunnel, is not installed. */
+  | "no-gcloud"
+  /** gcloud has no login, or its login has expired. */
+  | "gcloud-login"
+  /** The project has not enabled IAP's API. */
+  | "iap-disabled"
+  /** The user lacks the role for IAP tunnels. */
+  | "iap-denied"
+  /** gcloud could not open the IAP tunnel, for another reason. */
   | "tunnel"
   /** The bastion could not be reached, or refused the login. */
   | "bastion"

@@ -32,7 +32,11 @@ export type Verdict = z.infer<typeof Verdict>;
 
 /** What remote/requests/status.py reports. Null means that the controller could not find out. */
 const MemberStatus = z.object({
+  /** What its clock says. */
+  time: Time.optional(),
   state: State,
+  /** When someone stopped etcd, if it has stopped cleanly and will not start again by itself. */
+  stoppedAt: Time.nullish(),
   version: z.string().regex(/^[\d.]{0,14}$/),
   /** The IDs of all members that this one lists, by controller name. */
   memberIds: z.record(z.string(), HexId).nullable(),
@@ -47,6 +51,8 @@ const MemberStatus = z.object({
   reaches: z
     .record(z.string(), z.object({ client: z.boolean().nullable(), peer: z.boolean().nullable() }))
     .nullish(),
+  /** The members whose peer port did not even refuse that connection, as a stopped etcd would. */
+  droppedBy: z.array(z.string()).nullish(),
   sizeBytes: Count,
   inUseBytes: Count,
   quotaBytes: Count,
@@ -123,15 +129,13 @@ export const NODE_DIFFERENCE_IDS = [
   "check-failed",
 ] as const;
 
-/** What remote/requests/check.py reports. The IDs and the member list are empty if etcd does not answer. */
+/** What remote/requests/check.py reports. The member list is empty if etcd does not answer. */
 const CheckReport = z.object({
   /** For each check: the ID of each difference, what differs, its declared value, and the value that was found. */
   differences: z.record(
     z.string(),
     z.array(z.tuple([z.enum(NODE_DIFFERENCE_IDS), z.string(), z.string(), z.string()])),
   ),
-  cluster: z.string(),
-  leader: z.string(),
   members: z.array(z.string()),
 });
 export type CheckReport = z.infer<typeof CheckReport>;

@@ -171,7 +171,9 @@ class Backups(TypedDict):
 
 
 class MemberStatus(TypedDict):
+    time: int
     state: State
+    stoppedAt: Optional[int]
     version: str
     memberIds: Optional[dict[str, str]]
     clusterId: Optional[str]
@@ -180,6 +182,7 @@ class MemberStatus(TypedDict):
     revision: Optional[int]
     isBehind: Optional[dict[str, bool]]
     reaches: Optional[dict[str, OpenPorts]]
+    droppedBy: Optional[list[str]]
     sizeBytes: Optional[int]
     inUseBytes: Optional[int]
     quotaBytes: Optional[int]
@@ -202,8 +205,6 @@ class MemberStatus(TypedDict):
 
 class CheckReport(TypedDict):
     differences: dict[str, list[Difference]]
-    cluster: str
-    leader: str
     members: list[str]
 
 

@@ -18,4 +18,4 @@ echo "::warning::$title"
 known=$(gh issue list --state all --limit 1000 --json author,title \
   --jq '.[] | select(.author.login == "app/github-actions") | .title')
 grep -qxF "$title" <<<"$known" || gh issue create --title "$title" --body \
-  "API servers that still use the old certificates at $deadline will be locked out of etcd. Deliver the new ones as docs/operate/certificates.md describes, then close this issue."
+  "API servers that still use the old certificates at $deadline will be locked out of etcd. 'npx --no etcd-on-gce status' names the certificates, and says which API servers use them. Deliver the new ones as docs/operate/certificates.md describes, then close this issue."

@@ -9,24 +9,19 @@ import { type GuardReport, judgePreview } from "../guard/judge";
 import { readPreview } from "../guard/preview";
 import { messagesIn } from "../guard/program";
 import { renderTerminal } from "../guard/terminal";
+import { type FindingId, NO_LOGIN, OUTAGES } from "../health/catalogue";
 import { configuredBackup } from "../health/configuredBackup";
-import { databaseFindings } from "../health/database";
-import type { Evidence } from "../health/evidence";
-import { type Finding, fixOf } from "../health/finding";
+import { FROM_DEPLOYED_COMMIT, fixOf } from "../health/finding";
 import { type Google, gatherEvidence, googleFor } from "../health/gatherEvidence";
-import { memberFindings } from "../health/members";
-import { quorumFindings, restoreFindings } from "../health/service";
+import { assess } from "../health/health";
 import { controllersIn, type StackController } from "../members/stackController";
-import { reached, serving, survey } from "../members/survey";
+import { reached } from "../members/survey";
 import { pulumiFlags, pulumiInTerminal } from "../pulumi";
 import { exportEncrypted, openStack } from "../stack";
 import { warnOfOlderCheckout } from "../stack/olderCheckout";
 import { describeMismatch, keyMismatch } from "../stack/secretsKey";
 import { err, hasColour, out, paint } from "../terminal";
 import { problemOf } from "./guard";
-
-/** A preview also runs where there is no SSH access, so it does not wait long for the controllers. */
-const SURVEY_LIMIT_S = 10;
 
 /** The command's I/O, which tests replace. */
 export interface PreviewIo {
@@ -165,32 +160,27 @@ function openCluster(target: Target & Route): OpenCluster {
   };
 }
 
-/**
- * Returns a line for each member that is down, each alarm and each nearly full database. It returns none if the stack
- * cannot be read.
- */
+/** Returns a line for each outage that `status` would report. It returns none if the stack cannot be read. */
 export async function healthWarnings(
   target: Target & Route,
   open: (target: Target & Route) => OpenCluster = openCluster,
 ): Promise<string> {
   try {
     const { state, controllers, google, restoreFrom } = open(target);
-    const members = await survey(controllers, SURVEY_LIMIT_S);
-    // If no controller answers, this machine probably has no SSH access, which says nothing about the members.
-    const mayBeDown = reached(members).length > 0 && serving(members).length < members.length;
-    const outage = mayBeDown
-      ? outageFindings(await gatherEvidence(target, state, controllers, google, restoreFrom?.()))
-      : [];
-    return [...outage, ...databaseFindings({ members, target })]
-      .filter(({ severity }) => severity !== "reminder")
-      .map((finding) => `! ${finding.problem} ${fixOf(finding)}\n`)
+    // Backups are no outage, so the bucket is not listed.
+    const withoutBucket = { ...google, storage: { list: async () => [] } };
+    const evidence = await gatherEvidence(target, state, controllers, withoutBucket, restoreFrom?.());
+    // A preview also runs where there is no SSH access, which says nothing about the members.
+    const ignored: readonly FindingId[] = reached(evidence.members).length === 0 ? NO_LOGIN : [];
+    return assess(evidence)
+      .findings.filter(({ id }) => OUTAGES.includes(id) && !ignored.includes(id))
+      .filter(({ severity, isConsequence }) => severity !== "reminder" && !isConsequence)
+      .map(
+        (finding) =>
+          `! ${finding.problem} ${fixOf(finding)}${finding.deploys ? ` ${FROM_DEPLOYED_COMMIT}` : ""}\n`,
+      )
       .join("");
   } catch {
     return "";
   }
-}
-
-/** Members that a restore has stopped have no finding of their own. */
-function outageFindings(evidence: Evidence): Finding[] {
-  return [...restoreFindings(evidence), ...quorumFindings(evidence), ...memberFindings(evidence)];
 }

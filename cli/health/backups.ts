@@ -9,13 +9,10 @@ import { formatRelative, formatTime } from "../format";
 import { type Reached, reached } from "../members/survey";
 import type { Bucket, Evidence } from "./evidence";
 import type { Finding } from "./finding";
-import { backupAgeLimitMs, memberBackupAgeLimitMs } from "./limits";
+import { backupAgeLimitMs, CLOCK_SKEW_MS, memberBackupAgeLimitMs } from "./limits";
 import { convergeAgain } from "./memberData";
 
 const DOCS = "docs/operate/backup.md#when-a-backup-fails";
-
-/** A backup is named by the controller's clock, which may be a little ahead of this machine's. */
-const CLOCK_SKEW_MS = 10 * 60_000;
 
 /** How remote/host/storage.py records that Cloud Storage has answered with HTTP 403. The text dates from format 9ceef1f. */
 const ACCESS_DENIED = /^STORAGE_REFUSED: .*: 403 /;
@@ -26,8 +23,14 @@ export interface Backup {
 }
 
 /** The newest of the cluster's own backups in the bucket. If the bucket was not checked, the members' records stand in. */
-export function newestBackup({ bucket, members, now }: Evidence): Backup | undefined {
-  if (!bucket || bucket.contents === "missing") return undefined;
+export function newestBackup(evidence: Evidence): Backup | undefined {
+  // A backup from a clock that was far ahead would look recent for as long as it exists.
+  return ownBackups(evidence).find(({ time }) => time.getTime() <= evidence.now.getTime() + CLOCK_SKEW_MS);
+}
+
+/** The newest first. */
+function ownBackups({ bucket, members }: Evidence): Backup[] {
+  if (!bucket || bucket.contents === "missing") return [];
   const addresses =
     bucket.contents === "not checked"
       ? reached(members).map(({ status }) => status.backups?.last ?? "")
@@ -42,10 +45,9 @@ export function newestBackup({ bucket, members, now }: Evidence): Backup | undef
     .filter(isOwn)
     .flatMap((address) => {
       const time = backupTime(address);
-      // A backup from a clock that was far ahead would look recent for as long as it exists.
-      return time && time.getTime() <= now.getTime() + CLOCK_SKEW_MS ? [{ address, time }] : [];
+      return time ? [{ address, time }] : [];
     })
-    .sort((a, b) => b.time.getTime() - a.time.getTime())[0];
+    .sort((a, b) => b.time.getTime() - a.time.getTime());
 }
 
 export function backupFindings(evidence: Evidence): Finding[] {
@@ -71,6 +73,15 @@ function clusterFindings(bucket: Bucket, evidence: Evidence): Finding[] {
   if (bucket.contents === "not checked" && reached(members).length < members.length) return [];
   const newest = newestBackup(evidence);
   if (newest && now.getTime() - newest.time.getTime() <= backupAgeLimitMs(bucket.intervalMinutes)) return [];
+  const [ahead] = newest ? [] : ownBackups(evidence);
+  if (ahead)
+    return [
+      {
+        id: "backup-missing",
+        problem: `Every backup in gs://${bucket.name} is dated in the future, the newest ${formatTime(ahead.time)}.`,
+        advice: `Check this machine's clock. If that is right, a controller's clock was wrong, so make a new backup: ${DOCS}`,
+      },
+    ];
   const none =
     bucket.contents === "not checked"
       ? `No member has a record of a backup in gs://${bucket.name}.`
@@ -105,6 +116,7 @@ function ownBackupFindings({ controller, status }: Reached, bucket: Bucket, evid
         problem: `${name} has no record of a backup schedule.`,
         advice: "Its converge phase sets the schedule up again.",
         command: convergeAgain(name, evidence),
+        deploys: true,
       },
     ];
   }

@@ -16,12 +16,18 @@ interface Entry<Id> {
   readonly suspects?: readonly Link<Id>[];
   /** While any member has one of these, its fix would be refused, or do harm. */
   readonly forbiddenBy?: readonly Link<Id>[];
+  /** The advice that replaces each fix that this finding forbids. Without it, such a fix is shown, and only waits. */
+  readonly meanwhile?: string;
+  /** Its advice names the commit to deploy, which is not the deployed one. */
+  readonly hasOwnCommit?: true;
   /** Its first step is not a command, and the command of a later finding must not take its place. */
   readonly beginsByHand?: true;
   /** It fails `verify` because something is unknown, and does not show that anything differs. */
   readonly isNoAnswer?: true;
   /** It only sums up the members' findings, and is not one more fault. */
   readonly isSummary?: true;
+  /** The first line of `status` while this finding is critical. */
+  readonly verdict?: string;
   /** What `status` says in place of the number of healthy members, which would be misleading. */
   readonly caveat?: string;
 }
@@ -29,7 +35,7 @@ interface Entry<Id> {
 const when = <const Id extends string>(trait: Trait, ...ids: Id[]) => ids.map((id) => ({ id, trait }));
 
 const NO_QUORUM = ["majority-data-lost", "no-quorum"] as const;
-const NO_LOGIN = ["member-unreachable", "login-refused", "host-key-mismatch"] as const;
+export const NO_LOGIN = ["member-unreachable", "login-refused", "host-key-mismatch"] as const;
 
 /** These say why etcd is not running on a controller, or is not ready. */
 const ETCD_IS_DOWN = [
@@ -54,7 +60,30 @@ const UNWELL = [
   "vm-not-running",
   "path-blocked",
   "data-differs",
+  "wal-missing",
+  "cluster-split",
 ] as const;
+
+/** Each part of a split cluster may have the only copy of some writes, and any change can lose them. */
+const NOT_IN_SPLIT = { forbiddenBy: ["cluster-split"] } as const;
+
+/** A member can only join while all the others are healthy. */
+const REJOIN = {
+  forbiddenBy: [
+    "cluster-split",
+    "vm-missing",
+    "vm-not-running",
+    "member-restarting",
+    "member-stopped",
+    "member-unhealthy",
+    "member-isolated",
+    "data-disk-unmounted",
+  ],
+} as const;
+
+/** A member that has run out of space or trust looks stopped, hung or cut off, depending on the moment. */
+const EXPIRED = [...when("ca-expired", "ca-expiring"), ...when("leaf-expired", "certificate-expiring")];
+const DISK_FULL = when("no-room", "data-disk-full");
 
 /** Until every member is well, only a repair comes next. `defrag` and `reboot` would be refused, or do harm. */
 const upkeep = (...row: Row) => ({ row, forbiddenBy: UNWELL });
@@ -66,16 +95,28 @@ const ALARMS: Row = ["health", "alarms", "none"];
 const QUOTA = upkeep("database", "quota in use", "enough room");
 const NEWEST_BACKUP = upkeep("backups", "newest good backup", "recent");
 const BACKUP_TIMER = upkeep("backups", "backup timer", "on");
-const CERTIFICATE: Row = ["expiry", "certificate", "not about to expire"];
+const CERTIFICATE = {
+  row: ["expiry", "certificate", "not about to expire"],
+  forbiddenBy: ["cluster-split", ...when("routine", ...UNWELL)],
+  verdict: "The cluster accepts NO new connections: its certificates have expired.",
+} as const;
 const CLOUD_CHANGES = ["cloud-resource-deleted", "cloud-property-differs"] as const;
 const BLOCKED_PEERS = when("peer-path", ...CLOUD_CHANGES);
 
 /** The phases repair most differences on a controller, and they fail without a quorum. */
-const ON_NODE = { followsFrom: when("left-by-run", "up-unfinished"), forbiddenBy: NO_QUORUM } as const;
+const ON_NODE = {
+  followsFrom: when("left-by-run", "up-unfinished"),
+  forbiddenBy: ["cluster-split", ...NO_QUORUM],
+} as const;
 
 /** The findings that follow from the evidence that every command gathers. */
 const SHARED = {
-  "cluster-split": { row: ["one cluster", "membership", "one cluster, with one leader"], beginsByHand: true },
+  "cluster-split": {
+    row: ["one cluster", "membership", "one cluster, with one leader"],
+    beginsByHand: true,
+    verdict: "The cluster is split: clients see different data, depending on the member that they ask.",
+    meanwhile: "Leave this as it is until you have saved the data of every part of the split cluster.",
+  },
   "no-quorum": { row: QUORUM, isSummary: true },
   "majority-data-lost": { row: QUORUM },
   "restore-unfinished": { row: QUORUM },
@@ -92,30 +133,74 @@ const SHARED = {
       "member-list-differs",
     ),
     beginsByHand: true,
+    hasOwnCommit: true,
+    ...NOT_IN_SPLIT,
   },
   "access-denied": upkeep("health", "etcd's authentication", "off, or the members' user has the root role"),
-  "vm-missing": { row: SSH },
-  "disk-missing": { row: SSH },
+  "vm-missing": { row: SSH, ...NOT_IN_SPLIT },
+  "disk-missing": { row: SSH, ...NOT_IN_SPLIT },
   "vm-not-running": { row: SSH },
   "member-unreachable": { row: SSH, suspects: when("ssh-path", ...CLOUD_CHANGES), isNoAnswer: true },
-  "login-refused": { row: SSH },
+  "login-refused": { row: SSH, ...NOT_IN_SPLIT },
   "host-key-mismatch": { row: SSH },
   "member-restarting": { row: MEMBER },
   "member-stopped": {
     row: MEMBER,
+    followsFrom: DISK_FULL,
     suspects: [
+      "data-disk-full",
+      ...EXPIRED,
       ...when("read-at-start", "file-changed"),
       "unit-drop-in",
       "wrong-release",
       "exited-as-removed",
       "certificate-invalid",
     ],
+    // The manual has people stop etcd for these, and starting it would undo that step.
+    forbiddenBy: [
+      "cluster-split",
+      ...when(
+        "clean-stop",
+        "restore-unfinished",
+        "majority-data-lost",
+        "path-blocked",
+        "member-isolated",
+        "data-differs",
+        "alarm-raised",
+      ),
+      ...when("ca-expired", "ca-expiring"),
+    ],
   },
-  "member-unhealthy": { row: MEMBER, suspects: ["certificate-invalid"] },
-  "member-isolated": { row: MEMBER, suspects: ["certificate-invalid", ...BLOCKED_PEERS] },
-  "member-no-data": { row: MEMBER },
-  "data-rolled-back": { row: ["data disk", "origin of the data", "not a copy"] },
-  "data-unreadable": { row: ["health", "its data", "readable"] },
+  "member-unhealthy": {
+    row: MEMBER,
+    followsFrom: [...EXPIRED, ...DISK_FULL],
+    suspects: ["data-disk-full", "certificate-invalid"],
+  },
+  "member-isolated": {
+    row: MEMBER,
+    followsFrom: EXPIRED,
+    suspects: ["certificate-invalid", ...BLOCKED_PEERS],
+    ...NOT_IN_SPLIT,
+  },
+  "member-no-data": { row: MEMBER, ...REJOIN },
+  "wal-missing": {
+    row: ["data disk", "write-ahead log", "present"],
+    followsFrom: [...ON_NODE.followsFrom, "member-no-data", "restore-unfinished"],
+    forbiddenBy: [
+      ...REJOIN.forbiddenBy,
+      "member-no-data",
+      "data-rolled-back",
+      "data-unreadable",
+      "disk-missing",
+      "up-unfinished",
+    ],
+    caveat: "a member has lost its write-ahead log",
+  },
+  "data-rolled-back": { row: ["data disk", "origin of the data", "not a copy"], ...REJOIN },
+  "data-unreadable": {
+    row: ["health", "its data", "readable"],
+    forbiddenBy: ["cluster-split", "data-differs"],
+  },
   "data-disk-unmounted": {
     row: ["data disk", "/var/lib/etcd on the data disk", "mounted"],
     followsFrom: ON_NODE.followsFrom,
@@ -124,18 +209,20 @@ const SHARED = {
   "path-blocked": {
     row: ["network paths", "new connections between members", "accepted"],
     suspects: BLOCKED_PEERS,
+    ...NOT_IN_SPLIT,
     caveat: "some connections to its members are blocked",
   },
   "data-differs": {
     row: ["same data", "data", "the same on every member"],
     caveat: "its members do not have the same data",
   },
-  "member-crashed": upkeep("crashes", "recent crashes", "none"),
+  "member-crashed": { ...upkeep("crashes", "recent crashes", "none"), suspects: ["data-disk-full"] },
   "boot-disk-full": {
     row: ["boot disk", "space on the boot disk", `${BOOT_DISK_MIN_FREE_PERCENT} % free or more`],
   },
   "data-disk-full": {
     row: ["data disk", "space on the data disk", `${DATA_DISK_MIN_FREE_PERCENT} % free or more`],
+    ...NOT_IN_SPLIT,
   },
   "alarm-nospace": upkeep(...ALARMS),
   // Corrupt data is a cause of unhealthy members. A full database is not.
@@ -156,8 +243,10 @@ const SHARED = {
   },
   "backup-timer-off": BACKUP_TIMER,
   "backup-not-scheduled": BACKUP_TIMER,
-  "certificate-expiring": { row: CERTIFICATE, forbiddenBy: when("routine", ...UNWELL) },
-  "ca-expiring": upkeep(...CERTIFICATE),
+  "certificate-expiring": { ...CERTIFICATE, followsFrom: when("ca-expired", "ca-expiring") },
+  "ca-expiring": CERTIFICATE,
+  "client-certificate-replaced": {},
+  "clock-differs": { row: ["expiry", "this machine's clock", "the same as the controllers'"] },
   "reboot-due": upkeep("reboot", "reboot", "not needed"),
 } as const;
 
@@ -173,13 +262,9 @@ export const ONLY_VERIFY = {
   "wrong-release": ON_NODE,
   "wrong-version": ON_NODE,
   "process-outdated": ON_NODE,
-  "certificate-invalid": ON_NODE,
+  "certificate-invalid": { ...ON_NODE, followsFrom: [...EXPIRED, ...ON_NODE.followsFrom] },
   "certificate-not-served": ON_NODE,
   "metadata-rule-missing": ON_NODE,
-  "wal-missing": {
-    ...ON_NODE,
-    followsFrom: [...ON_NODE.followsFrom, "member-no-data", "restore-unfinished"],
-  },
   "exited-as-removed": ON_NODE,
   "marked-as-removed": ON_NODE,
   "check-failed": { ...ON_NODE, isNoAnswer: true },
@@ -193,12 +278,14 @@ export const ONLY_VERIFY = {
     followsFrom: ["cluster-split"],
   },
   "expiry-unknown": { row: ["expiry", "certificate expiry", "in the stack's outputs"], isNoAnswer: true },
-  "client-certificate-replaced": {},
-  "cloud-resource-deleted": { followsFrom: when("whole-vm", "vm-missing") },
-  "cloud-property-differs": {},
-  "metadata-differs": {},
+  "cloud-resource-deleted": { followsFrom: when("whole-vm", "vm-missing"), ...NOT_IN_SPLIT },
+  "cloud-property-differs": NOT_IN_SPLIT,
+  "metadata-differs": NOT_IN_SPLIT,
   "image-missing": {},
-  "state-refreshed": { row: ["brought up", "Pulumi's state", "as the last `pulumi up` left it"] },
+  "state-refreshed": {
+    row: ["brought up", "Pulumi's state", "as the last `pulumi up` left it"],
+    ...NOT_IN_SPLIT,
+  },
   "state-key-differs": {},
 } as const;
 
@@ -206,6 +293,19 @@ export type SharedId = keyof typeof SHARED;
 export type FindingId = SharedId | keyof typeof ONLY_VERIFY;
 
 export const CATALOGUE: Readonly<Record<FindingId, Entry<FindingId>>> = { ...SHARED, ...ONLY_VERIFY };
+
+/** The findings that `preview` shows, unless they are only reminders: the outages, and what leads to one. */
+export const OUTAGES: readonly FindingId[] = [
+  ...UNWELL,
+  "data-disk-full",
+  "alarm-nospace",
+  "alarm-raised",
+  "alarms-unknown",
+  "database-over-quota",
+  "database-nearly-full",
+  "certificate-expiring",
+  "ca-expiring",
+];
 
 /** A VM that has lost its data disk has to be deleted, so nothing else about it is worth repairing. */
 export const EXPLAINS_EVERYTHING: FindingId = "disk-missing";

@@ -1,11 +1,16 @@
 // When the certificates and their CAs expire.
 
+import type { MemberStatus } from "../../client/requests";
+import { isRenewalPending, whoUses } from "../../core/etcd/renewalDeadline";
 import { pulumiCommand } from "../../core/toolCommand";
 import { formatRelative, formatTime } from "../format";
 import { reached, serving } from "../members/survey";
 import type { Evidence } from "./evidence";
-import type { Finding } from "./finding";
+import type { Finding, Trait } from "./finding";
 import { DAY_MS, EXPIRY_NOTICE_DAYS } from "./limits";
+import { installAgain } from "./pendingPhases";
+
+const LIST = new Intl.ListFormat("en-GB");
 
 export interface Expiry {
   /** As in the output `certificateExpiry`: `ca-1`, `kubernetes`, `controller-0`. */
@@ -41,28 +46,105 @@ export function describeExpiry({ name, isCa }: Expiry): string {
   return `${isCa ? "CA" : "certificate"} ${name}`;
 }
 
+/** What has expired on this controller. Its member then accepts no new connection, not even the controller's own. */
+export function expiredOn({ certificateExpiry, caExpiry }: MemberStatus, now: Date): Trait[] {
+  const hasPassed = (seconds: number | null) => seconds !== null && seconds * 1000 <= now.getTime();
+  return [
+    ...(hasPassed(caExpiry) ? ["ca-expired" as const] : []),
+    ...(hasPassed(certificateExpiry) ? ["leaf-expired" as const] : []),
+  ];
+}
+
+const DOCS = "docs/operate/certificates.md";
+const IF_EXPIRED = `${DOCS}#if-a-certificate-or-the-ca-has-expired`;
+
 /** @param requiredDays a certificate that expires within this many days is a warning, and not just a reminder. */
 export function certificateFindings(evidence: Evidence, requiredDays: number): Finding[] {
   const { members, now, target } = evidence;
-  return expiries(evidence).flatMap((expiry): Finding[] => {
-    const { name, isCa, time } = expiry;
-    const daysLeft = (time.getTime() - now.getTime()) / DAY_MS;
-    if (daysLeft > Math.max(EXPIRY_NOTICE_DAYS, requiredDays)) return [];
-    const when = `${daysLeft > 0 ? "expires" : "expired"} ${formatRelative(time, now)}, at ${formatTime(time)}`;
-    const isOutage = daysLeft <= 0 && serving(members).length === 0;
-    const finding = {
-      severity: isOutage ? "critical" : daysLeft > requiredDays ? "reminder" : "warning",
-      subject: name,
-      traits: isOutage ? [] : ["routine" as const],
-      problem: `The ${describeExpiry(expiry)} ${when}.`,
-    } as const;
-    if (isCa) {
-      const advice =
-        "Every certificate that it has issued stops working then. Rotate it: docs/operate/certificates.md";
-      return [{ ...finding, id: "ca-expiring", advice }];
-    }
-    const advice =
-      "`pulumi up` renews a certificate within certEarlyRenewalHours of its expiry: docs/operate/certificates.md";
-    return [{ ...finding, id: "certificate-expiring", advice, command: pulumiCommand("up", target) }];
-  });
+  const daysLeft = ({ time }: Expiry) => (time.getTime() - now.getTime()) / DAY_MS;
+  const due = expiries(evidence).filter(
+    (expiry) => daysLeft(expiry) <= Math.max(EXPIRY_NOTICE_DAYS, requiredDays),
+  );
+  const onMembers = reached(members).flatMap(({ status }) => expiredOn(status, now));
+  // Certificates that were issued together expire together. Once that has hit a member, they are one fault.
+  const expired = onMembers.includes("leaf-expired")
+    ? due.filter((expiry) => !expiry.isCa && daysLeft(expiry) <= 0)
+    : [];
+  const others = due
+    .filter((expiry) => !expired.includes(expiry))
+    .map((expiry): Finding => {
+      const hasExpired = daysLeft(expiry) <= 0;
+      const isOutage = hasExpired && onMembers.length > 0 && serving(members).length === 0;
+      const finding = {
+        severity: isOutage ? "critical" : daysLeft(expiry) > requiredDays ? "reminder" : "warning",
+        subject: expiry.name,
+        problem: `The ${describeExpiry(expiry)} ${hasExpired ? "expired" : "expires"} ${describeTime(expiry.time, now)}.`,
+      } as const;
+      const renew = { command: pulumiCommand("up", target), deploys: true };
+      if (!expiry.isCa) {
+        const advice = `\`pulumi up\` renews a certificate within certEarlyRenewalHours of its expiry: ${DOCS}`;
+        return { ...finding, id: "certificate-expiring", traits: ["routine"], advice, ...renew };
+      }
+      if (hasExpired && onMembers.includes("ca-expired")) {
+        const advice = `This reissues the CA and every certificate. If it is your own CA, first set a valid one: ${IF_EXPIRED}`;
+        return { ...finding, id: "ca-expiring", advice, ...renew };
+      }
+      const advice = `Every certificate that it has issued stops working then. Rotate it: ${DOCS}`;
+      return { ...finding, id: "ca-expiring", traits: ["routine"], advice };
+    });
+  return [...expiredFindings(expired, onMembers, evidence), ...others];
+}
+
+function expiredFindings(
+  expired: readonly Expiry[],
+  onMembers: readonly Trait[],
+  evidence: Evidence,
+): Finding[] {
+  const { members, now, recordedExpiry, target } = evidence;
+  const [first] = expired;
+  if (!first) return [];
+  const names = expired.map(({ name }) => name).sort();
+  const what =
+    names.length === 1
+      ? `certificate ${first.name} expired`
+      : `certificates ${LIST.format(names)} have expired, the first`;
+  // Pulumi would not renew a certificate that it holds to be valid, so that one has to be installed again.
+  const replacedByHand = names.filter((name) => Date.parse(recordedExpiry[name] ?? "") > now.getTime());
+  return [
+    {
+      id: "certificate-expiring",
+      severity: serving(members).length === 0 ? "critical" : "warning",
+      subject: names.join(", "),
+      problem: `The ${what} ${describeTime(first.time, now)}.`,
+      traits: onMembers.filter((trait) => trait === "ca-expired"),
+      advice: `A member with an expired certificate accepts no new connections, so it only looks hung. Do not restart it. This run installs valid certificates: ${IF_EXPIRED}`,
+      command: installAgain(replacedByHand, target),
+      deploys: true,
+    },
+  ];
+}
+
+function describeTime(time: Date, now: Date): string {
+  return `${formatRelative(time, now)}, at ${formatTime(time)}`;
+}
+
+/** Reports each replaced certificate until the old one expires, because the tool cannot see which one the API servers use. */
+export function renewalFindings({ replacedExpiry, now }: Evidence): Finding[] {
+  return Object.entries(replacedExpiry)
+    .filter(([, deadline]) => isRenewalPending(deadline, now))
+    .map(([name, deadline]) => {
+      const time = new Date(deadline);
+      const [end, install] =
+        time <= now
+          ? [`stopped working at ${formatTime(time)} or earlier`, "the new one and caCertPem now"]
+          : [`expires ${describeTime(time, now)}`, "the new one before then"];
+      return {
+        id: "client-certificate-replaced",
+        severity: "reminder",
+        subject: name,
+        row: ["API servers", `certificate ${name} was replaced`, "the API servers use the new one"],
+        problem: `The API servers' certificate ${name} was replaced, and the old one ${end}.`,
+        advice: `${whoUses(name)} Give them ${install}, if you have not already. That cannot be checked from here: ${DOCS}#renew-certificates`,
+      };
+    });
 }

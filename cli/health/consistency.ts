@@ -112,7 +112,8 @@ function differsFromMajority(member: Reached, majority: readonly Reached[], evid
     };
   return {
     ...finding,
-    advice: `Move its data aside and let it rejoin, from the deployed commit. Do not rely on its backups: ${DOCS}`,
+    advice: `Move its data aside and let it rejoin. Do not rely on its backups: ${DOCS}`,
     command: archiveAndRejoin(name, evidence),
+    deploys: true,
   };
 }

@@ -44,6 +44,7 @@ export function diskSpaceFindings(
         member: name,
         problem: `The ${disk.label} of ${name} has used ${percent}% of its ${resource}.`,
         advice: disk.advice,
+        traits: percent >= 100 ? ["no-room"] : [],
         command: toolCommand(`ssh ${name} sudo du -x ${largeOnes} ${disk.mountPoint}`, target),
       },
     ];

@@ -18,7 +18,10 @@ export interface Bucket {
 
 /** Everything that the cluster's health is judged by. */
 export interface Evidence {
+  /** The controllers' time if they all contradict this machine's clock. */
   readonly now: Date;
+  /** How far this machine's clock is ahead of `now`. Negative if it is behind. */
+  readonly clockAheadMs: number;
   /** The stack that the suggested commands work on, and the route that was chosen to its controllers. */
   readonly target: Target & Route;
   readonly members: readonly Surveyed[];
@@ -31,6 +34,8 @@ export interface Evidence {
   readonly bucket: Bucket | undefined;
   /** When each certificate and CA expires, in RFC 3339, according to the stack's outputs. */
   readonly recordedExpiry: Readonly<Record<string, string>>;
+  /** When the API servers' previous certificates expire, for those that an `up` has replaced. */
+  readonly replacedExpiry: Readonly<Record<string, string>>;
   /** The phases that the last `pulumi up` did not complete. */
   readonly pendingPhases: readonly string[];
   readonly restore: RestoreProgress;

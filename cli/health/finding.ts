@@ -34,6 +34,10 @@ export type Trait =
   | "peer-path"
   | "disk-attachment"
   | "bucket-access"
+  | "clean-stop" // Someone has stopped etcd, so the fix is to start it.
+  | "no-room" // The disk is full, and not just nearly so.
+  | "leaf-expired" // The member's certificate has expired.
+  | "ca-expired"
   | "routine"; // It has not caused an outage.
 
 /** Something that needs the operator's attention. */
@@ -49,6 +53,8 @@ export interface Finding extends Fix {
   readonly problem: string;
   /** Only for an ID whose row in the catalogue is not fixed. */
   readonly row?: Row;
+  /** What to do while another finding forbids the fix. */
+  readonly instead?: Fix;
   readonly traits?: readonly Trait[];
 }
 
@@ -61,3 +67,7 @@ export function deploy(command: string): Fix {
 export function fixOf({ advice, command }: Fix): string {
   return command && advice ? `Run \`${command}\`. ${advice}` : (command ?? advice);
 }
+
+/** `pulumi up` deploys the checkout, which may have changes that nobody has approved. */
+export const FROM_DEPLOYED_COMMIT =
+  "Check out the deployed commit first: docs/operate/incidents.md#check-out-the-deployed-commit";

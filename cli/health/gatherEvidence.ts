@@ -8,6 +8,7 @@ import { reached, type Surveyed, surveyWithProbes } from "../members/survey";
 import { hasKnownRecords, restoreProgress } from "../restore/stage";
 import { stateRecordsIn } from "../restore/stateRecords";
 import { computeApi, type ReadResource } from "../verify/computeApi";
+import { clockAheadOf } from "./clock";
 import { hasMemberBehind } from "./consistency";
 import { type Bucket, checkOf, type Evidence } from "./evidence";
 import { areAllPathsOpen, uncheckedPaths, withConfirmedPaths } from "./paths";
@@ -49,6 +50,7 @@ export async function gatherEvidence(
     return "not checked" as const;
   });
   const members = await confirmedSurvey(controllers);
+  const clockAheadMs = clockAheadOf(members, Date.now());
   const unexamined = members.filter((member) => !hasKnownRecords(member));
   const names = unexamined.map(({ controller }) => controller.name);
   const { machines, error } = await lookUpMachines(names, state, google.read);
@@ -56,7 +58,8 @@ export async function gatherEvidence(
   const contents = await listing;
 
   return {
-    now: new Date(),
+    now: new Date(Date.now() - clockAheadMs),
+    clockAheadMs,
     target,
     members,
     joins: facts.joins,
@@ -68,6 +71,7 @@ export async function gatherEvidence(
       contents,
     },
     recordedExpiry: record(cluster.outputs.certificateExpiry) as Record<string, string>,
+    replacedExpiry: record(cluster.outputs.replacedCertificateExpiry) as Record<string, string>,
     pendingPhases: pendingPhases(cluster),
     restore: restoreProgress({ members, facts, configured }),
     unchecked: { ...unchecked, ...unreadFacts(members), ...uncheckedPaths(members) },

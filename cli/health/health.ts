@@ -1,10 +1,11 @@
 // The one model of a cluster's health. It is pure: gatherEvidence.ts collects the facts, and the commands present the result.
 
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
-import { type Reached, reached, serving } from "../members/survey";
+import { type Reached, reached, type Surveyed, serving } from "../members/survey";
 import { backupFindings } from "./backups";
 import { CATALOGUE } from "./catalogue";
-import { certificateFindings } from "./certificates";
+import { certificateFindings, expiredOn, renewalFindings } from "./certificates";
+import { clockFindings } from "./clock";
 import { consistencyFindings } from "./consistency";
 import { crashFindings } from "./crashes";
 import { databaseFindings, isFull, slowDiskFindings } from "./database";
@@ -58,6 +59,8 @@ export function findingsIn(evidence: Evidence, expiryDays = 0): Finding[] {
     ...databaseFindings(evidence),
     ...backupFindings(evidence),
     ...certificateFindings(evidence, expiryDays),
+    ...renewalFindings(evidence),
+    ...clockFindings(evidence),
     ...answered.flatMap((member) => rebootFindings(member, evidence)),
     ...answered.flatMap(slowDiskFindings),
   ];
@@ -66,6 +69,8 @@ export function findingsIn(evidence: Evidence, expiryDays = 0): Finding[] {
 /** Concluded without writing anything: etcd rejects writes only without a quorum, during an alarm, or when it is full. */
 function isWritable(evidence: Evidence): boolean | null {
   if (isSplit(evidence.members)) return null;
+  const isShutOut = ({ status }: Surveyed) => status && expiredOn(status, evidence.now).length > 0;
+  if (serving(evidence.members).length === 0 && evidence.members.every(isShutOut)) return false;
   const quorum = hasQuorum(evidence);
   if (!quorum) return quorum;
   if (isFull(evidence.members)) return false;

@@ -3,6 +3,9 @@
 const MINUTE_MS = 60_000;
 export const DAY_MS = 24 * 60 * MINUTE_MS;
 
+/** Clocks that differ by up to this much count as the same. A survey of the controllers takes less time. */
+export const CLOCK_SKEW_MS = 10 * MINUTE_MS;
+
 /** A database whose file takes this share of the quota, or more, is nearly full. */
 export const NEARLY_FULL_PERCENT = 80;
 

@@ -1,29 +1,89 @@
-// Members that are down because of their data, and how to repair each.
+// Members whose data is lost or damaged, and how to repair each.
 
 import { PROTECTION_GUIDE } from "../../core/plan/protection";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
+import { isDiskGone } from "../members/machines";
 import { countMembers, isMember } from "../members/membership";
 import { type Reached, serving } from "../members/survey";
 import type { Evidence } from "./evidence";
-import type { Finding } from "./finding";
-import { convergeOf, isPending } from "./pendingPhases";
+import type { Finding, Fix } from "./finding";
+import { installAgain, isPending, replaceFlag } from "./pendingPhases";
 import { hasQuorum, isMajorityDataLost } from "./service";
 
 export const RESTORE_RECREATES = "The restore recreates what is missing.";
 
 /** Undefined if nothing is known to be wrong with the member's data. */
-export function diagnoseData(
-  member: Reached,
-  evidence: Evidence,
-  othersDisagree: boolean,
-): Finding | undefined {
+export function diagnoseData(member: Reached, evidence: Evidence): Finding | undefined {
   const { name } = member.controller;
   const { data, dataDisk, isRolledBack } = member.status;
   const ifNew = isMember(member, evidence) ? {} : notJoined(name);
   if (data === "absent") return { ...withoutData(name, evidence), ...ifNew };
   if (data === "unknown" && !dataDisk) return { ...unmounted(member, evidence), ...ifNew };
   if (isRolledBack) return rolledBack(name, evidence);
-  return data === "unreadable" ? unreadable(name, evidence, othersDisagree) : undefined;
+  return data === "unreadable" ? unreadable(name, evidence) : undefined;
+}
+
+/** A running etcd keeps its files open, so it goes on serving after they are gone. It could not start again. */
+export function diagnoseServing(
+  { controller: { name }, status }: Reached,
+  evidence: Evidence,
+): Finding | undefined {
+  const reinstall = { command: installAgain([name], evidence.target), deploys: true };
+  if (status.data === "unknown" && !status.dataDisk)
+    return {
+      id: "data-disk-unmounted",
+      problem: `The data disk of ${name} is not mounted, although etcd is running.`,
+      advice: "Its install phase mounts the disk: docs/operate/repairs.md#an-unmounted-disk",
+      ...reinstall,
+    };
+  if (status.data !== "absent") return undefined;
+  const finding = {
+    id: "wal-missing",
+    problem: `The write-ahead log of ${name} is gone. etcd still serves, but could not start again.`,
+  } as const;
+  const docs = "docs/operate/repairs.md#a-missing-write-ahead-log";
+  if (countMembers(evidence) > 1)
+    return {
+      ...finding,
+      advice: `Restart no member. This one rejoins, and copies the data from the others: ${docs}`,
+      ...reinstall,
+    };
+  return {
+    ...finding,
+    advice: `Do not restart it. It has no other member to copy from, so save its data, and restore that file: ${docs}`,
+    command: toolCommand(`backup --on ${name} --output ~/${name}.db`, evidence.target),
+  };
+}
+
+/**
+ * The fix if several members have lost their data, and the others still have a quorum. A join is refused while etcd lists
+ * another member that is down, so all of them are removed first.
+ */
+export function rejoinTogether(evidence: Evidence): Fix | undefined {
+  const { members, machines, pendingPhases, target } = evidence;
+  const [healthy] = serving(members);
+  const lost = members
+    .filter((member) => isMember(member, evidence) && member.status?.state !== "serving")
+    .filter(
+      ({ controller, status }) =>
+        status?.data === "absent" || status?.isRolledBack || isDiskGone(controller.name, machines),
+    )
+    .map(({ controller }) => controller.name);
+  if (!healthy || lost.length < 2) return undefined;
+  const advice =
+    "None of these members can rejoin while another is listed, so remove them all from the cluster first: docs/operate/replace-member.md#two-members-without-data-of-five-or-seven";
+  // The IDs are only hex digits, and the cluster counts as split unless all healthy members report the same ones.
+  const ids = healthy.status.memberIds;
+  if (!ids) return { advice };
+  const removals = lost
+    .flatMap((name) => ids[name] ?? [])
+    .map((id) => toolCommand(`etcdctl --on ${healthy.controller.name} member remove ${id}`, target));
+  const flags = lost.flatMap((name) => {
+    if (isDiskGone(name, machines)) return "--refresh";
+    return isPending(name, pendingPhases) ? [] : replaceFlag(name, "converge");
+  });
+  const command = [...removals, pulumiCommand(["up", ...new Set(flags)].join(" "), target)].join(" && ");
+  return { advice, command, deploys: true };
 }
 
 function notJoined(name: string): Omit<Finding, "id"> {
@@ -33,6 +93,7 @@ function notJoined(name: string): Omit<Finding, "id"> {
       "If the run that adds it is still going, wait for it. If it has failed, a new run adds it, or removes it if you set controllerCount back. " +
       `Removing it needs steps by hand if it is protected: ${PROTECTION_GUIDE}`,
     command: undefined,
+    deploys: false,
   };
 }
 
@@ -42,7 +103,10 @@ function withoutData(name: string, evidence: Evidence): Finding {
   const advice =
     "It can rejoin while all other members are healthy: docs/operate/member-down.md#the-member-has-no-data";
   if (!hasQuorum(evidence)) return { ...finding, advice };
-  return { ...finding, advice, command: convergeAgain(name, evidence) };
+  return {
+    ...finding,
+    ...(rejoinTogether(evidence) ?? { advice, command: convergeAgain(name, evidence), deploys: true }),
+  };
 }
 
 function rolledBack(name: string, evidence: Evidence): Finding {
@@ -51,7 +115,8 @@ function rolledBack(name: string, evidence: Evidence): Finding {
     problem: `The data disk of ${name} is a snapshot or another copy, so etcd does not start on it.`,
     advice:
       "It can rejoin once the other members have a quorum. If too few of them have their original disks, restore the cluster: docs/operate/disasters.md#recover-from-disk-snapshots",
-    command: hasQuorum(evidence) ? convergeAgain(name, evidence) : undefined,
+    ...(hasQuorum(evidence) &&
+      (rejoinTogether(evidence) ?? { command: convergeAgain(name, evidence), deploys: true })),
   };
 }
 
@@ -65,17 +130,22 @@ function unmounted({ controller: { name }, status }: Reached, evidence: Evidence
       ...finding,
       advice: "The VM has not been set up yet. Pulumi mounts the disk, and keeps its data.",
       command: pulumiCommand("up --refresh", evidence.target),
+      deploys: true,
     };
   return {
     ...finding,
     advice:
       "Starting etcd mounts the disk, if it is attached to the VM: docs/operate/repairs.md#an-unmounted-disk",
-    // etcd only reports that it has started once it has a quorum.
-    command: toolCommand(`ssh ${name} sudo systemctl start --no-block etcd`, evidence.target),
+    command: startEtcd(name, evidence.target),
   };
 }
 
-function unreadable(name: string, evidence: Evidence, othersDisagree: boolean): Finding {
+/** The command does not wait, because etcd only reports that it has started once it has a quorum. */
+export function startEtcd(name: string, target: Evidence["target"]): string {
+  return toolCommand(`ssh ${name} sudo systemctl start --no-block etcd`, target);
+}
+
+function unreadable(name: string, evidence: Evidence): Finding {
   const finding = {
     id: "data-unreadable",
     problem: `etcd cannot start on its own data on ${name}.`,
@@ -83,21 +153,22 @@ function unreadable(name: string, evidence: Evidence, othersDisagree: boolean): 
   const docs = "docs/operate/repairs.md#bad-data-while-other-members-are-unhealthy";
   if (isMajorityDataLost(evidence))
     return { ...finding, advice: `Leave that data in place, and restore the cluster: ${docs}` };
-  if (othersDisagree)
-    return {
-      ...finding,
-      advice:
-        "The other members disagree, so leave that data in place until you have settled that: docs/operate/repairs.md#the-members-data-differs",
-    };
+  const instead = {
+    advice:
+      "The other members disagree, so leave that data in place until you have settled that: docs/operate/repairs.md#the-members-data-differs",
+  };
   if (serving(evidence.members).length < countMembers(evidence) - 1 || !hasQuorum(evidence))
     return {
       ...finding,
       advice: `Another member is down or could not be reached, so leave that data in place for now. It may be the only copy of some writes: ${docs}`,
+      instead,
     };
   return {
     ...finding,
-    advice: `All other members are healthy, so move the data of ${name} aside and let it rejoin. Use the deployed commit: docs/operate/member-down.md#the-member-has-bad-data`,
+    advice: `All other members are healthy, so move the data of ${name} aside and let it rejoin: docs/operate/member-down.md#the-member-has-bad-data`,
     command: archiveAndRejoin(name, evidence),
+    deploys: true,
+    instead,
   };
 }
 
@@ -115,6 +186,6 @@ export function archiveAndRejoin(name: string, evidence: Evidence): string {
 
 /** The command that runs a member's converge phase again. Pulumi needs no flag for a phase that has not finished. */
 export function convergeAgain(controller: string, { pendingPhases, target }: Evidence): string {
-  const again = `up --replace '**::${convergeOf(controller)}'`;
+  const again = `up ${replaceFlag(controller, "converge")}`;
   return pulumiCommand(isPending(controller, pendingPhases) ? "up" : again, target);
 }

@@ -1,11 +1,12 @@
 // Puts findings in the order in which to deal with them, by the relations in the catalogue.
 
 import { ALWAYS_FIRST, CATALOGUE, EXPLAINS_EVERYTHING, type FindingId, type Link } from "./catalogue";
-import { type Finding, SEVERITIES, type Severity } from "./finding";
+import { type Finding, type Fix, SEVERITIES, type Severity } from "./finding";
 
 /** A finding, and how it relates to the others. */
 export interface Ordered extends Finding {
   readonly severity: Severity;
+  readonly deploys: boolean;
   /** It follows from another finding, and has that one's fix. The screens leave it out. */
   readonly isConsequence: boolean;
   /** Another finding forbids its fix for now. */
@@ -27,7 +28,14 @@ export function inOrder(findings: readonly Finding[]): Ordered[] {
       .find(({ member }) => !member || member === finding.member);
     return cause ? rootOf(cause) : finding;
   };
-  const isOnHold = (finding: Finding) => linked(finding, CATALOGUE[finding.id].forbiddenBy).length > 0;
+  const forbidding = (finding: Finding) => linked(finding, CATALOGUE[finding.id].forbiddenBy);
+  const isOnHold = (finding: Finding) => forbidding(finding).length > 0;
+  const fixFor = (finding: Finding): Fix => {
+    if (!isOnHold(finding)) return finding;
+    const [advice] = forbidding(finding).flatMap(({ id }) => CATALOGUE[id].meanwhile ?? []);
+    return finding.instead ?? (advice ? { advice } : finding);
+  };
+  const isDeployed = !findings.some(({ id }) => CATALOGUE[id].hasOwnCommit);
   const suspectsFor = (finding: Finding) =>
     linked(finding, CATALOGUE[finding.id].suspects)
       .filter(({ member }) => !member || !finding.member || member === finding.member)
@@ -49,20 +57,22 @@ export function inOrder(findings: readonly Finding[]): Ordered[] {
   const sorted = findings.toSorted((a, b) => rankOf(a) - rankOf(b));
   return [...new Set(sorted.flatMap(afterSuspects))].map((finding) => {
     const root = rootOf(finding);
-    const { advice, command, deploys = false } = root;
+    const { advice, command, deploys = false } = fixFor(root);
     const relations = {
       isConsequence: root !== finding,
       isOnHold: isOnHold(root),
       suspect: suspectsFor(root)[0],
     };
-    return { severity: "warning", ...finding, advice, command, deploys, ...relations };
+    return { severity: "warning", ...finding, advice, command, deploys: deploys && isDeployed, ...relations };
   });
 }
 
 /** The command to run first, if any can help. */
 export function nextCommandOf(findings: readonly Ordered[]): string | undefined {
-  return findings.find(({ id, command, isOnHold }) => !isOnHold && (command || CATALOGUE[id].beginsByHand))
-    ?.command;
+  return findings.find(
+    ({ id, command, isOnHold, isConsequence }) =>
+      !isOnHold && !isConsequence && (command || CATALOGUE[id].beginsByHand),
+  )?.command;
 }
 
 function holds(link: Link<FindingId>, finding: Finding, other: Finding): boolean {

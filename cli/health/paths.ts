@@ -4,7 +4,6 @@ import { namesOf, type Reached, type Surveyed, serving } from "../members/survey
 import { checkOf, type Evidence } from "./evidence";
 import type { Finding } from "./finding";
 import { lockHolderOf } from "./service";
-import { isSplit } from "./split";
 
 /** The check's name, in `verify`'s table and in what was not checked. */
 export const PATHS = "network paths";
@@ -100,9 +99,12 @@ export function pathFindings({ members }: Pick<Evidence, "members">): Finding[] 
   );
   const finding = {
     id: "path-blocked",
-    advice: isSplit(members)
-      ? "The cluster is split, so leave the path closed until you have saved the data of every part. Open it before you restore the cluster: docs/operate/repairs.md#a-split-cluster"
-      : "Check the controllers' own firewalls, and the VPC's firewall rules and routes. Do not restart any member until the path is open: docs/operate/repairs.md#a-blocked-path",
+    advice:
+      "Check the controllers' own firewalls, and the VPC's firewall rules and routes. Do not restart any member until the path is open: docs/operate/repairs.md#a-blocked-path",
+    instead: {
+      advice:
+        "The cluster is split, so leave the path closed until you have saved the data of every part. Open it before you restore the cluster: docs/operate/repairs.md#a-split-cluster",
+    },
   } as const;
   const findings: Finding[] = [];
   if (everywhere.length > 0)

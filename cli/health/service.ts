@@ -8,10 +8,11 @@ import { countMembers, isMajority } from "../members/membership";
 import { namesOf, newestFirst, reached, type Surveyed, serving } from "../members/survey";
 import { backToServiceAdvice } from "../restore/advice";
 import { describeProgress, hasKnownRecords, STAGES, safestAction } from "../restore/stage";
+import { expiredOn } from "./certificates";
 import type { Evidence } from "./evidence";
 import type { Finding } from "./finding";
 
-type Members = Pick<Evidence, "members" | "machines" | "joins">;
+type Members = Pick<Evidence, "members" | "machines" | "joins" | "now">;
 
 /** The alarms that any member reports, or null if none could list them. */
 export function alarmsOf(members: readonly Surveyed[]): string[] | null {
@@ -25,7 +26,7 @@ export function lockHolderOf(members: readonly Surveyed[]): string | null {
   return holders.find(Boolean) ?? holders[0] ?? null;
 }
 
-/** Null if there is no telling: members that SSH cannot reach may still have a quorum among themselves. */
+/** Null if there is no telling: members that cannot be asked may still have a quorum among themselves. */
 export function hasQuorum(evidence: Members): boolean | null {
   const { members, machines } = evidence;
   // Listing the alarms needs a quorum. It still works while a CORRUPT alarm makes every member unhealthy.
@@ -33,7 +34,9 @@ export function hasQuorum(evidence: Members): boolean | null {
   if (reached(members).some(({ status }) => status.state === "no-quorum")) return false;
   const mayBeRunning = members.filter(({ controller, status }) => {
     const machine = machines.get(controller.name);
-    return !status && (!machine || machine.vmStatus === "RUNNING");
+    // A member whose certificate has expired cannot be asked, but keeps its connections to the others.
+    if (status) return status.state === "unhealthy" && expiredOn(status, evidence.now).length > 0;
+    return !machine || machine.vmStatus === "RUNNING";
   });
   return isMajority(mayBeRunning, evidence) ? null : false;
 }

@@ -22,8 +22,8 @@ export type Surveyed =
     };
 
 /** Asks all controllers at the same time. Never rejects. */
-export function survey(controllers: readonly StackController[], limitS?: number): Promise<Surveyed[]> {
-  return askAll(controllers, "status", limitS);
+export function survey(controllers: readonly StackController[]): Promise<Surveyed[]> {
+  return askAll(controllers, "status");
 }
 
 /** Like {@link survey}, but each controller also probes the other members. */
@@ -34,12 +34,11 @@ export function surveyWithProbes(controllers: readonly StackController[]): Promi
 function askAll(
   controllers: readonly StackController[],
   request: "status" | "status-with-probes",
-  limitS?: number,
 ): Promise<Surveyed[]> {
   return Promise.all(
     controllers.map(async (controller) => {
       try {
-        return { controller, status: await controller.ask(request, {}, limitS) };
+        return { controller, status: await controller.ask(request) };
       } catch (error) {
         const { message, kind } = error as ControllerError;
         return { controller, error: message, kind };

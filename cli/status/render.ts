@@ -1,6 +1,7 @@
 import { printable } from "../../core/printable";
 import { formatRelative, formatSize } from "../format";
 import { CATALOGUE } from "../health/catalogue";
+import { FROM_DEPLOYED_COMMIT } from "../health/finding";
 import { paint } from "../terminal";
 import type { Notice, StatusReport } from "./report";
 import { memberTable, tableFootnote } from "./table";
@@ -16,15 +17,19 @@ export function renderStatus(report: StatusReport, now: Date, isWide = false): s
     paint(report.acceptsWrites ? "green" : "red", wrap(verdictOf(report))),
     (memberTable(report.members, now, isWide ? undefined : WIDTH) + tableFootnote(report.members)).trimEnd(),
     [...clusterFacts(report, now), ...unchecked].join("\n"),
-    ...groupedByFix(report.notices).map((group) => renderNotices(group, report.nextCommand)),
+    ...groupedByFix(report.notices.filter(({ isConsequence }) => !isConsequence)).map((group) =>
+      renderNotices(group, report.nextCommand),
+    ),
     ...lastParagraph(report),
   ];
   return `${paragraphs.join("\n\n")}\n`;
 }
 
 function verdictOf({ acceptsWrites, hasQuorum, alarms, members, notices }: StatusReport): string {
-  if (notices.some(({ id }) => id === "cluster-split"))
-    return "The cluster is split: clients see different data, depending on the member that they ask.";
+  const verdict = notices
+    .map(({ id, severity }) => severity === "critical" && CATALOGUE[id].verdict)
+    .find(Boolean);
+  if (verdict) return verdict;
   const outsiders = notListed(members);
   const count = [
     healthCount(members.filter((member) => !outsiders.includes(member))),
@@ -100,13 +105,14 @@ function groupedByFix(notices: readonly Notice[]): Notice[][] {
 
 /** The next command is left out here, because the last line has it. */
 function renderNotices(group: readonly Notice[], nextCommand: string | null): string {
-  const { advice, command } = group[0] as Notice;
+  const { advice, command, deploys } = group[0] as Notice;
   const distinct = new Map(group.map((notice) => [notice.problem, notice]));
   return [
     ...[...distinct.values()].map(({ problem, severity }) =>
       paint(severity === "reminder" ? "yellow" : "red", wrap(problem, "* ", "  ")),
     ),
     wrap(advice, "  ", "  "),
+    ...(deploys ? [wrap(FROM_DEPLOYED_COMMIT, "  ", "  ")] : []),
     ...(command && command !== nextCommand ? [wrapCommand(command, "  Run: ")] : []),
   ].join("\n");
 }

@@ -5,7 +5,7 @@ import type { SharedId } from "../health/catalogue";
 import { describeExpiry, expiries } from "../health/certificates";
 import { isDefragDue } from "../health/database";
 import type { Evidence } from "../health/evidence";
-import { fixOf, SEVERITIES } from "../health/finding";
+import { fixOf } from "../health/finding";
 import { assess } from "../health/health";
 import type { Ordered } from "../health/order";
 import { alarmsOf, hasQuorum, lockHolderOf } from "../health/service";
@@ -56,7 +56,10 @@ export interface MemberReport {
 
 /** A finding in `status --format json`, with its advice and its command joined in `fix`. */
 export interface Notice
-  extends Pick<Ordered, "severity" | "member" | "subject" | "problem" | "advice" | "command"> {
+  extends Pick<
+    Ordered,
+    "severity" | "member" | "subject" | "problem" | "advice" | "command" | "deploys" | "isConsequence"
+  > {
   readonly id: SharedId;
   readonly fix: string;
 }
@@ -79,7 +82,7 @@ export interface StatusReport {
   /** The certificate or CA that expires first. */
   readonly firstExpiry: { readonly of: string; readonly time: string } | null;
   readonly members: readonly MemberReport[];
-  /** The most urgent first. */
+  /** In the order in which to deal with them. */
   readonly notices: readonly Notice[];
   /** What could not be checked, each with the reason. */
   readonly unchecked: Evidence["unchecked"];
@@ -105,17 +108,26 @@ export function statusReport(evidence: Evidence): StatusReport {
       : null,
     firstExpiry: first ? { of: describeExpiry(first), time: first.time.toISOString() } : null,
     members: members.map((member) => memberReport(member, evidence)),
-    notices: health.findings
-      .map(asNotice)
-      .sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity)),
+    notices: health.findings.map(asNotice),
     unchecked,
     nextCommand: health.nextCommand ?? null,
   };
 }
 
 function asNotice(finding: Ordered): Notice {
-  const { id, severity, member, subject, problem, advice, command } = finding;
-  return { id: id as SharedId, severity, member, subject, problem, advice, command, fix: fixOf(finding) };
+  const { id, severity, member, subject, problem, advice, command, deploys, isConsequence } = finding;
+  return {
+    id: id as SharedId,
+    severity,
+    member,
+    subject,
+    problem,
+    advice,
+    command,
+    deploys,
+    isConsequence,
+    fix: fixOf(finding),
+  };
 }
 
 function memberReport({ controller, status }: Surveyed, evidence: Evidence): MemberReport {

@@ -1,16 +1,16 @@
 import { extname } from "node:path";
 import type { CheckReport } from "../../client/requests";
-import { isRenewalPending } from "../../core/etcd/renewalDeadline";
 import { pulumiCommand, type Target, toolCommand } from "../../core/toolCommand";
 import type { FindingId } from "../health/catalogue";
+import { expiredOn } from "../health/certificates";
 import type { Evidence } from "../health/evidence";
 import { deploy, type Finding, type Fix, type Trait } from "../health/finding";
 import { unfinishedUpFindings } from "../health/health";
 import { isPending } from "../health/pendingPhases";
 import { hasQuorum } from "../health/service";
-import { serving } from "../members/survey";
+import { namesOf, reached, serving } from "../members/survey";
 import type { Check } from "./checkTable";
-import type { DeclaredCluster, DeclaredMember } from "./declared";
+import type { DeclaredMember } from "./declared";
 
 export const SEE_TROUBLESHOOTING = "see docs/operate/troubleshooting.md";
 
@@ -22,6 +22,7 @@ export function nodeDifferences(
   evidence: Evidence,
 ): Finding[] {
   const reported = differences[check] ?? [["check-failed", check, "an answer", "none"]];
+  const status = evidence.members.find(({ controller }) => controller.name === member.controller)?.status;
   return reported.map(([id, what, declared, found]): Finding => {
     const fix = fixOf(id, member, evidence.target) ?? fixAfterUnfinishedRun(check, id, member, evidence);
     const traits: Trait[] = [];
@@ -33,6 +34,7 @@ export function nodeDifferences(
     // Here `what` is a path. etcd starts without sshd's settings, and without the program's modules.
     if (id === "file-changed" && check !== "hardening" && extname(what) !== ".py")
       traits.push("read-at-start");
+    if (id === "certificate-invalid" && status) traits.push(...expiredOn(status, evidence.now));
     return {
       id,
       member: member.controller,
@@ -98,26 +100,19 @@ export function runPhases(command: string, evidence: Evidence): Fix {
     : deploy(replace);
 }
 
-/** Checks that the members report the same cluster ID, and that those with a quorum report the same leader. */
-export function clusterDifferences(
-  nodes: ReadonlyMap<string, CheckReport>,
-  { members }: Evidence,
-): Finding[] {
-  const healthy = serving(members).map(({ controller }) => controller.name);
-  return (["cluster", "leader"] as const).flatMap((name): Finding[] => {
-    const values = [...nodes]
-      .filter(
-        ([controller, node]) => node[name] !== "" && (name === "cluster" || healthy.includes(controller)),
-      )
-      .map(([controller, node]) => [controller, node[name]] as const);
-    const distinct = new Set(values.map(([, value]) => value));
-    // etcd reports the leader as 0 while there is none.
-    if (distinct.size <= 1 && !distinct.has("0")) return [];
-    const problem = values.map(([controller, value]) => `${controller}: ${value}`).join(", ");
-    return name === "leader"
-      ? [{ id: "leader-differs", problem, advice: "see docs/operate/incidents.md" }]
-      : [{ id: "cluster-id-differs", problem, advice: "see docs/operate/repairs.md#a-split-cluster" }];
-  });
+/** Names what differs in a split cluster. It goes by the confirmed survey, because an election can come between two answers. */
+export function clusterDifferences({ members }: Evidence): Finding[] {
+  const ids = reached(members).filter(({ status }) => status.clusterId !== null);
+  const leaders = serving(members).filter(({ status }) => status.role === "leader");
+  const advice = "see docs/operate/repairs.md#a-split-cluster";
+  const findings: Finding[] = [];
+  if (new Set(ids.map(({ status }) => status.clusterId)).size > 1) {
+    const problem = ids.map(({ controller, status }) => `${controller.name}: ${status.clusterId}`).join(", ");
+    findings.push({ id: "cluster-id-differs", problem, advice });
+  }
+  if (leaders.length > 1)
+    findings.push({ id: "leader-differs", problem: `${namesOf(leaders)} are leaders`, advice });
+  return findings;
 }
 
 /** Only the stack's outputs say when the API servers' certificates expire, so missing dates must not pass. */
@@ -130,23 +125,4 @@ export function missingExpiry(recordedExpiry: Readonly<Record<string, string>>):
       advice: "export the cluster's outputs(), and run `pulumi up` until it succeeds",
     },
   ];
-}
-
-/** Reports each replaced certificate until the old one expires, because `verify` cannot see which one the API servers use. */
-export function pendingRenewals(cluster: DeclaredCluster, now: Date): Finding[] {
-  return Object.entries(cluster.replacedCertificateExpiry)
-    .filter(([, deadline]) => isRenewalPending(deadline, now))
-    .map(([name, deadline]) => {
-      const hasPassed = Date.parse(deadline) <= now.getTime();
-      const install = hasPassed
-        ? "install the new one and caCertPem on the API servers now"
-        : "install the new one on the API servers before then";
-      return {
-        id: "client-certificate-replaced",
-        row: ["API servers", `certificate ${name} was replaced`, "the API servers use the new one"],
-        problem: `cannot be checked from here; the old one ${hasPassed ? "stopped working" : "expires"} at ${deadline}`,
-        advice: `${install}, if you have not already: docs/operate/certificates.md`,
-        severity: "reminder",
-      };
-    });
 }

@@ -9,7 +9,6 @@ import {
   type PhaseValues,
   parsePhase,
 } from "../../core/controller/phases";
-import { record } from "../../core/json";
 import type { StateResource } from "../../core/stackExport";
 import { type ControllerState, clusterIn, IF_A_RESOURCE_EXISTS, NO_CONTROLLERS } from "../clusterState";
 
@@ -40,8 +39,6 @@ export interface DeclaredCluster {
   readonly memberList: readonly Member[];
   /** The name of the resource that runs the last phase. */
   readonly membership: string;
-  /** When the API servers' previous certificates expire, for those that an `up` has replaced. */
-  readonly replacedCertificateExpiry: Readonly<Record<string, string>>;
 }
 
 /**
@@ -50,7 +47,7 @@ export interface DeclaredCluster {
  * @throws Error if no `up` has finished creating the cluster.
  */
 export function declaredCluster(state: readonly StateResource[]): DeclaredCluster {
-  const { controllers, membership, outputs } = clusterIn(state);
+  const { controllers, membership } = clusterIn(state);
   if (controllers.length === 0) throw new Error(NO_CONTROLLERS);
   const list = membership?.outputs.stdout;
   if (!membership || typeof list !== "string")
@@ -62,7 +59,6 @@ export function declaredCluster(state: readonly StateResource[]): DeclaredCluste
     members: controllers.filter(isComplete).map(declaredMember),
     memberList: parseMemberList(memberListIn(list)),
     membership: membership.name,
-    replacedCertificateExpiry: record(outputs.replacedCertificateExpiry) as Record<string, string>,
   };
 }
 

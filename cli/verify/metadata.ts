@@ -34,7 +34,9 @@ export function metadataDifferences(
         problem,
         ...(want === "" && isAllowedInSettings(key)
           ? {
-              advice: `Run \`${refresh}\`, which removes the key. If you want the key, add it to the setting vmMetadata before that run.`,
+              advice:
+                "That run removes the key. If you want the key, add it to the setting vmMetadata first.",
+              command: refresh,
               deploys: true,
             }
           : deploy(refresh)),

@@ -1,11 +1,8 @@
 import { printable } from "../../core/printable";
 import { formatTable } from "../format";
-import { CATALOGUE, ONLY_VERIFY } from "../health/catalogue";
+import { CATALOGUE } from "../health/catalogue";
+import { FROM_DEPLOYED_COMMIT } from "../health/finding";
 import type { ReportedFinding, VerifyReport } from "./report";
-
-/** `pulumi up` deploys the checkout, which may have changes that nobody has approved. */
-const FROM_DEPLOYED_COMMIT =
-  "Check out the deployed commit first: docs/operate/incidents.md#check-out-the-deployed-commit";
 
 /** The same finding in one or more places. */
 type Group = readonly [ReportedFinding, ...ReportedFinding[]];
@@ -22,16 +19,12 @@ export function renderText({ controllers, rows, findings, unchecked, notes }: Ve
   );
   const advice = notes.map((note) => `Note: ${printable(note)}`);
   const verdict = verdictOf(groups, skipped.length > 0);
-  // An unfinished run has its own commit, and its finding says so.
-  const isDeployed = !findings.some(({ id }) => id === "up-unfinished");
-  const details = groups.flatMap((group) => detailsOf(group, isDeployed));
+  const details = groups.flatMap(detailsOf);
   return `${[table, ...details, ...advice, ...skipped, verdict].join("\n")}\n`;
 }
 
-function detailsOf(group: Group, isDeployed: boolean): string[] {
-  const [{ id, what, declared, fix }] = group;
-  // The findings of `status` bring their own advice.
-  const deploys = id in ONLY_VERIFY && fix.includes("pulumi up");
+function detailsOf(group: Group): string[] {
+  const [{ what, declared, fix, deploys }] = group;
   const places = new Set(group.map(({ where }) => where));
   const values = groupBy(group, ({ found }) => found).map(([{ found }]) => found);
   return [
@@ -39,7 +32,7 @@ function detailsOf(group: Group, isDeployed: boolean): string[] {
     `  declared: ${printable(declared)}`,
     ...values.map((found) => `  found:    ${printable(found)}`),
     `  fix:      ${printable(fix)}`,
-    ...(deploys && isDeployed ? [`            ${FROM_DEPLOYED_COMMIT}`] : []),
+    ...(deploys ? [`            ${FROM_DEPLOYED_COMMIT}`] : []),
     "",
   ];
 }

@@ -7,13 +7,7 @@ import { findingsIn } from "../health/health";
 import { inOrder, type Ordered } from "../health/order";
 import { PATHS, probedMembers } from "../health/paths";
 import { reached, serving } from "../members/survey";
-import {
-  clusterDifferences,
-  missingExpiry,
-  nodeDifferences,
-  pendingRenewals,
-  SEE_TROUBLESHOOTING,
-} from "./checks";
+import { clusterDifferences, missingExpiry, nodeDifferences, SEE_TROUBLESHOOTING } from "./checks";
 import { CHECKS, type Check, checksWhere } from "./checkTable";
 import type { CloudResult } from "./cloud";
 import type { DeclaredCluster } from "./declared";
@@ -32,7 +26,7 @@ export interface LiveState {
 }
 
 /** A finding in `verify --format json`. */
-export interface ReportedFinding extends Pick<Ordered, "id" | "isConsequence"> {
+export interface ReportedFinding extends Pick<Ordered, "id" | "command" | "deploys" | "isConsequence"> {
   /** A controller's name, or `cluster`. */
   readonly where: string;
   readonly check: Check;
@@ -75,9 +69,8 @@ export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 
     ...reportedDifferences(cluster, nodes, evidence).filter(
       ({ id, member }) => !shared.some((finding) => finding.id === id && finding.member === member),
     ),
-    ...clusterDifferences(nodes, evidence),
+    ...clusterDifferences(evidence),
     ...missingExpiry(evidence.recordedExpiry),
-    ...pendingRenewals(cluster, evidence.now),
   ]).flatMap(asReported);
   return {
     controllers: cluster.members.map(({ controller }) => controller),
@@ -92,7 +85,7 @@ export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 
 /** Empty for a finding that has no row. */
 export function asReported(finding: Ordered): ReportedFinding[] {
   const rowOf = ({ id, row }: Finding) => row ?? CATALOGUE[id].row;
-  const { id, member, subject, problem, severity, suspect, isConsequence } = finding;
+  const { id, member, subject, problem, severity, suspect, command, deploys, isConsequence } = finding;
   const row = rowOf(finding);
   if (!row) return [];
   const [check, what, declared] = row;
@@ -104,10 +97,12 @@ export function asReported(finding: Ordered): ReportedFinding[] {
       id,
       where: member ?? CLUSTER,
       check,
-      what: subject ? `${what} ${subject}` : what,
+      what: subject && !finding.row ? `${what} ${subject}` : what,
       declared,
       found: problem,
       fix: first + fixOf(finding),
+      command,
+      deploys,
       isReminder: severity === "reminder",
       isConsequence,
     },

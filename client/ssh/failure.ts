@@ -1,3 +1,4 @@
+import { tunnelCause } from "../../core/controller/iapTunnel";
 import { ControllerError, type FailureKind } from "../errors";
 import type { Access } from "./access";
 
@@ -9,9 +10,8 @@ export const SSH_FAILED = 255;
  * that reads their messages. The first row that matches any line applies.
  */
 const MESSAGES: readonly (readonly [line: RegExp, kind: FailureKind])[] = [
-  // IAP's codes for a VM that does not answer on the port, and for one that does not exist or is stopped.
-  [/^ERROR: .*\b(4003|4047)\b/, "timeout"],
-  [/^ERROR: |gcloud: (command )?not found|not found: gcloud|gcloud: No such file/, "tunnel"],
+  [/^ERROR: |\bgcloud: |: gcloud$/, "tunnel"],
+  [/No user exists for uid/, "no-local-user"],
   [/Host key verification failed/, "host-key"],
   [/Permission denied \(|Too many authentication failures/, "key-refused"],
   [/Connection refused/, "port-closed"],
@@ -29,9 +29,15 @@ export function sshFailure(stderr: string, { bastion }: Pick<Access, "bastion">)
     if (line === undefined) continue;
     return bastion && isAboutBastion(stderr, bastion.target)
       ? new ControllerError("bastion", `the bastion: ${line}`)
-      : new ControllerError(kind, line);
+      : new ControllerError(kind === "tunnel" ? tunnelKind(stderr) : kind, line);
   }
   return new ControllerError("disconnected", lines.at(-1) || "the connection was closed");
+}
+
+/** If IAP itself works, the failure is the same as on a direct route. */
+function tunnelKind(stderr: string): FailureKind {
+  const cause = tunnelCause(stderr);
+  return cause === "vm-not-found" || cause === "port-silent" ? "timeout" : (cause ?? "tunnel");
 }
 
 /** Both ssh processes write to the same stderr. Only the one that logs in to the bastion names that host. */

@@ -41,38 +41,38 @@ export function tunnelCommand({ name, zone, project }: IapTarget): string[] {
   ];
 }
 
-/** Patterns of gcloud's tunnel errors, each with its fix. */
-const PROBLEMS: readonly (readonly [stderr: RegExp, fix: (to: IapTarget) => string])[] = [
-  [/ENOENT/, () => "install gcloud, https://cloud.google.com/sdk/docs/install, and run `gcloud auth login`"],
-  [/auth login|reauth/i, () => "run `gcloud auth login`"],
-  [
-    /SERVICE_DISABLED|has not been used/,
-    ({ project }) => `run \`gcloud services enable iap.googleapis.com --project=${project}\``,
-  ],
-  [
-    /\b4033\b|status 40\d/,
-    ({ project }) =>
-      `the role is missing, or needs a few minutes to propagate: \`gcloud projects add-iam-policy-binding ${project} --role=roles/iap.tunnelResourceAccessor --member=user:YOU\``,
-  ],
-  [
-    /\b4047\b/,
-    ({ name, zone, project }) =>
-      `does the VM exist, and is it running? \`gcloud compute instances describe ${name} --zone=${zone} --project=${project}\``,
-  ],
-  [
-    /\b4003\b/,
-    ({ name, zone, project }) =>
-      `port 22 does not answer: is the VM running, and does a firewall rule block ${IAP_SOURCE_RANGE}? \`gcloud compute instances network-interfaces get-effective-firewalls ${name} --zone=${zone} --project=${project}\``,
-  ],
-];
+/** What gcloud, or the shell that cannot find it, prints for each cause of a failed tunnel. The first match applies. */
+const CAUSES = [
+  [/ENOENT|gcloud: (command )?not found|not found: gcloud|gcloud: No such file/, "no-gcloud"],
+  [/auth login|reauth/i, "gcloud-login"],
+  [/SERVICE_DISABLED|has not been used/, "iap-disabled"],
+  [/\b4033\b|status 40\d/, "iap-denied"],
+  [/\b4047\b/, "vm-not-found"],
+  [/\b4003\b/, "port-silent"],
+] as const;
 
-/**
- * Explains a failed tunnel in one sentence, with the fix.
- *
- * @param stderr gcloud's error output. Its exit code is of no use, because it is 0 whatever happens.
- */
+export type TunnelCause = (typeof CAUSES)[number][1];
+
+/** @param stderr gcloud's error output. Its exit code is of no use, because it is 0 whatever happens. */
+export function tunnelCause(stderr: string): TunnelCause | undefined {
+  return CAUSES.find(([pattern]) => pattern.test(stderr))?.[1];
+}
+
+const FIXES: Readonly<Record<TunnelCause, (to: IapTarget) => string>> = {
+  "no-gcloud": () => "install gcloud, https://cloud.google.com/sdk/docs/install, and run `gcloud auth login`",
+  "gcloud-login": () => "run `gcloud auth login`",
+  "iap-disabled": ({ project }) => `run \`gcloud services enable iap.googleapis.com --project=${project}\``,
+  "iap-denied": ({ project }) =>
+    `the role is missing, or needs a few minutes to propagate: \`gcloud projects add-iam-policy-binding ${project} --role=roles/iap.tunnelResourceAccessor --member=user:YOU\``,
+  "vm-not-found": ({ name, zone, project }) =>
+    `does the VM exist, and is it running? \`gcloud compute instances describe ${name} --zone=${zone} --project=${project}\``,
+  "port-silent": ({ name, zone, project }) =>
+    `port 22 does not answer: is the VM running, and does a firewall rule block ${IAP_SOURCE_RANGE}? \`gcloud compute instances network-interfaces get-effective-firewalls ${name} --zone=${zone} --project=${project}\``,
+};
+
+/** Explains a failed tunnel in one sentence, with the fix. */
 export function tunnelProblem(stderr: string, to: IapTarget): string {
-  const [, fix] = PROBLEMS.find(([pattern]) => pattern.test(stderr)) ?? [];
+  const cause = tunnelCause(stderr);
   const words = /^.*(?:ERROR|ENOENT).*$/m.exec(stderr)?.[0] ?? "gcloud printed no error";
-  return `${fix?.(to) ?? "can this machine reach tunnel.cloudproxy.app?"} (${words.trim()})`;
+  return `${cause ? FIXES[cause](to) : "can this machine reach tunnel.cloudproxy.app?"} (${words.trim()})`;
 }

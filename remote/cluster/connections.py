@@ -1,6 +1,7 @@
 """The network paths between members: whether a new connection gets through, and which peers etcd is connected to."""
 
 import re
+import socket
 from typing import Optional
 
 from answers import OpenPorts
@@ -28,6 +29,16 @@ def probe_others(declared: Declared) -> dict[str, OpenPorts]:
     others = {name: url for name, url in declared.peer_urls.items() if name != declared.name}
     results = ask_all(can_connect, [*declared.others, *others.values()])
     return {name: {"client": results[client_url(url)], "peer": results[url]} for name, url in others.items()}
+
+
+def drops_connections(url: str) -> bool:
+    """A controller whose etcd is stopped refuses a connection at once, unless a firewall or a route drops it."""
+    host, _, port = url.rpartition("//")[2].rpartition(":")
+    try:
+        socket.create_connection((host, int(port)), timeout=1).close()
+        return False
+    except OSError as error:
+        return not isinstance(error, ConnectionRefusedError)
 
 
 def active_peers(at: str) -> dict[int, bool]:

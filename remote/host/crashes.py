@@ -1,5 +1,5 @@
 """
-Finds etcd's crashes in what systemd has logged about its unit.
+Finds etcd's crashes and clean stops in what systemd has logged about its unit.
 
 A crash is a failure of a process that was ready, and that nobody had asked to stop. A start that fails is not another
 crash, and neither is a stop that ends badly. systemd's own counter, NRestarts, cannot tell these apart. It also has no
@@ -7,7 +7,7 @@ times, and a reboot resets it.
 """
 
 import json
-from typing import NamedTuple
+from typing import NamedTuple, Optional
 
 from host.process import output_of
 from host.systemd import etcd_property
@@ -34,17 +34,30 @@ def recent_crashes() -> list[Crash]:
     crashes = []
     # etcd has usually been running since before the first entry.
     is_ready = True
-    for entry in unit_events():
+    # A whole day of failed starts takes about 15 MB.
+    for entry in unit_events(f"--since=-{WINDOW_HOURS}h"):
         if is_ready and entry["MESSAGE_ID"] == FAILED:
-            crashes.append(Crash(int(entry["__REALTIME_TIMESTAMP"]) // 1_000_000, entry["UNIT_RESULT"]))
+            crashes.append(Crash(time_of(entry), entry["UNIT_RESULT"]))
         is_ready = entry["MESSAGE_ID"] == STARTED
     return crashes
 
 
-def unit_events() -> list[dict[str, str]]:
-    """A whole day of failed starts takes about 15 MB."""
+def clean_stop_time() -> Optional[int]:
+    """
+    Returns when systemd was asked to stop a running etcd, unless it has failed or been started since. etcd's own log
+    cannot tell, because it has errors after every stop.
+    """
+    last = unit_events("--lines=2")
+    return time_of(last[-1]) if [entry["MESSAGE_ID"] for entry in last] == [STARTED, STOPPING] else None
+
+
+def time_of(entry: dict[str, str]) -> int:
+    return int(entry["__REALTIME_TIMESTAMP"]) // 1_000_000
+
+
+def unit_events(limit: str) -> list[dict[str, str]]:
     matches = ["_PID=1", "UNIT=etcd.service", *(f"MESSAGE_ID={each}" for each in (STARTING, STARTED, STOPPING, FAILED))]
-    flags = ["--quiet", f"--since=-{WINDOW_HOURS}h", "--output=json", "--output-fields=MESSAGE_ID,UNIT_RESULT"]
+    flags = ["--quiet", limit, "--output=json", "--output-fields=MESSAGE_ID,UNIT_RESULT"]
     text = output_of("journalctl", *flags, *matches, timeout_s=10, max_bytes=1 << 25)
     return [json.loads(line) for line in text.splitlines()]
 

@@ -12,7 +12,7 @@ from typing import Callable, Iterator
 
 import answers
 from cluster.certificates import serves_declared_leaf
-from cluster.etcd import LOCAL, members, running_version, status, versions
+from cluster.etcd import LOCAL, members, running_version, versions
 from cluster.exit_reasons import exited_as_removed, marked_as_removed
 from cluster.versions import series_of
 from errors import Unknown
@@ -44,11 +44,9 @@ LIVE.update({name: ETC / name for name in ("ca.pem", "kubernetes.pem")})
 
 def check(declared: Check) -> answers.CheckReport:
     found = {name: run_check(name, run, declared) for name, run in CHECKS.items()}
-    report: answers.CheckReport = {"differences": found, "cluster": "", "leader": "", "members": []}
+    report: answers.CheckReport = {"differences": found, "members": []}
     with suppress(Unknown):
         versions()
-        fields = status()
-        report["cluster"], report["leader"] = f"{fields['ClusterID']:x}", f"{fields['Leader']:x}"
         report["members"] = [str(member) for member in members()]
     return report
 

@@ -13,9 +13,9 @@ from backups.restore_records import RESTORED_FOR, restore_state
 from backups.revision import stored_revision
 from backups.status import LAST_FAILURE, backup_after_restore, is_timer_on, last_failure, last_good_backup
 from cluster import stop_lock
-from cluster.connections import probe_others
+from cluster.connections import drops_connections, probe_others
 from cluster.consistency import members_ahead
-from cluster.etcd import LOCAL, etcdctl, member_ids, status, versions
+from cluster.etcd import LOCAL, ask_all, etcdctl, member_ids, status, versions
 from cluster.exit_reasons import exited_on_unreadable_data
 from cluster.fsync import wal_fsync_times
 from cluster.live_member import own_status
@@ -25,13 +25,13 @@ from cluster.stop_rule import LockUnavailable
 from errors import Unknown, or_default
 from host import clock
 from host.config import linked_version
-from host.crashes import WINDOW_HOURS, are_crashes_acknowledged, recent_crashes
+from host.crashes import WINDOW_HOURS, are_crashes_acknowledged, clean_stop_time, recent_crashes
 from host.data_presence import has_data
 from host.disk import is_mounted
 from host.files import disk_use
 from host.openssl import expiry_of, issuer_expiry
 from host.paths import BOOT_MOUNT, BUCKET_RECORD, DATA_DIR, ETC
-from host.systemd import is_down
+from host.systemd import is_defragmenting, is_down
 from inputs import Declared
 from requests.reboot import BEGUN, reasons_to_reboot
 from requests.rollout import member_state
@@ -53,6 +53,8 @@ def report_status_with_probes(declared: Declared) -> answers.MemberStatus:
     if facts["state"] == "serving" and (reaches := or_null(lambda: probe_others(declared))):
         reached = {name: client_url(declared.peer_urls[name]) for name, ports in reaches.items() if ports["client"]}
         facts["reaches"] = reaches
+        closed = {declared.peer_urls[name]: name for name, ports in reaches.items() if ports["peer"] is False}
+        facts["droppedBy"] = [closed[url] for url, drops in ask_all(drops_connections, closed).items() if drops]
         facts["isBehind"] = or_null(lambda: members_ahead(reached, facts["revision"] or 0))
     return facts
 
@@ -63,20 +65,26 @@ def report_status(declared: Declared) -> answers.MemberStatus:
     running = None if state == "stopped" else or_null(lambda: versions().server)
     own = or_null(own_status) if running else None
     lock_holder, is_denied = read_lock() if state == "serving" else (None, False)
+    knows_leader = or_null(has_leader) if own and state == "unhealthy" else None
+    # Listing the alarms needs a leader, and would wait five seconds for one.
+    can_list_alarms = running and state != "no-quorum" and knows_leader is not False
     return {
+        "time": int(clock.now()),
         "state": state,
+        "stoppedAt": or_null(stopped_at) if state == "stopped" else None,
         "version": running or linked_version(),
         "memberIds": None if state == "stopped" else or_null(lambda: ids_by_name(declared)),
         "clusterId": own.cluster_id if own else None,
         "role": own.role if own else None,
-        "hasLeader": or_null(has_leader) if own and state == "unhealthy" else None,
+        "hasLeader": knows_leader,
         "revision": own.revision if own else None,
         "isBehind": None,
         "reaches": None,
+        "droppedBy": None,
         "sizeBytes": own.usage.size if own else None,
         "inUseBytes": own.usage.in_use if own else None,
         "quotaBytes": or_null(quota_in_use),
-        "alarms": or_null(alarms) if running and state != "no-quorum" else None,
+        "alarms": or_null(alarms) if can_list_alarms else None,
         "lockHolder": lock_holder,
         "isAccessDenied": is_denied,
         "walFsync": or_null(wal_fsync) if running else None,
@@ -92,6 +100,11 @@ def report_status(declared: Declared) -> answers.MemberStatus:
         "isRolledBack": or_null(is_rolled_back),
         "restore": restore_state(),
     }
+
+
+def stopped_at() -> Optional[int]:
+    """A defragmentation and a reboot stop etcd cleanly too, but they start it again by themselves."""
+    return None if is_defragmenting() or BEGUN.exists() else clean_stop_time()
 
 
 def has_leader() -> bool:

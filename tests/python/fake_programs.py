@@ -236,15 +236,17 @@ class Programs:
     def matching_entries(self, argv):
         """Matches on the same field are alternatives, and every field has to match."""
         flags, matches = parse(argv)
-        since = self.node.clock.time() - 3600 * int(re.fullmatch(r"-(\d+)h", flags["since"])[1])
+        hours = int(re.fullmatch(r"-(\d+)h", flags["since"])[1]) if "since" in flags else None
+        since = self.node.clock.time() - 3600 * hours if hours else 0
         fields = {match.partition("=")[0] for match in matches}
         shown = ["__REALTIME_TIMESTAMP", *flags["output-fields"].split(",")]
-        return "".join(
+        lines = [
             json.dumps({name: entry[name] for name in shown if name in entry}) + "\n"
             for entry in self.node.systemd_journal
             if int(entry["__REALTIME_TIMESTAMP"]) >= since * 1_000_000
             and all(f"{field}={entry.get(field)}" in matches for field in fields)
-        )
+        ]
+        return "".join(lines[-int(flags.get("lines", 0)) :])
 
     def ip(self, _rule, verb, _pref, priority, *rule):
         rules = self.node.routing_rules

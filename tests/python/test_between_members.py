@@ -94,3 +94,14 @@ def test_a_timeout_is_reported_and_not_repeated(node, cluster):
 def test_a_missing_root_role_is_named(node, cluster):
     cluster.role = "none"
     assert "root role" in hashed(node)["failures"]["controller-0"]
+
+
+@pytest.mark.parametrize("error, expected", [(ConnectionRefusedError, []), (socket.timeout, ["controller-2"])])
+def test_a_stopped_member_refuses_connections_unless_the_path_drops_them(node, cluster, monkeypatch, error, expected):
+    cluster[2].stop()
+
+    def connect(*_, **__):
+        raise error
+
+    monkeypatch.setattr(socket, "create_connection", connect)
+    assert probed(node)["droppedBy"] == expected

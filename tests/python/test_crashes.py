@@ -1,4 +1,4 @@
-"""Which entries of systemd's journal a controller reports as crashes."""
+"""Which entries of systemd's journal a controller reports as crashes and as clean stops."""
 
 import pki
 import pytest
@@ -62,3 +62,27 @@ def test_crashes_are_reported_for_a_day_with_the_time_and_cause_of_the_last(node
 def test_a_journal_that_cannot_be_read_does_not_pass_for_an_empty_one(node):
     node.before_call("journalctl", lambda: (1, "", "Failed to open journal\n"))
     assert node.status()["crashes"] is None
+
+
+STOPS = {
+    "systemctl stop": ([START, STOP], True),
+    "a stop that had to kill etcd": ([START, FAILED_STOP], False),
+    "a crash": ([START, CRASH], False),
+    "a stop before it was ready": ([START, CRASH, "starting", STOP], False),
+    "a start that the guard refused": ([START, STOP, "starting"], False),
+    "an exit that nobody asked for": ([START, "succeeded"], False),
+}
+
+
+@pytest.mark.parametrize("history, is_clean", STOPS.values(), ids=STOPS)
+def test_only_a_clean_stop_is_reported_with_its_time_however_old(node, history, is_clean):
+    node.etcd.stop()
+    log(node, *history, hours_ago=72)
+    assert node.status()["stoppedAt"] == (pki.START - 72 * HOUR if is_clean else None)
+
+
+def test_a_stop_for_a_defragmentation_is_not_reported(node):
+    node.etcd.stop()
+    log(node, START, STOP)
+    node.unit_properties["etcd-defrag"] = {"SubState": "running"}
+    assert node.status()["stoppedAt"] is None

@@ -41,6 +41,16 @@ def test_a_member_that_only_reaches_the_client_ports_is_unhealthy_and_reports_th
     assert (report["state"], report["hasLeader"]) == ("unhealthy", False)
 
 
+def test_a_member_without_a_leader_does_not_wait_for_the_list_of_alarms(node, monkeypatch):
+    monkeypatch.setattr(type(node.etcd), "has_quorum", False)
+    node.before_call("alarm list", lambda: pytest.fail("it asked for the alarms"))
+    assert node.status()["alarms"] is None
+
+
+def test_a_controller_reports_its_time(node):
+    assert node.status()["time"] == int(node.clock.time())
+
+
 def test_a_failed_backup_is_reported_with_the_time_of_its_record(node):
     node.write("/var/lib/etcd-node/newest-backup", "backups")
     assert node.status()["backups"]["failureTime"] is None

@@ -3,6 +3,7 @@
 
 import { join } from "node:path";
 import execa from "execa";
+import type { StatusReport } from "../../cli/status/report";
 import type { VerifyReport } from "../../cli/verify/report";
 import { Backups } from "../e2e/harness/backups";
 import { controllers } from "../e2e/harness/cluster";
@@ -10,12 +11,10 @@ import { untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
 import { bootAsProduction } from "../e2e/harness/production";
 import { mustType } from "../e2e/harness/typePage";
-import { firstCommand } from "./firstCommand";
 import { ANSWERS_DIR, BASE } from "./recording";
-import { STATES, type Visit } from "./states";
+import { STATES, STATES_OF_FIVE, UNREPAIRED, type Visit } from "./states";
 
-const HOSTS = controllers(3);
-const ALL = Object.keys(STATES);
+const ALL = Object.keys({ ...STATES, ...STATES_OF_FIVE });
 
 function visitOf(name: string, lab: Lab, backups: Backups): Visit {
   let report: VerifyReport | undefined;
@@ -36,9 +35,16 @@ function visitOf(name: string, lab: Lab, backups: Backups): Visit {
       console.log(`verify: ${report.findings.map(({ id }) => id).join(", ") || "no findings"}`);
     },
     async followVerify() {
-      const command = firstCommand(report?.findings.map(({ fix }) => fix) ?? []);
+      const command = report?.findings.find((finding) => finding.command)?.command;
       if (!command) throw new Error("verify has printed no command");
       await type(command);
+    },
+    async followStatus() {
+      const { nextCommand }: StatusReport = JSON.parse(
+        (await lab.run("tool", "status", "--format=json")).stdout,
+      );
+      if (!nextCommand) throw new Error("status has printed no command");
+      await type(nextCommand);
     },
   };
 }
@@ -49,19 +55,26 @@ async function main(names: readonly string[]): Promise<void> {
     throw new Error(`unknown state ${unknown.join(", ")}; choose from ${ALL.join(", ")}`);
   if (names.includes(BASE))
     throw new Error(`the other recordings build on ${BASE}; give no name to record all`);
+  await recordOn(3, STATES, names);
+  await recordOn(5, STATES_OF_FIVE, names);
+}
+
+async function recordOn(count: number, states: typeof STATES, names: readonly string[]): Promise<void> {
+  const chosen = Object.entries(states).filter(([name]) => names.length === 0 || names.includes(name));
+  if (chosen.length === 0) return;
+  const hosts = controllers(count);
   const lab = new Lab();
   const backups = new Backups(lab);
   try {
     await bootAsProduction(lab, backups);
-    await lab.mustUp();
-    for (const [name, visit] of Object.entries(STATES)) {
-      if (names.length > 0 && !names.includes(name)) continue;
+    await lab.mustUp({ controllerCount: String(count) });
+    for (const [name, visit] of chosen) {
       console.log(`\n${name}`);
       await visit(visitOf(name, lab, backups));
-      if (name === ALL.at(-1)) break;
-      for (const host of HOSTS) await untilWell(lab, host);
+      if (name === UNREPAIRED) break;
+      for (const host of hosts) await untilWell(lab, host);
       // The hourly backup follows the real clock, so it can fail during an outage.
-      await backups.retryFailed(HOSTS);
+      await backups.retryFailed(hosts);
       await lab.must("verify");
       console.log("The cluster is healthy, and verify passes.");
     }

@@ -9,6 +9,7 @@ import { untilWell } from "../e2e/harness/faults";
 import type { Lab } from "../e2e/harness/lab";
 import { filledIn, manualBlock } from "../manual/blocks";
 import { editDatabase } from "../soak/harness/damage";
+import { expireCertificates } from "./expireCertificates";
 
 export interface Visit {
   readonly lab: Lab;
@@ -17,6 +18,8 @@ export interface Visit {
   record(programs?: string): Promise<void>;
   /** Types the first command that the recorded `verify` has printed. */
   followVerify(): Promise<void>;
+  /** Runs `status`, and types its next command. */
+  followStatus(): Promise<void>;
   /** Types commands from the manual. */
   type(block: string): Promise<void>;
 }
@@ -39,25 +42,38 @@ async function untilExited(lab: Lab): Promise<void> {
 }
 
 function majorityStopped(...hosts: string[]) {
-  return async ({ lab, record, followVerify, type }: Visit) => {
+  return async ({ lab, record, followVerify, followStatus, type }: Visit) => {
     await stopEtcd(lab, ...hosts);
     await record();
     await followVerify();
-    for (const host of hosts) await type(forMember(host, manualBlock("start-etcd-for-quorum")));
+    for (const [index, host] of hosts.entries()) {
+      if (index === 1) await followStatus();
+      if (index === 2) await type(forMember(host, manualBlock("start-etcd-for-quorum")));
+      // The second member to run brings the quorum back.
+      if (HOSTS.length - hosts.length + index > 0) await untilWell(lab, host);
+    }
   };
 }
 
+type States = Readonly<Record<string, (visit: Visit) => Promise<void>>>;
+
 /** Each begins and ends with a healthy cluster, except for the last. Crashes are reported for a day, so they come late. */
-export const STATES: Readonly<Record<string, (visit: Visit) => Promise<void>>> = {
+export const STATES: States = {
   healthy: ({ record }) => record(),
 
   "login-expired": ({ record }) => record(join(__dirname, "expiredLogin")),
 
-  async "member-stopped"({ lab, record, followVerify, type }) {
+  async "iap-role-missing"({ lab, record }) {
+    await lab.setTunnels({ startMs: 0, isRefused: true });
+    await record();
+    // This is the lab's form of the grant that the advice asks for.
+    await lab.setTunnels({ startMs: 0 });
+  },
+
+  async "member-stopped"({ lab, record, followVerify }) {
     await stopEtcd(lab, HOST);
     await record();
     await followVerify();
-    await type(forMember(HOST, manualBlock("start-etcd")));
   },
 
   async "member-frozen"({ lab, record, followVerify, type }) {
@@ -123,6 +139,19 @@ export const STATES: Readonly<Record<string, (visit: Visit) => Promise<void>>> =
     await up.ended;
   },
 
+  async "certificates-expired"({ lab, record, followVerify }) {
+    await expireCertificates(lab, HOSTS);
+    await record();
+    await followVerify();
+  },
+
+  async "write-ahead-logs-deleted"({ lab, record, followVerify, followStatus }) {
+    for (const host of HOSTS) await lab.onHost(host, "sh", "-c", "rm /var/lib/etcd/member/wal/*.wal");
+    await record();
+    await followVerify();
+    for (const _ of HOSTS.slice(1)) await followStatus();
+  },
+
   async "member-stopped-by-edited-file"({ lab, record, followVerify }) {
     await stopEtcd(lab, HOST);
     await lab.onHost(HOST, "sh", "-c", "echo ETCD_HEARTBEAT_INTERVAL=fast >>/etc/etcd/etcd.env");
@@ -176,3 +205,22 @@ export const STATES: Readonly<Record<string, (visit: Visit) => Promise<void>>> =
     await record();
   },
 };
+
+/** These begin and end with a healthy cluster of five members. */
+export const STATES_OF_FIVE: States = {
+  async "two-of-five-without-data"({ lab, record, followVerify }) {
+    for (const host of ["controller-1", "controller-3"]) await lab.must("wipe", host);
+    await untilWell(lab, "controller-0");
+    // systemd tries to start etcd once more, and the start guard refuses.
+    for (const host of ["controller-1", "controller-3"])
+      while (
+        (await lab.onHost(host, "systemctl", "show", "etcd", "-p", "SubState")) === "SubState=auto-restart"
+      )
+        await sleep(200);
+    await record();
+    await followVerify();
+  },
+};
+
+/** The one state that is not repaired. */
+export const UNREPAIRED = "cluster-split";

@@ -71,7 +71,7 @@ test("with a member down, status names it and defrag stops no other member", asy
   const screen = await status(
     1,
     "The cluster accepts writes. 2 of 3 members are healthy.",
-    /^Next: .* journalctl /,
+    /^Next: .* systemctl start /,
   );
   expect(screen).toMatch(/^controller-1 +[\da-f]{12,} +stopped /m);
   expect(await tool(1, "defrag", "--yes")).toContain("controller-1 is not healthy");

@@ -42,8 +42,6 @@ function orError(run: () => string): string {
 function verifyReport(value: string): string {
   const said = JSON.stringify({
     differences: { VM: [["wrong-vm", value, value, value]] },
-    cluster: "",
-    leader: value,
     members: [value],
   });
   const backups = { last: value, failure: value, ageSeconds: 0, isTimerOn: true };

@@ -16,6 +16,12 @@ export type Flaw = "expired" | "wrong CA";
  * kills etcd so that systemd restarts it with the bad one.
  */
 export async function layBadCertificate(lab: Lab, host: string, flaw: Flaw): Promise<void> {
+  await overwriteCertificate(lab, host, flaw);
+  await lab.onHost(host, "systemctl", "kill", "-s", "KILL", "etcd");
+}
+
+/** Returns the bad certificate. A running etcd serves it from its next handshake on, and keeps its connections. */
+export async function overwriteCertificate(lab: Lab, host: string, flaw: Flaw): Promise<string> {
   const { cert, key } = await badCertificate(lab, host, flaw);
   const lay = (file: string, pem: string) =>
     lab.onHost(
@@ -26,7 +32,7 @@ export async function layBadCertificate(lab: Lab, host: string, flaw: Flaw): Pro
     );
   await lay("kubernetes.pem", cert);
   await lay("kubernetes-key.pem", key);
-  await lab.onHost(host, "systemctl", "kill", "-s", "KILL", "etcd");
+  return cert;
 }
 
 async function badCertificate(lab: Lab, host: string, flaw: Flaw): Promise<{ cert: string; key: string }> {

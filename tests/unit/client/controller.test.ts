@@ -151,7 +151,7 @@ test.each<[string, () => SshController, string]>([
   ["another host key", () => controller({ hostKey: OTHER_KEY.public }), "host-key"],
   ["a refused login", () => controller({ user: "stranger" }), "key-refused"],
   ["a closed port", () => controller({}, { Port: String(CLOSED_PORT) }), "port-closed"],
-  ["a missing gcloud", () => controller({}, { ProxyCommand: "/nowhere/gcloud" }), "tunnel"],
+  ["a missing gcloud", () => controller({}, { ProxyCommand: "/nowhere/gcloud" }), "no-gcloud"],
   ["a bastion with another host key", () => controller(bastion({ hostKey: OTHER_KEY.public })), "bastion"],
   ["a bastion that refuses the login", () => controller(bastion({ user: "stranger" })), "bastion"],
   ["a bastion with a closed port", () => controller(bastion({ port: CLOSED_PORT })), "bastion"],
@@ -206,7 +206,7 @@ test.each([
   ["ssh: connect to host 10.240.0.10 port 22: No route to host", "timeout"],
   [`${IAP} [4003: 'failed to connect to backend'].`, "timeout"],
   [`${IAP} [4047: 'Failed to lookup instance'].`, "timeout"],
-  [`${IAP} [4033: 'not authorized'].`, "tunnel"],
+  [`${IAP} [4033: 'not authorized'].`, "iap-denied"],
 ])("%s is the reason given, with the kind %s", (message, kind) => {
   const stderr = `${message}\r\nConnection closed by UNKNOWN port 65535\r\n`;
   expect(sshFailure(stderr, {})).toMatchObject({ kind, message });

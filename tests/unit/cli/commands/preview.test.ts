@@ -148,11 +148,8 @@ describe("the warnings after the verdict", () => {
     ]);
   });
 
-  test.each<[string, FakeMember]>([
-    ["for a healthy cluster", {}],
-    ["on a machine without SSH access", "lost"],
-  ])("are empty %s, and Google is not asked", async (_, member) => {
-    expect(await warningsFor(member, member, member)).toEqual([]);
+  test("are empty for a healthy cluster, and Google is not asked", async () => {
+    expect(await warningsFor({}, {}, {})).toEqual([]);
     expect(read).not.toHaveBeenCalled();
   });
 });

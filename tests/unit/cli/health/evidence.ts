@@ -21,7 +21,9 @@ export function backupAt(hoursAgo: number, source = "controller-0", folder = "gs
 
 /** How a cluster differs from three healthy members without backups. */
 export interface Situation
-  extends Partial<Pick<Evidence, "now" | "target" | "recordedExpiry" | "pendingPhases" | "unchecked">> {
+  extends Partial<
+    Pick<Evidence, "now" | "target" | "recordedExpiry" | "replacedExpiry" | "pendingPhases" | "unchecked">
+  > {
   readonly members?: readonly FakeMember[];
   /** What Google says, by the member's index. */
   readonly machines?: Readonly<Record<number, Partial<Machine>>>;
@@ -73,6 +75,8 @@ export function evidenceOf(situation: Situation = {}): Evidence {
       contents: typeof bucket === "string" ? bucket : bucket.map(stored),
     },
     recordedExpiry: situation.recordedExpiry ?? {},
+    replacedExpiry: situation.replacedExpiry ?? {},
+    clockAheadMs: 0,
     joins,
     pendingPhases: situation.pendingPhases ?? [],
     restore: restoreProgress({

@@ -101,7 +101,7 @@ describe("the cluster", () => {
   });
 
   test("that is split has one fix in verify: to save the data of every part", () => {
-    const alone = report({ leader: "1", members: MEMBER_LIST.split("\n").slice(1, 2) });
+    const alone = report({ members: MEMBER_LIST.split("\n").slice(1, 2) });
     const { findings } = verified({ members: [LEADER, ALONE, {}], reports: [report(), alone, report()] });
     expect(findings.map(({ id }) => id)).toEqual(["cluster-split", "member-list-differs", "leader-differs"]);
     expect(findings[0]?.found).toContain("controller-1 leads a cluster of 1;");

@@ -1,6 +1,6 @@
 import { assess } from "../../../../cli/health/health";
 import type { FakeMember } from "../commands/fakeControllers";
-import { evidenceOf, NO_QUORUM, STOPPED } from "./evidence";
+import { ALL_GONE, evidenceOf, NO_QUORUM, STOPPED } from "./evidence";
 
 const SSH = "npx --no etcd-on-gce ssh --stack prod controller-1 sudo";
 const UNREADABLE = { ...STOPPED, data: "unreadable" } as const;
@@ -39,6 +39,47 @@ test("unmounted disks are mounted, not restored, even if they are a majority", (
 
 test("a new VM has no etcd to start, so Pulumi mounts its disk", () => {
   expect(judged({}, { ...UNMOUNTED, version: "" }, {}).nextCommand).toBe("pulumi up --refresh --stack prod");
+});
+
+describe("of five members", () => {
+  const BLANK = { ...STOPPED, data: "absent" } as const;
+  const REMOVE = "npx --no etcd-on-gce etcdctl --stack prod --on controller-0 member remove";
+  const BOTH = "--replace '**::member-1-converge' --replace '**::member-2-converge'";
+
+  test.each<[string, FakeMember, string]>([
+    ["has lost its data too", BLANK, BOTH],
+    ["was rolled back", { ...STOPPED, isRolledBack: true }, BOTH],
+    ["has lost its VM and its disk", "lost", "--replace '**::member-1-converge' --refresh"],
+  ])("one without data is removed together with another that %s", (_, other, flags) => {
+    const machines = other === "lost" ? { 2: ALL_GONE } : {};
+    const { nextCommand } = assess(evidenceOf({ members: [{}, BLANK, other, {}, {}], machines }));
+    expect(nextCommand?.split(" && ")).toEqual([
+      `${REMOVE} ffed16798470cab5`,
+      `${REMOVE} 3a57933972cb5131`,
+      `pulumi up ${flags} --stack prod`,
+    ]);
+  });
+
+  test("two that have been removed already only have to join", () => {
+    const healthy = { memberIds: { "controller-0": "1", "controller-3": "4", "controller-4": "5" } };
+    expect(judged(healthy, BLANK, BLANK, healthy, healthy).nextCommand).toBe(
+      `pulumi up ${BOTH} --stack prod`,
+    );
+  });
+
+  test("one without data waits for another that is only stopped", () => {
+    expect(judged({}, BLANK, STOPPED, {}, {}).nextCommand).toContain("controller-2 sudo journalctl");
+  });
+});
+
+test("the only member saves its data if its write-ahead log is gone, because it cannot rejoin", () => {
+  expect(judged({ data: "absent" }).nextCommand).toMatch(/ backup .* --output /);
+});
+
+test("a disk that was unmounted under a running etcd is reported", () => {
+  expect(judged({}, { data: "unknown", dataDisk: null }, {}).findings).toMatchObject([
+    { id: "data-disk-unmounted" },
+  ]);
 });
 
 describe("a controller that a failed run has added", () => {

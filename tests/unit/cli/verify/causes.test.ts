@@ -23,8 +23,6 @@ function silent(differences: CheckReport["differences"] = {}): CheckReport {
       version: [["check-failed", "version", "an answer", "curl failed"]],
       ...differences,
     },
-    cluster: "",
-    leader: "",
     members: [],
   });
 }
@@ -102,7 +100,7 @@ test("the first command is the next one of status, although a full database is m
 test("a split is reported while a member is stopped, with only the IDs that were reported", () => {
   const { findings } = verified({
     members: [{}, STOPPED, { clusterId: "1" }],
-    reports: [report(), silent(), report({ cluster: "1" })],
+    reports: [report(), silent(), report()],
   });
   expect(findings).toMatchObject([
     { id: "cluster-split" },
@@ -117,7 +115,7 @@ test("a split is reported while a member is stopped, with only the IDs that were
 
 test("a member list that is reported without a quorum is still compared", () => {
   const members = [...report().members, "aaaa, unstarted, , https://10.240.0.13:2380, , false"];
-  const reports = [report({ members, leader: "0" }), silent(), silent()];
+  const reports = [report({ members }), silent(), silent()];
   expect(shown({ members: [NO_QUORUM, STOPPED, STOPPED], reports })).toContain(
     "member-list-differs controller-0",
   );
@@ -277,5 +275,8 @@ test("the fix for an added metadata key begins with its removal", () => {
     { items: [{ key: "shutdown-script", value: "x" }] },
     "REFRESH",
   );
-  expect(difference?.advice).toMatch(/^Run `REFRESH`, which removes the key\. .*vmMetadata/);
+  expect(difference).toMatchObject({
+    command: "REFRESH",
+    advice: expect.stringMatching(/^That run removes the key\. .*vmMetadata/),
+  });
 });

@@ -1,5 +1,5 @@
 import type { CheckReport } from "../../../../client/requests";
-import { STOPPED } from "../health/evidence";
+import { NO_QUORUM, STOPPED } from "../health/evidence";
 import { differing, MEMBER_LIST, report, stackExport } from "./cluster";
 import { verified } from "./verified";
 
@@ -17,6 +17,8 @@ test("a node's difference keeps its ID, and gets a manual fix only where the pha
       declared: "active",
       found: "failed",
       fix: "pulumi up --replace '**::member-1-install' --stack prod",
+      command: "pulumi up --replace '**::member-1-install' --stack prod",
+      deploys: true,
       isReminder: false,
       isConsequence: false,
     },
@@ -113,15 +115,19 @@ test("a member that has renamed itself is drift, whether before or after the las
 });
 
 test.each([
-  ["cluster", "1", "cluster ID"],
-  ["leader", "1", "leader"],
-])("members that report a different %s (%j) are not one cluster", (fact, value, what) => {
-  expect(found(report({ [fact]: value }))).toMatchObject([{ where: "cluster", check: "one cluster", what }]);
+  ["cluster ID", { clusterId: "1" }],
+  ["leader", { role: "leader" as const }],
+])("members that report a different %s are not one cluster", (what, member) => {
+  expect(verified({ members: [{ role: "leader" }, member, {}] }).findings).toMatchObject([
+    { id: "cluster-split" },
+    { where: "cluster", check: "one cluster", what, isConsequence: true },
+  ]);
 });
 
 test("having no leader is drift, even though all members agree", () => {
-  const reports = Array(3).fill(report({ leader: "0" }));
-  expect(verified({ reports }).findings).toMatchObject([{ where: "cluster", what: "leader" }]);
+  const members = Array(3).fill({ ...NO_QUORUM, state: "unhealthy", hasLeader: false });
+  const { hasDrift, findings } = verified({ members });
+  expect([hasDrift, findings[0]?.id]).toEqual([true, "no-quorum"]);
 });
 
 test.each([

@@ -99,8 +99,6 @@ export function stackExport(
 export function report(changed: Partial<CheckReport> = {}): CheckReport {
   return {
     differences: Object.fromEntries(checksWhere(({ by }) => by === "node").map((check) => [check, []])),
-    cluster: "ef37ad9dc622abac",
-    leader: IDS[1] as string,
     members: MEMBER_LIST.split("\n"),
     ...changed,
   };

@@ -88,9 +88,9 @@ test("a slow disk does not fail it", () => {
 });
 
 test("a cluster-wide difference marks every column and points to the docs", () => {
-  const { text } = verified({ reports: [report(), report(), report({ cluster: "1" })] });
+  const { text } = verified({ members: [{}, {}, { clusterId: "1" }] });
   expect(text).toMatch(row("one cluster", "DRIFT DRIFT DRIFT"));
-  expect(text).toContain("fix:      see docs/operate/repairs.md#a-split-cluster");
+  expect(text).toMatch(/fix: .* docs\/operate\/repairs.md#a-split-cluster/);
 });
 
 test("a controller that does not answer is not shown as drift", () => {
@@ -151,16 +151,14 @@ describe("certificates", () => {
   });
 
   test("a replaced client certificate is due until the old one expires, and is not drift", () => {
-    const state = stackExport();
-    const replacedCertificateExpiry = { "etcd-client": "2030-01-20T00:00:00Z" };
-    Object.assign(state.deployment.resources[0]?.outputs ?? {}, { replacedCertificateExpiry });
-    const before = verified({ state });
+    const replacedExpiry = { "etcd-client": "2030-01-20T00:00:00Z" };
+    const before = verified({ replacedExpiry });
     expect(before.hasDrift).toBe(false);
-    expect(before.text).toMatch(/^API servers +due.*expires at 2030-01-20T00:00:00Z/ms);
-    expect(verified({ state, now: new Date("2030-01-20T01:00:00Z") }).text).toMatch(
-      /stopped working at .*\n.* API servers now/,
+    expect(before.text).toMatch(/^API servers +due.*expires in 18 days, at 2030-01-20 00:00:00 UTC/ms);
+    expect(verified({ replacedExpiry, now: new Date("2030-01-20T01:00:00Z") }).text).toMatch(
+      /stopped working at .*\n.* caCertPem now/,
     );
-    expect(verified({ state, now: new Date("2030-02-01") }).findings).toEqual([]);
+    expect(verified({ replacedExpiry, now: new Date("2030-02-01") }).findings).toEqual([]);
   });
 });
 
