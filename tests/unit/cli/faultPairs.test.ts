@@ -1,0 +1,103 @@
+import { EditedAnswers, NAMES } from "../../screens/editedAnswers";
+import { FAULTS, type Fault } from "../../screens/faults";
+import { capturedOutput } from "./commands/fakeControllers";
+
+// The screens in tests/screens have one fault each. This test has every pair, on one member and on two.
+
+const printed = capturedOutput();
+beforeEach(() => jest.useFakeTimers());
+afterEach(() => jest.useRealTimers());
+
+type Placed = Fault & { readonly title: string; readonly member: string };
+
+const on = (member: string): Placed[] =>
+  Object.entries(FAULTS).map(([title, fault]) => ({ ...fault, title, member }));
+const isDown = ({ leaves }: Fault) => leaves === "down" || leaves === "silent";
+const isSilent = ({ leaves }: Fault) => leaves?.startsWith("silent");
+
+/** A member is in only one state, and a controller that does not answer shows nothing else. */
+function canShareMember(a: Fault, b: Fault): boolean {
+  if (isSilent(a) || isSilent(b)) return false;
+  return !a.leaves || !b.leaves || (a.leaves === "serving" && b.leaves === "serving");
+}
+
+const CASES = on("controller-1").flatMap((a, index) =>
+  [
+    [a],
+    ...on("controller-1")
+      .filter((b, other) => other > index && canShareMember(a, b))
+      .map((b) => [a, b]),
+    ...on("controller-2").map((b) => [a, b]),
+  ].map(
+    (faults) => [faults.map(({ title, member }) => `${member}: ${title}`).join(", and "), faults] as const,
+  ),
+);
+
+function answersWith(faults: readonly Placed[]): EditedAnswers {
+  const answers = new EditedAnswers();
+  for (const { apply, member } of faults) apply(answers, member);
+  if (faults.filter(isDown).length === 2) answers.cutOff("controller-0", "no-quorum");
+  return answers;
+}
+
+/** Whether the other fault hides this one. */
+function isHidden(fault: Placed, faults: readonly Placed[]): boolean {
+  // The parts of a split cluster differ anyway.
+  if (fault.gives === "data-differs" && faults.some(({ gives }) => gives === "cluster-split")) return true;
+  const notServing = faults.filter(({ leaves }) => leaves && leaves !== "serving");
+  return NAMES.length - notServing.length < (fault.needsServing ?? 0);
+}
+
+/** The positions of the findings with these IDs that concern this member. */
+function positions(
+  places: readonly (readonly [string, string])[],
+  ids: readonly string[],
+  member: string,
+): number[] {
+  return places.flatMap(([id, where], index) =>
+    ids.includes(id) && [member, "cluster"].includes(where) ? index : [],
+  );
+}
+
+test.each(CASES)("%s", async (_, faults) => {
+  const { status, verify, statusText } = await answersWith(faults).runBoth(printed);
+  const ofStatus = status.notices.map(({ id, member }) => [id, member ?? "cluster"] as const);
+  const ofVerify = verify.findings.map(({ id, where }) => [id, where] as const);
+  const isSplit = faults.some(({ gives }) => gives === "cluster-split");
+  const hasQuorum = faults.filter(isDown).length < 2;
+
+  for (const fault of faults.filter((each) => !isHidden(each, faults))) {
+    const { gives, causes = [], member, onlyVerifySees } = fault;
+    if (!onlyVerifySees) expect(statusText).not.toContain("Nothing needs attention");
+    for (const places of onlyVerifySees ? [ofVerify] : [ofStatus, ofVerify]) {
+      // A finding about the paths or the data of two members can name either of them.
+      const [position = -1] =
+        fault.needsServing === 2
+          ? [places.findIndex(([id]) => id === gives)]
+          : positions(places, [gives], member);
+      expect({ gives, places, isReported: position >= 0 }).toMatchObject({ isReported: true });
+      // Nothing may be changed in a split cluster, so there the order of the rest says nothing.
+      if (isSplit && gives !== "cluster-split") continue;
+      const isEarlier = positions(places, causes, member).every((later) => later > position);
+      expect({ gives, places, isEarlier }).toMatchObject({ isEarlier: true });
+    }
+  }
+
+  const [first] = status.notices;
+  const [firstOfVerify] = verify.findings;
+  const unseen = faults.find(({ gives, onlyVerifySees }) => onlyVerifySees && gives === firstOfVerify?.id);
+  const mayComeFirst =
+    unseen && (!first || first.severity === "reminder" || unseen.causes?.includes(first.id));
+  // Only `verify` has the hashes that show which member's data to keep, so the first step of `status` is to run it.
+  if (first?.command?.includes("etcd-on-gce verify")) expect(firstOfVerify?.id).toBe(first.id);
+  else if (!mayComeFirst) expect(firstOfVerify?.fix).toBe(first?.fix);
+  if (first?.command) expect(status.nextCommand).toBe(first.command);
+
+  if (!hasQuorum) expect(status.acceptsWrites).toBe(false);
+  if (isSplit) {
+    expect([first?.id, status.nextCommand]).toEqual(["cluster-split", null]);
+    expect(
+      verify.findings.filter(({ fix }) => /pulumi up --|systemctl start|likely cause/.test(fix)),
+    ).toEqual([]);
+  }
+});
