@@ -2,6 +2,18 @@ const HEADER = "# Where this stack is. Source this file in each new shell, befor
 const SSH_AGENT = `# Pulumi fails on an SSH agent that does not answer, and needs none.
 ssh-add -l >/dev/null 2>&1 || [ $? = 1 ] || unset SSH_AUTH_SOCK
 `;
+/**
+ * Pulumi re-encrypts the state with whatever key the stack's file names, and writes a passphrase into that file when
+ * someone accepts its offer to create a stack. If it cannot read the passphrase's file, it fails instead of prompting.
+ * A passphrase that the user has set is kept, because another stack may need it in the same shell.
+ */
+const BLOCK_PASSPHRASE = `# This stack has a KMS key. These lines keep Pulumi from replacing it with an empty passphrase, or prompting for one.
+[ -n "\${PULUMI_CONFIG_PASSPHRASE-}" ] || unset PULUMI_CONFIG_PASSPHRASE
+[ -s "\${PULUMI_CONFIG_PASSPHRASE_FILE-}" ] || export PULUMI_CONFIG_PASSPHRASE_FILE=/dev/null/no-passphrase--see-troubleshooting.md
+`;
+const ALLOW_PASSPHRASE = `# The env file of a stack with a KMS key turns off Pulumi's prompt for a passphrase. This turns it on again.
+case \${PULUMI_CONFIG_PASSPHRASE_FILE-} in /dev/null/*) unset PULUMI_CONFIG_PASSPHRASE_FILE ;; esac
+`;
 
 /** The value that an env file exports, without quotes. */
 export function exported(text: string, name: string): string | undefined {
@@ -22,4 +34,11 @@ export function withExports(text: string, values: Readonly<Record<string, string
     result = pattern.test(result) ? result.replace(pattern, () => line) : `${result}${line}\n`;
   }
   return text ? result : result + SSH_AGENT;
+}
+
+/** Adds the lines about passphrases that suit the stack's key, and removes those for the other kind of key. */
+export function withPassphraseLines(text: string, hasKmsKey: boolean): string {
+  const rest = text.replace(hasKmsKey ? ALLOW_PASSPHRASE : BLOCK_PASSPHRASE, "");
+  const wanted = hasKmsKey ? BLOCK_PASSPHRASE : ALLOW_PASSPHRASE;
+  return rest.includes(wanted) ? rest : rest + wanted;
 }

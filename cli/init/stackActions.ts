@@ -1,7 +1,7 @@
 import { shellQuote } from "../../core/controller/shell";
 import type { Action } from "./action";
 import { secretsProviderOf } from "./backend";
-import { withExports } from "./envFile";
+import { withExports, withPassphraseLines } from "./envFile";
 import type { Goal } from "./goal";
 
 /** The roles on the bucket and the key have only just been granted. */
@@ -32,12 +32,13 @@ export function stackActions(
         { PULUMI_BACKEND_URL: shellQuote(backend.backendUrl) };
   const pulumi = [...Object.entries(variables).map((pair) => pair.join("=")), "pulumi"].join(" ");
   const isDefaultBucket = variables.PULUMI_BACKEND_URL === `gs://${project}-pulumi`;
-  const env = withExports(local.envFile, {
+  const located = withExports(local.envFile, {
     PROJECT: project,
     REGION: settings.region,
     ...variables,
     ...(isDefaultBucket ? { PULUMI_BACKEND_URL: '"gs://$PROJECT-pulumi"' } : {}),
   });
+  const env = withPassphraseLines(located, "bucket" in backend);
   const changed = (namespace: string, now: Readonly<Record<string, unknown>>, wanted: object) =>
     Object.entries(wanted).flatMap(([name, value]) =>
       now[name] === value ? [] : `${namespace}:${name}=${value}`,

@@ -50,13 +50,16 @@ export function keyMismatch(exported: string, target: Target): KeyMismatch | und
 
   const file = relative(".", path);
   const onStack = { ...target, stack: target.stack ?? name.stack };
+  const hasPassphrase = [inFile, inState].includes("a passphrase");
   const fixes = [
-    [inFile, inState].includes("a passphrase") &&
+    hasPassphrase &&
       "A passphrase may be empty: anyone who can read a state that is or was under it then has the private keys.",
     `To keep the state's key, get the right version of ${file} from Git, or ${editFor(inState, onStack)}.`,
     inFile
       ? `To keep the file's key, re-encrypt the state: \`${reEncryptCommand(stackUrn, onStack)}\`.`
       : "If you give Pulumi another file with --config-file, give it to preview, guard and verify too.",
+    hasPassphrase &&
+      "The env file of a stack with a KMS key turns off the prompt for a passphrase. If you need the passphrase, export PULUMI_CONFIG_PASSPHRASE after you source that file.",
   ];
   return {
     file,

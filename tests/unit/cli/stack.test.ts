@@ -208,6 +208,7 @@ describe("with another key in the stack's file", () => {
         `${KEY_URL} and encryptedkey Zmlyc3Q=\n  the file has  a passphrase\n`,
       );
       expect(stdout + stderr).toMatch(/may be empty.*\nTo keep the state's key.*\nTo keep the file's key/);
+      expect(stdout + stderr).toContain("export PULUMI_CONFIG_PASSPHRASE after you source");
     },
   );
 

@@ -1,0 +1,83 @@
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { goalOf } from "../../../cli/init/goal";
+import { readLocalProject } from "../../../cli/init/localProject";
+import { stackActions } from "../../../cli/init/stackActions";
+import type { ListedStack } from "../../../cli/init/stacks";
+import { needs } from "../../needs";
+import { SHIPPED_STACKS } from "../../stacks";
+import { ROOT } from "../repository";
+
+const PROJECT = "my-dev-project";
+const local = { ...readLocalProject(ROOT, "new"), envFile: "" };
+const shipped = (stack: string) => readFileSync(join(SHIPPED_STACKS, `Pulumi.${stack}.env`), "utf8");
+const EARLIER_FILE = `export PROJECT=${PROJECT}\nexport PULUMI_BACKEND_URL="gs://$PROJECT-pulumi"\nexport MINE=kept\n`;
+const WITH_PASSPHRASE: ListedStack = {
+  name: "new",
+  backendUrl: "file:///state",
+  resources: 1,
+  isInPulumiCloud: false,
+};
+
+/** The text of the env file after `init`. The stack has a KMS key unless `ownStack` is given. */
+function afterInit(envFile: string, ownStack?: ListedStack): string {
+  const actions = stackActions(goalOf({ ...local, envFile }, { project: PROJECT }, ownStack), 1, undefined);
+  const write = actions[0]?.command.replace(/>Pulumi\.new\.env$/, "");
+  return write ? execFileSync("sh", ["-c", write], { encoding: "utf8" }) : envFile;
+}
+
+/** Looks for a passphrase in the order of Pulumi's `readPassphrase`. */
+const READ_PASSPHRASE = `
+if printenv PULUMI_CONFIG_PASSPHRASE; then :
+elif file=$(printenv PULUMI_CONFIG_PASSPHRASE_FILE) && [ -n "$file" ]; then head -n 1 "$file" 2>/dev/null || echo fails
+else echo prompts
+fi`;
+
+const SHELLS = Object.entries({ bash: test, zsh: needs("zsh").test });
+
+for (const [shell, test] of SHELLS) {
+  const passphraseAfter = (envFiles: readonly string[], env: NodeJS.ProcessEnv = {}) =>
+    execFileSync(shell, ["-euc", [...envFiles, READ_PASSPHRASE].join("\n")], {
+      encoding: "utf8",
+      stdio: ["ignore", "pipe", "inherit"],
+      env: { PATH: process.env.PATH, HOME: "/nowhere", ...env },
+    }).trim();
+
+  test.each([
+    ["dev's supplied file", () => shipped("dev")],
+    ["prod's supplied file", () => shipped("prod")],
+    ["a file that init creates", () => afterInit("")],
+    ["an earlier release's file after init", () => afterInit(EARLIER_FILE)],
+    ["the file of a stack that has moved to a KMS key", () => afterInit(afterInit("", WITH_PASSPHRASE))],
+  ])(`in ${shell}, %s lets Pulumi neither prompt for a passphrase nor use an empty one`, (_, envFile) => {
+    const text = envFile();
+    for (const env of [{}, { PULUMI_CONFIG_PASSPHRASE: "" }, { PULUMI_CONFIG_PASSPHRASE_FILE: "/dev/null" }])
+      expect(passphraseAfter([text], env)).toBe("fails");
+  });
+
+  test.each([
+    ["at a prompt", {}, "prompts"],
+    ["in a variable", { PULUMI_CONFIG_PASSPHRASE: "mine" }, "mine"],
+    [
+      "in a file",
+      { PULUMI_CONFIG_PASSPHRASE_FILE: __filename },
+      readFileSync(__filename, "utf8").split("\n")[0],
+    ],
+  ])(
+    `in ${shell}, a stack gets its passphrase %s after another stack's file was sourced`,
+    (_, env, expected) => {
+      for (const before of ["", shipped("dev")])
+        expect(passphraseAfter([shipped("prod"), afterInit(before, WITH_PASSPHRASE)], env)).toBe(expected);
+    },
+  );
+}
+
+test("init keeps the user's lines, and does not add its own twice", () => {
+  expect(afterInit(shipped("dev"))).toBe(shipped("dev"));
+  for (const ownStack of [undefined, WITH_PASSPHRASE]) {
+    const once = afterInit(EARLIER_FILE, ownStack);
+    expect(once).toContain("export MINE=kept\n");
+    expect(afterInit(once, ownStack)).toBe(once);
+  }
+});
