@@ -12,6 +12,8 @@ defaults:
     shell: bash
 jobs:
   official-plugins:
+    # This test is for the maintainers, so a copy that deploys clusters runs it only on request.
+    if: github.event_name != 'schedule' || !contains(toJSON(vars), '"GCP_WORKLOAD_IDENTITY_PROVIDER_')
     # This job runs downloaded programs as root, so it gets a disposable machine and a read-only token.
     runs-on: ubuntu-24.04
     timeout-minutes: 60

@@ -30,6 +30,8 @@ jobs:
           node-version: 24
       # Decide here and not with a `paths` filter, because a required check whose workflow is skipped never reports.
       - id: changes
+        env:
+          DEPLOYS_CLUSTERS: ${{ contains(toJSON(vars), '"GCP_WORKLOAD_IDENTITY_PROVIDER_') }}
         run: echo "needs-lab=$(.github/scripts/needs-lab.sh)" >>"$GITHUB_OUTPUT"
       # As root, `npm test` installs the linters that the runner lacks.
       - if: steps.changes.outputs.needs-lab == 'false'

@@ -2,6 +2,7 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { runInNewContext } from "node:vm";
 import { parse } from "yaml";
 import { ROOT, read } from "../repository";
 
@@ -52,6 +53,17 @@ export const LOGIN = "./.github/actions/pulumi";
 
 export function stepsOf(workflow: string, job: string): Step[] {
   return parse(read(`.github/workflows/${workflow}`)).jobs[job]?.steps ?? [];
+}
+
+/** Evaluates a workflow's expression. The operators in ours mean the same in JavaScript. */
+export function evaluate(expression: string, context: object): unknown {
+  const functions = {
+    cancelled: () => false,
+    contains: (text: string, part: string) => text.toLowerCase().includes(part.toLowerCase()),
+    format: (text: string, value: string) => text.replace("{0}", value),
+    toJSON: (value: unknown) => JSON.stringify(value, null, 2),
+  };
+  return runInNewContext(expression.replace(/^\$\{\{|\}\}$/g, ""), { ...functions, ...context });
 }
 
 /** Runs the steps' scripts as run 100 of the commit `ours`, until one fails. `values` replaces their expressions. */

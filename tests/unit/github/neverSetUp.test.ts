@@ -10,27 +10,15 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { runInNewContext } from "node:vm";
 import { parse } from "yaml";
 import { needs } from "../../needs";
 import { SHIPPED_STACKS } from "../../stacks";
 import { ROOT, read } from "../repository";
-import { stepsOf } from "./fakeGitHub";
+import { evaluate, stepsOf } from "./fakeGitHub";
 
 const { test } = needs("Linux");
 
 const jobsOf = (workflow: string) => parse(read(`.github/workflows/${workflow}`)).jobs;
-
-/** The operators in these expressions mean the same in JavaScript. */
-function evaluate(expression: string, context: object): unknown {
-  const functions = {
-    cancelled: () => false,
-    contains: (text: string, part: string) => text.toLowerCase().includes(part.toLowerCase()),
-    format: (text: string, value: string) => text.replace("{0}", value),
-    toJSON: (value: unknown) => JSON.stringify(value, null, 2),
-  };
-  return runInNewContext(expression.replace(/^\$\{\{|\}\}$/g, ""), { ...functions, ...context });
-}
 
 let checkout: string;
 beforeEach(() => {
