@@ -5,7 +5,12 @@
 # usage: cancel-waiting-runs.sh [RUN]
 #   With RUN, it cancels only older runs that wait for a reviewer or for another run. Without it, as in an incident, it
 #   also cancels those that wait for a runner.
+#   GH_REPO  the repository; by default the remote `origin`
 set -euo pipefail
+
+# In a fork, gh would otherwise ask for a default repository, or use the upstream one.
+GH_REPO=${GH_REPO:-$(git remote get-url origin)}
+export GH_REPO
 
 if (($# > 0)); then
   wanted=".databaseId < $1 and (.status == \"waiting\" or .status == \"pending\")"
@@ -22,6 +27,6 @@ for run in $runs; do
     is_idle=false
   # Cancelling fails if the run has just finished, which must not keep the others from being cancelled.
   if [[ $is_idle != true ]] || ! gh run cancel "$run"; then
-    echo "Run $run was not cancelled. To see what it is doing: gh run view $run"
+    echo "Run $run was not cancelled. To see what it is doing: gh run view $run --repo \"\$(git remote get-url origin)\""
   fi
 done

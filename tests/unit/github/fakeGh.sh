@@ -8,6 +8,9 @@ fail() {
 }
 [[ ${GH_TOKEN:-} ]] || fail "set the GH_TOKEN environment variable"
 
+# In a fork, gh refuses to guess the repository. Only `gh api` has it in its path.
+[[ $1 == api || ${GH_REPO:-} == *us/etcd ]] || fail "No default remote repository has been set"
+
 call=$* words=() filter=. fields='' status='' state=open app='' limit=20
 while (($# > 0)); do
   case $1 in

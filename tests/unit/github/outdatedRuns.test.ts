@@ -85,8 +85,13 @@ if (SUPERSEDE.length > 0)
   });
 
 test("stopping merges as the incident guide says cancels every run that is not deploying", () => {
-  const [, run = ""] = /^gh workflow disable up\.yml &&\n +(.*) &&/m.exec(manualBlock("stop-merges")) ?? [];
-  expect(runSteps([{ run, env: { GH_TOKEN: "token" } }], { runs: RUNS })).toMatchObject({
+  const [, run = ""] = /gh workflow disable up\.yml .*&&\n +(.*) &&/m.exec(manualBlock("stop-merges")) ?? [];
+  const inFork = `export GIT_DIR=$FAKE_GITHUB.git
+    git init --quiet --bare
+    git remote add upstream https://github.com/them/etcd
+    git remote add origin https://github.com/us/etcd
+    ${run}`;
+  expect(runSteps([{ run: inFork, env: { GH_TOKEN: "token" } }], { runs: RUNS })).toMatchObject({
     status: 0,
     changes: cancelled(102, 101, 11, 10, 9),
     output: expect.stringContaining("Run 8 was not cancelled"),

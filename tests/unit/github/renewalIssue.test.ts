@@ -28,7 +28,7 @@ test.each<[string, object, Issue[], boolean]>([
   const pulumi = `pulumi() { echo '${JSON.stringify(outputs)}'; }`;
   const title = TITLE.replace(/\S+$/, /\d{4}-[^"]+/.exec(JSON.stringify(outputs))?.[0] ?? "");
   const run = `${pulumi}\nsource .github/scripts/renewal-issue.sh prod`;
-  const { status, changes } = runSteps([{ run, env: { GH_TOKEN: "token" } }], { issues });
+  const { status, changes } = runSteps([{ run, env: { GH_TOKEN: "token", GH_REPO: "us/etcd" } }], { issues });
   expect(status).toBe(0);
   expect(changes).toEqual(isOpened ? [expect.stringContaining(`issue create --title ${title}`)] : []);
 });
