@@ -167,7 +167,9 @@ export async function healthWarnings(
 ): Promise<string> {
   try {
     const { state, controllers, google, restoreFrom } = open(target);
-    // Backups are no outage, so the bucket is not listed.
+    // Before the first `up`, there is no cluster that could be down.
+    if (controllers.length === 0) return "";
+    // A missing backup is not an outage, so the bucket is not listed.
     const withoutBucket = { ...google, storage: { list: async () => [] } };
     const evidence = await gatherEvidence(target, state, controllers, withoutBucket, restoreFrom?.());
     // A preview also runs where there is no SSH access, which says nothing about the members.

@@ -148,6 +148,11 @@ describe("the warnings after the verdict", () => {
     ]);
   });
 
+  test("are empty for a stack that has no cluster yet", async () => {
+    const google = { read, storage: { list: async () => [] } };
+    expect(await healthWarnings({}, () => ({ state: [], controllers: [], google }))).toBe("");
+  });
+
   test("are empty for a healthy cluster, and Google is not asked", async () => {
     expect(await warningsFor({}, {}, {})).toEqual([]);
     expect(read).not.toHaveBeenCalled();
