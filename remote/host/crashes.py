@@ -48,7 +48,9 @@ def clean_stop_time() -> Optional[int]:
     cannot tell, because it has errors after every stop.
     """
     last = unit_events("--lines=2")
-    return time_of(last[-1]) if [entry["MESSAGE_ID"] for entry in last] == [STARTED, STOPPING] else None
+    # If etcd has run for months, the journal no longer has its start.
+    is_clean = [entry["MESSAGE_ID"] for entry in last] in ([STARTED, STOPPING], [STOPPING])
+    return time_of(last[-1]) if is_clean else None
 
 
 def time_of(entry: dict[str, str]) -> int:

@@ -66,6 +66,7 @@ def test_a_journal_that_cannot_be_read_does_not_pass_for_an_empty_one(node):
 
 STOPS = {
     "systemctl stop": ([START, STOP], True),
+    "a stop after the journal has dropped the start": ([STOP], True),
     "a stop that had to kill etcd": ([START, FAILED_STOP], False),
     "a crash": ([START, CRASH], False),
     "a stop before it was ready": ([START, CRASH, "starting", STOP], False),
