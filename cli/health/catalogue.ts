@@ -67,7 +67,7 @@ const UNWELL = [
 /** Each part of a split cluster may have the only copy of some writes, and any change can lose them. */
 const NOT_IN_SPLIT = { forbiddenBy: ["cluster-split"] } as const;
 
-/** A member can only join while all the others are healthy. */
+/** A member can only join while all the others are healthy, and it is known whose data is right. */
 const REJOIN = {
   forbiddenBy: [
     "cluster-split",
@@ -77,7 +77,9 @@ const REJOIN = {
     "member-stopped",
     "member-unhealthy",
     "member-isolated",
+    "data-unreadable",
     "data-disk-unmounted",
+    ...when("no-majority", "data-differs"),
   ],
 } as const;
 
@@ -165,7 +167,6 @@ const SHARED = {
         "majority-data-lost",
         "path-blocked",
         "member-isolated",
-        "data-differs",
         "alarm-raised",
       ),
       ...when("ca-expired", "ca-expiring"),
@@ -190,7 +191,6 @@ const SHARED = {
       ...REJOIN.forbiddenBy,
       "member-no-data",
       "data-rolled-back",
-      "data-unreadable",
       "disk-missing",
       "up-unfinished",
     ],
@@ -215,6 +215,8 @@ const SHARED = {
   "data-differs": {
     row: ["same data", "data", "the same on every member"],
     caveat: "its members do not have the same data",
+    meanwhile:
+      "The other members disagree, so do not let this one rejoin yet. It could copy the wrong data: docs/operate/repairs.md#the-members-data-differs",
   },
   "member-crashed": { ...upkeep("crashes", "recent crashes", "none"), suspects: ["data-disk-full"] },
   "boot-disk-full": {

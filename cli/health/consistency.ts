@@ -63,6 +63,7 @@ export function consistencyFindings(evidence: Evidence): Finding[] {
     {
       ...FINDING,
       problem: `The data differs between ${namesOf(disputed)}, and no majority is known to agree.`,
+      traits: ["no-majority"],
       advice: `Any of them may have writes that the others lack. Save the data of each before you change anything: ${DOCS}`,
     },
   ];

@@ -36,6 +36,7 @@ export type Trait =
   | "bucket-access"
   | "clean-stop" // Someone has stopped etcd, so the fix is to start it.
   | "no-room" // The disk is full, and not just nearly so.
+  | "no-majority" // It is not known whose data is right.
   | "leaf-expired" // The member's certificate has expired.
   | "ca-expired"
   | "routine"; // It has not caused an outage.

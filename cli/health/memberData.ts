@@ -3,8 +3,8 @@
 import { PROTECTION_GUIDE } from "../../core/plan/protection";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { isDiskGone } from "../members/machines";
-import { countMembers, isMember } from "../members/membership";
-import { type Reached, serving } from "../members/survey";
+import { countMembers, isMajority, isMember } from "../members/membership";
+import { type Reached, type Surveyed, serving } from "../members/survey";
 import type { Evidence } from "./evidence";
 import type { Finding, Fix } from "./finding";
 import { installAgain, isPending, replaceFlag } from "./pendingPhases";
@@ -64,10 +64,7 @@ export function rejoinTogether(evidence: Evidence): Fix | undefined {
   const [healthy] = serving(members);
   const lost = members
     .filter((member) => isMember(member, evidence) && member.status?.state !== "serving")
-    .filter(
-      ({ controller, status }) =>
-        status?.data === "absent" || status?.isRolledBack || isDiskGone(controller.name, machines),
-    )
+    .filter((member) => hasLostData(member, evidence))
     .map(({ controller }) => controller.name);
   if (!healthy || lost.length < 2) return undefined;
   const advice =
@@ -84,6 +81,10 @@ export function rejoinTogether(evidence: Evidence): Fix | undefined {
   });
   const command = [...removals, pulumiCommand(["up", ...new Set(flags)].join(" "), target)].join(" && ");
   return { advice, command, deploys: true };
+}
+
+function hasLostData({ controller, status }: Surveyed, { machines }: Evidence): boolean {
+  return status?.data === "absent" || status?.isRolledBack === true || isDiskGone(controller.name, machines);
 }
 
 function notJoined(name: string): Omit<Finding, "id"> {
@@ -157,10 +158,24 @@ function unreadable(name: string, evidence: Evidence): Finding {
     advice:
       "The other members disagree, so leave that data in place until you have settled that: docs/operate/repairs.md#the-members-data-differs",
   };
-  if (serving(evidence.members).length < countMembers(evidence) - 1 || !hasQuorum(evidence))
+  const othersDown = evidence.members.filter(
+    (other) =>
+      other.controller.name !== name && isMember(other, evidence) && other.status?.state !== "serving",
+  );
+  const mayHaveGoodData = (other: Surveyed) =>
+    other.status?.data !== "unreadable" && !hasLostData(other, evidence);
+  if (othersDown.some(mayHaveGoodData) || !isMajority(serving(evidence.members), evidence))
     return {
       ...finding,
       advice: `Another member is down or could not be reached, so leave that data in place for now. It may be the only copy of some writes: ${docs}`,
+      instead,
+    };
+  // A rejoin would be refused. Once all bad data has been moved aside, the members rejoin together.
+  if (othersDown.length > 0)
+    return {
+      ...finding,
+      advice: `A majority of the members is healthy, so move the data of ${name} aside. Then run \`${toolCommand("status", evidence.target)}\` for the next step: ${docs}`,
+      command: archive(name, evidence),
       instead,
     };
   return {
@@ -173,15 +188,15 @@ function unreadable(name: string, evidence: Evidence): Finding {
 }
 
 /** The program never discards a listed member's data by itself, so the operator has to move it aside. */
-export function archiveAndRejoin(name: string, evidence: Evidence): string {
+function archive(name: string, evidence: Evidence): string {
   const disk = "/mnt/disks/etcd";
   const asRoot = (command: string) => toolCommand(`ssh ${name} sudo ${command}`, evidence.target);
   const stamp = evidence.now.toISOString().replace(/[-:]|\.\d+/g, "");
-  return [
-    asRoot("systemctl stop etcd"),
-    asRoot(`mv ${disk}/data/member ${disk}/archive-${stamp}`),
-    convergeAgain(name, evidence),
-  ].join(" && ");
+  return `${asRoot("systemctl stop etcd")} && ${asRoot(`mv ${disk}/data/member ${disk}/archive-${stamp}`)}`;
+}
+
+export function archiveAndRejoin(name: string, evidence: Evidence): string {
+  return `${archive(name, evidence)} && ${convergeAgain(name, evidence)}`;
 }
 
 /** The command that runs a member's converge phase again. Pulumi needs no flag for a phase that has not finished. */

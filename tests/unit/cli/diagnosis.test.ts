@@ -114,6 +114,13 @@ describe("a member that was stopped cleanly", () => {
       expect(fix).not.toMatch(/systemctl start|start etcd/);
   });
 
+  test("is started first if the others' data differs, because only a third copy shows which is right", async () => {
+    const answers = having("etcd was stopped", "controller-1");
+    FAULTS["it has skipped writes"].apply(answers, "controller-2");
+    const { status } = await answers.runBoth(printed);
+    expect([shown(status.notices), status.nextCommand]).toEqual([["member-stopped", "data-differs"], START]);
+  });
+
   test("differs from one that has exited, whose log comes first", async () => {
     const { status } = await having("etcd has exited", "controller-1").runBoth(printed);
     expect(status.nextCommand).toContain("journalctl");

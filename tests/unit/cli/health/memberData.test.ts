@@ -31,6 +31,14 @@ test.each<[string, FakeMember[]]>([
   expect(finding?.command).toBeUndefined();
 });
 
+test("a member without data does not rejoin while it could copy either of two that disagree", () => {
+  const { findings } = judged({}, { ...STOPPED, data: "absent" }, { isBehind: { "controller-0": true } });
+  expect(findings).toMatchObject([
+    { id: "data-differs", advice: expect.stringContaining("Save the data of each") },
+    { id: "member-no-data", command: undefined },
+  ]);
+});
+
 test("unmounted disks are mounted, not restored, even if they are a majority", () => {
   const { findings, nextCommand } = judged(NO_QUORUM, UNMOUNTED, UNMOUNTED);
   expect(findings.map(({ id }) => id)).toEqual(["no-quorum", "data-disk-unmounted", "data-disk-unmounted"]);
@@ -65,6 +73,20 @@ describe("of five members", () => {
     expect(judged(healthy, BLANK, BLANK, healthy, healthy).nextCommand).toBe(
       `pulumi up ${BOTH} --stack prod`,
     );
+  });
+
+  test.each<[string, FakeMember]>([
+    ["has no data", BLANK],
+    ["has unreadable data too", UNREADABLE],
+  ])("one with unreadable data only moves it aside if another %s", (_, other) => {
+    expect(judged({}, UNREADABLE, other, {}, {}).nextCommand?.split(" && ")).toEqual([
+      `${SSH} systemctl stop etcd`,
+      `${SSH} mv /mnt/disks/etcd/data/member /mnt/disks/etcd/archive-20300101T120000Z`,
+    ]);
+  });
+
+  test("one without data waits until another's unreadable data has been moved aside", () => {
+    expect(judged({}, BLANK, UNREADABLE, {}, {}).nextCommand).toContain("controller-2 sudo mv");
   });
 
   test("one without data waits for another that is only stopped", () => {
