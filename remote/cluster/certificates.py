@@ -124,7 +124,7 @@ def wait_for_validity(pki: Path) -> None:
         since, until = map(date, validity_period(pki))
         what = f"openssl rejects the certificate: {found}. The certificate chain is valid from {since} until {until}, and this controller's clock says {date(clock.now())}"
         # A certificate keeps the dates that a wrong clock has given it.
-        fix = "If the clock is wrong here or on the machine that runs 'pulumi up', correct it first. Unless this controller's clock was the wrong one, then renew the certificate: docs/operate/certificates.md#one-certificate-or-a-new-key"
+        fix = "If this controller's clock is wrong, correct it. If not, check the clock of the machine that runs 'pulumi up', correct it if needed, and then renew the certificate: docs/operate/certificates.md#one-certificate-or-a-new-key"
         raise Refusal("CERTIFICATE_NOT_VALID", what, fix)
 
 

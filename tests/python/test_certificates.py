@@ -77,7 +77,7 @@ class TestDelivery:
         run = node.bootstrap(pki.issue(period=period)).refused("CERTIFICATE_NOT_VALID", text).untouched()
         assert run.error.count(" UTC ") == 3
         # A certificate keeps its dates after the operator has corrected the clock that issued it.
-        assert "correct it first" in run.error and "then renew the certificate" in run.error
+        assert "correct it if needed, and then renew the certificate" in run.error
         assert node.list(PKI) == []
 
 
