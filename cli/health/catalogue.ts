@@ -194,7 +194,7 @@ const SHARED = {
       "disk-missing",
       "up-unfinished",
     ],
-    caveat: "a member has lost its write-ahead log",
+    caveat: "at least one member has lost its write-ahead log",
   },
   "data-rolled-back": { row: ["data disk", "origin of the data", "not a copy"], ...REJOIN },
   "data-unreadable": {

@@ -45,7 +45,7 @@ export function diagnoseServing(
   if (countMembers(evidence) > 1)
     return {
       ...finding,
-      advice: `Restart no member. This one rejoins, and copies the data from the others: ${docs}`,
+      advice: `Do not restart any member, and make a backup first. The repair lets this member rejoin and copy the data from the others: ${docs}`,
       ...reinstall,
     };
   return {
@@ -68,7 +68,7 @@ export function rejoinTogether(evidence: Evidence): Fix | undefined {
     .map(({ controller }) => controller.name);
   if (!healthy || lost.length < 2) return undefined;
   const advice =
-    "None of these members can rejoin while another is listed, so remove them all from the cluster first: docs/operate/replace-member.md#two-members-without-data-of-five-or-seven";
+    "None of these members can rejoin while another is listed. Make a backup, then remove them all from the cluster, and let them join: docs/operate/replace-member.md#two-members-without-data-of-five-or-seven";
   // The IDs are only hex digits, and the cluster counts as split unless all healthy members report the same ones.
   const ids = healthy.status.memberIds;
   if (!ids) return { advice };
