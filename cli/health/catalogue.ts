@@ -67,7 +67,7 @@ const UNWELL = [
 /** Each part of a split cluster may have the only copy of some writes, and any change can lose them. */
 const NOT_IN_SPLIT = { forbiddenBy: ["cluster-split"] } as const;
 
-/** A member can only join while all the others are healthy, and it is known whose data is right. */
+/** A member can only join while all the others are healthy and reachable, and it is known whose data is right. */
 const REJOIN = {
   forbiddenBy: [
     "cluster-split",
@@ -79,6 +79,7 @@ const REJOIN = {
     "member-isolated",
     "data-unreadable",
     "data-disk-unmounted",
+    "path-blocked",
     ...when("no-majority", "data-differs"),
   ],
 } as const;
@@ -191,6 +192,7 @@ const SHARED = {
       ...REJOIN.forbiddenBy,
       "member-no-data",
       "data-rolled-back",
+      "data-differs",
       "disk-missing",
       "up-unfinished",
     ],
@@ -216,7 +218,7 @@ const SHARED = {
     row: ["same data", "data", "the same on every member"],
     caveat: "its members do not have the same data",
     meanwhile:
-      "The other members disagree, so do not let this one rejoin yet. It could copy the wrong data: docs/operate/repairs.md#the-members-data-differs",
+      "The members' data differs, so do not let this one rejoin yet. It could copy the wrong data: docs/operate/repairs.md#the-members-data-differs",
   },
   "member-crashed": { ...upkeep("crashes", "recent crashes", "none"), suspects: ["data-disk-full"] },
   "boot-disk-full": {

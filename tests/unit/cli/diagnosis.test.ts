@@ -35,6 +35,18 @@ test.each([[["controller-1"]], [NAMES]])(
   },
 );
 
+test.each([
+  ["the write-ahead log is deleted", "new connections are blocked"],
+  ["the write-ahead log is deleted", "it has skipped writes"],
+  ["the data is gone", "new connections are blocked"],
+] as const)("if %s, the rejoin waits while on another member %s", async (fault, other) => {
+  const answers = having(fault, "controller-1");
+  FAULTS[other].apply(answers, "controller-2");
+  const { status } = await answers.runBoth(printed);
+  expect(shown(status.notices)).toEqual([FAULTS[other].gives, FAULTS[fault].gives]);
+  expect(status.nextCommand ?? "").not.toContain("pulumi up");
+});
+
 const IAP = "ERROR: (gcloud.compute.start-iap-tunnel)";
 test.each([
   [`${IAP} Error while connecting [4033: 'not authorized'].`, "roles/iap.tunnelResourceAccessor", null],
