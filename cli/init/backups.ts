@@ -1,6 +1,5 @@
 import { shellQuote } from "../../core/controller/shell";
 import { parseBackup, WRITER_ROLE } from "../../core/etcd/backup";
-import { ownAccountId } from "../../core/plan/vmShape";
 import { UNDELETE_DOCS } from "../backups/storage";
 import { type CheckResult, notChecked, problem, problemsIn, warning } from "../preflight/checkResult";
 import { grantCommand, onBucket } from "../preflight/iam";
@@ -8,24 +7,31 @@ import type { Login } from "../preflight/tools";
 import { lookUpFailed, type Part } from "./action";
 import { CHECK, inspectBackupBucket } from "./backupBucket";
 import type { BackupGoal } from "./backupFlags";
-import { ADMIN_ROLE, type Grant, hasGrant, hasWriterFrom, LISTER_ROLE, policyActions } from "./backupPolicy";
+import { listingGrant } from "./backupListing";
+import { ADMIN_ROLE, type Grant, hasGrant, hasWriterFrom, policyActions } from "./backupPolicy";
+import { accountOf } from "./github/jobs";
 import type { Goal } from "./goal";
-import { accountExists } from "./osLogin";
+import { accountExists } from "./serviceAccounts";
 import { stackName } from "./stackActions";
+import { ownAccountOf, type VmAccount } from "./vmAccount";
 
 /** Finds out what `--backup-bucket` has to create and grant. */
-export async function inspectBackups(goal: Goal, login: Login, hasResources: boolean): Promise<Part> {
+export async function inspectBackups(
+  goal: Goal,
+  login: Login,
+  hasResources: boolean,
+  vmAccount: VmAccount,
+): Promise<Part> {
   const { backups, project, settings } = goal;
   if (!backups) return {};
   const admin = backups.admin ?? login.member;
   if (!admin) return refused([problem(CHECK, "gcloud does not say who you are", "give --backup-admin")]);
 
-  const inProject = (id: string) => `${id}@${project}.iam.gserviceaccount.com`;
-  const controllers = settings.serviceAccountEmail || inProject(ownAccountId(settings.namePrefix));
-  const nightly = inProject("etcd-verify");
+  const controllers = vmAccount.email || ownAccountOf(goal);
+  const nightly = accountOf("verify", project);
   const [found, controllersExist, nightlyExists] = await Promise.all([
     inspectBackupBucket(backups).catch((error: Error) => error),
-    accountExists(controllers, project),
+    vmAccount.isNew || accountExists(controllers, project),
     accountExists(nightly, project),
   ]);
   if (found instanceof Error)
@@ -34,7 +40,7 @@ export async function inspectBackups(goal: Goal, login: Login, hasResources: boo
   if (problemsIn(results).length > 0 && actions.length === 0) return refused(results);
 
   const write: Grant = { role: WRITER_ROLE, member: `serviceAccount:${controllers}`, purpose: "add backups" };
-  const list: Grant = { role: LISTER_ROLE, member: `serviceAccount:${nightly}`, purpose: "list backups" };
+  const list = listingGrant(project);
   // A program that sets its arguments in code may run the controllers as another account, and name the bucket there.
   const { readsStackFile } = goal.local;
   const isWrittenTo = readsStackFile
@@ -47,7 +53,7 @@ export async function inspectBackups(goal: Goal, login: Login, hasResources: boo
     return refused([problem(CHECK, detail, "give --backup-bucket a new name")]);
   }
 
-  const mayGrantWrite = controllersExist ?? (hasResources || !!settings.serviceAccountEmail);
+  const mayGrantWrite = controllersExist ?? (hasResources || !!vmAccount.email);
   const grants = [...(mayGrantWrite ? [write] : []), ...(nightlyExists ? [list] : [])];
   const setPolicy = policyActions(backups, policy, admin, grants);
   const grant = ({ member, role }: Grant) => grantCommand(onBucket(backups.bucket), member, role);

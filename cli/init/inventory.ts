@@ -8,6 +8,7 @@ import type { Login } from "../preflight/tools";
 import { clusterUses } from "../preflight/uses";
 import { type Action, enableApis, type Part } from "./action";
 import { USE_ANOTHER_STACK } from "./backend";
+import { inspectBackupListing } from "./backupListing";
 import { inspectBackups } from "./backups";
 import { inspectGitHub } from "./github/github";
 import type { Goal } from "./goal";
@@ -15,6 +16,7 @@ import { inspectOsLogin } from "./osLogin";
 import { stackActions } from "./stackActions";
 import { inspectBucket, type StateBucket } from "./stateBucket";
 import { inspectKey, KMS_API } from "./stateKey";
+import { inspectVmAccount } from "./vmAccount";
 
 export interface Inventory {
   readonly results: readonly CheckResult[];
@@ -59,13 +61,14 @@ export async function takeInventory(goal: Goal): Promise<Inventory> {
       `--region: got ${settings.region}, but stack ${local.stack} has resources in ${goal.formerRegion}. ${USE_ANOTHER_STACK}`,
     );
 
-  const backupBucket = goal.backups?.bucket ?? settings.backupBucket;
-  const [capacity, github, backups] = await Promise.all([
+  const vmAccount = await inspectVmAccount(goal, hasResources, hasApi(IAM_API));
+  const [capacity, github, backups, listing] = await Promise.all([
     inspectCapacity(goal, hasResources, hasApi(COMPUTE_API)),
-    goal.github && inspectGitHub(goal.github, { settings, projectNumber, hasApi, backupBucket }),
-    inspectBackups(goal, login, hasResources),
+    goal.github && inspectGitHub(goal.github, { settings, projectNumber, hasApi, vmAccount }),
+    inspectBackups(goal, login, hasResources, vmAccount),
+    inspectBackupListing(goal, login, hasApi(IAM_API)),
   ]);
-  const parts: Part[] = [state, key ?? {}, osLogin, github ?? {}, backups];
+  const parts: Part[] = [state, key ?? {}, osLogin, vmAccount, github ?? {}, backups, listing];
   const newSettings: RawSettings = Object.assign({}, goal.newSettings, ...parts.map((part) => part.settings));
   const zones = capacity.zones ?? goal.zones;
   const actions = [
@@ -73,15 +76,17 @@ export async function takeInventory(goal: Goal): Promise<Inventory> {
     ...parts.flatMap((part) => part.actions ?? []),
     ...stackActions({ ...goal, newSettings }, state.resources, zones),
   ];
+  // An account that is yet to be created is checked as if the program created it, which takes the same roles.
+  const cluster = { ...settings, serviceAccountEmail: vmAccount.isNew ? "" : vmAccount.email };
   const needs = [
-    ...clusterNeeds(project, settings).filter(({ role }) => !actions.some(({ grants }) => grants === role)),
+    ...clusterNeeds(project, cluster).filter(({ role }) => !actions.some(({ grants }) => grants === role)),
     ...parts.flatMap((part) => part.needs ?? []),
     ...actions.flatMap((action) => action.needs ?? []),
   ];
   // The checks know nothing of arguments in a program's code, and policies do not apply to resources that exist.
   const isGuess = !local.readsStackFile || hasResources;
   const uses = [
-    ...clusterUses(project, { ...settings, zones: zones ?? settings.zones }).map((use) => ({
+    ...clusterUses(project, { ...cluster, zones: zones ?? settings.zones }).map((use) => ({
       ...use,
       isGuess,
     })),

@@ -22,6 +22,8 @@ export interface LocalProject {
   readonly readsStackFile: boolean;
   /** The stack file's settings, without the encrypted ones. */
   readonly settings: RawSettings;
+  /** The names of the encrypted ones. */
+  readonly encryptedSettings: readonly string[];
   /** The stack file's configuration of Google's provider. */
   readonly provider: RawSettings;
   /** What encrypts the stack's secrets, if it has been created before. */
@@ -58,10 +60,16 @@ export function readLocalProject(from: string, stack: string): LocalProject {
     stack,
     readsStackFile,
     settings: Object.fromEntries(own.filter(([key, value]) => !isProgramKey(key) && !isEncrypted(value))),
+    encryptedSettings: own.filter(([, value]) => isEncrypted(value)).map(([key]) => key),
     provider: inNamespace(file.config, "gcp"),
     secretsProvider: (file.secretsprovider as string | undefined) ?? other,
     envFile: existsSync(envPath) ? readText(envPath) : "",
   };
+}
+
+/** Whether the stack's file gives a setting a value, even one that is encrypted. */
+export function isSetInFile({ settings, encryptedSettings }: LocalProject, name: string): boolean {
+  return !!settings[name] || encryptedSettings.includes(name);
 }
 
 /** The text of the program's entry point and the files beside it. */

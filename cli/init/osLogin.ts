@@ -1,4 +1,3 @@
-import { gcloudJson } from "../gcloud";
 import { hasBinding } from "../iamPolicy";
 import { callFailed, problem, warning } from "../preflight/checkResult";
 import { ACCOUNT_NOT_PROPAGATED } from "../preflight/googleErrors";
@@ -7,9 +6,9 @@ import { IMPERSONATE, LOGIN_ROLE, TOKEN_CREATOR_ROLE } from "../preflight/needs"
 import type { Login } from "../preflight/tools";
 import { type Action, type Part, permissionsOn } from "./action";
 import type { Goal } from "./goal";
+import { ACCOUNT_ADMIN_ROLE, accountExists } from "./serviceAccounts";
 
 const CHECK = "OS Login";
-const ACCOUNT_ADMIN_ROLE = "roles/iam.serviceAccountAdmin";
 
 /** Checks `osLoginServiceAccount` and its role. With `--os-login`, it returns actions for what is missing instead. */
 export async function inspectOsLogin(goal: Goal, login: Login, hasIamApi: boolean): Promise<Part> {
@@ -69,11 +68,4 @@ export async function inspectOsLogin(goal: Goal, login: Login, hasIamApi: boolea
       },
   ];
   return { actions: actions.filter((action) => action !== false) };
-}
-
-/** Undefined if the account belongs to another project, or the project's accounts cannot be listed. */
-export async function accountExists(email: string, project: string): Promise<boolean | undefined> {
-  if (projectOfAccount(email) !== project) return undefined;
-  const list = gcloudJson<{ email: string }[]>("iam", "service-accounts", "list", `--project=${project}`);
-  return (await list.catch(() => undefined))?.some((account) => account.email === email);
 }

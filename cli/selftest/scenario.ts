@@ -1,7 +1,8 @@
 import { randomBytes } from "node:crypto";
-import { OFFICIAL_DOWNLOAD_BASE_URL } from "../../core/etcd/releases";
+import { isInBucket, OFFICIAL_DOWNLOAD_BASE_URL } from "../../core/etcd/releases";
 import { MINORS, NEW_CLUSTER_MINOR, recommendedRelease, refuseUpgrade } from "../../core/etcd/upgrades";
 import { parseVersion } from "../../core/etcd/version";
+import { ownAccountId } from "../../core/plan/vmShape";
 import { noSuchSetting, type Settings, settingNamed } from "../../core/settings";
 import {
   inNamespace,
@@ -128,7 +129,11 @@ function readSettings(path: string | undefined): { given: RawSettings; provider:
   if (!path) return { given: {}, provider: {} };
   const { config } = readYaml(path);
   const own = Object.entries(projectSettings(config, PULUMI_PROJECT));
-  const given = Object.fromEntries(own.filter(([name]) => !IGNORED.includes(name)));
+  const ignored = [
+    ...IGNORED,
+    ...(namesBackupWriter(Object.fromEntries(own)) ? ["serviceAccountEmail"] : []),
+  ];
+  const given = Object.fromEntries(own.filter(([name]) => !ignored.includes(name)));
   const provider = inNamespace(config, "gcp");
   if (own.length === 0)
     throw new Error(
@@ -148,6 +153,20 @@ function readSettings(path: string | undefined): { given: RawSettings; provider:
       `--settings: only their own stack can decrypt ${encrypted.map(([name]) => name).join(", ")}; use a copy of ${path} without them`,
     );
   return { given, provider };
+}
+
+/**
+ * Whether the settings name the account that `init --backup-bucket` creates, which can write to the real backups. The
+ * selftest then creates its own, unless etcd is downloaded from a bucket, which a new account could not read.
+ */
+function namesBackupWriter({
+  serviceAccountEmail,
+  namePrefix = "",
+  backupBucket,
+  etcdDownloadBaseUrl,
+}: RawSettings): boolean {
+  const hasOwnName = String(serviceAccountEmail).startsWith(`${ownAccountId(String(namePrefix))}@`);
+  return hasOwnName && !!backupBucket && !isInBucket(String(etcdDownloadBaseUrl));
 }
 
 /**

@@ -4,6 +4,9 @@ import { accountName, type Json, memberOf, type Project } from "./cloud";
 import type { Gcloud } from "./laptop";
 import { INIT, PROJECT, World, YOU } from "./world";
 
+// `init` pauses while a new account propagates.
+jest.mock("node:timers/promises", () => ({ setTimeout: async () => undefined }));
+
 export const BACKUP_PROJECT = "my-backup-project";
 export const BUCKET = "buckets/my-etcd-backups";
 export const BACKUP_FLAGS = `--backup-bucket my-etcd-backups --backup-project ${BACKUP_PROJECT} --backup-region us-east1`;
@@ -67,6 +70,10 @@ export class BackupWorld extends World {
     return bindings.flatMap(({ role, members }) => members.map((member) => `${role} ${member}`)).sort();
   }
 
+  get account(): string | undefined {
+    return this.laptop.stackFile.config["etcd-on-gce:serviceAccountEmail"];
+  }
+
   get setting(): string | undefined {
     return this.laptop.stackFile.config["etcd-on-gce:backupBucket"];
   }
@@ -78,6 +85,20 @@ export function testBackupBucket(world: BackupWorld): void {
     const { name, metageneration, ...json } = world.google.get(bucket).json;
     return { json, grants: world.grants(bucket) };
   };
+
+  test("one run prepares a new stack, whose first up makes a backup, and a rerun has nothing to do", async () => {
+    world.project.apis.delete("iam");
+    const output = await world.mustInit();
+    expect(output).not.toMatch(/^ {2}warning|init again/m);
+    expect(world.account).toBe(CONTROLLERS);
+    expect(world.google.get(accountName(CONTROLLERS)).json.description).toBe("Created by etcd-on-gce init");
+    expect(await world.planned()).toEqual([]);
+
+    await world.laptop.must("source Pulumi.dev.env\npulumi up --stack dev");
+    expect(await world.laptop.must("gcloud storage ls 'gs://my-etcd-backups/**'")).toContain(
+      "-controller-0-",
+    );
+  });
 
   test("creates the bucket that 0.5.0's manual did, and leaves a deployed stack's settings alone", async () => {
     await world.deploy();

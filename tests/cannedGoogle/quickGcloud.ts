@@ -156,7 +156,14 @@ const COMMANDS: readonly (readonly [RegExp, (context: Context, ...groups: string
   [/^iam service-accounts list$/, (context) => context.api(`GET ${accounts(context)}`).accounts],
   [
     /^iam service-accounts create (\S+)$/,
-    (context, accountId) => context.api(`POST ${accounts(context)}`, { accountId }),
+    (context, accountId) =>
+      context.api(`POST ${accounts(context)}`, {
+        accountId,
+        serviceAccount: {
+          displayName: context.flags["display-name"],
+          description: context.flags.description,
+        },
+      }),
   ],
   [
     /^iam workload-identity-pools describe (\S+)$/,

@@ -50,10 +50,15 @@ export class QuickPulumi {
         .filter((_, index) => args[index - 1] === "--plaintext")
         .map((pair) => pair.split("="));
       file.config = { ...file.config, ...Object.fromEntries(pairs) };
+    } else if (command === "config get") {
+      const value = file.config[args.at(-1) ?? ""];
+      if (value === undefined)
+        throw new Error(`error: configuration key '${args.at(-1)}' not found for stack '${name}'`);
+      return `${value}\n`;
     } else if (command === "config set") {
       file.config[args.at(-2) ?? ""] = args.at(-1);
     } else if (args[0] === "up") {
-      this.up(file.config, api);
+      this.up(file.config, api, stack.resourceCount === 0);
       stack.resourceCount = 64;
     } else {
       throw new Error(`error: unknown command ${command}`);
@@ -63,10 +68,13 @@ export class QuickPulumi {
   }
 
   /** Does only what the later steps depend on: it creates the controllers' account, and makes the first backup. */
-  private up(config: Json, api: (request: string, body?: Json) => Json): void {
+  private up(config: Json, api: (request: string, body?: Json) => Json, isFirstRun: boolean): void {
     const [project, bucket] = [config["gcp:project"], config["etcd-on-gce:backupBucket"]];
-    const account = `etcd-controller@${project}.iam.gserviceaccount.com`;
-    if (!this.google.resources.has(accountName(account)))
+    const named = config["etcd-on-gce:serviceAccountEmail"];
+    const account = named ?? `etcd-controller@${project}.iam.gserviceaccount.com`;
+    // The program cannot use a named account that is missing, or adopt an existing one as its own.
+    if (named) this.google.get(accountName(named));
+    else if (isFirstRun)
       api(`POST /iam/v1/projects/${project}/serviceAccounts`, { accountId: "etcd-controller" });
     // A run takes long enough for IAM to learn of the account.
     this.google.unpropagated.delete(account);

@@ -21,8 +21,6 @@ export const EXAMPLES: readonly GeneratedPart[] = [
 
 /** The commands that production.md shares with the pages that explain them, so that its reader need not leave it. */
 export const SHARED_BLOCKS: readonly GeneratedPart[] = Object.entries({
-  "set-up-backups": manualBlock("set-up-backups"),
-  "repeat-backups": manualBlock("set-up-backups"),
   "set-up-github": manualBlock("set-up-github"),
   "copy-credentials": manualBlock("copy-credentials"),
 }).map(([mark, block]) => ({

@@ -1,7 +1,7 @@
 import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers, zoneOf } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
-import { bootAsProduction } from "../e2e/harness/production";
+import { bootAsProduction, prepareLikeInit } from "../e2e/harness/production";
 import { commentOnChange, commentOnPreview } from "../e2e/harness/pullRequest";
 import { PREVIOUS_MINOR, RECOMMENDED } from "../e2e/harness/recommended";
 import { mustType } from "../e2e/harness/typePage";
@@ -27,6 +27,7 @@ let clients: Workload;
 
 beforeAll(async () => {
   await bootAsProduction(lab, backups);
+  await prepareLikeInit(lab);
   await deploy({});
   clients = await startClients(lab, { rate: RATE_OF_A_MATRIX, seconds: 10_800 });
 });

@@ -1,6 +1,6 @@
 import { Backups } from "../e2e/harness/backups";
 import { Lab } from "../e2e/harness/lab";
-import { bootAsProduction } from "../e2e/harness/production";
+import { bootAsProduction, prepareLikeInit } from "../e2e/harness/production";
 import { RECOMMENDED } from "../e2e/harness/recommended";
 import { mustType } from "../e2e/harness/typePage";
 import { manualBlock } from "../manual/blocks";
@@ -21,8 +21,7 @@ const type = (...blocks: string[]) => mustType(lab.dir, blocks, VALUES);
 beforeAll(async () => {
   await bootAsProduction(lab, backups);
   await lab.unset("apiServerSourceRanges");
-  // `init --backup-bucket` can grant nothing to the controllers before the first `up` has created their account.
-  backups.grant();
+  await prepareLikeInit(lab);
 });
 afterAll(() => lab.down());
 
@@ -42,20 +41,19 @@ async function createNode(networkIP: string): Promise<string> {
   return (await lab.pathOn(NODE, "")).replace(/\D/g, "");
 }
 
-test("the first up has all the settings, and only warns that its backup was refused", async () => {
+test("the first up has all the settings, and makes a backup", async () => {
   await type(SKIP_RELEASES, manualBlock("choose-release"));
   await type(manualBlock("allow-clients"));
   const output = await type(manualBlock("create-prod"));
   expect(output).toContain("✓ Safe");
-  expect(output).toMatch(/warning: .*the first backup .* 403 /);
+  expect(output).not.toMatch(/warning: .*backup/);
+  expect(backups.objects()).not.toEqual([]);
   expect((await lab.outputs()).metricsTargets).toHaveLength(3);
 });
 
-test("after the grant, a backup succeeds, it can be restored, and verify finds nothing", async () => {
-  backups.grant("objectCreator");
+test("a backup succeeds, it can be restored, and verify finds nothing", async () => {
   const output = await type(manualBlock("first-backup"));
   expect(output).toMatch(/^Saved gs:.*^Test restore: +succeeded$.*^Everything .*is as declared/ms);
-  expect(backups.objects()).not.toEqual([]);
 });
 
 test("a preview is then empty", async () => {

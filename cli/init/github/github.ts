@@ -11,6 +11,7 @@ import {
 import { disabledApis, IAM_API } from "../../preflight/project";
 import { type Action, enableApis, lookUpFailed, type Part } from "../action";
 import { KMS_API } from "../stateKey";
+import type { VmAccount } from "../vmAccount";
 import { ACCOUNT_ADMIN_ROLE, type Account, GRANTS, inspectAccounts, strangersInProject } from "./accounts";
 import { protectFirst, type Step } from "./gate";
 import type { GitHubGoal } from "./goal";
@@ -32,8 +33,7 @@ interface Known {
   readonly settings: Settings;
   readonly projectNumber: string | undefined;
   readonly hasApi: (api: string) => boolean;
-  /** The bucket that the stack uses for backups, or that this run sets up. Empty if there is none. */
-  readonly backupBucket: string;
+  readonly vmAccount: VmAccount;
 }
 
 /** Finds out what the workflows lack to serve a stack, and whether a grant is exposed. What cannot be read stops `init`. */
@@ -53,7 +53,7 @@ function failure(error: Error): CheckResult {
 
 async function inspect(
   goal: GitHubGoal,
-  { settings, projectNumber, hasApi, backupBucket }: Known,
+  { settings, projectNumber, hasApi, vmAccount }: Known,
 ): Promise<Part> {
   const { project, jobs } = goal;
   if (!projectNumber) throw new Error(`the number of the project ${project} could not be read`);
@@ -69,7 +69,7 @@ async function inspect(
     inspectWorkflows(goal, repository),
     inspectPool(project, repository, hasIamApi),
     inspectAccounts(goal, poolName(projectNumber), hasIamApi),
-    inspectRoles(goal, settings.serviceAccountEmail, { key: hasApi(KMS_API), accounts: hasIamApi }),
+    inspectRoles(goal, vmAccount, { key: hasApi(KMS_API), accounts: hasIamApi }),
     disabledApis(project, LOGIN_APIS),
   ]);
 
@@ -99,7 +99,6 @@ async function inspect(
   ];
   const isRepaired = ({ job }: Account) => jobs.includes(job) && problemsIn(trust).length === 0;
   const exposed = granted.filter(({ job }) => protection.gaps[job].length > 0);
-  const unlistedBucket = wanted.some(({ job, create }) => job === "verify" && create) ? backupBucket : "";
   return {
     actions: protectFirst(
       goal,
@@ -125,7 +124,7 @@ async function inspect(
       ...(workflows.results ?? []),
     ],
     cannotBeForced: goal.isReviewed && (problemsIn(trust).length > 0 || !exposed.every(isRepaired)),
-    notes: [...notesOf(settings, unlistedBucket), ...mergeNotes(goal, repository, caller.name)],
+    notes: [...notesOf(settings), ...mergeNotes(goal, repository, caller.name)],
   };
 }
 
@@ -144,14 +143,8 @@ function exposure(
   return isRepaired && !goal.isAudit ? asWarning(result) : result;
 }
 
-/** @param unlistedBucket the backup bucket, if `etcd-verify` is too new to have a role on it. Otherwise empty. */
-function notesOf(
-  { sshReach, subnetwork, osLoginServiceAccount }: Settings,
-  unlistedBucket: string,
-): string[] {
+function notesOf({ sshReach, subnetwork, osLoginServiceAccount }: Settings): string[] {
   return [
-    unlistedBucket !== "" &&
-      `So that etcd-verify can list the backups, run init again with --backup-bucket ${unlistedBucket}, --backup-project and --backup-region.`,
     sshReach !== "iap" &&
       "Without sshReach iap, the jobs need your own runners: docs/operate/github-actions.md#runners",
     (subnetwork !== "" || osLoginServiceAccount !== "") &&

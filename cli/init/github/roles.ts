@@ -10,6 +10,7 @@ import {
 } from "../../preflight/iam";
 import type { Need } from "../../preflight/permissions";
 import type { Action } from "../action";
+import type { VmAccount } from "../vmAccount";
 import type { GitHubGoal } from "./goal";
 import { accountOf, type Job } from "./jobs";
 import { readBindings } from "./policy";
@@ -46,12 +47,11 @@ export interface RolesPart {
 /**
  * Finds the roles that each job's account lacks.
  *
- * @param vmAccount the setting `serviceAccountEmail`.
  * @param canRead whether the APIs for keys and accounts are enabled.
  */
 export async function inspectRoles(
   { project, backend }: GitHubGoal,
-  vmAccount: string,
+  { email: vmAccount, isNew }: VmAccount,
   canRead: { readonly key: boolean; readonly accounts: boolean },
 ): Promise<RolesPart> {
   const resources: Record<Place, IamResource> = {
@@ -64,7 +64,7 @@ export async function inspectRoles(
     readBindings(resources.project),
     readBindings(resources.bucket),
     canRead.key ? readBindings(resources.key) : [],
-    vmAccount && canRead.accounts ? readBindings(resources.vmAccount) : [],
+    vmAccount && !isNew && canRead.accounts ? readBindings(resources.vmAccount) : [],
   ]);
   // A role on the project also applies to its service accounts.
   const bindings = { project: inProject, bucket, key, vmAccount: [...onVmAccount, ...inProject] };
@@ -77,7 +77,7 @@ export async function inspectRoles(
         command: grantCommand(resources[place], member, role),
         ...(place === "project" && { needs: mayGrantOn(resources.project) }),
         // An earlier run may have created the account moments ago.
-        retryOn: ACCOUNT_NOT_PROPAGATED.asMember,
+        retryOn: ACCOUNT_NOT_PROPAGATED[place === "vmAccount" && isNew ? "justCreated" : "asMember"],
       }));
   };
   return {

@@ -76,7 +76,11 @@ export const PROJECT_ROUTES: readonly Route[] = [
     (call, id) => {
       const project = call.require("iam.serviceAccounts.create", iamProject(call, id));
       const email = `${call.body.accountId}@${id}.iam.gserviceaccount.com`;
-      const { json } = call.cloud.add(accountName(email), project, { name: accountName(email), email });
+      const { json } = call.cloud.add(accountName(email), project, {
+        ...call.body.serviceAccount,
+        name: accountName(email),
+        email,
+      });
       call.cloud.unpropagated.add(email);
       return json;
     },

@@ -25,3 +25,12 @@ export async function bootAsProduction(lab: Lab, backups: Backups): Promise<void
   for (const [name, value] of Object.entries(config)) file.setIn(["config", name], value);
   lab.putSettings(file.toString({ lineWidth: 0 }));
 }
+
+/** Does what `init --backup-bucket` does for a new stack, because `init` needs more of Google Cloud than the lab has. */
+export async function prepareLikeInit(lab: Lab): Promise<void> {
+  const account = await lab.api("POST", "../../../../iam/v1/projects/etcd-lab/serviceAccounts", {
+    accountId: "etcd-controller",
+    serviceAccount: {},
+  });
+  await lab.set({ serviceAccountEmail: (account as { email: string }).email });
+}

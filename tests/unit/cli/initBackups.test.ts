@@ -10,7 +10,6 @@ import {
   NIGHTLY,
   testBackupBucket,
 } from "../../cannedGoogle/backupBucket";
-import { nextCommands } from "../../cannedGoogle/backups";
 import { accountName, memberOf } from "../../cannedGoogle/cloud";
 import { INIT, PROJECT, YOU } from "../../cannedGoogle/world";
 
@@ -19,17 +18,6 @@ const YOU_ADMINISTER = `roles/storage.admin ${memberOf(YOU)}`;
 const writes = (email: string) => `roles/storage.objectCreator ${memberOf(email)}`;
 
 testBackupBucket(world);
-
-test("before the first up, it does the rest, and its next commands finish the setup", async () => {
-  const output = await world.mustInit();
-  expect(output).toContain(`${CONTROLLERS} does not exist yet`);
-  expect(world.grants()).toEqual([YOU_ADMINISTER]);
-  expect(world.setting).toBe("my-etcd-backups");
-
-  const again = await world.laptop.must(`${nextCommands(output).join("\n")} --yes`);
-  expect(world.grants()).toEqual([YOU_ADMINISTER, writes(CONTROLLERS)]);
-  expect(again).not.toMatch(/does not exist yet|config set/);
-});
 
 test.each([1, 2])("killed after %i of its 3 actions, a rerun finishes the bucket", async (done) => {
   await world.deploy();
@@ -74,7 +62,7 @@ test("an administrator's name stays text, and a later one is added to the first"
   await world.mustInit();
   const admin = "user:o'brien$(id>injected)`id`%s@example.com";
   await world.mustInit(`--backup-admin '${admin.replace("'", "'\\''")}'`);
-  expect(world.grants()).toEqual([`roles/storage.admin ${admin}`, YOU_ADMINISTER]);
+  expect(world.grants()).toEqual([`roles/storage.admin ${admin}`, YOU_ADMINISTER, writes(CONTROLLERS)]);
   expect(existsSync(join(world.laptop.fork, "injected"))).toBe(false);
 });
 

@@ -45,6 +45,16 @@ test("a release in a bucket is refused unless an existing service account can re
   });
 });
 
+test("the account that init created for the real backups is not used, unless it is needed to download etcd", () => {
+  const serviceAccountEmail = "blue-etcd-controller@prod-project.iam.gserviceaccount.com";
+  const accountWith = (more: object) =>
+    planWith({ namePrefix: "blue", backupBucket: "backups", serviceAccountEmail, ...more }).settings
+      .serviceAccountEmail;
+  expect(accountWith({})).toBe("");
+  expect(accountWith({ etcdDownloadBaseUrl: "gs://releases/etcd" })).toBe(serviceAccountEmail);
+  expect(accountWith({ serviceAccountEmail: VM_ACCOUNT })).toBe(VM_ACCOUNT);
+});
+
 test("the question before the start names every existing account and subnet that the cluster will use", () => {
   const shared = { osLoginServiceAccount: LOGIN, serviceAccountEmail: VM_ACCOUNT, subnetwork: SUBNET };
   const [, sharing = ""] = describeScenario(planWith(shared)).split("uses what exists already");

@@ -2,15 +2,18 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { CREATED_BY_INIT } from "../../../cli/init/vmAccount";
 import { backupName, COPIES_FOLDER, SURVIVORS_FOLDER } from "../../../core/etcd/backup";
 import { filledIn, manualBlock } from "../../manual/blocks";
 import { needs } from "../../needs";
 
+const EMAIL = "etcd-controller@acme.iam.gserviceaccount.com";
 const BLOCKS = {
+  account: filledIn(manualBlock("delete-controllers-account"), { STACK: "dev", ACCOUNT: EMAIL }),
   state: filledIn(manualBlock("delete-state-bucket"), { STACK: "dev" }),
   backups: filledIn(manualBlock("delete-backup-bucket"), { BACKUP_PROJECT: "vault", BUCKET: "backups" }),
 };
-const ACCOUNT = "serviceAccount:etcd-controller@acme.iam.gserviceaccount.com";
+const ACCOUNT = `serviceAccount:${EMAIL}`;
 const policyWith = (writer: string) =>
   JSON.stringify({
     bindings: [
@@ -36,7 +39,9 @@ const stateBucketWith = (...others: string[]) =>
 /** A checkout whose only stack has been destroyed and removed. `answers/` has what the listing commands print. */
 const ALONE = {
   "Pulumi.dev.env": "export PROJECT=acme REGION=us-west1 PULUMI_BACKEND_URL=gs://acme-pulumi\n",
-  "Pulumi.prod.yaml": "config:\n  etcd-on-gce:backupBucket: backups-prod\n",
+  "Pulumi.prod.yaml": `config:\n  etcd-on-gce:backupBucket: backups-prod\n  etcd-on-gce:serviceAccountEmail: prod-${EMAIL}\n`,
+  "answers/description": `${CREATED_BY_INIT}\n`,
+  "answers/vms": `name,email\nprod-controller-0,prod-${EMAIL}\n`,
   "answers/state": stateBucketWith(),
   "answers/backups": BACKUPS,
   "answers/policy": policyWith(`deleted:${ACCOUNT}?uid=123456789012345678901`),
@@ -49,6 +54,8 @@ gcloud() {
     "storage ls gs://backups "*) cat answers/backups ;;
     "storage ls gs://acme-pulumi/** "*) cat answers/state ;;
     "storage buckets get-iam-policy "*) cat answers/policy ;;
+    "iam service-accounts describe "*) cat answers/description ;;
+    "compute instances list "*) cat answers/vms ;;
     *) echo "$*" >>calls ;;
   esac
 }
@@ -69,6 +76,7 @@ function paste(shell: string, block: string, changes: Record<string, string | un
 
 for (const [shell, { test }] of Object.entries({ bash: needs("jq"), zsh: needs("jq", "zsh") })) {
   test.each([
+    ["account", /^iam service-accounts delete etcd-controller@acme\./],
     ["state", /^storage rm --recursive gs:\/\/acme-pulumi /],
     ["backups", /--clear-retention-period .*\nstorage rm --recursive gs:\/\/backups /],
   ] as const)(`in ${shell}, the block for the %s deletes what no other stack uses`, (name, calls) => {
@@ -102,6 +110,9 @@ for (const [shell, { test }] of Object.entries({ bash: needs("jq"), zsh: needs("
   });
 
   test.each([
+    ["account", { "answers/description": "\n" }, "init did not create"],
+    ["account", { "Pulumi.a.yaml": `  etcd-on-gce:serviceAccountEmail: ${EMAIL}\n` }, "Pulumi.a.yaml"],
+    ["account", { "answers/vms": `name,email\ncontroller-0,${EMAIL}\n` }, "controller-0"],
     ["backups", { "Pulumi.a.yaml": "  etcd-on-gce:backupBucket: backups\n" }, "Pulumi.a.yaml"],
     ["backups", { "Pulumi.b.yaml": '  etcd-on-gce:restoreFrom: "gs://backups/1.db"\n' }, "Pulumi.b.yaml"],
     ["backups", { "answers/policy": policyWith(ACCOUNT) }, ACCOUNT],
@@ -113,6 +124,8 @@ for (const [shell, { test }] of Object.entries({ bash: needs("jq"), zsh: needs("
   });
 
   test.each([
+    ["account", "answers/description"],
+    ["account", "answers/vms"],
     ["state", "answers/state"],
     ["backups", "answers/policy"],
     ["backups", "answers/backups"],

@@ -3,7 +3,7 @@ import { restore } from "../../../cli/commands/restore";
 import { inNamespace, requireValidSettings } from "../../../cli/preflight/stackFile";
 import { parseBackup } from "../../../core/etcd/backup";
 import { CONTROLLER_TAG, controllersOf } from "../../../core/etcd/topology";
-import { setUpBackups } from "../../cannedGoogle/backups";
+import { BACKUP_FLAGS, CONTROLLERS } from "../../cannedGoogle/backupBucket";
 import { memberOf } from "../../cannedGoogle/cloud";
 import { INIT, World, YOU } from "../../cannedGoogle/world";
 import { filledIn, manualBlock } from "../../manual/blocks";
@@ -42,8 +42,7 @@ test("an Owner gets to a new stack and its backup without anything in the lost r
   const { google, laptop } = world;
   world.logIn(["roles/owner"]);
   google.grant(world.addProject("my-backup-project").name, memberOf(YOU), "roles/owner");
-  await laptop.must(`${INIT} --stack prod\nsource Pulumi.prod.env\npulumi up --stack prod`);
-  await setUpBackups(laptop, "prod");
+  await laptop.must(`${INIT} --stack prod ${BACKUP_FLAGS}\nsource Pulumi.prod.env\npulumi up --stack prod`);
   const old = settingsOf("prod");
   const inOldRegion = () =>
     [...google.resources.values()].filter(
@@ -67,6 +66,7 @@ test("an Owner gets to a new stack and its backup without anything in the lost r
   expect(output).toMatch(/^SAVED .*\n.* gs:\/\/my-etcd-backups\/\S+\.db$/m);
   const now = settingsOf("prod2");
   expect(now).toMatchObject({ region: "europe-west1", etcdVersion: old.etcdVersion, backupBucket: "" });
+  expect([old.serviceAccountEmail, now.serviceAccountEmail]).toEqual([CONTROLLERS, ""]);
   for (const [index, { name, ip, zone }] of controllersOf(now).entries()) {
     expect(zone).toMatch(/^europe-west1-/);
     expect(name).not.toBe(controllersOf(old)[index]?.name);

@@ -8,7 +8,7 @@ import { inNamespace } from "../../../cli/preflight/stackFile";
 import checksums from "../../../core/etcd/checksums.json";
 import { run as runReleases } from "../../../scripts/releases";
 import { accountOf, Workplace } from "../../cannedGitHub/workplace";
-import { memberOf } from "../../cannedGoogle/cloud";
+import { accountName, memberOf } from "../../cannedGoogle/cloud";
 import { installPrograms, type Program } from "../../cannedGoogle/programs";
 import { YOU } from "../../cannedGoogle/world";
 import { BLOCKS, filledIn, manualBlock } from "../../manual/blocks";
@@ -39,6 +39,7 @@ const SETTINGS = {
   ...shippedSettings("prod"),
   etcdVersion: VALUES.VERSION,
   backupBucket: VALUES.BUCKET,
+  serviceAccountEmail: accountOf("controller"),
   apiServerSourceRanges: VALUES.API_SERVERS,
   metricsSourceRanges: VALUES.SCRAPER,
 };
@@ -108,7 +109,7 @@ test("prod has its final settings at the first up, and ends with backups, review
   const controllers = memberOf(accountOf("controller"));
   await paste(STEPS.slice(0, AFTER_FIRST_UP));
   expect(settingsIn(world.laptop.read("Pulumi.prod.yaml"))).toEqual(SETTINGS);
-  expect(rolesOf(controllers, bucket)).toEqual([]);
+  expect(await world.laptop.must(`gcloud storage ls "gs://${VALUES.BUCKET}/**"`)).toContain("-controller-0-");
 
   await paste(STEPS.slice(AFTER_FIRST_UP));
   const pushed = await world.laptop.must("git -C ~/origin.git show production:Pulumi.prod.yaml");
@@ -128,10 +129,12 @@ test("prod has its final settings at the first up, and ends with backups, review
     "buckets/my-prod-project-pulumi",
     "projects/my-prod-project/locations/us-west1/keyRings/pulumi/cryptoKeys/etcd",
     bucket,
+    accountName(accountOf("controller")),
   ];
   expect(places.map((place) => rolesOf(`group:${VALUES.GROUP}`, place))).toEqual([
-    ...rolesForUp.split("|").map((cell) => cell.match(/roles\/[\w.]+/g)),
+    ...rolesForUp.split("|").map((cell) => cell.match(/roles\/(?!iam\.)[\w.]+/g)),
     ["roles/storage.admin"],
+    ["roles/iam.serviceAccountUser"],
   ]);
 });
 

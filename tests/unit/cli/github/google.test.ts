@@ -2,6 +2,7 @@ import { setUpByHand } from "../../../cannedGitHub/byHand";
 import { REPOSITORY, TEAM } from "../../../cannedGitHub/state";
 import { accountOf, Workplace } from "../../../cannedGitHub/workplace";
 import { accountName, type Json, memberOf } from "../../../cannedGoogle/cloud";
+import { ADMIN } from "../../../cannedGoogle/world";
 
 const world = new Workplace("quick");
 const PROJECT = "projects/my-prod-project";
@@ -173,17 +174,43 @@ describe("etcd-verify may list the backups", () => {
     expect(mayList()).toBe(true);
   });
 
-  test.each(["in one run", "in the other order"])(
-    "after the run that init asks for, with both flags %s",
-    async (how) => {
-      if (how === "in the other order") await world.laptop.must(backups);
-      const output = await world.mustInit("prod", `${REVIEWED} ${how === "in one run" ? BACKUPS : ""}`);
-      expect([mayList(), output]).toEqual([
-        false,
-        expect.stringMatching(/etcd-verify .* again with --backup-bucket my-backups/),
-      ]);
-      await world.laptop.must(backups);
-      expect(mayList()).toBe(true);
-    },
-  );
+  test.each(["in one run", "in the other order"])("with both flags %s", async (how) => {
+    if (how === "in the other order") await world.laptop.must(backups);
+    const output = await world.mustInit("prod", `${REVIEWED} ${how === "in one run" ? BACKUPS : ""}`);
+    expect([mayList(), output.includes("init again")]).toEqual([true, false]);
+    const up = memberOf(accountOf("up"));
+    const { bindings } = world.google.get(PROJECT);
+    expect(
+      bindings.filter(({ role, members }) => role.startsWith("roles/iam.") && members.includes(up)),
+    ).toEqual([]);
+    const controllers = world.google.get(accountName(accountOf("controller")));
+    expect(world.google.allows(up, "iam.serviceAccounts.actAs", controllers)).toBe(true);
+    expect((await world.audit("prod")).commands).toEqual([]);
+  });
+
+  test.each([
+    ["may not read the bucket's policy", "getIamPolicy", "not checked"],
+    ["may read it, but not change it", "setIamPolicy", "warning"],
+  ])("after the command that init prints for someone who %s", async (_, denied, status) => {
+    const { google } = world;
+    await world.laptop.must(backups);
+    google.grant("buckets/my-backups", memberOf(ADMIN), "roles/storage.admin");
+    const allows = google.allows.bind(google);
+    const denial = jest
+      .spyOn(google, "allows")
+      .mockImplementation((member, permission, on) =>
+        on?.name === "buckets/my-backups" && permission === `storage.buckets.${denied}`
+          ? false
+          : allows(member, permission, on),
+      );
+    const output = await world.mustInit("prod", REVIEWED);
+    denial.mockRestore();
+    const [finding = ""] =
+      new RegExp(`${status} +Backup bucket: .*etcd-verify[^]*?gcloud .*`).exec(output) ?? [];
+    expect([mayList(), await world.askAdmin(finding), mayList()]).toEqual([
+      false,
+      [expect.any(String)],
+      true,
+    ]);
+  });
 });

@@ -1,0 +1,54 @@
+import { notChecked, warning } from "../preflight/checkResult";
+import { ACCOUNT_NOT_PROPAGATED } from "../preflight/googleErrors";
+import { grantCommand, onBucket, readPolicy } from "../preflight/iam";
+import type { Login } from "../preflight/tools";
+import { type Part, permissionsOn } from "./action";
+import { CHECK } from "./backupBucket";
+import { ADMIN_ROLE, type Grant, hasGrant, LISTER_ROLE } from "./backupPolicy";
+import { accountOf } from "./github/jobs";
+import type { Goal } from "./goal";
+import { accountExists } from "./serviceAccounts";
+
+/** The grant with which the nightly check notices that backups are missing. */
+export function listingGrant(project: string): Grant {
+  return {
+    role: LISTER_ROLE,
+    member: `serviceAccount:${accountOf("verify", project)}`,
+    purpose: "list backups",
+  };
+}
+
+/**
+ * With `--github`, lets `etcd-verify` list the stack's backups. The bucket is usually in another project, and the
+ * workflows work without this grant, so missing access to the bucket never stops `init`.
+ */
+export async function inspectBackupListing(goal: Goal, login: Login, hasIamApi: boolean): Promise<Part> {
+  const { project, github, backups } = goal;
+  const name = backups?.bucket ?? goal.settings.backupBucket;
+  if (!name || !github?.jobs.includes("verify")) return {};
+  const [bucket, grant] = [onBucket(name), listingGrant(project)];
+  const command = grantCommand(bucket, grant.member, grant.role);
+  const action = {
+    title: `Let etcd-verify list the backups in gs://${name}`,
+    command,
+    retryOn: ACCOUNT_NOT_PROPAGATED.asMember,
+    // In this case `--dry-run` leaves out the command that creates the account.
+    isEarly: github.isReviewed && !hasIamApi,
+  };
+  // If the account exists, `--backup-bucket` includes this grant in the policy that it writes.
+  if (backups)
+    return (await accountExists(accountOf("verify", project), project)) ? {} : { actions: [action] };
+
+  const fix = `ask the bucket's administrator to run this once init has finished:\n${command}`;
+  const policy = await readPolicy(bucket).catch((error: Error) => error);
+  if (policy instanceof Error)
+    return {
+      results: [notChecked(CHECK, `whether etcd-verify may list gs://${name}: ${policy.message}`, fix)],
+    };
+  if (hasGrant(policy, grant)) return {};
+  const manage = { on: bucket, role: ADMIN_ROLE, permissions: ["storage.buckets.setIamPolicy"] };
+  if ((await permissionsOn(login, manage, [])).mayUse) return { actions: [action] };
+  return {
+    results: [warning(CHECK, `etcd-verify may not list gs://${name}, and you may not grant it that`, fix)],
+  };
+}

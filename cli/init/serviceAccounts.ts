@@ -1,0 +1,22 @@
+import { gcloudJson } from "../gcloud";
+import { projectOfAccount } from "../preflight/iam";
+
+export const ACCOUNT_ADMIN_ROLE = "roles/iam.serviceAccountAdmin";
+
+/** The part of IAM's `ServiceAccount` that is used here. */
+interface ServiceAccount {
+  readonly email: string;
+  readonly description?: string;
+}
+
+/** Undefined if the project's accounts cannot be listed. */
+export function listAccounts(project: string): Promise<ServiceAccount[] | undefined> {
+  const list = gcloudJson<ServiceAccount[]>("iam", "service-accounts", "list", `--project=${project}`);
+  return list.catch(() => undefined);
+}
+
+/** Undefined if the account belongs to another project, or the project's accounts cannot be listed. */
+export async function accountExists(email: string, project: string): Promise<boolean | undefined> {
+  if (projectOfAccount(email) !== project) return undefined;
+  return (await listAccounts(project))?.some((account) => account.email === email);
+}

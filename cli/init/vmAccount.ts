@@ -1,0 +1,116 @@
+import { shellQuote } from "../../core/controller/shell";
+import { ownAccountId } from "../../core/plan/vmShape";
+import { hasBinding } from "../iamPolicy";
+import { notChecked, problem } from "../preflight/checkResult";
+import { ACCOUNT_NOT_PROPAGATED } from "../preflight/googleErrors";
+import { grantCommand, onProject, onServiceAccount, projectOfAccount, readPolicy } from "../preflight/iam";
+import type { Action, Part } from "./action";
+import type { Goal } from "./goal";
+import { isSetInFile } from "./localProject";
+import { ACCOUNT_ADMIN_ROLE, listAccounts } from "./serviceAccounts";
+
+const CHECK = "The controllers' account";
+const ACT_AS = "roles/iam.serviceAccountUser";
+/**
+ * This description tells an account that `init` has created from one that a stack's state holds, which that stack's
+ * `pulumi destroy` would delete. Existing accounts and docs/operate/delete-cluster.md rely on its exact text.
+ */
+export const CREATED_BY_INIT = "Created by etcd-on-gce init";
+
+/** The service account that the controllers run as. */
+export interface VmAccount extends Part {
+  /** The setting `serviceAccountEmail` after this run. Empty if the program creates the account. */
+  readonly email: string;
+  /** Whether this run creates the account, so that it cannot be looked up yet. */
+  readonly isNew: boolean;
+}
+
+/** The address of the account that the program creates if `serviceAccountEmail` is not set. */
+export function ownAccountOf({ project, settings }: Goal): string {
+  return `${ownAccountId(settings.namePrefix)}@${project}.iam.gserviceaccount.com`;
+}
+
+/**
+ * With `--backup-bucket`, a new stack gets its controllers' account from `init`. If the first `pulumi up` created it, the
+ * account could not be granted its role on the bucket before the first backup.
+ */
+export async function inspectVmAccount(
+  goal: Goal,
+  hasResources: boolean,
+  hasIamApi: boolean,
+): Promise<VmAccount> {
+  const { project, local, backups } = goal;
+  const [own, inFile] = [ownAccountOf(goal), goal.settings.serviceAccountEmail];
+  const mayProvide =
+    backups && !hasResources && local.readsStackFile && !isSetInFile(local, "serviceAccountEmail");
+  const email = mayProvide ? own : inFile;
+  const unchanged = { email: inFile, isNew: false };
+  const home = projectOfAccount(email);
+  if (!home) return unchanged;
+  // `init` looks again once it has enabled the API.
+  const accounts = home !== project || hasIamApi ? await listAccounts(home) : [];
+  const found = accounts?.find((account) => account.email === email);
+  const isNew = !!mayProvide && !!accounts && !found;
+  if (!isNew && found?.description !== CREATED_BY_INIT) return unchanged;
+
+  if (!hasResources && email !== own) {
+    const detail = `serviceAccountEmail is ${email}, which init created for a cluster with another project or namePrefix. This stack's VMs could write to that cluster's backups`;
+    const fix = `remove serviceAccountEmail from Pulumi.${local.stack}.yaml, so that the stack gets an account of its own`;
+    return { ...unchanged, results: [problem(CHECK, detail, fix)] };
+  }
+  const { actions = [], results = [] } = await inspectLoginGrant(goal, email, isNew);
+  return {
+    email,
+    isNew,
+    actions: [...(isNew ? [creation(goal)] : []), ...actions],
+    results,
+    settings: mayProvide ? { serviceAccountEmail: email } : {},
+  };
+}
+
+function creation(goal: Goal): Action {
+  const { project, settings } = goal;
+  const flags = [
+    `--display-name=etcd controllers`,
+    `--description=${CREATED_BY_INIT}`,
+    `--project=${project}`,
+  ];
+  return {
+    title: `Create the service account ${ownAccountOf(goal)} for the controllers, with no role on the project`,
+    command: `gcloud iam service-accounts create ${ownAccountId(settings.namePrefix)} ${flags.map(shellQuote).join(" ")}`,
+    needs: {
+      on: onProject(project),
+      role: ACCOUNT_ADMIN_ROLE,
+      permissions: ["iam.serviceAccounts.create"],
+      isCertain: true,
+    },
+  };
+}
+
+/** OS Login only admits those who may act as the VM's account, and the program grants that only on an account of its own. */
+async function inspectLoginGrant({ project, settings }: Goal, email: string, isNew: boolean): Promise<Part> {
+  const loginAccount = settings.osLoginServiceAccount;
+  if (!loginAccount) return {};
+  const [account, member] = [onServiceAccount(email, project), `serviceAccount:${loginAccount}`];
+  const command = grantCommand(account, member, ACT_AS);
+  const policy = isNew ? {} : await readPolicy(account).catch(() => undefined);
+  if (!policy)
+    return {
+      results: [
+        notChecked(CHECK, `whether ${loginAccount} may act as ${email}`, `if it may not, run:\n${command}`),
+      ],
+    };
+  // An administrator may have added a condition, and `init` must not widen the grant.
+  if (hasBinding(policy, { role: ACT_AS, member }, { countConditional: true })) return {};
+  const grant: Action = {
+    title: `Let ${loginAccount} act as ${email}, which OS Login requires`,
+    command,
+    needs: {
+      on: isNew ? onProject(project) : account,
+      role: ACCOUNT_ADMIN_ROLE,
+      permissions: ["iam.serviceAccounts.setIamPolicy"],
+    },
+    retryOn: isNew ? ACCOUNT_NOT_PROPAGATED.justCreated : ACCOUNT_NOT_PROPAGATED.asMember,
+  };
+  return { actions: [grant] };
+}
