@@ -7,6 +7,7 @@ import {
   validateOutputs,
   validateSshAccess,
 } from "../core/contract/outputs";
+import "./engine/debugLog";
 import { applyCheck, runError } from "./engine/endRun";
 import { missingMockHint } from "./engine/mockRun";
 import { perRun } from "./engine/perRun";

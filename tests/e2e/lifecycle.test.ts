@@ -20,6 +20,9 @@ const CONTROLLERS = ["controller-0", "controller-1", "controller-2"];
 
 const lab = new Lab();
 const cluster = new Cluster(lab);
+const eventLog = join(lab.dir, "events.jsonl");
+// Pulumi only accepts --event-log with this variable.
+lab.env.PULUMI_DEBUG_COMMANDS = "true";
 let refusedUp = "";
 let firstUp = "";
 let processArguments = "";
@@ -31,7 +34,7 @@ beforeAll(async () => {
   refusedUp = await lab.upRefused({ machineType: "e2-standard-3" });
   await lab.unset("machineType");
   const watch = new ProcessWatch();
-  const { status, output } = await lab.up();
+  const { status, output } = await lab.up({}, "--debug", "--event-log", eventLog);
   processArguments = watch.stop();
   if (status !== 0) throw new Error(output);
   firstUp = output;
@@ -318,6 +321,13 @@ describe("no private key", () => {
     expect(leaks(lines, lab.printed.join("\n"))).toEqual([]);
   });
 
+  test("is in the debug output or the event log of the first up", () => {
+    for (const log of [firstUp, readFileSync(eventLog, "utf8")]) {
+      expect(log).toMatch(/RegisterResource RPC finished: .*PrivateKey/);
+      expect(leaks(lines, log)).toEqual([]);
+    }
+  });
+
   test("would be missed by the watcher that searches the state after every test", async () => {
     const pems = (await lab.plainState()).match(/-----BEGIN [A-Z ]*PRIVATE KEY-----\\.*?-----END/g) ?? [];
     expect(pems.length).toBeGreaterThanOrEqual(keys);
@@ -337,9 +347,9 @@ describe("no private key", () => {
     expect(leaks(lines, logs.join("\n"))).toEqual([]);
   });
 
-  test("is in a preview of changed settings", async () => {
+  test("is in a preview of changed settings, even with --debug", async () => {
     await lab.set({ quotaBackendBytes: "4294967296" });
-    const { output } = await lab.run("pulumi", "preview", "--non-interactive", "--diff");
+    const { output } = await lab.run("pulumi", "preview", "--non-interactive", "--diff", "--debug");
     await lab.unset("quotaBackendBytes");
     expect(output).toContain("ETCD_QUOTA_BACKEND_BYTES=4294967296");
     expect(leaks(lines, output)).toEqual([]);
