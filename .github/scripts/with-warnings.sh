@@ -4,8 +4,8 @@
 # usage: with-warnings.sh pulumi up [FLAG...]
 set -euo pipefail
 
-# Only the engine's events say where a warning came from. They include debug messages, which can quote every secret,
-# so they go through a pipe and never into a file.
+# Only the engine's events say where a warning came from. They include the debug messages of every plugin and package,
+# which could quote a secret, so they go through a pipe and never into a file.
 directory=$(mktemp -d)
 trap 'rm -rf "$directory"' EXIT
 events=$directory/events
