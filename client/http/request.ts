@@ -1,11 +1,12 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { printable } from "../../core/printable";
 import { type HttpsProxy, proxyFor } from "./proxy";
 
 export interface HttpOptions {
-  /** The time limit for the whole request, including the answer's body. */
+  /** The time limit for the whole request, including redirects, retries and the answer's body. */
   readonly limitMs: number;
   readonly accessToken?: string;
-  /** A value to post as JSON. Without it, the method is GET. */
+  /** A value to post as JSON. Without it, the method is GET. Either way the request must only read, as it may be repeated. */
   readonly json?: unknown;
   /** Set under Pulumi's mocks, where a unit test may have replaced the global `fetch` and must get every request. */
   readonly ignoresProxy?: boolean;
@@ -19,46 +20,100 @@ export interface HttpAnswer {
 }
 
 /** A request got no usable answer. The message says why, and is one line that is safe to print. */
-export class RequestError extends Error {}
+export class RequestError extends Error {
+  constructor(
+    message: string,
+    /** Node.js's code for the cause, if it has one. */
+    readonly code = "",
+  ) {
+    super(message);
+  }
+}
 
 /** Node.js's codes for a certificate whose issuer it does not trust. */
 const UNKNOWN_ISSUER = /SELF_SIGNED|UNABLE_TO_GET_ISSUER|UNABLE_TO_VERIFY_LEAF/;
 /** The codes with which a direct connection fails in a network that only lets a proxy out. */
 const NO_ROUTE = /ENOTFOUND|EAI_AGAIN|UNREACH|ECONNREFUSED|ECONNRESET|ETIMEDOUT|CONNECT_TIMEOUT/;
 
+/** What Google asks its clients to retry: a rate limit, and a failure on its own side. */
+const TRANSIENT_STATUSES = [429, 500, 502, 503, 504];
+/** The codes with which a request fails when the server has just closed the connection. */
+const DROPPED = /ECONNRESET|UND_ERR_SOCKET/;
+const RETRY_PAUSES_MS = [250, 1000];
+
+const REDIRECT_STATUSES = [301, 302, 303, 307, 308];
+const MAX_REDIRECTS = 10;
+
 /**
- * Sends one request, through the proxy in `HTTPS_PROXY` if that applies. Use this instead of `fetch`, which ignores the
- * proxy, and reports every failure as "fetch failed".
+ * Sends a request, through the proxy in `HTTPS_PROXY` if that applies, and retries it briefly after a failure that may
+ * pass. Use this instead of `fetch`, which ignores the proxy, and reports every failure as "fetch failed".
  *
- * @returns the server's answer, whatever its status.
+ * @returns the server's last answer, whatever its status.
  * @throws RequestError that names the host, the cause and the fix.
  */
 export async function httpRequest(url: URL, options: HttpOptions): Promise<HttpAnswer> {
+  const signal = AbortSignal.timeout(options.limitMs);
+  const deadline = performance.now() + options.limitMs;
+  let attempt = followRedirects(url, options, signal);
+  for (const pauseMs of RETRY_PAUSES_MS) {
+    const isTransient = await attempt.then(
+      ({ status }) => TRANSIENT_STATUSES.includes(status),
+      ({ code }: RequestError) => DROPPED.test(code),
+    );
+    if (!isTransient || performance.now() + pauseMs >= deadline) break;
+    await sleep(pauseMs);
+    attempt = followRedirects(url, options, signal);
+  }
+  return attempt;
+}
+
+/** `fetch` could follow them, but each host needs its own choice of proxy, and an error has to name the one that failed. */
+async function followRedirects(first: URL, options: HttpOptions, signal: AbortSignal): Promise<HttpAnswer> {
   const { limitMs, accessToken, json, ignoresProxy } = options;
-  const init = {
-    ...(json === undefined ? {} : { method: "POST", body: JSON.stringify(json) }),
-    headers: {
-      ...(accessToken ? { Authorization: `Bearer ${accessToken}` } : {}),
-      ...(json === undefined ? {} : { "Content-Type": "application/json" }),
-    },
-    signal: AbortSignal.timeout(limitMs),
-  };
+  let url = first;
   let proxy: HttpsProxy | undefined;
   try {
-    proxy = ignoresProxy ? undefined : proxyFor(url);
-    const response = await (proxy ? tunnel().fetchThrough(proxy.url, url.href, init) : fetch(url.href, init));
-    return { host: url.host, ok: response.ok, status: response.status, text: await response.text() };
+    for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
+      const init = {
+        ...(json === undefined ? {} : { method: "POST", body: JSON.stringify(json) }),
+        headers: {
+          ...(accessToken && url.origin === first.origin ? { Authorization: `Bearer ${accessToken}` } : {}),
+          ...(json === undefined ? {} : { "Content-Type": "application/json" }),
+        },
+        redirect: "manual" as const,
+        signal,
+      };
+      proxy = ignoresProxy ? undefined : proxyFor(url);
+      const { location, ...answer } = await (proxy
+        ? tunnel().fetchThrough(proxy.url, url.href, init, readResponse)
+        : fetch(url.href, init).then(readResponse));
+      if (!location || json !== undefined) return { host: url.host, ...answer };
+      url = new URL(location, url);
+      // `fetch` would also read a `data:` URL.
+      if (!/^https?:$/.test(url.protocol)) throw new Error("the redirect is not to an HTTP URL");
+    }
+    throw new Error("too many redirects");
   } catch (error) {
-    const { message, code = "" } = init.signal.aborted
+    const { message, code = "" } = signal.aborted
       ? { message: `no answer after ${limitMs / 1000} s`, code: "ETIMEDOUT" }
       : rootCause(error as Error);
+    const host = url.host === first.host ? url.host : `${url.host} (redirected from ${first.host})`;
     const route = proxy ? ` through the proxy in ${proxy.variable}` : "";
     // `fetch` quotes a header that it finds invalid.
     const cause = message.replace(/Bearer .*/s, "Bearer …").trim();
     throw new RequestError(
-      printable(`could not reach ${url.host}${route}: ${cause}${fixFor(String(code), message, proxy)}`),
+      printable(`could not reach ${host}${route}: ${cause}${fixFor(String(code), message, proxy)}`),
+      String(code),
     );
   }
+}
+
+async function readResponse(
+  response: Pick<Response, "ok" | "status" | "text"> & { readonly headers: Pick<Headers, "get"> },
+): Promise<Omit<HttpAnswer, "host"> & { readonly location: string | null }> {
+  const { ok, status } = response;
+  const location = REDIRECT_STATUSES.includes(status) ? response.headers.get("location") : null;
+  return { ok, status, location, text: await response.text() };
 }
 
 /** undici is slow to load, and only a machine with a proxy needs it. */

@@ -19,19 +19,35 @@ class ProxyPool extends Pool {
   }
 }
 
-/** Like `fetch`, through a proxy. It uses undici's own `fetch`, because that of Node.js 26 rejects this version's agent. */
-export function fetchThrough(
+/**
+ * Like `fetch`, through a proxy, and for one request only. It uses undici's own `fetch`, because that of Node.js 26
+ * rejects this version's agent.
+ *
+ * @param read gets the response while the connection is still open.
+ */
+export async function fetchThrough<T>(
   proxyUrl: string,
   url: string,
   init: RequestInit & { readonly signal: AbortSignal },
-): Promise<Response> {
+  read: (response: Response) => Promise<T>,
+): Promise<T> {
   const dispatcher = new ProxyAgent({
     uri: proxyUrl,
+    ...credentialsIn(new URL(proxyUrl)),
     clientFactory: (origin, options) => new ProxyPool(origin, options),
-    // The agent serves one request, so its connection is not kept for another.
-    pipelining: 0,
-    // Otherwise a connection that never gets an answer would keep the process alive.
+    // Otherwise a connection to a proxy that never answers would keep the process alive.
     proxyTls: { signal: init.signal } as buildConnector.BuildOptions,
   });
-  return fetch(url, { ...init, dispatcher });
+  try {
+    return await read(await fetch(url, { ...init, dispatcher }));
+  } finally {
+    // After an aborted request, undici opens another tunnel, which keeps the process alive until the proxy drops it.
+    await dispatcher.destroy();
+  }
+}
+
+/** undici reads the URL's credentials only if they have both parts. Some proxies take a token as the user name. */
+function credentialsIn({ username, password }: URL): { readonly token?: string } {
+  if (!username && !password) return {};
+  return { token: `Basic ${Buffer.from(decodeURIComponent(`${username}:${password}`)).toString("base64")}` };
 }

@@ -43,7 +43,9 @@ test.each([
   [503, "<html>Blocked</html>", "127.0.0.1:9 answered with HTTP 503"],
   [200, "<html>Blocked</html>", "127.0.0.1:9 answered with HTTP 200, but not with JSON"],
 ])("an answer with status %i and the body %s gives its reason", async (status, body, message) => {
-  const fetched = jest.spyOn(globalThis, "fetch").mockResolvedValue(new Response(body, { status }));
+  const fetched = jest
+    .spyOn(globalThis, "fetch")
+    .mockImplementation(async () => new Response(body, { status }));
   const read = computeApi([
     resource("pulumi:providers:gcp", "default", { computeCustomEndpoint: "http://127.0.0.1:9/" }),
   ]);

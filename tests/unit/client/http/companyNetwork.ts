@@ -18,7 +18,10 @@ export function companyNetwork() {
   const api = createTlsServer(issue(ca, { name: "api.test", extensions }), async (request, response) => {
     const { method, url, headers } = request;
     if (url === "/moved") response.writeHead(302, { Location: "https://downloads.test/file" }).end();
-    else response.end(JSON.stringify({ method, url, headers, body: await text(request) }));
+    else if (url === "/loop") response.writeHead(302, { Location: "/loop" }).end();
+    else if (url === "/stalls") response.writeHead(200).write("the first part");
+    else if (url !== "/silent")
+      response.end(JSON.stringify({ method, url, headers, body: await text(request) }));
   });
   const openTunnel = (socket: Duplex) => {
     socket.write("HTTP/1.1 200 Connection established\r\n\r\n");

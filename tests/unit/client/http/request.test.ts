@@ -20,10 +20,15 @@ describe("with HTTPS_PROXY and NODE_EXTRA_CA_CERTS", () => {
   const caFile = join(dirname(program), "ca.pem");
   beforeAll(() => writeFileSync(caFile, network.ca));
 
+  /** Fails if the process does not end by itself. */
+  function run(args: string[], more = {}) {
+    const env = { HTTPS_PROXY: proxyUrl(), NODE_EXTRA_CA_CERTS: caFile, ...more };
+    return execa(process.execPath, [program, ...args], { env, extendEnv: false, timeout: 20_000 });
+  }
+
   /** Returns the request as the API got it. */
   async function send(...args: string[]) {
-    const env = { HTTPS_PROXY: proxyUrl(), NODE_EXTRA_CA_CERTS: caFile };
-    const { stdout, stderr } = await execa(process.execPath, [program, ...args], { env, extendEnv: false });
+    const { stdout, stderr } = await run(args);
     expect({ stdout, stderr }).toEqual({ stdout: expect.stringContaining('"status":200'), stderr: "" });
     return JSON.parse(JSON.parse(stdout).text);
   }
@@ -48,6 +53,48 @@ describe("with HTTPS_PROXY and NODE_EXTRA_CA_CERTS", () => {
     expect(request.headers).not.toHaveProperty("authorization");
     expect(network.tunnels.map(({ url }) => url)).toEqual(["api.test:443", "downloads.test:443"]);
   });
+
+  test.each(["token", "token:", ":token"])(
+    "the credentials %j are sent to the proxy",
+    async (credentials) => {
+      await run(["https://api.test/"], { HTTPS_PROXY: `http://${credentials}@${network.proxyAddress()}` });
+      const sent = credentials.includes(":") ? credentials : `${credentials}:`;
+      expect(network.tunnels[0]?.headers["proxy-authorization"]).toBe(`Basic ${btoa(sent)}`);
+    },
+  );
+
+  test("if the proxy blocks the host that a redirect leads to, the error names that host", async () => {
+    const openTunnel = network.answerConnect;
+    network.answerConnect = (socket) =>
+      network.tunnels.length === 1 ? openTunnel(socket) : socket.end("HTTP/1.1 403 Forbidden\r\n\r\n");
+    expect((await run(["https://api.test/moved"])).stdout).toMatch(
+      /^could not reach downloads\.test \(redirected from api\.test\) through the proxy in HTTPS_PROXY: .*403/,
+    );
+  });
+
+  test("a redirect from a host that is reached directly goes through the proxy", async () => {
+    expect(await send(`https://${network.apiAddress()}/moved`)).toMatchObject({ url: "/file" });
+    expect(network.tunnels.map(({ url }) => url)).toEqual(["downloads.test:443"]);
+  });
+
+  test("a loop of redirects ends", async () => {
+    expect((await run(["https://api.test/loop"])).stdout).toMatch(/^could not reach api\.test .*redirects/);
+  });
+
+  test.each([
+    ["a server that never answers", "/silent", undefined],
+    ["a server that stops in the middle of its answer", "/stalls", undefined],
+    ["a tunnel that carries nothing", "/", (socket: Duplex) => void socket.write("HTTP/1.1 200 OK\r\n\r\n")],
+  ])(
+    "the process ends after the time limit for %s",
+    async (_, path, answerConnect) => {
+      if (answerConnect) network.answerConnect = answerConnect;
+      expect((await run([`https://api.test${path}`], { LIMIT_MS: "1000" })).stdout).toBe(
+        "could not reach api.test through the proxy in HTTPS_PROXY: no answer after 1 s",
+      );
+    },
+    30_000,
+  );
 
   test("a request to loopback does not go to the proxy", async () => {
     expect(await send(`https://${network.apiAddress()}/v1`)).toMatchObject({ url: "/v1" });
@@ -118,5 +165,43 @@ describe("the error", () => {
     const message = await failureOf("https://api.test/", { accessToken: "A wrapper's greeting\nsecret" });
     expect(message).toContain("Bearer");
     expect(message).not.toContain("secret");
+  });
+});
+
+describe("a failure that may pass", () => {
+  const reset = () =>
+    new TypeError("fetch failed", { cause: { code: "ECONNRESET", message: "read ECONNRESET" } });
+
+  /** Answers with each outcome in turn, and then with status 200. */
+  function serverWith(...outcomes: (number | Error)[]) {
+    jest.replaceProperty(process, "env", {});
+    return jest.spyOn(globalThis, "fetch").mockImplementation(async () => {
+      const outcome = outcomes.shift() ?? 200;
+      if (typeof outcome !== "number") throw outcome;
+      return new Response("{}", { status: outcome });
+    });
+  }
+  const statusOf = async (options = {}) =>
+    (await httpRequest(new URL("https://api.test/"), { limitMs: 300_000, ...options })).status;
+
+  test.each([429, 500, 502, 503, 504, reset()])("is retried: %s", async (outcome) => {
+    serverWith(outcome);
+    expect(await statusOf({ json: { permissions: [] } })).toBe(200);
+  });
+
+  test("is reported after three attempts", async () => {
+    const fetched = serverWith(503, 503, 429);
+    expect(await statusOf()).toBe(429);
+    expect(fetched).toHaveBeenCalledTimes(3);
+  });
+
+  test("is reported as it is if no time is left for another attempt", async () => {
+    serverWith(503);
+    expect(await statusOf({ limitMs: 100 })).toBe(503);
+  });
+
+  test.each([400, 401, 403, 404])("is not what status %i means", async (status) => {
+    serverWith(status);
+    expect(await statusOf()).toBe(status);
   });
 });
