@@ -95,3 +95,11 @@ test.each([
 ] as const)("below %s, %s for %s is at %s", (base, version, architecture, url) => {
   expect(releaseUrl(base, version, architecture)).toBe(url);
 });
+
+// https://github.com/etcd-io/etcd/issues/12734
+test("3.4.15 has the checksums of its tarballs, not those of the release's first SHA256SUMS", () => {
+  expect([knownSha256("3.4.15", "amd64"), knownSha256("3.4.15", "arm64")]).toEqual([
+    "3bd00836ea328db89ecba3ed2155293934c0d09e64b53d6c9dfc0a256e724b81",
+    "fcc522275300cf90d42377106d47a2e384d1d2083af205cbb7833a79ef5a49d1",
+  ]);
+});
