@@ -39,15 +39,24 @@ export function containsRange(outer: string, inner: string): boolean {
   );
 }
 
-/** Whether every address of `range` is in at least one of `ranges`. */
-export function isCoveredBy(range: string, ranges: readonly string[]): boolean {
-  const inner = parseCidr(range);
-  if (!inner) return false;
-  const sorted = ranges.flatMap((one) => parseCidr(one) ?? []).sort((a, b) => a.base - b.base);
-  let firstUncovered = inner.base;
-  for (const { base, prefixLength } of sorted)
-    if (base <= firstUncovered) firstUncovered = Math.max(firstUncovered, base + sizeOf(prefixLength));
-  return firstUncovered >= inner.base + sizeOf(inner.prefixLength);
+/** Those of `ranges` that have an address which is in none of `covering`. */
+export function uncoveredRanges(ranges: readonly string[], covering: readonly string[]): string[] {
+  const byBase = (a: Cidr, b: Cidr) => a.base - b.base;
+  const covers = covering.flatMap((text) => parseCidr(text) ?? []).sort(byBase);
+  const inners = ranges.flatMap((text) => {
+    const cidr = parseCidr(text);
+    return cidr ? { ...cidr, text } : [];
+  });
+  const covered = new Set<string>();
+  // Both lists are sorted, so one pass over each is enough.
+  let [next, firstUncovered] = [0, 0];
+  for (const { base, prefixLength, text } of inners.sort(byBase)) {
+    firstUncovered = Math.max(firstUncovered, base);
+    for (let cover = covers[next]; cover && cover.base <= firstUncovered; cover = covers[++next])
+      firstUncovered = Math.max(firstUncovered, cover.base + sizeOf(cover.prefixLength));
+    if (firstUncovered >= base + sizeOf(prefixLength)) covered.add(text);
+  }
+  return ranges.filter((text) => !covered.has(text));
 }
 
 /** The dotted address at `offset` from the start of a network. */

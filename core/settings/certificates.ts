@@ -3,7 +3,7 @@ import { memberDnsName, memberSans } from "../etcd/certificates";
 import { controllersOf } from "../etcd/topology";
 import type { Settings } from ".";
 import { choice, flag, integer, list } from "./kinds";
-import { type Loss, lossOf, lostKubernetesNames, matchesDnsName, nothing, whenTurnedOff } from "./losses";
+import { type Loss, lossOf, lostKubernetesNames, nothing, unmatchedNames, whenTurnedOff } from "./losses";
 import { OWN_CA } from "./ownCa";
 import { HOURS } from "./units";
 
@@ -151,7 +151,7 @@ function lostSigner(was: number, now: number): Loss | undefined {
 function lostMemberNames(was: readonly string[], now: readonly string[], all: Settings): Loss | undefined {
   const lost = controllersOf(all).flatMap((controller) => {
     const kept = memberSans(controller, now).dnsNames;
-    return memberSans(controller, was).dnsNames.filter((name) => !matchesDnsName(name, kept));
+    return unmatchedNames(memberSans(controller, was).dnsNames, kept);
   });
   return lossOf("removes a name from the members' certificates", "they are no longer valid for", lost);
 }

@@ -5,7 +5,7 @@ import { ACCESS } from "./access";
 import { BACKUPS } from "./backups";
 import type { BastionSetting } from "./bastion";
 import { CERTIFICATES } from "./certificates";
-import type { Setting } from "./kinds";
+import { isTooLarge, MAX_CHARACTERS, type Setting } from "./kinds";
 import { seriesOf } from "./machineSeries";
 import { MACHINES, PLACEMENT } from "./machines";
 import { NOT_SHOWN, Problems } from "./problems";
@@ -63,7 +63,7 @@ interface ParsedSettings {
 export function settingsArgs(raw: Readonly<Record<string, string>>): SettingsArgs {
   const read = ([name, text]: [string, string]) => {
     const setting = settingNamed(name);
-    const value = setting?.read(text);
+    const value = isTooLarge(text) ? undefined : setting?.read(text);
     return [name, setting?.is(value) ? value : text];
   };
   return Object.fromEntries(Object.entries(raw).map(read));
@@ -102,6 +102,11 @@ function valuesOf(args: SettingsArgs, problems: Problems): SettingValues {
     if (!settingNamed(name)) problems.add(name, NOT_SHOWN, noSuchSetting(name));
   }
   const values = Object.entries(SETTINGS as Record<string, Setting>).map(([name, setting]) => {
+    if (isTooLarge(given.get(name))) {
+      const most = MAX_CHARACTERS.toLocaleString("en");
+      problems.add(name, NOT_SHOWN, `it is too large: use at most ${most} characters, without deep nesting`);
+      return [name, setting.default];
+    }
     const value = given.has(name) ? setting.read(given.get(name)) : setting.default;
     if (!setting.is(value))
       problems.add(name, name === SECRET_SETTING ? NOT_SHOWN : given.get(name), setting.fix);

@@ -45,6 +45,27 @@ export interface WithRule<R> {
   readonly output?: R;
 }
 
+/** The ceiling for every kind of setting. It is twice what Compute Engine allows the largest one, `vmMetadata`. */
+export const MAX_CHARACTERS = 2 ** 20;
+/** No setting has more than a list in a map. Deeper values, and cyclic ones, would overflow the stack. */
+const MAX_DEPTH = 8;
+
+/** Whether a value is past the ceiling. It looks no further than that, so call it before anything else reads the value. */
+export function isTooLarge(value: unknown): boolean {
+  let left = MAX_CHARACTERS;
+  const fits = (part: unknown, depth: number): boolean => {
+    if (typeof part === "string") left -= part.length;
+    if (typeof part !== "object" || part === null) return left >= 0;
+    const entries = Array.isArray(part) ? part : Object.entries(part).flat();
+    // Each entry counts as a character, as its separator would.
+    left -= entries.length;
+    return left >= 0 && depth < MAX_DEPTH && entries.every((entry) => fits(entry, depth + 1));
+  };
+  if (!fits(value, 0)) return true;
+  left = MAX_CHARACTERS;
+  return !fits(parseJson(value), 0);
+}
+
 /** Normalizes a pasted value, for example by removing the `v` of an etcd tag. A clean value is left unchanged. */
 type Normalizer = (text: string) => string;
 
@@ -94,7 +115,15 @@ export function text<R extends OutputRule = never>(
 
 /** Removes whitespace at both ends and around slashes, where no setting can have any. */
 function oneWord(value: unknown, normalize: Normalizer = (text) => text): unknown {
-  return typeof value === "string" ? normalize(value.trim().replace(/\s*\/\s*/g, "/")) : value;
+  return typeof value === "string" ? normalize(trimmedAtSlashes(value)) : value;
+}
+
+/** A regular expression would take quadratic time on a long run of spaces. */
+function trimmedAtSlashes(text: string): string {
+  return text
+    .split("/")
+    .map((part) => part.trim())
+    .join("/");
 }
 
 /** One of `values`, case-insensitively. Any other string is rejected with `fix`. */
@@ -163,8 +192,7 @@ function elementsOf(value: unknown): unknown {
   if (typeof parsed === "number") return [parsed];
   const typed = typeof parsed === "string" && /^\[?([^[\]{}"]*)\]?$/.exec(parsed.trim());
   return typed
-    ? (typed[1] ?? "")
-        .replace(/\s*\/\s*/g, "/")
+    ? trimmedAtSlashes(typed[1] ?? "")
         .split(/[\s,]+/)
         .filter(Boolean)
     : parsed;

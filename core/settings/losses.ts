@@ -1,6 +1,6 @@
 // The building blocks for a setting's `takesAway`.
 
-import { isCoveredBy } from "../cidr";
+import { uncoveredRanges } from "../cidr";
 import { kubernetesSans } from "../etcd/certificates";
 import { controllersOf } from "../etcd/topology";
 import type { Settings } from ".";
@@ -42,7 +42,7 @@ export function lostRanges(
   was: readonly string[],
   admitted: readonly string[],
 ): Loss | undefined {
-  const lost = was.filter((range) => !isCoveredBy(range, admitted));
+  const lost = uncoveredRanges(was, admitted);
   return lossOf(summary, `port ${port} closes to some or all addresses in`, lost);
 }
 
@@ -50,12 +50,18 @@ export function lostRanges(
 export function lostKubernetesNames(was: readonly string[], all: Settings): Loss | undefined {
   if (all.extraSans.includes(NOT_KNOWN)) return undefined;
   const { dnsNames, ipAddresses } = kubernetesSans(controllersOf(all), all.serviceCidr, all.extraSans);
-  const lost = was.filter((name) => !ipAddresses.includes(name) && !matchesDnsName(name, dnsNames));
+  const addresses = new Set(ipAddresses);
+  const lost = unmatchedNames(was, dnsNames).filter((name) => !addresses.has(name));
   return lossOf("removes a name from the API servers' certificate", "it is no longer valid for", lost);
 }
 
-/** Matches as a TLS client does: case is ignored, and a wildcard stands for exactly one label. */
-export function matchesDnsName(name: string, dnsNames: readonly string[]): boolean {
-  const forms = [name, name.replace(/^[^.]+/, "*")].map((form) => form.toLowerCase());
-  return dnsNames.some((dnsName) => forms.includes(dnsName.toLowerCase()));
+/**
+ * The names that a certificate with `dnsNames` is not valid for. As in a TLS client, case is ignored, and a wildcard
+ * stands for exactly one label.
+ */
+export function unmatchedNames(names: readonly string[], dnsNames: readonly string[]): string[] {
+  const valid = new Set(dnsNames.map((name) => name.toLowerCase()));
+  return names.filter(
+    (name) => ![name, name.replace(/^[^.]+/, "*")].some((form) => valid.has(form.toLowerCase())),
+  );
 }

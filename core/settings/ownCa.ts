@@ -50,11 +50,11 @@ function pemMap<R extends OutputRule = never>(
 }
 
 function checkCertificates(certificates: PemByCa, report: ReportProblem, { caTrusted }: Settings): void {
+  const trusted = new Set(caTrusted.map(caName));
+  const untrusted = `its generation is not in caTrusted, which is ${JSON.stringify(caTrusted)}; add it there, or remove this certificate and its key`;
   for (const [name, pem] of wellNamed(certificates, report)) {
     // Ignoring it would hide a typo, and the program would create a CA of its own for the generation that was meant.
-    const problem = caTrusted.map(caName).includes(name)
-      ? caCertificateProblem(pem)
-      : `its generation is not in caTrusted, which is ${JSON.stringify(caTrusted)}; add it there, or remove this certificate and its key`;
+    const problem = trusted.has(name) ? caCertificateProblem(pem) : untrusted;
     if (problem) report(NOT_SHOWN, problem, name);
   }
 }

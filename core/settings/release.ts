@@ -75,7 +75,7 @@ function checkDownloadUrl(url: string, report: ReportProblem): void {
   if (isInBucket(url)) {
     if (!/^gs:\/\/[a-z0-9][-_.a-z0-9]{1,220}[a-z0-9](\/[-\w.]+)*\/?$/.test(url))
       report(shown, "write gs://BUCKET or gs://BUCKET/FOLDER, using only letters, digits, `-`, `_` and `.`");
-  } else if (!/^https?:\/\/[^\s/?#]+[^\s?#]*$/.test(url)) {
+  } else if (!/^https?:\/\/[^\s/?#][^\s?#]*$/.test(url)) {
     report(shown, "write an http, https or gs URL without a query");
   } else if (!hasValidCredentials(url)) {
     report(

@@ -29,8 +29,9 @@ const DISTINCTIVE_SETTINGS: readonly (keyof SettingValues)[] = [
  * only when it is this product's name, or holds a setting that no other program has.
  */
 export function strayKeys(keys: readonly string[], project: string): string[] {
+  const given = new Set(keys);
   const isOurs = (namespace: string) =>
-    namespace === PRODUCT || DISTINCTIVE_SETTINGS.some((name) => keys.includes(`${namespace}:${name}`));
+    namespace === PRODUCT || DISTINCTIVE_SETTINGS.some((name) => given.has(`${namespace}:${name}`));
   return keys.filter((key) => {
     const [namespace = ""] = key.split(":");
     return namespace !== project && isOurs(namespace);

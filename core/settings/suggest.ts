@@ -1,9 +1,13 @@
+const MAX_TYPOS = 3;
+
 /** Returns the known names that a mistyped name most likely stands for, or none if nothing is close. */
 export function closestNames(typed: string, known: readonly string[]): string[] {
   const wanted = normalize(typed);
+  if (known.every((name) => wanted.length > name.length + MAX_TYPOS)) return [];
   const distances = known.map((name) => editDistance(wanted, normalize(name)));
   const best = Math.min(...distances);
-  if (best <= Math.min(3, wanted.length / 3)) return known.filter((_, index) => distances[index] === best);
+  if (best <= Math.min(MAX_TYPOS, wanted.length / 3))
+    return known.filter((_, index) => distances[index] === best);
   // People also type only part of a name, such as `quota`.
   return wanted.length < 4 ? [] : known.filter((name) => normalize(name).includes(wanted));
 }
