@@ -1,4 +1,4 @@
-import { CST, isScalar, Lexer, parseAllDocuments, parseDocument } from "yaml";
+import { CST, type Document, isNode, isPair, isScalar, Lexer, parseAllDocuments, visit } from "yaml";
 
 // Pulumi's parser is more lenient than YAML 1.2. It ignores everything after the first document, and needs neither a
 // space before a comment nor indentation inside quotes and brackets. A file that deploys must be readable here too.
@@ -7,7 +7,6 @@ import { CST, isScalar, Lexer, parseAllDocuments, parseDocument } from "yaml";
 const MARKERS: readonly string[] = [CST.DOCUMENT, CST.SCALAR];
 const CLOSED_QUOTE = /^("([^"\\]|\\.)*"|'([^']|'')*')$/s;
 const NULL = /^(~|null|Null|NULL)?$/;
-const KEY_FIELD = /^["']?(secretsprovider|encryptedkey|encryptionsalt)["']? *:.*([\r\n]+ .*)*/gm;
 
 /** Parses YAML as Pulumi does, except that every scalar is a string. An empty document is undefined. */
 export function parsePulumiYaml(source: string): unknown {
@@ -20,22 +19,23 @@ export function parsePulumiYaml(source: string): unknown {
   }
   const [document] = parseAllDocuments(text, { schema: "failsafe", merge: true });
   if (document?.errors[0]) throw document.errors[0];
+  if (document) requireNoCycle(document);
   const root = document?.contents;
   return isScalar(root) && root.type === "PLAIN" && NULL.test(String(root.value))
     ? undefined
     : document?.toJS();
 }
 
-/** Falls back on the top-level lines that name the stack's key, so that no oddity elsewhere can block a restore. */
-export function parseKeyFields(source: string): unknown {
-  try {
-    return parsePulumiYaml(source);
-  } catch (error) {
-    const firstDocument = source.split(/^---/m).find((part) => /^\s*[^\s#%]/m.test(part));
-    const fields = parseDocument(firstDocument?.match(KEY_FIELD)?.join("\n") ?? "", { schema: "failsafe" });
-    if (!fields.contents || fields.errors.length > 0) throw error;
-    return fields.toJS();
-  }
+/** Pulumi refuses such a file too. Here it would give a value without an end. */
+function requireNoCycle(document: Document): void {
+  visit(document, {
+    Alias(_, alias, path) {
+      const outer = path.findLast((node) => isNode(node) && node.anchor === alias.source);
+      if (!outer || outer !== alias.resolve(document)) return;
+      const keys = path.filter(isPair).map(({ key }) => String(key));
+      throw new Error(`${keys.join(".")} contains itself; remove the alias *${alias.source}`);
+    },
+  });
 }
 
 /** The first offset at which YAML 1.2 needs another space. A space there changes no value. */

@@ -5,7 +5,6 @@ import { at } from "../../core/json";
 import { printable } from "../../core/printable";
 import { deploymentIn } from "../../core/stackExport";
 import { pulumiCommand, type Target } from "../../core/toolCommand";
-import { parseKeyFields } from "../preflight/pulumiYaml";
 import { readYaml } from "../preflight/stackFile";
 import { findProject } from "./projectFiles";
 import { identifyStack, type StackName } from "./stackName";
@@ -44,7 +43,7 @@ export function keyMismatch(exported: string, target: Target): KeyMismatch | und
   if (!path) return undefined;
   // Without a KMS key on either side there is nothing to compare, so the file need not be one that we can parse.
   if (typeof inState !== "object" && !mentionsProvider(path)) return undefined;
-  const inFile = existsSync(path) ? keyOfFile(readYaml(path, parseKeyFields)) : undefined;
+  const inFile = existsSync(path) ? keyOfFile(readYaml(path)) : undefined;
   if (typeof inState !== "object" && typeof inFile !== "object") return undefined;
   if (describeKey(inFile) === describeKey(inState)) return undefined;
 

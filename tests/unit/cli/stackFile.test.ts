@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readLocalProject } from "../../../cli/init/localProject";
-import { keyMismatch } from "../../../cli/stack/secretsKey";
+import { keyMismatch, keyWarning } from "../../../cli/stack/secretsKey";
 import { explainFailure } from "../../../cli/stack/wrongStack";
 
 const KEY_URL = "gcpkms://projects/acme/locations/us-west1/keyRings/pulumi/cryptoKeys/etcd";
@@ -24,13 +24,14 @@ let dir: string;
 const write = (text: string | Buffer, name = "Pulumi.prod.yaml") => writeFileSync(join(dir, name), text);
 const readByInit = () => readLocalProject(dir, "prod").provider;
 
-function hasKey(encryptedkey: string): boolean {
+function stateWith(encryptedkey: string): string {
   const deployment = {
     secrets_providers: { type: "cloud", state: { url: KEY_URL, encryptedkey } },
     resources: RESOURCES,
   };
-  return keyMismatch(JSON.stringify({ deployment }), { cwd: dir }) === undefined;
+  return JSON.stringify({ deployment });
 }
+const hasKey = (encryptedkey: string) => keyMismatch(stateWith(encryptedkey), { cwd: dir }) === undefined;
 
 beforeEach(() => {
   dir = mkdtempSync(join(tmpdir(), "etcd-stack-file-"));
@@ -67,14 +68,29 @@ test("Pulumi.yaml is read in the same way", () => {
 });
 
 test.each(["[hunter2", "'hunter2", "hunter2: b"])(
-  "the broken setting %s does not block the key check, and init refuses it without quoting it",
+  "a file with the broken setting %s is refused without quoting it, and a restore only warns of it",
   (value) => {
     write(`# prod\n---\n${withValue(value)}---\nencryptedkey: c2Vjb25k\n`);
-    expect([hasKey("Zmlyc3Q="), hasKey("c2Vjb25k")]).toEqual([true, false]);
-    expect(readByInit).toThrow(/^cannot read .*Pulumi\.prod\.yaml: .* at line \d+/);
-    expect(readByInit).not.toThrow("hunter2");
+    for (const read of [readByInit, () => hasKey("Zmlyc3Q=")]) {
+      expect(read).toThrow(/^cannot read .*Pulumi\.prod\.yaml: .* at line \d+/);
+      expect(read).not.toThrow("hunter2");
+    }
+    expect(keyWarning(stateWith("Zmlyc3Q="), { cwd: dir })).toMatch(/was not compared .*: cannot read/);
   },
 );
+
+test.each(["&a [*a]", "&a { b: [*a] }", "&a { <<: *a }"])(
+  "the cyclic value %s is refused by name",
+  (value) => {
+    write(withValue(value));
+    expect(readByInit).toThrow(/^cannot read .*: config\.gcp:value.* contains itself; remove the alias \*a$/);
+  },
+);
+
+test("an alias of another value is read", () => {
+  write(withValue("&a [&a b, *a]"));
+  expect(readByInit()).toMatchObject({ value: ["b", "b"] });
+});
 
 test("the key check does not choose between two keys", () => {
   write(`${CLEAN}encryptedkey: c2Vjb25k\n`);
