@@ -1,13 +1,12 @@
-import { readFileSync } from "node:fs";
 import { Option } from "@commander-js/extra-typings";
 import { isObject, jsonOf } from "../../core/json";
 import type { Target } from "../../core/toolCommand";
 import { configFileOption, defineCommand, localPath } from "../command";
+import { GuardInputError, readInput } from "../guard/input";
 import { judgePreview } from "../guard/judge";
 import { type PageUrl, pageUrlIn } from "../guard/manualLinks";
 import { renderKeyMismatch, renderMarkdown, renderUnjudged } from "../guard/markdown";
 import { overridesInBody } from "../guard/overrides";
-import { GuardInputError } from "../guard/preview";
 import { exportEncrypted } from "../stack";
 import { describeMismatch, keyMismatch } from "../stack/secretsKey";
 import { err, out } from "../terminal";
@@ -61,7 +60,7 @@ Exit code: 0 safe, 1 unsafe, 2 if the input is invalid, the state cannot be read
     if (options.keyOnly) return guardKey(options, file);
     if (options.configFile) throw new Error("--config-file only applies to --key-only");
     return runGuard(options, file, {
-      read: (name) => readFileSync(name === "-" ? 0 : name, "utf8"),
+      read: readInput,
       out,
       err,
       pageUrl: pageUrlIn(process.env),

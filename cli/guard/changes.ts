@@ -33,13 +33,13 @@ export const TYPES = {
 
 /** Merges a preview's steps into one change per resource, in the preview's order. */
 export function changesIn(steps: readonly PreviewStep[]): Change[] {
-  const byUrn = new Map<string, PreviewStep[]>();
-  for (const step of steps) {
-    // Deleting the leftover of an interrupted replacement is harmless, unless it is a disk.
-    const isLeftover = step.op === "delete" && step.oldState?.delete === true;
-    if (isLeftover && parseUrn(step.urn).type !== TYPES.disk) continue;
-    byUrn.set(step.urn, [...(byUrn.get(step.urn) ?? []), step]);
-  }
+  // Deleting the leftover of an interrupted replacement is harmless, unless it is a disk.
+  const isHarmless = ({ op, oldState, urn }: PreviewStep) =>
+    op === "delete" && oldState?.delete === true && parseUrn(urn).type !== TYPES.disk;
+  const byUrn = groupedBy(
+    steps.filter((step) => !isHarmless(step)),
+    ({ urn }) => urn,
+  );
   return [...byUrn].map(([urn, own]) => {
     const { type, name } = parseUrn(urn);
     const belongsToMember = [TYPES.vm, TYPES.disk, TYPES.address].some((one) => one === type);
@@ -53,6 +53,17 @@ export function changesIn(steps: readonly PreviewStep[]): Change[] {
       new: own.findLast(({ newState }) => newState)?.newState,
     };
   });
+}
+
+/** Groups items by a key, in their order. */
+export function groupedBy<T>(items: readonly T[], keyOf: (item: T) => string): Map<string, T[]> {
+  const groups = new Map<string, T[]>();
+  for (const item of items) {
+    const group = groups.get(keyOf(item)) ?? [];
+    group.push(item);
+    groups.set(keyOf(item), group);
+  }
+  return groups;
 }
 
 /** Returns the controller that a VM, data disk or address with this logical name belongs to, if any. */

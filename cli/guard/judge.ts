@@ -1,6 +1,7 @@
 import { exportedClusters } from "../../core/contract/findOutputs";
 import { parseUrn } from "../../core/urn";
 import { type Change, changesIn, membersIn, TYPES } from "./changes";
+import { requireAtMost } from "./input";
 import { applyOverrides, type OverrideResult, overridesFor } from "./overrides";
 import { readPreview } from "./preview";
 import { messagesIn, type ProgramMessages } from "./program";
@@ -13,6 +14,9 @@ import type { RuleInput, Violation } from "./violation";
 
 /** The most serious rules come first. */
 const RULES = [clusterRules, exposureRules, commandRules];
+
+/** The rules compare each controller with the others, so their number has a ceiling of its own. */
+const MAX_CONTROLLERS = 1000;
 
 const EXIT_CODES = { safe: 0, unsafe: 1, incomplete: 2 } as const;
 
@@ -53,6 +57,7 @@ export function judgePreview(json: unknown, inputs: GuardInputs = {}): GuardRepo
   const changes = changesIn(steps);
   const stack = steps[0] ? parseUrn(steps[0].urn).stack : (inputs.stack ?? "");
   const input = { stack, changes, ...membersBefore(changes), program };
+  requireAtMost(MAX_CONTROLLERS, input.members.length, "the preview", "controllers");
   const violations: Violation[] = RULES.flatMap((rule) => rule(input));
   const isRefused = program.refusals.length > 0;
   const inBody = overridesFor(stack, inputs.inBody ?? []);

@@ -1,4 +1,6 @@
 import { z } from "zod";
+import { at } from "../../core/json";
+import { GuardInputError, requireAtMost } from "./input";
 
 /** Pulumi's placeholder for a value that is unknown until `up` runs. */
 export const UNKNOWN_VALUE = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
@@ -41,11 +43,15 @@ const Preview = z.object({
 });
 export type Preview = z.infer<typeof Preview>;
 
-/** The guard does not understand its input. The message never quotes the input's values. */
-export class GuardInputError extends Error {}
+/** The ceiling for a preview's steps, and for its diagnostics. */
+const MAX_ENTRIES = 50_000;
 
 /** Checks that parsed JSON is a preview. @throws GuardInputError naming the invalid field. */
 export function readPreview(json: unknown): Preview {
+  for (const field of ["steps", "diagnostics"]) {
+    const list = at(json, field);
+    if (Array.isArray(list)) requireAtMost(MAX_ENTRIES, list.length, "the preview", field);
+  }
   const { data, error } = Preview.safeParse(json);
   const [issue] = error?.issues ?? [];
   if (!data) throw notPreview(`${issue?.path.join(".") || "the input"}: ${issue?.message}`);

@@ -1,7 +1,11 @@
 import { CHANGES_TITLE, ENDED_EARLY, REFUSED_TITLE, STOPPED_TITLE } from "../../core/plan/messages";
 import { PROBLEMS_TITLE_END } from "../../core/settings/problems";
 import { parseUrn } from "../../core/urn";
+import { requireAtMost } from "./input";
 import type { Preview } from "./preview";
+
+/** The ceiling for the lines of all the program's messages together. */
+const MAX_LINES = 50_000;
 
 /** The program's own messages about a run, line by line. None of them is secret. */
 export interface ProgramMessages {
@@ -28,14 +32,20 @@ export function messagesIn(diagnostics: Preview["diagnostics"]): {
     providerWarnings: 0,
   };
   const errors: string[] = [];
+  let lineCount = 0;
+  const keep = (list: string[], lines: readonly string[]) => {
+    lineCount += lines.length;
+    requireAtMost(MAX_LINES, lineCount, "the preview", "lines of messages from the program");
+    for (const line of lines) list.push(line);
+  };
   for (const { severity, message = "", urn } of diagnostics) {
     const [first = "", ...lines] = message.trimEnd().split("\n");
     // The engine prefixes each message with its severity.
     const title = first.replace(/^\w+: /, "");
-    if (title === CHANGES_TITLE) program.changes.push(...lines);
-    else if (title === REFUSED_TITLE || title === STOPPED_TITLE) program.refusals.push(...lines);
+    if (title === CHANGES_TITLE) keep(program.changes, lines);
+    else if (title === REFUSED_TITLE || title === STOPPED_TITLE) keep(program.refusals, lines);
     else if (title.startsWith(ENDED_EARLY)) program.refusals.push(title);
-    else if (title.endsWith(PROBLEMS_TITLE_END)) program.settingsProblems.push(...lines);
+    else if (title.endsWith(PROBLEMS_TITLE_END)) keep(program.settingsProblems, lines);
     else if (severity === "error") errors.push(message);
     else if (severity === "warning" && isFromProgram(urn)) program.warnings.push([title, ...lines].join(" "));
     else if (severity === "warning") program.providerWarnings++;

@@ -3,36 +3,51 @@
 
 import { PROTECTION_ADVICE } from "../../core/plan/protection";
 import { parseUrn } from "../../core/urn";
-import { type Change, clusterProtectedBy, memberOf, TYPES } from "./changes";
+import { type Change, clusterProtectedBy, groupedBy, memberOf, TYPES } from "./changes";
 import type { Preview, PreviewStep } from "./preview";
 
 /**
  * The engine's errors for replacing and for deleting a resource with `protect`, which have no code. Only their text has
  * that resource's URN: the diagnostic's own may be of another resource, whose replacement would delete it.
  */
-const PROTECT_ERROR =
-  /resource "(urn:[^"]+)".*\s(?:as it is currently marked for protection|because it is protected)/;
+const PROTECT_ERROR = /\s(?:as it is currently marked for protection|because it is protected)/;
+
+function protectedUrnIn(message: string): string | undefined {
+  const end = message.search(PROTECT_ERROR);
+  const line = end < 0 ? "" : message.slice(message.lastIndexOf("\n", end - 1) + 1, end);
+  return /resource "(urn:[^"]+)"/.exec(line)?.[1];
+}
 
 /** Returns the URNs of the protected resources that this run would have to delete or replace. */
 export function protectedResourcesIn(
   { steps = [], diagnostics }: Preview,
   changes: readonly Change[],
 ): string[] {
+  const stepsOf = groupedBy(
+    steps.filter(({ oldState }) => oldState),
+    ({ urn }) => urn,
+  );
+  const isRefreshed = steps.some(({ op }) => op === "refresh");
   const urns = [
     ...diagnostics.flatMap(({ severity, message = "" }) =>
-      severity === "error" ? (PROTECT_ERROR.exec(message)?.[1] ?? []) : [],
+      severity === "error" ? (protectedUrnIn(message) ?? []) : [],
     ),
-    ...changes.filter((change) => deletesProtectedVm(change, steps)).map(({ urn }) => urn),
+    ...changes
+      .filter((change) => deletesProtectedVm(change, stepsOf.get(change.urn) ?? [], isRefreshed))
+      .map(({ urn }) => urn),
   ];
   return [...new Set(urns)].sort();
 }
 
 /** The provider checks a VM's own protection only when it deletes the VM, so such a preview succeeds. */
-function deletesProtectedVm({ type, op, urn }: Change, steps: readonly PreviewStep[]): boolean {
+function deletesProtectedVm(
+  { type, op }: Change,
+  own: readonly PreviewStep[],
+  isRefreshed: boolean,
+): boolean {
   if (type !== TYPES.vm || (op !== "delete" && op !== "replace")) return false;
-  const own = steps.filter((step) => step.urn === urn && step.oldState);
   // With --refresh, a resource's first step is what the refresh found. If that is `delete`, the VM is already gone.
-  if (own[0]?.op === "delete" && steps.some((step) => step.op === "refresh")) return false;
+  if (own[0]?.op === "delete" && isRefreshed) return false;
   const recorded = own.at(-1)?.oldState;
   return (recorded?.outputs ?? recorded?.inputs)?.deletionProtection === true && !recorded?.retainOnDelete;
 }

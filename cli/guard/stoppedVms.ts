@@ -16,8 +16,9 @@ export function stoppedVmWarnings(planLines: readonly string[], steps: readonly 
   const toStart = planLines
     .filter((line) => line.endsWith(WILL_BE_STARTED))
     .map((line) => line.slice(0, -WILL_BE_STARTED.length).replace(/^ *- /, ""));
+  const started = new Set(changes.filter(startsVm).map(({ member }) => member));
   return toStart
-    .filter((name) => !changes.some((change) => change.member === name && startsVm(change)))
+    .filter((name) => !started.has(name))
     .map(
       (name) =>
         `${name}: Pulumi has no step that starts its VM, ${MAY_STAY_DOWN}. ` +

@@ -77,9 +77,8 @@ function cautionsOf(report: GuardReport): string[] {
 function lossesOf({ program, resources, allowed }: GuardReport): string[] {
   const deleted = (kind: string) =>
     resources.flatMap(({ op, type, name }) => (op === "delete" && type === kind ? name : []));
-  const deletesController = deleted(TYPES.vm).some(
-    (vm) => memberOf(vm) && deleted(TYPES.disk).includes(`${vm}-data`),
-  );
+  const deletedDisks = new Set(deleted(TYPES.disk));
+  const deletesController = deleted(TYPES.vm).some((vm) => memberOf(vm) && deletedDisks.has(`${vm}-data`));
   // The override for deleting the whole cluster already names a greater loss.
   const isDestroyed = allowed.some(({ rule }) => rule === "cluster-destroyed");
   const unplanned = deletesController && !isDestroyed ? [REMOVES_MEMBERS] : [];

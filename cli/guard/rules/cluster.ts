@@ -8,11 +8,11 @@ import { type RuleInput, subjectOf, type Violation } from "../violation";
 export function clusterRules(input: RuleInput): Violation[] {
   const { stack, changes, members } = input;
   if (members.length === 0) return [];
-  const removed = removedMembers(changes);
-  const stays = (member: string) => !removed.includes(member);
+  const removed = new Set(removedMembers(changes));
+  const stays = (member: string) => !removed.has(member);
   // In a stack with several clusters, each has its own name prefix.
-  const clusterOf = (member: string) => members.filter((other) => prefixOf(other) === prefixOf(member));
-  const destroyed = members.filter((member) => !clusterOf(member).some(stays));
+  const remaining = new Set(members.filter(stays).map(prefixOf));
+  const destroyed = members.filter((member) => !remaining.has(prefixOf(member)));
   if (destroyed.length > 0 && !changes.some(({ type, op }) => type === TYPES.vm && op === "create"))
     return [
       {

@@ -1,5 +1,5 @@
+import { GuardInputError } from "../../../../cli/guard/input";
 import { judgePreview } from "../../../../cli/guard/judge";
-import { GuardInputError } from "../../../../cli/guard/preview";
 import { step } from "./steps";
 
 const SECRET = "hunter2-planted";
