@@ -1,4 +1,4 @@
-import execa from "execa";
+import { spawnSync } from "node:child_process";
 import { type Finished, type RunOptions, runProgram } from "../client/runProgram";
 import type { Target } from "../core/toolCommand";
 import { err } from "./terminal";
@@ -48,10 +48,19 @@ export function runPulumi(
 
 /** Runs a short Pulumi command on the target's stack and returns its stdout. @throws Error with Pulumi's message. */
 export function pulumi(target: Target, words: readonly string[], input = ""): string {
-  const ran = runSync(argumentsFor(target, words), { input });
-  if (!ran) throw new Error(NO_PULUMI);
-  if (ran.exitCode === 0) return ran.stdout;
-  const reason = ran.stderr?.replace(/^error: /, "") || `exit code ${ran.exitCode ?? ran.signal}`;
+  const ran = spawnSync("pulumi", argumentsFor(target, words), {
+    input,
+    env: { ...process.env, ...PULUMI_ENV },
+    encoding: "utf8",
+    maxBuffer: 2 ** 30,
+  });
+  const error: NodeJS.ErrnoException | undefined = ran.error;
+  if (error?.code === "ENOENT") throw new Error(NO_PULUMI);
+  if (ran.status === 0) return ran.stdout.replace(/\r?\n$/, "");
+  const reason =
+    ran.stderr?.replace(/^error: /, "").trimEnd() ||
+    error?.message ||
+    `exit code ${ran.status ?? ran.signal}`;
   throw new Error(`\`pulumi ${words.slice(0, 2).join(" ")}\` failed: ${reason}`);
 }
 
@@ -70,17 +79,6 @@ export async function pulumiInTerminal(args: readonly string[]): Promise<string 
 /** The flags that point Pulumi at the target's project and stack. */
 export function pulumiFlags({ stack, cwd }: Target): string[] {
   return [...(cwd === undefined ? [] : ["--cwd", cwd]), ...(stack === undefined ? [] : ["--stack", stack])];
-}
-
-/** Returns undefined if Pulumi is not installed. */
-function runSync(args: readonly string[], options: execa.SyncOptions) {
-  const ran = execa.sync("pulumi", args, {
-    ...options,
-    env: { ...process.env, ...PULUMI_ENV },
-    reject: false,
-    maxBuffer: 2 ** 30,
-  });
-  return "code" in ran && ran.code === "ENOENT" ? undefined : ran;
 }
 
 function argumentsFor(target: Target, words: readonly string[]): string[] {
