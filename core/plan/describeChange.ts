@@ -24,7 +24,8 @@ export function describeChange(name: string, from: unknown, to: unknown): string
 }
 
 function onlyIn(list: readonly unknown[], other: readonly unknown[], verb: string): string {
-  const entries = list.filter((entry) => !other.includes(entry));
+  const others = new Set(other);
+  const entries = list.filter((entry) => !others.has(entry));
   return entries.length > 0 ? `${verb} ${entries.map(quoted).join(", ")}` : "";
 }
 
