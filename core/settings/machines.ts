@@ -57,16 +57,14 @@ export const PLACEMENT = {
     effect: "disks",
     takesAway: observedData,
     normalize: lowerCase,
-    check: (zones, report, all) => {
-      if (zones.length === 0) report(zones, `write at least one zone of region ${all.region}`);
+    check: (zones, report, { region }) => {
+      if (zones.length === 0) report(zones, `write at least one zone of region ${region}`);
       if (new Set(zones).size !== zones.length) report(zones, "write each zone once");
-    },
-    each: (zone, report, all) => {
-      const { region, zones } = all;
       // In both cases the problem has been reported once, under `region`.
       if (!REGION.test(region) || otherRegionOf(zones, region)) return;
-      if (zone.slice(0, -1) !== `${region}-` || !/[a-z]$/.test(zone))
-        report(zone, `write zones of region ${region}, such as ${region}-a`);
+      for (const zone of zones)
+        if (zone.slice(0, -1) !== `${region}-` || !/[a-z]$/.test(zone))
+          report(zone, `write zones of region ${region}, such as ${region}-a`);
     },
   }),
   namePrefix: text({
@@ -192,7 +190,7 @@ export const MACHINES = {
           image,
           `machineType ${machineType} is Arm; use an arm64 image, such as family/debian-12-arm64`,
         );
-      if (architecture === "amd64" && /arm64[^/]*$/.test(image))
+      if (architecture === "amd64" && image.split("/").at(-1)?.includes("arm64"))
         report(image, `machineType ${machineType} is x86; use an amd64 image, such as family/debian-12`);
     },
   }),
