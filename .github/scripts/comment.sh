@@ -4,6 +4,7 @@
 # usage: comment.sh PULL_REQUEST FILE
 #   GITHUB_*, GH_TOKEN  as GitHub Actions sets them
 #   HEAD_SHA            the pull request's commit that was checked; by default GITHUB_SHA
+#   SAFE_ONLY           true if the stack gets no preview, so that no commit was checked
 set -euo pipefail
 
 pull_request=$1 file=$2
@@ -23,12 +24,12 @@ known=$(gh api --paginate "$issues/$pull_request/comments" | HEAD=$head jq -rs '
 commit=${HEAD_SHA:-$GITHUB_SHA}
 repository=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY
 body=$file.posted
-cat >"$body" <<EOF
-$head
-
-Commit [${commit:0:7}]($repository/commit/$commit), checked by [this run]($repository/actions/runs/$GITHUB_RUN_ID). Later commits are not covered.
-$(tail -n +4 "$file")
-EOF
+{
+  echo "$head"
+  [[ ${SAFE_ONLY:-} == true ]] || printf '\n%s\n' \
+    "Commit [${commit:0:7}]($repository/commit/$commit), checked by [this run]($repository/actions/runs/$GITHUB_RUN_ID). Later commits are not covered."
+  tail -n +4 "$file"
+} >"$body"
 
 # If the comment has been deleted in the meantime, post a new one.
 if [[ -z $known ]] || ! gh api --silent --method PATCH "$issues/comments/$known" -F "body=@$body"; then

@@ -39,6 +39,9 @@ jobs:
       - env:
           GH_TOKEN: ${{ github.token }}
         run: .github/scripts/check-tip.sh
+      - env:
+          GH_TOKEN: ${{ github.token }}
+        run: .github/scripts/check-enabled.sh
       # A weekly or manual run has no overrides, so it must not cancel a merge that has some.
       - if: github.event_name == 'push'
         env:

@@ -42,8 +42,10 @@ function mainNeedsApproval(github: GitHubState): boolean {
 export function isProtected(github: GitHubState, attribute: string): boolean {
   if (attribute === "attribute.ref/refs/heads/main") return mainNeedsApproval(github);
   const [, environment] = /^attribute\.environment\/(.*)$/.exec(attribute) ?? [];
-  if (!environment || !waitsForReviewer(github, environment)) return false;
-  return (
-    environment.startsWith("preview-") || (acceptsOnlyMain(github, environment) && mainNeedsApproval(github))
-  );
+  if (!environment) return false;
+  if (environment.startsWith("preview-")) return waitsForReviewer(github, environment);
+  const isChecked = github.planHasReviewers
+    ? waitsForReviewer(github, environment)
+    : `GCP_SAFE_UP_SERVICE_ACCOUNT_${environment.toUpperCase()}` in github.variables;
+  return isChecked && acceptsOnlyMain(github, environment) && mainNeedsApproval(github);
 }

@@ -58,7 +58,8 @@ export const REPOSITORY_ROUTES: readonly Route[] = [
     /^GET orgs\/([^/]+)$/,
     ({ github }, login) => {
       if (github.ownerType !== "Organization") throw notFound();
-      return { login, ...(github.callerOwnsOrganisation ? { plan: { name: github.plan } } : {}) };
+      const showsPlan = github.callerOwnsOrganisation && github.hasAdminOrgScope;
+      return { login, ...(showsPlan ? { plan: { name: github.plan } } : {}) };
     },
   ],
   [
@@ -93,6 +94,13 @@ export const REPOSITORY_ROUTES: readonly Route[] = [
   [/^GET ~\/actions\/variables$/, (request) => request.variables(request.github.variables)],
   [/^POST ~\/actions\/variables$/, (request) => setVariable(request, false)],
   [/^PATCH ~\/actions\/variables\/\w+$/, (request) => void setVariable(request, true)],
+  [
+    /^DELETE ~\/actions\/variables\/(\w+)$/,
+    ({ github }, name) => {
+      if (!(name in github.variables)) throw notFound();
+      delete github.variables[name];
+    },
+  ],
   [
     /^GET ~\/actions\/organization-variables$/,
     (request) => {

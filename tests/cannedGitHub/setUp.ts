@@ -123,6 +123,23 @@ export function testGitHubSetUp(tools: Gcloud): void {
     TIME_LIMIT_MS,
   );
 
+  test(
+    "after a downgrade to the Team plan, the audit's fix and one run leave prod to the protected main",
+    async () => {
+      world.logInAsOwner();
+      await setUpByHand(world, ["prod"]);
+      Object.assign(world.github, { visibility: "private", plan: "team" });
+      await world.repair((await world.audit("prod")).problems);
+      await world.mustInit("prod");
+      expect([world.grants(), world.exposedGrants()]).toEqual([
+        ["verify attribute.ref/refs/heads/main", "up attribute.environment/prod"],
+        [],
+      ]);
+      expect(world.github.variables).not.toHaveProperty("GCP_UP_SERVICE_ACCOUNT_PROD");
+    },
+    TIME_LIMIT_MS,
+  );
+
   test("a plan without reviewers, which the caller cannot see, ends the run before any grant", async () => {
     world.logInAsOwner();
     Object.assign(world.github, { visibility: "private", plan: "team", callerOwnsOrganisation: false });

@@ -59,8 +59,10 @@ export class GitHubState {
   visibility: "public" | "private" | "internal" = "public";
   ownerType: "Organization" | "User" = "Organization";
   plan: "free" | "pro" | "team" | "enterprise" = "free";
-  /** Only an organisation's owners see its plan. */
+  /** Only an organisation's owners see its plan, and only with the scope `admin:org`. */
   callerOwnsOrganisation = true;
+  /** A plain `gh auth login` does not ask for that scope. */
+  hasAdminOrgScope = true;
   defaultBranch = "main";
   hasIssues = false;
   hasCodeOwners = false;

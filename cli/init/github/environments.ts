@@ -3,7 +3,7 @@ import { type CheckResult, notChecked, problem, warning } from "../../preflight/
 import type { Action } from "../action";
 import type { Repository } from "./repository";
 import { type Reviewer, withoutRepeats } from "./reviewers";
-import { NO_REVIEWERS_ON_PLAN, type Safeguard } from "./safeguard";
+import { NO_REVIEWERS_ON_PLAN, type Safeguard, SHOW_PLAN } from "./safeguard";
 
 const CHECK = "Environments";
 const MAX_REVIEWERS = 6;
@@ -39,16 +39,23 @@ export interface Environment {
 
 /** What to add to an environment. Whatever it has stays. */
 export interface EnvironmentRules {
-  /** Undefined for an unreviewed stack. */
+  /** Undefined if its jobs need no approval. */
   readonly reviewers: readonly Reviewer[] | undefined;
   readonly preventsSelfReview: boolean;
   readonly isMainOnly: boolean;
+  /** False for an unreviewed stack, whose environment may also accept other branches. */
+  readonly isReviewed: boolean;
 }
 
 export async function readEnvironment(repository: Repository, name: string): Promise<Environment> {
   const path = `${repository.path}/environments/${name}`;
   // On the Free plan, GitHub ignores whatever a private repository's environments still show.
-  const found = repository.hasBranchRules ? await ghFind<Description>(path) : undefined;
+  const shown = repository.hasBranchRules ? await ghFind<Description>(path) : undefined;
+  // After a downgrade, GitHub may still show rules that it ignores, and it refuses a write that repeats them.
+  const found: Description | undefined =
+    shown && repository.hasReviewers === false
+      ? { name: shown.name, deployment_branch_policy: shown.deployment_branch_policy ?? null }
+      : shown;
   const reviewers = (ruleOf(found, "required_reviewers")?.reviewers ?? []).map(({ type, reviewer }) => ({
     type,
     id: reviewer.id,
@@ -76,21 +83,24 @@ export function withRules(
 export function inspectEnvironment(environment: Environment, rules: EnvironmentRules): Safeguard {
   const { name, found } = environment;
   const { reviewers } = withRules(environment, rules);
-  const isReviewed = rules.reviewers !== undefined;
+  const needsApproval = rules.reviewers !== undefined;
   const changes = [
     reviewers.length > environment.reviewers.length &&
       `require the approval of ${reviewers.map((one) => one.name).join(" or ")}`,
     rules.preventsSelfReview &&
       !ruleOf(found, "required_reviewers")?.prevent_self_review &&
       "prevent self-review",
-    isReviewed && (!found || found.can_admins_bypass) && "let no administrator bypass it",
+    needsApproval && (!found || found.can_admins_bypass) && "let no administrator bypass it",
     rules.isMainOnly && !environment.patterns && "limit it to named branches",
   ].filter((change) => !!change);
   const write = (title: string): Action => ({
     title,
     command: ghCommand("PUT", environment.path, bodyOf(environment, rules)),
     fixes: [
-      [/billing plan/, NO_REVIEWERS_ON_PLAN],
+      [
+        /billing plan/,
+        `init could not see your plan, and ${NO_REVIEWERS_ON_PLAN}\nOn the Team plan, ${SHOW_PLAN}.`,
+      ],
       [
         /can_admins_bypass/,
         `Create the environment ${name} in the repository's settings, and turn off its bypass for administrators there.`,
@@ -99,7 +109,7 @@ export function inspectEnvironment(environment: Environment, rules: EnvironmentR
   });
   const title = `${found ? "Change" : "Create"} the environment ${name}${changes.length > 0 ? ": " : ""}`;
   const writes = !found || changes.length > 0 ? [write(title + changes.join(", "))] : [];
-  const branches = rules.isMainOnly ? inspectBranches(environment, isReviewed) : undefined;
+  const branches = rules.isMainOnly ? inspectBranches(environment, rules.isReviewed) : undefined;
 
   const results: (CheckResult | false | undefined)[] = [
     reviewers.length > MAX_REVIEWERS &&
@@ -115,7 +125,7 @@ export function inspectEnvironment(environment: Environment, rules: EnvironmentR
         `${name} is spelled ${found.name} on GitHub, so Google may reject its jobs`,
         "if it does, disable the workflows, delete the environment, and run init again",
       ),
-    isReviewed &&
+    needsApproval &&
       found &&
       found.can_admins_bypass === undefined &&
       notChecked(CHECK, `whether administrators can bypass the reviewers of ${name}`),
@@ -124,7 +134,7 @@ export function inspectEnvironment(environment: Environment, rules: EnvironmentR
     actions: [...writes, ...(branches?.actions ?? [])],
     results: [...results.filter((result) => !!result), ...(branches?.results ?? [])],
     gaps: [
-      ...(environment.reviewers.length > 0 ? [] : [`${name} has no reviewers`]),
+      ...(environment.reviewers.length > 0 || !needsApproval ? [] : [`${name} has no reviewers`]),
       ...(branches?.gaps ?? []),
     ],
     confirmation:

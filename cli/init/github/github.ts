@@ -20,6 +20,7 @@ import { inspectProtection, type Protection } from "./protection";
 import { type Repository, readRepository, Unusable } from "./repository";
 import { findReviewer, readCaller } from "./reviewers";
 import { inspectRoles } from "./roles";
+import { goalOnPlan } from "./safeOnly";
 import { inspectVariables } from "./variables";
 import { inspectWorkflows } from "./workflows";
 
@@ -52,12 +53,14 @@ function failure(error: Error): CheckResult {
 }
 
 async function inspect(
-  goal: GitHubGoal,
+  asked: GitHubGoal,
   { settings, projectNumber, hasApi, vmAccount }: Known,
 ): Promise<Part> {
-  const { project, jobs } = goal;
+  const { project } = asked;
   if (!projectNumber) throw new Error(`the number of the project ${project} could not be read`);
-  const [repository, caller] = await Promise.all([readRepository(goal.repository), readCaller()]);
+  const [repository, caller] = await Promise.all([readRepository(asked.repository), readCaller()]);
+  const goal = goalOnPlan(asked, repository);
+  const { jobs } = goal;
   const people = {
     caller,
     reviewers: await Promise.all(goal.reviewers.map((one) => findReviewer(one, repository))),
@@ -66,7 +69,8 @@ async function inspect(
   const [protection, variables, workflows, pool, accounts, roles, apis] = await Promise.all([
     inspectProtection(goal, repository, people),
     inspectVariables(goal, repository, poolName(projectNumber)),
-    inspectWorkflows(goal, repository),
+    // A preview that does not log in still has to run, to say so.
+    inspectWorkflows(asked, repository),
     inspectPool(project, repository, hasIamApi),
     inspectAccounts(goal, poolName(projectNumber), hasIamApi),
     inspectRoles(goal, vmAccount, { key: hasApi(KMS_API), accounts: hasIamApi }),
@@ -84,6 +88,7 @@ async function inspect(
     [pool.createProvider, revived],
     ...wanted.flatMap(({ job, grant }) => roles.missing[job].map((role): Step => [role, grant ? [] : [job]])),
     ...(variables.actions ?? []).map((action): Step => [action, []]),
+    [variables.removal, ["up"]],
     ...wanted.map(({ job, grant }): Step => [grant, [job]]),
     ...(workflows.actions ?? []).map((action): Step => [action, revived]),
   ];
@@ -158,8 +163,8 @@ function mergeNotes({ stack, checks }: GitHubGoal, repository: Repository, login
   if (!repository.hasBranchRules) return [merge];
   const owners = repository.isInOrganisation ? `@${repository.owner}/TEAM` : `@${login} @OTHER_REVIEWER`;
   return [
-    `${merge} After the first merge, unless you have already:`,
-    `  - Name the owners of every file in .github/CODEOWNERS, as in: * ${owners}`,
-    `  - Require these status checks for main: ${checks.join(", ")}`,
+    `${merge} Unless you have already:`,
+    `  - In the same pull request, name the owners of every file in .github/CODEOWNERS, as in: * ${owners}`,
+    `  - After the merge, require these status checks for main: ${checks.join(", ")}`,
   ];
 }

@@ -30,8 +30,10 @@ export interface GitHubGoal {
   readonly isReviewed: boolean;
   /** Whether this run changes nothing, so that whatever is exposed stays exposed. */
   readonly isAudit: boolean;
-  /** The jobs whose workflows name the stack. */
+  /** The jobs whose workflows name the stack, and that log in. */
   readonly jobs: readonly Job[];
+  /** Whether `up` deploys only safe changes, without a preview or an approval. The plan decides: see safeOnly.ts. */
+  readonly isSafeOnly: boolean;
   /** The status checks that a pull request should have to pass. */
   readonly checks: readonly string[];
 }
@@ -83,6 +85,7 @@ export function gitHubGoalOf(
     isReviewed: !flags.unreviewed,
     isAudit: flags.dryRun === true,
     jobs,
+    isSafeOnly: false,
     checks: ["test", ...stacksNamedFor("preview", dir).map((name) => `preview (${name})`)],
   };
 }

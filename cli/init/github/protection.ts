@@ -7,7 +7,8 @@ import { checkJobLockout, checkMergeLockout } from "./lockout";
 import { checkStatusChecks, inspectMain, readMainRules } from "./mainBranch";
 import type { Repository } from "./repository";
 import { isSameReviewer, type Reviewer } from "./reviewers";
-import { NO_REVIEWERS_ON_PLAN, type Safeguard } from "./safeguard";
+import { NO_REVIEWERS_ON_PLAN, type Safeguard, SHOW_PLAN } from "./safeguard";
+import { describeSafeOnly } from "./safeOnly";
 
 const CHECK = "Reviews";
 const OR_UNREVIEWED = "For a stack whose keys everyone who can push may read, such as dev, give --unreviewed";
@@ -37,7 +38,7 @@ export async function inspectProtection(
   repository: Repository,
   people: People,
 ): Promise<Protection> {
-  const { stack, jobs, isReviewed } = goal;
+  const { stack, jobs, isReviewed, isSafeOnly } = goal;
   if (!repository.hasBranchRules) return onFreePlan(goal);
   const [previewEnvironment, upEnvironment, rules] = await Promise.all([
     readEnvironment(repository, `preview-${stack}`),
@@ -48,13 +49,15 @@ export async function inspectProtection(
     ...(jobs.includes("preview") ? [preview] : []),
     ...(jobs.includes("up") ? [up] : []),
   ];
-  const environments = used(previewEnvironment, upEnvironment);
+  // These are the environments whose jobs wait for an approval.
+  const environments = isSafeOnly ? [] : used(previewEnvironment, upEnvironment);
   const everyone = [...people.reviewers, ...environments.flatMap(({ reviewers }) => reviewers)];
   const isAlone = everyone.length > 0 && everyone.every((one) => isSameReviewer(one, people.caller));
 
-  const reviewers = isReviewed ? people.reviewers : undefined;
-  const previewRules = { reviewers, preventsSelfReview: false, isMainOnly: false };
-  const upRules = { reviewers, preventsSelfReview: isReviewed && !isAlone, isMainOnly: true };
+  const needsApproval = isReviewed && !isSafeOnly;
+  const reviewers = needsApproval ? people.reviewers : undefined;
+  const previewRules = { reviewers, isReviewed, preventsSelfReview: false, isMainOnly: false };
+  const upRules = { reviewers, isReviewed, preventsSelfReview: needsApproval && !isAlone, isMainOnly: true };
   const preview = inspectEnvironment(previewEnvironment, previewRules);
   const up = inspectEnvironment(upEnvironment, upRules);
   const main = isReviewed ? await inspectMain(repository, rules, !isAlone) : undefined;
@@ -66,6 +69,7 @@ export async function inspectProtection(
   if (!main) return unreviewed(goal, common);
 
   const ignored = (job: Job): string[] => {
+    if (isSafeOnly && job === "up") return [];
     if (repository.hasReviewers === false) return ["your plan has no required reviewers"];
     // `init` does not write to an environment that no workflow uses, so nothing can confirm its reviewers.
     const isUnknown = repository.hasReviewers === undefined && !jobs.includes(job);
@@ -83,9 +87,9 @@ export async function inspectProtection(
     actions: common.actions,
     results: [
       ...common.results,
-      ...checkReviewers(repository, environments, people),
+      ...(isSafeOnly ? [describeSafeOnly(goal)] : checkReviewers(goal, repository, environments, people)),
       ...lockouts.flat(),
-      ...(isAlone ? [ALONE, ...checkMergeLockout(rules)] : []),
+      ...(isAlone ? [warnAlone(goal), ...checkMergeLockout(rules)] : []),
       ...(everyone.length === 0 && environments.length === 0 && main.gaps.length > 0 ? [MAYBE_ALONE] : []),
     ],
     gaps: {
@@ -98,13 +102,16 @@ export async function inspectProtection(
   };
 }
 
-const ALONE = warning(
-  CHECK,
-  "you are the only reviewer, so init adds no rule that pull requests need an approval. Without one, everyone who can push can read this stack's keys",
-  "when a colleague joins, give them write access, and then run init with their login as --reviewer right away",
-);
+function warnAlone({ stack, isSafeOnly }: GitHubGoal): CheckResult {
+  const deploys = isSafeOnly ? `, and everyone who can merge deploys ${stack}` : "";
+  return warning(
+    CHECK,
+    `you are the only reviewer, so init adds no rule that pull requests need an approval. Without one, everyone who can push can read this stack's keys${deploys}`,
+    "when a colleague joins, give them write access, and then run init with their login as --reviewer right away",
+  );
+}
 
-/** A stack that only the nightly check uses has no environment whose reviewers would show this. */
+/** If no job waits for an approval, there is no environment whose reviewers would show this. */
 const MAYBE_ALONE = warning(
   CHECK,
   "init assumes that someone else can approve your pull requests",
@@ -112,16 +119,24 @@ const MAYBE_ALONE = warning(
 );
 
 function checkReviewers(
+  { stack }: GitHubGoal,
   { hasReviewers }: Repository,
   environments: readonly Environment[],
   people: People,
 ): CheckResult[] {
   if (environments.length === 0) return [];
-  if (hasReviewers === false)
-    return [
-      problem(CHECK, "your plan has no required reviewers", `${NO_REVIEWERS_ON_PLAN}\n${OR_UNREVIEWED}`),
-    ];
-  return environments.flatMap(({ name, reviewers }) => {
+  if (hasReviewers === false) {
+    const fix = `name ${stack} in up.yml too, or remove it from preview.yml, because ${NO_REVIEWERS_ON_PLAN}`;
+    return [problem(CHECK, "your plan has no required reviewers", `${fix}\n${OR_UNREVIEWED}`)];
+  }
+  const assumed = notChecked(
+    CHECK,
+    "you cannot see the plan, so init assumes GitHub Enterprise, and requires reviewers",
+    `on the Team plan, ${SHOW_PLAN}`,
+  );
+  const isAssumed =
+    hasReviewers === undefined && environments.some(({ reviewers }) => reviewers.length === 0);
+  const results = environments.flatMap(({ name, reviewers }) => {
     const names = reviewers.map((one) => one.name).join(" or ");
     if (reviewers.length === 0) {
       const fix = `give --reviewer USER or --reviewer ORG/TEAM. ${OR_UNREVIEWED}`;
@@ -134,9 +149,10 @@ function checkReviewers(
       : notChecked(
           CHECK,
           `${name} lists ${names}, but GitHub ignores that without the Enterprise plan, and you cannot see the plan`,
-          "have an owner of the organisation run `gh auth refresh --scopes admin:org`, and then init with --dry-run",
+          `${SHOW_PLAN} with --dry-run`,
         );
   });
+  return isAssumed ? [...results, assumed] : results;
 }
 
 function onFreePlan(goal: GitHubGoal): Protection {
@@ -145,7 +161,7 @@ function onFreePlan(goal: GitHubGoal): Protection {
     const fix = "nothing, if everyone who can push may deploy this stack. Otherwise upgrade the plan";
     return unreviewed(goal, { actions: [], results: [warning(CHECK, gap, fix)] });
   }
-  const fix = `upgrade the plan, or run this stack by hand. The nightly check needs Pro or Team, and ${NO_REVIEWERS_ON_PLAN}\n${OR_UNREVIEWED}`;
+  const fix = `upgrade the plan, or run this stack by hand. The workflows need at least Pro or Team, and ${NO_REVIEWERS_ON_PLAN}\n${OR_UNREVIEWED}`;
   const gaps = { preview: [gap], verify: [gap], up: [gap] };
   return { actions: [], results: [problem(CHECK, gap, fix)], gaps, confirmations: {} };
 }

@@ -1,8 +1,8 @@
 import { type GhError, ghAdvice, ghCommand, ghList } from "../../gh";
-import { type CheckResult, notChecked, problem } from "../../preflight/checkResult";
-import type { Part } from "../action";
+import { asWarning, type CheckResult, notChecked, problem } from "../../preflight/checkResult";
+import type { Action, Part } from "../action";
 import { type GitHubGoal, OWN_PROJECT } from "./goal";
-import { accountOf, environmentOf, JOBS } from "./jobs";
+import { accountOf, environmentOf, JOBS, type Job } from "./jobs";
 import { type Repository, Unusable } from "./repository";
 
 const CHECK = "Variables";
@@ -20,19 +20,33 @@ interface Listing {
 
 const NONE: Listing = { variables: [] };
 
+/**
+ * Only one of these two variables names `etcd-up`. The first also limits the job to safe changes, so a workflow that
+ * does not know of that limit, or a repository that has lost the variable, cannot log in.
+ */
+const SAFE_UP = "GCP_SAFE_UP_SERVICE_ACCOUNT";
+const UP = "GCP_UP_SERVICE_ACCOUNT";
+
+interface VariablesPart extends Part {
+  /** Deletes the variable of the mode that no longer applies, which can lift the limit on `up`. */
+  readonly removal: Action | undefined;
+}
+
 /** Finds the variables that the stack's jobs lack. @throws Unusable if another stack's variables name its accounts. */
 export async function inspectVariables(
   goal: GitHubGoal,
   repository: Repository,
   pool: string,
-): Promise<Part> {
-  const { stack, project, jobs } = goal;
+): Promise<VariablesPart> {
+  const { stack, project, jobs, isSafeOnly } = goal;
   const { path } = repository;
   const named = (prefix: string) => `${prefix}_${stack}`.toUpperCase();
+  const accountVariable = (job: Job) =>
+    named(job === "up" && isSafeOnly ? SAFE_UP : `GCP_${job}_SERVICE_ACCOUNT`);
   const wanted: Variable[] = [
     { name: named("GCP_WORKLOAD_IDENTITY_PROVIDER"), value: `${pool}/providers/github` },
     { name: named("PULUMI_BACKEND_URL"), value: `gs://${goal.backend.bucket}` },
-    ...jobs.map((job) => ({ name: named(`GCP_${job}_SERVICE_ACCOUNT`), value: accountOf(job, project) })),
+    ...jobs.map((job) => ({ name: accountVariable(job), value: accountOf(job, project) })),
   ];
   const environments = jobs.flatMap((job) => environmentOf(job, stack) ?? []);
   const [own, inherited, ...overrides] = await Promise.all([
@@ -42,7 +56,7 @@ export async function inspectVariables(
   ]);
   const effective = [...own, ...inherited.variables];
   const shared = effective.find(({ name, value }) => {
-    const [, ofStack] = /^GCP_[A-Z]+_SERVICE_ACCOUNT_(.*)$/.exec(name) ?? [];
+    const [, ofStack] = /^GCP_[A-Z_]+?_SERVICE_ACCOUNT_(.*)$/.exec(name) ?? [];
     return (
       ofStack && ofStack !== stack.toUpperCase() && JOBS.some((job) => accountOf(job, project) === value)
     );
@@ -55,7 +69,23 @@ export async function inspectVariables(
 
   const differs = (one: Variable) =>
     wanted.some(({ name, value }) => name === one.name && value !== one.value);
+  const isSet = (among: readonly Variable[], prefix: string) =>
+    among.some(({ name }) => name === named(prefix));
+  const outdated = isSafeOnly ? UP : SAFE_UP;
+  const unlimited = problem(
+    CHECK,
+    `${named(UP)} lets the workflows deploy any change to ${stack}, although no job waits for an approval`,
+    `let init replace it with ${named(SAFE_UP)}`,
+  );
+  const isUnlimited = isSafeOnly && isSet(effective, UP) && !isSet(effective, SAFE_UP);
   return {
+    removal:
+      jobs.includes("up") && isSet(own, outdated)
+        ? {
+            title: `Delete the variable ${named(outdated)}, which ${accountVariable("up")} replaces`,
+            command: ghCommand("DELETE", `${path}/actions/variables/${named(outdated)}`),
+          }
+        : undefined,
     actions: wanted.flatMap((variable) => {
       const { name, value } = variable;
       const now = effective.find((one) => one.name === name);
@@ -69,6 +99,8 @@ export async function inspectVariables(
       };
     }),
     results: [
+      // A run that is about to replace the variable only warns, because a problem would keep it from doing so.
+      ...(isUnlimited ? [goal.isAudit ? unlimited : asWarning(unlimited)] : []),
       ...[inherited, ...overrides].flatMap(({ unread }) => unread ?? []),
       ...environments.flatMap((environment, index) =>
         (overrides[index]?.variables ?? [])

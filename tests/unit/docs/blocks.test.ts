@@ -171,12 +171,13 @@ test("no block changes the user's selected stack or project", () => {
   expect(commands(changes)).toEqual([]);
 });
 
-test("every file that a block writes into the checkout is ignored by git", () => {
+test("every file that a block writes into the checkout is ignored by git, unless the block adds it", () => {
   const written = blocks.flatMap(({ where, lines }) =>
     lines.flatMap((line) =>
       [...unquoted(line).matchAll(/(?<![<>])>{1,2} ?(?![&>(])([^\s;)&]+)/g)]
         .map(([, file = ""]) => file)
         .filter((file) => !/^(~\/|\/|''$)/.test(file) && !isIgnored(file))
+        .filter((file) => !lines.some((other) => other.includes(`git add ${file} `)))
         .map((file) => `${where}: ${file}`),
     ),
   );

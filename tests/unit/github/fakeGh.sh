@@ -38,6 +38,7 @@ run_now=".runs[] | select(.databaseId == ${words[2]:-0}) | {jobs: []} + . + .aft
 
 case ${words[*]} in
   "api repos/us/etcd/git/ref/heads/main") answer '{object: {sha: (.tip // error("HTTP 502"))}}' ;;
+  "api repos/us/etcd/actions/workflows/up.yml") answer '{state: .upState}' ;;
   "run list")
     answer ".runs | sort_by(-.databaseId) | map(select(\"$status\" == (\"\", .status)) | {$fields})[:$limit]"
     ;;

@@ -35,6 +35,8 @@ export interface Issue {
 interface GitHub {
   /** The tip of main. Without one, asking for it fails. */
   readonly tip?: string;
+  /** The state of the workflow `up`. By default it is `active`. */
+  readonly upState?: string;
   readonly runs?: readonly Run[];
   readonly issues?: readonly Issue[];
 }
@@ -71,7 +73,7 @@ export function runSteps(steps: readonly Step[], github: GitHub, values: Strings
   const context: Strings = { "github.token": "token", "github.repository": "us/etcd", ...values };
   const directory = mkdtempSync(join(tmpdir(), "github-"));
   const file = join(directory, "github.json");
-  writeFileSync(file, JSON.stringify({ runs: [], issues: [], ...github }));
+  writeFileSync(file, JSON.stringify({ upState: "active", runs: [], issues: [], ...github }));
   writeFileSync(`${file}.changes`, "");
   symlinkSync(join(__dirname, "fakeGh.sh"), join(directory, "gh"));
   let status: number | null = 0;

@@ -53,7 +53,7 @@ function start(workflow: string, job: string, vars: Record<string, string> = {})
     (readFileSync(outputFile, "utf8").match(/.+/g) ?? []).map((line) => line.split("=")),
   );
   const steps = { setup: { outputs }, tip: { outcome: "skipped" }, verify: { outputs: {} } };
-  const context = { steps, vars, inputs: { stack: "dev" } };
+  const context = { steps, vars, env: {}, inputs: { stack: "dev" } };
   const later = all.slice(at + 1).filter((step) => evaluate(step.if ?? "true", context));
   return { status, stdout, later, context };
 }

@@ -78,6 +78,13 @@ if (SUPERSEDE.length > 0)
       expect(supersede(runs)).toMatchObject({ status: 0, changes: cancelled(1) });
     });
 
+    test("a run does not go on to prod once merges have been stopped", () => {
+      expect(runSteps(SUPERSEDE, { tip: "ours", upState: "disabled_manually" })).toMatchObject({
+        status: 1,
+        output: expect.stringContaining("incidents.md#stop-merges"),
+      });
+    });
+
     test("a push finds an old rerun behind many finished runs", () => {
       const finished = Array.from({ length: 90 }, (_, i) => ({ databaseId: i + 2, status: "completed" }));
       expect(supersede([{ databaseId: 1, status: "waiting" }, ...finished]).changes).toEqual(cancelled(1));

@@ -123,7 +123,9 @@ test("each stack has separate service accounts for deploying and for read-only j
   expect(Object.fromEntries(accounts)).toEqual({
     "nightly.yml verify": ofStack("GCP_VERIFY_SERVICE_ACCOUNT", "matrix.stack"),
     "preview.yml preview": ofStack("GCP_PREVIEW_SERVICE_ACCOUNT", "matrix.stack"),
-    "up-stack.yml up": ofStack("GCP_UP_SERVICE_ACCOUNT", "inputs.stack"),
+    "up-stack.yml up": expression(
+      "vars[format('GCP_SAFE_UP_SERVICE_ACCOUNT_{0}', inputs.stack)] || vars[format('GCP_UP_SERVICE_ACCOUNT_{0}', inputs.stack)]",
+    ),
   });
 });
 

@@ -386,14 +386,6 @@ describe("a private repository", () => {
   const makePrivate = (fields: Json) => Object.assign(world.github, { visibility: "private", ...fields });
   const onlyNightly = () => world.nameStacks({ preview: ["dev"] });
 
-  test.each([{ plan: "team" }, { plan: "pro", ownerType: "User" }, { plan: "free" }])(
-    "with %j is sent to the section for plans without reviewers",
-    async (fields) => {
-      makePrivate(fields);
-      await expectStopped("--reviewer alice", '"Without required reviewers"');
-    },
-  );
-
   test("without reviewers gets only etcd-verify for a stack that only nightly.yml names", async () => {
     makePrivate({ plan: "team" });
     onlyNightly();

@@ -1,0 +1,19 @@
+#!/usr/bin/env bash
+# Prints the comment for a stack that pull requests cannot preview. It begins like the guard's report, so that it
+# replaces an older one.
+#
+# usage: no-preview.sh
+#   STACK     the job's stack
+#   GITHUB_*  as GitHub Actions sets them
+set -euo pipefail
+
+manual=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_SHA/docs/operate
+cat <<EOF
+<!-- etcd-preview-guard -->
+
+### etcd preview guard: \`$STACK\`
+
+⚠️ **Not previewed.** This repository's plan has no required reviewers, so no branch may read the keys of \`$STACK\`.
+
+After the merge, the workflow \`up\` deploys \`$STACK\` only if the guard finds the change \`Safe\`, and takes no overrides. Otherwise it fails without changing anything, and you [deploy by hand]($manual/production.md#deploy-prod-by-hand).
+EOF

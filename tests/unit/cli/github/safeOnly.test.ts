@@ -1,0 +1,198 @@
+import { setUpByHand } from "../../../cannedGitHub/byHand";
+import { CALLER, TEAM } from "../../../cannedGitHub/state";
+import { accountOf, Workplace } from "../../../cannedGitHub/workplace";
+import { accountName, type Json } from "../../../cannedGoogle/cloud";
+
+const world = new Workplace("quick");
+beforeEach(() => world.logInAsOwner());
+
+const SAFE_UP = "GCP_SAFE_UP_SERVICE_ACCOUNT_PROD";
+const UP = "GCP_UP_SERVICE_ACCOUNT_PROD";
+const FROM_MAIN = ["verify attribute.ref/refs/heads/main", "up attribute.environment/prod"];
+const CLEAN = { exitCode: 0, commands: [], problems: [] };
+
+const containing = (...texts: string[]) => texts.map((text) => expect.stringContaining(text));
+const makePrivate = (fields: Json) => Object.assign(world.github, { visibility: "private", ...fields });
+const upVariables = () => Object.keys(world.github.variables).filter((name) => [SAFE_UP, UP].includes(name));
+
+function expectSafeOnly(): void {
+  expect([world.grants(), world.exposedGrants(), upVariables()]).toEqual([FROM_MAIN, [], [SAFE_UP]]);
+}
+
+async function expectStopped(flags: string, text: string): Promise<void> {
+  world.forgetChanges();
+  const { exitCode, all } = await world.init("prod", `${flags} --force`);
+  expect([exitCode, all, world.changes]).toEqual([1, expect.stringContaining(text), []]);
+}
+
+describe("the plan decides", () => {
+  test.each([
+    [{ plan: "team" }, `--reviewer ${TEAM}`],
+    [{ plan: "pro", ownerType: "User" }, ""],
+  ])("with %j, only jobs on the protected main can log in", async (fields, flags) => {
+    makePrivate(fields);
+    await world.mustInit("prod", flags);
+    expectSafeOnly();
+    expect(world.github.variables[SAFE_UP]).toBe(accountOf("up"));
+    expect(world.google.resources.has(accountName(accountOf("preview")))).toBe(false);
+    expect(await world.audit("prod")).toMatchObject(CLEAN);
+  });
+
+  test.each([{ plan: "enterprise" }, { visibility: "public", plan: "team" }])(
+    "with %j, reviewers stay required",
+    async (fields) => {
+      makePrivate(fields);
+      await expectStopped("", "give --reviewer USER");
+      await world.mustInit("prod", `--reviewer ${TEAM}`);
+      expect([world.grants().length, world.exposedGrants(), upVariables()]).toEqual([3, [], [UP]]);
+      expect(await world.audit("prod")).toMatchObject(CLEAN);
+    },
+  );
+
+  test("on Free, nothing is set up", async () => {
+    makePrivate({ plan: "free" });
+    await expectStopped("--reviewer alice", "can protect neither main");
+  });
+
+  test.each([{ hasAdminOrgScope: false }, { callerOwnsOrganisation: false }])(
+    "a plan that %j hides gets no grant, and the way to show it is named",
+    async (fields) => {
+      makePrivate({ plan: "team", ...fields });
+      expect((await world.audit("prod", `--reviewer ${TEAM}`)).notChecked.join()).toContain("admin:org");
+      const { exitCode, all } = await world.init("prod", `--reviewer ${TEAM} --force`);
+      expect([exitCode, world.grants(), upVariables()]).toEqual([2, [], []]);
+      expect(all).toMatch(/billing plan.*gh auth refresh --scopes admin:org/s);
+
+      makePrivate({ plan: "team", hasAdminOrgScope: true, callerOwnsOrganisation: true });
+      await world.mustInit("prod", `--reviewer ${TEAM}`);
+      expectSafeOnly();
+    },
+  );
+
+  test("the audit does not take the variable as proof of a plan that it cannot see", async () => {
+    makePrivate({ plan: "team" });
+    await world.mustInit("prod");
+    world.github.hasAdminOrgScope = false;
+    const { exitCode, notChecked } = await world.audit("prod");
+    expect([exitCode, notChecked.join()]).toEqual([1, expect.stringContaining("admin:org")]);
+    await expectStopped("", "has no reviewers");
+  });
+
+  test("an unreviewed stack keeps its previews and its overrides", async () => {
+    makePrivate({ plan: "team" });
+    await world.mustInit("dev", "--unreviewed");
+    expect(world.grants("dev")).toHaveLength(3);
+    expect(Object.keys(world.github.variables).join()).not.toContain("SAFE_UP");
+  });
+
+  test("a stack that preview.yml names and up.yml does not is refused", async () => {
+    makePrivate({ plan: "team" });
+    world.nameStacks({ up: ["dev"] });
+    await expectStopped("", "name prod in up.yml too, or remove it from preview.yml");
+  });
+});
+
+describe("on the Team plan", () => {
+  beforeEach(() => void makePrivate({ plan: "team" }));
+
+  test("init explains the mode before it asks, and what it means for someone who works alone", async () => {
+    const { exitCode, stderr } = await world.laptop.type(world.command("prod", `--reviewer ${CALLER}`));
+    expect([exitCode, world.changes]).toEqual([2, []]);
+    for (const text of [
+      "no preview of prod",
+      "only what the guard calls Safe",
+      "takes no overrides",
+      "production.md#deploy-prod-by-hand",
+      "controls every VM in my-prod-project and can write the state",
+      "everyone who can merge deploys prod",
+    ])
+      expect(stderr.slice(0, stderr.indexOf("It will:"))).toContain(text);
+  });
+
+  test("someone who works alone needs a pull request, but no approval", async () => {
+    await world.mustInit("prod", `--reviewer ${CALLER}`);
+    expect(world.github.rulesets[0]?.rules[0].parameters.required_approving_review_count).toBe(0);
+    expect(await world.audit("prod", `--reviewer ${CALLER}`)).toMatchObject(CLEAN);
+  });
+
+  test("--dry-run prints no grant before main is protected", async () => {
+    const { commands } = await world.audit("prod");
+    expect(commands.join("\n")).toMatch(/rulesets/);
+    expect(commands.join("\n")).not.toContain("workloadIdentityUser");
+  });
+
+  test.each<[string, () => unknown, string[]]>([
+    ["the ruleset", () => world.github.rulesets.pop(), []],
+    [
+      "prod's limit to main",
+      () => Object.assign(world.github.environment("prod"), { branchPolicy: null }),
+      FROM_MAIN.slice(0, 1),
+    ],
+  ])("if someone removes %s during the run, etcd-up gets no grant", async (_, remove, grants) => {
+    world.github.onRequest = (line) => {
+      if (line === "POST ~/actions/variables") remove();
+    };
+    expect([(await world.init("prod", "--force")).exitCode, world.grants()]).toEqual([2, grants]);
+  });
+
+  test("the audit finds an unprotected main, and an environment that accepts other branches", async () => {
+    await world.mustInit("prod");
+    const ruleset = world.github.rulesets.pop() as Json;
+    expect((await world.audit("prod")).problems).toEqual(
+      containing("as etcd-verify without", "as etcd-up without"),
+    );
+    world.github.rulesets.push(ruleset);
+    world.github.environment("prod").patterns.push({ id: 4, name: "*", type: "branch" });
+    expect((await world.audit("prod")).problems).toEqual(
+      containing('also accepts the branch "*"', "as etcd-up without"),
+    );
+  });
+
+  test("a project whose accounts another stack's variable names is refused", async () => {
+    world.github.variables.GCP_SAFE_UP_SERVICE_ACCOUNT_STAGING = accountOf("up");
+    await expectStopped("", "GCP_SAFE_UP_SERVICE_ACCOUNT_STAGING shows that another stack");
+  });
+});
+
+describe("when the plan changes", () => {
+  test.each([true, false])(
+    "a downgrade gets no grant until etcd-preview's is revoked, if GitHub still shows the reviewers: %s",
+    async (shows) => {
+      await setUpByHand(world, ["prod"]);
+      makePrivate({ plan: "team" }).doubts.showsIgnoredRules = shows;
+      const { problems } = await world.audit("prod");
+      expect(problems).toEqual(containing("as etcd-preview without", `${UP} lets the workflows deploy any`));
+
+      // These leave init something to grant, and a write in which the ignored reviewers must not be repeated.
+      world.google.get(accountName(accountOf("up"))).bindings = [];
+      Object.assign(world.github.environment("prod"), { branchPolicy: null, patterns: [] });
+      await expectStopped(`--reviewer ${TEAM}`, "as etcd-preview without");
+
+      await world.repair(problems);
+      expect((await world.audit("prod")).exitCode).toBe(1);
+      await world.mustInit("prod");
+      expectSafeOnly();
+      expect(await world.audit("prod")).toMatchObject(CLEAN);
+    },
+  );
+
+  test("a downgrade to Free makes both grants a problem", async () => {
+    makePrivate({ plan: "team" });
+    await world.mustInit("prod");
+    makePrivate({ plan: "free" });
+    expect((await world.audit("prod")).problems).toEqual(
+      containing("Free plan", "as etcd-verify without", "as etcd-up without"),
+    );
+  });
+
+  test("an upgrade requires reviewers, and keeps the limit to safe changes until GitHub shows them", async () => {
+    makePrivate({ plan: "team" });
+    await world.mustInit("prod");
+    makePrivate({ plan: "enterprise" });
+    await expectStopped("", "the environment prod has no reviewers");
+    expect((await world.audit("prod", `--reviewer ${TEAM}`)).commands.join("\n")).not.toContain("DELETE");
+
+    await world.mustInit("prod", `--reviewer ${TEAM}`);
+    expect([world.grants().length, world.exposedGrants(), upVariables()]).toEqual([3, [], [UP]]);
+  });
+});
