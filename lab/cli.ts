@@ -15,7 +15,7 @@ import { showToolHelp } from "./commands/shared/tool";
 import { start } from "./commands/start";
 import { status } from "./commands/status";
 import { stockouts } from "./commands/stockout";
-import { journals, tool, toolCommands } from "./commands/tools";
+import { tool, toolCommands } from "./commands/tools";
 
 const COMMANDS: readonly Command[] = [
   start,
@@ -23,7 +23,6 @@ const COMMANDS: readonly Command[] = [
   pulumi,
   status,
   logs,
-  journals,
   tool,
   down,
   ...faults,

@@ -7,7 +7,7 @@ import { runTool, showToolHelp, toolCommandNames } from "./shared/tool";
  */
 const ADAPTERS: Readonly<Record<string, (args: readonly string[]) => string[]>> = {
   ssh: (args) => ["--inside", ...args],
-  // `@CONTROLLER` is the lab's older spelling of `--on CONTROLLER`.
+  // The tests write `@CONTROLLER` for `--on CONTROLLER`.
   etcdctl: (args) => [
     "--inside",
     ...args.map((arg, index) => (index === 0 ? arg.replace(/^@/, "--on=") : arg)),
@@ -34,12 +34,4 @@ export const tool: Command = {
   help: () => showToolHelp(),
   passesArgumentsOn: true,
   run: runTool,
-};
-
-/** The lab's older name for the tool's `logs`. */
-export const journals: Command = {
-  name: "journals",
-  usage: "[--since TIME] [--follow]",
-  summary: "show the logs of all controllers, merged by time",
-  run: (args) => runTool(["logs", "--inside", ...args]),
 };

@@ -75,7 +75,7 @@ describeWithOsLogin("OS Login", () => {
   test("the tool's commands log in as the service account", async () => {
     expect(await sudoUserOn("controller-1")).toBe(user);
     await cluster.expectAsDeclared();
-    const { stdout: logs } = await lab.must("journals");
+    const { stdout: logs } = await lab.must("tool", "logs", "--inside");
     for (const host of HOSTS) expect(logs).toContain(host);
     expect((await lab.must("tool", "status")).output).toContain("3 of 3 members are healthy.");
     const snapshot = join(lab.dir, "snapshot.db");

@@ -49,7 +49,7 @@ test.each([
 );
 
 test("`logs` merges what etcd and the phases have logged on every controller, in time order", async () => {
-  const { stdout } = await lab.must("journals");
+  const { stdout } = await lab.must("tool", "logs", "--inside");
   const times = stdout.match(/^\d{4}-\S{21}/gm) ?? [];
   expect(times).toEqual(times.toSorted());
   for (const host of controllers(7)) {
