@@ -30,9 +30,12 @@ module.exports = {
   projects: [
     {
       ...project("unit", ["tests/unit", "tests/bench/unit", "lab/tests/unit"]),
-      // These two options are only for speed. docs/develop/test-setup.md says what each one saves.
+      // docs/develop/test-setup.md explains these files.
       testEnvironment: "<rootDir>/tests/jest/environment.js",
-      setupFilesAfterEnv: ["<rootDir>/tests/jest/sharedPackages.ts"],
+      setupFilesAfterEnv: [
+        "<rootDir>/tests/jest/sharedPackages.ts",
+        "<rootDir>/tests/jest/allowPlainMocks.ts",
+      ],
     },
     project("conformance", ["lab/tests/conformance"]),
     project("e2e", ["tests/e2e"], "tests/e2e/harness/releases.js"),

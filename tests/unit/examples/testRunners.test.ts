@@ -17,13 +17,16 @@ const { test } = require("node:test");
 const pulumi = require("@pulumi/pulumi");
 const { EtcdCluster } = require("etcd-on-gce");
 
-const mocks = {
-  newResource: ({ name, inputs }) => ({ id: name + "_id", state: inputs }),
-  call: ({ inputs }) => inputs,
+const newResource = ({ name, inputs }) => ({ id: name + "_id", state: inputs });
+const calls = {
+  answer: ({ inputs }) => inputs,
+  throw: () => {
+    throw new Error("unexpected call");
+  },
 };
-for (const organization of [undefined, "acme"])
-  test("plain mocks, organization " + organization, async () => {
-    await pulumi.runtime.setMocks(mocks, "project", "stack", false, organization);
+for (const [name, call] of Object.entries(calls))
+  test("plain mocks that " + name, async () => {
+    await pulumi.runtime.setMocks({ newResource, call }, "project", "stack", false, "acme");
     new EtcdCluster("etcd", { etcdVersion: "3.5.33", controllerCount: 1 });
   });
 test("the runner survives", () => {});

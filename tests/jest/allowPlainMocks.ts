@@ -1,0 +1,4 @@
+// EtcdCluster refuses any mocks but those of runWithMocks, which can only run a first `pulumi up`. The component's own
+// tests also need later runs and failures, so they bring their own. tests/unit/examples/testRunners.test.ts tests the
+// refusal, in the packed package.
+jest.doMock("../../components/engine/plainMocks", () => ({ refusePlainMocks: () => undefined }));
