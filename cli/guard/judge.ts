@@ -15,7 +15,7 @@ import type { RuleInput, Violation } from "./violation";
 /** The most serious rules come first. */
 const RULES = [clusterRules, exposureRules, commandRules];
 
-/** The rules compare each controller with the others, so their number has a ceiling of its own. */
+/** A cluster has at most seven, so this leaves room for a stack with many clusters. */
 const MAX_CONTROLLERS = 1000;
 
 const EXIT_CODES = { safe: 0, unsafe: 1, incomplete: 2 } as const;

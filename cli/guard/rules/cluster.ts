@@ -12,21 +12,22 @@ export function clusterRules(input: RuleInput): Violation[] {
   const stays = (member: string) => !removed.has(member);
   // In a stack with several clusters, each has its own name prefix.
   const remaining = new Set(members.filter(stays).map(prefixOf));
-  const destroyed = members.filter((member) => !remaining.has(prefixOf(member)));
-  if (destroyed.length > 0 && !changes.some(({ type, op }) => type === TYPES.vm && op === "create"))
+  const destroyed = new Set(members.filter((member) => !remaining.has(prefixOf(member))));
+  if (destroyed.size > 0 && !changes.some(({ type, op }) => type === TYPES.vm && op === "create"))
     return [
       {
         rule: "cluster-destroyed",
         subject: subjectOf(stack),
-        reason: `all ${destroyed.length} members and their data disks would be deleted`,
+        reason: `all ${destroyed.size} members and their data disks would be deleted`,
         safeWay:
           "first save a snapshot outside the VMs, and make sure that no control plane uses the cluster",
       },
     ];
   const destructive = changes.filter(({ op }) => op === "replace" || op === "delete");
+  const ifNeverDeployed = neverDeployedWords(input);
   return [
-    ...destructive.flatMap((change) => networkAndAddresses(input, change, stays)),
-    ...dataDisks(input, destructive, (member) => stays(member) || destroyed.includes(member)),
+    ...destructive.flatMap((change) => networkAndAddresses(change, stays, ifNeverDeployed)),
+    ...dataDisks(input, destructive, (member) => stays(member) || destroyed.has(member), ifNeverDeployed),
     ...founders(changes),
     ...swappedCas(changes),
   ];
@@ -34,19 +35,20 @@ export function clusterRules(input: RuleInput): Violation[] {
 
 const prefixOf = (member: string) => member.replace(/controller-\d+$/, "");
 
-/** What the last successful run exported for a cluster. */
-function outputsOf(cluster: string, changes: readonly Change[]): Outputs {
+/** Returns a function that gives what the last successful run exported for a cluster. */
+function lastOutputs(changes: readonly Change[]): (cluster: string) => Outputs {
   const stack = record(changes.find(({ type }) => type === TYPES.stack)?.old?.outputs);
-  return findOutputs(stack, cluster) ?? stack;
+  return (cluster) => findOutputs(stack, cluster) ?? stack;
 }
 
 function removedMembers(changes: readonly Change[]): string[] {
+  const outputsOf = lastOutputs(changes);
   return changes.flatMap(({ urn, type, op, member, old }) => {
     if (op !== "delete") return [];
     if (type === TYPES.vm) return member ?? [];
     // The preview of removing a protected cluster fails at this resource, and has no steps for the VMs behind it.
     const cluster = clusterProtectedBy(urn);
-    return cluster !== undefined && old?.inputs?.input === true ? membersIn(outputsOf(cluster, changes)) : [];
+    return cluster !== undefined && old?.inputs?.input === true ? membersIn(outputsOf(cluster)) : [];
   });
 }
 
@@ -54,23 +56,27 @@ function removedMembers(changes: readonly Change[]): string[] {
  * The words for a part of a controller that only a failed run has added. They promise nothing about its data, because
  * it may have joined before that run failed. Undefined for any other controller.
  */
-function ifNeverDeployed(
-  { recordedMembers }: RuleInput,
+type IfNeverDeployed = (
   member: string,
   whatHappens: string,
-): Pick<Violation, "reason" | "safeWay"> | undefined {
-  const recorded = recordedMembers.filter((other) => prefixOf(other) === prefixOf(member));
-  if (recorded.length === 0 || recorded.includes(member)) return undefined;
-  return {
-    reason: `${member}'s ${whatHappens}. No successful run has made ${member} a member`,
-    safeWay: "if you are reverting a failed attempt to add it, and `status` shows no data on it, allow this",
+) => Pick<Violation, "reason" | "safeWay"> | undefined;
+
+function neverDeployedWords({ recordedMembers }: RuleInput): IfNeverDeployed {
+  const [recorded, prefixes] = [new Set(recordedMembers), new Set(recordedMembers.map(prefixOf))];
+  return (member, whatHappens) => {
+    if (!prefixes.has(prefixOf(member)) || recorded.has(member)) return undefined;
+    return {
+      reason: `${member}'s ${whatHappens}. No successful run has made ${member} a member`,
+      safeWay:
+        "if you are reverting a failed attempt to add it, and `status` shows no data on it, allow this",
+    };
   };
 }
 
 function networkAndAddresses(
-  input: RuleInput,
   { type, op, name, member }: Change,
   stays: (member: string) => boolean,
+  ifNeverDeployed: IfNeverDeployed,
 ): Violation[] {
   const verb = `${op}d`;
   if (type === TYPES.network || type === TYPES.subnet) {
@@ -91,7 +97,7 @@ function networkAndAddresses(
       subject: subjectOf(member),
       reason: `${member}'s reserved address would be ${verb}, but its certificate and the other members depend on that address`,
       safeWay: "keep the address",
-      ...ifNeverDeployed(input, member, `reserved address would be ${verb}`),
+      ...ifNeverDeployed(member, `reserved address would be ${verb}`),
     },
   ];
 }
@@ -101,20 +107,23 @@ function dataDisks(
   input: RuleInput,
   destructive: readonly Change[],
   needsData: (member: string) => boolean,
+  ifNeverDeployed: IfNeverDeployed,
 ): Violation[] {
   const disks = destructive.filter(({ type }) => type === TYPES.disk);
+  const accepted = new Set(
+    input.program.changes
+      .filter((line) => line.endsWith(DISK_REPLACED))
+      .map((line) => /- (.+?): /.exec(line)?.[1]),
+  );
   return disks.flatMap(({ op, member }) => {
-    const isAccepted = input.program.changes.some(
-      (line) => line.includes(`- ${member}: `) && line.endsWith(DISK_REPLACED) && op === "replace",
-    );
-    if (!member || isAccepted || !needsData(member)) return [];
+    if (!member || (op === "replace" && accepted.has(member)) || !needsData(member)) return [];
     return [
       {
         rule: op === "replace" ? "data-disk-replaced" : "data-disk-deleted",
         subject: subjectOf(member),
         reason: `${member}'s etcd data would be deleted with its disk`,
         safeWay: "keep the disk in the program, under the same name",
-        ...ifNeverDeployed(input, member, `data disk would be ${op}d`),
+        ...ifNeverDeployed(member, `data disk would be ${op}d`),
       },
     ];
   });
@@ -140,9 +149,12 @@ function swappedCas(changes: readonly Change[]): Violation[] {
     const [, cluster = "", generation] = /^(.*)-pki-(ca-\d+)(?:-key)?$/.exec(name) ?? [];
     return type.startsWith("tls:") && generation ? [{ cluster, generation, op }] : [];
   });
+  const outputsOf = lastOutputs(changes);
+  const inState = new Set(
+    cas.filter(({ op }) => op !== "create").map((ca) => `${ca.cluster}/${ca.generation}`),
+  );
   const existed = (cluster: string, generation: string) =>
-    generation in record(outputsOf(cluster, changes).certificateExpiry) ||
-    cas.some((ca) => ca.cluster === cluster && ca.generation === generation && ca.op !== "create");
+    generation in record(outputsOf(cluster).certificateExpiry) || inState.has(`${cluster}/${generation}`);
   const swapped = cas.filter(
     ({ cluster, generation, op }) => op === "replace" || (op === "create" && existed(cluster, generation)),
   );
