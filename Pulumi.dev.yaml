@@ -6,6 +6,8 @@ config:
   etcd-on-gce:machineType: e2-medium
   etcd-on-gce:dataDiskType: pd-balanced
   etcd-on-gce:dataDiskSizeGb: 10
+  # Let `pulumi destroy` delete this cluster. Remove this line if its data matters.
+  etcd-on-gce:deletionProtection: false
   # Keep this the same as in prod, so that dev tests what prod runs.
   etcd-on-gce:etcdVersion: 3.6.17
   # Accept only member certificates on the peer port.

@@ -13,4 +13,6 @@ config:
   gcp:accessToken: /dev/null/lab
   gcp:skipRegionValidation: true
   etcd-on-gce:sshReach: internal
+  # As in dev, the cluster is disposable.
+  etcd-on-gce:deletionProtection: false
   etcd-on-gce:etcdDownloadBaseUrl: http://10.240.0.1:8701/etcd

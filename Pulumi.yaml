@@ -71,7 +71,7 @@ config:
     default: {}
     description: Extra metadata for the VMs, such as `enable-osconfig=TRUE`. The values are not secret. Keys that the program sets itself are refused.
   deletionProtection:
-    default: false
+    default: true
     description: Protect the VMs, data disks and active CA's key in Pulumi, the VMs also in Compute Engine, and the whole cluster from `pulumi destroy`.
   etcdVersion:
     default: 3.4.10

@@ -7,7 +7,7 @@ import { parsePulumiYaml } from "./pulumiYaml";
 /** Settings by name, as a stack file has them. */
 export type RawSettings = Readonly<Record<string, unknown>>;
 
-/** A small cluster that can be reached from a laptop. The same as Pulumi.dev.yaml. */
+/** A small cluster that can be reached from a laptop. The same as Pulumi.dev.yaml, but with deletion protection. */
 export const STARTER_SETTINGS = {
   machineType: "e2-medium",
   dataDiskType: "pd-balanced",

@@ -81,6 +81,7 @@ export function scenarioOf(request: ScenarioFlags): Scenario {
     ...FIRST_RELEASE,
     ...given,
     namePrefix: prefix,
+    deletionProtection: "false",
   };
   if (request.region) wanted.region = request.region;
   // The zones are chosen later, once Google has said which ones exist.

@@ -13,12 +13,12 @@ export function warnAboutOptions(
   if (isProtected(component) || isProtected(opts.parent))
     warn(
       "protect is set on the cluster or on a parent. Pulumi then cannot replace a certificate, so renewal will fail. " +
-        "Remove the option, and set deletionProtection, which protects the VMs and the data disks.",
+        "Remove the option, and leave deletionProtection on, which protects the VMs and the data disks.",
     );
   if (opts.retainOnDelete)
     warn(
       "retainOnDelete is set on the cluster. A VM, disk or address that Pulumi keeps still has its name, so replacing it fails. " +
-        "Remove the option, and set deletionProtection to keep the VMs and the data disks from being deleted.",
+        "Remove the option, and leave deletionProtection on to keep the VMs and the data disks from being deleted.",
     );
   if (opts.ignoreChanges?.length)
     warn(

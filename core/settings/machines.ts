@@ -256,7 +256,7 @@ export const MACHINES = {
   }),
   ...VM_ATTRIBUTES,
   deletionProtection: flag({
-    default: false,
+    default: true,
     description:
       "Protect the VMs, data disks and active CA's key in Pulumi, the VMs also in Compute Engine, and the whole cluster from `pulumi destroy`.",
     effect: "inPlace",

@@ -2,6 +2,7 @@ import { breakStart, repairStart } from "../e2e/harness/brokenStart";
 import { Cluster } from "../e2e/harness/cluster";
 import { untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
+import { programWith } from "../e2e/harness/ownProgram";
 import { RECOMMENDED } from "../e2e/harness/recommended";
 
 // A cluster is bootstrapped only once, and the last copy of its data is never deleted without consent.
@@ -21,6 +22,20 @@ afterEach(async () => {
   const flags = ["--print-value-only", `--consistency=${hasQuorum ? "l" : "s"}`];
   const { stdout } = await lab.must("etcdctl", "@controller-0", "get", "kept", ...flags);
   expect(stdout.trim()).toBe("value");
+});
+
+test("by default, a program that leaves out the component deletes nothing", async () => {
+  await lab.unset("deletionProtection");
+  await lab.mustUp();
+  const withoutCluster = programWith(lab, "export {};\n");
+  for (const flags of [[], ["--skip-preview"]]) {
+    const up = await lab.run("pulumi", "up", "--yes", "--non-interactive", ...flags, ...withoutCluster);
+    expect(up.output).toContain("because it is protected");
+    expect(up.output).not.toMatch(/ deleted \(/);
+    expect(up.status).not.toBe(0);
+  }
+  await lab.mustUp({ deletionProtection: "false" });
+  expect(lab.membersTakenDown()).toEqual([]);
 });
 
 test("shrinking to one member restarts no member while another that etcd lists is down", async () => {

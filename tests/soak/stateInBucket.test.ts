@@ -59,6 +59,7 @@ beforeAll(async () => {
     config: {
       ...config,
       ...(readYaml(join(ROOT, "Pulumi.lab.yaml")).config as object),
+      "etcd-on-gce:deletionProtection": true,
       "etcd-on-gce:etcdVersion": RECOMMENDED,
       "etcd-on-gce:etcdSha256": sumOf(RECOMMENDED).etcdSha256,
       "etcd-on-gce:backupBucket": backups.bucket,

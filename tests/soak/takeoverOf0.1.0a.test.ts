@@ -12,6 +12,7 @@ const { lab, cluster } = takeover;
 
 beforeAll(async () => {
   await lab.boot();
+  await lab.unset("deletionProtection");
   await takeover.create({ ...sumOf("3.4.10"), "labels.team": "platform", quotaBackendBytes: "3221225472" });
 });
 afterAll(() => lab.down());

@@ -32,10 +32,15 @@ const cluster = new EtcdCluster("etcd", {
 export const etcd = cluster.outputs();
 `;
 
-/** Writes the program, with the lab's release, its mirror and these settings added to the cluster's arguments. */
+/** Writes the program, with the lab's release and mirror, no deletion protection, and these settings added. */
 function writeProgram(settings: object = {}): void {
   const documented = manualBlock("complete-program");
-  const added = { etcdDownloadBaseUrl: "http://10.240.0.1:8701/etcd", ...sumOf("3.5.33"), ...settings };
+  const added = {
+    etcdDownloadBaseUrl: "http://10.240.0.1:8701/etcd",
+    ...sumOf("3.5.33"),
+    deletionProtection: false,
+    ...settings,
+  };
   const [before, after] = (usesSubnetwork ? documented : OWN_NETWORK)
     .replace(/etcdVersion: "[\d.]+"/, 'etcdVersion: "3.5.33"')
     .split('sshReach: "iap",');

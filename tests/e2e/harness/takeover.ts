@@ -37,6 +37,8 @@ export class Takeover {
   /** Boots the lab, and has the old release create a cluster with backups. */
   async createWithBackups(settings: Record<string, string> = {}): Promise<void> {
     await this.backups.boot();
+    // The lab's stack file turns the protection off. Without the setting, the takeover has to turn it on.
+    await this.lab.unset("deletionProtection");
     const etcdVersion = "3.5.33";
     await this.create({ etcdVersion, ...sumOf(etcdVersion), backupBucket: this.backups.bucket, ...settings });
   }
@@ -121,6 +123,9 @@ export class Takeover {
       const resources = expect.arrayContaining(before.resources);
       expect(await lastingParts(this.lab)).toEqual({ ...before, resources });
       expect(await this.backups.valueOf(KEY)).toBe(LATER);
+      expect(await this.lab.api("GET", "zones/us-west1-a/instances/controller-0")).toMatchObject({
+        deletionProtection: true,
+      });
 
       const find = ["find", "/usr/local/lib", "-path", "*/etcd-node*.py"];
       const installed = await this.lab.onHost("controller-0", ...find);

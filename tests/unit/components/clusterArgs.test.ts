@@ -78,7 +78,7 @@ test("outputs declare the same cluster as plain values, and are recorded for the
 });
 
 test("changing an image that is an output changes the VMs, after a health check", async () => {
-  const last = { ...MADE, image: "projects/p/global/images/older" };
+  const last = { ...MADE, image: "projects/p/global/images/older", deletionProtection: "false" };
   const graph = await graphOf(withOutputs, outputsOf(last), withSubnet(cloudOf(last)));
   expect(graph.questions).toContain("may-stop controller-0");
 });

@@ -229,11 +229,11 @@ test("deletion protection covers the active CA's key, but not what a rotation or
   expect(protectedIn(await build({ ...rotating, deletionProtection: "true" }))).toEqual([
     "etcd-pki-ca-2-key",
   ]);
-  expect(protectedIn(await build(rotating))).toEqual([]);
+  expect(protectedIn(await build({ ...rotating, deletionProtection: "false" }))).toEqual([]);
 });
 
-test("deletion protection is set in both Compute Engine and Pulumi", async () => {
-  const graph = await build({ deletionProtection: "true" });
+test("deletion protection is on by default, in both Compute Engine and Pulumi", async () => {
+  const graph = await build();
   expect(graph.one("controller-0").inputs.deletionProtection).toBe(true);
   expect(graph.optionsOf("controller-0").protect).toBe(true);
   expect(graph.optionsOf("controller-0-data").protect).toBe(true);

@@ -23,7 +23,7 @@ const SETTINGS = {
   serviceAccountEmail: "",
   acceptDataLoss: "",
   labels: {},
-  deletionProtection: false,
+  deletionProtection: true,
   etcdVersion: "3.4.10",
   etcdDownloadBaseUrl: "https://github.com/etcd-io/etcd/releases/download",
   etcdSha256: "",

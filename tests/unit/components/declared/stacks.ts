@@ -28,6 +28,8 @@ export const NOW = new Date("2026-02-01T00:00:00Z");
 
 export const DEFAULTS: Stack = { settings: { etcdVersion: "3.5.33" } };
 
+const UNPROTECTED: Settings = { ...DEFAULTS.settings, deletionProtection: "false" };
+
 const SINGLE: Variant = { base: DEFAULTS, settings: { ...DEFAULTS.settings, controllerCount: "1" } };
 
 /** With three controllers, a snapshot would show most differences three times. */
@@ -59,9 +61,9 @@ function withRepairedController(applied: ReadonlySet<string>): Cloud {
 export const VARIANTS: Readonly<Record<string, Variant>> = {
   "one controller": SINGLE,
 
-  "one controller with deletion protection, IAP, OS Login and tuning": single(
+  "one controller without deletion protection, with IAP, OS Login and tuning": single(
     {
-      deletionProtection: "true",
+      deletionProtection: "false",
       sshReach: "iap",
       exportSshAccess: "true",
       osLoginServiceAccount: OS_LOGIN_ACCOUNT,
@@ -146,9 +148,9 @@ export const VARIANTS: Readonly<Record<string, Variant>> = {
 
   "an existing cluster that gets smaller data disks": {
     base: DEFAULTS,
-    settings: { ...DEFAULTS.settings, dataDiskSizeGb: "40", acceptDataLoss: "463ed0efd445cebf" },
-    lastOutputs: outputsOf(DEFAULTS.settings),
-    cloud: () => cloudOf(DEFAULTS.settings),
+    settings: { ...UNPROTECTED, dataDiskSizeGb: "40", acceptDataLoss: "463ed0efd445cebf" },
+    lastOutputs: outputsOf(UNPROTECTED),
+    cloud: () => cloudOf(UNPROTECTED),
   },
 
   "an existing cluster with a stopped VM on a disk from a snapshot": {

@@ -82,7 +82,7 @@ describe("a VM", () => {
 
 describe("a data disk", () => {
   const diskKmsKey = "projects/p/locations/us-west1/keyRings/r/cryptoKeys/k";
-  const settings = { diskKmsKey };
+  const settings = { diskKmsKey, deletionProtection: "false" };
 
   async function planWithKey(kmsKeySelfLink: string) {
     const cloud = disksWith({ diskEncryptionKeys: [{ kmsKeySelfLink }] }, settings);

@@ -8,6 +8,7 @@ import { CLOUD, type Cloud, type Graph, graphOf } from "../mocks";
 jest.mock("../../../../components/resources/osLoginCheck");
 
 const ON = { deletionProtection: "true" };
+const OFF = { deletionProtection: "false" };
 const BASTION = { host: "b.example", user: "ops", hostKey: `ssh-ed25519 ${"A".repeat(68)}` };
 
 const cloud: Cloud = (token, asked) => {
@@ -55,18 +56,18 @@ describe("the resource that holds the others", () => {
   });
 
   test("stays without the protection, because Pulumi could not delete it in the run that turns that off", async () => {
-    const graph = await build({}, ON);
+    const graph = await build(OFF, ON);
     expect(graph.one("etcd-protection").type).toBe("pulumi:index:Stash");
     expect(protectedIn(graph)).toEqual([]);
   });
 
   test("loses its protection last, so that a run that fails before then leaves it in place", async () => {
-    const { resources } = await build({}, ON);
+    const { resources } = await build(OFF, ON);
     expect(resources.at(-1)?.name).toBe("etcd-protection");
   });
 
   test("depends on nothing without the protection, so that it is never in the way of a partial run", async () => {
-    expect((await build()).optionsOf("etcd-protection").dependencies).toEqual([]);
+    expect((await build(OFF)).optionsOf("etcd-protection").dependencies).toEqual([]);
   });
 
   test.each([

@@ -49,7 +49,8 @@ test.each([
   ["serviceAccountEmail", "a@p.iam.gserviceaccount.com"],
   ["backupBucket", "my-backups"],
 ])("changing %s checks the stop rule before each VM", async (name, value) => {
-  const { questions } = await build({ [name]: value }, {});
+  const last = { deletionProtection: "false" };
+  const { questions } = await build({ ...last, [name]: value }, last);
   expect(questions.filter((one) => one.startsWith("may-stop"))).toEqual(
     [0, 1, 2].map((index) => `may-stop controller-${index}`),
   );

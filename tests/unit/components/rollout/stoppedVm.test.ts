@@ -11,7 +11,7 @@ async function upWithStoppedVm(outputs: Record<string, unknown>, statusAfter = "
   let isRecorded = false;
   const graph = await graphOf(
     () => {
-      pulumi.output(new EtcdCluster("etcd").outputs().settings).apply(() => {
+      pulumi.output(new EtcdCluster("etcd", { deletionProtection: false }).outputs().settings).apply(() => {
         isRecorded = true;
       });
     },

@@ -9,7 +9,8 @@ import { parseSettings } from "../settings/parsed";
 
 export type Raw = Readonly<Record<string, string>>;
 
-export const settingsOf = (raw: Raw = {}) => parseSettings(raw).settings;
+/** As in dev, deletion protection is off unless `raw` turns it on. It would refuse many changes before any other check. */
+export const settingsOf = (raw: Raw = {}) => parseSettings({ deletionProtection: "false", ...raw }).settings;
 
 /** The properties of a VM with the default settings. */
 export const HARDWARE = {

@@ -27,7 +27,7 @@ test("an empty stack gets the cluster of Kubernetes The Hard Way", () => {
     labels: {},
     networkTags: [],
     vmMetadata: {},
-    deletionProtection: false,
+    deletionProtection: true,
     etcdVersion: "3.4.10",
     etcdDownloadBaseUrl: "https://github.com/etcd-io/etcd/releases/download",
     etcdSha256: "",
