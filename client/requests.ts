@@ -173,6 +173,8 @@ export const REQUESTS = {
   unlock: { limitS: 120, input: Holder, answer: z.object({ isReleased: z.boolean() }) },
   /** If the answer is yes, the VM reboots, and `holder` has the stop lock. */
   reboot: { limitS: 120, input: Holder, answer: Verdict },
+  /** Has the other members commit a raft entry, which a restarted member may need in a cluster without writes. */
+  "advance-log": { limitS: 60, input: Nothing, answer: Nothing },
 
   // Reports.
   status: { limitS: 60, input: Nothing, answer: MemberStatus },

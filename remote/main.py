@@ -11,6 +11,7 @@ from answers import Failure, reason_for
 from backups.backup import backup
 from backups.restore_records import refuse_during_restore
 from cluster.blockers import log_health_of_others
+from cluster.lag import advance_log
 from errors import NoMemberList, Refusal, Unknown
 from host.client_port import open_client_port
 from host.files import take_lock
@@ -59,6 +60,7 @@ CONCURRENT_REQUESTS: EntryPoints = {
     "may-stop": (inputs.MayStop, answer_may_stop),
     "may-restore": (inputs.Declared, answer_may_restore),
     "member-state": (inputs.Declared, answer_member_state),
+    "advance-log": (inputs.Declared, advance_log),
     "renew-lock": (inputs.Lock, renew_lock),
     "unlock": (inputs.Lock, unlock),
     "status": (inputs.Declared, report_status),

@@ -52,6 +52,15 @@ def test_a_member_serves_after_its_vm_has_booted_although_no_client_writes(node)
     assert states == ["unhealthy", "serving"]
 
 
+def test_a_member_serves_after_the_request_to_advance_the_log(node):
+    node.etcd.start()
+    node.clock.elapsed += SNAPSHOT_APPLIED_AFTER_S
+    assert node.run("status", node.document()).answer()["state"] == "unhealthy"
+    assert not node.etcd.serves
+    assert node.run("advance-log", node.document()).answer() == {}
+    assert node.run("status", node.document()).answer()["state"] == "serving"
+
+
 def test_a_member_serves_after_a_defragmentation_although_no_client_writes(node):
     node.etcd.start()
     with node.running("defrag", ""):

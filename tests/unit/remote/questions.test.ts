@@ -1,10 +1,11 @@
 import { readAnswer, requestScript } from "../../../client/controller";
 import type { Request } from "../../../client/requests";
+import { NODE_LIB_DIR } from "../../../core/controller/layout";
 import { needs } from "../../needs";
 import { actions } from "./harness/actions";
 import { declaredMembers } from "./harness/cluster";
 import { asTemplate, type TestNode } from "./harness/node";
-import { expectSuccess, LISTENING, runningNode, VERSION } from "./harness/phases";
+import { expectSuccess, LISTENING, OTHERS, runningNode, VERSION } from "./harness/phases";
 import { makeAuthority } from "./harness/pki";
 
 // The program's questions, and the lock, through etcdctl and systemctl. tests/python has the rule's own cases.
@@ -67,4 +68,11 @@ test("etcdctl's variables in the login's environment are ignored", () => {
     listening: LISTENING,
   });
   expect(readAnswer("member-state", run.stdout)).toMatchObject({ state: "serving" });
+});
+
+test("advance-log asks the other members, and needs nothing of the installed program, which may be older", () => {
+  expectSuccess(node.run(["rm", "-r", NODE_LIB_DIR]));
+  expect(ask("advance-log", asked())).toEqual({});
+  for (const address of OTHERS)
+    expect(node.calls().join("\n")).toMatch(new RegExp(`${address}.* alarm list`));
 });
