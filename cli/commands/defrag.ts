@@ -2,21 +2,14 @@ import { randomBytes } from "node:crypto";
 import { type ControllerError, describeReason } from "../../client/errors";
 import type { Verdict } from "../../client/requests";
 import { type Target, toolCommand } from "../../core/toolCommand";
+import { type Clock, systemClock } from "../clock";
 import { defineCommand, withRouteOptions, yesOption } from "../command";
 import { formatSize } from "../format";
 import { isDefragDue, isFull } from "../health/database";
 import { confirmedSurvey } from "../health/gatherEvidence";
 import { pathFindings, requireQuorumWithout } from "../health/paths";
 import { alarmsOf } from "../health/service";
-import {
-  isCutOff,
-  MAX_RETRIES,
-  PAUSE_S,
-  type Pause,
-  pauseFor,
-  surveyBetweenRestarts,
-  WAIT_LIMIT_S,
-} from "../health/wait";
+import { isCutOff, MAX_RETRIES, restartWait, surveyBetweenRestarts } from "../health/wait";
 import { controllersIn, type StackController } from "../members/stackController";
 import {
   leaderLast,
@@ -62,12 +55,12 @@ Exit code: 0 done or not due, 1 failed.`,
 export async function runDefrag(
   options: DefragOptions,
   controllers: readonly StackController[],
-  pause: Pause = pauseFor,
+  clock: Clock = systemClock,
 ): Promise<void> {
-  const requireHealthy = () => healthyMembers(controllers, options, pause);
+  const requireHealthy = () => healthyMembers(controllers, options, clock);
   let members = await withProgress(
     "Asking the controllers",
-    healthyMembers(controllers, options, pause, confirmedSurvey),
+    healthyMembers(controllers, options, clock, confirmedSurvey),
   );
   const wasFull = isFull(members);
   if (options.ifDue && !wasFull && !members.some(({ status }) => isDefragDue(status))) {
@@ -94,7 +87,7 @@ export async function runDefrag(
     await sayIfInterrupted(
       `If ${controller.name} was stopped, it starts again by itself. Run defrag again to finish.`,
       () =>
-        withProgress(`Defragmenting ${controller.name}`, defragment(controller, run, requireHealthy, pause)),
+        withProgress(`Defragmenting ${controller.name}`, defragment(controller, run, requireHealthy, clock)),
     );
     left.delete(controller);
     members = await requireHealthy();
@@ -117,10 +110,10 @@ export async function runDefrag(
 async function healthyMembers(
   controllers: readonly StackController[],
   target: Target,
-  pause: Pause,
+  clock: Clock,
   ask: typeof survey = survey,
 ): Promise<Reached[]> {
-  const members = await surveyBetweenRestarts(controllers, pause, ask);
+  const members = await surveyBetweenRestarts(controllers, clock, ask);
   const problems = whyNotServing(members);
   if (problems.length === 0) return serving(members);
   throw new Error(
@@ -155,11 +148,12 @@ async function defragment(
   controller: StackController,
   run: string,
   requireHealthy: () => Promise<unknown>,
-  pause: Pause,
+  clock: Clock,
 ): Promise<void> {
   const { name } = controller;
   let failures = 0;
-  for (let waited = 0; ; waited += PAUSE_S) {
+  const wait = restartWait(clock);
+  for (;;) {
     const { answer, reasons, warning } = await controller
       .ask("defrag", { holder: `${run}/${name}` })
       .catch((error: ControllerError): Verdict => {
@@ -176,12 +170,10 @@ async function defragment(
       answer === "wait" ||
       (failures <= MAX_RETRIES && reasons.every(({ code }) => MEMBER_DOWN.includes(code)));
     const lines = reasons.map(describeReason);
-    if (!mayPass || waited >= WAIT_LIMIT_S)
+    if (!mayPass || !(await wait.pause(`permission to stop ${name} (${lines[0]})`)))
       throw new Error(
         [`${name} cannot be stopped safely now, so it was not defragmented:`, ...lines].join("\n  "),
       );
-    if (waited === 0) progress(`Waiting: ${lines[0]}`);
-    await pause(PAUSE_S);
     // The other run may restart this very controller, which would cut off the next request.
     await requireHealthy();
   }

@@ -3,6 +3,7 @@ import { type ControllerError, describeReason } from "../../client/errors";
 import type { MemberStatus } from "../../client/requests";
 import { LOCK_NOT_RELEASED, releaseStopLock } from "../../client/stopLock";
 import { type Target, toolCommand } from "../../core/toolCommand";
+import { type Clock, systemClock } from "../clock";
 import { defineCommand, withRouteOptions } from "../command";
 import { confirmedSurvey } from "../health/gatherEvidence";
 import { pathFindings, requireQuorumWithout } from "../health/paths";
@@ -10,20 +11,12 @@ import {
   isCutOff,
   MAX_RETRIES,
   PAUSE_S,
-  type Pause,
-  pauseFor,
+  restartWait,
   surveyBetweenRestarts,
   WAIT_LIMIT_S,
 } from "../health/wait";
 import { controllersIn, type StackController } from "../members/stackController";
-import {
-  leaderLast,
-  reached,
-  requireControllers,
-  type Surveyed,
-  survey,
-  whyNotServing,
-} from "../members/survey";
+import { leaderLast, reached, requireControllers, survey, whyNotServing } from "../members/survey";
 import { openAndAnnounce } from "../stack";
 import { out, progress, sayIfInterrupted } from "../terminal";
 
@@ -45,9 +38,9 @@ Exit code: 0 done, 1 failed.`,
 export async function runReboot(
   target: Target,
   controllers: readonly StackController[],
-  pause: Pause = pauseFor,
+  clock: Clock = systemClock,
 ): Promise<void> {
-  const members = await surveyBetweenRestarts(controllers, pause, confirmedSurvey);
+  const members = await surveyBetweenRestarts(controllers, clock, confirmedSurvey);
   const silent = members.filter(({ status }) => !status);
   if (silent.length > 0)
     throw new Error(
@@ -64,7 +57,7 @@ export async function runReboot(
     out(`${name}: restarting (${status.rebootReasons.join("; ")})\n`);
     const { rebootReasons } = await sayIfInterrupted(
       `If ${name} is rebooting, it comes back by itself. Run reboot again to finish.`,
-      () => restartInTurn(controller, holder, pause).then(() => waitUntilBack(controller, pause)),
+      () => restartInTurn(controller, holder, clock).then(() => waitUntilBack(controller, clock)),
     );
     const others = controllers.filter((other) => other !== controller);
     if (!(await releaseStopLock(holder, [controller, ...others]))) progress(`warning: ${LOCK_NOT_RELEASED}`);
@@ -80,46 +73,54 @@ export async function runReboot(
  * Waits while another run holds the lock. That run may reboot the same controller, which cuts the connection to it and
  * leaves nothing to do.
  */
-async function restartInTurn(controller: StackController, holder: string, pause: Pause): Promise<void> {
+async function restartInTurn(controller: StackController, holder: string, clock: Clock): Promise<void> {
   const { name } = controller;
   let failures = 0;
-  for (let waited = 0; ; waited += PAUSE_S) {
+  const wait = restartWait(clock);
+  for (;;) {
     const verdict = await controller.ask("reboot", { holder }).catch((error: ControllerError) => error);
     const hasFailed = verdict instanceof Error;
     if (!hasFailed && verdict.warning) progress(`warning: ${name}: ${verdict.warning}`);
-    if (!hasFailed && verdict.answer === "yes") return;
+    if (!hasFailed && verdict.answer === "yes") {
+      // A request that arrives while the VM shuts down may get no answer until its time limit.
+      await clock.sleep(PAUSE_S);
+      return;
+    }
     if (hasFailed) failures++;
     // Unlike a defragmentation, this request is short, so a time limit means that the VM went down under it.
     const isTransient = hasFailed
       ? failures <= MAX_RETRIES && (isCutOff(verdict) || verdict.kind === "time-limit")
       : verdict.answer === "wait";
-    if (!isTransient || waited >= WAIT_LIMIT_S)
+    const what = hasFailed
+      ? `an answer from ${name} (${verdict.message})`
+      : "another run that is stopping a member";
+    if (!isTransient || !(await wait.pause(what)))
       throw new Error(
         `${name} was not restarted:\n${hasFailed ? verdict.message : verdict.reasons.map(describeReason).join("\n")}`,
       );
-    const reason = hasFailed ? `an answer (${verdict.message})` : "another run that is stopping a member";
-    if (waited === 0) out(`${name}: waiting for ${reason}\n`);
-    if ((await waitUntilBack(controller, pause)).rebootReasons.length === 0) return;
+    if ((await waitUntilBack(controller, clock)).rebootReasons.length === 0) return;
   }
 }
 
 /** A member still serves for a moment after its reboot was ordered, and does not answer while the VM reboots. */
-async function waitUntilBack(controller: StackController, pause: Pause): Promise<MemberStatus> {
-  let lastSeen: Surveyed[] = [];
-  for (let waited = 0; waited < WAIT_LIMIT_S; waited += PAUSE_S) {
-    await pause(PAUSE_S);
-    lastSeen = await survey([controller]);
-    const status = lastSeen[0]?.status;
+async function waitUntilBack(controller: StackController, clock: Clock): Promise<MemberStatus> {
+  const { name } = controller;
+  const wait = restartWait(clock);
+  for (;;) {
+    const seen = await survey([controller]);
+    const status = seen[0]?.status;
     if (status?.state === "serving" && !status.isRebooting) return status;
     // A member that has received a snapshot can stay unhealthy until the next raft entry, which never comes in a cluster
-    // without writes. This request makes the other members commit one: see advance_log in remote/cluster/lag.py.
-    if (status?.state === "unhealthy") await controller.ask("member-state").catch(() => undefined);
+    // without writes.
+    if (status?.state === "unhealthy") await controller.ask("advance-log").catch(() => undefined);
+    const hasBooted = status && !status.isRebooting;
+    if (!(await wait.pause(hasBooted ? `etcd on ${name} to become healthy` : `${name} to reboot`)))
+      throw new Error(
+        [
+          `gave up waiting for ${name} ${WAIT_LIMIT_S / 60} minutes after its restart.`,
+          ...whyNotServing(seen),
+          "See docs/operate/incidents.md",
+        ].join("\n"),
+      );
   }
-  throw new Error(
-    [
-      `gave up waiting for ${controller.name} ${WAIT_LIMIT_S / 60} minutes after its restart.`,
-      ...whyNotServing(lastSeen),
-      "See docs/operate/incidents.md",
-    ].join("\n"),
-  );
 }

@@ -1,9 +1,9 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { InvalidArgumentError, Option } from "@commander-js/extra-typings";
 import { formatVersion, parseVersion } from "../../core/etcd/version";
 import type { Target } from "../../core/toolCommand";
 import { bucketOption } from "../backups/bucketOption";
 import { gcloudStorage } from "../backups/storage";
+import { systemClock } from "../clock";
 import { defineCommand, localPath, withRouteOptions, yesOption } from "../command";
 import { abortRestore } from "../restore/abort";
 import { readContext } from "../restore/context";
@@ -70,8 +70,13 @@ Exit code: 0 if the cluster was restored and can be used, or the dry run or the 
       );
     checkStack(options, source !== undefined);
     const { signal, beginChanges } = handleInterrupts();
-    const pause = (seconds: number) => sleep(seconds * 1000);
-    const io = { stack: pulumiStack(options, signal), storage: gcloudStorage, pause, signal, beginChanges };
+    const io = {
+      stack: pulumiStack(options, signal),
+      storage: gcloudStorage,
+      clock: systemClock,
+      signal,
+      beginChanges,
+    };
     try {
       const context = await readContext(options, io);
       if (options.abort) await abortRestore(context);

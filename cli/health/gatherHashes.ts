@@ -1,18 +1,19 @@
 // Adds the hashes of the members' data to the evidence. Only `verify` does this, because it reads every database.
 
 import type { AnswerTo } from "../../client/requests";
+import { type Clock, systemClock } from "../clock";
 import { formatSize } from "../format";
 import { type Reached, serving } from "../members/survey";
 import { compareHashes, isBehind, SAME_DATA } from "./consistency";
 import { checkOf, type Evidence } from "./evidence";
 import { MAX_HASHED_BYTES } from "./limits";
 import { isSplit } from "./split";
-import { PAUSE_S, type Pause, pauseFor } from "./wait";
+import { PAUSE_S } from "./wait";
 
 type Round = AnswerTo<"hash-data">;
 
 /** Changes nothing, and never rejects. What could not be compared is added to `unchecked`. */
-export async function withHashes(evidence: Evidence, pause: Pause = pauseFor): Promise<Evidence> {
+export async function withHashes(evidence: Evidence, clock: Clock = systemClock): Promise<Evidence> {
   const healthy = serving(evidence.members);
   const result = (hashes: NonNullable<Evidence["hashes"]>, unchecked: Evidence["unchecked"]) => ({
     ...evidence,
@@ -24,7 +25,7 @@ export async function withHashes(evidence: Evidence, pause: Pause = pauseFor): P
   if (healthy.some(({ status }) => (status.inUseBytes ?? 0) > MAX_HASHED_BYTES))
     return result("too large", { [SAME_DATA]: tooLarge(healthy) });
   try {
-    const round = await confirmedRound(healthy, pause);
+    const round = await confirmedRound(healthy, clock);
     return result(round.hashes, uncompared(healthy, round));
   } catch (error) {
     return result({}, { [SAME_DATA]: (error as Error).message });
@@ -40,7 +41,7 @@ function tooLarge(members: readonly Reached[]): string {
 }
 
 /** A mismatch counts only if a second round repeats it, because a compaction in progress can change a hash. */
-async function confirmedRound(members: readonly Reached[], pause: Pause): Promise<Round> {
+async function confirmedRound(members: readonly Reached[], clock: Clock): Promise<Round> {
   const reachedBy = (from: Reached) =>
     members.filter((to) => to === from || from.status.reaches?.[to.controller.name]?.client);
   const asker = members.reduce((best, each) =>
@@ -51,7 +52,7 @@ async function confirmedRound(members: readonly Reached[], pause: Pause): Promis
   const ask = () => asker.controller.ask("hash-data", { of: names.join(",") });
   const first = await ask();
   if (mismatches(first).length === 0) return first;
-  await pause(PAUSE_S);
+  await clock.sleep(PAUSE_S);
   const second = await ask();
   if (mismatches(second).every((pair) => mismatches(first).includes(pair))) return second;
   throw new Error("two rounds of hashes found different mismatches; run verify again");

@@ -1,8 +1,8 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import type { ControllerError } from "../../client/errors";
+import type { Clock } from "../clock";
 import type { StackController } from "../members/stackController";
-import { type Surveyed, serving, survey } from "../members/survey";
-import { progress } from "../terminal";
+import { namesOf, type Surveyed, survey } from "../members/survey";
+import { Wait } from "../wait";
 import { lockHolderOf } from "./service";
 
 export const PAUSE_S = 5;
@@ -18,9 +18,10 @@ export function isCutOff({ kind, code }: ControllerError): boolean {
   return kind !== "time-limit" && (code === undefined || code === "CHECK_INTERRUPTED");
 }
 
-/** Waits for some seconds. Tests use one that returns at once. */
-export type Pause = (seconds: number) => Promise<unknown>;
-export const pauseFor: Pause = (seconds) => sleep(seconds * 1000);
+/** Begins a wait for one member to restart. */
+export function restartWait(clock: Clock): Wait {
+  return new Wait({ limitS: WAIT_LIMIT_S, pauseS: PAUSE_S }, clock);
+}
 
 /**
  * Surveys the controllers, but first waits for any member that another run is restarting. A member that is down in the
@@ -28,21 +29,20 @@ export const pauseFor: Pause = (seconds) => sleep(seconds * 1000);
  */
 export async function surveyBetweenRestarts(
   controllers: readonly StackController[],
-  pause: Pause,
+  clock: Clock,
   ask: (controllers: readonly StackController[]) => Promise<Surveyed[]> = survey,
 ): Promise<Surveyed[]> {
   // The lock can expire before its member is back, so the last holder is remembered.
   let lastHolder = "";
-  for (let waited = 0; ; waited += PAUSE_S) {
+  // The controllers answer at different moments, so a lock can be missed just as it is taken or released. Look twice.
+  let wait = new Wait({ limitS: PAUSE_S, pauseS: PAUSE_S }, clock);
+  for (;;) {
     const members = await ask(controllers);
-    if (serving(members).length === members.length) return members;
+    const down = members.filter(({ status }) => status?.state !== "serving");
+    if (down.length === 0) return members;
     const holder = lockHolderOf(members);
-    if (holder && holder !== lastHolder) {
-      progress(`Waiting for another run that is restarting a member (${holder})`);
-      [lastHolder, waited] = [holder, 0];
-    }
-    // The controllers answer at different moments, so a lock can be missed just as it is taken or released. Look twice.
-    if (waited >= (lastHolder ? WAIT_LIMIT_S : PAUSE_S)) return members;
-    await pause(PAUSE_S);
+    if (holder && holder !== lastHolder) [lastHolder, wait] = [holder, restartWait(clock)];
+    const what = lastHolder ? `another run that is restarting a member (${lastHolder})` : namesOf(down);
+    if (!(await wait.pause(what))) return members;
   }
 }

@@ -2,15 +2,15 @@ import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { isMajority } from "../members/membership";
 import { namesOf, reached, survey, whyNotServing } from "../members/survey";
 import { confirm, out, progress, withProgress } from "../terminal";
+import { Wait } from "../wait";
 import { unmountedAdvice, withWayOut } from "./advice";
 import { type Claim, claimControllers, endRestore } from "./claim";
 import type { RestoreContext } from "./context";
 import { ReadAccess } from "./readAccess";
 import { describeProgress, hasBegunUp, isSettingPending, STAGES } from "./stage";
-import { longStep, onEach, requireUnlocked } from "./steps";
+import { onEach, requireUnlocked, untilInterrupted } from "./steps";
 
-const POLL_S = 3;
-const POLLS = 60;
+const MEMBERS_START = { limitS: 180, pauseS: 3 };
 
 /** Undoes a restore on which no member has started. The marker goes last, so an interrupted abort stays visible. */
 export async function abortRestore(context: RestoreContext): Promise<void> {
@@ -71,14 +71,14 @@ async function putOldDataBack({ run, members }: Claim, context: RestoreContext):
   });
   const started = members.filter((_, index) => answers[index]?.isStarted);
   const waitUntilServing = async () => {
-    for (let poll = 1; ; poll++) {
+    const wait = new Wait({ ...MEMBERS_START, signal: context.signal }, context.clock);
+    for (;;) {
       const problems = whyNotServing(await survey(started.map(({ controller }) => controller)));
-      if (problems.length === 0 || poll === POLLS) return problems;
-      await context.pause(POLL_S);
+      if (problems.length === 0 || !(await wait.pause("the members to become healthy"))) return problems;
     }
   };
   const problems = isMajority(started, context)
-    ? await longStep("Waiting for the members", waitUntilServing, context)
+    ? await untilInterrupted(waitUntilServing, context)
     : ["too few members were started for a quorum."];
   if (problems.length > 0)
     progress(

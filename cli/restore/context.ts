@@ -1,5 +1,6 @@
 import type { Route, Target } from "../../core/toolCommand";
 import { bucketOf, type Storage } from "../backups/storage";
+import type { Clock } from "../clock";
 import type { Machines } from "../members/machines";
 import type { Membership } from "../members/membership";
 import { type Surveyed, survey } from "../members/survey";
@@ -37,7 +38,7 @@ export interface RestoreOptions extends Target, Route {
 export interface RestoreIo {
   readonly stack: RestoreStack;
   readonly storage: Storage;
-  readonly pause: (seconds: number) => Promise<unknown>;
+  readonly clock: Clock;
   /** Call this before the first change. From then on, an interrupt aborts `signal` instead of ending the process. */
   readonly beginChanges: () => void;
   readonly signal: AbortSignal;

@@ -1,11 +1,11 @@
 import { bucketOf, revokeCommand } from "../backups/storage";
 import { progress, withProgress } from "../terminal";
+import { Wait } from "../wait";
 import type { RestoreContext } from "./context";
-import { longStep } from "./steps";
+import { untilInterrupted } from "./steps";
 
-const IAM_PAUSE_S = 30;
 /** Google says that an IAM change can take 7 minutes to propagate. */
-const IAM_RETRIES = 14;
+const IAM_PROPAGATION = { limitS: 420, pauseS: 30 };
 /** remote/host/storage.py puts this field into its error, which reaches the tool only as text if a phase has failed. */
 const DENIED_BUCKET = /\[denied-bucket=([^\]]+)\]/g;
 
@@ -33,7 +33,7 @@ export class ReadAccess {
     return this.isInherited || (await this.currentReaders())?.length === 0;
   }
 
-  /** Returns whether there was any account left to grant it to. */
+  /** Returns whether it granted the access to an account for the first time in this run. */
   async grant(): Promise<boolean> {
     const { options, stack, storage } = this.context;
     if (!options.grant) return false;
@@ -41,6 +41,7 @@ export class ReadAccess {
     const readers = await storage.readersOf(this.bucket);
     // On a new stack, the service account exists only after the first `pulumi up`.
     const accounts = stack.facts().accounts.filter((account) => !readers.includes(account));
+    const hasNewAccount = accounts.some((account) => !this.granted.has(account));
     for (const account of accounts) {
       await withProgress(
         `Letting ${account} read gs://${this.bucket}`,
@@ -48,21 +49,21 @@ export class ReadAccess {
       );
       this.granted.add(account);
     }
-    return accounts.length > 0;
+    return hasNewAccount;
   }
 
   /** Runs `work`. If the bucket turns a controller away, grants the access and repeats it until that has propagated. */
   async grantIfDenied<T>(work: () => Promise<T>): Promise<T> {
-    for (let retries = 0; ; retries++) {
+    const { options, signal, clock } = this.context;
+    const wait = new Wait({ ...IAM_PROPAGATION, signal }, clock);
+    const pause = () => wait.pause("the bucket's IAM change, which can take a few minutes to propagate");
+    for (;;) {
       try {
         return await work();
       } catch (error) {
-        if (!this.context.options.grant || !this.isDenial(error as Error) || retries > IAM_RETRIES)
-          throw error;
+        if (!options.grant || !this.isDenial(error as Error)) throw error;
+        if (!(await this.grant()) && !(await untilInterrupted(pause, this.context))) throw error;
       }
-      if (await this.grant()) continue;
-      const waiting = `Waiting ${IAM_PAUSE_S} s for the bucket's IAM change, which can take a few minutes to propagate`;
-      await longStep(waiting, () => this.context.pause(IAM_PAUSE_S), this.context);
     }
   }
 

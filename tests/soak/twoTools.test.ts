@@ -34,7 +34,7 @@ test.each([
 ])("%s waits while another run holds the lock, and leaves no lock behind", async (_, start) => {
   const lease = await takeLock(600);
   const running = await start();
-  expect(await running.shows((output) => /waiting.*another run/.test(output) || undefined)).toBe(true);
+  expect(await running.shows((output) => /waiting.*another run/i.test(output) || undefined)).toBe(true);
   expect(lab.membersTakenDown()).toEqual([]);
   await lab.must("etcdctl", "lease", "revoke", lease);
   expect(await running.ended).toMatchObject({ status: 0 });
@@ -73,7 +73,7 @@ test("a renewed lock outlives its first lease, and expires once it is abandoned"
   await takeLock(60);
   await lab.must("etcdctl", "lease", "revoke", firstLease);
   await markForReboot(["controller-0"]);
-  expect((await lab.must("reboot")).output).toMatch(/waiting.*another run/);
+  expect((await lab.must("reboot")).output).toMatch(/Waiting for another run/);
   expect(lab.membersTakenDown()).toEqual(["controller-0"]);
 });
 

@@ -1,26 +1,29 @@
 import { runDefrag } from "../../../../cli/commands/defrag";
 import type { StackController } from "../../../../cli/members/stackController";
 import { ControllerError } from "../../../../client/errors";
+import { FakeClock } from "../../../fakeClock";
 import {
   capturedOutput,
   changingControllers,
   type FakeMember,
   failing,
   fakeControllers,
+  progressLines,
   refusing,
+  slowBy,
 } from "./fakeControllers";
 
 const printed = capturedOutput();
 const ALL = ["defrag 0", "defrag 1", "defrag 2"];
 let calls: string[];
-let waitedS: number;
+let clock: FakeClock;
 
 beforeEach(() => {
-  [calls, waitedS] = [[], 0];
+  [calls, clock] = [[], new FakeClock()];
 });
 
 const run = (controllers: StackController[], options = {}) =>
-  runDefrag({ yes: true, ...options }, controllers, async (seconds) => (waitedS += seconds));
+  runDefrag({ yes: true, ...options }, controllers, clock);
 
 test("under NOSPACE, it compacts, takes the leader last, and clears the alarm", async () => {
   await run(fakeControllers(calls, { role: "leader", alarms: ["NOSPACE"] }, {}, {}));
@@ -46,7 +49,7 @@ test("it touches nothing with a member down, or with --if-due when it is not due
   await expect(run(fakeControllers(calls, {}, { state: "stopped" }, {}))).rejects.toThrow(
     "controller-1 is not healthy",
   );
-  expect(waitedS).toBe(5);
+  expect(clock.elapsedS).toBe(5);
   await run(fakeControllers(calls, {}, {}, {}), { ifDue: true });
   expect([calls, printed()]).toEqual([[], "No defragmentation is due.\n"]);
 });
@@ -87,14 +90,14 @@ describe("beside another run that restarts a member", () => {
     ["if the lock was read just before it was taken", [{}, LOCKED, {}], [...DOWN, {}]],
   ])("it waits for that member %s", async (_when, first, third) => {
     await run(changingControllers(calls, first, [{}], third));
-    expect([calls, waitedS]).toEqual([ALL, 20]);
+    expect([calls, clock.elapsedS]).toEqual([ALL, 20]);
   });
 
   test("it gives up if the member does not come back", async () => {
     await expect(run(fakeControllers(calls, LOCKED, {}, "lost"))).rejects.toThrow(
       "controller-2 could not be reached: connection timed out",
     );
-    expect([calls, waitedS]).toEqual([[], 900]);
+    expect([calls, clock.elapsedS]).toEqual([[], 900]);
   });
 
   test.each([
@@ -151,4 +154,20 @@ test("a refusal is not repeated if one of its reasons will not pass by itself", 
   }) as StackController["ask"];
   await expect(run([{ ...first, ask }, ...others])).rejects.toThrow("DATA_DISK_FULL");
   expect(calls).toEqual(["defrag 0"]);
+});
+
+test.each<[string, FakeMember, [string, string][]]>([
+  ["a member that another run restarts", { state: "unhealthy", lockHolder: "pulumi-up/controller-0" }, []],
+  ["the lock", {}, Array(999).fill(["wait", "STOP_IN_PROGRESS: busy"])],
+])("slow answers do not prolong the 15 minutes that it waits for %s", async (_what, member, verdicts) => {
+  const [first, second] = fakeControllers(calls, member, { lockHolder: "pulumi-up/controller-0" }) as [
+    StackController,
+    StackController,
+  ];
+  await expect(run([slowBy(20, clock, refusing(first, ...verdicts)), second])).rejects.toThrow(
+    "controller-0",
+  );
+  expect(clock.elapsedS / 60).toBeGreaterThan(15);
+  expect(clock.elapsedS / 60).toBeLessThan(18);
+  expect(progressLines().filter((line) => line.startsWith("Waiting for")).length).toBeGreaterThan(15);
 });

@@ -1,3 +1,4 @@
+import type { Clock } from "../../../../cli/clock";
 import type { StackController } from "../../../../cli/members/stackController";
 import { readAnswer } from "../../../../client/controller";
 import { ControllerError } from "../../../../client/errors";
@@ -121,6 +122,22 @@ export function failing(
       return answer;
     },
   };
+}
+
+/** Makes each of the controller's answers take this long on the clock. */
+export function slowBy(seconds: number, clock: Clock, controller: StackController): StackController {
+  return {
+    ...controller,
+    async ask(request, ...rest) {
+      await clock.sleep(seconds);
+      return controller.ask(request, ...rest);
+    },
+  };
+}
+
+/** What the current test has printed to stderr. Call {@link capturedOutput} first. */
+export function progressLines(): string[] {
+  return jest.mocked(process.stderr.write).mock.calls.map(([text]) => String(text).trimEnd());
 }
 
 /** Returns a function that gives what the current test has printed to stdout. */

@@ -1,5 +1,6 @@
 import { runDefrag } from "../../../../cli/commands/defrag";
 import type { StackController } from "../../../../cli/members/stackController";
+import { FakeClock } from "../../../fakeClock";
 import { capturedOutput, fakeControllers } from "./fakeControllers";
 
 capturedOutput();
@@ -19,7 +20,9 @@ test("an interrupted defrag says which member it was working on", async () => {
       },
     }),
   );
-  await expect(runDefrag({ yes: true }, controllers)).rejects.toThrow("the process has exited");
+  await expect(runDefrag({ yes: true }, controllers, new FakeClock())).rejects.toThrow(
+    "the process has exited",
+  );
   expect(said).toBe(
     "\nInterrupted. If controller-2 was stopped, it starts again by itself. Run defrag again to finish.\n",
   );

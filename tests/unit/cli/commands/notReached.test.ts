@@ -3,6 +3,7 @@ import { runDefrag } from "../../../../cli/commands/defrag";
 import { runReboot } from "../../../../cli/commands/reboot";
 import type { StackController } from "../../../../cli/members/stackController";
 import { ControllerError } from "../../../../client/errors";
+import { FakeClock } from "../../../fakeClock";
 import { OLD, World } from "../restore/world";
 import { capturedOutput, fakeControllers } from "./fakeControllers";
 
@@ -12,12 +13,11 @@ capturedOutput();
 
 const EXPIRED = new ControllerError("tunnel", "gcloud: Reauthentication failed");
 const ALL = "controller-0, controller-1 and controller-2";
-const noPause = async () => undefined;
 const messageOf = (run: Promise<unknown>) => run.then(String, (error: Error) => error.message);
 
 const backup = (controllers: StackController[]) => makeBackup({ format: "text" }, controllers);
-const defrag = (controllers: StackController[]) => runDefrag({ yes: true }, controllers, noPause);
-const reboot = (controllers: StackController[]) => runReboot({}, controllers, noPause);
+const defrag = (controllers: StackController[]) => runDefrag({ yes: true }, controllers, new FakeClock());
+const reboot = (controllers: StackController[]) => runReboot({}, controllers, new FakeClock());
 
 test.each(Object.entries({ backup, defrag, reboot }))(
   "%s prints the cause once if no controller can be reached",

@@ -1,7 +1,16 @@
 import { runReboot } from "../../../../cli/commands/reboot";
 import type { StackController } from "../../../../cli/members/stackController";
 import { ControllerError } from "../../../../client/errors";
-import { capturedOutput, changingControllers, type FakeMember, failing, refusing } from "./fakeControllers";
+import { FakeClock } from "../../../fakeClock";
+import {
+  capturedOutput,
+  changingControllers,
+  type FakeMember,
+  failing,
+  progressLines,
+  refusing,
+  slowBy,
+} from "./fakeControllers";
 
 const printed = capturedOutput();
 const DUE = { rebootReasons: ["a new kernel"] };
@@ -11,7 +20,7 @@ async function run(timelines: FakeMember[][], ...verdicts: [string, string][]) {
   const calls: string[] = [];
   const [first, ...others] = changingControllers(calls, ...timelines);
   const controllers = [refusing(first as StackController, ...verdicts), ...others];
-  const ended = await runReboot({}, controllers, async () => undefined).then(
+  const ended = await runReboot({}, controllers, new FakeClock()).then(
     () => "done",
     (error: Error) => error.message,
   );
@@ -22,7 +31,7 @@ test("controllers that need a reboot get one, one at a time and the leader last"
   const later: FakeMember[] = [{ ...DUE, isRebooting: true }, "lost", { ...DUE, state: "unhealthy" }, {}];
   expect(await run([[{}], [{ ...DUE, role: "leader" }, ...later], [DUE, ...later]])).toEqual({
     ended: "done",
-    calls: ["reboot 2", "member-state 2", "unlock 2", "reboot 1", "member-state 1", "unlock 1"],
+    calls: ["reboot 2", "advance-log 2", "unlock 2", "reboot 1", "advance-log 1", "unlock 1"],
   });
   expect(printed()).toBe(`controller-2: restarting (a new kernel)
 controller-2: healthy again
@@ -36,7 +45,7 @@ test("a member that is unhealthy after its reboot gets the request that advances
   const unhealthy: FakeMember = { state: "unhealthy" };
   expect(await run([[DUE, "lost", unhealthy, unhealthy, {}], [{}], [{}]])).toEqual({
     ended: "done",
-    calls: ["reboot 0", "member-state 0", "member-state 0", "unlock 0"],
+    calls: ["reboot 0", "advance-log 0", "advance-log 0", "unlock 0"],
   });
 });
 
@@ -57,7 +66,7 @@ test("it waits while another run holds the lock, and skips a controller that thi
   const wait: [string, string] = ["wait", "STOP_IN_PROGRESS: another run"];
   const { ended, calls } = await run([[DUE, DUE, "lost", {}], [{}], [{}]], wait, wait);
   expect([ended, calls]).toEqual(["done", ["reboot 0", "reboot 0", "unlock 0"]]);
-  expect(printed()).toContain("waiting for another run");
+  expect(progressLines()).toContain("Waiting for another run that is stopping a member...");
 });
 
 test("it waits for a controller that another run is rebooting when it starts", async () => {
@@ -74,9 +83,7 @@ test.each([
 ])("a request that keeps failing with %s ends the command after %i attempts", async (error, attempts) => {
   const calls: string[] = [];
   const [controller] = changingControllers(calls, [DUE]) as [StackController];
-  await expect(runReboot({}, [failing(controller, error)], async () => undefined)).rejects.toThrow(
-    error.message,
-  );
+  await expect(runReboot({}, [failing(controller, error)], new FakeClock())).rejects.toThrow(error.message);
   expect(calls).toEqual(Array(attempts).fill("reboot 0"));
 });
 
@@ -128,7 +135,7 @@ test("a reboot without the stop lock prints the controller's warning", async () 
     ...(await controller.ask(request, ...rest)),
     ...(request === "reboot" ? { warning: "continuing without the lock" } : {}),
   });
-  await runReboot({}, [{ ...controller, ask }], async () => undefined);
+  await runReboot({}, [{ ...controller, ask }], new FakeClock());
   expect(jest.mocked(process.stderr.write).mock.calls.join()).toContain(
     "warning: controller-0: continuing without the lock",
   );
@@ -148,9 +155,39 @@ test.each([
       });
       return { ...controller, ask };
     });
-    await runReboot({}, controllers, async () => undefined);
+    await runReboot({}, controllers, new FakeClock());
     expect(calls).toEqual(["reboot 0", ...asked]);
     const errors = jest.mocked(process.stderr.write).mock.calls.join();
     expect(errors.includes("warning: the stop lock could not be released")).toBe(warns);
   },
 );
+
+describe("by the clock", () => {
+  /** Runs the command with controller-0 as given, whose every answer takes 20 seconds. */
+  async function runSlowly(timeline: FakeMember[], ...verdicts: [string, string][]) {
+    const clock = new FakeClock();
+    const [controller] = changingControllers([], timeline) as [StackController];
+    const slow = slowBy(20, clock, refusing(controller, ...verdicts));
+    const error = await runReboot({}, [slow], clock).catch(({ message }: Error) => message);
+    return { error, minutes: clock.elapsedS / 60 };
+  }
+
+  test("it waits 15 minutes for a member that stays unhealthy, and keeps saying so", async () => {
+    const { error, minutes } = await runSlowly([DUE, "lost", { state: "unhealthy" }]);
+    expect(error).toContain("gave up waiting for controller-0 15 minutes after its restart");
+    expect(minutes).toBeGreaterThan(15);
+    expect(minutes).toBeLessThan(18);
+    expect(progressLines().slice(0, 3)).toEqual([
+      "Waiting for controller-0 to reboot...",
+      "Waiting for etcd on controller-0 to become healthy... (45 s)",
+      "Waiting for etcd on controller-0 to become healthy... (90 s)",
+    ]);
+  });
+
+  test("it waits 15 minutes for the lock", async () => {
+    const { error, minutes } = await runSlowly([DUE], ...Array(999).fill(["wait", "STOP_IN_PROGRESS: busy"]));
+    expect(error).toContain("controller-0 was not restarted:\nSTOP_IN_PROGRESS");
+    expect(minutes).toBeGreaterThan(15);
+    expect(minutes).toBeLessThan(18);
+  });
+});

@@ -3,6 +3,7 @@ import { assess } from "../../../../cli/health/health";
 import { MAX_HASHED_BYTES } from "../../../../cli/health/limits";
 import { ControllerError } from "../../../../client/errors";
 import type { DataHash } from "../../../../client/requests";
+import { FakeClock } from "../../../fakeClock";
 import { type FakeMember, HEALTHY } from "../commands/fakeControllers";
 import { verified } from "../verify/verified";
 import { evidenceOf, STOPPED } from "./evidence";
@@ -36,7 +37,7 @@ async function compared(members: FakeMember[], ...rounds: Round[]) {
   }
   const surveyed = evidenceOf({ members });
   for (const { controller } of surveyed.members) controller.ask = ask;
-  const evidence = await withHashes(surveyed, async () => {});
+  const evidence = await withHashes(surveyed, new FakeClock());
   const findings = assess(evidence).findings.filter(({ id }) => id === "data-differs");
   return { findings, unchecked: evidence.unchecked, requests: ask.mock.calls.length };
 }

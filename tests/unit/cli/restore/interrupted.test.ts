@@ -1,5 +1,5 @@
 import { restoreFindings } from "../../../../cli/health/service";
-import { capturedOutput } from "../commands/fakeControllers";
+import { capturedOutput, progressLines } from "../commands/fakeControllers";
 import { evidenceOf } from "../health/evidence";
 import { OWN_DATA } from "./member";
 import { NEW, OLD, World } from "./world";
@@ -119,6 +119,21 @@ describe("an abort", () => {
     const world = Object.assign(await killedBeforeBootstrap(), { isLocked: true });
     await expect(world.abort()).rejects.toThrow("currently locked");
     expect(world.calls.join()).not.toContain("abort-restore");
+  });
+
+  test("waits three minutes by the clock for a member that does not answer, and then warns", async () => {
+    const world = await killedBeforeBootstrap();
+    const { clock } = world.operator;
+    const member = world.members[2] ?? {};
+    world.operator.after = (call) => {
+      if (call === "abort-restore 2") Object.assign(member, { isSilent: true });
+      // The survey that follows each pause runs into a timeout.
+      if (call === "pause") clock.elapsedS += 57;
+      if (call === "end-restore 1") Object.assign(member, { isSilent: false });
+    };
+    await world.abort();
+    expect(clock.elapsedS).toBe(180);
+    expect(progressLines().join("\n")).toContain("warning: controller-2 could not be reached");
   });
 
   test("is refused if the restore has finished elsewhere while it waited for the confirmation", async () => {

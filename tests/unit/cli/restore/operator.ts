@@ -5,6 +5,7 @@ import { abortRestore } from "../../../../cli/restore/abort";
 import { type RestoreIo, type RestoreOptions, readContext } from "../../../../cli/restore/context";
 import { dryRunRestore } from "../../../../cli/restore/dryRun";
 import { argumentToContinue, runRestore } from "../../../../cli/restore/run";
+import { FakeClock } from "../../../fakeClock";
 import type { Member } from "./member";
 import type { World } from "./world";
 
@@ -23,6 +24,7 @@ export class Operator {
   before: (call: string) => unknown = () => undefined;
   /** Is called after each step that has succeeded. */
   after: (call: string) => void = () => undefined;
+  readonly clock = new FakeClock();
   readonly interrupt = new AbortController();
   private lastStep: Promise<unknown> = Promise.resolve();
 
@@ -77,7 +79,10 @@ export class Operator {
     return {
       signal: this.interrupt.signal,
       beginChanges: () => undefined,
-      pause: () => step("pause", () => world.propagation--),
+      clock: {
+        nowS: () => this.clock.nowS(),
+        sleep: (seconds) => step("pause", () => world.propagation--).then(() => this.clock.sleep(seconds)),
+      },
       storage: {
         list: async () =>
           backupsIn(world.objects.map((address) => `${world.backupBytes}  time  ${address}`).join("\n")),

@@ -1,0 +1,14 @@
+import type { Clock } from "../cli/clock";
+
+/** A clock that moves forward instead of sleeping. */
+export class FakeClock implements Clock {
+  elapsedS = 0;
+
+  nowS(): number {
+    return this.elapsedS;
+  }
+
+  async sleep(seconds: number): Promise<void> {
+    this.elapsedS += seconds;
+  }
+}

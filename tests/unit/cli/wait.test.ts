@@ -1,0 +1,33 @@
+import { Wait } from "../../../cli/wait";
+import { FakeClock } from "../../fakeClock";
+import { capturedOutput, progressLines } from "./commands/fakeControllers";
+
+capturedOutput();
+
+/** When each attempt begins, in a wait of one minute that never succeeds. */
+async function attemptsOf(durationS: number): Promise<number[]> {
+  const clock = new FakeClock();
+  const wait = new Wait({ limitS: 60, pauseS: 10 }, clock);
+  const starts: number[] = [];
+  do {
+    starts.push(clock.elapsedS);
+    clock.elapsedS += durationS;
+  } while (await wait.pause("rain"));
+  return starts;
+}
+
+test.each([
+  [0, [0, 10, 20, 30, 40, 50, 60]],
+  [20, [0, 30, 60, 90]],
+  [600, [0, 610, 1220]],
+])(
+  "attempts of %i s go on until one has begun a minute after the first failure",
+  async (durationS, starts) => {
+    expect(await attemptsOf(durationS)).toEqual(starts);
+  },
+);
+
+test("it says what it is waiting for at once, and again after 30 seconds", async () => {
+  await attemptsOf(0);
+  expect(progressLines()).toEqual(["Waiting for rain...", "Waiting for rain... (30 s)"]);
+});
