@@ -25,6 +25,7 @@ const UP = "pulumi up --yes --skip-preview --stack prod";
 const ANNOUNCEMENT = "Stack prod, Google Cloud project etcd-lab\n";
 const MISMATCH = `${FILE} does not have the key that encrypts the stack's state`;
 const EMPTY_PASSPHRASE = "export PULUMI_CONFIG_PASSPHRASE=";
+const NO_PASSPHRASE = "unable to read PULUMI_CONFIG_PASSPHRASE_FILE: open /dev/null/no-passphrase";
 
 const lab = new Lab();
 const backups = new Backups(lab);
@@ -142,11 +143,19 @@ test("a stack file without a key is refused before Pulumi writes one into it", a
   );
 });
 
+test("dev's env file keeps Pulumi from creating prod in dev's bucket with a passphrase", async () => {
+  // In a terminal, `pulumi up` offers to do the same as this `stack init`.
+  const create = `${EMPTY_PASSPHRASE}\nsource Pulumi.dev.env\npulumi stack init prod`;
+  expect(await fork.type("fails", create)).toContain(NO_PASSPHRASE);
+  expect(fork.read(FILE)).toBe(committed);
+  expect(await fork.type(0, "source Pulumi.dev.env\npulumi stack ls")).not.toMatch(/^prod/m);
+});
+
 describe("after prod was created in dev's bucket, with an empty passphrase", () => {
+  // Setting the passphrase after sourcing the env file overrides that file.
   const inDev = `source Pulumi.dev.env\n${EMPTY_PASSPHRASE}`;
   let [overwritten, refusal] = ["", ""];
   beforeAll(async () => {
-    // In a terminal, `pulumi up` offers to do the same as this `stack init`.
     refusal = await fork.type("fails", `${inDev}\npulumi stack init prod\n${UP}`);
     overwritten = fork.read(FILE);
   });
@@ -160,6 +169,15 @@ describe("after prod was created in dev's bucket, with an empty passphrase", () 
   test("the empty stack is not taken for prod", async () => {
     const output = await fork.type(2, `source Pulumi.dev.env\n${TOOL} status --stack prod`);
     expect(output).toMatch(/^error: .*`source Pulumi.prod.env`/);
+  });
+
+  test("prod's env file keeps Pulumi from re-encrypting the state", async () => {
+    const before = await stateKey();
+    for (const run of [UP, "pulumi refresh --yes --skip-preview --stack prod"]) {
+      const output = await fork.type("fails", `${EMPTY_PASSPHRASE}\nsource Pulumi.prod.env\n${run}`);
+      expect(output).toContain(NO_PASSPHRASE);
+    }
+    expect(await stateKey()).toEqual(before);
   });
 
   test("preview, verify and restore notice the file's key, and leave the state's as it is", async () => {
