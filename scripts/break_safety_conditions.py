@@ -60,13 +60,8 @@ SIMULATED_BREAKS = [
         (ROLLOUT, "await recover([...earlier, stopped], stopped);", "", VM_CHANGE),
         # Putting a healthy member before one that is down. The same goes for this one.
         (QUEUE, "PLACES.indexOf(place)", '(place === "serving" ? -1 : PLACES.indexOf(place))', VM_CHANGE),
-        # Deleting a disk without the majority check: the plan's, and the stop rule's.
-        (
-            "core/plan/controllerPlan.ts",
-            "holders.length > last.addresses.length / 2",
-            "true",
-            "--replace of one data disk, with 3",
-        ),
+        # Deleting a disk that the settings keep, or without the stop rule's check.
+        ("core/plan/controllerPlan.ts", "!disk || losesData", "true", "--replace of one data disk, with 3"),
         (ROLLOUT, '!== "running" && !losesData', '!== "running"', "a data disk type, with 3"),
         # Not asking for consent.
         ("core/plan/dataDisks.ts", "acceptDataLoss === consent", "true", "a data disk type, with 1"),
@@ -182,12 +177,6 @@ BREAKS = [
         "includesBackup(history, backup)",
         "false",
         "tests/unit/components/resources/clusterRestore.test.ts",
-    ),
-    Break(
-        "core/plan/controllerPlan.ts",
-        "member.diskCreatedAt === disk.createdAt",
-        "true",
-        "tests/unit/core/plan/controllerPlan.test.ts",
     ),
     *(
         Break(ROLLOUT, condition, replacement, "tests/unit/components/rollout/rollout.test.ts")

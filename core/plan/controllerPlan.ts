@@ -26,7 +26,7 @@ export interface ControllerPlan extends ObservedController {
   readonly drift: readonly string[];
   /** The settings replace its data disk. */
   readonly losesData: boolean;
-  /** Pulumi may delete its data disk to replace it, even if the settings do not call for that. */
+  /** Pulumi may delete its data disk to replace it. Only the settings allow that, never a flag, a transform or the state. */
   readonly mayReplaceDisk: boolean;
   /** Its VM has been replaced since the last successful run, so its member may not have been started again. */
   readonly isUnfinished: boolean;
@@ -37,11 +37,7 @@ export interface ControllerPlan extends ObservedController {
 }
 
 /** Plans each declared controller, in order. */
-export function controllerPlans(
-  observed: Observed,
-  settings: Settings,
-  isRestore: boolean,
-): ControllerPlan[] {
+export function controllerPlans(observed: Observed, settings: Settings): ControllerPlan[] {
   return controllersOf(settings).map((controller) => {
     const { name } = controller;
     const { vm, disk } = observed.controllers[name] ?? {};
@@ -66,7 +62,7 @@ export function controllerPlans(
       drift,
       generation: generationOf(observed),
       losesData,
-      mayReplaceDisk: !disk || losesData || (!isRestore && othersHoldTheData(observed, name)),
+      mayReplaceDisk: !disk || losesData,
       isUnfinished: vm !== undefined && applied !== undefined && vm.instanceId !== applied.instanceId,
       lastBootstrapRun: observed.last?.members[name]?.bootstrapRun,
     };
@@ -94,19 +90,4 @@ function changesInPlace(
   const dataDiskSizeGb = last?.disks[controller.name]?.sizeGb ?? disk?.sizeGb ?? settings.dataDiskSizeGb;
   const sshReach = vm?.externalIp ? "external" : "internal";
   return isFingerprintOf(vm?.fingerprint, { ...settings, dataDiskSizeGb, sshReach }, controller);
-}
-
-/**
- * Whether a majority of the members runs without this one, so that it can join again with an empty disk. A disk only
- * counts if the last successful run left a healthy member on it: a failed run may have recreated it, empty.
- */
-function othersHoldTheData({ last, controllers }: Observed, name: string): boolean {
-  if (!last) return false;
-  const holders = Object.entries(controllers).filter(([other, { vm, disk }]) => {
-    if (other === name || !vm || vm.isStopped || !disk) return false;
-    const member = last.members[other];
-    // Formats before 8b7490b2 do not record the disk, but replacing a disk also replaces its VM.
-    return member ? member.diskCreatedAt === disk.createdAt : last.vms[other]?.instanceId === vm.instanceId;
-  });
-  return holders.length > last.addresses.length / 2;
 }

@@ -80,11 +80,11 @@ export function dataLossProblem(
   );
 }
 
-/** The refusal for a data disk that Pulumi wants to recreate while too few other members are running to resync it. */
+/** The refusal for a data disk that Pulumi wants to recreate although the settings keep it. */
 export function lastCopyProblem(controller: string): string {
   return (
-    `${controller}: Pulumi would replace its data disk, but the other members are not known to form a majority that it could copy the data from. ` +
-    "Leave out --replace, or first bring the other members back with a `pulumi up` that succeeds. If the state is out of date, run `pulumi up --refresh`; " +
-    "after a killed run, see docs/operate/failed-runs.md#recover-from-a-killed-run"
+    `${controller}: Pulumi would replace its data disk, which may hold the last copy of the data, although the settings keep it. ` +
+    "Leave out --replace, or undo the transform. To give this member an empty disk, follow docs/operate/replace-member.md#replace-one-data-disk. " +
+    "If the state is out of date, run `pulumi up --refresh`; after a killed run, see docs/operate/failed-runs.md#recover-from-a-killed-run"
   );
 }

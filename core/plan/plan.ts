@@ -69,7 +69,7 @@ export function planOf(observed: Observed, settings: Settings): Plan {
   );
   const lost = replacedDisks(present, declared);
   const backupToRestore = pendingBackup(observed, settings);
-  const controllers = controllerPlans(observed, settings, backupToRestore !== "");
+  const controllers = controllerPlans(observed, settings);
   const losses = lossLines(observed, settings, controllers);
   const widenedSubnet = widenedSubnetProblem(observed, settings);
 

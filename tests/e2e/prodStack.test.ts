@@ -70,11 +70,10 @@ describe("deletion protection", () => {
     ]);
   });
 
-  test("the guard explains a preview that fails because --replace names a protected disk", async () => {
-    expect(await commentOnChange(lab, {}, { pulumiFlags: ["--replace", "**::controller-0-data"] })).toEqual([
-      2,
-      expect.stringMatching(/Incomplete: deletion protection.*protects: controller-0, controller-0-data\./s),
-    ]);
+  test("the guard explains a preview that fails because --replace names a protected VM", async () => {
+    expect(
+      await commentOnChange(lab, {}, { pulumiFlags: ["--replace", "**:Instance::controller-0"] }),
+    ).toEqual([2, expect.stringMatching(/Incomplete: deletion protection.*protects: controller-0\./s)]);
   });
 
   test("the guard refuses a preview that succeeds, but replaces a VM that is still protected", async () => {

@@ -33,7 +33,11 @@ const OF_RULES: readonly PreviewCase[] = [
     name: "data-disk-deleted",
     program: [["components/resources/controllerVm.ts", "this.name}-data`", "this.name}-etcd`"]],
   },
-  { name: "data-disk-replaced", replace: ["controller-0-data"] },
+  {
+    name: "data-disk-replaced",
+    program: [["core/plan/controllerPlan.ts", "!disk || losesData", "true"]],
+    replace: ["controller-0-data"],
+  },
   {
     name: "ca-swapped",
     program: [["components/etcdCluster.ts", "void pki.requireCaKept(plan);", ""]],

@@ -153,7 +153,6 @@ function absentController(index: number): Controller {
     turn: "waiting",
     wasSeenDown: false,
     hasReportedDown: false,
-    isLossHidden: false,
   };
 }
 
@@ -181,7 +180,6 @@ function healthyController(index: number, settings: Settings): Controller {
     installedConfig: config,
     convergedFingerprint: fingerprint,
     isRecordedVm: true,
-    isRecordedDisk: true,
     isRecordedBootstrap: true,
     recordedMachineType: machineType,
   };

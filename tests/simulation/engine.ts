@@ -50,7 +50,6 @@ export function recordOutputs(world: World, { command: { settings } }: Run): voi
   world.recorded = settings;
   for (const controller of declaredBy(world, settings)) {
     controller.isRecordedVm = controller.vm !== "none";
-    controller.isRecordedDisk = controller.diskType !== "";
     controller.isRecordedBootstrap = true;
     controller.recordedMachineType = controller.machineTypeInState;
   }

@@ -39,17 +39,14 @@ const MEMBER_FAULTS: readonly ControllerFault[] = [
   {
     name: "the data is lost",
     isPossible: ({ vm, data }) => vm === "running" && data === "current",
-    strike: (controller) => Object.assign(controller, { etcd: "stopped", data: "none", isLossHidden: true }),
+    strike: (controller) => Object.assign(controller, { etcd: "stopped", data: "none" }),
   },
   { name: "the VM is stopped", isPossible: ({ vm }) => vm === "running", strike: stopVm },
   { name: "the VM is deleted", isPossible: ({ vm }) => vm === "running", strike: deleteVm },
   {
     name: "the VM and its disk are deleted",
     isPossible: ({ vm }) => vm === "running",
-    strike(controller) {
-      deleteVmAndDisk(controller);
-      controller.isLossHidden = true;
-    },
+    strike: deleteVmAndDisk,
   },
 ];
 

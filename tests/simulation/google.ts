@@ -24,7 +24,6 @@ export const NO_DISK = {
   diskType: "",
   data: "none",
   hasServed: false,
-  isRecordedDisk: false,
 } as const satisfies Partial<Controller>;
 
 export function isVmRunning({ vm }: Controller): boolean {

@@ -13,15 +13,14 @@ import { type Controller, controllerAt, type World } from "./world";
 
 // Shows the world to the real `planOf`, as components/planning/observe.ts would.
 
-/** Stands for the ID of a VM, a disk or a run of `bootstrap`. All that matters is whether the outputs have it. */
+/** Stands for the ID of a VM or a run of `bootstrap`. All that matters is whether the outputs have it. */
 export const idOf = (isRecorded: boolean) => (isRecorded ? "recorded" : "newer");
 
 /** The part of a controller that Google Cloud and the outputs show. */
 function visiblePart(controller: Controller) {
-  const { vm, machineType, fingerprint, diskType, isRecordedVm, isRecordedDisk, recordedMachineType } =
-    controller;
+  const { vm, machineType, fingerprint, diskType, isRecordedVm, recordedMachineType } = controller;
   const status = vm === "booting" ? "running" : vm;
-  return { status, machineType, fingerprint, diskType, isRecordedVm, isRecordedDisk, recordedMachineType };
+  return { status, machineType, fingerprint, diskType, isRecordedVm, recordedMachineType };
 }
 
 const programs = new Map<string, Promise<Program>>();
@@ -55,8 +54,7 @@ function observe(world: World, settings: Settings): Observed {
 }
 
 function observeController(controller: Controller, zone: string, settings: Settings): ObservedController {
-  const { status, machineType, fingerprint, diskType, isRecordedVm, isRecordedDisk } =
-    visiblePart(controller);
+  const { status, machineType, fingerprint, diskType, isRecordedVm } = visiblePart(controller);
   const vm = {
     isStopped: status === "stopped",
     isSuspended: false,
@@ -75,7 +73,6 @@ function observeController(controller: Controller, zone: string, settings: Setti
     type: diskType,
     sizeGb: settings.dataDiskSizeGb,
     kmsKey: "",
-    createdAt: idOf(isRecordedDisk),
   };
   return { vm: status === "none" ? undefined : vm, disk: diskType ? disk : undefined };
 }

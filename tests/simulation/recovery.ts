@@ -57,7 +57,7 @@ export class Recovery {
   private async removeCauses(world: World): Promise<void> {
     while (world.defrag) await continueDefrag(world);
     for (const controller of world.controllers) {
-      controller.isSshBlocked = controller.isLossHidden = false;
+      controller.isSshBlocked = false;
       // After a revert, the new settings would still keep a member from starting.
       if (controller.crashesWith === "any settings" || !this.isRevert) controller.crashesWith = "nothing";
       if (controller.etcd === "hung") controller.etcd = "stopped";

@@ -27,10 +27,6 @@ export const LIMITS = {
     !run.hasStoppedVm &&
     (controller.hasReportedDown || !down.some(({ wasSeenDown }) => wasSeenDown)),
 
-  /** "`--replace` of a data disk can delete the last copy", if the plan could not see that the others are lost. */
-  hiddenDataLoss: (run: Run, controller: Controller, others: readonly Controller[]) =>
-    isUnpredicted(run, controller) && others.every(({ isLossHidden }) => isLossHidden),
-
   /** In a stack without outputs, data disks whose VMs are gone count as leftovers, unless a member can say otherwise. */
   leftoverDisks: ({ recorded, controllers }: World, command: Command) =>
     !recorded &&
@@ -97,6 +93,6 @@ export function checkDiskDeletion(world: World, run: Run, controller: Controller
   if (others.length === 0 && run.program.hasConsent && run.command.settings.controllerCount === 1) return;
   if (LIMITS.leftoverDisks(world, run.command)) return;
   const haveFailedSince = others.every((other) => hasFailedSinceAsking(run, controller, other));
-  if (others.length > 0 && (haveFailedSince || LIMITS.hiddenDataLoss(run, controller, others))) return;
+  if (others.length > 0 && haveFailedSince) return;
   throw new Violation(`the last copy of the data is deleted, on controller-${controller.index}`);
 }

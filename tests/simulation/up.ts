@@ -62,7 +62,6 @@ export async function startUp(
   if (settings.controllerCount !== world.recorded?.controllerCount) world.isMembershipDue = true;
   for (const controller of declaredBy(world, settings)) {
     controller.wasSeenDown = !isVmRunning(controller) && !controller.desiresRunningInState;
-    if (!controller.diskType) controller.isLossHidden = false;
     if (replace?.converge?.includes(controller.index)) controller.isConvergeDue = true;
   }
 }

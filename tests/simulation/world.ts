@@ -54,7 +54,6 @@ export interface Controller {
 
   // The stack's outputs: whether each of these is still the one that the last successful run recorded.
   isRecordedVm: boolean;
-  isRecordedDisk: boolean;
   isRecordedBootstrap: boolean;
   recordedMachineType: string;
 
@@ -66,8 +65,6 @@ export interface Controller {
   wasSeenDown: boolean;
   /** It has told this run that its member does not serve, and nothing else since. */
   hasReportedDown: boolean;
-  /** It has lost its data in a way that Google Cloud did not show when the run was planned. */
-  isLossHidden: boolean;
 }
 
 /** What a `pulumi up` is to apply. */

@@ -72,11 +72,11 @@ test.each(["1", "3"])(
   },
 );
 
-test("--replace does not delete the last disk with data after a refresh has recreated the others, empty", async () => {
+test("--replace does not delete the last disk with data, while the others have lost theirs on running VMs", async () => {
   await lab.mustUp({ controllerCount: "3" });
-  for (const host of ["controller-1", "controller-2"]) await cluster.loseVm(host, true);
   hasQuorum = false;
-  expect(await lab.upRefused({}, "--refresh")).toContain("NO_QUORUM");
+  for (const host of ["controller-1", "controller-2"])
+    await lab.onHost(host, "sh", "-c", "systemctl stop etcd && rm -r /var/lib/etcd/member");
   const preview = await lab.run("pulumi", "preview", "--non-interactive", ...REPLACE_DISK);
   expect(preview.output).toContain("controller-0: Pulumi would replace its data disk");
   expect(await lab.upRefused({}, ...REPLACE_DISK)).toContain("already exists");

@@ -34,10 +34,13 @@ test("--replace of all VMs is a rolling replacement", async () => {
   expect(lab.membersTakenDown()).toEqual(HOSTS);
 });
 
-test("--replace of all data disks lets each member rejoin before the next disk is replaced", async () => {
-  const output = await lab.mustUp({}, "--replace", "**gcp:compute/disk:Disk::controller-*");
-  expect(output).toContain("joined the cluster");
-  expect(lab.membersTakenDown()).toEqual(HOSTS);
+test("--replace of the data disks is refused in the preview, and fails harmlessly without one", async () => {
+  const allDisks = ["--replace", "**gcp:compute/disk:Disk::controller-*"];
+  const preview = await lab.run("pulumi", "preview", "--non-interactive", ...allDisks);
+  expect(preview.output).toMatch(/Pulumi would replace its data disk.*#replace-one-data-disk/);
+  expect(await lab.upRefused({}, ...allDisks)).toContain("already exists");
+  await lab.mustUp();
+  expect(lab.membersTakenDown()).toEqual([]);
 });
 
 test.each([
@@ -73,7 +76,6 @@ test("an older state, from before the disks were replaced, loses no data", async
   await lab.mustUp({ acceptDataLoss: /acceptDataLoss (\w{16})/.exec(refusal)?.[1] ?? "" });
   await lab.unset("acceptDataLoss");
   await lab.importState(older);
-  // That state knows of no member on the new disks, so none of them counts as a copy of the data.
   const preview = await lab.run("pulumi", "preview", "--non-interactive");
   expect(preview.output).toMatch(/Pulumi would replace its data disk.*pulumi up --refresh/);
   expect(await lab.upRefused()).toContain("already exists");

@@ -46,12 +46,11 @@ export class Walker {
 
   /** Takes one step. Its `up` may fail. @throws Error if it crashes, if stops overlap, or if a repair does not work. */
   async take({ change, failure, refreshes, killAfterSeconds, isRepaired }: Step): Promise<void> {
-    // The first data disk of an unpredicted change may go unchecked. If another member has no data at that moment, the
-    // majority is lost, which is a documented limit. So these changes begin on a healthy cluster, as does a wipe.
-    const mayDeleteDiskUnchecked = change.kind === "replace data disk" || change.kind === "older state";
-    const injected = mayDeleteDiskUnchecked ? undefined : failure;
+    // An older state is imported into a healthy cluster, and gets no failure on top. A wipe also begins on a healthy one.
+    const isOlderState = change.kind === "older state";
+    const injected = isOlderState ? undefined : failure;
     const wiped = injected?.kind === "wiped" ? injected.member : undefined;
-    const risksData = mayDeleteDiskUnchecked || wiped !== undefined;
+    const risksData = isOlderState || wiped !== undefined;
     if (risksData) await this.repair();
     this.isRepaired = false;
     const flags = await this.prepare(change);

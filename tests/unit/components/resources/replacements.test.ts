@@ -7,19 +7,14 @@ import { type Cloud, type Graph, graphOf } from "../mocks";
 // in a preview.
 
 const DISKS = [0, 1, 2].map((index) => `controller-${index}-data`);
-const SECOND_VM_STOPPED = cloudOf({}, { currentStatus: "TERMINATED" });
 const restoreFrom = "gs://b/20260131T120000Z-controller-0-3.4.10.db";
 
 const deletesFirst = (graph: Graph, names: string[]) =>
   names.map((name) => graph.optionsOf(name).deleteBeforeReplace);
 
 /** A preview of an existing cluster in which Pulumi would replace one resource. */
-function previewReplacing(
-  replaced: string,
-  raw: Record<string, string> = {},
-  cloud = cloudOf(),
-): Promise<Graph> {
-  return build(raw, {}, cloud, {
+function previewReplacing(replaced: string, raw: Record<string, string> = {}): Promise<Graph> {
+  return build(raw, {}, cloudOf(), {
     isPreview: true,
     mayFail: true,
     step: ({ name }) => (name === replaced ? "pending" : undefined),
@@ -27,40 +22,17 @@ function previewReplacing(
 }
 
 describe("a data disk", () => {
-  test("may be replaced while the other members hold the data, and its VM is replaced with it", async () => {
-    const graph = await previewReplacing("controller-0-data");
-    expect(graph.error).toBeUndefined();
-    expect(deletesFirst(graph, DISKS)).toEqual([true, true, true]);
-    expect(graph.optionsOf("controller-0").replaceWith).toEqual(["controller-0-data"]);
+  test("is not deleted first, even if every member is healthy", async () => {
+    expect(deletesFirst(await build({}, {}), DISKS)).toEqual([false, false, false]);
   });
 
-  test("is not deleted first if too few other members could refill it", async () => {
-    const graph = await previewReplacing("nothing", {}, SECOND_VM_STOPPED);
-    expect(graph.error).toBeUndefined();
-    expect(deletesFirst(graph, DISKS)).toEqual([false, true, false]);
+  test("that Pulumi would replace is refused in the preview, with the procedure to follow instead", async () => {
+    const { error } = await previewReplacing("controller-0-data");
+    expect(error).toMatch(/controller-0: Pulumi would replace its data disk.*#replace-one-data-disk/s);
   });
 
-  test("is not deleted first if a failed run has recreated the other disks, which are empty", async () => {
-    const recreated: Cloud = (token, asked) => ({
-      ...cloudOf()(token, asked),
-      ...(/^controller-[12]-/.test(asked.name ?? "") && {
-        creationTimestamp: "2021-01-01T00:00:00.000-08:00",
-      }),
-    });
-    expect(deletesFirst(await build({}, {}, recreated), DISKS)).toEqual([false, false, false]);
-  });
-
-  test("is not deleted first during a restore, which changes all controllers at once", async () => {
-    expect(deletesFirst(await previewReplacing("nothing", { restoreFrom }), DISKS)).toEqual([
-      false,
-      false,
-      false,
-    ]);
-  });
-
-  test("that holds one of the last copies is refused in the preview", async () => {
-    const { error } = await previewReplacing("controller-0-data", {}, SECOND_VM_STOPPED);
-    expect(error).toMatch(/controller-0.*Pulumi would replace its data disk/);
+  test("takes its VM with it when it is replaced", async () => {
+    expect((await build()).optionsOf("controller-0").replaceWith).toEqual(["controller-0-data"]);
   });
 });
 

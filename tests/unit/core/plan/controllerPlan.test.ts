@@ -24,11 +24,6 @@ function withDisk(observed: Observed, changed: Partial<ObservedDisk>): Observed 
   return withControllers(observed, { "controller-1": { disk } });
 }
 
-/** As after a run of a release that did not export `convergedMembers`. */
-function withoutMembers(observed: Observed): Observed {
-  return { ...observed, last: observed.last && { ...observed.last, members: {} } };
-}
-
 test("each controller is running, stopped, missing or new", () => {
   expect(each("status", halfDone(), { controllerCount: "5" })).toEqual([
     "missing",
@@ -95,8 +90,7 @@ describe("a VM whose fingerprint is as declared", () => {
 });
 
 test.each<[string, Observed, Raw, boolean[]]>([
-  ["every member runs", runningCluster(), {}, [true, true, true]],
-  ["one VM is stopped", withVm(runningCluster(), 0, { isStopped: true }), {}, [true, false, false]],
+  ["every member runs", runningCluster(), {}, [false, false, false]],
   [
     "one disk is gone",
     withControllers(runningCluster(), { "controller-2": { disk: undefined } }),
@@ -104,40 +98,12 @@ test.each<[string, Observed, Raw, boolean[]]>([
     [false, false, true],
   ],
   [
-    "a failed run has recreated a disk",
-    withDisk(runningCluster(), { createdAt: "later" }),
+    "the settings replace one disk",
+    withDisk(runningCluster(), { type: "pd-balanced" }),
     {},
     [false, true, false],
   ],
-  [
-    "a failed run has replaced only a VM",
-    withVm(runningCluster(), 1, { instanceId: "2" }),
-    {},
-    [true, true, true],
-  ],
-  ["every VM is as format 9ceef1f records it", withoutMembers(runningCluster()), {}, [true, true, true]],
-  [
-    "a VM has been replaced since a run of format 9ceef1f",
-    withoutMembers(withVm(runningCluster(), 1, { instanceId: "2" })),
-    {},
-    [false, true, false],
-  ],
-  ["the stack has no outputs", { ...runningCluster(), last: undefined }, {}, [false, false, false]],
-  ["there is one member", runningCluster({ controllerCount: "1" }), { controllerCount: "1" }, [false]],
-  [
-    "the settings replace the only member's disk",
-    runningCluster({ controllerCount: "1" }),
-    { controllerCount: "1", dataDiskType: "pd-balanced" },
-    [true],
-  ],
-  ["one member is about to become three", runningCluster({ controllerCount: "1" }), {}, [false, true, true]],
-  [
-    "the run restores",
-    runningCluster(),
-    { restoreFrom: "gs://b/20260131T120000Z-controller-0-3.4.10.db" },
-    [false, false, false],
-  ],
-])("which data disks a flag may replace when %s", (_, observed, raw, expected) => {
+])("which data disks Pulumi may replace when %s", (_, observed, raw, expected) => {
   expect(each("mayReplaceDisk", observed, raw)).toEqual(expected);
 });
 
