@@ -14,7 +14,7 @@ import type { VmOutcome } from "./controllerSteps";
  *
  * Google's `lastStartTimestamp` catches every restart, including one that leaves all properties as they were, which
  * happens when Pulumi's state is out of date. The provider does not expose it, so this calls the API directly. If that
- * fails, it warns, and compares the VM's ID and properties instead.
+ * fails, it warns, and assumes that the VM has restarted, so that the rollout waits for the member.
  */
 export async function watchVm(
   name: string,
@@ -24,16 +24,16 @@ export async function watchVm(
 ): Promise<() => Promise<VmOutcome>> {
   const lastStart = () => lastStartOf(name, before, parent).catch(warnOfNoStartTime);
   // Starting a stopped VM is not a restart, so for such a VM only a new ID counts.
-  const startBefore = before.isStopped ? undefined : await lastStart();
+  const startBefore = before.isStopped ? null : await lastStart();
   return async () => {
-    const [after, startAfter] = await Promise.all([lookUpVm(name, zone, parent), startBefore && lastStart()]);
+    const [after, startAfter] = await Promise.all([
+      lookUpVm(name, zone, parent),
+      startBefore === null ? null : lastStart(),
+    ]);
     if (!after || after.isStopped) return "not-running";
     if (after.instanceId !== before.instanceId) return "restarted";
     if (before.isStopped) return "untouched";
-    const isSame = startAfter
-      ? startAfter === startBefore
-      : JSON.stringify(after.hardware) === JSON.stringify(before.hardware);
-    return isSame ? "untouched" : "restarted";
+    return startAfter !== null && startAfter === startBefore ? "untouched" : "restarted";
   };
 }
 
@@ -43,6 +43,7 @@ async function lastStartOf(
   parent: pulumi.Resource,
 ): Promise<string | undefined> {
   const { accessToken } = await getClientConfig({ parent });
+  // Only mocks have no token. The provider fails if it cannot get one.
   if (!accessToken) return undefined;
   const api =
     (await providerSetting(parent, "computeCustomEndpoint")) ?? "https://compute.googleapis.com/compute/v1/";
@@ -59,10 +60,11 @@ async function lastStartOf(
 const warning = perRun(() => ({ isGiven: false }));
 
 /** The calls for all VMs usually fail for the same reason, so a run warns once. */
-function warnOfNoStartTime({ message }: Error): undefined {
-  if (warning().isGiven) return;
+function warnOfNoStartTime({ message }: Error): null {
+  if (warning().isGiven) return null;
   warning().isGiven = true;
   void pulumi.log.warn(
-    `could not check when the VMs last started: ${message}. The run may miss a restart: docs/operate/limits.md#no-direct-access-to-the-compute-api`,
+    `could not check when the VMs last started: ${message}. The run assumes that they have restarted, so it needs every member to be healthy: docs/operate/troubleshooting.md#proxies-and-company-cas`,
   );
+  return null;
 }

@@ -132,6 +132,7 @@ describe("a change that the plan predicts", () => {
 describe("a stop that nothing predicted", () => {
   test.each([
     ["a restart that leaves the VM's properties as they were", "restarted", true],
+    ["such a restart, even if the Compute API cannot be called", "restarted", false],
     ["a replacement, even if the Compute API cannot be called", "replaced", false],
   ] as const)("is noticed, and every later VM asks first: %s", async (_what, surprise, reachesComputeApi) => {
     const cluster = Object.assign(new MockCluster(), { reachesComputeApi });

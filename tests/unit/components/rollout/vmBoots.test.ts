@@ -65,17 +65,12 @@ test.each<[string, VmOutcome, Vm]>([
   expect(await outcomeOf(STOPPED, after)).toBe(outcome);
 });
 
-describe.each<[string, Vm, Vm]>([
+test.each<[string, Vm, Vm]>([
   ["before the change", NO_API, {}],
   ["after the change", {}, NO_API],
-])("if the Compute API cannot be called %s", (_, before, after) => {
-  test.each<[string, VmOutcome, Vm]>([
-    ["the same properties", "untouched", {}],
-    ["another machine type", "restarted", OTHER_TYPE],
-    ["another ID", "restarted", { instanceId: "2" }],
-  ])("a VM with %s counts as %s", async (_, outcome, changed) => {
-    expect(await outcomeOf(before, { ...after, ...changed })).toBe(outcome);
-  });
+  ["at all", NO_API, NO_API],
+])("if the Compute API cannot be called %s, a running VM counts as restarted", async (_, before, after) => {
+  expect(await outcomeOf(before, after)).toBe("restarted");
 });
 
 test.each([
