@@ -1,9 +1,15 @@
 import * as pulumi from "@pulumi/pulumi";
 import { includesBackup } from "../../core/etcd/backup";
+import { restoredBackupsIn } from "../../core/plan/lastRun";
 import type { Plan } from "../../core/plan/plan";
 import { CONFIRMED_BACKUP_VARIABLE } from "../../core/plan/restore";
 import type { DrivenCluster } from "./controllerSteps";
-import { consentRefusal, missingConsent, type RestoreRequest } from "./restoreConsent";
+import {
+  consentRefusal,
+  leftoverSettingRefusal,
+  missingConsent,
+  type RestoreRequest,
+} from "./restoreConsent";
 import { restoreMayLoseData } from "./rollout";
 
 // Asks the controllers whether a restore may begin, and later whether their members may start on its data.
@@ -44,10 +50,18 @@ async function requireConsent(
   cluster: DrivenCluster,
   answers: RestoreRequest["answers"],
 ): Promise<void> {
+  const [backup, confirmedBackup] = [plan.backupToRestore, process.env[CONFIRMED_BACKUP_VARIABLE]];
+  const target = { stack: pulumi.getStack() };
+  // The plan names such a backup only once the disks that it was restored onto are gone.
+  if (backup !== confirmedBackup && includesBackup(restoredBackupsIn(plan.lastOutputs ?? {}), backup))
+    await cluster.driver.fail(leftoverSettingRefusal(backup, target));
+  const hasDiskWithoutVm = plan.controllers.some(({ disk, vm }) => disk && !vm);
   const request: RestoreRequest = {
-    backup: plan.backupToRestore,
-    confirmedBackup: process.env[CONFIRMED_BACKUP_VARIABLE],
-    mayLoseData: await restoreMayLoseData(plan, cluster),
+    backup,
+    confirmedBackup,
+    // Such a disk cannot be read, so it may have data.
+    mayLoseData: hasDiskWithoutVm || (await restoreMayLoseData(plan, cluster)),
+    isFounded: plan.isFounded,
     withDisk: plan.controllers.filter(({ disk }) => disk).map(({ name }) => name),
     answers,
   };
@@ -55,7 +69,7 @@ async function requireConsent(
   if (reasons.length === 0) return;
   // These say where etcd is still running, or why SSH has failed, with the error codes that people search for.
   const blockers = await cluster.restoreBlockers();
-  await cluster.driver.fail(consentRefusal(request, [...reasons, ...blockers], { stack: pulumi.getStack() }));
+  await cluster.driver.fail(consentRefusal(request, [...reasons, ...blockers], target));
 }
 
 /** Returns a line for each of these controllers that does not confirm that it has the backup's data. */

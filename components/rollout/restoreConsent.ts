@@ -1,4 +1,5 @@
 import type { AnswerTo } from "../../client/requests";
+import { MAY_BE_LEFTOVERS } from "../../core/plan/dataDisks";
 import { listed } from "../../core/plan/messages";
 import { type Target, toolCommand } from "../../core/toolCommand";
 
@@ -12,8 +13,10 @@ export interface RestoreRequest {
   readonly backup: string;
   /** The backup that the operator has confirmed to the `restore` command, if that command has started this run. */
   readonly confirmedBackup: string | undefined;
-  /** False for a new stack, after the loss of all disks, and for the retries of both. */
+  /** False for a new stack, after the loss of all disks, and for a retry of either that can read its disks. */
   readonly mayLoseData: boolean;
+  /** Whether the outputs record a successful run with these disks. */
+  readonly isFounded: boolean;
   /** The names of the controllers whose data disk exists. */
   readonly withDisk: readonly string[];
   /** By controller name. Those that did not answer are left out. */
@@ -61,7 +64,7 @@ function decidingMembers({ backup, withDisk, answers }: RestoreRequest): [string
 
 /** The error for a run without consent, with the way to keep the data first, because people follow it from the top. */
 export function consentRefusal(
-  { backup, withDisk, answers }: RestoreRequest,
+  { backup, isFounded, withDisk, answers }: RestoreRequest,
   reasons: readonly string[],
   target: Target,
 ): string {
@@ -71,6 +74,7 @@ export function consentRefusal(
     [...answers.values()].some(({ inProgress }) => inProgress)
       ? `Someone may still be running a restore, so see ${command("status")} first.`
       : "",
+    isFounded ? "" : MAY_BE_LEFTOVERS,
     `To keep the data, run ${command("restore --abort")}, and repeat this run. If the abort does not reset restoreFrom, remove that setting yourself.`,
     `To restore this backup, which discards every write that is not in it, run ${command(`restore ${backup}`)}: docs/operate/how-restore-works.md#consent`,
     silent.length > 0
@@ -82,4 +86,13 @@ export function consentRefusal(
     reasons,
     ...advice.filter(Boolean),
   );
+}
+
+/** The error for a `restoreFrom` that a finished restore has left set, in a cluster that has since lost every disk. */
+export function leftoverSettingRefusal(backup: string, target: Target): string {
+  return [
+    `restoreFrom: ${backup} is left over from an earlier restore, and there is probably a newer backup, so no VM was touched.`,
+    `To restore the newest backup, run \`${toolCommand("restore latest", target)}\`: docs/operate/lost-disks.md`,
+    `To restore this one again, which discards every write that is not in it, run \`${toolCommand(`restore ${backup} --again`, target)}\`.`,
+  ].join("\n");
 }

@@ -17,6 +17,10 @@ export type DataDisks = Readonly<Record<string, DataDisk>>;
 /** The provider's properties that name what a disk was copied from. The program creates only blank disks. */
 export const DISK_SOURCES = ["snapshot", "sourceInstantSnapshot", "sourceDisk", "image"] as const;
 
+/** What a refusal says about disks with which no run is known to have succeeded. */
+export const MAY_BE_LEFTOVERS =
+  "The stack records no successful run with these disks. They may be the empty leftovers of a failed first `pulumi up`, but they may also have data.";
+
 /** Whether this change cannot be made in place, and so needs a new, empty disk. */
 export function isReplaced(was: DataDisk, now: DataDisk): boolean {
   return replacingSettings(was, now).length > 0;
@@ -56,25 +60,32 @@ function describeDisk({ zone, type, sizeGb, kmsKey }: DataDisk): string {
  * Returns the refusal for a run that replaces data disks, or an empty string if `acceptDataLoss` confirms this change.
  *
  * @param before the disks of the last successful run. The confirmation value is derived from them, so it stays valid
- *   for a retry and expires once the change has succeeded.
+ *   for a retry and expires once the change has succeeded. Undefined if the stack has no outputs.
  */
 export function dataLossProblem(
   present: DataDisks,
   declared: DataDisks,
   acceptDataLoss: string,
-  before = present,
+  before?: DataDisks,
 ): string {
   const lines = replacedDisks(present, declared);
-  const consent = contentHash([...sortedDescriptions(before), "", ...sortedDescriptions(declared)]);
+  const consent = contentHash([
+    ...sortedDescriptions(before ?? present),
+    "",
+    ...sortedDescriptions(declared),
+  ]);
   if (lines.length === 0 || acceptDataLoss === consent) return "";
   const count = Object.keys(present).length;
   const what =
     count > 1
       ? `the data on them is deleted, their members rejoin one at a time${lines.length === count ? "" : ", and the other members keep their data"}`
       : "all of the cluster's data is deleted";
+  // Without outputs, the disks go all at once unless a member answers that it has served clients.
+  const mayGoTogether = !before && count > 1;
   return listed(
-    `this change replaces data disks: ${what}. No VM or data disk was touched:`,
+    `this change replaces data disks: ${mayGoTogether ? "all of the cluster's data may be deleted" : what}. No VM or data disk was touched:`,
     lines,
+    ...(before ? [] : [MAY_BE_LEFTOVERS]),
     "Set zones, dataDiskType, diskKmsKey and dataDiskSizeGb to match the existing disks, and run `pulumi up --refresh`. To delete the data anyway, take a snapshot, and allow this one change:",
     `  pulumi config set etcd-on-gce:acceptDataLoss ${consent}`,
   );

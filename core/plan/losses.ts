@@ -39,10 +39,11 @@ export function lossesIn(lines: readonly string[]): string[] {
 }
 
 function lostDisks({ last }: Observed, controllers: readonly ControllerPlan[]): Loss | undefined {
-  // A first run that failed before it created a VM has left only empty disks.
-  if (!last && !controllers.some(({ vm }) => vm)) return undefined;
   const names = controllers.flatMap(({ name, losesData }) => (losesData ? name : [])).join(", ");
   if (!names) return undefined;
+  // These disks cannot be read, and no member is running that could refill them.
+  if (!last && !controllers.some(({ vm }) => vm))
+    return { summary: "replaces data disks", detail: `any data of ${names} is deleted for good` };
   if (controllers.filter(({ disk }) => disk).length > 1)
     return {
       summary: "replaces data disks",

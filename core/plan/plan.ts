@@ -67,7 +67,7 @@ export function planOf(observed: Observed, settings: Settings): Plan {
   const declared = Object.fromEntries(
     controllersOf(settings).map((c) => [c.name, declaredDisk(settings, c)]),
   );
-  const lost = replacedDisks(present, declared);
+  const lost = replacedDisks(present, declared).map((line) => `${line}: ${DISK_REPLACED}`);
   const backupToRestore = pendingBackup(observed, settings);
   const controllers = controllerPlans(observed, settings);
   const losses = lossLines(observed, settings, controllers);
@@ -104,9 +104,9 @@ export function planOf(observed: Observed, settings: Settings): Plan {
           ),
           ...controllerChanges(controllers),
           ...controllers.flatMap((controller) => clearedStartLine(controller, last) || []),
-          ...lost.map((line) => `${line}: ${DISK_REPLACED}`),
+          ...lost,
         ]
-      : losses,
+      : [...losses, ...lost],
     backupToRestore,
     restoredBackups: withBackup(restoredBackups(observed), backupToRestore),
     hasDisks: hasDisks(observed),

@@ -36,13 +36,11 @@ export function refusalsOf(
     ? runningClusterProblems({ ...observed, last }, settings, disks, backup !== "")
     : [
         regionProblem(observed, settings),
-        nameConflictProblem(observed, settings),
+        // The outputs can be missing although the members have served. Another stack's disks are not ours to delete.
+        nameConflictProblem(observed, settings) ||
+          dataLossProblem(disks.present, disks.declared, settings.acceptDataLoss),
         leftoverProblem(observed, settings),
         singleMemberProblem(settings),
-        // The outputs can be missing although the member has served, and its disk holds the only copy of the data.
-        settings.controllerCount === 1 && Object.values(observed.controllers).some(({ vm }) => vm)
-          ? dataLossProblem(disks.present, disks.declared, settings.acceptDataLoss)
-          : "",
         protectionProblem(observed, settings),
       ];
   const restore = restoreProblem(backup, settings);

@@ -2,7 +2,7 @@ import type { Settings } from "../../core/settings";
 import { settingsWith } from "./changes";
 import { isServing, removeMember, voters } from "./etcd";
 import { stopVm } from "./google";
-import { LIMITS } from "./safety";
+import { hasOnlyUnreadableDisks } from "./safety";
 import { runUp } from "./up";
 import { type Command, type Controller, declaredBy, losesDisk, type World } from "./world";
 
@@ -43,9 +43,10 @@ function membersToRemove(world: World, goal: Command): Controller[] {
   return declared.filter(isLost).length > 1 ? [...voters(world).filter(isLost), ...learners] : learners;
 }
 
-/** Does what limits.md says to do first, where one of the limits applies. */
+/** Does what comes first: what the refusal advises for disks that may have data, and what limits.md says. */
 export async function takePrecautions(world: World, goal: Command): Promise<void> {
-  const leftover = LIMITS.leftoverDisks(world, goal) && world.controllers.find(({ hasServed }) => hasServed);
+  const leftover =
+    hasOnlyUnreadableDisks(world, goal) && world.controllers.find(({ hasServed }) => hasServed);
   if (leftover) await repair(world, { settings: settingsWith(goal.settings, matching(leftover)) });
   stopUnhealthyVms(world, goal);
 }

@@ -15,7 +15,7 @@ import {
 /** The product has broken its promise. */
 export class Violation extends Error {}
 
-/** The documented limits that the simulation can reach. There are no other exceptions. */
+/** The documented limit that the simulation can reach. There are no other exceptions. */
 export const LIMITS = {
   /**
    * "If the program cannot predict a change, the first VM stops without a health check." The documented way around it
@@ -26,11 +26,6 @@ export const LIMITS = {
     isUnpredicted(run, controller) &&
     !run.hasStoppedVm &&
     (controller.hasReportedDown || !down.some(({ wasSeenDown }) => wasSeenDown)),
-
-  /** In a stack without outputs, data disks whose VMs are gone count as leftovers, unless a member can say otherwise. */
-  leftoverDisks: ({ recorded, controllers }: World, command: Command) =>
-    !recorded &&
-    controllers.every((each) => !each.hasServed || (each.vm === "none" && losesDisk(each, command))),
 };
 
 /** Whether the VM and the disk already have the settings, so that only a flag, a transform or the state changes them. */
@@ -86,12 +81,23 @@ export function checkVmStop(world: World, run: Run, controller: Controller): voi
   if (controller.vm === "running") run.hasStoppedVm = true;
 }
 
-/** The last copy of the data is not deleted without consent. `acceptDataLoss` gives it only for a single member. */
+/** Whether the stack has no outputs, and this command replaces the disks of all members that could say they have served. */
+export function hasOnlyUnreadableDisks({ recorded, controllers }: World, command: Command): boolean {
+  return (
+    !recorded &&
+    controllers.every((each) => !each.hasServed || (each.vm === "none" && losesDisk(each, command)))
+  );
+}
+
+/**
+ * The last copy of the data is not deleted without consent. `acceptDataLoss` gives it only where its refusal says that
+ * all data can be lost: for a single member, and for disks that cannot be read in a stack without outputs.
+ */
 export function checkDiskDeletion(world: World, run: Run, controller: Controller): void {
   const others = voters(world).filter((other) => other !== controller);
   if (controller.data !== "current" || others.some(({ data }) => data === "current")) return;
   if (others.length === 0 && run.program.hasConsent && run.command.settings.controllerCount === 1) return;
-  if (LIMITS.leftoverDisks(world, run.command)) return;
+  if (run.program.hasConsent && hasOnlyUnreadableDisks(world, run.command)) return;
   const haveFailedSince = others.every((other) => hasFailedSinceAsking(run, controller, other));
   if (others.length > 0 && haveFailedSince) return;
   throw new Violation(`the last copy of the data is deleted, on controller-${controller.index}`);

@@ -77,3 +77,17 @@ test("with acceptDataLoss, the disks are replaced one at a time and the cluster 
     ).toMatchObject({ sizeGb: "20" });
   expect(await lab.mustUp()).toMatch(NO_CHANGES);
 });
+
+test("in a stack without outputs, disks whose VMs are gone need consent too, and keep their data without it", async () => {
+  await lab.unset("acceptDataLoss");
+  const state = JSON.parse((await lab.quietly("pulumi", "stack", "export")).stdout);
+  state.deployment.resources.find(({ type }: { type: string }) => type === "pulumi:pulumi:Stack").outputs =
+    {};
+  await lab.importState(JSON.stringify(state));
+  for (const host of controllers(3)) await cluster.loseVm(host);
+  expect(await lab.upRefused({ dataDiskType: "pd-balanced" }, "--refresh")).toMatch(
+    /all of the cluster's data may be deleted.*empty leftovers.*acceptDataLoss/s,
+  );
+  await lab.mustUp({ dataDiskType: "pd-ssd" }, "--refresh");
+  expect(await kept()).toBe("value");
+});

@@ -11,6 +11,7 @@ const LOSES_WRITES = "every write since then is lost";
 const lab = new Lab();
 const cluster = new Cluster(lab);
 const backups = new Backups(lab);
+let backup: string;
 let stateBeforeRestore: string;
 
 beforeAll(async () => {
@@ -18,7 +19,8 @@ beforeAll(async () => {
   backups.grant("objectCreator", "objectViewer");
   await lab.mustUp({ backupBucket: backups.bucket, etcdVersion: RECOMMENDED });
   await backups.put("key", "in the backup");
-  await lab.set({ restoreFrom: await backups.save("controller-0") });
+  backup = await backups.save("controller-0");
+  await lab.set({ restoreFrom: backup });
   await backups.put("key", "after the backup");
   stateBeforeRestore = (await lab.quietly("pulumi", "stack", "export")).stdout;
 });
@@ -57,11 +59,11 @@ test("a state from before the restore does not repeat it, even with etcd stopped
   expect(await backups.valueOf("key")).toBe("after the restore");
 });
 
-test("after every disk is lost, the backup that is still set is restored again, at a higher revision", async () => {
+test("after every disk is lost, the backup that is still set is restored again only by the command", async () => {
   const revision = await backups.revision(HOSTS);
   for (const host of HOSTS) await cluster.loseVm(host, true);
-  expect(await preview("--refresh")).toContain(LOSES_WRITES);
-  await lab.mustUp({}, "--refresh");
+  expect(await lab.upRefused({}, "--refresh")).toContain("is left over from an earlier restore");
+  await lab.must("tool", "restore", backup, "--again", "--yes");
   expect(await backups.valueOf("key")).toBe("in the backup");
   expect(await backups.revision(HOSTS)).toBeGreaterThan(revision);
 });
@@ -91,8 +93,10 @@ describe("after a destroy that could not delete the network", () => {
     expect((await lab.outputs()).settings).toMatchObject({ restoreFrom: expect.stringMatching(/^gs:/) });
   }
 
-  test("up restores if no data disk is left, even if its first attempt fails", async () => {
+  test("up restores another backup if no data disk is left, even if its first attempt fails", async () => {
     await failedDestroy();
+    expect(await lab.upRefused()).toContain("is left over from an earlier restore");
+    await lab.set({ restoreFrom: await backups.copy(backup, "after-destroy") });
     await backups.without(async () => {
       expect(await lab.upRefused()).toContain("Cloud Storage rejected the request for");
     });

@@ -73,9 +73,9 @@ test("a restore that a later run finishes gives every member the same revision",
   await expectRestoredAbove();
 });
 
-test("the revision moves forward when every disk is lost and restoreFrom was left set", async () => {
+test("the revision moves forward when every disk is lost", async () => {
   for (const host of HOSTS) await cluster.loseVm(host, true);
-  await lab.mustUp({}, "--refresh");
+  await lab.mustUp({ restoreFrom: await backups.copy(oldBackup, "fourth") }, "--refresh");
   await expectRestoredAbove();
 });
 

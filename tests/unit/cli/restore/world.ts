@@ -201,6 +201,7 @@ export class World {
       backup,
       confirmedBackup,
       mayLoseData: withDisk.length > 0,
+      isFounded: true,
       withDisk: withDisk.map(({ name }) => name),
       answers: new Map(answering.map(({ name, member }) => [name, member.stateBeforeRestore()])),
     };

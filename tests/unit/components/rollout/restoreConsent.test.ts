@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { AnswerTo } from "../../../../client/requests";
 import { consentRefusal, missingConsent } from "../../../../components/rollout/restoreConsent";
-import { WRITES_LOST } from "../../../../core/plan/restore";
+import { CONFIRMED_BACKUP_VARIABLE, WRITES_LOST } from "../../../../core/plan/restore";
 import { build, cloudOf } from "../build";
 import { CLOUD, type Cloud, DISABLED_FOR_RESTORE, type Graph, type Scenario } from "../mocks";
 
@@ -27,6 +27,7 @@ function reasonsFor(controllers: readonly Controller[], confirmedBackup?: string
     backup,
     confirmedBackup,
     mayLoseData: true,
+    isFounded: true,
     withDisk: named.filter(({ state }) => state !== "no disk").map(({ name }) => name),
     answers: new Map(
       named.flatMap(({ name, state }) =>
@@ -72,6 +73,7 @@ test("the refusal says that someone may be running a restore if one member recor
     backup,
     confirmedBackup: undefined,
     mayLoseData: true,
+    isFounded: true,
     withDisk: [...answers.keys()],
     answers,
   };
@@ -141,6 +143,21 @@ describe("the program", () => {
   test("needs no consent after the loss of every disk", async () =>
     expect((await run({}, CLOUD)).error).toBeUndefined());
 
+  describe("after the loss of every disk, a backup that has been restored before", () => {
+    afterEach(() => jest.restoreAllMocks());
+
+    test("is refused, because there is usually a newer one", async () => {
+      const graph = await run({ restoreFrom: backup }, CLOUD);
+      expect(graph.error).toMatch(/left over from an earlier restore.*restore --stack test latest.*--again/s);
+      expect([":Instance", ":Disk", ":Command"].flatMap(graph.byType)).toEqual([]);
+    });
+
+    test("is restored if the `restore` command has confirmed it", async () => {
+      jest.replaceProperty(process, "env", { ...process.env, [CONFIRMED_BACKUP_VARIABLE]: backup });
+      expect((await run({ restoreFrom: backup }, CLOUD)).error).toBeUndefined();
+    });
+  });
+
   describe("in a stack without outputs", () => {
     /** Nobody has disabled etcd. Once the restore phases have run, the controllers give their usual answers. */
     function members(hasServed: boolean): Scenario {
@@ -160,6 +177,12 @@ describe("the program", () => {
 
     test("refuses if a member has served", async () =>
       expectRefused(await run(undefined, cloudOf(), members(true))));
+
+    test("refuses if only the disks are left, and says that they may be empty", async () => {
+      const graph = await run(undefined, onlyDisks);
+      expectRefused(graph);
+      expect(graph.error).toContain("empty leftovers of a failed first `pulumi up`");
+    });
 
     test("refuses if a stopped VM may have served, and names it", async () => {
       const graph = await run(undefined, cloudOf({}, { currentStatus: "TERMINATED" }), members(false));

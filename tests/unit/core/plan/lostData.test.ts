@@ -59,12 +59,12 @@ describe("replacing data disks", () => {
     );
   });
 
-  test("without outputs, the disks may have data as soon as one VM exists", () => {
-    const failedFirstRun = { ...withOtherDisk({}), last: undefined };
-    const lossesWithoutVms = (...indexes: number[]) =>
-      planOf(withoutVms(failedFirstRun, ...indexes), settingsOf()).changes;
-    expect(lossesWithoutVms(0, 1, 2)).toEqual([]);
-    expect(lossesWithoutVms(0, 1)).toEqual([expect.stringMatching(/^this run replaces data disks: /)]);
+  test("without outputs, the disks may have data even if no VM exists", () => {
+    const noOutputs = { ...withOtherDisk({}), last: undefined };
+    const lossWithoutVms = (...indexes: number[]) =>
+      planOf(withoutVms(noOutputs, ...indexes), settingsOf()).changes[0];
+    expect(lossWithoutVms(0, 1, 2)).toMatch(/^this run replaces data disks: .*deleted for good/);
+    expect(lossWithoutVms(0, 1)).toMatch(/^this run replaces data disks: .*copied from the other members/);
   });
 
   test("a setting that adopts the existing disk loses nothing", () => {

@@ -248,20 +248,33 @@ test("an unknown value is allowed for a new cluster, and refused for an existing
   expect(refusals(runningCluster())).toEqual([expect.stringMatching(/^diskKmsKey: its value is unknown/)]);
 });
 
-describe("in a stack without outputs, replacing the only member's data disk", () => {
-  const single = { controllerCount: "1", etcdVersion: "3.5.33" };
-  const observed = { ...runningCluster(single), last: undefined };
-  const settings = settingsOf({ ...single, dataDiskType: "pd-balanced" });
+describe.each(["1", "3"])("in a stack of %s without outputs, replacing the data disks", (controllerCount) => {
+  const deployed = { controllerCount, etcdVersion: "3.5.33" };
+  const changed = { ...deployed, dataDiskType: "pd-balanced" };
+  const running = { ...runningCluster(deployed), last: undefined };
+  const noVms = Object.keys(running.controllers).map((name) => [name, { vm: undefined }]);
+  const onlyDisks = withControllers(running, Object.fromEntries(noVms));
 
-  test("needs consent, because the member may have served", () => {
-    expect(planOf(observed, settings).refusals).toEqual([
-      expect.stringMatching(/all of the cluster's data is deleted.*acceptDataLoss/s),
+  test.each([
+    ["their VMs run", running],
+    ["their VMs are gone", onlyDisks],
+  ])("needs consent if %s, because the members may have served", (_, observed) => {
+    expect(planOf(observed, settingsOf(changed)).refusals).toEqual([
+      expect.stringMatching(/all of the cluster's data.*empty leftovers of a failed first.*acceptDataLoss/s),
     ]);
   });
 
-  test("needs none if its VM does not exist", () => {
-    const leftover = withControllers(observed, { "controller-0": { vm: undefined } });
-    expect(planOf(leftover, settings).refusals).toEqual([]);
+  test("goes ahead with that consent, and says what it deletes", () => {
+    const [refusal = ""] = planOf(onlyDisks, settingsOf(changed)).refusals;
+    const acceptDataLoss = /acceptDataLoss (\w{16})/.exec(refusal)?.[1] ?? "";
+    const { refusals, changes } = planOf(onlyDisks, settingsOf({ ...changed, acceptDataLoss }));
+    expect(refusals).toEqual([]);
+    expect(changes).toContainEqual(expect.stringMatching(/^controller-0: .*its data deleted/));
+  });
+
+  test("is not offered for the disks of another stack", () => {
+    const foreign = withVm(running, 0, { isOfAnotherStack: true });
+    expect(planOf(foreign, settingsOf(changed)).refusals).toEqual([expect.stringContaining("namePrefix")]);
   });
 });
 
