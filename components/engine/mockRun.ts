@@ -39,7 +39,7 @@ export function missingMockHint(): string {
   );
 }
 
-/** Whether this run may connect to controllers. A preview must not, and those of `runWithMocks` do not exist. */
+/** Whether this run needs to connect to controllers. A preview does not, and those of `runWithMocks` do not exist. */
 export function reachesControllers(): boolean {
   return !pulumi.runtime.isDryRun() && !mockRun();
 }

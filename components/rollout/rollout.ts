@@ -96,6 +96,7 @@ interface Progress {
  *
  * There are two exceptions. A member that is already down may go ahead while others are down too, because stopping it takes
  * nothing away. And the first stop that the plan has not predicted skips step 2, because it only shows in step 3.
+ * If that stop is a replacement, a preview can see it: components/rollout/previewCheck.ts.
  */
 async function applyOneAtATime(all: readonly RolloutTarget[], plan: RolloutPlan): Promise<void> {
   const progress = await startTogether(all.filter(startsFirst));
@@ -137,11 +138,17 @@ async function startTogether(notRunning: readonly RolloutTarget[]): Promise<Prog
 /** The controllers that {@link startTogether} has left, in the order of their turns. */
 async function queueOf(all: readonly RolloutTarget[], plan: RolloutPlan): Promise<TargetWithState[]> {
   const waiting = all.filter((one) => !startsFirst(one));
-  // Without a sign of a change or a failure, the members are not asked, so that the run opens no SSH connection.
-  const mayOrderMatter =
-    !plan.isFounded ||
-    all.some((one) => one.expectsStop || one.isUnfinished || ["stopped", "missing"].includes(one.status));
-  return byUrgency(mayOrderMatter ? await withMemberStates(waiting) : waiting);
+  return byUrgency(asksMembersFirst(plan) ? await withMemberStates(waiting) : waiting);
+}
+
+/** Without a sign of a change or a failure, the members are not asked, so that the run opens no SSH connection. */
+export function asksMembersFirst({ isFounded, controllers }: RolloutPlan): boolean {
+  return (
+    !isFounded ||
+    controllers.some(
+      (one) => one.expectsStop || one.isUnfinished || ["stopped", "missing"].includes(one.status),
+    )
+  );
 }
 
 function needsPermission({ expectsStop }: TargetWithState, { checks }: Progress): boolean {

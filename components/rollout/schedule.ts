@@ -10,6 +10,7 @@ import type { MemberNode } from "../resources/memberNode";
 import type { Network } from "../resources/network";
 import { DrivenCluster } from "./controllerSteps";
 import { liveDriver } from "./liveSteps";
+import { checkUnpredictedReplacement } from "./previewCheck";
 import { admitRestore, missingRestoredData } from "./restoreAdmission";
 import { rollOut } from "./rollout";
 
@@ -87,23 +88,18 @@ export class Schedule {
       vm: vms[index] as ControllerVm,
       member: members[index] as MemberNode,
     }));
+    const parts = { settings, controllers, deployKey, network: network.ready, waits: this.waits };
+    const connect = (plan: Plan) => new DrivenCluster(plan, liveDriver({ ...parts, plan }));
     if (pulumi.runtime.isDryRun()) {
-      // A preview changes nothing, so it needs no order and no SSH connection.
+      // A preview changes nothing, so it needs no order.
       for (const turn of this.turns.flatMap(Object.values)) turn.begin();
       this.confirmRestore(this.plan.then(({ backupToRestore }) => backupToRestore));
+      void this.plan.then((plan) => checkUnpredictedReplacement(plan, vms, () => connect(plan)));
       return;
     }
     // A rejection is left unhandled on purpose: the SDK then fails the run, as it does for a resource.
     void this.plan.then(async (plan) => {
-      const driver = liveDriver({
-        settings,
-        plan,
-        controllers,
-        deployKey,
-        network: network.ready,
-        waits: this.waits,
-      });
-      const cluster = new DrivenCluster(plan, driver);
+      const cluster = connect(plan);
       this.cluster = cluster;
       const { backupToRestore, beganMs } = await admitRestore(plan, cluster);
       this.restoreBeganMs = beganMs;

@@ -34,6 +34,23 @@ test("--replace of all VMs is a rolling replacement", async () => {
   expect(lab.membersTakenDown()).toEqual(HOSTS);
 });
 
+test("while a member is down, the preview refuses to replace another member's VM, but not its own", async () => {
+  const replace = (host: string) =>
+    lab.run("pulumi", "up", "--yes", "--non-interactive", "--replace", `**:Instance::${host}`);
+  await lab.onHost("controller-2", "systemctl", "stop", "etcd");
+  const logins = await sshLogins();
+  await lab.must("pulumi", "preview", "--non-interactive");
+  expect(await sshLogins()).toEqual(logins);
+
+  const refused = await replace("controller-0");
+  expect(refused.output).toMatch(/would replace the VM of controller-0.*controller-2: etcd is stopped/s);
+  expect(refused.status).not.toBe(0);
+  expect(lab.membersTakenDown()).toEqual([]);
+
+  expect(await replace("controller-2")).toMatchObject({ status: 0 });
+  await cluster.expectAsDeclared();
+});
+
 test("--replace of the data disks is refused in the preview, and fails harmlessly without one", async () => {
   const allDisks = ["--replace", "**gcp:compute/disk:Disk::controller-*"];
   const preview = await lab.run("pulumi", "preview", "--non-interactive", ...allDisks);
