@@ -75,13 +75,13 @@ config:
     description: Protect the VMs, data disks and active CA's key in Pulumi, the VMs also in Compute Engine, and the whole cluster from `pulumi destroy`.
   etcdVersion:
     default: 3.4.10
-    description: etcd version, as MAJOR.MINOR.PATCH of 3.4, 3.5, 3.6 or 3.7. The default comes from Kubernetes The Hard Way and has known vulnerabilities. Use 3.6.17 for a trial, and the newest patch release for production. Upgrade an existing cluster from 3.4 to 3.5.33 first.
+    description: etcd version, as MAJOR.MINOR.PATCH of 3.4, 3.5, 3.6 or 3.7. The default comes from Kubernetes The Hard Way and has known vulnerabilities. For a new cluster, use the release that `init` chooses, or a later patch release. Upgrade an existing cluster from 3.4 to 3.5.33 first.
   etcdDownloadBaseUrl:
     default: https://github.com/etcd-io/etcd/releases/download
     description: "Where the controllers download etcd from: an http, https or `gs://` URL with the same layout as the official releases. Credentials in it, as in `https://USER:PASSWORD@…`, are kept secret."
   etcdSha256:
     default: ""
-    description: SHA-256 checksum of the release tarball. Needed only for a version that the program has no checksum for, or for your own build.
+    description: SHA-256 checksum of the release tarball, or the tarball's whole line of `SHA256SUMS`. Needed only for a version that the program has no checksum for, or for your own build. A line that names the official tarball of another version or architecture counts as not set.
   quotaBackendBytes:
     default: 2147483648
     description: Maximum size of etcd's database, 64 MiB to 8 GiB.

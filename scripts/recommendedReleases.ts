@@ -1,6 +1,5 @@
-import { DEFECTS } from "../core/etcd/defects";
+import { releaseWithoutDefects } from "../core/etcd/defects";
 import { recommendedRelease } from "../core/etcd/upgrades";
-import { compareVersions, formatVersion, parseVersion, type Version } from "../core/etcd/version";
 import type { GeneratedPart } from "./generatedParts";
 
 /**
@@ -9,9 +8,8 @@ import type { GeneratedPart } from "./generatedParts";
  */
 export const RECOMMENDED_RELEASES: readonly GeneratedPart[] = [
   releaseAfter("docs/operate/library.md", /etcdVersion: "/),
-  releaseAfter("docs/operate/networks-and-ssh.md", /RELEASE=v|\/etcd-v/),
-  releaseAfter("docs/operate/upgrade.md", /For a trial, use /),
-  releaseAfter("docs/operate/upgrade.md", /For 3\.5, use /, recommendedRelease(5)),
+  releaseAfter("docs/operate/upgrade.md", /The one for 3\.6 is /),
+  releaseAfter("docs/operate/upgrade.md", /The one for 3\.5 is /, recommendedRelease(5)),
   releaseAfter("docs/operate/upgrade.md", /etcd-on-gce:etcdVersion: /, recommendedRelease(6)),
   releaseAfter("docs/operate/selftest.md", /starts on etcd /, recommendedRelease(5)),
   releaseAfter("examples/own-program/index.ts", /"etcdVersion"\) \?\? "/),
@@ -21,7 +19,7 @@ export const RECOMMENDED_RELEASES: readonly GeneratedPart[] = [
 
 /** The places that name the release to use in production. */
 export const RELEASES_WITHOUT_DEFECTS: readonly GeneratedPart[] = [
-  releaseAfter("docs/operate/production.md", /Set `VERSION` to /, releaseWithoutDefects()),
+  releaseAfter("docs/operate/networks-and-ssh.md", /such as `VERSION=/, releaseWithoutDefects()),
   releaseAfter("docs/operate/upgrade.md", /For production, use /, releaseWithoutDefects()),
   releaseAfter("docs/operate/upgrade.md", /For 3\.5, that is /, releaseWithoutDefects(5)),
 ];
@@ -33,11 +31,4 @@ function releaseAfter(file: string, prefix: RegExp, release = recommendedRelease
     marks: new RegExp(String.raw`(?<=${prefix.source})3\.\d+\.\d+`, "g"),
     render: () => `${release}`,
   };
-}
-
-/** The first release, from the recommended one on, that has no known defect. The default is the minor of new clusters. */
-function releaseWithoutDefects(minor?: number): string {
-  const recommended = parseVersion(`${recommendedRelease(minor)}`) as Version;
-  const fixes = DEFECTS.flatMap(({ fixedIn }) => parseVersion(fixedIn[recommended.minor] ?? "") ?? []);
-  return formatVersion(fixes.reduce((a, b) => (compareVersions(a, b) < 0 ? b : a), recommended));
 }

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { httpRequest } from "../client/http/request";
+import { checksumIn, downloadChecksums } from "../client/http/releaseChecksums";
 import { OFFICIAL_DOWNLOAD_BASE_URL } from "../core/etcd/releases";
 import { refuseVersion } from "../core/etcd/upgrades";
 import { compareVersions, parseVersion, type Version } from "../core/etcd/version";
@@ -25,13 +25,13 @@ export async function run(
   if (command !== "add" || version === "" || more.length > 0) throw new Error(USAGE);
   const fix = refuseVersion(version);
   if (fix) throw new Error(`VERSION: got ${version}; ${fix}`);
-  const url = `${baseUrl.replace(/\/+$/, "")}/v${version}/SHA256SUMS`;
-  const sums = sumsIn(await download(url), version, url);
+  const checksums = await downloadChecksums(version, baseUrl);
+  const sums = { amd64: checksumIn(checksums, "amd64").sha256, arm64: checksumIn(checksums, "arm64").sha256 };
   const known = readSums(file);
   const before = known[version];
   if (before && (before.amd64 !== sums.amd64 || before.arm64 !== sums.arm64)) {
     throw new Error(
-      `${url} and core/etcd/checksums.json differ: a release never changes, so do not use it until you know why`,
+      `${checksums.url} and core/etcd/checksums.json differ: a release never changes, so do not use it until you know why`,
     );
   }
   writeFileSync(file, `${JSON.stringify(sorted({ ...known, [version]: sums }), undefined, 2)}\n`);
@@ -40,30 +40,6 @@ export async function run(
 
 function readSums(file: string): Sums {
   return JSON.parse(readFileSync(file, "utf8")) as Sums;
-}
-
-async function download(url: string): Promise<string> {
-  try {
-    const { ok, status, text } = await httpRequest(new URL(url), { limitMs: 30_000 });
-    if (ok) return text;
-    throw new Error(`HTTP status ${status}`);
-  } catch (error) {
-    throw new Error(`${url}: ${(error as Error).message}`);
-  }
-}
-
-/** @throws Error unless each tarball has exactly one line. */
-function sumsIn(text: string, version: string, url: string): Sums[string] {
-  const sumOf = (architecture: string) => {
-    const tarball = `etcd-v${version}-linux-${architecture}.tar.gz`;
-    const lines = text
-      .split(/\r?\n/)
-      .flatMap((line) => /^([0-9a-f]{64}) [ *](\S+)$/.exec(line)?.slice(1) ?? [])
-      .flatMap((word, index, words) => (words[index + 1] === tarball ? [word] : []));
-    if (lines.length !== 1) throw new Error(`${url}: ${lines.length} checksums of ${tarball}, not one`);
-    return lines[0] as string;
-  };
-  return { amd64: sumOf("amd64"), arm64: sumOf("arm64") };
 }
 
 function sorted(sums: Sums): Sums {

@@ -1,10 +1,15 @@
-import { DEFECTS, REMAINING_DEFECTS, SINGLE_MEMBER_OLDEST } from "../core/etcd/defects";
+import {
+  DEFECTS,
+  REMAINING_DEFECTS,
+  releaseWithoutDefects,
+  SINGLE_MEMBER_OLDEST,
+} from "../core/etcd/defects";
 import { MINORS, refuseVersion } from "../core/etcd/upgrades";
 import { parseVersion } from "../core/etcd/version";
 import { type GeneratedPart, htmlMarks } from "./generatedParts";
 
 /** The releases in tests/e2e/harness/releases.js, plus the one that the lab always has. */
-const BUILT = ["3.4.10", "3.5.33", "3.6.17", "3.7.3"];
+const BUILT = ["3.4.10", "3.5.33", "3.6.17", releaseWithoutDefects(), "3.7.3"];
 /** The release that `lab/bin/lab build etcd` takes from Debian 12. */
 const FROM_DEBIAN = "3.4.23";
 
@@ -22,7 +27,7 @@ function renderVersions(knownVersions: readonly string[]): string {
   const rows = Object.entries(MINORS).map(([minor, { oldest, problem, from, fixedUntil }]) => {
     const own = (version: string) => parseVersion(version)?.minor === Number(minor);
     const run = [
-      ...BUILT.filter(own).map((version) => `${version}, built from its Go module`),
+      ...[...new Set(BUILT)].filter(own).map((version) => `${version}, built from its Go module`),
       ...[FROM_DEBIAN].filter(own).map((version) => `${version}, Debian's build`),
     ];
     const known = knownVersions.filter((version) => own(version) && refuseVersion(version) === undefined);

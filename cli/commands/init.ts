@@ -6,7 +6,7 @@ import { projectId } from "../preflight/project";
 export const init = defineCommand({
   name: "init",
   summary: "prepare a Google Cloud project and a stack for the first `pulumi up`",
-  description: `Prepares a Google Cloud project and a stack for the first \`pulumi up\`: the APIs, a bucket for the state, a KMS key for its secrets, the stack, and its region and zones. The stack is dev unless you give --stack. A stack that you have already created in Pulumi Cloud, or with a passphrase, stays where it is.
+  description: `Prepares a Google Cloud project and a stack for the first \`pulumi up\`: the APIs, a bucket for the state, a KMS key for its secrets, the stack, its region and zones, and a release of etcd without known defects. The stack is dev unless you give --stack. A stack that you have already created in Pulumi Cloud, or with a passphrase, stays where it is.
 
 First it checks your tools, billing, permissions, quotas and organisation policies, and lists everything that it finds with its fix. A problem stops it, and a warning does not. Then it shows what is missing and asks once. It creates no VMs, and you can run it again.
 

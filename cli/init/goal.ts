@@ -1,10 +1,11 @@
 import { prefixed } from "../../core/etcd/topology";
-import type { Settings } from "../../core/settings";
+import { SETTINGS, type Settings } from "../../core/settings";
+import { applicableChecksum } from "../../core/settings/release";
 import { type RawSettings, requireValidSettings, STARTER_SETTINGS } from "../preflight/stackFile";
 import { type Backend, type BackendFlags, bucketBackend, USE_ANOTHER_STACK } from "./backend";
 import { type BackupFlags, type BackupGoal, backupGoalOf } from "./backupFlags";
 import { type GitHubFlags, type GitHubGoal, gitHubGoalOf } from "./github/goal";
-import type { LocalProject } from "./localProject";
+import { isSetInFile, type LocalProject } from "./localProject";
 import type { ListedStack } from "./stacks";
 
 /** What `init` is to set up, from its flags and the project's files. */
@@ -12,7 +13,12 @@ export interface Goal {
   readonly local: LocalProject;
   readonly project: string;
   readonly backend: Backend;
+  /** The checksum in these is a stand-in, because `init` may still have to download it. */
   readonly settings: Settings;
+  /** The same settings as a stack file has them, with the file's own checksum. */
+  readonly rawSettings: RawSettings;
+  /** Whether the stack's file leaves it to `init` to choose a new cluster's release, or to pin its checksum. */
+  readonly isReleaseOpen: boolean;
   /** The zones in the stack's file, unless they are those of another region. */
   readonly zones: readonly string[] | undefined;
   /** The region in the stack's file, if `--region` names another one. */
@@ -52,18 +58,23 @@ export function goalOf(local: LocalProject, flags: Flags, ownStack?: ListedStack
       : {}),
   };
   // The zones are chosen later, once Google has said which ones exist.
-  const settings = requireValidSettings({
+  const rawSettings = {
     ...local.settings,
     ...newSettings,
     region,
     zones: zones ?? [`${region}-b`],
-  });
+  };
+  const settings = requireValidSettings({ ...rawSettings, etcdSha256: "0".repeat(64) });
+  const isReleaseOpen = leavesReleaseOpen(local, settings);
+  if (!isReleaseOpen) requireValidSettings(rawSettings);
   const backend = ownStack ?? bucketBackend(local, flags, settings.region);
   return {
     local,
     project,
     backend,
     settings,
+    rawSettings,
+    isReleaseOpen,
     zones: zones ? settings.zones : undefined,
     formerRegion: inFile === undefined || inFile === region ? undefined : String(inFile),
     newSettings,
@@ -71,4 +82,14 @@ export function goalOf(local: LocalProject, flags: Flags, ownStack?: ListedStack
     github: gitHubGoalOf(local, flags, backend),
     backups: backupGoalOf(flags, settings.region, "bucket" in backend ? backend.bucket : undefined),
   };
+}
+
+/** A checksum, a mirror and a backup each tie the stack to the release in its file. So may a value that `init` cannot read. */
+function leavesReleaseOpen(local: LocalProject, { etcdVersion, architecture }: Settings): boolean {
+  const checksum = String(SETTINGS.etcdSha256.read(local.settings.etcdSha256 ?? ""));
+  return (
+    applicableChecksum(checksum, etcdVersion, architecture) === "" &&
+    !["etcdDownloadBaseUrl", "restoreFrom"].some((name) => isSetInFile(local, name)) &&
+    !["etcdVersion", "etcdSha256"].some((name) => local.encryptedSettings.includes(name))
+  );
 }

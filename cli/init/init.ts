@@ -7,6 +7,7 @@ import { errorIn } from "../gcloud";
 import { GH_ENV } from "../gh";
 import { problemsIn, renderCheckResults } from "../preflight/checkResult";
 import { type DisabledApi, disabledApiIn } from "../preflight/googleErrors";
+import type { RawSettings } from "../preflight/stackFile";
 import { PULUMI_ENV } from "../pulumi";
 import { retry } from "../retry";
 import { confirm, err, printReport, progress } from "../terminal";
@@ -138,7 +139,10 @@ function nextSteps(goal: Goal, found: Inventory): string {
   const { stack, dir, readsStackFile } = local;
   const { region, osLoginServiceAccount: account } = settings;
   const { backupBucket } = newSettings;
+  const { etcdVersion, etcdSha256 }: RawSettings = hasResources ? {} : newSettings;
   const args = Object.entries({
+    etcdVersion,
+    etcdSha256,
     region,
     zones,
     sshReach: "iap",
@@ -147,8 +151,10 @@ function nextSteps(goal: Goal, found: Inventory): string {
   })
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}: ${JSON.stringify(value)}`);
-  // If the program does not read the stack's file, its release is not known here. `verify` finds it in the state.
-  const advice = readsStackFile && releaseAdvice(settings.etcdVersion, settings.controllerCount);
+  // The release of a deployed program that does not read the stack's file is not known here. `verify` finds it in the state.
+  const advice =
+    (readsStackFile || !hasResources) &&
+    releaseAdvice(String(etcdVersion ?? settings.etcdVersion), settings.controllerCount);
   const notes = [
     results.some(({ status }) => status === "warning") && "Read the warnings above before you go on.",
     !readsStackFile && `Give EtcdCluster these arguments in your program: ${args.join(", ")}`,

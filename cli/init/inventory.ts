@@ -13,6 +13,7 @@ import { inspectBackups } from "./backups";
 import { inspectGitHub } from "./github/github";
 import type { Goal } from "./goal";
 import { inspectOsLogin } from "./osLogin";
+import { inspectRelease } from "./release";
 import { stackActions } from "./stackActions";
 import { inspectBucket, type StateBucket } from "./stateBucket";
 import { inspectKey, KMS_API } from "./stateKey";
@@ -62,13 +63,14 @@ export async function takeInventory(goal: Goal): Promise<Inventory> {
     );
 
   const vmAccount = await inspectVmAccount(goal, hasResources, hasApi(IAM_API));
-  const [capacity, github, backups, listing] = await Promise.all([
+  const [capacity, release, github, backups, listing] = await Promise.all([
     inspectCapacity(goal, hasResources, hasApi(COMPUTE_API)),
+    inspectRelease(goal, hasResources),
     goal.github && inspectGitHub(goal.github, { settings, projectNumber, hasApi, vmAccount }),
     inspectBackups(goal, login, hasResources, vmAccount),
     inspectBackupListing(goal, login, hasApi(IAM_API)),
   ]);
-  const parts: Part[] = [state, key ?? {}, osLogin, vmAccount, github ?? {}, backups, listing];
+  const parts: Part[] = [release, state, key ?? {}, osLogin, vmAccount, github ?? {}, backups, listing];
   const newSettings: RawSettings = Object.assign({}, goal.newSettings, ...parts.map((part) => part.settings));
   const zones = capacity.zones ?? goal.zones;
   const actions = [

@@ -161,6 +161,13 @@ export function releaseAdvice(release: string, members: number): string | undefi
   );
 }
 
+/** The first release, from the recommended one on, that has no known defect. The default is the minor of new clusters. */
+export function releaseWithoutDefects(minor?: number): string {
+  const recommended = parseVersion(`${recommendedRelease(minor)}`) as Version;
+  const defects = DEFECTS.filter((defect) => hasDefect(recommended, defect));
+  return formatVersion(firstReleaseWithout(defects, recommended) ?? recommended);
+}
+
 function firstReleaseWithout(defects: readonly Defect[], { minor }: Version): Version | undefined {
   return defects
     .flatMap(({ fixedIn }) => parseVersion(fixedIn[minor] ?? "") ?? [])

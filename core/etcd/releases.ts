@@ -48,7 +48,12 @@ export function releaseOf(settings: Settings): Release {
 
 /** The tarball of a release below `baseUrl`, in the layout of etcd's official downloads. */
 export function releaseUrl(baseUrl: string, version: string, architecture: Architecture): string {
-  return `${baseUrl.replace(/\/+$/, "")}/v${version}/etcd-v${version}-linux-${architecture}.tar.gz`;
+  return `${baseUrl.replace(/\/+$/, "")}/v${version}/${tarballName(version, architecture)}`;
+}
+
+/** The file name of an official release. */
+export function tarballName(version: string, architecture: Architecture): string {
+  return `etcd-v${version}-linux-${architecture}.tar.gz`;
 }
 
 /** Whether releases come from Cloud Storage, which the controllers read with their service account. */

@@ -9,7 +9,7 @@ import { isTooLarge, MAX_CHARACTERS, type Setting } from "./kinds";
 import { seriesOf } from "./machineSeries";
 import { MACHINES, PLACEMENT } from "./machines";
 import { NOT_SHOWN, Problems } from "./problems";
-import { RELEASE, requiredDiskGb } from "./release";
+import { applicableChecksum, RELEASE, requiredDiskGb } from "./release";
 import { closestNames } from "./suggest";
 
 export { SettingsError } from "./problems";
@@ -81,10 +81,15 @@ export function resolveSettings(
   problems = new Problems(),
   pending: readonly string[] = [],
 ): ParsedSettings {
-  const values = valuesOf(args, problems);
+  const given = valuesOf(args, problems);
+  const architecture = seriesOf(given.machineType)?.architecture ?? "amd64";
+  const values = {
+    ...given,
+    etcdSha256: applicableChecksum(given.etcdSha256, given.etcdVersion, architecture),
+  };
   const settings: Settings = {
     ...values,
-    architecture: seriesOf(values.machineType)?.architecture ?? "amd64",
+    architecture,
     bastion: Object.keys(values.bastion).length === 0 ? undefined : (values.bastion as BastionSetting),
   };
   for (const [name, value] of Object.entries(values)) {

@@ -1,4 +1,11 @@
-import { hasValidCredentials, isInBucket, knownSha256, OFFICIAL_DOWNLOAD_BASE_URL } from "../etcd/releases";
+import {
+  type Architecture,
+  hasValidCredentials,
+  isInBucket,
+  knownSha256,
+  OFFICIAL_DOWNLOAD_BASE_URL,
+  tarballName,
+} from "../etcd/releases";
 import { recommendedRelease, refuseVersion, supportedMinorsText } from "../etcd/upgrades";
 import { parseVersion } from "../etcd/version";
 import type { Settings } from ".";
@@ -8,12 +15,14 @@ import { type Loss, nothing } from "./losses";
 import { BYTES } from "./units";
 
 const GIB = 1024 ** 3;
+/** A line of a release's `SHA256SUMS` for one of its Linux tarballs, with the hash and the file's name as groups. */
+const OFFICIAL_LINE = /^([0-9a-f]{64}) [ *]?(etcd-v\d+\.\d+\.\d+-linux-[a-z0-9]+\.tar\.gz)$/;
 
 /** The etcd release and its options. */
 export const RELEASE = {
   etcdVersion: text({
     default: "3.4.10",
-    description: `etcd version, as MAJOR.MINOR.PATCH of ${supportedMinorsText()}. The default comes from Kubernetes The Hard Way and has known vulnerabilities. Use ${recommendedRelease()} for a trial, and the newest patch release for production. Upgrade an existing cluster from 3.4 to ${recommendedRelease(5)} first.`,
+    description: `etcd version, as MAJOR.MINOR.PATCH of ${supportedMinorsText()}. The default comes from Kubernetes The Hard Way and has known vulnerabilities. For a new cluster, use the release that \`init\` chooses, or a later patch release. Upgrade an existing cluster from 3.4 to ${recommendedRelease(5)} first.`,
     effect: "upgrade",
     takesAway: lostMinorVersion,
     // etcd's Git tags have a leading `v`.
@@ -31,11 +40,10 @@ export const RELEASE = {
   etcdSha256: text({
     default: "",
     description:
-      "SHA-256 checksum of the release tarball. Needed only for a version that the program has no checksum for, or for your own build.",
+      "SHA-256 checksum of the release tarball, or the tarball's whole line of `SHA256SUMS`. Needed only for a version that the program has no checksum for, or for your own build. A line that names the official tarball of another version or architecture counts as not set.",
     effect: "build",
     takesAway: nothing,
-    // Also accept a whole line of `sha256sum` output.
-    normalize: (sum) => lowerCase(sum).replace(/^sha256:\s*|(?<=^[0-9a-f]{64}) .*$/g, ""),
+    normalize: normalizeChecksum,
     pattern: [/^([0-9a-f]{64})?$/, "write the tarball's sha256 as 64 lower-case hex digits"],
   }),
   quotaBackendBytes: integer({
@@ -69,6 +77,22 @@ export function requiredDiskGb(quotaBackendBytes: number, copies: number): numbe
   return Math.ceil((copies * quotaBackendBytes) / GIB) + 1;
 }
 
+/** Accepts a whole line of `sha256sum` output. The name of an official tarball is kept for {@link applicableChecksum}. */
+function normalizeChecksum(value: string): string {
+  const sum = lowerCase(value);
+  return OFFICIAL_LINE.test(sum) ? sum : sum.replace(/^sha256:\s*|(?<=^[0-9a-f]{64}) .*$/g, "");
+}
+
+/**
+ * Returns the hash in `etcdSha256`, or an empty string if its line names the official tarball of another version or
+ * architecture. Otherwise the line that `init` pins would make the VMs refuse every later release.
+ */
+export function applicableChecksum(etcdSha256: string, version: string, architecture: Architecture): string {
+  const [, hash, file] = OFFICIAL_LINE.exec(etcdSha256) ?? [];
+  if (!hash) return etcdSha256;
+  return file === tarballName(version, architecture) ? hash : "";
+}
+
 function checkDownloadUrl(url: string, report: ReportProblem): void {
   // Everything before the last @ may be a password, which an error must not show.
   const shown = url.replace(/^.*@/s, "…@");
@@ -89,8 +113,9 @@ function checkVersion(etcdVersion: string, report: ReportProblem, all: Settings)
   const fix = refuseVersion(etcdVersion);
   if (fix) report(etcdVersion, fix);
   else if (all.etcdSha256 === "" && knownSha256(etcdVersion, all.architecture) === undefined) {
+    const tarball = tarballName(etcdVersion, all.architecture);
     const add = `run 'npm run releases -- add ${etcdVersion}' and commit its changes`;
-    report(etcdVersion, `its checksum is not known; ${add}, or set etcdSha256`);
+    report(etcdVersion, `its checksum is not known; ${add}, or set etcdSha256 to the checksum of ${tarball}`);
   }
 }
 

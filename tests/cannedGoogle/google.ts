@@ -8,6 +8,7 @@ import { KMS_ROUTES } from "./apis/kms";
 import { PROJECT_ROUTES } from "./apis/projects";
 import { STORAGE_ROUTES } from "./apis/storage";
 import { Cloud, type Json, Refusal } from "./cloud";
+import { EtcdReleases } from "./etcdReleases";
 
 const ROUTES = [
   ...PROJECT_ROUTES,
@@ -22,11 +23,14 @@ const READS = /^GET |:(get|test|encrypt)\w*$|\/testIamPermissions$/;
 export class CannedGoogle extends Cloud {
   /** Requests that have no canned answer. The product might report them as `not checked`, so a test must look here. */
   readonly unanswered: string[] = [];
+  /** The only other site that the proxy reaches. */
+  readonly etcdReleases = new EtcdReleases();
   private readonly server = createServer(async (request, response) => {
     const [status, type, text] = await this.respond(request);
     response.writeHead(status, { "Content-Type": type }).end(text);
   }).on("connect", (request, socket) => {
-    // This server is also gcloud's proxy, so that no request can leave the machine.
+    // This server is also the proxy of gcloud and the tool, so that no request can leave the machine.
+    if (this.etcdReleases.accept(request.url, socket)) return;
     this.unanswered.push(`CONNECT ${request.url}`);
     socket.end("HTTP/1.1 403 Forbidden\r\n\r\n");
   });

@@ -9,6 +9,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
+import tls from "node:tls";
 import { runInThisContext } from "node:vm";
 import execa from "execa";
 import { parse, stringify } from "yaml";
@@ -17,6 +18,7 @@ import { shellQuote } from "../../core/controller/shell";
 import { captureOutput } from "../captureOutput";
 import { SHIPPED_STACKS } from "../stacks";
 import type { Json } from "./cloud";
+import { releasesKeyPair } from "./etcdReleases";
 import type { CannedGoogle } from "./google";
 import { type Ended, type Invocation, installPrograms } from "./programs";
 import { quickGcloud } from "./quickGcloud";
@@ -51,6 +53,7 @@ export class Laptop {
     const [cache, tomorrow] = [join(this.gcloudDir, "gce"), new Date(Date.now() + 86_400_000)];
     writeFileSync(cache, "False");
     utimesSync(cache, tomorrow, tomorrow);
+    writeFileSync(join(this.home, "releases.pem"), releasesKeyPair().cert);
     for (const file of FORK) copyFileSync(file, join(this.fork, basename(file)));
     writeFileSync(join(bin, "npx"), `#!/bin/sh\nshift 2\nexec node ${shellQuote(ROOT)}/cli/bin.js "$@"\n`, {
       mode: 0o755,
@@ -145,6 +148,7 @@ export class Laptop {
       http_proxy: url,
       https_proxy: url,
       no_proxy: "127.0.0.1",
+      NODE_EXTRA_CA_CERTS: join(this.home, "releases.pem"),
     };
   }
 }
@@ -156,12 +160,16 @@ const inheritedEnv: NodeJS.ProcessEnv = runInThisContext("process.env");
 async function runTool({ args, cwd, env }: Invocation): Promise<Ended> {
   const ownEnv = process.env;
   const ownPath = inheritedEnv.PATH;
+  const { createSecureContext } = tls;
+  // Node.js reads NODE_EXTRA_CA_CERTS only when it starts.
+  tls.createSecureContext = (options) => createSecureContext({ ...options, ca: releasesKeyPair().cert });
   process.env = env;
   inheritedEnv.PATH = env.PATH;
   try {
     const { result: exitCode, ...output } = await captureOutput(() => main([...args.slice(2), "--cwd", cwd]));
     return { ...output, exitCode };
   } finally {
+    tls.createSecureContext = createSecureContext;
     process.env = ownEnv;
     inheritedEnv.PATH = ownPath;
   }

@@ -11,7 +11,8 @@ export async function initQuestion(): Promise<string> {
     google.grant(google.addProject(PROJECT).name, memberOf(YOU), "roles/owner");
     laptop.logIn(YOU);
     const [checks, actions] = (await laptop.must(`${INIT} --region us-west1`)).split("\n\n");
-    return `${checks}\n\n${actions}`;
+    // The canned checksum is made up, so the manual must not show it.
+    return `${checks}\n\n${actions}`.replace(/(etcdVersion=\S+).*/, "$1 …");
   } finally {
     laptop.stop();
     google.stop();

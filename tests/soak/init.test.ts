@@ -2,13 +2,12 @@ import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync
 import { join } from "node:path";
 import execa from "execa";
 import { parse } from "yaml";
-import { mirrorSums } from "../../lab/commands/shared/mirrorSums";
 import { readToolchain } from "../../lab/commands/shared/toolchain";
 import { memberOf } from "../cannedGoogle/cloud";
 import { shortcuts } from "../cannedGoogle/shortcuts";
 import { INIT, PROJECT, World, YOU } from "../cannedGoogle/world";
 import { Lab } from "../e2e/harness/lab";
-import { RECOMMENDED } from "../e2e/harness/recommended";
+import { CHOSEN_BY_INIT } from "../e2e/harness/recommended";
 import { expectExit, onLaptop, ROOT } from "./harness/laptop";
 
 // Tests `etcd-on-gce init` with the real Pulumi. logins.test.ts tests it with the real gcloud.
@@ -51,23 +50,19 @@ esac
 exec pulumi "\${@/#--secrets-provider=gcpkms:*/--secrets-provider=passphrase}"`);
   google.grant(world.addProject("etcd-lab").name, memberOf(YOU), "roles/owner");
   laptop.logIn(YOU);
+  // The lab has its own build of etcd, so the controllers accept it only if init has pinned that build's checksum.
+  google.etcdReleases.checksumsOf = (version) =>
+    readFileSync(join(readToolchain().mirrorDir, `v${version}/SHA256SUMS`), "utf8");
   await laptop.must(`${INIT} --project etcd-lab --region europe-west1`);
   expect(laptop.read("Pulumi.dev.yaml")).toContain("europe-west1-b,europe-west1-c,europe-west1-d");
+  expect(laptop.stackFile.config["etcd-on-gce:etcdVersion"]).toBe(CHOSEN_BY_INIT);
   expect(existsSync(inHome("state/.pulumi/stacks/etcd-on-gce/dev.json.gz"))).toBe(true);
 
   const sources = ["components", "client", "core", "remote", "package.json", "tsconfig.json"];
   await execa("cp", ["-R", ...sources, laptop.fork], { cwd: ROOT });
   symlinkSync(join(ROOT, "node_modules"), join(laptop.fork, "node_modules"));
   const { config } = parse(readFileSync(join(ROOT, "Pulumi.lab.yaml"), "utf8"));
-  const labOnly = {
-    ...config,
-    "gcp:zone": undefined,
-    "etcd-on-gce:etcdSha256": mirrorSums().get(RECOMMENDED),
-  };
-  laptop.editStackFile(
-    {},
-    { config: { ...labOnly, ...laptop.stackFile.config, "etcd-on-gce:etcdVersion": RECOMMENDED } },
-  );
+  laptop.editStackFile({}, { config: { ...config, "gcp:zone": undefined, ...laptop.stackFile.config } });
 
   const lab = new Lab();
   lab.secrets.watch(inHome("state"));

@@ -3,13 +3,13 @@ import { Cluster, controllers, zoneOf } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { bootAsProduction, prepareLikeInit } from "../e2e/harness/production";
 import { commentOnChange, commentOnPreview } from "../e2e/harness/pullRequest";
-import { PREVIOUS_MINOR, RECOMMENDED } from "../e2e/harness/recommended";
+import { CHOSEN_BY_INIT, PREVIOUS_MINOR } from "../e2e/harness/recommended";
 import { mustType } from "../e2e/harness/typePage";
 import { expectNothingLost, RATE_OF_A_MATRIX, startClients } from "../e2e/harness/watched";
 import type { Workload } from "../e2e/harness/workload";
 import { manualBlock } from "../manual/blocks";
 
-// The shipped production stack goes through the manual's planned changes while clients write to it.
+// The production stack, as `init` prepares it, goes through the manual's planned changes while clients write to it.
 
 jest.setTimeout(1_800_000);
 
@@ -134,7 +134,7 @@ test("reboot restarts every controller that needs it", async () => {
 
 test.each([
   [PREVIOUS_MINOR, secondLook("downgrades etcd")],
-  [RECOMMENDED, "✅ **Safe"],
+  [CHOSEN_BY_INIT, "✅ **Safe"],
 ])("the cluster moves to etcd %s", async (etcdVersion, firstLine) => {
   await deploy({ etcdVersion }, firstLine);
   expect(await cluster.versions(HOSTS)).toEqual(HOSTS.map(() => etcdVersion));

@@ -1,7 +1,8 @@
 import { Backups } from "../e2e/harness/backups";
+import { Cluster } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { bootAsProduction, prepareLikeInit } from "../e2e/harness/production";
-import { RECOMMENDED } from "../e2e/harness/recommended";
+import { CHOSEN_BY_INIT } from "../e2e/harness/recommended";
 import { mustType } from "../e2e/harness/typePage";
 import { manualBlock } from "../manual/blocks";
 
@@ -10,9 +11,7 @@ import { manualBlock } from "../manual/blocks";
 
 const ZONE = "zones/us-west1-a";
 const NODE = "control-plane-0";
-const VALUES = { VERSION: RECOMMENDED, API_SERVERS: "10.240.0.32/28", SCRAPER: "10.240.0.101/32", NODE };
-/** The lab has its own build of etcd, whose checksum is already set as etcdSha256. */
-const SKIP_RELEASES = "npm() { :; }\n";
+const VALUES = { API_SERVERS: "10.240.0.32/28", SCRAPER: "10.240.0.101/32", NODE };
 
 const lab = new Lab();
 const backups = new Backups(lab);
@@ -42,12 +41,12 @@ async function createNode(networkIP: string): Promise<string> {
 }
 
 test("the first up has all the settings, and makes a backup", async () => {
-  await type(SKIP_RELEASES, manualBlock("choose-release"));
   await type(manualBlock("allow-clients"));
   const output = await type(manualBlock("create-prod"));
   expect(output).toContain("✓ Safe");
   expect(output).not.toMatch(/warning: .*backup/);
   expect(backups.objects()).not.toEqual([]);
+  expect(await new Cluster(lab).versions(["controller-0"])).toEqual([CHOSEN_BY_INIT]);
   expect((await lab.outputs()).metricsTargets).toHaveLength(3);
 });
 

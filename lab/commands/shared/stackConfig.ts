@@ -74,7 +74,8 @@ export function setMirrorChecksum(config: StackConfig, defaultVersion: string): 
   const settings = scalarSettings(config.file);
   const version = String(SETTINGS.etcdVersion.read(settings.get(VERSION_KEY) ?? defaultVersion));
   const sums = mirrorSums();
-  const current = settings.get(SUM_KEY);
+  // The setting may be a whole line of SHA256SUMS, as `init` writes it.
+  const current = settings.get(SUM_KEY)?.split(" ")[0];
   if (current && ![...sums.values()].includes(current)) return;
   const sum = sums.get(version);
   if (!sum) {

@@ -1,10 +1,12 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, parseDocument } from "yaml";
+import { tarballName } from "../../../core/etcd/releases";
 import { SHIPPED_STACKS } from "../../stacks";
 import type { Backups } from "./backups";
 import { CLIENTS_MAY_REACH } from "./cluster";
 import type { Lab } from "./lab";
+import { CHOSEN_BY_INIT } from "./recommended";
 import { sumOf } from "./releasedProgram";
 
 /**
@@ -32,5 +34,9 @@ export async function prepareLikeInit(lab: Lab): Promise<void> {
     accountId: "etcd-controller",
     serviceAccount: {},
   });
-  await lab.set({ serviceAccountEmail: (account as { email: string }).email });
+  await lab.set({
+    serviceAccountEmail: (account as { email: string }).email,
+    etcdVersion: CHOSEN_BY_INIT,
+    etcdSha256: `${sumOf(CHOSEN_BY_INIT).etcdSha256}  ${tarballName(CHOSEN_BY_INIT, "amd64")}`,
+  });
 }

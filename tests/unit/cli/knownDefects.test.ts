@@ -1,4 +1,4 @@
-import { defectsOf, releaseAdvice } from "../../../core/etcd/defects";
+import { defectsOf, releaseAdvice, releaseWithoutDefects } from "../../../core/etcd/defects";
 import { recommendedRelease } from "../../../core/etcd/upgrades";
 import { parseVersion, type Version } from "../../../core/etcd/version";
 import { INIT, World } from "../../cannedGoogle/world";
@@ -23,15 +23,13 @@ describe("init", () => {
     world.logIn(["roles/owner"]);
   });
 
-  test("names the fixed release, and the stack is still ready", async () => {
-    world.laptop.editStackFile({ etcdVersion: "3.6.17" });
+  test("names the fixed release if it may not choose it, and the stack is still ready", async () => {
+    world.laptop.editStackFile({
+      etcdVersion: "3.6.17",
+      etcdDownloadBaseUrl: "https://mirror.example.com/etcd",
+    });
     const output = await world.laptop.must(INIT);
     expect(output.split("The stack dev is ready.")[1]).toMatch(ADVICE);
-  });
-
-  test("names the defects of the release that it chooses for a stack without a file", async () => {
-    const output = await world.laptop.must(`${INIT} --stack new`);
-    expect(/^Note: (.*)/m.exec(output)?.[1]).toBe(releaseAdvice(`${recommendedRelease()}`, 3));
   });
 
   test("says nothing of a release without known defects", async () => {
@@ -69,6 +67,10 @@ test.each([
     `to ${fixed}, and add its checksum with \`npm run releases -- add ${fixed}\``,
   );
   expect(defectsOf(parseVersion(fixed) as Version, 3)).toEqual([]);
+});
+
+test("a new cluster gets the first release without a known defect", () => {
+  expect([releaseWithoutDefects(), releaseWithoutDefects(5)]).toEqual(["3.6.18", "3.5.37"]);
 });
 
 test("the advice for 3.4 is an upgrade to the next minor version, and not a patch release", () => {

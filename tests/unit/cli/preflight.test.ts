@@ -1,7 +1,7 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { useOwnAccount } from "../../../cli/selftest/isolation";
-import { recommendedRelease } from "../../../core/etcd/upgrades";
+import { releaseWithoutDefects } from "../../../core/etcd/defects";
 import { memberOf } from "../../cannedGoogle/cloud";
 import { PULUMI_CLOUD } from "../../cannedGoogle/quickPulumi";
 import { ADMIN, INIT, PROJECT, World, YOU } from "../../cannedGoogle/world";
@@ -184,7 +184,9 @@ describe("as an Owner", () => {
   test("a stack without settings starts on the release for new clusters", async () => {
     world.laptop.editStackFile({}, { config: {} });
     await ready();
-    expect(world.laptop.stackFile.config).toMatchObject({ "etcd-on-gce:etcdVersion": recommendedRelease() });
+    expect(world.laptop.stackFile.config).toMatchObject({
+      "etcd-on-gce:etcdVersion": releaseWithoutDefects(),
+    });
   });
 
   test("settings without the project's prefix are not overwritten", async () => {

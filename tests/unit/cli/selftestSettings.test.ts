@@ -74,6 +74,12 @@ describe("the releases", () => {
     [{ etcdVersion: "3.6.17" }, {}, [OF_35, ""], ["3.6.17", ""]],
     [{ etcdVersion: "v3.6.14" }, {}, [OF_35, ""], ["3.6.14", ""]],
     [{ etcdVersion: "3.6.9999", etcdSha256: OWN }, {}, [OF_35, ""], ["3.6.9999", OWN]],
+    [
+      { etcdVersion: "3.6.9999", etcdSha256: `${OWN}  etcd-v3.6.9999-linux-amd64.tar.gz` },
+      {},
+      [OF_35, ""],
+      ["3.6.9999", OWN],
+    ],
     [{ etcdVersion: "3.6.9999" }, { upgradeSha256: OTHER }, [OF_35, ""], ["3.6.9999", OTHER]],
     [{ etcdVersion: "3.6.17", etcdSha256: OWN }, { upgradeTo: "3.6.14" }, [OF_35, ""], ["3.6.14", ""]],
     [{ etcdVersion: "3.6.17", etcdSha256: OWN }, { upgradeTo: "3.7.1" }, ["3.6.17", OWN], ["3.7.1", ""]],

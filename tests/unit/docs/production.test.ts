@@ -1,14 +1,12 @@
-import { once } from "node:events";
-import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
+import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { inNamespace } from "../../../cli/preflight/stackFile";
-import checksums from "../../../core/etcd/checksums.json";
-import { run as runReleases } from "../../../scripts/releases";
+import { releaseWithoutDefects } from "../../../core/etcd/defects";
+import { knownSha256 } from "../../../core/etcd/releases";
 import { accountOf, Workplace } from "../../cannedGitHub/workplace";
 import { accountName, memberOf } from "../../cannedGoogle/cloud";
+import { checksumLine } from "../../cannedGoogle/etcdReleases";
 import { installPrograms, type Program } from "../../cannedGoogle/programs";
 import { YOU } from "../../cannedGoogle/world";
 import { BLOCKS, filledIn, manualBlock } from "../../manual/blocks";
@@ -28,16 +26,17 @@ const STEPS = BLOCKS.filter(
 const AFTER_FIRST_UP = STEPS.indexOf(manualBlock("create-prod")) + 1;
 
 const VALUES = {
-  VERSION: "3.6.9999",
   API_SERVERS: "10.240.0.32/28",
   SCRAPER: "10.240.0.101/32",
   GROUP: "oncall@example.com",
   BACKUP_PROJECT: "my-backup-project",
   BUCKET: "my-etcd-backups",
 };
+const RELEASE = releaseWithoutDefects();
 const SETTINGS = {
   ...shippedSettings("prod"),
-  etcdVersion: VALUES.VERSION,
+  etcdVersion: RELEASE,
+  etcdSha256: knownSha256(RELEASE, "amd64") ? undefined : checksumLine(RELEASE),
   backupBucket: VALUES.BUCKET,
   serviceAccountEmail: accountOf("controller"),
   apiServerSourceRanges: VALUES.API_SERVERS,
@@ -56,35 +55,19 @@ git commit --quiet --message "Finish the tutorial"
 git push --quiet --set-upstream origin main`;
 
 const world = new Workplace("quick");
-const mirror = createServer((_request, answer) =>
-  answer.end(
-    ["amd64", "arm64"]
-      .map((cpu) => `${"a".repeat(64)}  etcd-v${VALUES.VERSION}-linux-${cpu}.tar.gz\n`)
-      .join(""),
-  ),
-);
 let uninstallNpm: () => void;
 
-/** `npm run releases`, with a local mirror. The tool runs in this process, so its table gets the new checksums too. */
-const npm: Program = async ({ args, cwd }) => {
-  if (args[0] === "ci") return { stdout: "", stderr: "", exitCode: 0 };
-  expect(args.slice(0, 3)).toEqual(["run", "releases", "--"]);
-  const file = join(cwd, "checksums.json");
-  const url = `http://127.0.0.1:${(mirror.address() as AddressInfo).port}`;
-  const stdout = await runReleases([...args.slice(3), url], file);
-  Object.assign(checksums, JSON.parse(readFileSync(file, "utf8")));
-  return { stdout, stderr: "", exitCode: 0 };
+/** `npm ci` has nothing to install in this fork. */
+const npm: Program = ({ args }) => {
+  expect(args).toEqual(["ci"]);
+  return "";
 };
-
-beforeAll(() => once(mirror.listen(0, "127.0.0.1"), "listening"));
-afterAll(() => mirror.close());
 
 beforeEach(async () => {
   const { laptop, google } = world;
   world.logInToBoth();
   google.grant(world.addProject(VALUES.BACKUP_PROJECT).name, memberOf(YOU), "roles/owner");
   uninstallNpm = await installPrograms(join(laptop.home, "bin"), { npm });
-  writeFileSync(join(laptop.fork, "checksums.json"), "{}");
   await laptop.must([READER, manualBlock("first-init"), manualBlock("first-up"), CLONE].join(""));
 });
 afterEach(() => uninstallNpm());
@@ -114,9 +97,6 @@ test("prod has its final settings at the first up, and ends with backups, review
   await paste(STEPS.slice(AFTER_FIRST_UP));
   const pushed = await world.laptop.must("git -C ~/origin.git show production:Pulumi.prod.yaml");
   expect(settingsIn(pushed)).toEqual(SETTINGS);
-  expect(await world.laptop.must("git -C ~/origin.git show production:checksums.json")).toContain(
-    VALUES.VERSION,
-  );
   expect(rolesOf(controllers, bucket)).toEqual(["roles/storage.objectCreator"]);
   expect(rolesOf(memberOf(accountOf("verify")), bucket)).toEqual(["roles/storage.legacyBucketReader"]);
   expect([world.grants().length, world.exposedGrants()]).toEqual([3, []]);

@@ -83,6 +83,13 @@ describe("the checksum of the lab's etcd", () => {
     expect(checked(`config:\n  ${SUM}: ${"f".repeat(64)}\n`).get(SUM)).toBe("f".repeat(64));
   });
 
+  it("is kept as a whole line of SHA256SUMS, until the version changes", () => {
+    const line = `${SUMS.get("3.4.10")}  etcd-v3.4.10-linux-amd64.tar.gz`;
+    const file = `config:\n  ${SUM}: ${line}\n`;
+    expect(checked(file).get(SUM)).toBe(line);
+    expect(checked(`${file}  etcd-on-gce:etcdVersion: 3.5.33\n`).get(SUM)).toBe(SUMS.get("3.5.33"));
+  });
+
   it("fails with the command to run if the mirror lacks the version", () => {
     expect(() => checked("config:\n  etcd-on-gce:etcdVersion: 3.5.32\n")).toThrow(
       "lab/bin/lab build etcd 3.5.32",

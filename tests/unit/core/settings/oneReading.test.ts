@@ -12,7 +12,7 @@ const TYPED: readonly [setting: string, typed: string, clean: string][] = [
   ["etcdVersion", " V3.5.33\n", "3.5.33"],
   ["etcdSha256", SHA.toUpperCase(), SHA],
   ["etcdSha256", `sha256:${SHA}`, SHA],
-  ["etcdSha256", `${SHA}  etcd-v3.5.33-linux-amd64.tar.gz\n`, SHA],
+  ["etcdSha256", `${SHA}  etcd-v3.4.10-linux-amd64.tar.gz\n`, SHA],
   ["etcdSha256", `${SHA} *dist/etcd.tar.gz`, SHA],
   ["region", " US-WEST1 ", "us-west1"],
   ["machineType", "E2-Standard-2", "e2-standard-2"],

@@ -1,5 +1,6 @@
 import { recommendedRelease } from "../../../../core/etcd/upgrades";
 import { SETTINGS } from "../../../../core/settings";
+import { parseSettings } from "./parsed";
 import { problemsOf } from "./problemsOf";
 
 const SHA = "a".repeat(64);
@@ -42,7 +43,7 @@ test("the default is 3.4.10, and its description does not send an existing clust
 // These releases will never exist. A real one could be added to the table at any time.
 test.each(["3.4.9999", "3.5.9999", "3.6.9999", "3.7.9999"])("%s needs a checksum", (etcdVersion) => {
   expect(problemsOf({ etcdVersion })).toEqual([
-    `etcdVersion: got "${etcdVersion}"; its checksum is not known; run 'npm run releases -- add ${etcdVersion}' and commit its changes, or set etcdSha256`,
+    `etcdVersion: got "${etcdVersion}"; its checksum is not known; run 'npm run releases -- add ${etcdVersion}' and commit its changes, or set etcdSha256 to the checksum of etcd-v${etcdVersion}-linux-amd64.tar.gz`,
   ]);
   expect(problemsOf({ etcdVersion, etcdSha256: SHA })).toEqual([]);
 });
@@ -139,4 +140,34 @@ test.each([
 
 test("credentials in the mirror's URL are accepted", () => {
   expect(problemsOf({ etcdDownloadBaseUrl: "https://u:p%40ss@mirror/etcd" })).toEqual([]);
+});
+
+describe("a line of SHA256SUMS as etcdSha256", () => {
+  const ARM = {
+    machineType: "t2a-standard-2",
+    image: "projects/debian-cloud/global/images/family/debian-12-arm64",
+  };
+
+  test.each([
+    ["  etcd-v3.5.33-linux-amd64.tar.gz", {}, SHA],
+    ["  etcd-v3.5.33-linux-amd64.tar.gz", { etcdVersion: "v3.5.33" }, SHA],
+    ["  etcd-v3.5.33-linux-arm64.tar.gz", ARM, SHA],
+    ["  etcd-v3.5.32-linux-amd64.tar.gz", {}, ""],
+    [" *etcd-v3.5.32-linux-amd64.tar.gz", {}, ""],
+    ["  etcd-v3.5.33-linux-amd64.tar.gz", ARM, ""],
+    ["  etcd-v3.5.33-linux-s390x.tar.gz", {}, ""],
+    ["  etcd-v3.5.32-linux-amd64-fips.tar.gz", {}, SHA],
+    ["  dist/etcd-v3.5.32-linux-amd64.tar.gz", {}, SHA],
+    ["", {}, SHA],
+  ])("that ends in %j, for 3.5.33 with %j, gives %j", (name, others, expected) => {
+    const { settings } = parseSettings({ etcdVersion: "3.5.33", etcdSha256: SHA + name, ...others });
+    expect(settings.etcdSha256).toBe(expected);
+  });
+
+  test("is not taken for the checksum of another release that needs one", () => {
+    const etcdSha256 = `${SHA}  etcd-v3.6.9998-linux-amd64.tar.gz`;
+    expect(problemsOf({ etcdVersion: "3.6.9999", etcdSha256 })).toEqual([
+      expect.stringContaining("set etcdSha256 to the checksum of etcd-v3.6.9999-linux-amd64.tar.gz"),
+    ]);
+  });
 });
