@@ -48,3 +48,23 @@ export class Wait {
     return Math.round(this.clock.nowS() - this.startS);
   }
 }
+
+interface RetryPolicy extends WaitPolicy {
+  /** Completes "Waiting for". */
+  readonly what: string;
+  /** Which errors to retry. @default all */
+  readonly when?: (error: Error) => boolean;
+}
+
+/** Retries an operation while a change propagates in Google Cloud. @throws the last error. */
+export async function retry<T>(policy: RetryPolicy, run: () => Promise<T>): Promise<T> {
+  const { what, when = () => true, signal } = policy;
+  const wait = new Wait(policy);
+  for (;;) {
+    try {
+      return await run();
+    } catch (error) {
+      if (signal?.aborted || !when(error as Error) || !(await wait.pause(what))) throw error;
+    }
+  }
+}

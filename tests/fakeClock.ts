@@ -12,3 +12,6 @@ export class FakeClock implements Clock {
     this.elapsedS += seconds;
   }
 }
+
+/** With this export, the module can replace cli/clock.ts in `jest.mock`. */
+export const systemClock = new FakeClock();

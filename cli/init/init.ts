@@ -9,8 +9,8 @@ import { problemsIn, renderCheckResults } from "../preflight/checkResult";
 import { type DisabledApi, disabledApiIn } from "../preflight/googleErrors";
 import type { RawSettings } from "../preflight/stackFile";
 import { PULUMI_ENV } from "../pulumi";
-import { retry } from "../retry";
 import { confirm, err, printReport, progress } from "../terminal";
+import { retry } from "../wait";
 import type { Action } from "./action";
 import { findOwnStack } from "./backend";
 import { type Flags, type Goal, goalOf } from "./goal";
@@ -18,11 +18,7 @@ import { type Inventory, takeInventory } from "./inventory";
 import { readLocalProject } from "./localProject";
 import { stackName } from "./stackActions";
 
-const PROPAGATION = {
-  attempts: 20,
-  pauseMs: 15_000,
-  onWait: () => progress("  waiting for Google to apply the change"),
-};
+const PROPAGATION = { limitS: 300, pauseS: 15, what: "Google to apply the change" };
 
 interface InitOptions extends Flags {
   readonly stack?: string;

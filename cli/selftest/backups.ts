@@ -2,13 +2,13 @@ import { at, jsonOf } from "../../core/json";
 import { ownAccountId } from "../../core/plan/vmShape";
 import { bindingsIn, Policy } from "../iamPolicy";
 import { ACCOUNT_NOT_PROPAGATED } from "../preflight/googleErrors";
-import { retry } from "../retry";
+import { retry } from "../wait";
 import { CommandError } from "./runChild";
 import type { Scenario } from "./scenario";
 import type { Workspace } from "./workspace";
 
 /** Google says that an IAM change usually takes 2 minutes to propagate, and sometimes 7. */
-const IAM_PROPAGATION = { attempts: 15, pauseMs: 30_000 };
+const IAM_PROPAGATION = { limitS: 420, pauseS: 30, what: "an IAM change to propagate" };
 
 /** What the steps need from the workspace. */
 type Commands = Pick<Workspace, "gcloud" | "tool">;

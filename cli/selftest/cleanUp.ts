@@ -1,11 +1,11 @@
 import { at, jsonOf } from "../../core/json";
-import { retry } from "../retry";
+import { retry } from "../wait";
 import { buckets, findLeftovers, loginKeys } from "./leftovers";
 import type { Step } from "./steps";
 import type { Workspace } from "./workspace";
 
 /** Google refuses to delete what an interrupted step is still creating, and its lists lag behind deletions. */
-const SETTLING = { attempts: 3, pauseMs: 20_000 };
+const SETTLING = { limitS: 40, pauseS: 20, what: "Google to finish its pending operations" };
 
 /** The steps that delete what a run has created. They work after any failure, and can be run again. */
 export function cleanUpSteps(workspace: Workspace, signal: AbortSignal): Step[] {

@@ -13,7 +13,7 @@ import { quickGh } from "./quickGh";
 import { REPOSITORY } from "./state";
 
 // `init` pauses while a change propagates.
-jest.mock("node:timers/promises", () => ({ setTimeout: async () => undefined }));
+jest.mock("../../cli/clock", () => require("../fakeClock"));
 
 export type Stack = "dev" | "prod";
 export const projectOf = (stack: Stack): string => `my-${stack}-project`;

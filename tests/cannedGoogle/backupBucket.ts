@@ -5,7 +5,7 @@ import type { Gcloud } from "./laptop";
 import { INIT, PROJECT, World, YOU } from "./world";
 
 // `init` pauses while a new account propagates.
-jest.mock("node:timers/promises", () => ({ setTimeout: async () => undefined }));
+jest.mock("../../cli/clock", () => require("../fakeClock"));
 
 export const BACKUP_PROJECT = "my-backup-project";
 export const BUCKET = "buckets/my-etcd-backups";

@@ -11,7 +11,7 @@ import { verified } from "./verify/verified";
 // The tool's modules load before World does, which would replace this module too late.
 jest.mock("../../../client/runProgram", () => require("../../cannedGoogle/shortcuts").mockRunProgram());
 // `init` pauses while a change propagates.
-jest.mock("node:timers/promises", () => ({ setTimeout: async () => undefined }));
+jest.mock("../../../cli/clock", () => require("../../fakeClock"));
 
 const ADVICE = /etcd 3\.6\.17 has known defects: .*set etcdVersion to 3\.6\.18, .*#take-a-new-patch-release/;
 const WITHOUT_DEFECTS = "3.6.9999";

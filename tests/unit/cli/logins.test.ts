@@ -1,6 +1,6 @@
 import { testLogins } from "../../cannedGoogle/logins";
 
 // `init` pauses while a change propagates.
-jest.mock("node:timers/promises", () => ({ setTimeout: async () => undefined }));
+jest.mock("../../../cli/clock", () => require("../../fakeClock"));
 
 testLogins("quick");

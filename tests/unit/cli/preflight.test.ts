@@ -12,7 +12,7 @@ import { manualBlock } from "../../manual/blocks";
 // The tool's modules load before World does, which would replace this module too late.
 jest.mock("../../../client/runProgram", () => require("../../cannedGoogle/shortcuts").mockRunProgram());
 // `init` pauses while a change propagates.
-jest.mock("node:timers/promises", () => ({ setTimeout: async () => undefined }));
+jest.mock("../../../cli/clock", () => require("../../fakeClock"));
 
 const world = new World("quick");
 beforeEach(() => world.enableApis());

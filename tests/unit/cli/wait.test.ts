@@ -1,7 +1,8 @@
-import { Wait } from "../../../cli/wait";
-import { FakeClock } from "../../fakeClock";
+import { retry, Wait } from "../../../cli/wait";
+import { FakeClock, systemClock } from "../../fakeClock";
 import { capturedOutput, progressLines } from "./commands/fakeControllers";
 
+jest.mock("../../../cli/clock", () => require("../../fakeClock"));
 capturedOutput();
 
 /** When each attempt begins, in a wait of one minute that never succeeds. */
@@ -30,4 +31,12 @@ test.each([
 test("it says what it is waiting for at once, and again after 30 seconds", async () => {
   await attemptsOf(0);
   expect(progressLines()).toEqual(["Waiting for rain...", "Waiting for rain... (30 s)"]);
+});
+
+test("retry throws the last error when the time is up, and any other kind of error at once", async () => {
+  const policy = { limitS: 60, pauseS: 30, what: "rain", when: ({ message }: Error) => message !== "fatal" };
+  const failWith = (message: () => string) => retry(policy, () => Promise.reject(new Error(message())));
+  await expect(failWith(() => "fatal")).rejects.toThrow("fatal");
+  expect(systemClock.elapsedS).toBe(0);
+  await expect(failWith(() => `dry after ${systemClock.elapsedS} s`)).rejects.toThrow("dry after 60 s");
 });
