@@ -42,6 +42,7 @@ async function createNode(networkIP: string): Promise<string> {
 
 test("the first up has all the settings, and makes a backup", async () => {
   await type(manualBlock("allow-clients"));
+  await type(manualBlock("allow-scraper"));
   const output = await type(manualBlock("create-prod"));
   expect(output).toContain("✓ Safe");
   expect(output).not.toMatch(/warning: .*backup/);

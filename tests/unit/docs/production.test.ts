@@ -118,7 +118,31 @@ test("prod has its final settings at the first up, and ends with backups, review
   ]);
 });
 
-test("in a private repository on the Team plan, the same commands let only the nightly check into prod", async () => {
+test("on the Team plan, three runs of init and one branch, which edits no code, let the workflows deploy prod", async () => {
+  Object.assign(world.github, { visibility: "private", plan: "team" });
+  await paste(STEPS);
+  expect(STEPS.join("").match(/etcd-on-gce init |git push /g)).toEqual([
+    ...Array(3).fill("etcd-on-gce init "),
+    "git push ",
+  ]);
+  const changed = await world.laptop.must("git -C ~/origin.git diff --name-only main production");
+  expect(changed.match(/^(?!Pulumi\.(dev|prod)\.(yaml|env)$).+/gm)).toEqual([".github/CODEOWNERS"]);
+  expect([world.grants(), world.exposedGrants()]).toEqual([
+    ["verify attribute.ref/refs/heads/main", "up attribute.environment/prod"],
+    [],
+  ]);
+  expect(await world.audit("prod")).toMatchObject({ exitCode: 0, commands: [], problems: [] });
+});
+
+test("the scraper's block can be left out", async () => {
+  await paste(STEPS.slice(0, AFTER_FIRST_UP).filter((block) => block !== manualBlock("allow-scraper")));
+  expect(settingsIn(world.laptop.read("Pulumi.prod.yaml"))).toEqual({
+    ...SETTINGS,
+    metricsSourceRanges: undefined,
+  });
+});
+
+test("with prod taken out of two workflows, the same commands let only the nightly check into prod", async () => {
   Object.assign(world.github, { visibility: "private", plan: "team" });
   world.nameStacks({ preview: ["dev"] });
   await paste(STEPS);
