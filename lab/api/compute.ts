@@ -21,6 +21,7 @@ import { machineTypes } from "./machineTypes";
 import { networks, routers, subnetworks } from "./networks";
 import { mustBeReady, Operations } from "./operations";
 import { baseName } from "./paths";
+import { SerialPorts } from "./serialPort";
 import { snapshots } from "./snapshots";
 import { stopEventOf } from "./stopEvents";
 import { newResource, type Resource, withoutUnset } from "./store";
@@ -55,9 +56,11 @@ export interface Request {
 /** Compute Engine's REST API: the parts that the program and Google's provider use. */
 export class Compute {
   readonly operations: Operations;
+  private readonly serialPorts: SerialPorts;
 
   constructor(private readonly context: Context) {
     this.operations = new Operations(context, KINDS);
+    this.serialPorts = new SerialPorts(context);
   }
 
   async answer({ method, path, query, body: sent, isByHand }: Request): Promise<Resource> {
@@ -76,6 +79,8 @@ export class Compute {
     if (call === "GET one" && collection === "operations") return found(store.get(at.path), at.path);
     if (call === "GET action" && collection === "images" && name === "family")
       return familyImage(project, action ?? "", store);
+    if (call === "GET action" && collection === "instances" && action === "serialPort")
+      return this.serialPorts.output(found(store.get(at.path), at.path), at, query.port);
 
     const kind = KINDS[collection];
     if (kind && scope.startsWith(kind.scope)) {

@@ -57,6 +57,8 @@ export interface HostBackend {
   stop(name: string): Promise<void>;
   /** A hard reset: kills the host and starts it again. */
   reset(name: string): Promise<void>;
+  /** What the host has written to its console since it was last started. */
+  consoleOutput(name: string): string;
   /** Stops and removes a host, but keeps its disks. */
   destroy(name: string): Promise<void>;
   /** Applies the whole rule set to every given host, along with their external addresses. */

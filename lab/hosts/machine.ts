@@ -133,10 +133,15 @@ export class Machine {
     return leader !== undefined && SSH_LISTENER.test(readProcessFile(leader, "net/tcp"));
   }
 
+  /** What the host has written to its console since it was last started. */
+  consoleOutput(): string {
+    const file = join(this.dir, "console.log");
+    return existsSync(file) ? readFileSync(file, "utf8") : "";
+  }
+
   /** The last lines of the host's console, as a paragraph of an error message. */
   describeConsole(): string {
-    const file = join(this.dir, "console.log");
-    const text = existsSync(file) ? stripVTControlCharacters(readFileSync(file, "utf8")) : "";
+    const text = stripVTControlCharacters(this.consoleOutput());
     const lines = text.split(/[\r\n]+/).filter(Boolean);
     if (lines.length === 0) return "Its console is empty.";
     return ["The last lines of its console:", ...lines.slice(-CONSOLE_LINES)].join("\n    ");
@@ -177,7 +182,7 @@ export class Machine {
       ...binds,
     ];
     const enter = cgroups.map((file) => `echo $$ >'${file}'`).join(" && ");
-    const console = openSync(join(this.dir, "console.log"), "a", 0o600);
+    const console = openSync(join(this.dir, "console.log"), "w", 0o600);
     const child = spawn("/bin/sh", ["-c", `${enter} && exec "$@"`, "sh", ...nspawn], {
       stdio: ["ignore", console, console],
       detached: true,

@@ -92,6 +92,10 @@ export class NspawnBackend implements HostBackend {
     });
   }
 
+  consoleOutput(name: string): string {
+    return this.booting.has(name) ? "" : this.machine(name).consoleOutput();
+  }
+
   destroy(name: string): Promise<void> {
     return this.enqueue(name, () => this.machine(name).destroy());
   }

@@ -17,6 +17,19 @@ export interface Conditions {
   readonly constraints: readonly string[];
   /** How tunnels through the lab's `gcloud` behave. */
   readonly iap: IapConditions;
+  /** How the API reports the VMs' consoles. */
+  readonly console: ConsoleConditions;
+}
+
+interface ConsoleConditions {
+  /** Output appears only this long after a request could first have seen it. */
+  readonly lateMs?: number;
+  /** Simulates an image whose console is not the first serial port. */
+  readonly isEmpty?: boolean;
+  /** Simulates a caller without the permission. */
+  readonly isRefused?: boolean;
+  /** Text that follows each VM's output, such as a line that an outsider has made a daemon log. */
+  readonly followedBy?: string;
 }
 
 interface IapConditions {
@@ -29,7 +42,13 @@ interface IapConditions {
 export const CONDITIONS_URL = "/lab/v1/conditions";
 
 const PATH = "lab/conditions";
-const DEFAULTS: Conditions = { latency: "none", stockouts: [], constraints: [], iap: { startMs: 1_200 } };
+const DEFAULTS: Conditions = {
+  latency: "none",
+  stockouts: [],
+  constraints: [],
+  iap: { startMs: 1_200 },
+  console: {},
+};
 
 export function conditionsOf(store: Store): Conditions {
   return { ...DEFAULTS, ...store.get(PATH) };

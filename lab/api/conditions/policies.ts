@@ -4,7 +4,7 @@ import { selfLink, toPath } from "../paths";
 import type { Resource, Store } from "../store";
 import { conditionsOf } from "./conditions";
 
-/** A request that would change something. */
+/** A request that a policy can forbid. */
 export interface Request {
   readonly collection: string;
   readonly type: string;
@@ -41,6 +41,8 @@ const CHECKS: Readonly<Record<string, Check>> = {
       ? [`project ${PROJECT_NUMBER}. Add instance ${at.path} to the constraint to use external IP with it.`]
       : [];
   },
+  "compute.disableInstanceDataAccessApis": ({ type, at }) =>
+    type === "getSerialPortOutput" ? [`project ${at.project}.`] : [],
   "compute.vmCanIpForward": ({ collection, at, body }) =>
     collection === "instances" && body.canIpForward === true
       ? [`projects/${at.project}. Enabling IP forwarding is not allowed for ${at.path}.`]

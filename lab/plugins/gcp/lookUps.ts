@@ -84,6 +84,13 @@ const LOOK_UPS: Readonly<Record<string, LookUp>> = {
       diskEncryptionKeys: key ? [{ kmsKeySelfLink: (key as Props).kmsKeyName }] : [],
     }),
   ),
+  "compute/getInstanceSerialPort": {
+    args: ["instance", "port", "project", "zone"],
+    async answer({ compute }, { project, zone, instance, port }) {
+      const id = `projects/${project}/zones/${zone}/instances/${instance}/serialPort`;
+      return { id, contents: (await compute.get(id, { port: String(port) })).contents } as Props;
+    },
+  },
   "compute/getNetwork": {
     args: ["name", "project"],
     async answer({ compute }, { project, name }) {

@@ -22,6 +22,7 @@ export const TOKENS = {
     },
     lookUps: {
       "gcp:compute/getInstance:getInstance": "google_compute_instance",
+      "gcp:compute/getInstanceSerialPort:getInstanceSerialPort": "google_compute_instance_serial_port",
       "gcp:compute/getDisk:getDisk": "google_compute_disk",
       "gcp:compute/getNetwork:getNetwork": "google_compute_network",
       "gcp:compute/getSubnetwork:getSubnetwork": "google_compute_subnetwork",

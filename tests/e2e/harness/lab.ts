@@ -4,6 +4,7 @@ import { join, resolve } from "node:path";
 import execa from "execa";
 import { type Document, parseDocument } from "yaml";
 import { recovered } from "../../../cli/commands/recover";
+import type { Conditions } from "../../../lab/api/conditions/conditions";
 import { killEngines } from "../../../lab/commands/shared/engine";
 import { processesWith, procList, signal } from "../../../lab/commands/shared/processes";
 import { machinesWithCgroups, processesOf } from "../../../lab/hosts/cgroups";
@@ -296,9 +297,18 @@ export class Lab {
   }
 
   /** Configures how the lab's `gcloud` handles tunnels from now on. */
-  async setTunnels(iap: { startMs: number; isRefused?: boolean }): Promise<void> {
+  setTunnels(iap: { startMs: number; isRefused?: boolean }): Promise<void> {
+    return this.setConditions({ iap });
+  }
+
+  /** Configures how the lab's API reports the VMs' consoles from now on. */
+  setConsole(console: Conditions["console"]): Promise<void> {
+    return this.setConditions({ console });
+  }
+
+  private async setConditions(conditions: Partial<Conditions>): Promise<void> {
     const headers = ["-H", "Authorization: Bearer lab", "-H", "Content-Type: application/json"];
-    const change = ["-X", "PATCH", ...headers, "-d", JSON.stringify({ iap })];
+    const change = ["-X", "PATCH", ...headers, "-d", JSON.stringify(conditions)];
     await this.inNetwork(["curl", "-fsS", ...change, "http://127.0.0.1:8700/lab/v1/conditions"]);
   }
 
