@@ -13,7 +13,7 @@ export function clusterNeeds(projectId: string, settings: Settings): Need[] {
   const on = onProject(projectId);
   const { sshReach } = settings;
   const vms = [
-    ...named("compute.instances", "create delete get start stop"),
+    ...named("compute.instances", "create delete get getSerialPortOutput start stop"),
     ...named("compute.instances", "setLabels setMachineType setMetadata setServiceAccount setTags"),
     ...named("compute.disks", "create delete get setLabels use"),
     ...named("compute.addresses", "createInternal deleteInternal get setLabels useInternal"),

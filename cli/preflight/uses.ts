@@ -20,6 +20,11 @@ export function clusterUses(project: string, settings: Settings): Use[] {
       forbids: "SSH keys in a VM's metadata",
       fix: "set osLoginServiceAccount. `init --os-login` creates an account for it, and sets it: docs/operate/networks-and-ssh.md#os-login",
     },
+    {
+      constraint: "compute.disableInstanceDataAccessApis",
+      forbids: "reading a VM's console, without which a new VM cannot get its SSH host key",
+      fix: "ask for an exception for this project: docs/operate/networks-and-ssh.md#host-keys",
+    },
     settings.canIpForward && {
       constraint: "compute.vmCanIpForward",
       forbids: "IP forwarding",

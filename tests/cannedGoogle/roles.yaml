@@ -75,6 +75,7 @@ permissions:
   compute.instances.deleteAccessConfig: [owner, editor, compute.admin]
   compute.instances.detachDisk: [owner, editor, compute.admin]
   compute.instances.get: [owner, editor, viewer, compute.admin, compute.osAdminLogin, compute.viewer]
+  compute.instances.getSerialPortOutput: [owner, editor, viewer, compute.admin, compute.viewer]
   compute.instances.list:
     [owner, editor, viewer, compute.admin, compute.osAdminLogin, compute.securityAdmin, compute.viewer]
   compute.instances.osAdminLogin: [owner, editor, compute.admin, compute.osAdminLogin]

@@ -77,6 +77,13 @@ describe("as an Owner", () => {
     expect(await ready()).toMatch(/warning +Organisation policies: compute.vmCanIpForward/);
   });
 
+  test("a policy that hides the VMs' consoles is refused", async () => {
+    world.project.policies = {
+      "compute.disableInstanceDataAccessApis": { booleanPolicy: { enforced: true } },
+    };
+    expect(await refused()).toMatch(/compute.disableInstanceDataAccessApis forbids reading a VM's console/);
+  });
+
   test("a higher level of flow logs than the policy lists is refused too", async () => {
     world.project.policies = { "compute.requireVpcFlowLogs": allow("ESSENTIAL") };
     world.laptop.editStackFile({ subnetFlowLogs: "light" });

@@ -56,7 +56,7 @@ test("by Google's roles, each account has what permissions.md asks for, and only
 
   // Anyone who writes the state can run code in the next up, and a preview runs unreviewed code.
   const beyondReading = up.filter(
-    (name) => !/\.(get|list|getFromFamily|useToDecrypt|useReadOnly)$/.test(name),
+    (name) => !/\.(get|list|getFromFamily|getSerialPortOutput|useToDecrypt|useReadOnly)$/.test(name),
   );
   expect([allowed("preview", beyondReading), allowed("verify", beyondReading)]).toEqual([
     [],

@@ -89,10 +89,11 @@ function permissionOf(method: string, path: string): string {
   return `${api}.${collection}.${own[method as keyof typeof own]}`;
 }
 
-// The recordings do not include expanding a subnet or changing its flow logs.
+// The recordings do not include reading a VM's console, expanding a subnet or changing its flow logs.
 const called = new Set([
   ...recorded,
   ...sent,
+  "compute.instances.getSerialPortOutput",
   "compute.subnetworks.expandIpCidrRange",
   "compute.subnetworks.update",
 ]);
@@ -107,6 +108,6 @@ test("the page names what each recorded call needs, and nothing else", () => {
 test("a preview's permissions are a read-only subset of those", () => {
   for (const permission of permissionsIn(preview)) {
     expect(permissionsIn(up)).toContain(permission);
-    expect(permission).toMatch(/\.(get|list|getFromFamily|useToDecrypt)$/);
+    expect(permission).toMatch(/\.(get|list|getFromFamily|getSerialPortOutput|useToDecrypt)$/);
   }
 });
