@@ -91,7 +91,8 @@ export function recovered(exported: string): { state: string; urns: string[] } |
 /**
  * Gives a resource that has no outputs its inputs as outputs, until a refresh reads the real ones. Google's provider
  * knows nothing about secrets, so Pulumi encrypts a refreshed output only if the old one was a secret. With empty
- * outputs, a refresh would write a VM's private host key to the state in plaintext.
+ * outputs, a refresh would write a VM's private host key, which formats up to f8d4cd7d have in its metadata, to the
+ * state in plaintext.
  */
 function withOutputs(resource: Resource, project: unknown): Resource {
   const { inputs, outputs = {} } = resource;

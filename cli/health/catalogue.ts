@@ -145,7 +145,7 @@ const SHARED = {
   "vm-not-running": { row: SSH },
   "member-unreachable": { row: SSH, suspects: when("ssh-path", ...CLOUD_CHANGES), isNoAnswer: true },
   "login-refused": { row: SSH, ...NOT_IN_SPLIT },
-  "host-key-mismatch": { row: SSH },
+  "host-key-mismatch": { row: SSH, ...NOT_IN_SPLIT },
   "member-restarting": { row: MEMBER },
   "member-stopped": {
     row: MEMBER,

@@ -4,7 +4,7 @@ import type { FailureKind } from "../../client/errors";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { VM_NOT_IN_STATE_GUIDE } from "../clusterState";
 import { instanceCommand, type Machine } from "../members/machines";
-import { namesOf, type Reached, reached, type Surveyed } from "../members/survey";
+import { namesOf, type Reached, reached, type Surveyed, serving } from "../members/survey";
 import { IF_ACCESS_WORKS, ifMemberIsDown } from "../members/vmAdvice";
 import type { Evidence } from "./evidence";
 import type { Finding, Fix } from "./finding";
@@ -25,13 +25,7 @@ export function diagnoseSsh(member: Silent, machine: Machine | undefined, eviden
       command: pulumiCommand("up --refresh", target),
       deploys: true,
     };
-  if (member.kind === "host-key")
-    return {
-      id: "host-key-mismatch",
-      problem: `${name} did not present its pinned host key, so nothing was sent to it.`,
-      advice: "Another machine answers at its address, or its startup script has not yet installed the key.",
-      command: readConsole,
-    };
+  if (member.kind === "host-key") return diagnoseHostKey(member, machine, evidence);
   const finding = { id: "member-unreachable", problem: describeSilence(member, evidence) } as const;
   const fix = FIX_BY_KIND[member.kind];
   if (fix) return { ...finding, ...fix };
@@ -65,6 +59,33 @@ export function diagnoseSsh(member: Silent, machine: Machine | undefined, eviden
     ...finding,
     advice: `It may be starting, or hung. ${ifMemberIsDown(recreate)}`,
     command: readConsole,
+  };
+}
+
+/** An `up` installs the pinned key on a VM that it starts. Stopping the VM is offered only if that is harmless. */
+function diagnoseHostKey(
+  member: Silent,
+  machine: Machine | undefined,
+  { members, target }: Evidence,
+): Finding {
+  const { name } = member.controller;
+  const finding = {
+    id: "host-key-mismatch",
+    problem: `${name} did not present its pinned host key, so nothing was sent to it.`,
+  } as const;
+  const guide = "docs/operate/repairs.md#a-vm-has-lost-its-host-key";
+  const others = serving(members).filter(({ status }) => !status.lockHolder);
+  if (!machine || others.length === 0 || others.length < members.length - 1)
+    return {
+      ...finding,
+      advice: `Another machine answers at its address, a \`pulumi up\` has not installed the key yet, or the VM has lost it: ${guide}`,
+      command: machine && instanceCommand("get-serial-port-output", name, machine),
+    };
+  return {
+    ...finding,
+    advice: `If a \`pulumi up\` is running, wait for it. Otherwise stop the VM, and let Pulumi start it, which reinstalls the key and keeps the VM and its data: ${guide}`,
+    command: `${instanceCommand("stop", name, machine)} && ${pulumiCommand("up --refresh", target)}`,
+    deploys: true,
   };
 }
 

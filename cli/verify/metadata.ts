@@ -3,7 +3,8 @@ import { RESERVED_METADATA_KEYS } from "../../core/settings/vmAttributes";
 import { deploy, type Finding } from "../health/finding";
 
 /**
- * Compares a VM's metadata with Google's answer. Never prints a value: the startup script contains the private host key.
+ * Compares a VM's metadata with Google's answer. Never prints a value: someone may have put a secret there, and
+ * up to format f8d4cd7d the startup script contains the private host key.
  *
  * @param refresh the command line of `pulumi up --refresh`.
  */

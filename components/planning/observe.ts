@@ -3,6 +3,7 @@ import { getClientConfig } from "@pulumi/gcp/organizations";
 import * as pulumi from "@pulumi/pulumi";
 import { fingerprintOn } from "../../core/compatibility";
 import { loginUserOf } from "../../core/controller/login";
+import { HOST_KEY_METADATA } from "../../core/controller/startupScript";
 import { controllersOf, prefixed } from "../../core/etcd/topology";
 import { DISK_SOURCES } from "../../core/plan/dataDisks";
 import { GENERATION_LABEL, generationOfDisk } from "../../core/plan/generation";
@@ -160,6 +161,7 @@ export async function lookUpVm(
     subnet: lastSegment(nic?.subnetwork),
     externalIp: nic?.accessConfigs?.[0]?.natIp,
     loginUser: loginUserOf(vm.metadata),
+    hostKey: vm.metadata?.[HOST_KEY_METADATA],
   };
 }
 

@@ -8,6 +8,7 @@ import { Turn, waitingFor } from "../engine/turn";
 import type { ControllerVm } from "../resources/controllerVm";
 import type { MemberNode } from "../resources/memberNode";
 import type { Network } from "../resources/network";
+import { requireConsoleInPreview, requireConsoleInUp } from "./consoleCheck";
 import { DrivenCluster } from "./controllerSteps";
 import { liveDriver } from "./liveSteps";
 import { checkUnpredictedReplacement } from "./previewCheck";
@@ -90,11 +91,13 @@ export class Schedule {
     }));
     const parts = { settings, controllers, deployKey, network: network.ready, waits: this.waits };
     const connect = (plan: Plan) => new DrivenCluster(plan, liveDriver({ ...parts, plan }));
+    const checked = { settings, vms, deployKey, network: network.ready };
     if (pulumi.runtime.isDryRun()) {
       // A preview changes nothing, so it needs no order.
       for (const turn of this.turns.flatMap(Object.values)) turn.begin();
       this.confirmRestore(this.plan.then(({ backupToRestore }) => backupToRestore));
       void this.plan.then((plan) => checkUnpredictedReplacement(plan, vms, () => connect(plan)));
+      void this.plan.then((plan) => requireConsoleInPreview({ ...checked, plan }));
       return;
     }
     // A rejection is left unhandled on purpose: the SDK then fails the run, as it does for a resource.
@@ -102,6 +105,7 @@ export class Schedule {
       const cluster = connect(plan);
       this.cluster = cluster;
       const { backupToRestore, beganMs } = await admitRestore(plan, cluster);
+      await requireConsoleInUp({ ...checked, plan: { ...plan, backupToRestore } });
       this.restoreBeganMs = beganMs;
       this.confirmRestore(backupToRestore);
       await rollOut({ ...plan, backupToRestore }, cluster);

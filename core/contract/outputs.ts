@@ -69,7 +69,7 @@ export interface OtherOutputs {
   >;
   /** For the stack's own next `up`: each VM as Pulumi left it, to tell a manual change from a transform. */
   readonly appliedVms: Readonly<Record<string, { instanceId: string; project: string; hardware: string }>>;
-  /** For the stack's own next `up`: the data disk that each member was healthy on, and its last `bootstrap`. */
+  /** For the stack's own next `up`: the data disk and VM that each member was healthy on, and its last `bootstrap`. */
   readonly convergedMembers?:
     | Readonly<Record<string, { diskCreatedAt: string; bootstrapRun: string }>>
     | undefined;

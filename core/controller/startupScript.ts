@@ -1,32 +1,105 @@
+// How a VM gets the SSH host key that every connection pins, without a secret in its metadata: see
+// docs/adr/0001-pinned-host-keys.md.
+
+/** The metadata key with the public host key that the VM's startup script expects. */
+export const HOST_KEY_METADATA = "etcd-host-key";
+
+const ANNOUNCEMENT = "etcd-on-gce temporary host key: ";
+const ANNOUNCED_KEY = new RegExp(`^${ANNOUNCEMENT}(ssh-ed25519 [A-Za-z0-9+/]{68})$`);
+
 /**
- * Renders the script that a controller runs at every boot. It installs the SSH host key that every connection pins.
+ * What both scripts begin with. The lock keeps a boot from overwriting a key that is being installed.
  *
  * The key has its own path, because the guest agent regenerates the usual host keys on a new VM. sshd sends a keepalive
- * every 15 seconds, which lets a bastion tell a quiet phase from a dead VM. The script tries two unit names, because
- * sshd's is `ssh.service` on Debian and Ubuntu and `sshd.service` elsewhere.
- *
- * @param hostPrivateKey OpenSSH PEM, ED25519. The result is as secret as the key.
+ * every 15 seconds, which lets a bastion tell a quiet phase from a dead VM. Its unit is `ssh.service` on Debian and
+ * Ubuntu, and `sshd.service` elsewhere.
  */
-export function renderStartupScript(hostPrivateKey: string): string {
-  return `#!/bin/bash
-set -euo pipefail
+const PREAMBLE = `set -euo pipefail
 umask 077
 key=/etc/ssh/pinned_host_ed25519_key
-cat >"$key.new" <<'END_OF_KEY'
-${hostPrivateKey.trim()}
-END_OF_KEY
 conf=/etc/ssh/sshd_config.d/10-pinned-host-key.conf
-mkdir -p "$(dirname "$conf")"
-printf 'HostKey %s\\nClientAliveInterval 15\\n' "$key" >"$key.conf"
-if ! cmp -s "$key.new" "$key" || ! cmp -s "$key.conf" "$conf"; then
-  mv -f "$key.new" "$key"
-  install -m 0644 "$key.conf" "$conf"
+exec 9</etc/ssh/
+flock 9
+settings() { printf 'HostKey %s\\nClientAliveInterval 15\\n' "$key"; }
+restart_sshd() {
+  mkdir -p "$(dirname "$conf")"
+  settings >"$conf"
+  chmod 0644 "$conf"
+  sync "$key" "$conf" "$(dirname "$key")"
   # sshd may have given up by now: on a new VM it starts before the guest agent has made its usual keys.
   for unit in ssh.service sshd.service; do
     systemctl reset-failed "$unit" || true
     systemctl restart "$unit" && break
   done
+}`;
+
+/**
+ * Renders the script that a controller runs at every boot. A VM that lacks its pinned key makes a temporary one, and
+ * prints the public half on its console.
+ *
+ * @param hostKey the pinned public key, in authorized_keys format.
+ */
+export function renderStartupScript(hostKey: string): string {
+  return `#!/bin/bash
+${PREAMBLE}
+public_key() { ssh-keygen -y -f "$key" 2>/dev/null | cut -d ' ' -f 1,2; }
+if [[ $(public_key) == '${hostKey}' ]]; then
+  settings | cmp -s - "$conf" || restart_sshd
+  exit 0
 fi
-rm -f "$key.new" "$key.conf"
+rm -f "$key.new" "$key.new.pub"
+ssh-keygen -q -t ed25519 -N '' -C '' -f "$key.new"
+rm "$key.new.pub"
+mv -f "$key.new" "$key"
+restart_sshd
+temporary=$(public_key)
+flock -u 9
+${renderConsoleLine(`${ANNOUNCEMENT}$temporary`)}`;
+}
+
+/**
+ * Renders a script that prints a line on the console. It does so several times, because the kernel's messages can break
+ * a line.
+ *
+ * @param line the program's own text, in which the shell expands variables.
+ */
+export function renderConsoleLine(line: string): string {
+  return `for pause in 0 0.5 0.5; do
+  sleep "$pause"
+  printf '\\n%s\\n' "${line}" >>/dev/console
+done
 `;
+}
+
+/**
+ * Renders the script that replaces the temporary key with the pinned one.
+ *
+ * @param hostPrivateKey OpenSSH PEM, ED25519. The result is as secret as the key.
+ */
+export function renderKeyInstall(hostPrivateKey: string): string {
+  return `${PREAMBLE}
+cat >"$key.new" <<'END_OF_KEY'
+${hostPrivateKey.trim()}
+END_OF_KEY
+mv -f "$key.new" "$key"
+restart_sshd
+`;
+}
+
+/**
+ * Splits a console's output into its whole lines. The first is left out, because Google may have cut off its start.
+ *
+ * Only a whole line can be trusted. What daemons log reaches the console too, behind a prefix, and outsiders can
+ * influence it.
+ */
+export function consoleLines(output: string): string[] {
+  return output
+    .split("\n")
+    .slice(1)
+    .map((line) => line.trimEnd());
+}
+
+/** The temporary public key that a VM has printed last. */
+export function announcedKey(lines: readonly string[]): string | undefined {
+  return lines.map((line) => ANNOUNCED_KEY.exec(line)?.[1]).findLast(Boolean);
 }

@@ -2,7 +2,9 @@ import { type Controller, controllersOf } from "../etcd/topology";
 import type { Settings } from "../settings";
 import { isReplaced } from "./dataDisks";
 import { generationOf } from "./generation";
+import type { ConvergedMember } from "./lastRun";
 import { hasLocalSsds } from "./localSsd";
+import { keepsVm } from "./lookups";
 import type { Observed, ObservedController } from "./observed";
 import { driftOf } from "./vmDrift";
 import { declaredDisk, isFingerprintOf } from "./vmShape";
@@ -22,6 +24,8 @@ export interface ControllerPlan extends ObservedController {
   readonly isChanged: boolean;
   /** Applying that change stops or replaces the VM. */
   readonly expectsStop: boolean;
+  /** That stop is not sure to keep the VM. */
+  readonly mayReplaceVm?: boolean;
   /** The properties of its VM that were changed outside Pulumi. */
   readonly drift: readonly string[];
   /** The settings replace its data disk. */
@@ -30,6 +34,8 @@ export interface ControllerPlan extends ObservedController {
   readonly mayReplaceDisk: boolean;
   /** Its VM has been replaced since the last successful run, so its member may not have been started again. */
   readonly isUnfinished: boolean;
+  /** What the last successful run has recorded about its member. */
+  readonly converged?: ConvergedMember | undefined;
   /** The ID that its `bootstrap` had after the last successful run, if that run recorded it. */
   readonly lastBootstrapRun: string | undefined;
   /** The generation for its data disk's label. */
@@ -59,11 +65,13 @@ export function controllerPlans(observed: Observed, settings: Settings): Control
       isMember: isMember(observed, controller),
       isChanged: expectsStop || !isAsDeclared || (disk !== undefined && disk.sizeGb < declared.sizeGb),
       expectsStop,
+      mayReplaceVm: expectsStop && !keepsVm(observed, settings, controller),
       drift,
       generation: generationOf(observed),
       losesData,
       mayReplaceDisk: !disk || losesData,
       isUnfinished: vm !== undefined && applied !== undefined && vm.instanceId !== applied.instanceId,
+      converged: observed.last?.members[name],
       lastBootstrapRun: observed.last?.members[name]?.bootstrapRun,
     };
   });

@@ -51,7 +51,7 @@ export function missingImageWarning({ missingImage }: Observed, { image }: Setti
  * create the new one. Pulumi compares the settings with its state, or with Google after a refresh, so they must agree
  * with both the last run and Google.
  */
-function keepsVm(observed: Observed, settings: Settings, controller: Controller): boolean {
+export function keepsVm(observed: Observed, settings: Settings, controller: Controller): boolean {
   const { last, controllers } = observed;
   const { vm, disk } = controllers[controller.name] ?? {};
   if (!last || !vm?.image || hasLocalSsds(vm, observed, settings)) return false;

@@ -42,6 +42,8 @@ export interface ObservedVm {
   readonly externalIp: string | undefined;
   /** The user that the deploy key logs in as. */
   readonly loginUser: string;
+  /** The public host key that its startup script expects. Never connect with it: whoever can edit the VM can change it. */
+  readonly hostKey?: string | undefined;
 }
 
 /** The state of the cluster and its project at the start of a run. */

@@ -1,4 +1,5 @@
 import { OS_LOGIN_USER_KEY } from "../controller/login";
+import { HOST_KEY_METADATA } from "../controller/startupScript";
 import { controllerTags } from "../etcd/topology";
 import { FINGERPRINT_KEY, STACK_LABEL } from "../plan/vmShape";
 import type { Settings } from ".";
@@ -20,6 +21,7 @@ const LABEL_KEY_START = /^\p{L}/u;
 /** The metadata keys that the program sets, and the other names under which the guest agent reads two of them. */
 export const RESERVED_METADATA_KEYS: readonly string[] = [
   FINGERPRINT_KEY,
+  HOST_KEY_METADATA,
   OS_LOGIN_USER_KEY,
   "block-project-ssh-keys",
   "disable-https-mds-setup",

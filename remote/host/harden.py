@@ -26,7 +26,7 @@ SSHD_TEXT = (
 def put_metadata_unit() -> bool:
     """
     Writes the unit that closes the metadata server to pods and to every user but root, and returns whether it changed.
-    The startup script in the metadata contains the private SSH host key. The unit uses routing rules, which every image
+    The server hands out the token of the VM's service account. The unit uses routing rules, which every image
     supports. Without `protocol kernel`, systemd-networkd would delete them when it starts.
     """
     return put_file(

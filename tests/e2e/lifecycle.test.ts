@@ -7,6 +7,7 @@ import { testOutdatedState, testRefusedChanges } from "./cases/plan";
 import { Cluster, SEED_IDS } from "./harness/cluster";
 import { untilWell } from "./harness/faults";
 import { Lab } from "./harness/lab";
+import { expectNoKeyPublished } from "./harness/published";
 import { keyLines, leaks, ProcessWatch, privateKeyIn } from "./harness/secrets";
 
 /** The list as Kubernetes The Hard Way prints it. etcd computes the IDs from the peer URLs and the cluster token. */
@@ -132,7 +133,7 @@ test("etcd runs hardened, as its own user, with the flags from Kubernetes The Ha
   expect(exposure).toBeLessThanOrEqual(1.5);
 });
 
-test("only root can read the startup script, which contains the SSH host key", async () => {
+test("only root can reach the metadata server, which hands out the token of the VM's account", async () => {
   const ask = (user: string) =>
     lab.onHost(
       "controller-1",
@@ -338,6 +339,8 @@ describe("no private key", () => {
     expect(processArguments).toContain("/usr/local/lib/etcd-node converge");
     expect(leaks(lines, processArguments)).toEqual([]);
   });
+
+  test("is in any VM's metadata or on its console", () => expectNoKeyPublished(lab, CONTROLLERS));
 
   test("is in the lab's or any host's logs", async () => {
     const logs = [readFileSync(join(lab.dir, "daemon.log"), "utf8")];

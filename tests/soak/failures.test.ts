@@ -97,7 +97,7 @@ describe("a first up that fails", () => {
     const { status, output } = await lab.up();
     await lab.onHost("controller-1", "sh", "-c", `mv /root/kept ${key} && systemctl restart ssh`);
     expect(status).not.toBe(0);
-    expect(output).toContain("after 2 failed attempts: ssh: handshake failed: ssh: host key mismatch");
+    expect(output).toMatch(/controller-1: HOST_KEY_NOT_INSTALLED: .*No secret was sent to it/);
   });
 
   test("is finished by the next up, with the member IDs of Kubernetes The Hard Way", async () => {

@@ -65,9 +65,7 @@ test("the old host key is rejected as soon as the first command has run", async 
   // The VM still presents the stolen key, as the thief would.
   expect((await lab.run("ssh", "controller-1", "true")).output).toContain("Host key verification failed");
   const refused = await lab.upRefused({ sshDialErrorLimit: "2" });
-  expect(refused).toMatch(
-    /member-1-install.*after 2 failed attempts: ssh: handshake failed: ssh: host key mismatch/,
-  );
+  expect(refused).toMatch(/controller-1: HOST_KEY_NOT_INSTALLED: .*Reset the VM/s);
   await lab.unset("sshDialErrorLimit");
   await runBlock(lab, after.join("\n"));
   await lab.must("ssh", "controller-1", "true");

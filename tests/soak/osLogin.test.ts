@@ -63,7 +63,7 @@ describeWithOsLogin("OS Login", () => {
     expect(await lab.mustUp()).toMatch(/Resources:\n +\d+ unchanged(\n|$)/);
   });
 
-  test("sshd still serves only the pinned host key, and the login user cannot read the metadata that holds it", async () => {
+  test("sshd still serves only the pinned host key, and the login user cannot read the metadata", async () => {
     const hostKeys = (await lab.onHost("controller-0", "sshd", "-T")).match(/^hostkey .*/gm);
     expect(hostKeys).toEqual(["hostkey /etc/ssh/pinned_host_ed25519_key"]);
     const read =

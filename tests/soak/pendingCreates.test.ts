@@ -45,7 +45,7 @@ test("after a kill while the network is being created, up fails and recover adds
   expect(await lab.recover()).toContain("etcd-network");
 });
 
-test("after a kill while a VM is being created, recover adds it, and up keeps it and its host key secret", async () => {
+test("after a kill while a VM is being created, recover adds it, and up keeps it and gives it its host key", async () => {
   await killWhile("Instance controller-1", VM, "--refresh");
   expect(await lab.recover()).toContain("controller-1");
   const { id } = (await lab.api("GET", VM)) as { id: string };
@@ -57,7 +57,7 @@ test("after a kill while a VM is being created, recover adds it, and up keeps it
   expect(await lab.mustUp()).toMatch(/Resources:\n +\d+ unchanged(\n|$)/);
 });
 
-test("after a kill while a VM is being replaced, recover records the new VM, a refresh keeps its host key secret, and the rollout continues", async () => {
+test("after a kill while a VM is being replaced, recover records the new VM, and the rollout continues after a refresh", async () => {
   await lab.set({ image: "projects/ubuntu-os-cloud/global/images/family/ubuntu-2204-lts" });
   const first = "zones/us-west1-a/instances/controller-0";
   const { id } = (await lab.api("GET", first)) as { id: string };

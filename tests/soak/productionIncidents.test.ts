@@ -8,7 +8,6 @@ import { testMemberAddedAgain } from "./cases/addedAgain";
 import { testProtectedDestroy } from "./cases/destroy";
 import { testFailedGrowth } from "./cases/failedGrowth";
 import { testRestoreWithGrownBootDisk } from "./cases/protectedRestore";
-import { testRecoveredHostKey } from "./cases/recoveredHostKey";
 import { testRevertedUpdate } from "./cases/revertedUpdate";
 
 // An operator types the incident guide's steps for a VM that does not come back, on the production stack that we ship.
@@ -50,7 +49,6 @@ describe("a change that a stockout has stopped is reverted", () => testRevertedU
 describe("deletion protection", () => testProtectedDestroy(lab, backups));
 describe("a failed attempt to add members", () => testFailedGrowth(lab, backups));
 describe("a member was removed and added again by hand", () => testMemberAddedAgain(lab, backups));
-testRecoveredHostKey(lab);
 
 test("two VMs that do not boot are recreated, and keep a write that the third member lacks", async () => {
   const ids = await cluster.memberIds();

@@ -1,3 +1,4 @@
+import { zoneOf } from "./cluster";
 import type { Lab } from "./lab";
 
 /** A line that gives a variable a constant value, such as `CLUSTER=etcd`. */
@@ -36,6 +37,8 @@ export async function runBlock(lab: Lab, block: string): Promise<void> {
     if (program === "pulumi" && args[0] === "up") await lab.mustUp({}, ...args.slice(1));
     else if (program === "pulumi") await lab.must("pulumi", ...args);
     else if (line.startsWith("gcloud compute instances reset ")) await lab.must("reset", host);
+    else if (line.startsWith("gcloud compute instances stop "))
+      await lab.api("POST", `zones/${zoneOf(host)}/instances/${host}/stop`);
     else throw new Error(`the lab does not support this command: ${line}`);
   }
 }

@@ -6,6 +6,7 @@ import { Backups } from "./backups";
 import { Cluster, controllers } from "./cluster";
 import { Lab, UP } from "./lab";
 import { lastingParts } from "./lasting";
+import { expectNoKeyPublished } from "./published";
 import { commitOf, programOf, sumOf } from "./releasedProgram";
 
 export const HOSTS = controllers(3);
@@ -116,10 +117,13 @@ export class Takeover {
   }
 
   testUp(): void {
-    test("one up takes over the cluster without a restart or a replacement, and leaves nothing to change", async () => {
+    test("one up takes over the cluster without a restart, a replacement or a console, takes the keys out of the metadata, and leaves nothing to change", async () => {
       const before = await lastingParts(this.lab);
       expect(before.resources.length).toBeGreaterThan(30);
+      await this.lab.setConsole({ isRefused: true });
       this.upOutput = await this.lab.mustUp();
+      await this.lab.setConsole({});
+      await expectNoKeyPublished(this.lab, HOSTS);
       const resources = expect.arrayContaining(before.resources);
       expect(await lastingParts(this.lab)).toEqual({ ...before, resources });
       expect(await this.backups.valueOf(KEY)).toBe(LATER);

@@ -1,4 +1,5 @@
 import { EtcdCluster } from "../../../components/etcdCluster";
+import { HOST_KEY_METADATA } from "../../../core/controller/startupScript";
 import { controllersOf } from "../../../core/etcd/topology";
 import { declaredSettings } from "../../../core/plan/changes";
 import { declaredDisk, FINGERPRINT_KEY, vmFingerprint } from "../../../core/plan/vmShape";
@@ -22,6 +23,8 @@ export function marksOf(raw: Raw = {}): Record<string, string> {
   return Object.fromEntries(controllers.map((c) => [c.name, vmFingerprint(settings, c)]));
 }
 
+const hostKeyOf = (controller: string) => `ssh-ed25519 PUBLIC(${controller}-host-key)`;
+
 /** The outputs that an `up` with these settings leaves for the next one. */
 export function outputsOf(raw: Raw = {}): Record<string, unknown> {
   const { settings, controllers } = declaredBy(raw);
@@ -31,7 +34,12 @@ export function outputsOf(raw: Raw = {}): Record<string, unknown> {
     vmFingerprints: marksOf(raw),
     endpoints: controllers.map((c) => c.clientUrl),
     dataDisks: Object.fromEntries(controllers.map((c) => [c.name, declaredDisk(settings, c)])),
-    convergedMembers: Object.fromEntries(controllers.map((c) => [c.name, member])),
+    convergedMembers: Object.fromEntries(
+      controllers.map(({ name }) => [
+        name,
+        { ...member, instanceId: `id-of-${name}`, hostKey: hostKeyOf(name) },
+      ]),
+    ),
   };
 }
 
@@ -47,7 +55,7 @@ export function cloudOf(raw: Raw = {}, changed: Record<string, unknown> = {}): C
         currentStatus: "RUNNING",
         machineType: settings.machineType,
         deletionProtection: settings.deletionProtection,
-        metadata: { [FINGERPRINT_KEY]: marks[name] },
+        metadata: { [FINGERPRINT_KEY]: marks[name], [HOST_KEY_METADATA]: hostKeyOf(name) },
         networkInterfaces: [
           { accessConfigs: settings.sshReach === "external" ? [{ natIp: `live-${name}` }] : [] },
         ],

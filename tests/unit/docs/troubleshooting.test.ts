@@ -13,12 +13,17 @@ const codes = SOURCES.flatMap((file) =>
   ].map(([, code]) => code),
 );
 
+/** The program's own errors begin with their code, which may follow the controller's name. */
+const programCodes = FILES.filter((file) => /^components\/.*\.ts$/.test(file)).flatMap((file) =>
+  [...read(file).matchAll(/(?:`|\}: )([A-Z]{2,}(?:_[A-Z]+)+): /g)].map(([, code]) => code),
+);
+
 const codesIn = (page: string) =>
   [...read(page).matchAll(/^\| `([A-Z]+(?:_[A-Z]+)*)` \|/gm)].map(([, code]) => code).sort();
 
-test("error-codes.md has each code of the phases once, and no other", () => {
+test("error-codes.md has each code of the phases and the program once, and no other", () => {
   expect(codes.length).toBeGreaterThan(80);
-  expect(codesIn("docs/operate/error-codes.md")).toEqual([...new Set(codes)].sort());
+  expect(codesIn("docs/operate/error-codes.md")).toEqual([...new Set([...codes, ...programCodes])].sort());
 });
 
 test("each refusal and warning that troubleshooting.md names is one of the program's", () => {

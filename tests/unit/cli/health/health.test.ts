@@ -103,7 +103,15 @@ describe("one member that is down", () => {
     ["member-unreachable", gcloud("get-serial-port-output"), lost({})],
     ["member-unreachable", "gcloud compute instances list", failing("timeout")],
     ["login-refused", REFRESH, failing("key-refused")],
-    ["host-key-mismatch", gcloud("get-serial-port-output"), { ...failing("host-key"), machines: { 1: {} } }],
+    ["host-key-mismatch", `${gcloud("stop")} && ${REFRESH}`, { ...failing("host-key"), machines: { 1: {} } }],
+    [
+      "host-key-mismatch",
+      gcloud("get-serial-port-output"),
+      {
+        members: [{ lockHolder: "pulumi-up/controller-0/1" }, new ControllerError("host-key", ""), {}],
+        machines: { 1: {} },
+      },
+    ],
     ["member-stopped", LOG, { members: [{}, STOPPED, {}] }],
     ["member-unhealthy", LOG, { members: [{}, { state: "unhealthy" }, {}] }],
     ["member-isolated", LOG, { members: [{}, NO_QUORUM, {}] }],

@@ -55,6 +55,13 @@ test("a run that applies every phase records its own settings", async () => {
   );
 });
 
+test("a host key is recorded only once a phase has connected with it", async () => {
+  const skipped = { connection: { hostKey: "the replaced key" } };
+  expect(await recordedAfter({ "member-0-bootstrap": skipped }, LAST_OUTPUTS, LAST)).toMatchObject({
+    convergedMembers: { "controller-0": { hostKey: "the replaced key" } },
+  });
+});
+
 test.each(["member-0-bootstrap", "member-0-converge", "etcd-membership"])(
   "a run in which --target skips %s keeps the last run's record, so that the next run sees the change",
   async (skipped) => {

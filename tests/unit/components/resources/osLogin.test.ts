@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { endRun } from "../../../../components/engine/endRun";
 import { acceptedPlan } from "../../../../components/planning/acceptedPlan";
-import { waitForOsLogin } from "../../../../components/resources/osLoginCheck";
+import { waitForFirstLogin } from "../../../../components/resources/firstLogin";
 import { OS_LOGIN_USER_KEY } from "../../../../core/controller/login";
 import { parseSettings } from "../../core/settings/parsed";
 import { build, cloudOf, marksOf } from "../build";
@@ -11,7 +11,7 @@ jest.mock("../../../../components/engine/endRun", () => ({
   ...jest.requireActual("../../../../components/engine/endRun"),
   endRun: jest.fn(),
 }));
-jest.mock("../../../../components/resources/osLoginCheck");
+jest.mock("../../../../components/resources/firstLogin");
 
 const ACCOUNT = "etcd-ssh@p.iam.gserviceaccount.com";
 const ON = { osLoginServiceAccount: ACCOUNT };
@@ -67,7 +67,12 @@ test("the key goes to the account's profile before any VM turns OS Login on, and
       hostKey: `ssh-ed25519 PUBLIC(controller-${index}-host-key)`,
     });
   }
-  expect(waitForOsLogin).toHaveBeenCalledWith(expect.anything(), expect.anything(), "id-of-controller-2");
+  expect(waitForFirstLogin).toHaveBeenCalledWith(
+    expect.anything(),
+    expect.anything(),
+    "id-of-controller-2",
+    expect.anything(),
+  );
 });
 
 test("the program grants nothing on a VM account that it did not create", async () => {

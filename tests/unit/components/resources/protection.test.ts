@@ -5,8 +5,6 @@ import { CLOUD, type Cloud, type Graph, graphOf } from "../mocks";
 
 // tests/soak/cases/destroy.ts shows with the real engine that `destroy` keeps what a protected resource depends on.
 
-jest.mock("../../../../components/resources/osLoginCheck");
-
 const ON = { deletionProtection: "true" };
 const OFF = { deletionProtection: "false" };
 const BASTION = { host: "b.example", user: "ops", hostKey: `ssh-ed25519 ${"A".repeat(68)}` };

@@ -1,87 +1,124 @@
-import { execFileSync } from "node:child_process";
-import {
-  chmodSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { renderStartupScript } from "../../../../core/controller/startupScript";
+import {
+  announcedKey,
+  consoleLines,
+  renderKeyInstall,
+  renderStartupScript,
+} from "../../../../core/controller/startupScript";
 import { needs } from "../../../needs";
 
-const KEY = "-----BEGIN OPENSSH PRIVATE KEY-----\nAAAA+/=\n-----END OPENSSH PRIVATE KEY-----\n";
-const OTHER = KEY.replace("AAAA", "BBBB");
-
-needs("Linux").describe("run by bash at each boot", () => {
+needs("Linux", "ssh").describe("run by bash", () => {
+  const RESTARTED = "reset-failed ssh.service\nrestart ssh.service\n";
   let dir: string;
+  let pinned: string;
+  const path = (name: string) => join(dir, name);
+  const read = (name: string) => readFileSync(path(name), "utf8");
+  const KEY_FILE = "ssh/pinned_host_ed25519_key";
+  const CONF = "ssh/sshd_config.d/10-pinned-host-key.conf";
+  const publicKeyOf = (name: string) =>
+    execFileSync("ssh-keygen", ["-y", "-f", path(name)], { encoding: "utf8" }).trim();
+  const fake = (program: string, script: string) =>
+    writeFileSync(path(`bin/${program}`), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+
   beforeEach(() => {
     dir = mkdtempSync(join(tmpdir(), "startup-script-"));
-    mkdirSync(join(dir, "bin"));
-    mkdirSync(join(dir, "ssh"));
+    mkdirSync(path("bin"));
+    mkdirSync(path("ssh"));
     // reset-failed fails, as it does for a unit that systemd does not know yet.
-    writeFileSync(join(dir, "bin/systemctl"), `#!/bin/sh\necho "$@" >>${dir}/calls\n[ "$1" = restart ]\n`);
-    chmodSync(join(dir, "bin/systemctl"), 0o755);
+    fake("systemctl", `echo "$@" >>${dir}/calls\n[ "$1" = restart ]`);
+    fake("sleep", "");
+    execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "", "-f", path("pinned")]);
+    pinned = publicKeyOf("pinned");
   });
   afterEach(() => rmSync(dir, { recursive: true }));
 
-  function boot(key: string): string {
-    rmSync(join(dir, "calls"), { force: true });
-    writeFileSync(join(dir, "calls"), "");
-    const script = renderStartupScript(key).replaceAll("/etc/ssh/", `${dir}/ssh/`);
-    const env = { ...process.env, PATH: `${dir}/bin:${process.env.PATH}` };
-    const output = execFileSync("bash", ["-s"], { input: script, encoding: "utf8", env });
-    expect(output).toBe("");
-    return readFileSync(join(dir, "calls"), "utf8");
+  const inDir = (script: string) =>
+    script.replaceAll("/etc/ssh/", `${dir}/ssh/`).replaceAll("/dev/console", path("console"));
+  const env = () => ({ ...process.env, PATH: `${dir}/bin:${process.env.PATH}` });
+
+  /** Returns the calls of systemctl. */
+  function run(script: string): string {
+    for (const name of ["calls", "console"]) writeFileSync(path(name), "");
+    expect(execFileSync("bash", ["-s"], { input: inDir(script), encoding: "utf8", env: env() })).toBe("");
+    return read("calls");
   }
+  const boot = () => run(renderStartupScript(pinned));
+  const install = () => run(renderKeyInstall(read("pinned")));
+
+  test("the first boot offers a temporary key, and prints only its public half", () => {
+    expect(boot()).toBe(RESTARTED);
+    const lines = consoleLines(read("console"));
+    expect(announcedKey(lines)).toBe(publicKeyOf(KEY_FILE));
+    expect(new Set(lines.filter(Boolean)).size).toBe(1);
+    expect(publicKeyOf(KEY_FILE)).not.toBe(pinned);
+    expect(read(CONF)).toBe(`HostKey ${path(KEY_FILE)}\nClientAliveInterval 15\n`);
+  });
+
+  test("the pinned key replaces the temporary one, is readable only by root, and leaves no copy", () => {
+    boot();
+    expect(install()).toBe(RESTARTED);
+    expect(read(KEY_FILE)).toBe(read("pinned"));
+    expect([KEY_FILE, CONF].map((name) => statSync(path(name)).mode & 0o777)).toEqual([0o600, 0o644]);
+    expect(readdirSync(path("ssh")).sort()).toEqual(["pinned_host_ed25519_key", "sshd_config.d"]);
+  });
+
+  test("a boot with the pinned key restarts nothing and prints nothing", () => {
+    install();
+    expect([boot(), read("console"), read(KEY_FILE)]).toEqual(["", "", read("pinned")]);
+  });
+
+  test.each([
+    ["is missing", () => rmSync(path(CONF))],
+    ["lacks a line", () => writeFileSync(path(CONF), `HostKey ${path(KEY_FILE)}\n`)],
+  ])("a boot repairs a configuration that %s, and keeps the pinned key", (_, damage) => {
+    install();
+    damage();
+    expect([boot(), boot(), read(KEY_FILE)]).toEqual([RESTARTED, "", read("pinned")]);
+  });
+
+  test("a boot replaces a key that cannot be read, despite what an interrupted boot has left", () => {
+    for (const suffix of ["", ".new", ".new.pub"]) writeFileSync(path(KEY_FILE + suffix), "half a key");
+    boot();
+    expect(announcedKey(consoleLines(read("console")))).toBe(publicKeyOf(KEY_FILE));
+  });
+
+  test("an installation during a boot waits for it, so that the pinned key is not overwritten", async () => {
+    const keygen = execFileSync("sh", ["-c", "command -v ssh-keygen"], { encoding: "utf8" }).trim();
+    fake("ssh-keygen", `[ "$1" = -y ] || { echo generating; /bin/sleep 1; }\nexec ${keygen} "$@"`);
+    const booting = spawn("bash", ["-c", inDir(renderStartupScript(pinned))], { env: env() });
+    const booted = once(booting, "close");
+    await once(booting.stdout, "data");
+    install();
+    await booted;
+    expect(read(KEY_FILE)).toBe(read("pinned"));
+  });
+
   test("restarts sshd.service if there is no ssh.service", () => {
-    writeFileSync(
-      join(dir, "bin/systemctl"),
-      `#!/bin/sh\necho "$@" >>${dir}/calls\n[ "$*" = "restart sshd.service" ]\n`,
-    );
-    expect(boot(KEY)).toMatch(/restart ssh.service\nreset-failed sshd.service\nrestart sshd.service\n$/);
+    fake("systemctl", `echo "$@" >>${dir}/calls\n[ "$*" = "restart sshd.service" ]`);
+    expect(boot()).toMatch(/restart ssh.service\nreset-failed sshd.service\nrestart sshd.service\n$/);
+  });
+});
+
+describe("the key on a console", () => {
+  const key = (letter: string) => `ssh-ed25519 ${letter.repeat(68)}`;
+  const line = (letter: string) => `etcd-on-gce temporary host key: ${key(letter)}`;
+  const found = (output: string) => announcedKey(consoleLines(output));
+
+  test("is the last one that was printed", () => {
+    expect(found(`login: \r\n${line("A")}\r\n${line("B")}\r\nmore\r\n`)).toBe(key("B"));
   });
 
-  test("a configuration that lacks a line is recreated", () => {
-    boot(KEY);
-    writeFileSync(conf(), `HostKey ${keyFile()}\n`);
-    expect(boot(KEY)).toBe(RESTARTED);
-    expect(boot(KEY)).toBe("");
-  });
-
-  const RESTARTED = "reset-failed ssh.service\nrestart ssh.service\n";
-  const keyFile = () => join(dir, "ssh/pinned_host_ed25519_key");
-  const conf = () => join(dir, "ssh/sshd_config.d/10-pinned-host-key.conf");
-
-  test("the first boot installs the key, readable only by root, and restarts sshd", () => {
-    expect(boot(KEY)).toBe(RESTARTED);
-    expect(readFileSync(keyFile(), "utf8")).toBe(KEY);
-    expect((statSync(keyFile()).mode & 0o777).toString(8)).toBe("600");
-    expect(readFileSync(conf(), "utf8")).toBe(`HostKey ${keyFile()}\nClientAliveInterval 15\n`);
-    expect((statSync(conf()).mode & 0o777).toString(8)).toBe("644");
-    expect(readdirSync(join(dir, "ssh")).sort()).toEqual(["pinned_host_ed25519_key", "sshd_config.d"]);
-  });
-
-  test("a later boot with the same key restarts nothing and leaves no copy of the key", () => {
-    boot(KEY);
-    expect(boot(KEY)).toBe("");
-    expect(readdirSync(join(dir, "ssh")).sort()).toEqual(["pinned_host_ed25519_key", "sshd_config.d"]);
-  });
-
-  test("a changed key is installed and sshd restarted", () => {
-    boot(KEY);
-    expect(boot(OTHER)).toBe(RESTARTED);
-    expect(readFileSync(keyFile(), "utf8")).toBe(OTHER);
-  });
-
-  test("finishes an earlier run that was interrupted before it wrote the configuration", () => {
-    boot(KEY);
-    rmSync(conf());
-    expect(boot(KEY)).toBe(RESTARTED);
-    expect(readFileSync(conf(), "utf8")).toBe(`HostKey ${keyFile()}\nClientAliveInterval 15\n`);
+  test.each([
+    ["behind a prefix", `\nsshd[1]: Invalid user ${line("F")}\n`],
+    ["behind a carriage return", `\nsshd[1]: \r${line("F")}\n`],
+    ["behind an indent, as a log message's second line is", `\n    ${line("F")}\n`],
+    ["followed by other text", `\n${line("F")} from 192.0.2.1\n`],
+    ["at the start of the output, where its prefix may have been cut off", `${line("F")}\n`],
+  ])("is never one %s", (_, output) => {
+    expect(found(output)).toBeUndefined();
   });
 });

@@ -12,7 +12,7 @@ import {
   withVm,
 } from "./cases";
 
-const each = <K extends "status" | "expectsStop" | "drift" | "mayReplaceDisk">(
+const each = <K extends "status" | "expectsStop" | "mayReplaceVm" | "drift" | "mayReplaceDisk">(
   key: K,
   observed: Observed,
   raw: Raw = {},
@@ -40,6 +40,16 @@ test("after a failed first up, a founder that was never created is missing, beca
     { "controller-2": { vm: undefined, disk: undefined } },
   );
   expect(each("status", observed)).toEqual(["running", "running", "missing"]);
+});
+
+test("a VM may be replaced for a new boot disk, but not for a new machine type or without a change", () => {
+  const running = withVm(runningCluster(), 1, { image: settingsOf({}).image });
+  const second = (raw: Raw) => each("mayReplaceVm", running, raw)[1];
+  expect([{ bootDiskSizeGb: "30" }, { machineType: "e2-standard-4" }, {}].map(second)).toEqual([
+    true,
+    false,
+    false,
+  ]);
 });
 
 test("a stop is expected if the fingerprint differs, because of new settings or a failed run", () => {

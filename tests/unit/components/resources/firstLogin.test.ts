@@ -1,0 +1,211 @@
+import { getInstanceSerialPort } from "@pulumi/gcp/compute";
+import * as pulumi from "@pulumi/pulumi";
+import { ControllerError } from "../../../../client/errors";
+import { sshFailure } from "../../../../client/ssh/failure";
+import { runOnNode } from "../../../../client/ssh/runOnNode";
+import { lookUpVm } from "../../../../components/planning/observe";
+import type { ControllerVm, ControllerVmArgs } from "../../../../components/resources/controllerVm";
+import { waitForFirstLogin } from "../../../../components/resources/firstLogin";
+import type { ObservedVm } from "../../../../core/plan/observed";
+
+jest.mock("@pulumi/gcp/compute", () => ({ getInstanceSerialPort: jest.fn() }));
+jest.mock("../../../../components/engine/endRun", () => ({
+  endRun: (message: string) => Promise.reject(new Error(message)),
+}));
+jest.mock("../../../../components/planning/observe", () => ({ lookUpVm: jest.fn() }));
+jest.mock("../../../../client/ssh/runOnNode");
+jest.mock("node:timers/promises", () => ({
+  setTimeout: async (ms: number) => jest.setSystemTime(Date.now() + ms),
+}));
+
+const TEMPORARY = `ssh-ed25519 ${"T".repeat(68)}`;
+const ANNOUNCED = `booting\r\netcd-on-gce temporary host key: ${TEMPORARY}\r\n`;
+const VM = { instanceId: "1", loginUser: "sa_123", hostKey: "PINNED", isStopped: false } as ObservedVm;
+const RECORDED = { instanceId: "1", hostKey: "PINNED" };
+const ROOT = { status: 0, stdout: "", stderr: "" };
+const NO_SUDO = { status: 1, stdout: "", stderr: "sudo: a password is required\n" };
+const ssh = jest.mocked(runOnNode);
+const serialPort = jest.mocked(getInstanceSerialPort);
+
+beforeEach(() => {
+  jest.useFakeTimers({ doNotFake: ["nextTick", "setImmediate", "setTimeout"] });
+  jest.spyOn(pulumi.log, "info").mockResolvedValue();
+  jest.mocked(lookUpVm).mockResolvedValue(VM);
+  ssh.mockReset();
+  serialPort.mockReset();
+  presents("PINNED");
+  consoleShows("");
+});
+afterEach(() => jest.useRealTimers());
+
+function presents(hostKey: string, answer = ROOT): void {
+  ssh.mockImplementation(async ({ knownHosts }) => {
+    if (knownHosts !== `controller-0 ${hostKey}\n`) throw sshFailure("Host key verification failed.", {});
+    return answer;
+  });
+}
+
+function consoleShows(contents: string): void {
+  serialPort.mockResolvedValue({ contents } as never);
+}
+
+/** The host keys that verified the connections over which the private key was sent. */
+function secretSentTo(): string[] {
+  return ssh.mock.calls.flatMap(([{ knownHosts }, script]) =>
+    script.includes("SECRET") ? [knownHosts] : [],
+  );
+}
+
+/** Waits for the VM with ID 1, which was `before` when the run began. */
+function wait(before: Partial<ObservedVm> | undefined, plan: object = {}, osLogin?: object): Promise<void> {
+  const controller = { name: "controller-0", ip: "10.240.0.10", zone: "us-west1-a" };
+  const args = {
+    osLogin,
+    deployKey: { privateKeyOpenssh: "KEY" },
+    controller,
+    network: { ready: [] },
+    plan: { vm: before && { ...VM, ...before }, converged: RECORDED, expectsStop: false, ...plan },
+    sshDialErrorLimit: 1,
+  };
+  const vm = { hostKey: "PINNED", controller } as unknown as ControllerVm;
+  return waitForFirstLogin(vm, args as unknown as ControllerVmArgs, "1", pulumi.output("SECRET"));
+}
+
+describe("the host key", () => {
+  test.each([
+    ["that the last run has recorded", {}, {}],
+    [
+      "whose key is in its startup script, as up to format f8d4cd7d",
+      { hostKey: undefined },
+      { converged: {} },
+    ],
+    ["whose key this run replaces, and which has not been reset yet", { hostKey: "LEAKED" }, {}],
+  ])("is not checked on a running VM %s", async (_, before, plan) => {
+    await wait(before, plan);
+    expect([ssh.mock.calls, serialPort.mock.calls]).toEqual([[], []]);
+  });
+
+  test.each([
+    ["is new", undefined, {}],
+    ["was replaced", { instanceId: "0" }, {}],
+    ["was replaced by a run that failed", {}, { converged: { ...RECORDED, instanceId: "0" } }],
+    ["was created by a first run that failed", {}, { converged: undefined }],
+    ["was reset after its key had been replaced", {}, { converged: { ...RECORDED, hostKey: "LEAKED" } }],
+    ["is restarted by the run that replaces its key", { hostKey: "LEAKED" }, { expectsStop: true }],
+    ["was stopped", { isStopped: true }, {}],
+  ])("is sent to a VM that %s, verified by the key on its console", async (_, before, plan) => {
+    presents(TEMPORARY);
+    consoleShows(ANNOUNCED);
+    await wait(before, plan);
+    expect(secretSentTo()).toEqual([`controller-0 ${TEMPORARY}\n`]);
+  });
+
+  test("needs no console if the VM has it already", async () => {
+    await wait({}, { converged: undefined });
+    expect([ssh.mock.calls.length, serialPort.mock.calls, secretSentTo()]).toEqual([1, [], []]);
+  });
+
+  test("arrives although the console is not ready, rate-limited and late", async () => {
+    presents(TEMPORARY);
+    consoleShows(ANNOUNCED);
+    serialPort
+      .mockRejectedValueOnce(new Error("googleapi: Error 400: The resource is not ready, resourceNotReady"))
+      .mockRejectedValueOnce(new Error("googleapi: Error 403: Rate Limit Exceeded, rateLimitExceeded"))
+      .mockResolvedValueOnce({ contents: "booting\r\n" } as never);
+    await wait(undefined);
+    expect(secretSentTo()).toHaveLength(1);
+  });
+
+  test("a refused console ends the run at once", async () => {
+    presents(TEMPORARY);
+    serialPort.mockRejectedValue(new Error("googleapi: Error 403: Required 'x' permission, forbidden"));
+    await expect(wait(undefined)).rejects.toThrow(/CONSOLE_REFUSED: .*Required 'x'.*getSerialPortOutput/s);
+    expect(serialPort).toHaveBeenCalledTimes(1);
+  });
+
+  test("without a key on the console, the error says what was read, and nothing is sent", async () => {
+    presents(TEMPORARY);
+    consoleShows("\nbooting\n\u001b[2Jno script\n");
+    await expect(wait(undefined)).rejects.toThrow(/HOST_KEY_NOT_INSTALLED: .*the last is "\?\[2Jno script"/);
+    expect(secretSentTo()).toEqual([]);
+  });
+
+  test("a host with another key than its console shows is reported as such", async () => {
+    presents("OTHER");
+    consoleShows(ANNOUNCED);
+    await expect(wait(undefined)).rejects.toThrow(/HOST_KEY_NOT_INSTALLED: .*another machine may be/);
+  });
+
+  test("a VM that does not answer ends the run only if the run has created it", async () => {
+    ssh.mockRejectedValue(sshFailure("Connection timed out", {}));
+    await wait({ isStopped: true });
+    await expect(wait(undefined)).rejects.toThrow(/controller-0: VM_NOT_REACHED: .*Connection timed out/);
+  });
+
+  test("a machine without OpenSSH does not wait", async () => {
+    ssh.mockRejectedValue(new ControllerError("local", "ssh is not installed"));
+    await expect(wait(undefined)).rejects.toThrow("ssh is not installed");
+    expect(ssh).toHaveBeenCalledTimes(1);
+  });
+
+  test.each([undefined, { ...VM, isStopped: true }, { ...VM, hostKey: "LEAKED" }])(
+    "is not waited for on a VM that --target left out: %j",
+    async (vm) => {
+      jest.mocked(lookUpVm).mockResolvedValue(vm);
+      await wait(undefined);
+      expect(ssh).not.toHaveBeenCalled();
+    },
+  );
+});
+
+describe("with OS Login", () => {
+  const waitForLogin = (before: Partial<ObservedVm> | undefined, isProven = true) =>
+    wait(before, {}, { email: "ssh@p.iam.gserviceaccount.com", user: "sa_123", privateKey: "KEY", isProven });
+
+  test("a run without changes opens no SSH connection", async () => {
+    await waitForLogin({});
+    expect(ssh).not.toHaveBeenCalled();
+  });
+
+  test.each([
+    ["is new", undefined, true],
+    ["was replaced", { instanceId: "0" }, true],
+    ["had another user", { loginUser: "etcd-deploy" }, true],
+    ["was switched by a run that failed", {}, false],
+  ])("a VM that %s is checked, with its pinned host key", async (_, before, isProven) => {
+    await waitForLogin(before, isProven);
+    expect(ssh.mock.calls.map(([access]) => access)).toMatchObject([
+      { target: "sa_123@10.240.0.10", knownHosts: "controller-0 PINNED\n" },
+    ]);
+  });
+
+  test("a VM that --target has left with another user is not waited for", async () => {
+    jest.mocked(lookUpVm).mockResolvedValue({ ...VM, loginUser: "etcd-deploy" });
+    await waitForLogin(undefined);
+    expect(ssh).not.toHaveBeenCalled();
+  });
+
+  test("it retries while the guest agent sets up the login and then sudo", async () => {
+    ssh
+      .mockRejectedValueOnce(sshFailure("Permission denied (publickey).", {}))
+      .mockResolvedValueOnce(NO_SUDO);
+    await waitForLogin(undefined);
+    expect(ssh).toHaveBeenCalledTimes(3);
+  });
+
+  test.each(["PINNED", TEMPORARY])(
+    "a login without sudo to %s ends the run, naming the roles",
+    async (key) => {
+      presents(key, NO_SUDO);
+      consoleShows(ANNOUNCED);
+      await expect(waitForLogin(undefined)).rejects.toThrow(
+        /controller-0: OS_LOGIN_REFUSED: .*a password is required\n.* needs roles\/compute.osAdminLogin/,
+      );
+    },
+  );
+
+  test("a VM that does not answer is not blamed on the roles", async () => {
+    ssh.mockRejectedValue(sshFailure("Connection timed out", {}));
+    await expect(waitForLogin(undefined)).rejects.toThrow(/controller-0: VM_NOT_REACHED: .*timed out/);
+  });
+});
