@@ -94,9 +94,10 @@ describe("after a destroy that could not delete the network", () => {
   }
 
   test("up restores another backup if no data disk is left, even if its first attempt fails", async () => {
+    const newer = await backups.save("controller-1");
     await failedDestroy();
     expect(await lab.upRefused()).toContain("is left over from an earlier restore");
-    await lab.set({ restoreFrom: await backups.copy(backup, "after-destroy") });
+    await lab.set({ restoreFrom: newer });
     await backups.without(async () => {
       expect(await lab.upRefused()).toContain("Cloud Storage rejected the request for");
     });
