@@ -57,7 +57,7 @@ test("the first up from a workstation creates everything except the cluster, wit
     "zones[0]": "us-west1-a",
     "zones[1]": "us-west1-b",
   });
-  expect(output).toMatch(/after 1 failed attempts: dial tcp 10\.240\.0\.1\d:22: i\/o timeout/);
+  expect(output).toMatch(/controller-\d: VM_NOT_REACHED: it did not answer over SSH: .*timed out/);
   for (const { networkInterfaces, canIpForward, disks, serviceAccounts } of await vms()) {
     expect(networkInterfaces.flatMap(({ accessConfigs = [] }) => accessConfigs)).toEqual([]);
     expect(canIpForward).toBe(false);
