@@ -17,6 +17,7 @@ import { CONSOLE_GUIDE, type ConsoleReading, consoleRefusal, readConsole } from 
 
 const PAUSE_MS = 1_000;
 const ATTEMPT_LIMIT_MS = 90_000;
+const RESUME_LIMIT_S = 60;
 /** The failures that mean that the VM was reached but rejected the user. sshd hangs up on a user whom OS Login denies. */
 const REFUSED: readonly FailureKind[] = ["key-refused", "sudo-refused", "disconnected"];
 /** The failures that are caused by this machine, so that waiting for the VM cannot help. */
@@ -72,7 +73,7 @@ export async function waitForFirstLogin(
   for (let attempt = 1; ; attempt++) {
     const failure = await logInOrInstallKey(vm, access, keys);
     if (!failure) return;
-    if (failure.console?.isRefused || LOCAL.includes(failure.error.kind) || Date.now() >= deadline) {
+    if (isPermanent(failure) || Date.now() >= deadline) {
       // A run must be able to repair the rest of a cluster while one of its VMs hangs.
       if (!isNew && !needsOsLogin && !failure.console) return;
       return endRun(`${STOPPED_TITLE}\n${controller.name}: ${explain(failure, args, seen.loginUser)}`);
@@ -81,6 +82,41 @@ export async function waitForFirstLogin(
     if (attempt === 1) void pulumi.log.info(`waiting for its SSH host key${accepted}`, vm, undefined, true);
     await sleep(PAUSE_MS);
   }
+}
+
+/**
+ * Installs the pinned key on a running VM that an earlier run may have left with a temporary one. This has to come before
+ * the rollout, which assumes that a VM that does not answer is serving. It would hold that VM back until the other members
+ * have recovered, although they may need it for a quorum.
+ *
+ * A failure does not end the run, which may be about to replace the VM. {@link waitForFirstLogin} reports it later.
+ */
+export async function resumeKeyInstall(
+  vm: ControllerVm,
+  args: ControllerVmArgs,
+  hostPrivateKey: pulumi.Output<string>,
+): Promise<void> {
+  const { osLogin, deployKey, controller, network, sshDialErrorLimit } = args;
+  const plan = await args.plan;
+  const seen = plan.vm;
+  if (currentMocks() || !seen?.hostKey || seen.isStopped) return;
+  if (!mayLackHostKey(plan, seen.instanceId, seen.hostKey)) return;
+  const privateKey = osLogin?.privateKey ?? deployKey.privateKeyOpenssh;
+  const { value: keys } = await settled({ privateKey, hostKey: vm.hostKey, hostPrivateKey });
+  if (!keys?.privateKey || keys.hostKey !== seen.hostKey) return;
+
+  await settled(network.ready.map(({ urn }) => urn));
+  const access = (hostKey: string) => accessToVm(args, controller, seen, { ...keys, hostKey });
+  const deadline = Date.now() + Math.min(RESUME_LIMIT_S, sshDialErrorLimit * PER_DIAL_S) * 1000;
+  for (;;) {
+    const failure = await logInOrInstallKey(vm, access, keys);
+    if (!failure || isPermanent(failure) || Date.now() >= deadline) return;
+    await sleep(PAUSE_MS);
+  }
+}
+
+function isPermanent({ console, error }: Failure): boolean {
+  return console?.isRefused || LOCAL.includes(error.kind);
 }
 
 /** The pinned key is sent only over a connection that is verified with the key on the console, which Google vouches for. */

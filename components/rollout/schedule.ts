@@ -104,6 +104,7 @@ export class Schedule {
     void this.plan.then(async (plan) => {
       const cluster = connect(plan);
       this.cluster = cluster;
+      await Promise.all(vms.map((vm) => vm.resumeKeyInstall()));
       const { backupToRestore, beganMs } = await admitRestore(plan, cluster);
       await requireConsoleInUp({ ...checked, plan: { ...plan, backupToRestore } });
       this.restoreBeganMs = beganMs;

@@ -5,7 +5,7 @@ import { sshFailure } from "../../../../client/ssh/failure";
 import { runOnNode } from "../../../../client/ssh/runOnNode";
 import { lookUpVm } from "../../../../components/planning/observe";
 import type { ControllerVm, ControllerVmArgs } from "../../../../components/resources/controllerVm";
-import { waitForFirstLogin } from "../../../../components/resources/firstLogin";
+import { resumeKeyInstall, waitForFirstLogin } from "../../../../components/resources/firstLogin";
 import type { ObservedVm } from "../../../../core/plan/observed";
 
 jest.mock("@pulumi/gcp/compute", () => ({ getInstanceSerialPort: jest.fn() }));
@@ -56,8 +56,8 @@ function secretSentTo(): string[] {
   );
 }
 
-/** Waits for the VM with ID 1, which was `before` when the run began. */
-function wait(before: Partial<ObservedVm> | undefined, plan: object = {}, osLogin?: object): Promise<void> {
+/** A controller whose VM was `before` when the run began. */
+function controllerWith(before: Partial<ObservedVm> | undefined, plan: object, osLogin?: object) {
   const controller = { name: "controller-0", ip: "10.240.0.10", zone: "us-west1-a" };
   const args = {
     osLogin,
@@ -68,7 +68,12 @@ function wait(before: Partial<ObservedVm> | undefined, plan: object = {}, osLogi
     sshDialErrorLimit: 1,
   };
   const vm = { hostKey: "PINNED", controller } as unknown as ControllerVm;
-  return waitForFirstLogin(vm, args as unknown as ControllerVmArgs, "1", pulumi.output("SECRET"));
+  return [vm, args as unknown as ControllerVmArgs] as const;
+}
+
+/** Waits for the VM with ID 1. */
+function wait(before: Partial<ObservedVm> | undefined, plan: object = {}, osLogin?: object): Promise<void> {
+  return waitForFirstLogin(...controllerWith(before, plan, osLogin), "1", pulumi.output("SECRET"));
 }
 
 describe("the host key", () => {
@@ -156,6 +161,36 @@ describe("the host key", () => {
       expect(ssh).not.toHaveBeenCalled();
     },
   );
+});
+
+describe("before the rollout asks the members", () => {
+  const resume = (before: Partial<ObservedVm> | undefined, plan: object = { converged: undefined }) =>
+    resumeKeyInstall(...controllerWith(before, plan), pulumi.output("SECRET"));
+
+  test("a VM that a killed run has left with a temporary key gets its own, although the console is late", async () => {
+    presents(TEMPORARY);
+    consoleShows(ANNOUNCED);
+    serialPort.mockResolvedValueOnce({ contents: "booting\r\n" } as never);
+    await resume({});
+    expect(secretSentTo()).toEqual([`controller-0 ${TEMPORARY}\n`]);
+  });
+
+  test("an empty console does not end the run, which may replace the VM", async () => {
+    presents(TEMPORARY);
+    await resume({});
+    expect([serialPort.mock.calls.length > 1, secretSentTo()]).toEqual([true, []]);
+  });
+
+  test.each([
+    ["does not exist", undefined, undefined],
+    ["is stopped", { isStopped: true }, undefined],
+    ["the last run has recorded", {}, {}],
+    ["has its key in its startup script", { hostKey: undefined }, undefined],
+    ["expects a key that this run replaces", { hostKey: "LEAKED" }, undefined],
+  ])("no SSH connection is opened to a VM that %s", async (_, before, plan) => {
+    await resume(before, plan);
+    expect(ssh).not.toHaveBeenCalled();
+  });
 });
 
 describe("with OS Login", () => {
