@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { sentFiles } from "../../../components/resources/sentFiles";
 import { compressedBundle } from "../../../core/controller/nodeBundle";
-import { renderStartupScript } from "../../../core/controller/startupScript";
+import { renderKeyInstall } from "../../../core/controller/startupScript";
 import { SecretWatcher } from "../../e2e/harness/secretWatcher";
 import { sshKeyPair } from "../client/keys";
 
@@ -46,7 +46,7 @@ beforeEach(() => {
 afterEach(() => rmSync(dir, { recursive: true }));
 
 test("a host key in a VM's metadata fails the test once, and the message says where it is but not what", () => {
-  write(STATE, stateWith({ "startup-script": renderStartupScript(HOST_KEY.private) }));
+  write(STATE, stateWith({ "startup-script": renderKeyInstall(HOST_KEY.private) }));
   const message = watcher.endTest()?.message;
   expect(message).toContain(
     `(OpenSSH) at controller-1.outputs.metadata.startup-script in ${join(dir, STATE)}`,
