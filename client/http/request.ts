@@ -69,7 +69,8 @@ export async function httpRequest(url: URL, options: HttpOptions): Promise<HttpA
 
 /** `fetch` could follow them, but each host needs its own choice of proxy, and an error has to name the one that failed. */
 async function followRedirects(first: URL, options: HttpOptions, signal: AbortSignal): Promise<HttpAnswer> {
-  const { limitMs, accessToken, json, ignoresProxy } = options;
+  const { limitMs, json, ignoresProxy } = options;
+  let { accessToken } = options;
   let url = first;
   let proxy: HttpsProxy | undefined;
   try {
@@ -77,7 +78,7 @@ async function followRedirects(first: URL, options: HttpOptions, signal: AbortSi
       const init = {
         ...(json === undefined ? {} : { method: "POST", body: JSON.stringify(json) }),
         headers: {
-          ...(accessToken && url.origin === first.origin ? { Authorization: `Bearer ${accessToken}` } : {}),
+          ...(accessToken ? { Authorization: `Bearer ${accessToken}` } : {}),
           ...(json === undefined ? {} : { "Content-Type": "application/json" }),
         },
         redirect: "manual" as const,
@@ -88,9 +89,12 @@ async function followRedirects(first: URL, options: HttpOptions, signal: AbortSi
         ? tunnel().fetchThrough(proxy.url, url.href, init, readResponse)
         : fetch(url.href, init).then(readResponse));
       if (!location || json !== undefined) return { host: url.host, ...answer };
-      url = new URL(location, url);
+      const next = new URL(location, url);
       // `fetch` would also read a `data:` URL.
-      if (!/^https?:$/.test(url.protocol)) throw new Error("the redirect is not to an HTTP URL");
+      if (!/^https?:$/.test(next.protocol)) throw new Error("the redirect is not to an HTTP URL");
+      // Another host must neither get the token nor, by redirecting back, choose what is read with it.
+      if (next.origin !== url.origin) accessToken = undefined;
+      url = next;
     }
     throw new Error("too many redirects");
   } catch (error) {

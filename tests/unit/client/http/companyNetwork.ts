@@ -18,6 +18,7 @@ export function companyNetwork() {
   const api = createTlsServer(issue(ca, { name: "api.test", extensions }), async (request, response) => {
     const { method, url, headers } = request;
     if (url === "/moved") response.writeHead(302, { Location: "https://downloads.test/file" }).end();
+    else if (url?.startsWith("/to/")) response.writeHead(302, { Location: url.slice("/to/".length) }).end();
     else if (url === "/loop") response.writeHead(302, { Location: "/loop" }).end();
     else if (url === "/stalls") response.writeHead(200).write("the first part");
     else if (url !== "/silent")

@@ -54,6 +54,20 @@ describe("with HTTPS_PROXY and NODE_EXTRA_CA_CERTS", () => {
     expect(network.tunnels.map(({ url }) => url)).toEqual(["api.test:443", "downloads.test:443"]);
   });
 
+  test("a redirect within the host keeps the token, but one that comes back from another host does not", async () => {
+    const within = await send("https://api.test/to//file");
+    expect(within).toMatchObject({ url: "/file", headers: { authorization: "Bearer secret-token" } });
+    const back = await send("https://api.test/to/https://downloads.test/to/https://api.test/file");
+    expect(back.url).toBe("/file");
+    expect(back.headers).not.toHaveProperty("authorization");
+  });
+
+  test("a redirect to something other than HTTP is blamed on the host that sent it", async () => {
+    expect((await run(["https://api.test/to/data:,forged"])).stdout).toBe(
+      "could not reach api.test through the proxy in HTTPS_PROXY: the redirect is not to an HTTP URL",
+    );
+  });
+
   test.each(["token", "token:", ":token"])(
     "the credentials %j are sent to the proxy",
     async (credentials) => {
