@@ -2,6 +2,7 @@ import { settled } from "../../../../components/engine/settled";
 import { EtcdCluster } from "../../../../components/etcdCluster";
 import { parsePhase } from "../../../../core/controller/phases";
 import { GENERATION_LABEL } from "../../../../core/plan/generation";
+import { CONFIRMED_BACKUP_VARIABLE } from "../../../../core/plan/restore";
 import { settingsArgs } from "../../../../core/settings";
 import { cloudOf, outputsOf } from "../build";
 import { CLOUD, type Cloud, graphOf } from "../mocks";
@@ -61,7 +62,8 @@ test.each<[string, Before, number]>([
   ],
   ["a run after the loss of every disk", { lastOutputs: LAST_OUTPUTS }, 1],
   ["the retry of such a run", { lastOutputs: LAST_OUTPUTS, diskLabels: { [GENERATION_LABEL]: "1" } }, 1],
-])("%s founds the cluster from the backup", async (_, before, generation) => {
+])("%s founds the cluster from the backup that `restore` has confirmed", async (_, before, generation) => {
+  jest.replaceProperty(process, "env", { ...process.env, [CONFIRMED_BACKUP_VARIABLE]: restoreFrom });
   expect(await up(before)).toMatchObject({
     generation,
     founders: expect.stringContaining("controller-0"),
