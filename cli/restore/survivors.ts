@@ -1,3 +1,4 @@
+import { MAY_BE_LEFTOVERS } from "../../core/plan/dataDisks";
 import { toolCommand } from "../../core/toolCommand";
 import { isMajority, type Membership } from "../members/membership";
 import { namesOf, newestFirst, type Reached, reached, type Surveyed, serving } from "../members/survey";
@@ -19,7 +20,7 @@ function survivorsIn(members: readonly Surveyed[]): Reached[] {
  * @param passedOver the members that answer and have data. The refusal names them, because the same flag discards that too.
  */
 export function requireKnownData(context: RestoreContext, passedOver: readonly Reached[]): void {
-  const { members, options } = context;
+  const { facts, members, options } = context;
   const advice = [...silentSurvivorAdvice(context), ...unmountedAdvice(members, context)];
   if (advice.length === 0 || options.ignoreSurvivors || serving(members).length > 0) return;
   throw new Error(
@@ -28,6 +29,7 @@ export function requireKnownData(context: RestoreContext, passedOver: readonly R
       `${abortFirstAdvice(context)}${advice.join("\n")}`,
       `Then run \`${toolCommand("status", options)}\`, which says whether you still need a restore, and from which source.`,
       ...passedOverAdvice(passedOver),
+      ...(facts.hasFinishedUp ? [] : [MAY_BE_LEFTOVERS]),
       "To restore this source anyway, and discard the data of every member named above, add --ignore-survivors.",
     ].join("\n"),
   );
@@ -45,9 +47,7 @@ function passedOverAdvice(passedOver: readonly Reached[]): string[] {
 
 /** How to reach each data disk that Google has and whose controller did not answer. */
 function silentSurvivorAdvice(context: RestoreContext): string[] {
-  const { facts, machines, members } = context;
-  // The disks of a stack in which no `up` has finished come from an earlier attempt to create the cluster.
-  if (!facts.hasFinishedUp) return [];
+  const { machines, members } = context;
   const answered = reached(members).map(({ controller }) => controller.name);
   const silent = [...machines].filter(([name, { hasDisk }]) => hasDisk && !answered.includes(name));
   return bringBackAdvice(silent, context);

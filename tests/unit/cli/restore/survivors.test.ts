@@ -242,6 +242,15 @@ describe("a data disk whose controller does not answer", () => {
     expect(world.last).toBe(OLD);
   });
 
+  test("is protected in a stack without outputs, where the refusal says that it may be empty", async () => {
+    const world = Object.assign(oneDiskLeft(), { hasFinishedUp: false });
+    await expect(world.restore(OLD)).rejects.toThrow(
+      /VM of controller-2 is gone.*empty leftovers.*--ignore-survivors/s,
+    );
+    await world.restore(OLD, IGNORE);
+    expect(world.last).toBe(OLD);
+  });
+
   test("is protected after a `destroy` that has left only that disk", async () => {
     const world = Object.assign(new World(), { diskOwners: ["controller-0"] });
     await expect(world.restore(OLD)).rejects.toThrow("VM of controller-0 is gone");
@@ -250,7 +259,6 @@ describe("a data disk whose controller does not answer", () => {
   test.each([
     ["with --ignore-survivors", {}, IGNORE],
     ["if Google cannot be asked", { doesGoogleAnswer: false }, {}],
-    ["if no `up` has finished", { hasFinishedUp: false }, {}],
   ])("is replaced after a warning %s", async (_, circumstances, options) => {
     const world = Object.assign(oneDiskLeft(), circumstances);
     await world.restore(OLD, options);
