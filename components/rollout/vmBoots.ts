@@ -37,14 +37,15 @@ export async function watchVm(
   };
 }
 
+/** Returns null if Google's answer has no start time. */
 async function lastStartOf(
   name: string,
   { project, zone }: ObservedVm,
   parent: pulumi.Resource,
-): Promise<string | undefined> {
+): Promise<string | null> {
   const { accessToken } = await getClientConfig({ parent });
-  // Only mocks have no token. The provider fails if it cannot get one.
-  if (!accessToken) return undefined;
+  // Only mocks have no token, and their VMs never restart. The provider fails if it cannot get one.
+  if (!accessToken) return "";
   const api =
     (await providerSetting(parent, "computeCustomEndpoint")) ?? "https://compute.googleapis.com/compute/v1/";
   const response = await httpRequest(new URL(`${api}projects/${project}/zones/${zone}/instances/${name}`), {
@@ -53,8 +54,8 @@ async function lastStartOf(
     ignoresProxy: currentMocks() !== undefined,
   });
   // The lookup that follows reports a VM that is gone.
-  if (response.status === 404) return undefined;
-  return (googleJsonIn(response) as { lastStartTimestamp?: string }).lastStartTimestamp;
+  if (response.status === 404) return null;
+  return (googleJsonIn(response) as { lastStartTimestamp?: string }).lastStartTimestamp ?? null;
 }
 
 const warning = perRun(() => ({ isGiven: false }));

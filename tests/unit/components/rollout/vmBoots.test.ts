@@ -24,7 +24,7 @@ const OTHER_TYPE = { machineType: "e2-standard-4" };
 const NO_API = { lastStartTimestamp: undefined };
 
 /** What the rollout concludes from a VM's properties before and after Pulumi has had it. */
-async function outcomeOf(before: Vm, after: Vm | "deleted"): Promise<unknown> {
+async function outcomeOf(before: Vm, after: Vm | "deleted", answer?: () => Response): Promise<unknown> {
   let vm: Vm | undefined = { ...RUNNING, ...before };
   const cloud: Cloud = (token, asked) => {
     if (token.endsWith(":getClientConfig")) return { accessToken: "token" };
@@ -33,7 +33,7 @@ async function outcomeOf(before: Vm, after: Vm | "deleted"): Promise<unknown> {
   };
   jest.spyOn(globalThis, "fetch").mockImplementation(async () => {
     if (!vm?.lastStartTimestamp) throw new TypeError("fetch failed");
-    return Response.json(vm);
+    return answer?.() ?? Response.json(vm);
   });
   async function program(): Promise<VmOutcome> {
     const parent = new pulumi.ComponentResource("a:b:Controller", NAME);
@@ -71,6 +71,13 @@ test.each<[string, Vm, Vm]>([
   ["at all", NO_API, NO_API],
 ])("if the Compute API cannot be called %s, a running VM counts as restarted", async (_, before, after) => {
   expect(await outcomeOf(before, after)).toBe("restarted");
+});
+
+test.each([
+  ["has no start time", () => Response.json({})],
+  ["is 404, although the provider finds the VM", () => Response.json({}, { status: 404 })],
+])("if the Compute API's answer %s, a running VM counts as restarted", async (_, answer) => {
+  expect(await outcomeOf({}, {}, answer)).toBe("restarted");
 });
 
 test.each([
