@@ -1,7 +1,8 @@
 import { CST, type Document, isNode, isPair, isScalar, Lexer, parseAllDocuments, visit } from "yaml";
 
 // Pulumi's parser is more lenient than YAML 1.2. It ignores everything after the first document, and needs neither a
-// space before a comment nor indentation inside quotes and brackets. A file that deploys must be readable here too.
+// space before a comment nor indentation inside quotes and brackets. It also accepts `\'` in double quotes. A file that
+// deploys must be readable here too.
 
 /** The lexer's own tokens, which stand for no text. */
 const MARKERS: readonly string[] = [CST.DOCUMENT, CST.SCALAR];
@@ -17,13 +18,20 @@ export function parsePulumiYaml(source: string): unknown {
     if (at === undefined) break;
     text = `${text.slice(0, at)} ${text.slice(at)}`;
   }
-  const [document] = parseAllDocuments(text, { schema: "failsafe", merge: true });
+  const [document] = parseAllDocuments(withPlainApostrophes(text), { schema: "failsafe", merge: true });
   if (document?.errors[0]) throw document.errors[0];
   if (document) requireNoCycle(document);
   const root = document?.contents;
   return isScalar(root) && root.type === "PLAIN" && NULL.test(String(root.value))
     ? undefined
     : document?.toJS();
+}
+
+/** Removes the backslash of each `\'` that YAML 1.2 rejects. Outside double quotes, it is part of the value. */
+function withPlainApostrophes(text: string): string {
+  const errors = parseAllDocuments(text, { schema: "failsafe" })[0]?.errors ?? [];
+  const rejected = new Set(errors.filter(({ code }) => code === "BAD_DQ_ESCAPE").map(({ pos }) => pos[0]));
+  return text.replace(/\\'/g, (escaped, offset: number) => (rejected.has(offset) ? "'" : escaped));
 }
 
 /** Pulumi refuses such a file too. Here it would give a value without an end. */

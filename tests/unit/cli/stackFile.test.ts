@@ -49,6 +49,7 @@ test.each<[string, string, unknown]>([
   ["an unindented map", withValue("{\na: [b,\n\n# one\nc]\n}"), { a: ["b", "c"] }],
   ["JSON that continues at its key's indent", withValue(`'{\n  "a": "#b"\n  }'`), '{ "a": "#b" }'],
   ["a line that ends in an escaped quote", withValue('"[\\"a\\"\n  ]"'), '["a" ]'],
+  ["escaped apostrophes in double quotes", withValue(String.raw`"\'a\' \\'b"`), String.raw`'a' \'b`],
   ["a key line inside a string", withValue("'a''\n\nencryptedkey: c2Vjb25k'"), "a'\nencryptedkey: c2Vjb25k"],
   ["quotes and hashes in a block", withValue('|\n    "a"#b\n    \'[c'), '"a"#b\n\'[c\n'],
   ["a merge key", CLEAN.replace("gcp:value: a", '<<: { "gcp:value": a }'), "a"],
