@@ -257,6 +257,11 @@ const lookUp = (name: string, ...calls: WireMap[]): LookUpCase[] =>
 
 const LOOK_UPS = [
   lookUp("compute/getInstance", { name: "controller-0", zone: ZONE }, { name: "missing", zone: ZONE }),
+  lookUp(
+    "compute/getInstanceSerialPort",
+    { instance: "controller-0", zone: ZONE, port: 1 },
+    { instance: "missing", zone: ZONE, port: 1 },
+  ),
   lookUp("compute/getDisk", { name: "controller-0-etcd-data", zone: ZONE }, { name: "missing", zone: ZONE }),
   lookUp("compute/getNetwork", { name: "kubernetes-the-hard-way" }, { name: "missing" }),
   lookUp(

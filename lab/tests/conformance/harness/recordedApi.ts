@@ -75,7 +75,9 @@ function blank(body: object): unknown {
 /** The lab's own API, without hosts. */
 export function labApp(given?: Store): FastifyInstance {
   const directory = mkdtempSync(join(tmpdir(), "recorded-api-"));
-  const backend = new Proxy({} as HostBackend, { get: () => async () => undefined });
+  const backend = new Proxy({} as HostBackend, {
+    get: (_, call) => (call === "consoleOutput" ? () => "booted\r\n" : async () => undefined),
+  });
   const store = given ?? new Store(join(directory, "state.json"));
   const app = createApi({ store, backend, recordStop: () => {} });
   app.addHook("onClose", async () => rmSync(directory, { recursive: true }));
