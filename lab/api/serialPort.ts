@@ -2,6 +2,7 @@ import { conditionsOf } from "./conditions/conditions";
 import { refuseByPolicy } from "./conditions/policies";
 import { ApiError, notImplemented } from "./errors";
 import type { Context, Target } from "./kind";
+import { selfLink } from "./paths";
 import type { Resource } from "./store";
 
 /** Google keeps the newest megabyte of each port. */
@@ -27,7 +28,11 @@ export class SerialPorts {
       throw new ApiError(400, "resourceNotReady", `The resource '${at.path}' is not ready`);
     const written = isEmpty ? "" : backend.consoleOutput(String(vm.name)) + followedBy;
     const shown = lateMs ? this.asItWas(vm.id, written, lateMs) : written;
-    return { kind: "compute#serialPortOutput", contents: shown.slice(-KEPT_CHARS) };
+    return {
+      kind: "compute#serialPortOutput",
+      contents: shown.slice(-KEPT_CHARS),
+      selfLink: selfLink(`${at.path}/serialPortOutput`),
+    };
   }
 
   private asItWas(id: unknown, text: string, agoMs: number): string {

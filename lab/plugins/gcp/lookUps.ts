@@ -87,8 +87,9 @@ const LOOK_UPS: Readonly<Record<string, LookUp>> = {
   "compute/getInstanceSerialPort": {
     args: ["instance", "port", "project", "zone"],
     async answer({ compute }, { project, zone, instance, port }) {
-      const id = `projects/${project}/zones/${zone}/instances/${instance}/serialPort`;
-      return { id, contents: (await compute.get(id, { port: String(port) })).contents } as Props;
+      const path = `projects/${project}/zones/${zone}/instances/${instance}/serialPort`;
+      const { selfLink, contents } = await compute.get(path, { port: String(port) });
+      return { id: selfLink, contents } as Props;
     },
   },
   "compute/getNetwork": {
