@@ -31,6 +31,8 @@ export function testCertificates(lab: Lab): void {
     await lab.leavesEndIn(20);
     const preview = await lab.must("pulumi", "preview", "--non-interactive");
     expect(preview.output).toMatch(/LocallySignedCert etcd-pki-controller-1 replace/);
+    // Without required reviewers, the weekly workflow renews certificates only with this verdict.
+    expect((await lab.must("tool", "preview")).stdout).toContain("✓ Safe.");
     await lab.mustUp();
     const after = await served();
     for (const [index, certificate] of after.entries()) expect(certificate).not.toBe(before[index]);
