@@ -150,7 +150,7 @@ function nextSteps(goal: Goal, found: Inventory): string {
   // The release of a deployed program that does not read the stack's file is not known here. `verify` finds it in the state.
   const advice =
     (readsStackFile || !hasResources) &&
-    releaseAdvice(String(etcdVersion ?? settings.etcdVersion), settings.controllerCount);
+    releaseAdvice(String(etcdVersion ?? goal.versionInFile), settings.controllerCount);
   const notes = [
     results.some(({ status }) => status === "warning") && "Read the warnings above before you go on.",
     !readsStackFile && `Give EtcdCluster these arguments in your program: ${args.join(", ")}`,

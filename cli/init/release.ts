@@ -1,26 +1,24 @@
 import { checksumIn, downloadChecksums } from "../../client/http/releaseChecksums";
 import { releaseWithoutDefects } from "../../core/etcd/defects";
 import { knownSha256, OFFICIAL_DOWNLOAD_BASE_URL, tarballName } from "../../core/etcd/releases";
-import type { Settings } from "../../core/settings";
 import { type CheckResult, ok, problem } from "../preflight/checkResult";
 import { requireValidSettings, STARTER_SETTINGS } from "../preflight/stackFile";
 import type { Part } from "./action";
 import type { Goal } from "./goal";
-import { isSetInFile } from "./localProject";
 
 const CHECK = "etcd release";
 
 /** Chooses a new cluster's release of etcd, and pins its checksum if the program does not have it. */
 export async function inspectRelease(goal: Goal, hasResources: boolean): Promise<Part> {
-  const { local, settings, rawSettings, isReleaseOpen } = goal;
+  const { settings, rawSettings, isReleaseOpen } = goal;
   if (!isReleaseOpen) return {};
   if (hasResources) {
-    // So far, a missing checksum has been tolerated, because `init` might have added it.
+    // So far, the settings have been checked with stand-ins for the release, which `init` might have chosen.
     requireValidSettings(rawSettings);
     return {};
   }
-  const isOurChoice =
-    !isSetInFile(local, "etcdVersion") || settings.etcdVersion === STARTER_SETTINGS.etcdVersion;
+  // The starter release also stands in for a version that is not set.
+  const isOurChoice = settings.etcdVersion === STARTER_SETTINGS.etcdVersion;
   const version = isOurChoice ? releaseWithoutDefects() : settings.etcdVersion;
   const chosen: Record<string, string> = isOurChoice ? { etcdVersion: version } : {};
   if (!knownSha256(version, settings.architecture)) {
@@ -29,21 +27,27 @@ export async function inspectRelease(goal: Goal, hasResources: boolean): Promise
       // With the file's name in it, the checksum stops applying when the version or the architecture changes.
       chosen.etcdSha256 = checksumIn(checksums, settings.architecture).line;
     } catch (error) {
-      return { results: [downloadFailed(version, settings, error as Error)] };
+      return { results: [downloadFailed(version, goal, error as Error)] };
     }
   }
   return { settings: chosen, results: [ok(CHECK, `${version}, whose checksum was found`)] };
 }
 
-function downloadFailed(version: string, { etcdVersion, architecture }: Settings, error: Error): CheckResult {
-  const tarball = tarballName(version, architecture);
+function downloadFailed(
+  version: string,
+  { local, settings, versionInFile }: Goal,
+  error: Error,
+): CheckResult {
+  const tarball = tarballName(version, settings.architecture);
+  // `init` cannot see a checksum in a program's code, so it would fail again.
+  const set = local.readsStackFile ? "set" : "add --force, and in your program set";
   const drawback =
-    version === etcdVersion ? "and set etcdSha256 before `pulumi up`" : "which has known defects";
+    version === versionInFile ? "and set etcdSha256 before `pulumi up`" : "which has known defects";
   const ways = [
     "do one of these:",
     "- run init again once that URL works",
-    `- set etcdVersion to ${version}, and etcdSha256 to the line for ${tarball} from a copy of that file`,
-    `- add --force to go on with etcd ${etcdVersion}, ${drawback}`,
+    `- ${set} etcdVersion to ${version}, and etcdSha256 to the line for ${tarball} from a copy of that file`,
+    `- add --force to go on with etcd ${versionInFile}, ${drawback}`,
   ];
   return problem(CHECK, `could not get the checksum of ${version}: ${error.message}`, ways.join("\n"));
 }

@@ -56,6 +56,8 @@ test("the commands of a dry run set the same release", async () => {
 
 test.each([
   [{ etcdVersion: undefined }, CHOSEN, checksumLine(CHOSEN)],
+  // The component's default release does not have this flag.
+  [{ etcdVersion: undefined, etcdFlags: { "tls-min-version": "TLS1.3" } }, CHOSEN, checksumLine(CHOSEN)],
   [{ etcdVersion: `v${STARTER}` }, CHOSEN, checksumLine(CHOSEN)],
   [{ etcdVersion: UNKNOWN }, UNKNOWN, checksumLine(UNKNOWN)],
   [{ etcdVersion: UNKNOWN, etcdSha256: checksumLine(CHOSEN) }, UNKNOWN, checksumLine(UNKNOWN)],
@@ -139,6 +141,15 @@ test.each([
   expect(releaseInFile()).toEqual([STARTER, undefined]);
 });
 
+test("after a failed download, --force leaves a stack without etcdVersion on the default, and says so", async () => {
+  world.google.etcdReleases.checksumsOf = () => undefined;
+  world.laptop.editStackFile({ etcdVersion: undefined });
+  expect(await world.laptop.must(`${INIT} --force`)).toMatch(
+    /go on with etcd 3\.4\.10.*Note: etcd 3\.4\.10/s,
+  );
+  expect(releaseInFile()).toEqual([undefined, undefined]);
+});
+
 describe("a program that does not read the stack's file", () => {
   const argumentsFrom = async (flags = "") =>
     /^Give EtcdCluster .*/m.exec(await world.laptop.must(`${INIT} ${flags}`))?.[0];
@@ -151,6 +162,11 @@ describe("a program that does not read the stack's file", () => {
     expect(releaseInFile()).toEqual([STARTER, undefined]);
     await world.laptop.must("source Pulumi.dev.env\npulumi up --stack dev");
     expect(await argumentsFrom()).not.toMatch(/etcdVersion|etcdSha256/);
+  });
+
+  test("is told that it needs --force even with a checksum in its code, which init cannot see", async () => {
+    world.google.etcdReleases.checksumsOf = () => undefined;
+    expect((await world.laptop.type(INIT)).all).toContain(`add --force, and in your program set etcdVersion`);
   });
 
   test("is told the starter release after a failed download, so that it does not get the default", async () => {
