@@ -9,14 +9,15 @@ interface ServiceAccount {
   readonly description?: string;
 }
 
-/** Undefined if the project's accounts cannot be listed. */
-export function listAccounts(project: string): Promise<ServiceAccount[] | undefined> {
+/** Returns the error if the project's accounts cannot be listed. */
+export function listAccounts(project: string): Promise<ServiceAccount[] | Error> {
   const list = gcloudJson<ServiceAccount[]>("iam", "service-accounts", "list", `--project=${project}`);
-  return list.catch(() => undefined);
+  return list.catch((error: Error) => error);
 }
 
 /** Undefined if the account belongs to another project, or the project's accounts cannot be listed. */
 export async function accountExists(email: string, project: string): Promise<boolean | undefined> {
   if (projectOfAccount(email) !== project) return undefined;
-  return (await listAccounts(project))?.some((account) => account.email === email);
+  const accounts = await listAccounts(project);
+  return accounts instanceof Error ? undefined : accounts.some((account) => account.email === email);
 }

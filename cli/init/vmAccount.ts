@@ -1,10 +1,12 @@
 import { shellQuote } from "../../core/controller/shell";
 import { ownAccountId } from "../../core/plan/vmShape";
 import { hasBinding } from "../iamPolicy";
-import { notChecked, problem } from "../preflight/checkResult";
+import { type CheckResult, callFailed, notChecked, problem, warning } from "../preflight/checkResult";
 import { ACCOUNT_NOT_PROPAGATED } from "../preflight/googleErrors";
 import { grantCommand, onProject, onServiceAccount, projectOfAccount, readPolicy } from "../preflight/iam";
 import type { Action, Part } from "./action";
+import { revokeCommand } from "./github/accounts";
+import { accountOf } from "./github/jobs";
 import type { Goal } from "./goal";
 import { isSetInFile } from "./localProject";
 import { ACCOUNT_ADMIN_ROLE, listAccounts } from "./serviceAccounts";
@@ -49,13 +51,18 @@ export async function inspectVmAccount(
   if (!home) return unchanged;
   // `init` looks again once it has enabled the API.
   const accounts = home !== project || hasIamApi ? await listAccounts(home) : [];
-  const found = accounts?.find((account) => account.email === email);
-  const isNew = !!mayProvide && !!accounts && !found;
+  if (accounts instanceof Error) {
+    // This result also makes `init` wait for an API that it has only just enabled.
+    const fix = `get ${ACCOUNT_ADMIN_ROLE}, so that init can create the account before the first backup`;
+    return { ...unchanged, results: mayProvide ? [callFailed(CHECK, accounts, fix)] : [] };
+  }
+  const found = accounts.find((account) => account.email === email);
+  const isNew = !!mayProvide && !found;
   if (!isNew && found?.description !== CREATED_BY_INIT) return unchanged;
 
   if (!hasResources && email !== own) {
     const detail = `serviceAccountEmail is ${email}, which init created for a cluster with another project or namePrefix. This stack's VMs could write to that cluster's backups`;
-    const fix = `remove serviceAccountEmail from Pulumi.${local.stack}.yaml, so that the stack gets an account of its own`;
+    const fix = `remove serviceAccountEmail from Pulumi.${local.stack}.yaml, so that the stack gets an account of its own. If the stack is to have backups, then run init with --backup-bucket, which lets that account add them`;
     return { ...unchanged, results: [problem(CHECK, detail, fix)] };
   }
   const { actions = [], results = [] } = await inspectLoginGrant(goal, email, isNew);
@@ -63,7 +70,7 @@ export async function inspectVmAccount(
     email,
     isNew,
     actions: [...(isNew ? [creation(goal)] : []), ...actions],
-    results,
+    results: [...results, ...(mayProvide ? await checkDeployerRoles(project) : [])],
     settings: mayProvide ? { serviceAccountEmail: email } : {},
   };
 }
@@ -113,4 +120,20 @@ async function inspectLoginGrant({ project, settings }: Goal, email: string, isN
     retryOn: isNew ? ACCOUNT_NOT_PROPAGATED.justCreated : ACCOUNT_NOT_PROPAGATED.asMember,
   };
   return { actions: [grant] };
+}
+
+/**
+ * An earlier `init --github` has let `etcd-up` create the controllers' account. `init` does not revoke those roles itself,
+ * because the program may create other accounts, and another stack in the project may rely on them.
+ */
+async function checkDeployerRoles(project: string): Promise<CheckResult[]> {
+  const [on, member] = [onProject(project), `serviceAccount:${accountOf("up", project)}`];
+  const policy = await readPolicy(on).catch(() => ({}));
+  const revocations = [ACCOUNT_ADMIN_ROLE, ACT_AS]
+    .filter((role) => hasBinding(policy, { role, member }, { countConditional: false }))
+    .map((role) => revokeCommand(on, { role, member }));
+  if (revocations.length === 0) return [];
+  const detail = `etcd-up can impersonate every service account in ${project}, which this stack no longer needs`;
+  const fix = `unless it deploys something else that creates accounts, run this once init has finished, and then repeat init --github:`;
+  return [warning(CHECK, detail, [fix, ...revocations].join("\n"))];
 }

@@ -104,7 +104,7 @@ function stranger(on: IamResource, binding: Binding): CheckResult {
 }
 
 /** `--all` removes the binding whether or not it has a condition. */
-function revokeCommand({ gcloudGroup, gcloudArgs }: IamResource, { role, member }: Binding): string {
+export function revokeCommand({ gcloudGroup, gcloudArgs }: IamResource, { role, member }: Binding): string {
   const args = [...gcloudArgs, `--member=${member}`, `--role=${role}`, "--all"];
   return `gcloud ${gcloudGroup} remove-iam-policy-binding ${args.map(shellQuote).join(" ")}`;
 }

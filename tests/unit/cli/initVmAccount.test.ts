@@ -1,5 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { Call } from "../../cannedGoogle/apis/call";
 import { BackupWorld, CONTROLLERS } from "../../cannedGoogle/backupBucket";
 import { nextCommands } from "../../cannedGoogle/backups";
 import { accountName, memberOf } from "../../cannedGoogle/cloud";
@@ -23,6 +24,25 @@ test("a rerun reuses the account of a run that was killed", async () => {
     (await world.planned()).find((command) => command.includes("service-accounts create")) ?? "false",
   );
   await world.mustInit();
+  expect(world.account).toBe(CONTROLLERS);
+  expect(world.grants()).toContain(writes(CONTROLLERS));
+});
+
+test("init waits for the IAM API that it has enabled, and then creates it", async () => {
+  world.project.apis.delete("iam");
+  const requireApi = Call.prototype.requireApi;
+  let refusals = 3;
+  const slowApi = jest.spyOn(Call.prototype, "requireApi").mockImplementation(function (this: Call, api, id) {
+    const { apis } = this.cloud.project(id);
+    const isLate = api === "iam" && apis.has(api) && refusals-- > 0;
+    if (isLate) apis.delete(api);
+    try {
+      return requireApi.call(this, api, id);
+    } finally {
+      if (isLate) apis.add(api);
+    }
+  });
+  await world.mustInit().finally(() => slowApi.mockRestore());
   expect(world.account).toBe(CONTROLLERS);
   expect(world.grants()).toContain(writes(CONTROLLERS));
 });
@@ -89,4 +109,14 @@ test("a copy of the stack's file may not run another cluster as that account", a
   await world.laptop.must(
     `grep -v serviceAccountEmail Pulumi.copy.yaml >copy\nmv copy Pulumi.copy.yaml\n${INIT} --stack copy`,
   );
+});
+
+test("after a late change of namePrefix, the advice leads to an account that may add backups", async () => {
+  await world.mustInit();
+  world.laptop.editStackFile({ namePrefix: "blue" });
+  expect((await world.laptop.type(INIT)).all).toMatch(/remove serviceAccountEmail .* with --backup-bucket/);
+
+  world.laptop.editStackFile({ serviceAccountEmail: undefined });
+  await world.mustInit();
+  expect(world.grants()).toContain(writes(`blue-${CONTROLLERS}`));
 });

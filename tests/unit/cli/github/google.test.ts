@@ -174,6 +174,19 @@ describe("etcd-verify may list the backups", () => {
     expect(mayList()).toBe(true);
   });
 
+  test("and in that order, init says how to take the iam roles on the project from etcd-up", async () => {
+    const up = memberOf(accountOf("up"));
+    await world.mustInit("prod", REVIEWED);
+    const revocations = (await world.laptop.must(backups)).match(/gcloud projects remove-iam.*/g) ?? [];
+    expect(revocations).toHaveLength(2);
+    await world.laptop.must(revocations.join("\n"));
+    expect(await world.mustInit("prod", REVIEWED)).not.toContain("remove-iam-policy-binding");
+
+    const mayActAs = (account: string) =>
+      world.google.allows(up, "iam.serviceAccounts.actAs", world.google.get(accountName(account)));
+    expect([mayActAs(accountOf("controller")), mayActAs(accountOf("verify"))]).toEqual([true, false]);
+  });
+
   test.each(["in one run", "in the other order"])("with both flags %s", async (how) => {
     if (how === "in the other order") await world.laptop.must(backups);
     const output = await world.mustInit("prod", `${REVIEWED} ${how === "in one run" ? BACKUPS : ""}`);
