@@ -10,7 +10,9 @@ set -euo pipefail
 suffix=$(tr '[:lower:]' '[:upper:]' <<<"$STACK")
 status=0
 missing() {
-  echo "::error::The repository variable $1_$suffix is not set. See step 5 of docs/operate/github-actions.md#set-it-up-once"
+  # Where no job waits for an approval, etcd-up belongs in another variable, which limits the job to safe changes.
+  echo "::error::The repository variable $1_$suffix is not set. Run init --github for $STACK instead of setting it" \
+    "yourself, because your GitHub plan decides which variables are safe. See docs/operate/github-actions.md#set-it-up-once"
   status=1
 }
 

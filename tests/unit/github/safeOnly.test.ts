@@ -137,8 +137,13 @@ describe("the deployment", () => {
     expect(deploy({ ...REVIEWED, ...SAFE_ONLY }, OPENS_SSH)).toMatchObject({ status: 1, isDeployed: false });
   });
 
-  test("cannot log in if the variable is missing", () => {
-    expect(deploy(COMMON, previewWith())).toMatchObject({ status: 1, account: "", isDeployed: false });
+  test("cannot log in if the variable is missing, and warns against setting the other one by hand", () => {
+    expect(deploy(COMMON, previewWith())).toMatchObject({
+      status: 1,
+      account: "",
+      isDeployed: false,
+      output: expect.stringMatching(/Run init --github for lab.*instead of setting it yourself/),
+    });
   });
 });
 
