@@ -20,7 +20,8 @@ esac
 
 page=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_SHA/docs/operate/production.md#deploy-prod-by-hand
 reason="Nobody has approved a preview of $STACK, so this job deploys only what the guard calls Safe, and takes no overrides."
-next="Until you revert the change or deploy it, the workflow deploys nothing to $STACK and renews none of its certificates."
+next="If the preview itself failed, fix the cause and rerun this job. Otherwise revert the change, or deploy it yourself."
+next+=" Until then, the workflow deploys nothing to $STACK and renews none of its certificates."
 printf '\n**Nothing was changed.** %s %s See [Deploy prod by hand](%s).\n' "$reason" "$next" "$page" >>"$GITHUB_STEP_SUMMARY"
 echo "::error::Nothing was changed. $reason $next See \"Deploy prod by hand\": $page"
 exit 1
