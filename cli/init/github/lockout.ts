@@ -3,7 +3,7 @@ import { type CheckResult, warning } from "../../preflight/checkResult";
 import { type Environment, type EnvironmentRules, withRules } from "./environments";
 import type { MainRules } from "./mainBranch";
 import type { Repository } from "./repository";
-import type { Reviewer } from "./reviewers";
+import { type Reviewer, withoutRepeats } from "./reviewers";
 
 // Rules that nobody can satisfy expose nothing, so they are only warnings.
 
@@ -23,6 +23,19 @@ export async function checkJobLockout(
   const who = only.type === "Team" ? `the one member of ${only.name}` : only.name;
   const detail = `nobody can approve a job in ${environment.name} that ${who} starts, because it has no other reviewer and prevents self-review`;
   return [warning(CHECK, detail, FIX)];
+}
+
+/** Where no job waits for an approval, warns of a reviewing team whose one member would be the only code owner. */
+export async function checkTeamLockout(
+  repository: Repository,
+  reviewers: readonly Reviewer[],
+): Promise<CheckResult[]> {
+  const [only, second] = withoutRepeats(reviewers);
+  if (only?.type !== "Team" || second || !(await isOnePerson(repository, only))) return [];
+  const detail = `${only.name} has one member, so once it is the code owner, nobody can approve a pull request that this member opens`;
+  const fix =
+    "add someone to the team. If you work alone, give --reviewer with your own login instead of the team";
+  return [warning(CHECK, detail, fix)];
 }
 
 /** Warns someone who works alone of a rule for `main` that needs a second person. */

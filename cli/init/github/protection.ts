@@ -3,7 +3,7 @@ import type { Action } from "../action";
 import { type Environment, inspectEnvironment, readEnvironment } from "./environments";
 import type { GitHubGoal } from "./goal";
 import type { Job } from "./jobs";
-import { checkJobLockout, checkMergeLockout } from "./lockout";
+import { checkJobLockout, checkMergeLockout, checkTeamLockout } from "./lockout";
 import { checkStatusChecks, inspectMain, readMainRules } from "./mainBranch";
 import type { Repository } from "./repository";
 import { isSameReviewer, type Reviewer } from "./reviewers";
@@ -89,6 +89,7 @@ export async function inspectProtection(
       ...common.results,
       ...(isSafeOnly ? [describeSafeOnly(goal)] : checkReviewers(goal, repository, environments, people)),
       ...lockouts.flat(),
+      ...(isSafeOnly ? await checkTeamLockout(repository, people.reviewers) : []),
       ...(isAlone ? [warnAlone(goal), ...checkMergeLockout(rules)] : []),
       ...(everyone.length === 0 && environments.length === 0 && main.gaps.length > 0 ? [MAYBE_ALONE] : []),
     ],

@@ -20,6 +20,7 @@ export function describeSafeOnly({ stack, project }: GitHubGoal): CheckResult {
       `Pull requests get no preview of ${stack}, because no branch may read its keys.`,
       "The job deploys only what the guard calls Safe, which includes renewing certificates, and takes no overrides.",
       "For any other change it fails before it changes anything, and you deploy by hand: docs/operate/production.md#deploy-prod-by-hand",
+      "The review of a pull request is the only protection, and anyone with write access can approve one until .github/CODEOWNERS names the reviewers.",
       `Code on main can log in as etcd-up, which controls every VM in ${project} and can write the state`,
     ].join("\n"),
     `nothing, if you accept that. Otherwise upgrade the plan, or take ${stack} out of two workflows: docs/operate/github-actions.md#deploy-only-by-hand`,

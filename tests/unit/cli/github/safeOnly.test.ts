@@ -104,6 +104,7 @@ describe("on the Team plan", () => {
       "takes no overrides",
       "production.md#deploy-prod-by-hand",
       "controls every VM in my-prod-project and can write the state",
+      "anyone with write access can approve one until .github/CODEOWNERS names the reviewers",
       "everyone who can merge deploys prod",
     ])
       expect(stderr.slice(0, stderr.indexOf("It will:"))).toContain(text);
@@ -114,6 +115,18 @@ describe("on the Team plan", () => {
     expect(world.github.rulesets[0]?.rules[0].parameters.required_approving_review_count).toBe(0);
     expect(await world.audit("prod", `--reviewer ${CALLER}`)).toMatchObject(CLEAN);
   });
+
+  test.each([
+    [1, true],
+    [2, false],
+  ])(
+    "with a reviewing team of %i, init warns that its pull requests cannot be merged: %s",
+    async (size, warns) => {
+      world.github.teamSize = size;
+      const { warnings } = await world.audit("prod", `--reviewer ${TEAM}`);
+      expect(warnings.join().includes("nobody can approve a pull request")).toBe(warns);
+    },
+  );
 
   test("--dry-run prints no grant before main is protected", async () => {
     const { commands } = await world.audit("prod");
