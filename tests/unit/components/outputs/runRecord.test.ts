@@ -1,3 +1,4 @@
+import { specialSecretSig, specialSigKey } from "@pulumi/pulumi/runtime";
 import { settled } from "../../../../components/engine/settled";
 import { EtcdCluster } from "../../../../components/etcdCluster";
 import { PROGRAM_RELEASE } from "../../../../core/programRelease";
@@ -56,7 +57,9 @@ test("a run that applies every phase records its own settings", async () => {
 });
 
 test("a host key is recorded only once a phase has connected with it", async () => {
-  const skipped = { connection: { hostKey: "the replaced key" } };
+  // The plugin returns a secret within a secret.
+  const secret = (value: unknown) => ({ [specialSigKey]: specialSecretSig, value });
+  const skipped = { connection: secret({ hostKey: "the replaced key", privateKey: secret("KEY") }) };
   expect(await recordedAfter({ "member-0-bootstrap": skipped }, LAST_OUTPUTS, LAST)).toMatchObject({
     convergedMembers: { "controller-0": { hostKey: "the replaced key" } },
   });
