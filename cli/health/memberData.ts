@@ -1,12 +1,12 @@
 // Members whose data is lost or damaged, and how to repair each.
 
-import { PROTECTION_GUIDE } from "../../core/plan/protection";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { isDiskGone } from "../members/machines";
 import { countMembers, isMajority, isMember } from "../members/membership";
 import { type Reached, type Surveyed, serving } from "../members/survey";
 import type { Evidence } from "./evidence";
 import type { Finding, Fix } from "./finding";
+import { orNotJoined } from "./notJoined";
 import { installAgain, isPending, replaceFlag } from "./pendingPhases";
 import { hasQuorum, isMajorityDataLost } from "./service";
 
@@ -16,9 +16,8 @@ export const RESTORE_RECREATES = "The restore recreates what is missing.";
 export function diagnoseData(member: Reached, evidence: Evidence): Finding | undefined {
   const { name } = member.controller;
   const { data, dataDisk, isRolledBack } = member.status;
-  const ifNew = isMember(member, evidence) ? {} : notJoined(name);
-  if (data === "absent") return { ...withoutData(name, evidence), ...ifNew };
-  if (data === "unknown" && !dataDisk) return { ...unmounted(member, evidence), ...ifNew };
+  if (data === "absent") return orNotJoined(withoutData(name, evidence), member, evidence);
+  if (data === "unknown" && !dataDisk) return orNotJoined(unmounted(member, evidence), member, evidence);
   if (isRolledBack) return rolledBack(name, evidence);
   return data === "unreadable" ? unreadable(name, evidence) : undefined;
 }
@@ -85,17 +84,6 @@ export function rejoinTogether(evidence: Evidence): Fix | undefined {
 
 function hasLostData({ controller, status }: Surveyed, { machines }: Evidence): boolean {
   return status?.data === "absent" || status?.isRolledBack === true || isDiskGone(controller.name, machines);
-}
-
-function notJoined(name: string): Omit<Finding, "id"> {
-  return {
-    problem: `${name} has not joined the cluster yet.`,
-    advice:
-      "If the run that adds it is still going, wait for it. If it has failed, a new run adds it, or removes it if you set controllerCount back. " +
-      `Removing it needs steps by hand if it is protected: ${PROTECTION_GUIDE}`,
-    command: undefined,
-    deploys: false,
-  };
 }
 
 function withoutData(name: string, evidence: Evidence): Finding {

@@ -8,6 +8,7 @@ import { namesOf, type Reached, reached, type Surveyed, serving } from "../membe
 import { IF_ACCESS_WORKS, ifMemberIsDown } from "../members/vmAdvice";
 import type { Evidence } from "./evidence";
 import type { Finding, Fix } from "./finding";
+import { orNotJoined } from "./notJoined";
 
 type Silent = Exclude<Surveyed, Reached>;
 
@@ -25,7 +26,8 @@ export function diagnoseSsh(member: Silent, machine: Machine | undefined, eviden
       command: pulumiCommand("up --refresh", target),
       deploys: true,
     };
-  if (member.kind === "host-key") return diagnoseHostKey(member, machine, evidence);
+  if (member.kind === "host-key")
+    return orNotJoined(diagnoseHostKey(member, machine, evidence), member, evidence);
   const finding = { id: "member-unreachable", problem: describeSilence(member, evidence) } as const;
   const fix = FIX_BY_KIND[member.kind];
   if (fix) return { ...finding, ...fix };

@@ -1,4 +1,5 @@
 import { assess } from "../../../../cli/health/health";
+import { ControllerError } from "../../../../client/errors";
 import type { FakeMember } from "../commands/fakeControllers";
 import { ALL_GONE, evidenceOf, NO_QUORUM, STOPPED } from "./evidence";
 
@@ -114,9 +115,11 @@ describe("a controller that a failed run has added", () => {
   test.each<[string, FakeMember]>([
     ["member-no-data", BLANK],
     ["data-disk-unmounted", { ...UNMOUNTED, version: "" }],
-  ])("has not joined yet, and is neither told to rejoin nor said to have data: %s", (id, added) => {
+    ["host-key-mismatch", new ControllerError("host-key", "Host key verification failed")],
+  ])("has not joined yet, and is neither offered a repair nor said to have data: %s", (id, added) => {
     const finding = findingOf([{}, {}, {}, added]);
     expect(finding).toMatchObject({ id, problem: "controller-3 has not joined the cluster yet." });
+    expect(finding?.command).toBeUndefined();
     expect(finding?.advice).toMatch(/set controllerCount back.*#deletion-protection/);
     expect(finding?.advice).not.toContain("rejoin");
   });
