@@ -23,6 +23,10 @@ const REFUSED: readonly FailureKind[] = ["key-refused", "sudo-refused", "disconn
 /** The failures that are caused by this machine, so that waiting for the VM cannot help. */
 const LOCAL: readonly FailureKind[] = ["local", "no-local-user", "no-gcloud"];
 const NEXT = "No further VM was touched. Fix this, and run `pulumi up` again";
+const RESET =
+  "No further VM was touched. Reset the VM while the other members are healthy, and run `pulumi up` again";
+const STOP_AGAIN =
+  "No further VM was touched. Fix this, then stop the VM again while the other members are healthy, and run `pulumi up --refresh`";
 
 /** Why an attempt has failed. `console` is present if the VM did not present its pinned key. */
 interface Failure {
@@ -76,7 +80,9 @@ export async function waitForFirstLogin(
     if (isPermanent(failure) || Date.now() >= deadline) {
       // A run must be able to repair the rest of a cluster while one of its VMs hangs.
       if (!isNew && !needsOsLogin && !failure.console) return;
-      return endRun(`${STOPPED_TITLE}\n${controller.name}: ${explain(failure, args, seen.loginUser)}`);
+      const isCheckedAgain = mayLackHostKey({ ...plan, vm: seen }, instanceId, keys.hostKey);
+      const explanation = explain(failure, args, seen.loginUser, isCheckedAgain);
+      return endRun(`${STOPPED_TITLE}\n${controller.name}: ${explanation}`);
     }
     const accepted = needsOsLogin ? `, and for OS Login to accept ${osLogin.email}` : "";
     if (attempt === 1) void pulumi.log.info(`waiting for its SSH host key${accepted}`, vm, undefined, true);
@@ -141,12 +147,15 @@ function runAsRoot(access: Access, script: string): Promise<ControllerError | un
   );
 }
 
+/** @param isCheckedAgain whether the next run looks for the key on this VM, even if it does not have to start it. */
 function explain(
   { error, console }: Failure,
   { osLogin, controller }: ControllerVmArgs,
   user: string,
+  isCheckedAgain: boolean,
 ): string {
-  if (console?.isRefused) return `${consoleRefusal(console)}\n${NEXT}: ${CONSOLE_GUIDE}`;
+  if (console?.isRefused)
+    return `${consoleRefusal(console)}\n${isCheckedAgain ? NEXT : STOP_AGAIN}: ${CONSOLE_GUIDE}`;
   if (console && error.kind === "host-key") {
     const found = announcedKey(console.lines)
       ? "nor the temporary key on its console, so another machine may be answering at its address"
@@ -154,7 +163,7 @@ function explain(
     return [
       `HOST_KEY_NOT_INSTALLED: it did not present its pinned host key, ${found}. No secret was sent to it.`,
       `Its startup script prints that key at each boot. Look for the script's errors with \`gcloud compute instances get-serial-port-output ${controller.name} --zone=${controller.zone}\`.`,
-      `No further VM was touched. Reset the VM while the other members are healthy, and run \`pulumi up\` again: ${CONSOLE_GUIDE}`,
+      `${isCheckedAgain ? RESET : STOP_AGAIN}: ${CONSOLE_GUIDE}`,
     ].join("\n");
   }
   if (osLogin && REFUSED.includes(error.kind))

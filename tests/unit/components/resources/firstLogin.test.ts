@@ -135,6 +135,19 @@ describe("the host key", () => {
     expect(secretSentTo()).toEqual([]);
   });
 
+  test.each([
+    ["is empty", () => consoleShows("")],
+    ["is refused", () => serialPort.mockRejectedValue(new Error("googleapi: Error 403: forbidden"))],
+  ])(
+    "if the console %s, the error names a step after which a run looks for the key again",
+    async (_, arrange) => {
+      presents(TEMPORARY);
+      arrange();
+      await expect(wait(undefined, { converged: undefined })).rejects.toThrow(/and run `pulumi up` again/);
+      await expect(wait({ isStopped: true })).rejects.toThrow(/stop the VM again .*`pulumi up --refresh`/);
+    },
+  );
+
   test("a host with another key than its console shows is reported as such", async () => {
     presents("OTHER");
     consoleShows(ANNOUNCED);
