@@ -35,6 +35,7 @@ export interface Situation
   /** How many controllers the last successful run had. By default, no run has recorded that. */
   readonly deployed?: number;
   readonly converged?: readonly string[];
+  readonly untouched?: readonly string[];
 }
 
 export function evidenceOf(situation: Situation = {}): Evidence {
@@ -57,6 +58,7 @@ export function evidenceOf(situation: Situation = {}): Evidence {
   const joins = {
     deployed: surveyed.slice(0, situation.deployed ?? 0).map(({ controller }) => controller.name),
     converged: situation.converged ?? [],
+    untouched: situation.untouched ?? [],
   };
   return {
     now: situation.now ?? NOW,

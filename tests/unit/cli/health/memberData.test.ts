@@ -154,6 +154,16 @@ describe("a controller that a failed run has added", () => {
     expect(findingOf(members, deployed, converged)?.problem).toBe("controller-3 has no data.");
   });
 
+  test.each<[string, FakeMember, string]>([
+    ["lacks its host key", new ControllerError("host-key", ""), "2 of the 3"],
+    ["has not mounted its disk", UNMOUNTED, "2 of the 3"],
+    ["has data", STOPPED, "3 of the 4"],
+  ])("counts only for its data if no phase has succeeded on it: it %s", (_, added, quorum) => {
+    const members = [NO_QUORUM, STOPPED, STOPPED, added];
+    const [first] = assess(evidenceOf({ members, deployed: 3, untouched: ["controller-3"] })).findings;
+    expect(first?.problem).toContain(`A quorum needs ${quorum} members`);
+  });
+
   test.each<[string, FakeMember]>([
     ["is silent", "lost"],
     ["has not mounted its disk", UNMOUNTED],

@@ -15,7 +15,7 @@ const START_THEM = "That is a majority, so start those members instead";
 
 function afterFailedGrowth(...members: ConstructorParameters<typeof World>): World {
   const world = new World(...members);
-  world.joins = { deployed: ["controller-0", "controller-1", "controller-2"], converged: [] };
+  world.joins = { deployed: ["controller-0", "controller-1", "controller-2"], converged: [], untouched: [] };
   for (const member of world.members) if (member.status.data === "absent") member.data = "";
   return world;
 }

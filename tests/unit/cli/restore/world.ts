@@ -78,7 +78,7 @@ export class World {
   hasFinishedUp = true;
   /** The controllers that the outputs list with a disk, although the state no longer has them. */
   diskOwners: string[] = [];
-  joins: JoinRecords = { deployed: [], converged: [] };
+  joins: JoinRecords = { deployed: [], converged: [], untouched: [] };
   doesGoogleAnswer = true;
   objects = [OLD, NEW];
   content = SNAPSHOT;
