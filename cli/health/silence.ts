@@ -64,17 +64,30 @@ export function diagnoseSsh(member: Silent, machine: Machine | undefined, eviden
   };
 }
 
-/** An `up` installs the pinned key on a VM that it starts. Stopping the VM is offered only if that is harmless. */
+/** An `up` installs the pinned key on a VM that is new, or that it starts. Stopping the VM is offered only if that is harmless. */
 function diagnoseHostKey(
   member: Silent,
   machine: Machine | undefined,
-  { members, target }: Evidence,
+  { members, restore, target }: Evidence,
 ): Finding {
   const { name } = member.controller;
   const finding = {
     id: "host-key-mismatch",
     problem: `${name} did not present its pinned host key, so nothing was sent to it.`,
   } as const;
+  if (machine?.isNew)
+    return {
+      ...finding,
+      problem: `The VM of ${name} has not been set up yet, so it lacks its pinned host key.`,
+      ...(restore.explainsOutage
+        ? { advice: "Continuing the restore installs the key." }
+        : {
+            advice:
+              "If a `pulumi up` is running, wait for it. Otherwise a new run installs the key, and keeps the data disk.",
+            command: pulumiCommand("up --refresh", target),
+            deploys: true,
+          }),
+    };
   const guide = "docs/operate/repairs.md#a-vm-has-lost-its-host-key";
   const others = serving(members).filter(({ status }) => !status.lockHolder);
   if (!machine || others.length === 0 || others.length < members.length - 1)

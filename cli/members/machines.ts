@@ -16,6 +16,8 @@ export interface Machine {
   readonly hasDisk: boolean;
   /** Whether the VM's fingerprint differs from the state's, as it does after an update that has failed halfway. */
   readonly hasFailedUpdate?: boolean;
+  /** Whether the VM was created after the last successful run, which had another one. */
+  readonly isNew?: boolean;
 }
 
 /** By controller name. A controller is missing if Google was not asked about it, or did not answer. */
@@ -53,12 +55,14 @@ async function lookUpMachine(
     read(`projects/${project}/zones/${zone}/disks/${dataDiskName(name)}`),
   ]);
   const inState = own.find(({ type }) => type === "gcp:compute:Instance");
+  const appliedId = at(clusterOutputs(state), "appliedVms", name, "instanceId");
   return {
     project,
     zone,
     vmStatus: vm ? String(at(vm, "status")) : null,
     hasDisk: disk !== undefined,
     ...(vm && inState && hasOtherFingerprint(vm, inState) ? { hasFailedUpdate: true } : {}),
+    ...(vm && appliedId && at(vm, "id") !== appliedId ? { isNew: true } : {}),
   };
 }
 

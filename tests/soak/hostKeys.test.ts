@@ -91,6 +91,9 @@ test("a run that is killed while it waits for a new VM's key is finished by the 
   await lab.unlock();
   await lab.recover();
   await lab.setConsole({});
+  const { output } = await lab.run("tool", "status");
+  expect(output).toContain("The VM of controller-2 has not been set up yet");
+  expect(output).toContain("Next: pulumi up --refresh");
   await lab.mustUp({}, "--refresh");
   await cluster.expectMembers(3);
 });
