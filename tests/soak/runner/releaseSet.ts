@@ -1,6 +1,6 @@
 /**
  * The suites that every release needs, and that `npm run test:soak` runs by default. Like its arguments, each entry is
- * a suite's name or a pattern. The set should take about three hours on two cores.
+ * a suite's name or a pattern. The suites' times should add up to about three hours.
  */
 export const RELEASE_SET: readonly string[] = [
   // Planned changes while clients write.
