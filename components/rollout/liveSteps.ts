@@ -19,7 +19,7 @@ import { PER_DIAL_S } from "../resources/connection";
 import type { ControllerVm } from "../resources/controllerVm";
 import type { MemberNode } from "../resources/memberNode";
 import type { ControllerDriver, Driver, VmOutcome } from "./controllerSteps";
-import { watchVm } from "./vmBoots";
+import { type VmWatch, watchVm } from "./vmBoots";
 
 const PAUSE_MS = 2_000;
 
@@ -44,12 +44,17 @@ export interface ClusterParts {
 }
 
 /** Carries out the steps of components/rollout/controllerSteps.ts through Pulumi, Google Cloud and SSH. */
-export function liveDriver(cluster: ClusterParts): Driver {
-  const { settings, plan, controllers } = cluster;
+export function liveDriver(cluster: ClusterParts): Driver & { assumesRestarts(): Promise<boolean> } {
+  const { settings, plan } = cluster;
+  const controllers = cluster.controllers.map(
+    (own, index) => new LiveController(own, plan.controllers[index] as ControllerPlan, cluster),
+  );
   return {
-    controllers: controllers.map(
-      (own, index) => new LiveController(own, plan.controllers[index] as ControllerPlan, cluster),
-    ),
+    controllers,
+    async assumesRestarts() {
+      const watches = await Promise.all(controllers.map(({ watch }) => watch));
+      return watches.some((watch) => watch?.assumesRestart);
+    },
     runId: randomBytes(4).toString("hex"),
     bootLimitMs: settings.sshDialErrorLimit * PER_DIAL_S * 1000,
     now: () => Date.now(),
@@ -64,7 +69,7 @@ class LiveController implements ControllerDriver {
   private readonly name: string;
   private isApplied = false;
   /** Read before any VM is handed to Pulumi, so that all controllers ask Google at the same time. */
-  private readonly outcome: ReturnType<typeof watchVm> | undefined;
+  readonly watch: Promise<VmWatch> | undefined;
 
   constructor(
     private readonly parts: ControllerParts,
@@ -77,19 +82,19 @@ class LiveController implements ControllerDriver {
     this.client = new SshController({ name: plan.name, version: settings.etcdVersion, members }, () =>
       this.access(),
     );
-    this.outcome = plan.vm && watchVm(plan.name, plan.vm, parts.vm.controller.zone, parts.vm);
+    this.watch = plan.vm && watchVm(plan.name, plan.vm, parts.vm.controller.zone, parts.vm);
   }
 
   async inputsResolved(): Promise<void> {
-    await this.waitFor("the inputs of its VM", Promise.all([this.outcome, this.parts.vm.inputsResolved()]));
+    await this.waitFor("the inputs of its VM", Promise.all([this.watch, this.parts.vm.inputsResolved()]));
   }
 
   async applyVm(): Promise<VmOutcome> {
     const { vm, vmTurn } = this.parts;
-    const readOutcome = await this.outcome;
+    const watch = await this.watch;
     vmTurn.begin();
     const instanceId = await this.succeeded(vm.instanceId, "its VM");
-    const outcome = (await readOutcome?.()) ?? "untouched";
+    const outcome = (await watch?.outcome()) ?? "untouched";
     this.isApplied = true;
     if (instanceId === undefined) return "left-out";
     const wasToRun = outcome === "not-running" && (await outputsInState(vm.instance)).desiredStatus;

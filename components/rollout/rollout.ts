@@ -15,6 +15,8 @@ import { byUrgency, compareUrgency, isDown, type MemberState, needsRecovery } fr
 /** The part of the plan that the rollout depends on. */
 export interface RolloutPlan extends Pick<Plan, "hasDisks" | "isFounded" | "backupToRestore"> {
   readonly controllers: readonly PlannedController[];
+  /** The run cannot see whether Pulumi restarts a VM, so it treats each one as restarted: components/rollout/vmBoots.ts. */
+  readonly assumesRestarts?: boolean;
 }
 
 export type PlannedController = Pick<
@@ -142,9 +144,10 @@ async function queueOf(all: readonly RolloutTarget[], plan: RolloutPlan): Promis
 }
 
 /** Without a sign of a change or a failure, the members are not asked, so that the run opens no SSH connection. */
-export function asksMembersFirst({ isFounded, controllers }: RolloutPlan): boolean {
+export function asksMembersFirst({ isFounded, controllers, assumesRestarts }: RolloutPlan): boolean {
   return (
     !isFounded ||
+    assumesRestarts ||
     controllers.some(
       (one) => one.expectsStop || one.isUnfinished || ["stopped", "missing"].includes(one.status),
     )

@@ -102,14 +102,15 @@ export class Schedule {
     }
     // A rejection is left unhandled on purpose: the SDK then fails the run, as it does for a resource.
     void this.plan.then(async (plan) => {
-      const cluster = connect(plan);
+      const driver = liveDriver({ ...parts, plan });
+      const cluster = new DrivenCluster(plan, driver);
       this.cluster = cluster;
       await Promise.all(vms.map((vm) => vm.resumeKeyInstall()));
       const { backupToRestore, beganMs } = await admitRestore(plan, cluster);
       await requireConsoleInUp({ ...checked, plan: { ...plan, backupToRestore } });
       this.restoreBeganMs = beganMs;
       this.confirmRestore(backupToRestore);
-      await rollOut({ ...plan, backupToRestore }, cluster);
+      await rollOut({ ...plan, backupToRestore, assumesRestarts: await driver.assumesRestarts() }, cluster);
     });
   }
 }

@@ -9,8 +9,16 @@ import { providerSetting } from "../engine/providerSettings";
 import { lookUpVm } from "../planning/observe";
 import type { VmOutcome } from "./controllerSteps";
 
+/** A VM that is being watched. */
+export interface VmWatch {
+  /** Its start time could not be read, so it will count as restarted whatever Pulumi does. */
+  readonly assumesRestart: boolean;
+  /** Tells whether it has been stopped or replaced since the watch began. */
+  outcome(): Promise<VmOutcome>;
+}
+
 /**
- * Starts watching a VM that exists. The returned function tells whether it has been stopped or replaced since.
+ * Starts watching a VM that exists.
  *
  * Google's `lastStartTimestamp` catches every restart, including one that leaves all properties as they were, which
  * happens when Pulumi's state is out of date. The provider does not expose it, so this calls the API directly. If that
@@ -21,11 +29,11 @@ export async function watchVm(
   before: ObservedVm,
   zone: string,
   parent: pulumi.Resource,
-): Promise<() => Promise<VmOutcome>> {
+): Promise<VmWatch> {
   const lastStart = () => lastStartOf(name, before, parent).catch(warnOfNoStartTime);
   // Starting a stopped VM is not a restart, so for such a VM only a new ID counts.
   const startBefore = before.isStopped ? null : await lastStart();
-  return async () => {
+  const outcome = async (): Promise<VmOutcome> => {
     const [after, startAfter] = await Promise.all([
       lookUpVm(name, zone, parent),
       startBefore === null ? null : lastStart(),
@@ -35,6 +43,7 @@ export async function watchVm(
     if (before.isStopped) return "untouched";
     return startAfter !== null && startAfter === startBefore ? "untouched" : "restarted";
   };
+  return { assumesRestart: !before.isStopped && startBefore === null, outcome };
 }
 
 /** Returns null if Google's answer has no start time. */

@@ -151,6 +151,17 @@ describe("a stop that nothing predicted", () => {
   });
 });
 
+test("a run that cannot call the Compute API repairs a member that is down before it gets to the others", async () => {
+  const cluster = Object.assign(new MockCluster(), { reachesComputeApi: false });
+  cluster.down.add(C2);
+  const graph = await cluster.up(
+    {},
+    { step: ({ name }) => void (name === "member-2-converge" && cluster.down.delete(C2)) },
+  );
+  expect(graph.error).toBeUndefined();
+  expect(touched(graph)).toEqual([C2, C0, C1]);
+});
+
 describe("a restart for a setting", () => {
   const converges = ({ resources }: Graph) =>
     resources.flatMap(({ name }) => /^member-(\d)-converge/.exec(name)?.[1] ?? []);

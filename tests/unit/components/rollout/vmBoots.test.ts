@@ -37,9 +37,9 @@ async function outcomeOf(before: Vm, after: Vm | "deleted", answer?: () => Respo
   });
   async function program(): Promise<VmOutcome> {
     const parent = new pulumi.ComponentResource("a:b:Controller", NAME);
-    const outcome = await watchVm(NAME, (await lookUpVm(NAME, ZONE, parent)) as ObservedVm, ZONE, parent);
+    const watch = await watchVm(NAME, (await lookUpVm(NAME, ZONE, parent)) as ObservedVm, ZONE, parent);
     vm = after === "deleted" ? undefined : { ...RUNNING, ...after };
-    return outcome();
+    return watch.outcome();
   }
   return (await graphOf(program, {}, cloud)).exported;
 }
