@@ -10,7 +10,7 @@ import { isVmGone, VM_GUIDE } from "../members/vmAdvice";
 import { quotaWarning } from "./checks";
 import type { RestoreContext } from "./context";
 import type { PendingChanges } from "./pendingChanges";
-import { isResumed, passedOverBy, type Source } from "./source";
+import { isResumed, passedOverBy, replacesOnlyNewDisks, type Source } from "./source";
 import { canRegainQuorum } from "./survivors";
 
 /** What the operator reads before confirming: the source, what will be lost, what else changes, and the steps. */
@@ -65,6 +65,7 @@ export function describeLosses(source: Source, limits: RestoreLimits, context: R
     passedOver.length > 0 &&
       `The cluster's data still exists on ${namesOf(passedOver)}, and may be newer than this source.`,
     silent.length > 0 &&
+      !replacesOnlyNewDisks(source, context) &&
       `${namesOf(silent)} did not answer. A data disk that still exists there may have newer data.`,
     damaged.length > 0 &&
       `etcd cannot read its data on ${namesOf(damaged)}. That data may be newer, and is kept in /mnt/disks/etcd/archive-*.`,

@@ -2,6 +2,7 @@ import { bucketOf, revokeCommand } from "../backups/storage";
 import { progress, withProgress } from "../terminal";
 import { Wait } from "../wait";
 import type { RestoreContext } from "./context";
+import { hasBegunOnNewDisks } from "./stage";
 import { untilInterrupted } from "./steps";
 
 /** Google says that an IAM change can take 7 minutes to propagate. */
@@ -24,7 +25,10 @@ export class ReadAccess {
   ) {
     const { ownsAccess, backup } = context.restore;
     this.bucket = bucketOf(address);
-    this.isInherited = ownsAccess && bucketOf(backup) === this.bucket;
+    this.isInherited =
+      (ownsAccess && bucketOf(backup) === this.bucket) ||
+      // No controller has a marker that could tell another checkout of this restore.
+      (backup !== address && hasBegunOnNewDisks(address, context));
   }
 
   /** Whether the restore may revoke the access when it ends. Ask before anything is granted, and record the answer. */

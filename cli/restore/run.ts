@@ -1,7 +1,7 @@
 import { tmpdir } from "node:os";
 import { toolCommand } from "../../core/toolCommand";
 import { withDownload } from "../backups/download";
-import { vmsInTheWay } from "../members/machines";
+import { isDiskGone, vmsInTheWay } from "../members/machines";
 import { serving } from "../members/survey";
 import { confirm, out, withProgress } from "../terminal";
 import { abortFirstAdvice, bringBackAdvice, capacityAdvice, commandTo, withWayOut } from "./advice";
@@ -15,6 +15,7 @@ import { prepareRestore } from "./prepare";
 import { ReadAccess } from "./readAccess";
 import {
   isResumed,
+  replacesOnlyNewDisks,
   requireBestSource,
   requireSameLatest,
   resolveSource,
@@ -102,12 +103,24 @@ async function replaceData(
     await access.grantIfDenied(() => up(address, earlierAttempts(address, context), context));
   } catch (error) {
     if (error instanceof SourceDeclined) throw error;
-    const message =
-      `${(error as Error).message}\nThe restore has not finished, and etcd may be stopped. ` +
-      `Continue it with \`${commandTo("continue", context)}\`, or abort it with \`${commandTo("abort", context)}\`.`;
-    throw new Error(withWayOut(message, context));
+    // Without a marker, a later command might take the access for the user's own. Continuing grants it again.
+    if (claim.members.length === 0) await access.revokeGranted();
+    throw new Error(`${(error as Error).message}\n${unfinishedAdvice(source, context)}`);
   }
   await finishRestore(address, access, context);
+}
+
+/** If no old disk is left, an abort has nothing to bring back, and it is normal that no controller has answered. */
+function unfinishedAdvice(source: Source, context: RestoreContext): string {
+  const { members, machines } = context;
+  const toContinue = `Continue it with \`${commandTo("continue", context)}\``;
+  const areAllDisksGone = members.every(({ controller }) => isDiskGone(controller.name, machines));
+  if (areAllDisksGone || replacesOnlyNewDisks(source, context))
+    return `The restore has not finished. Fix the cause, but do not run \`pulumi up\` yourself. ${toContinue}.`;
+  return withWayOut(
+    `The restore has not finished, and etcd may be stopped. ${toContinue}, or abort it with \`${commandTo("abort", context)}\`.`,
+    context,
+  );
 }
 
 async function runLastSteps(context: RestoreContext): Promise<void> {

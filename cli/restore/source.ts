@@ -21,6 +21,7 @@ import { abortFirstAdvice, bringBackAdvice, commandFor, commandTo, unmountedAdvi
 import type { RestoreContext } from "./context";
 import { latestBackup, unrecordedBackupRefusal } from "./latest";
 import {
+  hasBegunOnNewDisks,
   hasStartedOn,
   isWaitingToStart,
   lastRestoredOn,
@@ -75,8 +76,14 @@ export function isResumed({ address, survivor }: Source, { restore }: RestoreCon
   return address === restore.backup || survivor?.controller.name === restore.source;
 }
 
+/** Whether a failed restore has created every disk. Only the checkout that began it knows its backup without being told. */
+export function replacesOnlyNewDisks({ address }: Source, context: RestoreContext): boolean {
+  return context.restore.stage === "onNewDisks" || hasBegunOnNewDisks(address, context);
+}
+
 /** What the operator agreed to lose for an unfinished restore does not carry over to another source. */
 function protectedFrom(source: Source, context: RestoreContext): StageRules["protects"] {
+  if (replacesOnlyNewDisks(source, context)) return "nothing";
   return isResumed(source, context) ? STAGES[context.restore.stage].protects : "all data";
 }
 

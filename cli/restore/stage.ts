@@ -67,6 +67,14 @@ export const STAGES = {
     hasStoppedEtcd: "maybe",
     protects: "unchecked disks",
   },
+  // Its `pulumi up` has found no data disk, and created new ones. Their controllers may be unable to answer yet.
+  onNewDisks: {
+    summary: "is unfinished: it has created new data disks, and no member has started on them",
+    onContinue: "restore",
+    onAbort: "undo",
+    hasStoppedEtcd: "yes",
+    protects: "nothing",
+  },
   stopped: {
     summary: "is unfinished: it has stopped etcd, and no member has started on the restored data",
     onContinue: "restore",
@@ -129,7 +137,8 @@ export function restoreProgress(evidence: RestoreEvidence): RestoreProgress {
   const ownsAccess = marker?.grant ?? (hasStoppedEtcd !== "no" && !mayBeRecordedElsewhere);
   // Once its `pulumi up` has succeeded, the restore has started every member again.
   const explainsOutage =
-    marker !== undefined && hasStoppedEtcd === "yes" && evidence.facts.lastRestoreFrom !== backup;
+    stage === "onNewDisks" ||
+    (marker !== undefined && hasStoppedEtcd === "yes" && evidence.facts.lastRestoreFrom !== backup);
   const mayUpReplaceData = isSettingPending(evidence) && hasStoppedEtcd !== "yes";
   const source = marker?.source ?? backup;
   return { stage, backup, source, marker, ownsAccess, explainsOutage, mayUpReplaceData };
@@ -137,8 +146,9 @@ export function restoreProgress(evidence: RestoreEvidence): RestoreProgress {
 
 /** What `status` advises as the next command, if anything. */
 export function safestAction({ stage, marker }: RestoreProgress): "continue" | "abort" | undefined {
-  // A stack file can be out of date, so it takes a data disk's record to make a restore the next command.
-  if (!marker && stage !== "started") return undefined;
+  // A stack file can be out of date, so it takes a data disk's record to make a restore the next command, unless
+  // continuing has no data to replace.
+  if (!marker && stage !== "started" && stage !== "onNewDisks") return undefined;
   // Before the stop, the operator may have cancelled the restore on purpose, and only aborting loses nothing.
   return STAGES[stage].hasStoppedEtcd === "yes" ? "continue" : "abort";
 }
@@ -166,6 +176,7 @@ function stageOf(backup: string, marker: Marker | undefined, evidence: RestoreEv
   if (!backup) return "none";
   if (hasStartedOn(backup, evidence)) return "started";
   if (mayHaveStartedOn(backup, evidence)) return "unknown";
+  if (hasBegunOnNewDisks(backup, evidence)) return "onNewDisks";
   if (!marker) return stageWithoutMarker(backup, evidence);
   if (serving(members).length === 0) return hasStoppedCluster(evidence) ? "stopped" : "downAnyway";
   return serving(members).every(({ status }) => status.restore.inProgress) ? "begun" : "calledOff";
@@ -215,6 +226,11 @@ function stageWithoutMarker(backup: string, { facts, members }: RestoreEvidence)
 /** Whether a `pulumi up` has begun to restore this backup. */
 export function hasBegunUp(backup: string, { resources }: StateRecords): boolean {
   return resources.some(({ name }) => isPartOfRestore(name, backup, "limits", "began", "command"));
+}
+
+/** Whether that `pulumi up` has left only disks without data of their own. A member's answer overrules the state. */
+export function hasBegunOnNewDisks(backup: string, { facts, members }: RestoreEvidence): boolean {
+  return facts.hasOnlyNewDisks && hasBegunUp(backup, facts) && withOwnData(members).length === 0;
 }
 
 /** The newest marker wins, because a controller may have missed a later restore. */

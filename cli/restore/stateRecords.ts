@@ -1,8 +1,9 @@
-import { parseCommandName, restoreName, restoreStashName } from "../../core/controller/phases";
+import { parseCommandName, parsePhase, restoreName, restoreStashName } from "../../core/controller/phases";
 import { at } from "../../core/json";
+import { GENERATION_LABEL } from "../../core/plan/generation";
 import { restoredBackupsIn } from "../../core/plan/lastRun";
 import type { StateResource } from "../../core/stackExport";
-import { clusterIn } from "../clusterState";
+import { type ClusterState, type ControllerState, clusterIn } from "../clusterState";
 import { type JoinRecords, joinRecordsOf } from "../members/membership";
 
 /** What Pulumi's state records about restores, and about the members that they concern. */
@@ -11,6 +12,8 @@ export interface StateRecords {
   readonly lastRestoreFrom: string;
   /** Every backup that had been restored by then, including that one. */
   readonly restoredBackups: readonly string[];
+  /** Whether all data disks were created while the cluster had no other, and no run has started etcd on them. */
+  readonly hasOnlyNewDisks: boolean;
   readonly joins: JoinRecords;
   readonly resources: readonly Pick<StateResource, "name" | "urn">[];
 }
@@ -21,9 +24,27 @@ export function stateRecordsIn(state: readonly StateResource[]): StateRecords {
   return {
     lastRestoreFrom: String(at(outputs, "settings", "restoreFrom") ?? ""),
     restoredBackups: restoredBackupsIn(outputs),
+    hasOnlyNewDisks: hasOnlyNewDisks(cluster, state),
     joins: joinRecordsOf(cluster),
     resources: state,
   };
+}
+
+function hasOnlyNewDisks({ outputs, controllers }: ClusterState, state: readonly StateResource[]): boolean {
+  const disks = state.filter(
+    ({ type, name }) => type === "gcp:compute:Disk" && /controller-\d+-data$/.test(name),
+  );
+  const isOfLaterGeneration = (disk: StateResource) =>
+    Object.keys(outputs).length === 0 ||
+    Number(at(disk.outputs, "labels", GENERATION_LABEL)) > Number(outputs.generation ?? 0);
+  // A run that fails after `bootstrap` leaves the outputs as they were, although its members may have served clients.
+  // A `bootstrap` that last ran on the VM of the last successful run belongs to a disk that is gone.
+  const mayHaveStarted = ({ name, phases: { bootstrap } }: ControllerState) => {
+    if (!bootstrap) return false;
+    const instance = parsePhase("bootstrap", String(bootstrap.inputs.update))?.instance;
+    return !instance || instance !== at(outputs, "appliedVms", name, "instanceId");
+  };
+  return disks.length > 0 && disks.every(isOfLaterGeneration) && !controllers.some(mayHaveStarted);
 }
 
 /** Whether a resource is one of these parts of the restore of this backup: a member's Command, or one of the two Stashes. */

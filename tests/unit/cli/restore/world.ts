@@ -76,6 +76,7 @@ export class World {
   resources = new Set<string>();
   isLocked = false;
   hasFinishedUp = true;
+  hasOnlyNewDisks = false;
   /** The controllers that the outputs list with a disk, although the state no longer has them. */
   diskOwners: string[] = [];
   joins: JoinRecords = { deployed: [], converged: [], untouched: [] };
@@ -92,6 +93,8 @@ export class World {
   propagation = 0;
   /** The errors of the next runs of `pulumi up`. */
   failures: string[] = [];
+  /** Is called once `pulumi up` has created the VMs and disks, and before it runs any phase. */
+  afterVms: () => void = () => undefined;
   access = { failure: "", hasAuthentication: false };
 
   constructor(...members: (Partial<MemberStatus> | "lost")[]) {
@@ -136,6 +139,7 @@ export class World {
       accounts: ["account"],
       lastRestoreFrom: this.last,
       restoredBackups: this.restoredBackups,
+      hasOnlyNewDisks: this.hasOnlyNewDisks,
       limits: this.deployed,
       hasFinishedUp: this.hasFinishedUp,
       diskOwners: this.diskOwners,
@@ -213,10 +217,15 @@ export class World {
     const { members } = this;
     this.resources.add(stashOf(backup, "began"));
     if (members.length === 0) members.push(new Member({}, true));
+    this.hasOnlyNewDisks ||= !members.some((member) => member.machine().hasDisk);
     for (const member of members) member.recreate();
+    this.afterVms();
     if (!this.hasRestored(backup)) await this.restorePhases(backup, step);
     for (const [index, member] of members.entries())
-      await step(`bootstrap phase ${index}`, () => reach(member).bootstrap(backup));
+      await step(`bootstrap phase ${index}`, () => {
+        reach(member).bootstrap(backup);
+        this.hasOnlyNewDisks = false;
+      });
     await step("outputs", () => {
       this.last = backup;
       this.restoredBackups = withBackup(this.restoredBackups, backup);
