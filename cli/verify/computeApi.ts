@@ -7,6 +7,8 @@ import { type GcloudError, gcloudWith } from "../gcloud";
 export type ReadResource = (path: string) => Promise<unknown>;
 
 const TIMEOUT_MS = 20_000;
+/** The status 403 does not show this. Compute Engine also uses it for a rate limit and for a disabled API. */
+const MISSING_PERMISSION = /Required '[\w.]+' permission/;
 
 /** Reads from the endpoint that the stack's provider uses, with the operator's gcloud login. */
 export function computeApi(state: readonly StateResource[]): ReadResource {
@@ -23,8 +25,11 @@ export function computeApi(state: readonly StateResource[]): ReadResource {
     try {
       return googleJsonIn(response);
     } catch (error) {
-      const advice = response.status === 403 ? "; check that your login has roles/compute.viewer" : "";
-      throw new Error(`${(error as Error).message}${advice}`);
+      const { message } = error as Error;
+      const advice = MISSING_PERMISSION.test(message)
+        ? "; check that your login has roles/compute.viewer"
+        : "";
+      throw new Error(`${message}${advice}`);
     }
   };
 }

@@ -37,9 +37,16 @@ describe("behind a proxy whose CA Node.js does not know", () => {
   });
 });
 
+const DENIED = "Required 'compute.instances.get' permission for 'projects/p'";
+const RATE_LIMIT = "Quota exceeded for quota group 'ReadGroup' and limit 'Read requests per 100 seconds'";
+const forbidden = (reason: string, message: string) =>
+  JSON.stringify({ error: { message, errors: [{ reason, message }] } });
+
 test.each([
   [429, '{"error": {"message": "Quota exceeded"}}', "Quota exceeded"],
-  [403, '{"error": {"message": "Denied"}}', "Denied; check that your login has roles/compute.viewer"],
+  [403, forbidden("forbidden", DENIED), `${DENIED}; check that your login has roles/compute.viewer`],
+  [403, forbidden("rateLimitExceeded", RATE_LIMIT), RATE_LIMIT],
+  [403, "<html>Blocked</html>", "127.0.0.1:9 answered with HTTP 403"],
   [503, "<html>Blocked</html>", "127.0.0.1:9 answered with HTTP 503"],
   [200, "<html>Blocked</html>", "127.0.0.1:9 answered with HTTP 200, but not with JSON"],
 ])("an answer with status %i and the body %s gives its reason", async (status, body, message) => {
