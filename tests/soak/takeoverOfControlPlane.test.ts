@@ -15,7 +15,7 @@ const previewWithoutChanges = () =>
 beforeAll(async () => {
   await bootAsProduction(lab, new Backups(lab));
   await lab.set({ exportSshAccess: "true" });
-  const released = programOf(commitOf("0.12.0"), lab);
+  const released = programOf(commitOf("0.13.0"), lab);
   await lab.must(...UP, "-C", released);
   const releasedControlPlane = new ControlPlane(lab, join(released, "examples/control-plane"));
   await releasedControlPlane.build();
@@ -23,7 +23,7 @@ beforeAll(async () => {
 }, BUILD_LIMIT_MS);
 afterAll(() => lab.down());
 
-test("the control plane of 0.12.0 has nothing to change after an upgrade of its own program", async () => {
+test("the control plane of 0.13.0 has nothing to change after an upgrade of its own program", async () => {
   const state = await lab.quietly("pulumi", "-C", controlPlane.project, "stack", "export", "--show-secrets");
   expect(state.stdout).toMatch(/host\W+127\.0\.0\.1/);
   expect(await previewWithoutChanges()).toMatchObject({ status: 0 });

@@ -3,14 +3,14 @@ import { join } from "node:path";
 import { installInto } from "../installed";
 import { testCertificates } from "./cases/certificates";
 import { bootAsProduction } from "./harness/production";
-import { BACKUP_RECORDS, Takeover } from "./harness/takeover";
+import { Takeover } from "./harness/takeover";
 
-// The latest release stands for the newest format, f8d4cd7d, which records the account of the last good backup. The soak
-// suites take over the other formats.
+// The latest release stands for the newest format, 7f512769, which records each VM's public host key. The soak suites
+// take over the other formats.
 
 const DESTROY = ["pulumi", "destroy", "--yes", "--skip-preview", "--non-interactive"];
 
-const takeover = new Takeover("0.12.0");
+const takeover = new Takeover("0.13.0");
 const { lab, backups } = takeover;
 
 beforeAll(async () => {
@@ -21,9 +21,11 @@ afterAll(() => lab.down());
 
 takeover.testOldRestore();
 
-test("0.12.0 has recorded the account of its backup", async () => {
-  const accounts = await takeover.onEachHost(`${BACKUP_RECORDS}/backup-account`);
-  expect(accounts).toContain("etcd-controller@etcd-lab.iam.gserviceaccount.com");
+test("0.13.0 has recorded each VM and its public host key", async () => {
+  const member = { instanceId: expect.any(String), hostKey: expect.stringMatching(/^ssh-ed25519 /) };
+  expect(Object.values((await lab.outputs()).convergedMembers as object)).toMatchObject(
+    Array(3).fill(member),
+  );
 });
 
 takeover.testStatus();
