@@ -12,6 +12,8 @@ config:
   # cannot exist.
   gcp:accessToken: /dev/null/lab
   gcp:skipRegionValidation: true
+  # The release of Kubernetes The Hard Way. Do not use it on Google Cloud: docs/operate/upgrade.md.
+  etcd-on-gce:etcdVersion: 3.4.10
   etcd-on-gce:sshReach: internal
   # As in dev, the cluster is disposable.
   etcd-on-gce:deletionProtection: false

@@ -37,8 +37,8 @@ type Arguments = {
 };
 
 /**
- * The cluster's settings. Each has a default (see {@link SettingValues}) and is described in
- * docs/operate/settings.md.
+ * The cluster's settings, which docs/operate/settings.md describes. `etcdVersion` is required, and every other setting
+ * has a default (see {@link SettingValues}).
  *
  * Most settings are plain values, because a run uses them to plan what happens to the members before it changes
  * anything. Those that naturally come from another resource may be outputs.

@@ -3,6 +3,9 @@ import { type MockedResource, runWithMocks } from "../components/testing/runWith
 // What `npm start` prints on a machine that cannot run the lab. It shows only inputs that the program has chosen. The
 // mocks invent the rest, such as the member list and the public addresses.
 
+/** The release that the lab would run. */
+const ETCD_VERSION = "3.4.10";
+
 type Row = readonly string[];
 
 function section(title: string, rows: readonly Row[]): string {
@@ -44,6 +47,7 @@ async function main(): Promise<void> {
   const commands: string[] = [];
   const { resources, vms, firewallRules } = await runWithMocks(() => require("../index"), {
     project: "etcd-on-gce",
+    config: { etcdVersion: ETCD_VERSION },
     mocks: {
       newResource({ type, name }) {
         if (type === "command:remote:Command") commands.push(name);
@@ -53,7 +57,7 @@ async function main(): Promise<void> {
   });
   const certificates = resources.filter(({ type }) => /^tls:.*SignedCert$/.test(type));
   console.log(`
-No VM and no etcd ran: index.ts ran against Pulumi's mocks, with the default settings.
+No VM and no etcd ran: index.ts ran against Pulumi's mocks, with etcd ${ETCD_VERSION} and the default settings.
 These are the main resources that \`pulumi up\` would create.
 
 ${section("VMs", vms.map(vmRow))}

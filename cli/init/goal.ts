@@ -16,10 +16,8 @@ export interface Goal {
   readonly backend: Backend;
   /** The checksum in these is a stand-in, and so is a version that is not set, because `init` may still choose both. */
   readonly settings: Settings;
-  /** The same settings as a stack file has them, with the file's own release. */
+  /** The same settings as a stack file has them, with the file's own checksum. */
   readonly rawSettings: RawSettings;
-  /** The version of etcd that the stack runs unless `init` chooses another. */
-  readonly versionInFile: string;
   /** Whether the stack's file leaves it to `init` to choose a new cluster's release, or to pin its checksum. */
   readonly isReleaseOpen: boolean;
   /** The zones in the stack's file, unless they are those of another region. */
@@ -64,16 +62,12 @@ export function goalOf(local: LocalProject, flags: Flags, ownStack?: ListedStack
   const rawSettings = {
     ...local.settings,
     ...newSettings,
+    etcdVersion: local.settings.etcdVersion || STARTER_SETTINGS.etcdVersion,
     region,
     zones: zones ?? [`${region}-b`],
   };
-  const settings = requireValidSettings({
-    etcdVersion: STARTER_SETTINGS.etcdVersion,
-    ...rawSettings,
-    etcdSha256: "0".repeat(64),
-  });
-  const versionInFile = "etcdVersion" in rawSettings ? settings.etcdVersion : SETTINGS.etcdVersion.default;
-  const isReleaseOpen = leavesReleaseOpen(local, versionInFile, settings.architecture);
+  const settings = requireValidSettings({ ...rawSettings, etcdSha256: "0".repeat(64) });
+  const isReleaseOpen = leavesReleaseOpen(local, settings.architecture);
   if (!isReleaseOpen) requireValidSettings(rawSettings);
   const backend = ownStack ?? bucketBackend(local, flags, settings.region);
   return {
@@ -82,7 +76,6 @@ export function goalOf(local: LocalProject, flags: Flags, ownStack?: ListedStack
     backend,
     settings,
     rawSettings,
-    versionInFile,
     isReleaseOpen,
     zones: zones ? settings.zones : undefined,
     formerRegion: inFile === undefined || inFile === region ? undefined : String(inFile),
@@ -94,7 +87,8 @@ export function goalOf(local: LocalProject, flags: Flags, ownStack?: ListedStack
 }
 
 /** A checksum, a mirror and a backup each tie the stack to the release in its file. So may a value that `init` cannot read. */
-function leavesReleaseOpen(local: LocalProject, etcdVersion: string, architecture: Architecture): boolean {
+function leavesReleaseOpen(local: LocalProject, architecture: Architecture): boolean {
+  const etcdVersion = String(SETTINGS.etcdVersion.read(local.settings.etcdVersion ?? ""));
   const checksum = String(SETTINGS.etcdSha256.read(local.settings.etcdSha256 ?? ""));
   return (
     applicableChecksum(checksum, etcdVersion, architecture) === "" &&

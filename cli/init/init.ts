@@ -148,9 +148,8 @@ function nextSteps(goal: Goal, found: Inventory): string {
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}: ${JSON.stringify(value)}`);
   // The release of a deployed program that does not read the stack's file is not known here. `verify` finds it in the state.
-  const advice =
-    (readsStackFile || !hasResources) &&
-    releaseAdvice(String(etcdVersion ?? goal.versionInFile), settings.controllerCount);
+  const version = etcdVersion ?? (local.settings.etcdVersion && settings.etcdVersion);
+  const advice = !!version && releaseAdvice(String(version), settings.controllerCount);
   const notes = [
     results.some(({ status }) => status === "warning") && "Read the warnings above before you go on.",
     !readsStackFile && `Give EtcdCluster these arguments in your program: ${args.join(", ")}`,

@@ -49,7 +49,7 @@ export interface MockedStack {
  *
  * @example
  * ```ts
- * const { vms } = await runWithMocks(() => new EtcdCluster("etcd", { controllerCount: 5 }).outputs());
+ * const { vms } = await runWithMocks(() => new EtcdCluster("etcd", { etcdVersion: "3.6.17" }).outputs());
  * assert.equal(vms.length, 5);
  * ```
  */

@@ -37,7 +37,7 @@ export const SETTING_NAMES: readonly string[] = Object.keys(SETTINGS);
 /** The one setting whose whole value is secret. It must not appear in a message or an output. */
 export const SECRET_SETTING = "caPrivateKeys";
 
-/** Settings as a program passes them. Any that are missing get their defaults. */
+/** Settings as a program passes them. Any that are missing get their defaults, but `etcdVersion` is required. */
 export type SettingsArgs = { readonly [K in keyof SettingValues]?: SettingValues[K] | undefined };
 
 /** Settings that passed every check. */
@@ -73,7 +73,7 @@ export function settingsArgs(raw: Readonly<Record<string, string>>): SettingsArg
  * Validates all settings in one pass and fills in the defaults.
  *
  * @param problems any problems that the caller has already found.
- * @param pending the settings that are outputs without a value yet. Their defaults stand in, and are not validated.
+ * @param pending the settings that have no value yet, such as outputs. Their defaults stand in, and are not validated.
  * @throws SettingsError listing every problem at once.
  */
 export function resolveSettings(
@@ -81,24 +81,31 @@ export function resolveSettings(
   problems = new Problems(),
   pending: readonly string[] = [],
 ): ParsedSettings {
-  const given = valuesOf(args, problems);
-  const architecture = seriesOf(given.machineType)?.architecture ?? "amd64";
-  const values = {
-    ...given,
-    etcdSha256: applicableChecksum(given.etcdSha256, given.etcdVersion, architecture),
-  };
-  const settings: Settings = {
-    ...values,
-    architecture,
-    bastion: Object.keys(values.bastion).length === 0 ? undefined : (values.bastion as BastionSetting),
-  };
-  for (const [name, value] of Object.entries(values)) {
+  const values = valuesOf(args, problems);
+  const settings = settingsOf(values);
+  for (const [name, value] of Object.entries({ ...values, etcdSha256: settings.etcdSha256 })) {
     const report = (got: unknown, fix: string, part?: string) =>
       problems.add(part === undefined ? name : `${name}.${part}`, got, fix);
-    if (!pending.includes(name)) settingNamed(name)?.check(value, report, settings);
+    // The default also stands in for a value that has just been refused.
+    if (!pending.includes(name) && !problems.has(name)) settingNamed(name)?.check(value, report, settings);
   }
   problems.throwIfAny();
   return { settings, warnings: warningsOf(settings) };
+}
+
+/** Every setting at its default. This is no valid configuration, because `etcdVersion` is required. */
+export function defaultSettings(): Settings {
+  return settingsOf(valuesOf({}, new Problems()));
+}
+
+function settingsOf(values: SettingValues): Settings {
+  const architecture = seriesOf(values.machineType)?.architecture ?? "amd64";
+  return {
+    ...values,
+    etcdSha256: applicableChecksum(values.etcdSha256, values.etcdVersion, architecture),
+    architecture,
+    bastion: Object.keys(values.bastion).length === 0 ? undefined : (values.bastion as BastionSetting),
+  };
 }
 
 function valuesOf(args: SettingsArgs, problems: Problems): SettingValues {

@@ -37,6 +37,10 @@ export class Problems {
       this.lines.push(`${shortened(setting)}: got ${show(got)}; ${shortened(fix, MAX_FIX_CHARACTERS)}`);
   }
 
+  has(setting: string): boolean {
+    return this.counts.has(setting);
+  }
+
   throwIfAny(): void {
     if (this.lines.length === 0) return;
     const hidden = [...this.counts]

@@ -18,11 +18,16 @@ const GIB = 1024 ** 3;
 /** A line of a release's `SHA256SUMS` for one of its Linux tarballs, with the hash and the file's name as groups. */
 const OFFICIAL_LINE = /^([0-9a-f]{64}) [ *]?(etcd-v\d+\.\d+\.\d+-linux-[a-z0-9]+\.tar\.gz)$/;
 
+/** Any other version would upgrade such a cluster. */
+export const FORMER_DEFAULT_ADVICE =
+  "A running cluster that has never had this setting runs 3.4.10, so set it to that.";
+
 /** The etcd release and its options. */
 export const RELEASE = {
   etcdVersion: text({
-    default: "3.4.10",
-    description: `etcd version, as MAJOR.MINOR.PATCH of ${supportedMinorsText()}. The default comes from Kubernetes The Hard Way and has known vulnerabilities. For a new cluster, use the release that \`init\` chooses, or a later patch release. Upgrade an existing cluster from 3.4 to ${recommendedRelease(5)} first.`,
+    // A default would either be an old release, or upgrade running clusters whenever this package changes.
+    default: "",
+    description: `etcd version, as MAJOR.MINOR.PATCH of ${supportedMinorsText()}. Required. For a new cluster, use the release that \`init\` chooses, or a later patch release. Upgrade an existing cluster from 3.4 to ${recommendedRelease(5)} first.`,
     effect: "upgrade",
     takesAway: lostMinorVersion,
     // etcd's Git tags have a leading `v`.
@@ -111,7 +116,12 @@ function checkDownloadUrl(url: string, report: ReportProblem): void {
 
 function checkVersion(etcdVersion: string, report: ReportProblem, all: Settings): void {
   const fix = refuseVersion(etcdVersion);
-  if (fix) report(etcdVersion, fix);
+  if (etcdVersion === "")
+    report(
+      undefined,
+      `this setting is required. For a new cluster, \`npx --no etcd-on-gce init\` chooses a release. ${FORMER_DEFAULT_ADVICE}`,
+    );
+  else if (fix) report(etcdVersion, fix);
   else if (all.etcdSha256 === "" && knownSha256(etcdVersion, all.architecture) === undefined) {
     const tarball = tarballName(etcdVersion, all.architecture);
     const add = `run 'npm run releases -- add ${etcdVersion}' and commit its changes`;

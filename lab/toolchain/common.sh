@@ -15,7 +15,7 @@ export PULUMI_SKIP_UPDATE_CHECK=true
 [[ :$PATH: == *:/sbin:* ]] || PATH=$PATH:/sbin
 
 # The version in Kubernetes The Hard Way. The lab's mirror always has it.
-DEFAULT_ETCD_VERSION=3.4.10
+LAB_ETCD_VERSION=3.4.10
 
 WITHOUT_LAB="To create a cluster on Google Cloud, follow docs/operate/first-cluster.md.
 You can also read a run of the lab in lab/transcript.md, or run 'npm test'."

@@ -43,7 +43,7 @@ copy_pulumi_and_etcd() {
   local target=$work/root/root/.cache/etcd-on-gce/mirror
   cp -L "$("$TOOLCHAIN/steps/engine.sh" path)"/pulumi{,-language-nodejs} "$work/root$home/node/bin/"
   mkdir -p "$target"
-  cp -R "${MIRROR:?}/v$DEFAULT_ETCD_VERSION" "$target/"
+  cp -R "${MIRROR:?}/v$LAB_ETCD_VERSION" "$target/"
 }
 
 copy_checkout() {

@@ -17,6 +17,7 @@ import {
 } from "../../core/settings";
 import { MAX_CHARACTERS } from "../../core/settings/kinds";
 import { changes, preview, stack, step } from "../unit/cli/guard/steps";
+import { REQUIRED } from "../unit/core/settings/parsed";
 
 const HEAP_MIB = 1024;
 const LIMIT_MS = 120_000;
@@ -40,8 +41,8 @@ function awkwardTexts(length: number): string[] {
 
 /** Validates a long list, and describes a run that removes its first entry. */
 function changeList(name: string, entries: readonly string[]): void {
-  const was = resolveSettings({ [name]: entries }).settings;
-  const now = resolveSettings({ [name]: entries.slice(1) }).settings;
+  const was = resolveSettings({ ...REQUIRED, [name]: entries }).settings;
+  const now = resolveSettings({ ...REQUIRED, [name]: entries.slice(1) }).settings;
   settingChanges(was, now);
   settingNamed(name)?.takesAway(entries, entries.slice(1), now);
 }
@@ -52,7 +53,7 @@ const SETTINGS_CASES: Readonly<Record<string, (share: number) => void>> = {
     for (const text of awkwardTexts(MAX_CHARACTERS * share))
       for (const name of SETTING_NAMES) {
         try {
-          resolveSettings(settingsArgs({ [name]: text }));
+          resolveSettings(settingsArgs({ ...REQUIRED, [name]: text }));
         } catch (error) {
           if (!(error instanceof SettingsError)) throw error;
         }

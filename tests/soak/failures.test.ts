@@ -30,6 +30,13 @@ describe("a first up that fails", () => {
     await lab.unset("controllerCount", "etcdVersion", "etcdSha256", "sshReach", "contollerCount");
   });
 
+  test("without etcdVersion gets the program's refusal, and not Pulumi's own", async () => {
+    const { status, output } = await lab.up();
+    expect(status).not.toBe(0);
+    expect(output).toContain("- etcdVersion: got nothing; this setting is required");
+    expect(await lab.api("GET", "global/networks")).not.toHaveProperty("items");
+  });
+
   test("on an invalid checksum creates nothing", async () => {
     // The lab fills in the checksums of its own builds, so use a version that it has not built.
     await lab.set({ etcdVersion: "3.4.45", etcdSha256: "not-a-checksum" });
@@ -39,7 +46,8 @@ describe("a first up that fails", () => {
       '- etcdSha256: got "not-a-checksum"; write the tarball\'s sha256 as 64 lower-case hex digits',
     );
     expect(await lab.api("GET", "global/networks")).not.toHaveProperty("items");
-    await lab.unset("etcdVersion", "etcdSha256");
+    await lab.set({ etcdVersion: "3.4.10" });
+    await lab.unset("etcdSha256");
   });
 
   test("on a checksum mismatch unpacks nothing, and prints the actual and expected checksums", async () => {

@@ -1,7 +1,6 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import execa from "execa";
-import { SETTINGS } from "../../../core/settings";
 import { engineEnvironment, STATE_DIR } from "./engine";
 import { foreground } from "./foreground";
 import { engineArguments, type Invocation, parseInvocation, runsProgram } from "./invocation";
@@ -26,8 +25,7 @@ import { readToolchain } from "./toolchain";
 export async function runPulumi(argv: readonly string[], onLine?: (line: string) => void): Promise<number> {
   const invocation = parseInvocation(argv);
   const config = await prepareStack(invocation);
-  if (runsProgram(invocation) && invocation.projectDir === ROOT)
-    setMirrorChecksum(config, SETTINGS.etcdVersion.default);
+  if (runsProgram(invocation) && invocation.projectDir === ROOT) setMirrorChecksum(config);
   if (runsProgram(invocation)) addPluginsOf(invocation.projectDir, readToolchain().pulumiHome);
   refreshTemporaryCopy(config, invocation);
   await clearStaleLock(invocation);

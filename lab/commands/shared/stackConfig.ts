@@ -69,10 +69,12 @@ const SUM_KEY = "etcd-on-gce:etcdSha256";
  *
  * @throws LabError when the mirror does not have the version.
  */
-export function setMirrorChecksum(config: StackConfig, defaultVersion: string): void {
+export function setMirrorChecksum(config: StackConfig): void {
   const text = readFileSync(config.file, "utf8");
   const settings = scalarSettings(config.file);
-  const version = String(SETTINGS.etcdVersion.read(settings.get(VERSION_KEY) ?? defaultVersion));
+  const version = String(SETTINGS.etcdVersion.read(settings.get(VERSION_KEY) ?? ""));
+  // Leave it to the program to refuse a missing version.
+  if (version === "") return;
   const sums = mirrorSums();
   // The setting may be a whole line of SHA256SUMS, as `init` writes it.
   const current = settings.get(SUM_KEY)?.split(" ")[0];

@@ -7,7 +7,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/../common.sh"
 # shellcheck source=../go.sh
 source "$TOOLCHAIN/go.sh"
 
-VERSION=${2:-$DEFAULT_ETCD_VERSION}
+VERSION=${2:-$LAB_ETCD_VERSION}
 ARCH=amd64
 STEM=etcd-v$VERSION-linux-$ARCH
 TARBALL=$STEM.tar.gz
@@ -109,7 +109,7 @@ make_step() {
     local found
     found=$("$work/release/$STEM/etcd" --version | sed -n 's/^etcd Version: //p')
     [[ $found == "$VERSION" ]] ||
-      die "etcd $VERSION is not available here; found etcd ${found:-of an unknown version}, which is the one in Debian. Use $DEFAULT_ETCD_VERSION, or 3.5 or later"
+      die "etcd $VERSION is not available here; found etcd ${found:-of an unknown version}, which is the one in Debian. Use $LAB_ETCD_VERSION, or 3.5 or later"
     pack "$work/release"
   fi
   (cd "$work/release" && sha256sum "$TARBALL" >SHA256SUMS)

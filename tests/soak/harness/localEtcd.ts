@@ -11,6 +11,7 @@ import { renderEtcdEnv } from "../../../core/controller/etcdEnv";
 import { resolveSettings, type SettingsArgs } from "../../../core/settings";
 import { readToolchain } from "../../../lab/commands/shared/toolchain";
 import { issue, type KeyPair, LEAF_EXTENSIONS } from "../../companyPki";
+import { REQUIRED } from "../../unit/core/settings/parsed";
 
 /** A running member. */
 export interface LocalEtcd {
@@ -29,7 +30,7 @@ export async function withLocalEtcd(
   { root, ca }: { readonly root: KeyPair; readonly ca: KeyPair },
   use: (etcd: LocalEtcd) => Promise<void>,
 ): Promise<void> {
-  const { settings } = resolveSettings({ etcdSha256: "0".repeat(64), ...args });
+  const { settings } = resolveSettings({ ...REQUIRED, etcdSha256: "0".repeat(64), ...args });
   const dir = mkdtempSync(join(tmpdir(), "local-etcd-"));
   const release = `etcd-v${settings.etcdVersion}-linux-amd64`;
   const tarball = join(readToolchain().mirrorDir, `v${settings.etcdVersion}`, `${release}.tar.gz`);

@@ -56,7 +56,8 @@ test("the commands of a dry run set the same release", async () => {
 
 test.each([
   [{ etcdVersion: undefined }, CHOSEN, checksumLine(CHOSEN)],
-  // The component's default release does not have this flag.
+  [{ etcdVersion: "" }, CHOSEN, checksumLine(CHOSEN)],
+  // Older releases do not have this flag.
   [{ etcdVersion: undefined, etcdFlags: { "tls-min-version": "TLS1.3" } }, CHOSEN, checksumLine(CHOSEN)],
   [{ etcdVersion: `v${STARTER}` }, CHOSEN, checksumLine(CHOSEN)],
   [{ etcdVersion: UNKNOWN }, UNKNOWN, checksumLine(UNKNOWN)],
@@ -122,6 +123,10 @@ describe("it downloads nothing, and changes neither setting,", () => {
     await expectUnchanged();
     world.laptop.editStackFile({ etcdVersion: UNKNOWN });
     await expect(world.laptop.must(INIT)).rejects.toThrow("its checksum is not known");
+    world.laptop.editStackFile({ etcdVersion: undefined });
+    const output = await world.laptop.must(INIT);
+    expect(output).toMatch(/has no etcdVersion.*has never had this setting runs 3\.4\.10/s);
+    expect([output.includes("Note: etcd"), releaseInFile()]).toEqual([false, [undefined, undefined]]);
   });
 });
 
@@ -141,11 +146,22 @@ test.each([
   expect(releaseInFile()).toEqual([STARTER, undefined]);
 });
 
-test("after a failed download, --force leaves a stack without etcdVersion on the default, and says so", async () => {
+test("after a failed download, --force gives a stack without etcdVersion the starter release, and says so", async () => {
   world.google.etcdReleases.checksumsOf = () => undefined;
   world.laptop.editStackFile({ etcdVersion: undefined });
   expect(await world.laptop.must(`${INIT} --force`)).toMatch(
-    /go on with etcd 3\.4\.10.*Note: etcd 3\.4\.10/s,
+    new RegExp(`go on with etcd ${STARTER}.*Note: etcd ${STARTER}`, "s"),
+  );
+  expect(releaseInFile()).toEqual([STARTER, undefined]);
+});
+
+test("a stack with a mirror and no etcdVersion is told to set one", async () => {
+  world.laptop.editStackFile({
+    etcdVersion: undefined,
+    etcdDownloadBaseUrl: "https://mirror.example.com/etcd",
+  });
+  expect(await world.laptop.must(INIT)).toMatch(
+    /has no etcdVersion, and init chooses none.*set etcdVersion/s,
   );
   expect(releaseInFile()).toEqual([undefined, undefined]);
 });
@@ -169,7 +185,7 @@ describe("a program that does not read the stack's file", () => {
     expect((await world.laptop.type(INIT)).all).toContain(`add --force, and in your program set etcdVersion`);
   });
 
-  test("is told the starter release after a failed download, so that it does not get the default", async () => {
+  test("is told the starter release after a failed download", async () => {
     world.google.etcdReleases.checksumsOf = () => undefined;
     expect(await argumentsFrom("--force")).toContain(`etcdVersion: "${STARTER}"`);
   });

@@ -4,7 +4,7 @@ import { controllersOf } from "../../../core/etcd/topology";
 import { declaredSettings } from "../../../core/plan/changes";
 import { declaredDisk, FINGERPRINT_KEY, vmFingerprint } from "../../../core/plan/vmShape";
 import { settingsArgs } from "../../../core/settings";
-import { parseSettings } from "../core/settings/parsed";
+import { parseSettings, REQUIRED } from "../core/settings/parsed";
 import { CLOUD, type Cloud, DISK_CREATED_AT, type Graph, graphOf, MEMBER_LIST, type Scenario } from "./mocks";
 
 type Raw = Record<string, string>;
@@ -89,7 +89,7 @@ export function build(
   scenario: Scenario = {},
 ): Promise<Graph> {
   return graphOf(
-    () => new EtcdCluster("etcd", settingsArgs(raw)),
+    () => new EtcdCluster("etcd", settingsArgs({ ...REQUIRED, ...raw })),
     last ? outputsOf(last) : {},
     cloud,
     scenario,

@@ -3,6 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { type EtcdClusterArgs, splitArgs } from "../../../components/clusterArgs";
 import { settled } from "../../../components/engine/settled";
 import { EtcdCluster } from "../../../components/etcdCluster";
+import { REQUIRED } from "../core/settings/parsed";
 import { build, cloudOf, outputsOf, withSubnet } from "./build";
 import { CLOUD, type Cloud, type Graph, graphOf } from "./mocks";
 import { previewOf } from "./preview";
@@ -11,6 +12,7 @@ test("labels and extra SANs may be outputs of other resources", async () => {
   const graph = await graphOf(() => {
     const address = pulumi.output("203.0.113.9");
     return new EtcdCluster("etcd", {
+      ...REQUIRED,
       extraSans: ["api.example", address],
       labels: { team: pulumi.output("a") },
     }).outputs();
@@ -31,7 +33,11 @@ test("extra SANs that become an output are not announced as removed", async () =
   const last = { extraSans: "api.example" };
   const info = jest.spyOn(pulumi.log, "info").mockClear();
   const program = () =>
-    new EtcdCluster("etcd", { extraSans: [pulumi.output("api.example")], podCidr: "10.200.0.0/15" });
+    new EtcdCluster("etcd", {
+      ...REQUIRED,
+      extraSans: [pulumi.output("api.example")],
+      podCidr: "10.200.0.0/15",
+    });
   await graphOf(program, outputsOf(last), cloudOf(last));
   const plan = info.mock.calls.map(([message]) => message).join("\n");
   expect(plan).toContain("podCidr");
@@ -54,6 +60,7 @@ const { output } = pulumi;
 const SELF_LINK = "https://www.googleapis.com/compute/v1/";
 const withOutputs = () =>
   new EtcdCluster("etcd", {
+    ...REQUIRED,
     serviceAccountEmail: output(MADE.serviceAccountEmail),
     diskKmsKey: output(MADE.diskKmsKey),
     subnetwork: output(SELF_LINK + MADE.subnetwork),
@@ -86,7 +93,7 @@ test("changing an image that is an output changes the VMs, after a health check"
 test("the cluster depends on an output's resource, but no VM does, so replacing it cannot delete them all", async () => {
   const graph = await graphOf(() => {
     const image = new Image("image");
-    return new EtcdCluster("etcd", { image: image.id.apply(() => MADE.image) });
+    return new EtcdCluster("etcd", { ...REQUIRED, image: image.id.apply(() => MADE.image) });
   });
   expect(graph.optionsOf("etcd").dependencies).toEqual(["image"]);
   expect(graph.optionsOf("controller-0").dependencies).not.toContain("image");
@@ -96,6 +103,7 @@ test("a default is not checked against other settings while an output replaces i
   const image = output("projects/p/global/images/mine-arm64");
   const sshSourceRanges = [output("203.0.113.9")];
   const { resolved } = splitArgs({
+    ...REQUIRED,
     machineType: "t2a-standard-2",
     image,
     sshReach: "external",
@@ -113,7 +121,9 @@ test.each<[string, EtcdClusterArgs]>([
   ["vmMetadata: got a secret", { vmMetadata: { "not a key": pulumi.secret("x") } }],
   ["image: got an output of a resource that failed", { image: output(pulumi.unknown) as never }],
 ])("the run ends before the plan with: %s", async (message, args) => {
-  const graph = await graphOf(() => new EtcdCluster("etcd", args), {}, CLOUD, { mayFail: true });
+  const graph = await graphOf(() => new EtcdCluster("etcd", { ...REQUIRED, ...args }), {}, CLOUD, {
+    mayFail: true,
+  });
   expect(graph.error).toContain(message);
   expect(graph.resources).toEqual([]);
 });
@@ -129,7 +139,7 @@ describe("in a preview, with a resource that does not exist yet", () => {
   const unknown = () => new Image("new").id;
   const onRunningCluster = (args: () => EtcdClusterArgs) =>
     previewOf(
-      () => new EtcdCluster("etcd", args()).outputs(),
+      () => new EtcdCluster("etcd", { ...REQUIRED, ...args() }).outputs(),
       (name) => name === "new",
       outputsOf(),
       cloudOf(),
@@ -143,7 +153,7 @@ describe("in a preview, with a resource that does not exist yet", () => {
     };
     const program = () => {
       const id = unknown();
-      return new EtcdCluster("etcd", { subnetwork: id, image: id, backupBucket: id }).outputs();
+      return new EtcdCluster("etcd", { ...REQUIRED, subnetwork: id, image: id, backupBucket: id }).outputs();
     };
     const graph = await previewOf(program, undefined, {}, cloud);
     expect(graph.byType(":Instance")).toHaveLength(3);
@@ -154,7 +164,7 @@ describe("in a preview, with a resource that does not exist yet", () => {
 
   test("the cluster keeps its own dependsOn, because `up --plan` rejects other dependencies", async () => {
     const program = () =>
-      new EtcdCluster("etcd", { image: unknown() }, { dependsOn: new Image("other") }).outputs();
+      new EtcdCluster("etcd", { ...REQUIRED, image: unknown() }, { dependsOn: new Image("other") }).outputs();
     const graph = await previewOf(program);
     expect(graph.optionsOf("etcd").dependencies.toSorted()).toEqual(["new", "other"]);
   });
@@ -191,7 +201,7 @@ describe("in a preview, with a resource that does not exist yet", () => {
 
 test("a misspelled argument that is a secret gets a suggestion, and no advice to pass a plain value", () => {
   const args = { caPrivateKey: pulumi.secret("key") } as EtcdClusterArgs;
-  expect(() => new EtcdCluster("etcd", args)).toThrow(
+  expect(() => new EtcdCluster("etcd", { ...REQUIRED, ...args })).toThrow(
     "there is no such setting; did you mean caPrivateKeys?",
   );
 });

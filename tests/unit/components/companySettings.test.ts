@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { EtcdCluster } from "../../../components/etcdCluster";
 import { RESERVED_METADATA_KEYS } from "../../../core/settings/vmAttributes";
 import { issue, makeRoot, ownCaSettings } from "../../companyPki";
+import { REQUIRED } from "../core/settings/parsed";
 import { problemsOf } from "../core/settings/problemsOf";
 import { build, marksOf } from "./build";
 import { graphOf } from "./mocks";
@@ -116,6 +117,7 @@ describe("a user-supplied CA", () => {
   test("may have a key that is a secret output, which stays out of the settings output", async () => {
     const graph = await graphOf(() =>
       new EtcdCluster("etcd", {
+        ...REQUIRED,
         caCertificates: { "ca-1": ca.cert },
         caPrivateKeys: { "ca-1": pulumi.secret(ca.key) },
       }).outputs(),

@@ -1,5 +1,6 @@
 import { endRun } from "../../../components/engine/endRun";
 import { EtcdCluster } from "../../../components/etcdCluster";
+import { REQUIRED } from "../core/settings/parsed";
 import { cloudOf, outputsOf } from "./build";
 import { graphOf } from "./mocks";
 
@@ -11,7 +12,10 @@ jest.mock("../../../components/engine/endRun", () => ({
 const DEV = { namePrefix: "dev" };
 
 test("two clusters fit in one program and one project", async () => {
-  const graph = await graphOf(() => [new EtcdCluster("etcd"), new EtcdCluster("second", DEV)]);
+  const graph = await graphOf(() => [
+    new EtcdCluster("etcd", REQUIRED),
+    new EtcdCluster("second", { ...REQUIRED, ...DEV }),
+  ]);
   const urns = graph.resources.map(({ type, name }) => `${type} ${name}`);
   expect(new Set(urns).size).toBe(urns.length);
   const made = graph.resources.filter(({ type }) => type.startsWith("gcp:"));
@@ -25,7 +29,7 @@ test("two clusters fit in one program and one project", async () => {
 test("a cluster finds its last outputs under its own name, and keeps its prefix", async () => {
   const exported = { ...outputsOf(), second: outputsOf(DEV) };
   const again = (namePrefix: string) =>
-    graphOf(() => new EtcdCluster("second", { namePrefix }), exported, cloudOf(DEV));
+    graphOf(() => new EtcdCluster("second", { ...REQUIRED, namePrefix }), exported, cloudOf(DEV));
   await again("dev");
   expect(endRun).not.toHaveBeenCalled();
   await again("test");

@@ -22,6 +22,11 @@ function refusalOf(
   }
 }
 
+test("a stack needs no etcdVersion, because the program can add one to its settings", () => {
+  expect(refusalOf("etcd-on-gce", { "etcd-on-gce:etcdVersion": "" })).toBe("");
+  expect(refusalOf("etcd-on-gce", { "etcd-on-gce:etcdVersion": "3.4" })).toContain('etcdVersion: got "3.4"');
+});
+
 const move = (from: string, to: string, flag = "") =>
   `pulumi config get --stack dev ${from} | pulumi config set --stack dev ${flag}${to} && pulumi config rm --stack dev ${from}`;
 

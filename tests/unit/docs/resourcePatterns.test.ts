@@ -7,6 +7,7 @@ import { commandsOf, wordsOf } from "../../e2e/harness/page";
 import { filledIn, manualBlock } from "../../manual/blocks";
 import { needs } from "../../needs";
 import { graphOf } from "../components/mocks";
+import { REQUIRED } from "../core/settings/parsed";
 import { FILES, read } from "../repository";
 
 // Pulumi ignores a pattern that matches nothing, and exits with code 0. A pattern that matches too much also changes
@@ -182,7 +183,9 @@ async function urnsOf(clusters: readonly Cluster[], controllerCount = 3): Promis
   const key = JSON.stringify([clusters, controllerCount]);
   if (!stacks.has(key)) {
     await graphOf(() =>
-      clusters.map(({ name, namePrefix }) => new EtcdCluster(name, { namePrefix, controllerCount })),
+      clusters.map(
+        ({ name, namePrefix }) => new EtcdCluster(name, { ...REQUIRED, namePrefix, controllerCount }),
+      ),
     );
     stacks.set(key, [...(pulumi.runtime.getMonitor() as unknown as MockMonitor).resources.keys()]);
   }

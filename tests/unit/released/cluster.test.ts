@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { EtcdCluster, type EtcdClusterArgs } from "../../../components/etcdCluster";
 import { runWithMocks } from "../../../components/testing/runWithMocks";
 import { type Graph, graphOf } from "../components/mocks";
+import { REQUIRED } from "../core/settings/parsed";
 
 // What stack files, and programs that follow the manual, rely on. Changing a line here needs an upgrade step.
 
@@ -106,7 +107,7 @@ const index = () => {
 
 let byDefault: Graph;
 beforeAll(async () => {
-  byDefault = await graphOf(() => new EtcdCluster("etcd"));
+  byDefault = await graphOf(() => new EtcdCluster("etcd", REQUIRED));
 });
 
 test("each setting is known, and its default is the same", async () => {
@@ -116,7 +117,7 @@ test("each setting is known, and its default is the same", async () => {
 
 test("outputs have their names and types", async () => {
   const graph = await graphOf(() =>
-    new EtcdCluster("etcd", { exportCaKey: true, exportSshAccess: true }).outputs(),
+    new EtcdCluster("etcd", { ...REQUIRED, exportCaKey: true, exportSshAccess: true }).outputs(),
   );
   const outputs = await new Promise((resolve) => pulumi.output(graph.exported as object).apply(resolve));
   expect(outputs).toMatchObject(OUTPUTS);
@@ -124,7 +125,7 @@ test("outputs have their names and types", async () => {
 
 test("a program can use the cluster's public members", async () => {
   const graph = await graphOf(() => {
-    const { network, pki, vms, members, memberList } = new EtcdCluster("etcd");
+    const { network, pki, vms, members, memberList } = new EtcdCluster("etcd", REQUIRED);
     const { vpc, subnet } = network;
     const made: pulumi.Resource[] = [vpc, subnet, ...vms.map(({ instance }) => instance), ...members];
     return { urns: made.map(({ urn }) => urn), texts: [memberList, pki.caBundlePem, pki.kubernetes.certPem] };
@@ -135,7 +136,7 @@ test("a program can use the cluster's public members", async () => {
 
 test("a program finds each VM's connection", async () => {
   const { outputs } = await runWithMocks(() => {
-    const cluster = new EtcdCluster("etcd", { sshReach: "iap" });
+    const cluster = new EtcdCluster("etcd", { ...REQUIRED, sshReach: "iap" });
     return { etcd: cluster.outputs(), connections: cluster.vms.map(({ connection }) => connection) };
   });
   expect(outputs.connections).toMatchObject(

@@ -63,12 +63,12 @@ describe("the copy of the tracked settings", () => {
 describe("the checksum of the lab's etcd", () => {
   const checked = (text: string) => {
     writeFileSync(copy().file, text);
-    setMirrorChecksum(copy(), "3.4.10");
+    setMirrorChecksum(copy());
     return settings();
   };
 
   it("matches the configured version", () => {
-    expect(checked("config:\n  gcp:zone: z\n").get(SUM)).toBe(SUMS.get("3.4.10"));
+    expect(checked("config:\n  gcp:zone: z\n").get(SUM)).toBeUndefined();
     expect(checked('config:\n  etcd-on-gce:etcdVersion: "3.5.33"\n').get(SUM)).toBe(SUMS.get("3.5.33"));
     expect(checked("config:\n  etcd-on-gce:etcdVersion: v3.5.33\n").get(SUM)).toBe(SUMS.get("3.5.33"));
   });
@@ -80,13 +80,14 @@ describe("the checksum of the lab's etcd", () => {
   });
 
   it("is left alone if the user set it", () => {
-    expect(checked(`config:\n  ${SUM}: ${"f".repeat(64)}\n`).get(SUM)).toBe("f".repeat(64));
+    const file = `config:\n  etcd-on-gce:etcdVersion: 3.4.10\n  ${SUM}: ${"f".repeat(64)}\n`;
+    expect(checked(file).get(SUM)).toBe("f".repeat(64));
   });
 
   it("is kept as a whole line of SHA256SUMS, until the version changes", () => {
     const line = `${SUMS.get("3.4.10")}  etcd-v3.4.10-linux-amd64.tar.gz`;
     const file = `config:\n  ${SUM}: ${line}\n`;
-    expect(checked(file).get(SUM)).toBe(line);
+    expect(checked(`${file}  etcd-on-gce:etcdVersion: 3.4.10\n`).get(SUM)).toBe(line);
     expect(checked(`${file}  etcd-on-gce:etcdVersion: 3.5.33\n`).get(SUM)).toBe(SUMS.get("3.5.33"));
   });
 

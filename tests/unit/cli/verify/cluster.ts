@@ -6,10 +6,11 @@ import { compressedBundle } from "../../../../core/controller/nodeBundle";
 import { phaseDocument, renderPhase, renderSentRun } from "../../../../core/controller/phases";
 import { declareControllers, initialCluster } from "../../../../core/etcd/topology";
 import { resolveSettings } from "../../../../core/settings";
+import { REQUIRED } from "../../core/settings/parsed";
 import { makeAuthority } from "../../remote/harness/pki";
 
 const SECRET = "4dabf18193072939515e22adb298388d";
-const withSentFiles = compressedBundle(sentFiles(renderEtcdEnv(resolveSettings({}).settings)));
+const withSentFiles = compressedBundle(sentFiles(renderEtcdEnv(resolveSettings(REQUIRED).settings)));
 const IDS = ["f98dc20bce6225a0", "ffed16798470cab5", "3a57933972cb5131"];
 const SHA256 = "a".repeat(64);
 

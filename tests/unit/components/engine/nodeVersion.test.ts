@@ -1,5 +1,6 @@
 import { EtcdCluster } from "../../../../components";
 import { engines } from "../../../../package.json";
+import { REQUIRED } from "../../core/settings/parsed";
 
 const { node } = process.versions;
 afterEach(() => {
@@ -8,7 +9,7 @@ afterEach(() => {
 
 test("the cluster refuses a Node.js that is older than package.json allows", () => {
   Object.defineProperty(process.versions, "node", { value: "18.20.8" });
-  expect(() => new EtcdCluster("etcd")).toThrow(
+  expect(() => new EtcdCluster("etcd", REQUIRED)).toThrow(
     `needs Node.js ${engines.node.replace(">=", "")} or later, but this is 18.20.8`,
   );
 });

@@ -4,6 +4,7 @@ import { Provider } from "@pulumi/gcp/provider";
 import * as pulumi from "@pulumi/pulumi";
 import { settled } from "../../../../components/engine/settled";
 import { EtcdCluster } from "../../../../components/etcdCluster";
+import { REQUIRED } from "../../core/settings/parsed";
 import { cloudOf, outputsOf, withSubnet } from "../build";
 import { CLOUD, type Cloud, graphOf } from "../mocks";
 import { previewOf } from "../preview";
@@ -45,7 +46,7 @@ describe("with an explicit provider", () => {
   });
 
   test("a running cluster gets a warning instead, also if the provider comes from a parent", async () => {
-    const program = () => new EtcdCluster("etcd", {}, { parent: group({ providers: [inEurope()] }) });
+    const program = () => new EtcdCluster("etcd", REQUIRED, { parent: group({ providers: [inEurope()] }) });
     const { warnings } = await graphOf(program, outputsOf(), cloudOf());
     expect(warnings).toContainEqual(
       expect.stringContaining("although its provider's region is europe-west1"),
@@ -61,7 +62,8 @@ describe("with an explicit provider", () => {
       computeCustomEndpoint: "http://127.0.0.1:9/compute/v1/",
       iamBetaCustomEndpoint: "http://127.0.0.1:9/iam/v1/",
     };
-    const program = () => new EtcdCluster("etcd", account, { provider: new Provider("own", endpoints) });
+    const program = () =>
+      new EtcdCluster("etcd", { ...REQUIRED, ...account }, { provider: new Provider("own", endpoints) });
     await graphOf(program, outputsOf(account), cloud);
     const bases = fetched.mock.calls.map(([url]) => String(url).replace(/projects\/.*/, ""));
     expect([...new Set(bases)].sort()).toEqual(Object.values(endpoints));

@@ -2,6 +2,7 @@ import { settled } from "../../../../components/engine/settled";
 import { EtcdCluster } from "../../../../components/etcdCluster";
 import { readEtcdStack } from "../../../../components/etcdStack";
 import { missingExport } from "../../../../components/outputs/requireExport";
+import { REQUIRED } from "../../core/settings/parsed";
 import { cloudOf, outputsOf } from "../build";
 import { graphOf } from "../mocks";
 
@@ -31,7 +32,7 @@ test("the run that replaces a client certificate warns, and exports the old expi
   // The mocks give each certificate the expiry END(name), so only etcd-client changes here.
   const certificateExpiry = { kubernetes: "END(etcd-pki-kubernetes)", "etcd-client": "2099-01-20T00:00:00Z" };
   const last = { anyName: { ...outputsOf(), certificateExpiry } };
-  const program = () => settled(new EtcdCluster("etcd").outputs().replacedCertificateExpiry);
+  const program = () => settled(new EtcdCluster("etcd", REQUIRED).outputs().replacedCertificateExpiry);
   const graph = await graphOf(program, last, cloudOf());
   expect(graph.exported).toEqual({ isKnown: true, value: { "etcd-client": "2099-01-20T00:00:00Z" } });
   expect(graph.warnings.join("\n")).toMatch(/certificate etcd-client was replaced.*2099-01-20T00:00:00Z/);

@@ -3,13 +3,14 @@ import { EtcdCluster, type EtcdClusterArgs } from "../../../../components/etcdCl
 import { missingExport } from "../../../../components/outputs/requireExport";
 import { type ClusterOutputs, CONTRACT_OUTPUTS } from "../../../../core/contract/outputs";
 import { PROGRAM_RELEASE } from "../../../../core/programRelease";
+import { REQUIRED } from "../../core/settings/parsed";
 import { marksOf } from "../build";
 import { type Cloud, DISK_CREATED_AT, type Graph, graphOf } from "../mocks";
 
 const HOST_KEY = `ssh-ed25519 ${"A".repeat(68)}`;
 
 const exportsOf = (args?: EtcdClusterArgs, previous: Record<string, unknown> = {}) =>
-  graphOf(() => new EtcdCluster("etcd", args).outputs(), previous);
+  graphOf(() => new EtcdCluster("etcd", { ...REQUIRED, ...args }).outputs(), previous);
 
 const known = (output: unknown) =>
   new Promise<unknown>((resolve) => pulumi.output(output as string).apply(resolve));
@@ -20,7 +21,7 @@ describe("index.ts", () => {
   const run = (settings: Record<string, string>, cloud?: Cloud) =>
     graphOf(
       () => {
-        pulumi.runtime.setAllConfig(settings);
+        pulumi.runtime.setAllConfig({ "etcd-on-gce:etcdVersion": REQUIRED.etcdVersion, ...settings });
         return require("../../../../index")();
       },
       {},
@@ -197,7 +198,7 @@ test("reports all invalid arguments at once, before any resource is registered",
   let error: unknown;
   const graph = await graphOf(() => {
     try {
-      new EtcdCluster("etcd", args);
+      new EtcdCluster("etcd", { ...REQUIRED, ...args });
     } catch (caught) {
       error = caught;
     }
@@ -230,7 +231,7 @@ describe("a program's exports", () => {
 
   test("are checked by the cluster", async () => {
     const look = jest.spyOn(pulumi.runtime, "getStackResource");
-    await graphOf(() => new EtcdCluster("etcd"));
+    await graphOf(() => new EtcdCluster("etcd", REQUIRED));
     expect(look).toHaveBeenCalledWith();
     look.mockRestore();
   });

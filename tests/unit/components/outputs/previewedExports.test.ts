@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { EtcdCluster } from "../../../../components/etcdCluster";
+import { REQUIRED } from "../../core/settings/parsed";
 import { cloudOf, outputsOf } from "../build";
 import { previewOf } from "../preview";
 
@@ -27,7 +28,7 @@ test.each<[string, () => object, string]>([
 });
 
 test("an existing cluster whose exports a preview cannot see gets only a warning", async () => {
-  const program = () => ({ etcd: pulumi.secret(new EtcdCluster("etcd").outputs()) });
+  const program = () => ({ etcd: pulumi.secret(new EtcdCluster("etcd", REQUIRED).outputs()) });
   const isNew = (name: string) => name === "etcd-membership";
   const { warnings, error } = await previewOf(program, isNew, { etcd: outputsOf() }, cloudOf());
   expect(warnings).toContainEqual(expect.stringContaining("does not export the output vmFingerprints"));

@@ -4,6 +4,7 @@ import { EtcdCluster } from "../../../../components/etcdCluster";
 import { PROGRAM_RELEASE } from "../../../../core/programRelease";
 import { settingsArgs } from "../../../../core/settings";
 import type { Raw } from "../../core/plan/cases";
+import { REQUIRED } from "../../core/settings/parsed";
 import { cloudOf, outputsOf } from "../build";
 import { graphOf, type Step } from "../mocks";
 
@@ -31,7 +32,7 @@ const SKIPPED = { update: "the last run's script" };
 /** Runs an `up` with the changed settings, in which Pulumi does this with some of the Commands. */
 function up(steps: Record<string, Step>, lastOutputs = LAST_OUTPUTS, settings: Raw = CHANGED) {
   return graphOf(
-    () => new EtcdCluster("etcd", settingsArgs(settings)).outputs(),
+    () => new EtcdCluster("etcd", settingsArgs({ ...REQUIRED, ...settings })).outputs(),
     lastOutputs,
     cloudOf(LAST),
     {

@@ -1,5 +1,6 @@
 import { settled } from "../../../../components/engine/settled";
 import { EtcdCluster, type EtcdClusterArgs } from "../../../../components/etcdCluster";
+import { REQUIRED } from "../../core/settings/parsed";
 import { CLOUD, graphOf } from "../mocks";
 
 const ON_REQUEST = ["caKeyPem", "sshAccess", "metricsTargets"];
@@ -29,7 +30,7 @@ describe("a first run in which --target or --exclude leaves out", () => {
     ["the VMs and their phases", /^command:|:Instance::/],
     ["everything but the keys and certificates", /^(command|gcp):/],
   ])("%s succeeds, with no members in its outputs", async (_, leftOut) => {
-    const program = () => settled(new EtcdCluster("etcd", args).outputs());
+    const program = () => settled(new EtcdCluster("etcd", { ...REQUIRED, ...args }).outputs());
     const { exported } = await graphOf(program, {}, CLOUD, {
       step: ({ type, name }) => (leftOut.test(`${type}::${name}`) ? "left-out" : undefined),
     });

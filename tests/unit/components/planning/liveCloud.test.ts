@@ -5,7 +5,7 @@ import { EtcdCluster } from "../../../../components/etcdCluster";
 import { acceptedPlan } from "../../../../components/planning/acceptedPlan";
 import type { AppliedVm } from "../../../../core/plan/lastRun";
 import { REFUSED_TITLE, STOPPED_TITLE } from "../../../../core/plan/messages";
-import { parseSettings } from "../../core/settings/parsed";
+import { parseSettings, REQUIRED } from "../../core/settings/parsed";
 import { build, cloudOf, outputsOf } from "../build";
 import { CLOUD, type Cloud, DISK_CREATED_AT, graphOf } from "../mocks";
 
@@ -234,7 +234,11 @@ test("desiredStatus is set only to start a stopped VM", async () => {
 });
 
 test("the outputs tell the next run which VM this one has started", async () => {
-  const { exported } = await graphOf(() => new EtcdCluster("etcd").outputs(), outputsOf(), stoppedAtFirst());
+  const { exported } = await graphOf(
+    () => new EtcdCluster("etcd", REQUIRED).outputs(),
+    outputsOf(),
+    stoppedAtFirst(),
+  );
   const { value: vms = {} } = await settled((exported as ReturnType<EtcdCluster["outputs"]>).appliedVms);
   expect(Object.values(vms).map((vm) => (vm as AppliedVm).wasStarted)).toEqual([undefined, true, undefined]);
 });
@@ -265,7 +269,11 @@ test("a VM that the run recreates does not fail the run", async () => {
 test("disks that were recreated from snapshots are kept, get their label back, and are announced to `install`", async () => {
   const copied: Cloud = (token, asked) =>
     cloudOf()(token, token.endsWith(":getDisk") ? { ...asked, snapshot: "nightly" } : asked);
-  const graph = await graphOf(() => new EtcdCluster("etcd"), { ...outputsOf(), generation: 2 }, copied);
+  const graph = await graphOf(
+    () => new EtcdCluster("etcd", REQUIRED),
+    { ...outputsOf(), generation: 2 },
+    copied,
+  );
   expect(graph.optionsOf("controller-0-data").ignoreChanges).toContain("snapshot");
   expect(graph.one("controller-0-data").inputs.labels).toEqual({ "etcd-generation": "2" });
   expect(graph.one("member-0-install").inputs.stdin).toContain(`"copied": "${DISK_CREATED_AT}"`);

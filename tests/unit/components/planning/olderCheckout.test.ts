@@ -3,6 +3,7 @@ import { settled } from "../../../../components/engine/settled";
 import { EtcdCluster } from "../../../../components/etcdCluster";
 import { REFUSED_TITLE } from "../../../../core/plan/messages";
 import { OLDER_CHECKOUT, PROGRAM_RELEASE } from "../../../../core/programRelease";
+import { REQUIRED } from "../../core/settings/parsed";
 import { cloudOf, outputsOf } from "../build";
 import { type Cloud, graphOf, type Scenario } from "../mocks";
 import { previewOf } from "../preview";
@@ -13,7 +14,7 @@ const WARNING = expect.stringMatching(`^${OLDER_CHECKOUT}.*99.0.0`);
 const aboutCheckout = (warnings: readonly string[]) => warnings.filter((text) => text.includes("checkout"));
 
 async function up(lastOutputs: Record<string, unknown>, scenario?: Scenario) {
-  const program = () => settled(pulumi.output(new EtcdCluster("etcd").outputs().programRelease));
+  const program = () => settled(pulumi.output(new EtcdCluster("etcd", REQUIRED).outputs().programRelease));
   const { exported, warnings } = await graphOf(program, lastOutputs, cloudOf(), scenario);
   return { recorded: (exported as { value: unknown }).value, warnings: aboutCheckout(warnings) };
 }
@@ -45,8 +46,8 @@ test("a program with two clusters warns once", async () => {
   const cloud: Cloud = (token, asked) =>
     cloudOf(asked.name?.startsWith("events") ? events : {})(token, asked);
   const program = () => ({
-    etcd: new EtcdCluster("etcd").outputs(),
-    events: new EtcdCluster("events", events).outputs(),
+    etcd: new EtcdCluster("etcd", REQUIRED).outputs(),
+    events: new EtcdCluster("events", { ...REQUIRED, ...events }).outputs(),
   });
   const { error, warnings } = await previewOf(program, () => false, lastOutputs, cloud);
   expect([error, aboutCheckout(warnings)]).toEqual([undefined, [WARNING]]);

@@ -4,6 +4,7 @@ import { parsePhase } from "../../../../core/controller/phases";
 import { GENERATION_LABEL } from "../../../../core/plan/generation";
 import { CONFIRMED_BACKUP_VARIABLE } from "../../../../core/plan/restore";
 import { settingsArgs } from "../../../../core/settings";
+import { REQUIRED } from "../../core/settings/parsed";
 import { cloudOf, outputsOf } from "../build";
 import { CLOUD, type Cloud, graphOf } from "../mocks";
 
@@ -28,7 +29,8 @@ async function up({ lastOutputs, diskLabels, hasVm = false }: Before) {
     if (token.endsWith(":getDisk") && labels) return { ...cloudOf(SETTINGS)(token, asked), labels };
     return (token.endsWith(":getInstance") && vmExists ? cloudOf(SETTINGS) : CLOUD)(token, asked);
   };
-  const program = () => settled(new EtcdCluster("etcd", settingsArgs(SETTINGS)).outputs().generation);
+  const program = () =>
+    settled(new EtcdCluster("etcd", settingsArgs({ ...REQUIRED, ...SETTINGS })).outputs().generation);
   const graph = await graphOf(program, lastOutputs, cloud, {
     step({ type, inputs }) {
       vmExists ||= type.endsWith(":Instance");

@@ -2,6 +2,7 @@ import { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 import { EtcdCluster } from "../../../../components/etcdCluster";
 import type { ControllerVm } from "../../../../components/resources/controllerVm";
+import { REQUIRED } from "../../core/settings/parsed";
 import { build } from "../build";
 import { type Graph, graphOf } from "../mocks";
 
@@ -27,7 +28,7 @@ test("with sshReach iap, each controller has a local port and no public address"
 
 test("sshAccess exports the controllers' addresses and IAP targets", async () => {
   const { exported } = await graphOf(() =>
-    new EtcdCluster("etcd", { sshReach: "iap", exportSshAccess: true }).outputs(),
+    new EtcdCluster("etcd", { ...REQUIRED, sshReach: "iap", exportSshAccess: true }).outputs(),
   );
   const { sshAccess } = exported as { sshAccess: pulumi.Output<unknown[]> };
   const [first] = await new Promise<unknown[]>((resolve) => void sshAccess.apply(resolve));
@@ -40,7 +41,7 @@ test("sshAccess exports the controllers' addresses and IAP targets", async () =>
 
 test("a program's own Command shares the tunnel of the controller's phases", async () => {
   const graph = await graphOf(() => {
-    const cluster = new EtcdCluster("etcd", { sshReach: "iap", exportSshAccess: true });
+    const cluster = new EtcdCluster("etcd", { ...REQUIRED, sshReach: "iap", exportSshAccess: true });
     const { connection } = cluster.vms[1] as ControllerVm;
     new remote.Command("own", { connection, create: "hostname" }, { dependsOn: [cluster] });
     return cluster.outputs();

@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { EtcdCluster } from "../../../../components/etcdCluster";
+import { REQUIRED } from "../../core/settings/parsed";
 import { build, withSubnet } from "../build";
 import { CLOUD, type Cloud, type Graph, graphOf } from "../mocks";
 
@@ -86,7 +87,7 @@ describe("the resource that holds the others", () => {
 
   test("does not wait for a resource that the program has put below the cluster, which may wait for it", async () => {
     const graph = await graphOf(() => {
-      const cluster = new EtcdCluster("etcd", { deletionProtection: true });
+      const cluster = new EtcdCluster("etcd", { ...REQUIRED, deletionProtection: true });
       new pulumi.Stash("own", { input: 1 }, { parent: cluster.network, dependsOn: cluster });
     });
     expect(graph.optionsOf("own").dependencies).toContain("etcd-protection");

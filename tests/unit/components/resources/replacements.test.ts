@@ -1,5 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { EtcdCluster } from "../../../../components/etcdCluster";
+import { REQUIRED } from "../../core/settings/parsed";
 import { build, cloudOf, outputsOf } from "../build";
 import { type Cloud, type Graph, graphOf } from "../mocks";
 
@@ -49,7 +50,9 @@ describe("a VM", () => {
       type.endsWith(":Instance")
         ? { props: { ...props, keyRevocationActionType: "STOP" }, opts: { ...opts, ignoreChanges: [] } }
         : undefined;
-    const graph = await graphOf(() => new EtcdCluster("etcd", {}, { transformations: [stopOnRevocation] }));
+    const graph = await graphOf(
+      () => new EtcdCluster("etcd", REQUIRED, { transformations: [stopOnRevocation] }),
+    );
     expect(graph.one("controller-0").inputs.keyRevocationActionType).toBe("STOP");
     expect(graph.optionsOf("controller-0").ignoreChanges).toEqual([]);
   });
@@ -59,11 +62,16 @@ describe("the network and the subnet", () => {
   const withSubnet = (range: () => string, replaced = "") => {
     const cloud: Cloud = (token, asked) =>
       token.endsWith(":getSubnetwork") ? { ipCidrRange: range() } : cloudOf()(token, asked);
-    return graphOf(() => new EtcdCluster("etcd"), { ...outputsOf(), subnetSelfLink: "link" }, cloud, {
-      isPreview: true,
-      mayFail: true,
-      step: ({ name }) => (name === replaced ? "pending" : undefined),
-    });
+    return graphOf(
+      () => new EtcdCluster("etcd", REQUIRED),
+      { ...outputsOf(), subnetSelfLink: "link" },
+      cloud,
+      {
+        isPreview: true,
+        mayFail: true,
+        step: ({ name }) => (name === replaced ? "pending" : undefined),
+      },
+    );
   };
 
   test("are never deleted first, whatever the provider asks for", async () => {

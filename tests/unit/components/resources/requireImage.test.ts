@@ -1,5 +1,6 @@
 import { EtcdCluster } from "../../../../components/etcdCluster";
 import { REFUSED_TITLE } from "../../../../core/plan/messages";
+import { REQUIRED } from "../../core/settings/parsed";
 import { cloudOf, outputsOf } from "../build";
 import type { Cloud } from "../mocks";
 import { previewOf } from "../preview";
@@ -11,7 +12,7 @@ const withoutImage: Cloud = (token, asked) => {
 };
 
 function previewReplacing(replaced: readonly string[], cloud: Cloud) {
-  const program = () => new EtcdCluster("etcd").outputs();
+  const program = () => new EtcdCluster("etcd", REQUIRED).outputs();
   return previewOf(program, (name) => replaced.includes(name), outputsOf(), cloud);
 }
 

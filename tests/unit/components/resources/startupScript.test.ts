@@ -1,11 +1,12 @@
 import * as pulumi from "@pulumi/pulumi";
 import { EtcdCluster } from "../../../../components/etcdCluster";
 import { FINGERPRINT_KEY } from "../../../../core/plan/vmShape";
+import { REQUIRED } from "../../core/settings/parsed";
 import { cloudOf, marksOf, outputsOf } from "../build";
 import { type Cloud, graphOf } from "../mocks";
 
 async function scriptOf(outputs?: Record<string, unknown>, cloud?: Cloud): Promise<unknown> {
-  const graph = await graphOf(() => new EtcdCluster("etcd"), outputs, cloud);
+  const graph = await graphOf(() => new EtcdCluster("etcd", REQUIRED), outputs, cloud);
   const { inputs } = graph.one("controller-1");
   expect(JSON.stringify(inputs)).not.toContain("SSHKEY(");
   // The mocks mark a whole input as secret if any part of it is.

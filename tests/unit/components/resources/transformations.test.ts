@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { EtcdCluster, type EtcdClusterArgs } from "../../../../components";
+import { REQUIRED } from "../../core/settings/parsed";
 import { stackGraphOf } from "../mocks";
 
 // A transformation gets a resource's inputs as the program wrote them. Spreading an output into a map silently drops
@@ -22,7 +23,7 @@ const addToEverything: pulumi.ResourceTransformation = ({ type, props, opts }) =
 function graphWith(transformation: pulumi.ResourceTransformation, args: EtcdClusterArgs) {
   return stackGraphOf(() => {
     pulumi.runtime.registerStackTransformation(transformation);
-    return new EtcdCluster("etcd", args).outputs();
+    return new EtcdCluster("etcd", { ...REQUIRED, ...args }).outputs();
   });
 }
 

@@ -2,6 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { ControllerError } from "../../../../client/errors";
 import { EtcdCluster } from "../../../../components/etcdCluster";
 import { repeat } from "../../../../components/rollout/liveSteps";
+import { REQUIRED } from "../../core/settings/parsed";
 import { cloudOf, outputsOf } from "../build";
 import { MockCluster } from "../mockCluster";
 import { type Graph, graphOf, type Scenario } from "../mocks";
@@ -86,9 +87,14 @@ describe("a change that the plan predicts", () => {
       events.push("labels");
       return { team: "platform" };
     })();
-    await graphOf(() => new EtcdCluster("etcd", { ...OTHER_TYPE, labels }), outputsOf(), cloudOf(), {
-      answer: (_controller, request) => void (request === "may-stop" && events.push(request)),
-    });
+    await graphOf(
+      () => new EtcdCluster("etcd", { ...REQUIRED, ...OTHER_TYPE, labels }),
+      outputsOf(),
+      cloudOf(),
+      {
+        answer: (_controller, request) => void (request === "may-stop" && events.push(request)),
+      },
+    );
     expect(events).toEqual(["labels", "may-stop", "may-stop", "may-stop"]);
   });
 

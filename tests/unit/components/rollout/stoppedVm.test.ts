@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { EtcdCluster } from "../../../../components/etcdCluster";
+import { REQUIRED } from "../../core/settings/parsed";
 import { cloudOf, outputsOf } from "../build";
 import { graphOf } from "../mocks";
 
@@ -11,9 +12,11 @@ async function upWithStoppedVm(outputs: Record<string, unknown>, statusAfter = "
   let isRecorded = false;
   const graph = await graphOf(
     () => {
-      pulumi.output(new EtcdCluster("etcd", { deletionProtection: false }).outputs().settings).apply(() => {
-        isRecorded = true;
-      });
+      pulumi
+        .output(new EtcdCluster("etcd", { ...REQUIRED, deletionProtection: false }).outputs().settings)
+        .apply(() => {
+          isRecorded = true;
+        });
     },
     outputsOf({ deletionProtection: "true" }),
     (token, asked) => cloudOf({}, { currentStatus })(token, asked),

@@ -1,8 +1,9 @@
 import { renderEtcdEnv } from "../../../../core/controller/etcdEnv";
 import { resolveSettings, type Settings } from "../../../../core/settings";
+import { REQUIRED } from "../settings/parsed";
 
 const env = (changed: Partial<Settings> = {}) =>
-  renderEtcdEnv({ ...resolveSettings({}).settings, ...changed });
+  renderEtcdEnv({ ...resolveSettings(REQUIRED).settings, ...changed });
 
 const COMMON = [
   "INITIAL_CLUSTER_TOKEN=etcd-cluster-0",

@@ -1,11 +1,12 @@
 import { settingChanges } from "../../../../core/plan/changes";
 import { resolveSettings, SETTING_NAMES, SETTINGS, settingsArgs } from "../../../../core/settings";
+import { REQUIRED } from "./parsed";
 
 const CEILING = 2 ** 20;
 
 function refusalOf(args: object): string {
   try {
-    resolveSettings(args);
+    resolveSettings({ ...REQUIRED, ...args });
     return "accepted";
   } catch (error) {
     return (error as Error).message;
@@ -21,7 +22,8 @@ test.each(SETTING_NAMES)("%s is refused past the ceiling, without its value", (n
   const deep = `{"a":${"[".repeat(100_000)}${"]".repeat(100_000)}}`;
   for (const value of [long, [long], { a: long }, { [long]: "" }, cyclic, { a: cyclic }])
     expect(refusalOf({ [name]: value })).toBe(tooLarge(name));
-  for (const text of [long, deep]) expect(refusalOf(settingsArgs({ [name]: text }))).toBe(tooLarge(name));
+  for (const text of [long, deep])
+    expect(refusalOf(settingsArgs({ ...REQUIRED, [name]: text }))).toBe(tooLarge(name));
 });
 
 test("empty entries count too", () => {
@@ -30,7 +32,7 @@ test("empty entries count too", () => {
 
 test("a value at the ceiling is read as usual", () => {
   const podCidr = `10.200.0.0${" ".repeat(CEILING - 13)}/16`;
-  expect(resolveSettings({ podCidr }).settings.podCidr).toBe("10.200.0.0/16");
+  expect(resolveSettings({ ...REQUIRED, podCidr }).settings.podCidr).toBe("10.200.0.0/16");
 });
 
 test("the lower limits stay, and the largest metadata is accepted", () => {
@@ -60,7 +62,7 @@ test("a setting with many problems does not hide those of the others", () => {
 
 test("of 5,000 source ranges, which is all that a firewall rule can have, the removed one is found", () => {
   const was = Array.from({ length: 5000 }, (_, n) => `10.${n >> 7}.${(n & 127) * 2}.0/24`);
-  const { settings } = resolveSettings({ apiServerSourceRanges: was.slice(1) });
+  const { settings } = resolveSettings({ ...REQUIRED, apiServerSourceRanges: was.slice(1) });
   const loss = SETTINGS.apiServerSourceRanges.takesAway(was, settings.apiServerSourceRanges, settings);
   expect(loss?.detail).toMatch(/addresses in 10\.0\.0\.0\/24$/);
   expect(settingChanges({ apiServerSourceRanges: was }, settings)[0]).toContain('removes "10.0.0.0/24":');

@@ -1,5 +1,5 @@
 import { resolveSettings, type SettingsArgs } from "../../../../core/settings";
-import { parseSettings } from "./parsed";
+import { parseSettings, REQUIRED } from "./parsed";
 import { problemsOf } from "./problemsOf";
 
 const SHA = "0123456789abcdef".repeat(4);
@@ -51,7 +51,7 @@ test.each(TYPED)("%s as %j is %s", (setting, typed, clean) => {
 
 test("a program's arguments are normalized like a stack's configuration", () => {
   const args = { etcdVersion: "v3.5.33", zones: ["US-WEST1-A"], machineType: "E2-Medium" };
-  expect(resolveSettings(args).settings).toMatchObject({
+  expect(resolveSettings({ ...REQUIRED, ...args }).settings).toMatchObject({
     etcdVersion: "3.5.33",
     zones: ["us-west1-a"],
     machineType: "e2-medium",

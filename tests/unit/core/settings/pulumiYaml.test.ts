@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { recommendedRelease } from "../../../../core/etcd/upgrades";
 import { SETTING_NAMES } from "../../../../core/settings";
-import { parseSettings } from "./parsed";
+import { parseSettings, REQUIRED } from "./parsed";
 
 const PREFIX = "etcd-on-gce:";
 
@@ -29,7 +29,10 @@ test("the defaults in Pulumi.yaml match the settings of an empty stack", () => {
   const declared = Object.entries(configOf("Pulumi.yaml") as Record<string, { default: unknown }>);
   expect(declared.map(([name]) => name)).toEqual(SETTING_NAMES);
   const defaults = declared.map(([name, setting]) => [PREFIX + name, setting.default]);
-  expect(parseSettings(asRaw(Object.fromEntries(defaults)))).toEqual(parseSettings({}));
+  const raw = asRaw(Object.fromEntries(defaults));
+  // Without a default, Pulumi would refuse the stack with an error of its own, which names no fix.
+  expect(raw.etcdVersion).toBe("");
+  expect(parseSettings({ ...raw, ...REQUIRED })).toEqual(parseSettings({}));
 });
 
 test("dev is small, is reachable from anywhere, and has the recommended release", () => {

@@ -1,5 +1,5 @@
 import { recommendedRelease } from "../../../../core/etcd/upgrades";
-import { SETTINGS } from "../../../../core/settings";
+import { resolveSettings, SETTINGS } from "../../../../core/settings";
 import { parseSettings } from "./parsed";
 import { problemsOf } from "./problemsOf";
 
@@ -13,7 +13,6 @@ const HEX = "write the tarball's sha256 as 64 lower-case hex digits";
 const CORRUPT = `3.5.0 to 3.5.2 corrupt data; use ${recommendedRelease(5)}`;
 
 test.each([
-  ["", FORM],
   ["3.4", FORM_OF_35],
   ["3.5", FORM_OF_35],
   ["3.6", `write MAJOR.MINOR.PATCH, such as ${recommendedRelease(6)}`],
@@ -35,8 +34,20 @@ test.each([
   expect(problemsOf({ etcdVersion, etcdSha256: SHA })).toEqual([line]);
 });
 
-test("the default is 3.4.10, and its description does not send an existing cluster straight to 3.6", () => {
-  expect(SETTINGS.etcdVersion.default).toBe("3.4.10");
+test("a missing etcdVersion is refused, with the way out for a new cluster and for a running one", () => {
+  const problem =
+    "etcdVersion: got nothing; this setting is required. For a new cluster, `npx --no etcd-on-gce init` chooses a release. " +
+    "A running cluster that has never had this setting runs 3.4.10, so set it to that.";
+  expect(() => resolveSettings({})).toThrow(
+    `1 problem in the settings; nothing was changed:\n  - ${problem}`,
+  );
+  // Pulumi passes the default from Pulumi.yaml, an empty string.
+  expect(problemsOf({ etcdVersion: "", controllerCount: "1", etcdFlags: "tls-min-version=TLS1.3" })).toEqual([
+    problem,
+  ]);
+});
+
+test("the description of etcdVersion does not send an existing cluster straight to 3.6", () => {
   expect(SETTINGS.etcdVersion.description).toContain(`from 3.4 to ${recommendedRelease(5)} first`);
 });
 
