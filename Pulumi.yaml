@@ -101,14 +101,14 @@ config:
     default: ECDSA
     description: "Key algorithm for leaf certificates and for CAs created from now on: ECDSA (P-256) or RSA (2048 bits)."
   certValidityHours:
-    default: 8760
-    description: Lifetime of each leaf certificate, in hours.
+    default: 87600
+    description: Lifetime of each leaf certificate, in hours. A certificate also stops working when its CA expires.
   certEarlyRenewalHours:
     default: 720
     description: "`pulumi up` renews a leaf certificate that expires within this many hours."
   caValidityHours:
     default: 87600
-    description: Lifetime of CAs created from now on, in hours. It must be at least certValidityHours.
+    description: Lifetime of CAs created from now on, in hours.
   caTrusted:
     default: [1]
     description: "The numbers (generations) of the CAs that members and clients trust: one, or two during a rotation."

@@ -20,8 +20,10 @@ export const CERTIFICATES = {
   }),
   certValidityHours: integer({
     unit: HOURS,
-    default: 8760,
-    description: "Lifetime of each leaf certificate, in hours.",
+    // Only `pulumi up` renews a certificate, and only a person can deliver it to the API servers.
+    default: 87600,
+    description:
+      "Lifetime of each leaf certificate, in hours. A certificate also stops working when its CA expires.",
     effect: "leaves",
     takesAway: nothing,
     range: [1, 87600],
@@ -44,14 +46,10 @@ export const CERTIFICATES = {
   caValidityHours: integer({
     unit: HOURS,
     default: 87600,
-    description: "Lifetime of CAs created from now on, in hours. It must be at least certValidityHours.",
+    description: "Lifetime of CAs created from now on, in hours.",
     effect: "nextCa",
     takesAway: nothing,
     range: [1, 262800],
-    check: (hours, report, all) => {
-      if (hours < all.certValidityHours)
-        report(hours, `use certValidityHours (${all.certValidityHours}) or more`);
-    },
   }),
   caTrusted: list("number", {
     default: [1],

@@ -29,7 +29,7 @@ test("the control plane of 0.13.0 has nothing to change after an upgrade of its 
   expect(await previewWithoutChanges()).toMatchObject({ status: 0 });
 });
 
-test("it has nothing to change after an upgrade of the etcd stack either", async () => {
-  await lab.mustUp();
+test("it has nothing to change after an upgrade of an etcd stack that keeps its certificates' lifetime", async () => {
+  await lab.mustUp({ certValidityHours: "8760" });
   expect(await previewWithoutChanges()).toMatchObject({ status: 0 });
 });

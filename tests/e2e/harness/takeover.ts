@@ -1,3 +1,4 @@
+import { X509Certificate } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { programFiles } from "../../../client/remoteFiles";
@@ -15,6 +16,8 @@ export const DATA_DISK = "/mnt/disks/etcd";
 export const BACKUP_RECORDS = "/var/lib/etcd-node";
 
 const STOPS_ALL = "a restore stops every member";
+const LEAF_TYPE = ":LocallySignedCert";
+const NINE_YEARS_MS = 9 * 365 * 86_400_000;
 const KEY = "written";
 const IN_BACKUP = "before the backup";
 const LATER = "after the old release's last run";
@@ -117,15 +120,16 @@ export class Takeover {
   }
 
   testUp(): void {
-    test("one up takes over the cluster without a restart, a replacement or a console, takes the keys out of the metadata, and leaves nothing to change", async () => {
+    test("one up takes over the cluster without a restart or a console, replaces only the leaf certificates, publishes no key, and leaves nothing to change", async () => {
       const before = await lastingParts(this.lab);
       expect(before.resources.length).toBeGreaterThan(30);
       await this.lab.setConsole({ isRefused: true });
       this.upOutput = await this.lab.mustUp();
       await this.lab.setConsole({});
       await expectNoKeyPublished(this.lab, HOSTS);
-      const resources = expect.arrayContaining(before.resources);
+      const resources = expect.arrayContaining(before.resources.filter((line) => !line.includes(LEAF_TYPE)));
       expect(await lastingParts(this.lab)).toEqual({ ...before, resources });
+      await this.expectTenYearCertificates();
       expect(await this.backups.valueOf(KEY)).toBe(LATER);
       expect(await this.lab.api("GET", "zones/us-west1-a/instances/controller-0")).toMatchObject({
         deletionProtection: true,
@@ -159,6 +163,16 @@ export class Takeover {
   async expectBothRestoresInHistory(): Promise<void> {
     for (const history of await this.onEachHost(`${DATA_DISK}/restore-history`))
       expect(history?.split("\n")).toEqual([this.backup, expect.stringContaining("/restored-again/")]);
+  }
+
+  /** The old release's default was one year. */
+  private async expectTenYearCertificates(): Promise<void> {
+    const installed = await this.onEachHost("/etc/etcd/kubernetes.pem");
+    for (const pem of [...installed, (await this.lab.outputs()).etcdClientCertPem])
+      expect(Date.parse(new X509Certificate(String(pem)).validTo)).toBeGreaterThan(
+        Date.now() + NINE_YEARS_MS,
+      );
+    expect(this.upOutput).toContain("the API servers' certificate etcd-client was replaced");
   }
 
   /** Runs a command of the old release's tool, and kills it as soon as it starts `pulumi up`. */

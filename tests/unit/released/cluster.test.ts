@@ -6,7 +6,7 @@ import { REQUIRED } from "../core/settings/parsed";
 
 // What stack files, and programs that follow the manual, rely on. Changing a line here needs an upgrade step.
 
-/** Every setting with its default. */
+/** Every setting with its default, and a version. */
 const SETTINGS = {
   controllerCount: 3,
   region: "us-west1",
@@ -30,7 +30,7 @@ const SETTINGS = {
   etcdSha256: "",
   quotaBackendBytes: 2147483648,
   certKeyAlgorithm: "ECDSA",
-  certValidityHours: 8760,
+  certValidityHours: 87600,
   certEarlyRenewalHours: 720,
   caValidityHours: 87600,
   caTrusted: [1],

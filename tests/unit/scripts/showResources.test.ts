@@ -14,7 +14,7 @@ test("with only Node.js, it shows what the program would create, and nothing tha
   expect(stdout).toMatch(/-etcd +tcp 2379, 2380 +from VMs tagged controller\n/);
   expect(stdout).toMatch(/-ssh +tcp 22 +from 35\.235\.240\.0\/20, 10\.240\.0\.0\/24\n/);
   expect(stdout).toMatch(/-ca-1 +CA +valid for 3650 days\n/);
-  expect(stdout).toMatch(/-etcd-client +client +valid for 365 days\n/);
+  expect(stdout).toMatch(/-etcd-client +client +valid for 3650 days\n/);
   expect(stdout.match(/\d\. \S+-.*/g)).toEqual([
     "1. member-0-install, member-1-install, member-2-install",
     "2. member-0-bootstrap, member-1-bootstrap, member-2-bootstrap",

@@ -1,6 +1,7 @@
 import { expiryWarning } from "../../../../core/etcd/certificateExpiry";
+import { defaultSettings } from "../../../../core/settings";
 
-const SETTINGS = { certValidityHours: 8760, certEarlyRenewalHours: 720 };
+const SETTINGS = defaultSettings();
 const NOW = new Date("2030-01-01T00:00:00Z");
 
 function endIn(hours: number): string {
@@ -27,13 +28,21 @@ test("an expired leaf is reported as expired", () => {
   );
 });
 
-test("a CA that outlives a leaf signed today gets no warning", () => {
-  expect(warning("ca-1", 8760)).toBeUndefined();
+test("by default, nothing expires or gets a warning in a cluster's first nine years", () => {
+  const nineYears = 9 * 8760;
+  expect(warning("etcd-client", SETTINGS.certValidityHours - nineYears)).toBeUndefined();
+  expect(warning("ca-1", SETTINGS.caValidityHours - nineYears)).toBeUndefined();
 });
 
-test("a CA that expires sooner gets a warning to replace it", () => {
+test("with short-lived certificates, a CA gets its warning once a new one would outlive it", () => {
+  const settings = { ...SETTINGS, certValidityHours: 2160 };
+  expect(expiryWarning("ca-1", endIn(2160), settings, NOW)).toBeUndefined();
+  expect(expiryWarning("ca-1", endIn(2159), settings, NOW)).toContain("expires in 2159 hours");
+});
+
+test("a CA that expires within a year gets a warning to replace it", () => {
   expect(warning("ca-2", 8759)).toBe(
-    "CA generation 2 expires in 8759 hours, at 2030-12-31T23:00:00.000Z, so it has less than certValidityHours (8760) left. " +
+    "CA generation 2 expires in 8759 hours, at 2030-12-31T23:00:00.000Z, and every certificate that it has signed stops working with it. " +
       "Rotate it: docs/operate/certificates.md",
   );
   expect(warning("ca-2", 0)).toMatch(/^CA generation 2 has expired, /);

@@ -14,21 +14,11 @@ const many = (setting: string, values: readonly string[], fix: string) =>
 const BAD: [raw: Record<string, string>, lines: string[]][] = [
   ...many("certKeyAlgorithm", ["", "ED25519", "RSA-4096"], ALGORITHM),
   [{ certValidityHours: "0", certEarlyRenewalHours: "0" }, ["certValidityHours: got 0; use 1 to 87600"]],
-  [
-    { certValidityHours: "87601", caValidityHours: "87601" },
-    ["certValidityHours: got 87601; use 1 to 87600"],
-  ],
+  [{ certValidityHours: "87601" }, ["certValidityHours: got 87601; use 1 to 87600"]],
   [{ caValidityHours: "262801" }, ["caValidityHours: got 262801; use 1 to 262800"]],
-  [
-    { caValidityHours: "0" },
-    [
-      "caValidityHours: got 0; use 1 to 262800",
-      "caValidityHours: got 0; use certValidityHours (8760) or more",
-    ],
-  ],
-  [{ caValidityHours: "8759" }, ["caValidityHours: got 8759; use certValidityHours (8760) or more"]],
-  [{ certEarlyRenewalHours: "-1" }, [`certEarlyRenewalHours: got -1; use 0 to 8759, ${RENEWAL}`]],
-  [{ certEarlyRenewalHours: "8760" }, [`certEarlyRenewalHours: got 8760; use 0 to 8759, ${RENEWAL}`]],
+  [{ caValidityHours: "0" }, ["caValidityHours: got 0; use 1 to 262800"]],
+  [{ certEarlyRenewalHours: "-1" }, [`certEarlyRenewalHours: got -1; use 0 to 87599, ${RENEWAL}`]],
+  [{ certEarlyRenewalHours: "87600" }, [`certEarlyRenewalHours: got 87600; use 0 to 87599, ${RENEWAL}`]],
   [{ certValidityHours: "720" }, [`certEarlyRenewalHours: got 720; use 0 to 719, ${RENEWAL}`]],
   [
     { certValidityHours: "-5" },
@@ -77,6 +67,7 @@ test.each([
   { certKeyAlgorithm: "RSA" },
   { certValidityHours: "1", certEarlyRenewalHours: "0" },
   { certValidityHours: "87600" },
+  // A certificate may outlive its CA.
   { caValidityHours: "8760" },
   { caValidityHours: "262800" },
   { certValidityHours: "1", certEarlyRenewalHours: "0", caValidityHours: "1" },

@@ -37,7 +37,7 @@ test("an empty stack gets the cluster of Kubernetes The Hard Way", () => {
     backupIntervalMinutes: 60,
     restoreFrom: "",
     certKeyAlgorithm: "ECDSA",
-    certValidityHours: 8760,
+    certValidityHours: 87600,
     certEarlyRenewalHours: 720,
     caValidityHours: 87600,
     caActive: 1,
