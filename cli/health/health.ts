@@ -79,8 +79,9 @@ function isWritable(evidence: Evidence): boolean | null {
 }
 
 /** The state looks the same during a run as after one that has failed. Only the stop lock shows that a run is going. */
-export function unfinishedUpFindings({ members, pendingPhases, target }: Evidence): Finding[] {
-  if (pendingPhases.length === 0) return [];
+export function unfinishedUpFindings({ members, pendingPhases, restore, target }: Evidence): Finding[] {
+  // That run is the restore's own, and the restore's finding says how to finish it.
+  if (pendingPhases.length === 0 || restore.stage === "onNewDisks") return [];
   const isRestartingMember = lockHolderOf(members)?.startsWith("pulumi-up/");
   return [
     {

@@ -17,7 +17,7 @@ import { diagnoseSsh } from "./silence";
 export function memberFindings(evidence: Evidence): Finding[] {
   const findings = evidence.members.flatMap((member): Finding[] => {
     const diagnosis = diagnose(member, evidence);
-    return diagnosis ? [{ ...diagnosis, member: member.controller.name }] : [];
+    return diagnosis ? [{ ...orContinueRestore(diagnosis, evidence), member: member.controller.name }] : [];
   });
   // A member that is back may be all that the others lack, so the VMs come before the members that are running.
   const first = [
@@ -26,6 +26,12 @@ export function memberFindings(evidence: Evidence): Finding[] {
   ];
   const rank = ({ member }: Finding) => (first.includes(member) ? first.indexOf(member) : first.length);
   return findings.sort((a, b) => rank(a) - rank(b));
+}
+
+/** A restore runs `pulumi up --refresh` itself. By hand, that run is refused, or does not revoke the restore's grant. */
+function orContinueRestore(finding: Finding, { restore, target }: Evidence): Finding {
+  if (!restore.explainsOutage || finding.command !== pulumiCommand("up --refresh", target)) return finding;
+  return { ...finding, command: toolCommand("restore --continue", target), deploys: false };
 }
 
 /** The fix while another run holds the stop lock. */

@@ -73,7 +73,7 @@ export function restoreFindings(evidence: Evidence): Finding[] {
   const toAbort = `abort it with \`${toolCommand("restore --abort", target)}\``;
   const toContinue = `continue it with \`${toolCommand("restore --continue", target)}\``;
   const choices = [
-    onAbort !== "refuse" && `${toAbort} to keep the data`,
+    onAbort !== "refuse" && restore.stage !== "onNewDisks" && `${toAbort} to keep the data`,
     onContinue === "restore" && `${toContinue} to replace the data`,
     onContinue === "finish" && toContinue,
   ].filter(Boolean);

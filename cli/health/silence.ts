@@ -75,7 +75,7 @@ function diagnoseHostKey(
     id: "host-key-mismatch",
     problem: `${name} did not present its pinned host key, so nothing was sent to it.`,
   } as const;
-  if (machine?.isNew)
+  if (machine?.isNew || restore.stage === "onNewDisks")
     return {
       ...finding,
       problem: `The VM of ${name} has not been set up yet, so it lacks its pinned host key.`,

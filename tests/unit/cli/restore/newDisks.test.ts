@@ -64,8 +64,16 @@ describe.each(FAILURES)("a restore onto new disks that fails %s", (_, left) => {
       );
   });
 
-  test("is the next command of status", async () => {
-    expect((await healthOf(await failedWorld(left))).nextCommand).toBe(CONTINUE);
+  test("is the next command of status, which offers no abort", async () => {
+    const { nextCommand, findings } = await healthOf(await failedWorld(left));
+    expect(nextCommand).toBe(CONTINUE);
+    expect(findings.map(({ advice }) => advice).join("\n")).not.toContain("--abort");
+  });
+
+  test("is the only command that status offers", async () => {
+    const { findings } = await healthOf(await failedWorld(left), ["member-0-install"]);
+    expect(new Set(findings.flatMap(({ command }) => command ?? []))).toEqual(new Set([CONTINUE]));
+    expect(findings.map(({ advice }) => advice).join("\n")).not.toMatch(/run `pulumi up/i);
   });
 
   test("is finished by --continue, which warns of no newer data, and revokes the grant", async () => {
