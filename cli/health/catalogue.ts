@@ -286,6 +286,7 @@ export const ONLY_VERIFY = {
   "cloud-property-differs": NOT_IN_SPLIT,
   "metadata-differs": NOT_IN_SPLIT,
   "image-missing": {},
+  "console-forbidden": { row: ["VM properties", "reading the VMs' consoles", "allowed"] },
   "state-refreshed": {
     row: ["brought up", "Pulumi's state", "as the last `pulumi up` left it"],
     ...NOT_IN_SPLIT,
