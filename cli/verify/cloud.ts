@@ -7,6 +7,7 @@ import { cloudFix } from "./cloudFixes";
 import { traitsOf } from "./cloudTraits";
 import type { ReadResource } from "./computeApi";
 import { apiPathOf, COMPUTE_KINDS, type ComputeKind } from "./computeKinds";
+import { consoleFindings } from "./console";
 import { compareInputs, describeValue } from "./differences";
 import { imageReminders, imagesOf } from "./image";
 import { metadataDifferences } from "./metadata";
@@ -31,13 +32,15 @@ export async function checkCloud(
   const resources = state.filter(
     ({ type, urn, isExternal }) => type.startsWith("gcp:") && urn.includes(":EtcdCluster$") && !isExternal,
   );
+  const vms = resources.filter(({ type }) => type === VM_TYPE);
   const compared = await Promise.all([
     ...Object.entries(COMPUTE_KINDS).flatMap(([type, kind]) =>
       resources
         .filter((one) => one.type === type)
         .map((resource) => checkResource(resource, kind, read, refresh)),
     ),
-    ...imagesOf(resources.filter(({ type }) => type === VM_TYPE)).map((image) => checkImage(image, read)),
+    ...imagesOf(vms).map((image) => resultOf("whether the image exists", imageReminders(image, read))),
+    resultOf("whether the VMs' consoles can be read", consoleFindings(vms, read)),
   ]);
   return {
     differences: compared.flatMap(({ differences }) => differences),
@@ -58,10 +61,11 @@ function notCompared(resources: readonly StateResource[]): Record<string, string
   };
 }
 
-function checkImage(image: string, read: ReadResource): Promise<CloudResult> {
-  return imageReminders(image, read).then(
+/** Reports the question as not checked if the search for findings fails. */
+function resultOf(question: string, findings: Promise<Finding[]>): Promise<CloudResult> {
+  return findings.then(
     (differences) => ({ differences, unchecked: {} }),
-    ({ message }: Error) => ({ differences: [], unchecked: { "whether the image exists": message } }),
+    ({ message }: Error) => ({ differences: [], unchecked: { [question]: message } }),
   );
 }
 

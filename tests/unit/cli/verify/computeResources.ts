@@ -264,6 +264,7 @@ export type Changes = { [Name in keyof typeof PATHS]?: object | null };
 
 export function readerOf(changes: Changes = {}): ReadResource {
   return async (path) => {
+    if (path === `${PATHS.vm}/serialPort`) return { kind: "compute#serialPortOutput", contents: "" };
     const name = (Object.keys(PATHS) as (keyof typeof PATHS)[]).find((each) => PATHS[each] === path);
     if (name === undefined || changes[name] === null) return undefined;
     // Google leaves out a field that is not set.

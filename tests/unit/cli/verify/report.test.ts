@@ -176,7 +176,7 @@ describe("Google Cloud", () => {
     });
     expect(text).toMatch(row("firewall", "- - -"));
     expect(text).toContain(
-      "Not checked: firewall, network, addresses, disks, VM properties, metadata: HTTP 403",
+      "Not checked: firewall, network, addresses, disks, VM properties, metadata, whether the VMs' consoles can be read: HTTP 403",
     );
     expect(text).not.toContain("Everything is as declared");
   });
