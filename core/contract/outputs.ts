@@ -69,10 +69,8 @@ export interface OtherOutputs {
   >;
   /** For the stack's own next `up`: each VM as Pulumi left it, to tell a manual change from a transform. */
   readonly appliedVms: Readonly<Record<string, { instanceId: string; project: string; hardware: string }>>;
-  /** For the stack's own next `up`: the data disk and VM that each member was healthy on, and its last `bootstrap`. */
-  readonly convergedMembers?:
-    | Readonly<Record<string, { diskCreatedAt: string; bootstrapRun: string }>>
-    | undefined;
+  /** For the stack's own next `up`: the VM that each member was healthy on, its host key, and its last `bootstrap`. */
+  readonly convergedMembers?: Readonly<Record<string, { bootstrapRun: string }>> | undefined;
   /** For the stack's own next `up`, which refuses a component that was renamed without an alias. */
   readonly clusterUrn: string;
   /** For the stack's own next `up`: how many times the cluster was recreated after losing every disk. */
