@@ -20,6 +20,9 @@ export const projectOf = (stack: Stack): string => `my-${stack}-project`;
 export const accountOf = (job: string, stack: Stack = "prod"): string =>
   `etcd-${job}@${projectOf(stack)}.iam.gserviceaccount.com`;
 
+/** The line of prod's file that keeps `init` from giving it the default backups. */
+export const NO_BACKUPS = '  etcd-on-gce:backupBucket: ""\n';
+
 /** The relay of {@link installPrograms} passes no stdin, so this puts it in a variable. */
 const QUICK_GH = `#!/bin/sh\ncase "$*" in *--input*) GH_STDIN=$(cat) ;; esac\nGH_STDIN=$GH_STDIN exec quick-gh "$@"\n`;
 
@@ -38,6 +41,8 @@ export class Workplace extends World {
       this.github = new CannedGitHub();
       this.addProject(projectOf("prod"));
       this.nameStacks({});
+      // Most of these tests compare the result with a setup by hand, which has no backups.
+      this.editFile("Pulumi.prod.yaml", (text) => text + NO_BACKUPS);
       if (tools === "real") await this.configureGh();
       else uninstall = await this.installQuickGh();
     });
