@@ -20,6 +20,8 @@ export interface Action {
   readonly retryOn?: RegExp | undefined;
   /** The way out of each error that does not name one. */
   readonly fixes?: readonly (readonly [error: RegExp, fix: string])[];
+  /** If the command fails, `init` reports this warning, skips the remaining actions, and still succeeds. */
+  readonly warnOnFailure?: (error: string) => CheckResult;
   /** Runs before each attempt, and throws if the command would not be safe now. */
   readonly before?: () => Promise<void>;
   /** Throws if the command has succeeded without having its effect. */

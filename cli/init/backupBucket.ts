@@ -6,7 +6,7 @@ import { checkPolicies, type Use } from "../preflight/policies";
 import { checkBilling, checkProject, type Project } from "../preflight/project";
 import { bucketUses } from "../preflight/uses";
 import { type Action, type Part, withJsonFile } from "./action";
-import type { BackupGoal } from "./backupFlags";
+import { type BackupGoal, BUCKET_FLAGS } from "./backupFlags";
 import { ADMIN_ROLE } from "./backupPolicy";
 import { checkDeletedBucket } from "./deletedBucket";
 import { type BucketDescription, findBucket } from "./findBucket";
@@ -14,6 +14,8 @@ import { SOFT_DELETE_SECONDS } from "./stateBucket";
 
 export const CHECK = "Backup bucket";
 const [RETENTION_DAYS, LIFETIME_DAYS] = [7, 30];
+/** Google also bills for a deleted backup while it can be recovered. */
+export const BILLED_DAYS = LIFETIME_DAYS + SOFT_DELETE_SECONDS / 86_400;
 const LIFECYCLE = { rule: [{ action: { type: "Delete" }, condition: { age: LIFETIME_DAYS } }] };
 const UNIFORM_ACCESS = "--uniform-bucket-level-access";
 /** The flags that a bucket is created with, each with a test of whether an existing bucket has that setting. */
@@ -26,6 +28,9 @@ const SETTINGS: Readonly<Record<string, (bucket: BucketDescription) => unknown>>
 interface BackupBucket extends Part {
   /** Undefined if the bucket is yet to be created. */
   readonly policy?: Policy;
+  readonly location?: string | undefined;
+  /** The action that creates the bucket, unless it exists. */
+  readonly creation?: Action;
   /** The URL of the bucket's first object, unless it is empty. */
   readonly firstObject?: string | undefined;
 }
@@ -68,6 +73,7 @@ async function newBucket(goal: BackupGoal, { parent }: Project): Promise<BackupB
     parent ? checkPolicies(project, creationUses()) : [],
   ]);
   return {
+    creation: create,
     actions: [create, update(goal, [], true)],
     results: [
       ...problemsIn(checked.flat()).map((result) => ({ ...result, check: `The project ${project}` })),
@@ -105,7 +111,10 @@ async function existingBucket(goal: BackupGoal, description: BucketDescription):
   const results: CheckResult[] = [];
   const location = description.location?.toLowerCase();
   if (location !== goal.region) {
-    const fix = "init does not move a bucket. Correct --backup-region, or give --backup-bucket a new name";
+    const ways = goal.isDefault
+      ? `To keep the backups elsewhere, give ${BUCKET_FLAGS}`
+      : "Correct --backup-region, or give --backup-bucket a new name";
+    const fix = `init does not move a bucket. ${ways}`;
     results.push(warning(CHECK, `${url} is in ${location}, not in ${goal.region}`, fix));
   }
   if (firstObject && flags.includes(UNIFORM_ACCESS)) {
@@ -122,7 +131,7 @@ async function existingBucket(goal: BackupGoal, description: BucketDescription):
         `if you want that, run:\n${command}`,
       ),
     );
-  return { policy, firstObject, results, actions: firstObject ? [] : updates };
+  return { policy, location, firstObject, results, actions: firstObject ? [] : updates };
 }
 
 function update({ bucket, project }: BackupGoal, flags: readonly string[], setsLifecycle: boolean): Action {

@@ -15,8 +15,11 @@ export interface BackupGoal {
   readonly region: string;
   /** As IAM names it. Undefined unless the user has chosen one. */
   readonly admin: string | undefined;
+  /** Whether `init` has chosen the bucket, because no flag names one. */
+  readonly isDefault: boolean;
 }
 
+export const BUCKET_FLAGS = "--backup-bucket, --backup-project and --backup-region";
 const ADMIN = /^((user|group|serviceAccount):[^\s@,]+@[\w.-]+|principal(Set)?:\/\/\S+)$/;
 
 /** Returns undefined without `--backup-bucket`. @throws Error if a flag is missing or invalid. */
@@ -25,14 +28,16 @@ export function backupGoalOf(
   clusterRegion: string,
   stateBucket: string | undefined,
 ): BackupGoal | undefined {
-  if ((backupBucket ?? backupProject ?? backupRegion ?? admin) === undefined) return undefined;
-  if (backupBucket === undefined || backupProject === undefined || backupRegion === undefined)
-    throw new Error(
-      "give --backup-bucket, --backup-project and --backup-region together. Choose another project and another region than the cluster's: docs/operate/backup.md#set-it-up",
-    );
-  const [bucket, region] = [bucketName(backupBucket), backupRegion.toLowerCase()];
   const invalid = (flag: string, value: string, fix: string) =>
     new Error(`${flag}: got ${JSON.stringify(value)}; ${fix}`);
+  if (admin !== undefined && !ADMIN.test(admin))
+    throw invalid("--backup-admin", admin, "write group:EMAIL, user:EMAIL or serviceAccount:EMAIL");
+  if ((backupBucket ?? backupProject ?? backupRegion) === undefined) return undefined;
+  if (backupBucket === undefined || backupProject === undefined || backupRegion === undefined)
+    throw new Error(
+      `give ${BUCKET_FLAGS} together. Choose another project and another region than the cluster's: docs/operate/backup.md#set-it-up`,
+    );
+  const [bucket, region] = [bucketName(backupBucket), backupRegion.toLowerCase()];
   if (!/^[a-z0-9][-_.a-z0-9]{1,220}[a-z0-9]$/.test(bucket))
     throw invalid("--backup-bucket", backupBucket, "give a bucket's name, such as my-etcd-backups");
   if (bucket === stateBucket)
@@ -46,7 +51,6 @@ export function backupGoalOf(
       backupRegion,
       "that is the cluster's region. Give another one, so that you can restore while it is down",
     );
-  if (admin !== undefined && !ADMIN.test(admin))
-    throw invalid("--backup-admin", admin, "write group:EMAIL, user:EMAIL or serviceAccount:EMAIL");
-  return { bucket, project: requireProjectId("--backup-project", backupProject), region, admin };
+  const project = requireProjectId("--backup-project", backupProject);
+  return { bucket, project, region, admin, isDefault: false };
 }

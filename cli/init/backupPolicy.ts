@@ -25,6 +25,13 @@ function isDefaultGrant(role: string, member: string, project: string): boolean 
   return role.startsWith("roles/storage.legacy") && (named === project || /^\d+$/.test(named));
 }
 
+/** Whether nobody has been given access to the bucket since it was created. */
+export function hasOnlyDefaultGrants(policy: Policy, project: string): boolean {
+  return bindingsIn(policy, { countConditional: true }).every(({ role, member }) =>
+    isDefaultGrant(role, member, project),
+  );
+}
+
 /** Whether any service account of this project may add backups. */
 export function hasWriterFrom(policy: Policy, project: string): boolean {
   const isOwn = (member: string) => member.endsWith(`@${project}.iam.gserviceaccount.com`);

@@ -4,24 +4,36 @@ import { UNDELETE_DOCS } from "../backups/storage";
 import { type CheckResult, notChecked, problem, problemsIn, warning } from "../preflight/checkResult";
 import { grantCommand, onBucket } from "../preflight/iam";
 import type { Login } from "../preflight/tools";
-import { lookUpFailed, type Part } from "./action";
+import { type Action, lookUpFailed, type Part } from "./action";
 import { CHECK, inspectBackupBucket } from "./backupBucket";
-import type { BackupGoal } from "./backupFlags";
+import { type BackupGoal, BUCKET_FLAGS } from "./backupFlags";
 import { listingGrant } from "./backupListing";
-import { ADMIN_ROLE, type Grant, hasGrant, hasWriterFrom, policyActions } from "./backupPolicy";
+import {
+  ADMIN_ROLE,
+  type Grant,
+  hasGrant,
+  hasOnlyDefaultGrants,
+  hasWriterFrom,
+  policyActions,
+} from "./backupPolicy";
 import { accountOf } from "./github/jobs";
 import type { Goal } from "./goal";
 import { accountExists } from "./serviceAccounts";
 import { stackName } from "./stackActions";
 import { ownAccountOf, type VmAccount } from "./vmAccount";
 
-/** Finds out what `--backup-bucket` has to create and grant. */
+export interface Backups extends Part {
+  /** The action that creates the bucket, unless it exists. */
+  readonly creation?: Action | undefined;
+}
+
+/** Finds out what has to be created and granted for backups to the goal's bucket. */
 export async function inspectBackups(
   goal: Goal,
   login: Login,
   hasResources: boolean,
   vmAccount: VmAccount,
-): Promise<Part> {
+): Promise<Backups> {
   const { backups, project, settings } = goal;
   if (!backups) return {};
   const admin = backups.admin ?? login.member;
@@ -36,7 +48,7 @@ export async function inspectBackups(
   ]);
   if (found instanceof Error)
     return refused([lookUpFailed(CHECK, found, `${ADMIN_ROLE} on the project ${backups.project}`)]);
-  const { policy, firstObject = "", actions = [], results = [] } = found;
+  const { policy, location, creation, firstObject = "", actions = [], results = [] } = found;
   if (problemsIn(results).length > 0 && actions.length === 0) return refused(results);
 
   const write: Grant = { role: WRITER_ROLE, member: `serviceAccount:${controllers}`, purpose: "add backups" };
@@ -52,8 +64,18 @@ export async function inspectBackups(
     const detail = `gs://${backups.bucket} already holds objects, and is not this stack's backupBucket`;
     return refused([problem(CHECK, detail, "give --backup-bucket a new name")]);
   }
+  // The user has not chosen the default bucket, so an existing one must be as an interrupted run would have left it.
+  if (backups.isDefault && policy && settings.backupBucket !== backups.bucket) {
+    const isOwn = location === backups.region && (isWrittenTo || hasOnlyDefaultGrants(policy, project));
+    const detail = `gs://${backups.bucket} exists, and was not created for this stack`;
+    if (!isOwn) return refused([problem(CHECK, detail, `give ${BUCKET_FLAGS}`)]);
+  }
 
   const mayGrantWrite = controllersExist ?? (hasResources || !!vmAccount.email);
+  if (backups.isDefault && !mayGrantWrite) {
+    const detail = `the controllers' account ${controllers} does not exist`;
+    return refused([problem(CHECK, detail, "create it, or correct serviceAccountEmail")]);
+  }
   const grants = [...(mayGrantWrite ? [write] : []), ...(nightlyExists ? [list] : [])];
   const setPolicy = policyActions(backups, policy, admin, grants);
   const grant = ({ member, role }: Grant) => grantCommand(onBucket(backups.bucket), member, role);
@@ -69,6 +91,7 @@ export async function inspectBackups(
         `if it was deleted from a project other than ${backups.project} in the last 7 days, stop here, and recover it and its backups with \`gcloud storage restore\`. A new bucket of that name would block this: ${UNDELETE_DOCS}`,
       ),
     backups.project === project &&
+      !backups.isDefault &&
       warning(
         CHECK,
         `gs://${backups.bucket} is in the cluster's own project, so whoever takes over that project also gets the backups`,
@@ -87,6 +110,7 @@ export async function inspectBackups(
   ];
   const tool = (command: string) => `npx --no etcd-on-gce ${command}`;
   return {
+    creation,
     // Updating a bucket changes the etag of its policy, so a policy that has been read is written first.
     actions: policy ? [...setPolicy, ...actions] : [...actions, ...setPolicy],
     results: [...results, ...caveats.filter((caveat) => caveat !== false)],

@@ -28,7 +28,9 @@ export interface Goal {
   readonly newSettings: RawSettings;
   /** Whether to create `osLoginServiceAccount` and grant its roles. */
   readonly setsUpOsLogin: boolean;
+  /** The bucket that the flags name. Whether the stack gets the default bucket instead depends on its state. */
   readonly backups: BackupGoal | undefined;
+  readonly backupAdmin: string | undefined;
   readonly github: GitHubGoal | undefined;
 }
 
@@ -83,6 +85,7 @@ export function goalOf(local: LocalProject, flags: Flags, ownStack?: ListedStack
     setsUpOsLogin: flags.osLogin === true,
     github: gitHubGoalOf(local, flags, backend),
     backups: backupGoalOf(flags, settings.region, "bucket" in backend ? backend.bucket : undefined),
+    backupAdmin: flags.backupAdmin,
   };
 }
 

@@ -5,7 +5,7 @@ import { shellQuote } from "../../core/controller/shell";
 import { releaseAdvice } from "../../core/etcd/defects";
 import { errorIn } from "../gcloud";
 import { GH_ENV } from "../gh";
-import { problemsIn, renderCheckResults } from "../preflight/checkResult";
+import { type CheckResult, problemsIn, renderCheckResults } from "../preflight/checkResult";
 import { type DisabledApi, disabledApiIn } from "../preflight/googleErrors";
 import type { RawSettings } from "../preflight/stackFile";
 import { PULUMI_ENV } from "../pulumi";
@@ -79,8 +79,16 @@ export async function runInit(options: InitOptions): Promise<0 | 1> {
   }
   const rest = allowedActions(found);
   if (!rest) return stop(found, done);
-  for (const action of rest) await run(action, goal, first);
-  report(found, [...done, ...rest], nextSteps(goal, found));
+  for (const action of rest) {
+    const warning = await run(action, goal, first);
+    if (warning) {
+      err(renderCheckResults([warning]));
+      found = { ...found, results: [...found.results, warning] };
+      break;
+    }
+    done.push(action);
+  }
+  report(found, done, nextSteps(goal, found));
   return 0;
 }
 
@@ -108,25 +116,28 @@ function isPropagating(disabled: DisabledApi | undefined, { project }: Goal, fir
   return first.projectNumber === undefined || [project, first.projectNumber].includes(disabled.project);
 }
 
-async function run(action: Action, goal: Goal, first: Inventory): Promise<void> {
-  const { title, command, retryOn, fixes = [] } = action;
+/** Returns a warning if the action has failed and `init` can finish without it. @throws Error if any other fails. */
+async function run(action: Action, goal: Goal, first: Inventory): Promise<CheckResult | undefined> {
+  const { title, command, retryOn, fixes = [], warnOnFailure } = action;
   progress(title);
   const env = { ...process.env, ...GCLOUD_ENV, ...GH_ENV, ...PULUMI_ENV };
   const when = ({ message }: Error) =>
     isPropagating(disabledApiIn(message), goal, first) || !!retryOn?.test(message);
-  await retry({ ...PROPAGATION, when }, async () => {
+  const warning = await retry({ ...PROPAGATION, when }, async () => {
     await action.before?.();
     const { exitCode, stderr } = await runProgram(["/bin/sh", "-c", command], { cwd: goal.local.dir, env });
     // Another user's stack was not visible until the role on the bucket was granted.
     if (/stack '.*' already exists/.test(stderr))
       throw new Error("the bucket already has this stack; run init again");
     const fix = fixes.map(([error, text]) => (error.test(stderr) ? `${text}\n` : "")).join("");
-    if (exitCode !== 0)
-      throw new Error(
-        `${errorIn(stderr)}\nThe command was: ${command}\n${fix}Fix the cause, and run init again. It keeps what it has created.`,
-      );
+    if (exitCode === 0) return undefined;
+    if (warnOnFailure) return warnOnFailure(errorIn(stderr));
+    throw new Error(
+      `${errorIn(stderr)}\nThe command was: ${command}\n${fix}Fix the cause, and run init again. It keeps what it has created.`,
+    );
   });
-  await action.after?.();
+  if (!warning) await action.after?.();
+  return warning;
 }
 
 function nextSteps(goal: Goal, found: Inventory): string {

@@ -9,15 +9,14 @@ import { clusterUses } from "../preflight/uses";
 import { type Action, enableApis, type Part } from "./action";
 import { USE_ANOTHER_STACK } from "./backend";
 import { inspectBackupListing } from "./backupListing";
-import { inspectBackups } from "./backups";
+import { inspectBackupSetup } from "./defaultBackups";
 import { inspectGitHub } from "./github/github";
 import type { Goal } from "./goal";
 import { inspectOsLogin } from "./osLogin";
 import { inspectRelease } from "./release";
-import { stackActions } from "./stackActions";
+import { stackActions, turnOnBackups } from "./stackActions";
 import { inspectBucket, type StateBucket } from "./stateBucket";
 import { inspectKey, KMS_API } from "./stateKey";
-import { inspectVmAccount } from "./vmAccount";
 
 export interface Inventory {
   readonly results: readonly CheckResult[];
@@ -62,21 +61,27 @@ export async function takeInventory(goal: Goal): Promise<Inventory> {
       `--region: got ${settings.region}, but stack ${local.stack} has resources in ${goal.formerRegion}. ${USE_ANOTHER_STACK}`,
     );
 
-  const vmAccount = await inspectVmAccount(goal, hasResources, hasApi(IAM_API));
-  const [capacity, release, github, backups, listing] = await Promise.all([
+  const { bucket, vmAccount, backups } = await inspectBackupSetup(goal, login, state, hasApi(IAM_API));
+  const [capacity, release, github, listing] = await Promise.all([
     inspectCapacity(goal, hasResources, hasApi(COMPUTE_API)),
     inspectRelease(goal, hasResources),
     goal.github && inspectGitHub(goal.github, { settings, projectNumber, hasApi, vmAccount }),
-    inspectBackups(goal, login, hasResources, vmAccount),
-    inspectBackupListing(goal, login, hasApi(IAM_API)),
+    inspectBackupListing({ ...goal, backups: bucket }, login, hasApi(IAM_API)),
   ]);
-  const parts: Part[] = [release, state, key ?? {}, osLogin, vmAccount, github ?? {}, backups, listing];
+  const beforeStack: Part[] = [release, state, key ?? {}];
+  // The backups come last, because the remaining actions are skipped if the default bucket cannot be created.
+  const afterStack: Part[] = [osLogin, vmAccount, github ?? {}, backups, listing];
+  const parts = [...beforeStack, ...afterStack];
   const newSettings: RawSettings = Object.assign({}, goal.newSettings, ...parts.map((part) => part.settings));
   const zones = capacity.zones ?? goal.zones;
   const actions = [
     ...(enables.length > 0 ? [enableApis(enables, project)] : []),
-    ...parts.flatMap((part) => part.actions ?? []),
+    ...beforeStack.flatMap((part) => part.actions ?? []),
+    // The stack's file names the controllers' account before it is created. Otherwise the run after an interrupted
+    // one could not tell that account from another cluster's.
     ...stackActions({ ...goal, newSettings }, state.resources, zones),
+    ...afterStack.flatMap((part) => part.actions ?? []),
+    ...turnOnBackups({ ...goal, newSettings }, state.resources),
   ];
   // An account that is yet to be created is checked as if the program created it, which takes the same roles.
   const cluster = { ...settings, serviceAccountEmail: vmAccount.isNew ? "" : vmAccount.email };

@@ -13,7 +13,8 @@ export function stackName({ backend, local }: Goal): string {
 }
 
 /**
- * The changes to the stack and its files. The settings of a stack that has resources are never changed.
+ * The changes to the stack and its files, except {@link turnOnBackups}. The settings of a stack that has resources are
+ * never changed.
  *
  * @param resources the number of resources in the stack. Undefined if there is no stack.
  */
@@ -24,13 +25,7 @@ export function stackActions(
 ): Action[] {
   const { local, project, backend, settings } = goal;
   const { stack } = local;
-  const variables =
-    "bucket" in backend
-      ? // Pulumi uploads the whole state after every step.
-        { PULUMI_BACKEND_URL: `gs://${backend.bucket}`, PULUMI_DIY_BACKEND_GZIP: "true" }
-      : // An empty URL overrides that of another stack's env file, and selects the backend of `pulumi login`.
-        { PULUMI_BACKEND_URL: shellQuote(backend.backendUrl) };
-  const pulumi = [...Object.entries(variables).map((pair) => pair.join("=")), "pulumi"].join(" ");
+  const variables = backendVariables(goal);
   const isDefaultBucket = variables.PULUMI_BACKEND_URL === `gs://${project}-pulumi`;
   const located = withExports(local.envFile, {
     PROJECT: project,
@@ -39,12 +34,9 @@ export function stackActions(
     ...(isDefaultBucket ? { PULUMI_BACKEND_URL: '"gs://$PROJECT-pulumi"' } : {}),
   });
   const env = withPassphraseLines(located, "bucket" in backend);
-  const changed = (namespace: string, now: Readonly<Record<string, unknown>>, wanted: object) =>
-    Object.entries(wanted).flatMap(([name, value]) =>
-      now[name] === value ? [] : `${namespace}:${name}=${value}`,
-    );
+  const { backupBucket: _, ...newSettings } = goal.newSettings;
   const own = {
-    ...goal.newSettings,
+    ...newSettings,
     region: settings.region,
     ...(zones && !goal.zones ? { zones: zones.join(",") } : {}),
   };
@@ -60,15 +52,47 @@ export function stackActions(
     "bucket" in backend &&
       resources === undefined && {
         title: `Create the stack ${stack}`,
-        command: `${pulumi} stack init ${stack} --secrets-provider=${secretsProviderOf(backend)}`,
-        retryOn: NO_ROLE_YET,
-      },
-    !resources &&
-      config.length > 0 && {
-        title: `Set in Pulumi.${stack}.yaml: ${config.join(" ")}`,
-        command: `${pulumi} config set-all --stack ${shellQuote(stackName(goal))} ${config.map((pair) => `--plaintext ${shellQuote(pair)}`).join(" ")}`,
+        command: `${pulumiFor(goal)} stack init ${stack} --secrets-provider=${secretsProviderOf(backend)}`,
         retryOn: NO_ROLE_YET,
       },
   ];
-  return actions.filter((action) => action !== false);
+  return [...actions.filter((action) => action !== false), ...(resources ? [] : setConfig(goal, config))];
+}
+
+/** Sets a new stack's `backupBucket`. This is a step of its own, because it must wait until the bucket is ready. */
+export function turnOnBackups(goal: Goal, resources: number | undefined): Action[] {
+  const { local, newSettings } = goal;
+  const { backupBucket } = newSettings;
+  if (resources || !local.readsStackFile || !backupBucket) return [];
+  return setConfig(goal, changed(local.name, local.settings, { backupBucket }));
+}
+
+/** The `KEY=VALUE` pairs that the stack's file does not have yet. */
+function changed(namespace: string, now: Readonly<Record<string, unknown>>, wanted: object): string[] {
+  return Object.entries(wanted).flatMap(([name, value]) =>
+    now[name] === value ? [] : `${namespace}:${name}=${value}`,
+  );
+}
+
+function setConfig(goal: Goal, config: readonly string[]): Action[] {
+  const values = config.map((pair) => `--plaintext ${shellQuote(pair)}`).join(" ");
+  const action = {
+    title: `Set in Pulumi.${goal.local.stack}.yaml: ${config.join(" ")}`,
+    command: `${pulumiFor(goal)} config set-all --stack ${shellQuote(stackName(goal))} ${values}`,
+    retryOn: NO_ROLE_YET,
+  };
+  return config.length > 0 ? [action] : [];
+}
+
+function backendVariables({ backend }: Goal): Record<string, string> {
+  return "bucket" in backend
+    ? // Pulumi uploads the whole state after every step.
+      { PULUMI_BACKEND_URL: `gs://${backend.bucket}`, PULUMI_DIY_BACKEND_GZIP: "true" }
+    : // An empty URL overrides that of another stack's env file, and selects the backend of `pulumi login`.
+      { PULUMI_BACKEND_URL: shellQuote(backend.backendUrl) };
+}
+
+/** The start of a command that runs Pulumi on the stack's backend. */
+function pulumiFor(goal: Goal): string {
+  return [...Object.entries(backendVariables(goal)).map((pair) => pair.join("=")), "pulumi"].join(" ");
 }

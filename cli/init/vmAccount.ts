@@ -33,7 +33,7 @@ export function ownAccountOf({ project, settings }: Goal): string {
 }
 
 /**
- * With `--backup-bucket`, a new stack gets its controllers' account from `init`. If the first `pulumi up` created it, the
+ * A new stack with backups gets its controllers' account from `init`. If the first `pulumi up` created it, the
  * account could not be granted its role on the bucket before the first backup.
  */
 export async function inspectVmAccount(
@@ -43,8 +43,8 @@ export async function inspectVmAccount(
 ): Promise<VmAccount> {
   const { project, local, backups } = goal;
   const [own, inFile] = [ownAccountOf(goal), goal.settings.serviceAccountEmail];
-  const mayProvide =
-    backups && !hasResources && local.readsStackFile && !isSetInFile(local, "serviceAccountEmail");
+  const isNewWithBackups = !!backups && !hasResources && local.readsStackFile;
+  const mayProvide = isNewWithBackups && !isSetInFile(local, "serviceAccountEmail");
   const email = mayProvide ? own : inFile;
   const unchanged = { email: inFile, isNew: false };
   const home = projectOfAccount(email);
@@ -57,12 +57,13 @@ export async function inspectVmAccount(
     return { ...unchanged, results: mayProvide ? [callFailed(CHECK, accounts, fix)] : [] };
   }
   const found = accounts.find((account) => account.email === email);
-  const isNew = !!mayProvide && !found;
+  // An interrupted run may have named the account in the stack's file without creating it.
+  const isNew = isNewWithBackups && email === own && !found;
   if (!isNew && found?.description !== CREATED_BY_INIT) return unchanged;
 
   if (!hasResources && email !== own) {
     const detail = `serviceAccountEmail is ${email}, which init created for a cluster with another project or namePrefix. This stack's VMs could write to that cluster's backups`;
-    const fix = `remove serviceAccountEmail from Pulumi.${local.stack}.yaml, so that the stack gets an account of its own. If the stack is to have backups, then run init with --backup-bucket, which lets that account add them`;
+    const fix = `remove serviceAccountEmail from Pulumi.${local.stack}.yaml, so that the stack gets an account of its own. Then run init again, with --backup-bucket unless the stack uses the default bucket or none, to let that account add backups`;
     return { ...unchanged, results: [problem(CHECK, detail, fix)] };
   }
   const { actions = [], results = [] } = await inspectLoginGrant(goal, email, isNew);

@@ -39,6 +39,23 @@ test("a stack with a passphrase keeps its backend and its key, and init does not
   expect(await laptop.must(project)).toContain(PROJECT);
 });
 
+test("Pulumi keeps an empty backupBucket in the file, and a protected stack without it gets its backups", async () => {
+  const { laptop } = world;
+  installPulumi('export PULUMI_CONFIG_PASSPHRASE=test\nexec pulumi "$@"');
+  rmSync(join(laptop.fork, "Pulumi.dev.env"));
+  world.logIn(["roles/owner"]);
+  laptop.editStackFile({ deletionProtection: true, backupBucket: "" });
+  await laptop.must(`pulumi login file://${inHome("state")}\npulumi stack init dev\n${INIT}\n${INIT}`);
+  expect(laptop.stackFile.config["etcd-on-gce:backupBucket"]).toBe("");
+
+  laptop.editStackFile({ backupBucket: undefined });
+  await laptop.must(INIT);
+  expect(laptop.stackFile.config).toMatchObject({
+    "etcd-on-gce:backupBucket": `${PROJECT}-dev-etcd-backups`,
+    "etcd-on-gce:serviceAccountEmail": `etcd-controller@${PROJECT}.iam.gserviceaccount.com`,
+  });
+});
+
 test("the stack that init creates for an Owner can be deployed in the lab", async () => {
   const { laptop, google } = world;
   // Pulumi cannot reach a bucket or KMS here, so it gets local state and a passphrase instead.

@@ -6,7 +6,7 @@ import { nextCommands } from "../../cannedGoogle/backups";
 import { accountName, memberOf } from "../../cannedGoogle/cloud";
 import { INIT, PROJECT } from "../../cannedGoogle/world";
 
-// The controllers' account that `init --backup-bucket` creates for a new stack.
+// The controllers' account that `init` creates for a new stack with backups.
 
 const world = new BackupWorld("quick");
 const writes = (email: string) => `roles/storage.objectCreator ${memberOf(email)}`;
@@ -53,7 +53,7 @@ test("an account of that name that init did not create is not put in the setting
   expect(world.account).toBeUndefined();
 });
 
-test("without --backup-bucket, the program creates the account", async () => {
+test("without backups, the program creates the account", async () => {
   await world.laptop.must(INIT);
   expect([world.account, exists(CONTROLLERS)]).toEqual([undefined, false]);
 });

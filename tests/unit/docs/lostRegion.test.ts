@@ -66,6 +66,7 @@ test("an Owner gets to a new stack and its backup without anything in the lost r
   expect(output).toMatch(/^SAVED .*\n.* gs:\/\/my-etcd-backups\/\S+\.db$/m);
   const now = settingsOf("prod2");
   expect(now).toMatchObject({ region: "europe-west1", etcdVersion: old.etcdVersion, backupBucket: "" });
+  expect(output).not.toContain("Backups:");
   expect([old.serviceAccountEmail, now.serviceAccountEmail]).toEqual([CONTROLLERS, ""]);
   for (const [index, { name, ip, zone }] of controllersOf(now).entries()) {
     expect(zone).toMatch(/^europe-west1-/);

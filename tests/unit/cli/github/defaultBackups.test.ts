@@ -1,0 +1,27 @@
+import { TEAM } from "../../../cannedGitHub/state";
+import { accountOf, NO_BACKUPS, Workplace } from "../../../cannedGitHub/workplace";
+import { memberOf } from "../../../cannedGoogle/cloud";
+
+// The default bucket is in the project in which the workflows' accounts have their roles.
+
+const world = new Workplace("quick");
+
+test.each(["in the same run", "in a later run"])(
+  "with --github %s, the nightly check may list the default bucket, and no job may read or delete a backup",
+  async (when) => {
+    const { google, laptop } = world;
+    world.logInAsOwner();
+    world.editFile("Pulumi.prod.yaml", (text) => text.replace(NO_BACKUPS, ""));
+    if (when === "in a later run")
+      await laptop.must("npx --no etcd-on-gce init --stack prod --project my-prod-project --yes");
+    await world.mustInit("prod", `--reviewer ${TEAM}`);
+
+    const bucket = google.get("buckets/my-prod-project-prod-etcd-backups");
+    const verbsOf = (job: string) =>
+      ["create", "list", "get", "delete"].filter((verb) =>
+        google.allows(memberOf(accountOf(job)), `storage.objects.${verb}`, bucket),
+      );
+    expect(["controller", "verify", "preview", "up"].map(verbsOf)).toEqual([["create"], ["list"], [], []]);
+    expect(await world.audit("prod")).toMatchObject({ exitCode: 0, commands: [] });
+  },
+);

@@ -1,0 +1,280 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { softDeleteBucket } from "../../cannedGoogle/apis/storage";
+import { BACKUP_FLAGS, BackupWorld, CONTROLLERS } from "../../cannedGoogle/backupBucket";
+import { accountName, type Json, memberOf } from "../../cannedGoogle/cloud";
+import { ADMIN, INIT, PROJECT, YOU } from "../../cannedGoogle/world";
+
+// The backups that `init` gives a new protected stack without any flag.
+
+const world = new BackupWorld("quick");
+const NAME = `${PROJECT}-dev-etcd-backups`;
+const BUCKET = `buckets/${NAME}`;
+const UP = "source Pulumi.dev.env\npulumi up --stack dev";
+const CREATE_BUCKET = `gcloud storage buckets create gs://${NAME} --project=${PROJECT} --uniform-bucket-level-access`;
+const YOU_ADMINISTER = `roles/storage.admin ${memberOf(YOU)}`;
+const writes = (email: string) => `roles/storage.objectCreator ${memberOf(email)}`;
+const exists = (name: string) => world.google.resources.has(name);
+
+beforeEach(() => world.laptop.editStackFile({ deletionProtection: undefined }));
+
+async function planned(flags = ""): Promise<string[]> {
+  const { stdout } = await world.laptop.type(`${INIT} --dry-run --format json ${flags}`);
+  return JSON.parse(stdout).commands.map(({ command }: Json) => command);
+}
+
+test("the supplied prod stack makes a backup in its first up, to a closed bucket in its project and region", async () => {
+  const init = `${INIT} --stack prod --region europe-west1`;
+  expect(await world.laptop.must(init)).not.toMatch(/^ {2}warning/m);
+  expect(await planned("--stack prod")).toEqual([]);
+  await world.laptop.must("source Pulumi.prod.env\npulumi up --stack prod");
+
+  const name = `${PROJECT}-prod-etcd-backups`;
+  expect(await world.laptop.must(`gcloud storage ls 'gs://${name}/**'`)).toContain("-controller-0-");
+  const { json, parent } = world.google.get(`buckets/${name}`);
+  expect([parent, json.location]).toEqual([world.project, "EUROPE-WEST1"]);
+  expect(json.retentionPolicy).toEqual({ retentionPeriod: "604800" });
+  expect(world.grants(`buckets/${name}`)).toEqual([YOU_ADMINISTER, writes(CONTROLLERS)]);
+});
+
+test.each([
+  [undefined, 888],
+  [15, 3552],
+])("with backupIntervalMinutes %s, it names %i billed copies before it asks", async (minutes, copies) => {
+  world.laptop.editStackFile({ backupIntervalMinutes: minutes });
+  const { exitCode, all } = await world.laptop.type(INIT.replace(" --yes", ""));
+  expect([exitCode, world.google.changes]).toEqual([2, []]);
+  expect(all).toMatch(
+    new RegExp(`bills for ${copies} copies.*another project and region.*--backup-bucket.*It will:`, "s"),
+  );
+});
+
+test.each([
+  ["My.Stack", `${PROJECT}-my-stack-etcd-backups`],
+  ["x".repeat(60), `${PROJECT}-${"x".repeat(35)}-etcd-backups`],
+])("the stack %s, which has no file, gets the valid name %s", async (stack, name) => {
+  await world.laptop.must(`${INIT} --stack ${stack}`);
+  expect(world.laptop.read(`Pulumi.${stack}.yaml`)).toContain(name);
+  expect(exists(`buckets/${name}`)).toBe(true);
+});
+
+test("the flags replace the default bucket", async () => {
+  await world.laptop.must(`${INIT} ${BACKUP_FLAGS}`);
+  expect([world.setting, exists(BUCKET)]).toEqual(["my-etcd-backups", false]);
+});
+
+describe("creates neither a bucket nor an account, and does not warn", () => {
+  async function expectNoBackups(): Promise<void> {
+    const { setting } = world;
+    expect(await world.laptop.must(INIT)).not.toMatch(/^ {2}warning|etcd-backups/m);
+    expect([world.setting, world.account, exists(BUCKET)]).toEqual([setting, undefined, false]);
+    expect(exists(accountName(CONTROLLERS))).toBe(false);
+  }
+
+  test.each([
+    { deletionProtection: false },
+    { deletionProtection: "false" },
+    { backupBucket: "" },
+    { backupBucket: null },
+    { backupBucket: "made-by-hand" },
+  ])("with %j", (settings) => {
+    world.laptop.editStackFile(settings);
+    return expectNoBackups();
+  });
+
+  test("with an encrypted backupBucket", async () => {
+    world.laptop.editStackFile({ backupBucket: "" });
+    await world.laptop.must(INIT);
+    world.laptop.editStackFile({ backupBucket: { secure: "v1:AAAA" } });
+    await expectNoBackups();
+  });
+
+  test("for a program that does not read the stack's file", () => {
+    writeFileSync(join(world.laptop.fork, "index.ts"), 'new EtcdCluster("etcd", {});\n');
+    return expectNoBackups();
+  });
+
+  describe("for a stack with resources", () => {
+    beforeEach(async () => {
+      world.laptop.editStackFile({ backupBucket: "" });
+      await world.deploy();
+      world.google.resources.delete(accountName(CONTROLLERS));
+      world.laptop.editStackFile({ backupBucket: undefined });
+    });
+
+    test("whose state it can read", expectNoBackups);
+
+    test("whose state it cannot read yet", async () => {
+      const state = world.google.get(`buckets/${PROJECT}-pulumi`);
+      state.bindings = [];
+      const { all } = await world.laptop.type(`${INIT} --dry-run`);
+      expect(all).toContain("stack init");
+      expect(all).not.toMatch(/etcd-backups|service-accounts create/);
+    });
+  });
+});
+
+describe("warns, names the flags, and finishes without backups", () => {
+  async function expectWarning(reason: string): Promise<void> {
+    const output = await world.laptop.must(INIT);
+    const warning = /^ {2}warning +Backups: .*(\n {15}.*)*/m.exec(output)?.[0];
+    expect(warning).toContain(reason);
+    expect(warning).toContain("--backup-bucket, --backup-project and --backup-region");
+    expect(output).toMatch(/is ready.\nRead the warnings above/);
+    expect(world.setting).toBeUndefined();
+  }
+
+  async function expectUntouched(reason: string): Promise<void> {
+    const bucket = () => JSON.stringify([world.google.resources.get(BUCKET)?.json, world.grants(BUCKET)]);
+    const before = bucket();
+    await expectWarning(reason);
+    expect([bucket(), world.account, exists(accountName(CONTROLLERS))]).toEqual([before, undefined, false]);
+  }
+
+  test("if a stranger has the name, even in a bucket that is open to you", () => {
+    world.google.add(BUCKET, world.addProject("a-strangers-project"));
+    world.google.grant(BUCKET, memberOf(YOU), "roles/storage.admin");
+    return expectUntouched("is not in the project");
+  });
+
+  test("if the bucket holds other data", async () => {
+    await world.laptop.must(`${CREATE_BUCKET} --location=us-west1`);
+    world.google.call(YOU, `POST /upload/storage/v1/b/${NAME}/o?name=invoice.pdf`);
+    await expectUntouched("already holds objects");
+  });
+
+  test("if the bucket is empty, but someone has been given access to it", async () => {
+    await world.laptop.must(`${CREATE_BUCKET} --location=us-west1`);
+    world.google.grant(BUCKET, "group:analysts@example.com", "roles/storage.objectViewer");
+    await expectUntouched("was not created for this stack");
+  });
+
+  test("if the bucket is empty, but in another region", async () => {
+    await world.laptop.must(`${CREATE_BUCKET} --location=europe-west1`);
+    await expectUntouched("was not created for this stack");
+  });
+
+  test("if a deleted bucket of that name can still be recovered", async () => {
+    world.google.add(BUCKET, world.project);
+    softDeleteBucket(world.google, NAME);
+    await expectWarning("can be recovered until");
+    expect(exists(BUCKET)).toBe(false);
+  });
+
+  describe("if an organisation policy forbids the bucket", () => {
+    beforeEach(() => {
+      world.project.policies = { "storage.retentionPolicySeconds": { listPolicy: { allowedValues: ["0"] } } };
+    });
+
+    test("and the check finds it", async () => {
+      world.project.json.parent = { type: "organization", id: "1" };
+      await expectWarning("storage.retentionPolicySeconds forbids");
+      expect(world.account).toBeUndefined();
+    });
+
+    test("and only Google's refusal shows it, after which up works, and a rerun tries again", async () => {
+      world.project.json.parent = undefined;
+      await expectWarning(`gs://${NAME} could not be created`);
+      world.project.policies = {};
+      await world.laptop.must(`${INIT}\n${UP}`);
+      expect(world.grants(BUCKET)).toContain(writes(CONTROLLERS));
+    });
+  });
+
+  test.each([
+    ["list accounts", [], "iam.serviceAccounts.list"],
+    ["create an account", ["roles/viewer"], "you lack iam.serviceAccounts.create"],
+  ])("if you have only the roles for init, and may not %s", async (_, roles, reason) => {
+    world.project.bindings = [{ role: "roles/owner", members: [memberOf(ADMIN)] }];
+    world.logIn([
+      ...roles,
+      "roles/serviceusage.serviceUsageAdmin",
+      "roles/storage.admin",
+      "roles/cloudkms.admin",
+    ]);
+    await expectWarning(reason);
+    expect(exists(BUCKET)).toBe(false);
+  });
+
+  test.each(["Created by etcd-on-gce init", undefined])(
+    "if the controllers' account exists with the description %s, and the file does not name it",
+    async (description) => {
+      world.google.add(accountName(CONTROLLERS), world.project, { email: CONTROLLERS, description });
+      await expectWarning("set namePrefix");
+      expect([world.account, exists(BUCKET)]).toEqual([undefined, false]);
+
+      world.laptop.editStackFile({ namePrefix: "blue" });
+      await world.laptop.must(INIT);
+      expect(world.grants(BUCKET)).toEqual([YOU_ADMINISTER, writes(`blue-${CONTROLLERS}`)]);
+    },
+  );
+
+  test("if the account that the file names does not exist", async () => {
+    world.laptop.editStackFile({ serviceAccountEmail: `vms@${PROJECT}.iam.gserviceaccount.com` });
+    await expectWarning("does not exist");
+    expect(exists(BUCKET)).toBe(false);
+  });
+
+  test("if the file names the account in an encrypted value", async () => {
+    world.laptop.editStackFile({ backupBucket: "" });
+    await world.laptop.must(INIT);
+    world.addAccount(CONTROLLERS);
+    world.laptop.editStackFile({ backupBucket: undefined, serviceAccountEmail: { secure: "v1:AAAA" } });
+    await expectWarning("serviceAccountEmail is encrypted");
+    expect(exists(BUCKET)).toBe(false);
+  });
+});
+
+test("an account that the file names may add backups", async () => {
+  const email = `vms@${PROJECT}.iam.gserviceaccount.com`;
+  for (const account of [email, CONTROLLERS]) world.addAccount(account);
+  world.laptop.editStackFile({ serviceAccountEmail: email });
+  await world.laptop.must(INIT);
+  expect([world.account, world.grants(BUCKET)]).toEqual([email, [YOU_ADMINISTER, writes(email)]]);
+});
+
+test.each([
+  "config set-all",
+  "service-accounts create",
+  `create gs://${NAME}`,
+  `set-iam-policy gs://${NAME}`,
+])("killed after `%s`, a rerun finishes the backups", async (last) => {
+  const commands = await planned();
+  const done = commands.findIndex((command) => command.includes(last)) + 1;
+  expect(done).toBeGreaterThan(0);
+  for (const command of commands.slice(0, done)) await world.laptop.must(`${command}\nsleep 1`);
+  expect(world.setting).toBeUndefined();
+
+  expect(await world.laptop.must(INIT)).not.toMatch(/^ {2}warning/m);
+  expect([world.setting, world.account]).toEqual([NAME, CONTROLLERS]);
+  expect(world.grants(BUCKET)).toEqual([YOU_ADMINISTER, writes(CONTROLLERS)]);
+});
+
+test("--backup-admin works alone, also in a rerun and once the stack is deployed", async () => {
+  // The canned Google has no groups, so this role stands for being a member.
+  world.logIn(["roles/storage.admin"]);
+  const flag = "--backup-admin group:oncall@example.com";
+  await world.laptop.must(`${INIT} ${flag}`);
+  const grants = ["roles/storage.admin group:oncall@example.com", writes(CONTROLLERS)];
+  expect([world.grants(BUCKET), await planned(flag)]).toEqual([grants, []]);
+
+  await world.laptop.must(`${UP}\n${INIT} --backup-admin user:zoe@example.com`);
+  expect(world.grants(BUCKET)).toEqual([...grants, "roles/storage.admin user:zoe@example.com"].sort());
+});
+
+test("after a late change of namePrefix, the advice leads to an account that may add backups", async () => {
+  await world.laptop.must(INIT);
+  world.laptop.editStackFile({ namePrefix: "blue" });
+  expect((await world.laptop.type(INIT)).all).toMatch(/PROBLEM.*\n.*remove serviceAccountEmail/);
+
+  world.laptop.editStackFile({ serviceAccountEmail: undefined });
+  await world.laptop.must(INIT);
+  expect(world.grants(BUCKET)).toContain(writes(`blue-${CONTROLLERS}`));
+});
+
+test("after a late change of region, it warns that the bucket stays behind", async () => {
+  await world.laptop.must(INIT);
+  expect(await world.laptop.must(`${INIT} --region europe-west1`)).toMatch(
+    /warning .* is in us-west1, not in europe-west1/,
+  );
+});
