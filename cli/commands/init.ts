@@ -8,6 +8,8 @@ export const init = defineCommand({
   summary: "prepare a Google Cloud project and a stack for the first `pulumi up`",
   description: `Prepares a Google Cloud project and a stack for the first \`pulumi up\`: the APIs, a bucket for the state, a KMS key for its secrets, the stack, its region and zones, and a release of etcd without known defects. The stack is dev unless you give --stack. A stack that you have already created in Pulumi Cloud, or with a passphrase, stays where it is.
 
+A new stack with deletion protection also gets hourly backups, to a bucket in its own project and region. To choose another bucket, give --backup-bucket, --backup-project and --backup-region. To do without backups, set backupBucket to "" in the stack's file.
+
 First it checks your tools, billing, permissions, quotas and organisation policies, and lists everything that it finds with its fix. A problem stops it, and a warning does not. Then it shows what is missing and asks once. It creates no VMs, and you can run it again.
 
 With --github, it also uses gh to set up the stack for the workflows, and lets a job log in only once GitHub shows that it is protected. With --dry-run as well, it audits that setup.
@@ -27,7 +29,7 @@ Exit code: 0 ready, 1 a check found a problem, 2 it failed or was cancelled.`,
         "--os-login",
         "create a service account for OS Login, grant its roles, and set osLoginServiceAccount",
       )
-      .option("--backup-bucket <name>", "create a bucket for backups, and let the controllers add to it")
+      .option("--backup-bucket <name>", "the bucket to create for backups, instead of the default one")
       .option("--backup-project <id>", "the backup bucket's project, preferably not the cluster's")
       .option("--backup-region <region>", "the backup bucket's region, which must not be the cluster's")
       .option(
