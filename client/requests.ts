@@ -13,6 +13,8 @@ const Time = z.number().min(0).max(1e12);
 const HexId = z.string().regex(/^[\da-f]{1,16}$/);
 /** How much of a file system is in use. */
 const DiskUse = z.object({ spacePercent: z.number().nonnegative(), inodesPercent: z.number().nonnegative() });
+/** When etcd failed, and systemd's word for the cause. */
+const Crash = z.object({ time: Time.int(), result: z.string() });
 const State = z.enum(["serving", "stopped", "no-quorum", "unhealthy"]);
 
 /** Why a controller refuses. Each code has a row in docs/operate/error-codes.md. */
@@ -68,10 +70,16 @@ const MemberStatus = z.object({
     .object({
       windowHours: z.number().positive(),
       count: z.number().nonnegative(),
-      last: z.object({ time: Time.int(), result: z.string() }).nullable(),
+      last: Crash.nullable(),
       areAcknowledged: z.boolean(),
     })
     .nullable(),
+  /** etcd's latest failures, oldest first. Unlike `crashes`, they include the starts that have failed. */
+  failures: z.array(Crash).max(10).nullish(),
+  /** systemd is starting etcd again after a failure, or is about to. */
+  isRestarting: z.boolean().nullish(),
+  /** Its data disk rejects writes. Only a member that is not serving is asked. */
+  isDiskReadOnly: z.boolean().nullish(),
   bootDisk: DiskUse.nullable(),
   dataDisk: DiskUse.nullable(),
   certificateExpiry: Time.nullable(),

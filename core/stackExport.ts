@@ -12,6 +12,8 @@ export interface StateResource {
   readonly outputs: Readonly<Record<string, unknown>>;
   /** True if the program only reads it, as it does an existing subnet. */
   readonly isExternal?: boolean;
+  /** True if a run is updating or deleting it, or was killed while it did. */
+  readonly isBeingChanged?: boolean;
   /** When a run or a refresh last changed its entry. */
   readonly modified?: string;
 }
@@ -22,6 +24,8 @@ export interface Deployment {
   /** The URN of the stack's own resource. Undefined if the state has no resources. */
   readonly stackUrn: string | undefined;
   readonly secretsProvider: unknown;
+  /** What a run has begun and not finished. */
+  readonly pendingOperations: readonly unknown[];
 }
 
 /** The key by which Pulumi marks a secret. With `--show-secrets`, the value is next to it in `plaintext`, as JSON. */
@@ -34,7 +38,12 @@ const SECRET_KEY = "4dabf18193072939515e22adb298388d";
  * @throws Error if the text is not such an export. The message never quotes the input, which contains private keys.
  */
 export function readStackExport(text: string, cluster?: string): StateResource[] {
-  return withOneCluster(deploymentIn(text).resources, cluster).flatMap((resource) => {
+  const { resources, pendingOperations } = deploymentIn(text);
+  // Pulumi keeps a pending create through later runs, so only the other operations say anything about the last one.
+  const beingChanged = pendingOperations
+    .filter((operation) => at(operation, "type") !== "creating")
+    .map((operation) => at(operation, "resource", "urn"));
+  return withOneCluster(resources, cluster).flatMap((resource) => {
     const urn = at(resource, "urn");
     // Skip resources that are pending deletion, because they are no longer declared.
     if (typeof urn !== "string" || at(resource, "delete") === true) return [];
@@ -48,6 +57,7 @@ export function readStackExport(text: string, cluster?: string): StateResource[]
         inputs: record(plain(at(resource, "inputs"))),
         outputs: record(plain(at(resource, "outputs"))),
         ...(at(resource, "external") === true ? { isExternal: true } : {}),
+        ...(beingChanged.includes(urn) ? { isBeingChanged: true } : {}),
         ...(typeof modified === "string" ? { modified } : {}),
       },
     ];
@@ -62,7 +72,8 @@ export function deploymentIn(text: string): Deployment {
   const stackUrn = resources
     .map((resource) => String(at(resource, "urn")))
     .find((urn) => parseUrn(urn).type === "pulumi:pulumi:Stack");
-  return { resources, stackUrn, secretsProvider: deployment.secrets_providers };
+  const pendingOperations = Array.isArray(deployment.pending_operations) ? deployment.pending_operations : [];
+  return { resources, stackUrn, secretsProvider: deployment.secrets_providers, pendingOperations };
 }
 
 /** The stack's own outputs in an export. One that is still encrypted is left out. */

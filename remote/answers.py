@@ -191,6 +191,9 @@ class MemberStatus(TypedDict):
     isAccessDenied: bool
     walFsync: Optional[WalFsync]
     crashes: Optional[Crashes]
+    failures: Optional[list[Crash]]
+    isRestarting: Optional[bool]
+    isDiskReadOnly: Optional[bool]
     bootDisk: Optional[DiskUse]
     dataDisk: Optional[DiskUse]
     certificateExpiry: Optional[float]

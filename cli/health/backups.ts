@@ -1,12 +1,12 @@
 // Whether the cluster has a recent backup, and whether each member makes its own.
 
-import type { MemberStatus } from "../../client/requests";
+import { isDeepStrictEqual } from "node:util";
 import { shellQuote } from "../../core/controller/shell";
 import { backupSource, backupTime, WRITER_ROLE } from "../../core/etcd/backup";
 import { toolCommand } from "../../core/toolCommand";
 import { UNDELETE_DOCS } from "../backups/storage";
 import { formatRelative, formatTime } from "../format";
-import { type Reached, reached } from "../members/survey";
+import { namesOf, type Reached, reached } from "../members/survey";
 import type { Bucket, Evidence } from "./evidence";
 import type { Finding } from "./finding";
 import { backupAgeLimitMs, CLOCK_SKEW_MS, memberBackupAgeLimitMs } from "./limits";
@@ -16,6 +16,12 @@ const DOCS = "docs/operate/backup.md#when-a-backup-fails";
 
 /** How remote/host/storage.py records that Cloud Storage has answered with HTTP 403. The text dates from format 9ceef1f. */
 const ACCESS_DENIED = /^STORAGE_REFUSED: .*: 403 /;
+
+interface FailureKind {
+  readonly code: string;
+  /** The service account that Cloud Storage has denied access to, if that is the cause. */
+  readonly deniedAccount: string | undefined;
+}
 
 export interface Backup {
   readonly address: string;
@@ -102,9 +108,9 @@ function clusterFindings(bucket: Bucket, evidence: Evidence): Finding[] {
   ];
 }
 
-function ownBackupFindings({ controller, status }: Reached, bucket: Bucket, evidence: Evidence): Finding[] {
-  const { name } = controller;
-  const { backups } = status;
+function ownBackupFindings(member: Reached, bucket: Bucket, evidence: Evidence): Finding[] {
+  const { name } = member.controller;
+  const { backups } = member.status;
   const { target, members, pendingPhases } = evidence;
   if (!backups) {
     // An unfinished `up` has its own finding, and may not have reached this member yet.
@@ -122,7 +128,7 @@ function ownBackupFindings({ controller, status }: Reached, bucket: Bucket, evid
   }
 
   const findings: Finding[] = [];
-  if (backups.failure) findings.push({ member: name, ...diagnoseFailure(name, backups, bucket, evidence) });
+  if (backups.failure) findings.push({ member: name, ...diagnoseFailure(member, bucket, evidence) });
   if (!backups.isTimerOn)
     findings.push({
       member: name,
@@ -138,37 +144,56 @@ function ownBackupFindings({ controller, status }: Reached, bucket: Bucket, evid
       member: name,
       id: "backup-overdue",
       problem: `${name} has missed its turns to make a backup: none for ${Math.floor(backups.ageSeconds / 3600)} hours.`,
-      advice: `Its journal says why: ${DOCS}`,
+      advice: `Its journal says why. Once the cause is fixed, a new backup on that member clears this: ${DOCS}`,
       command: toolCommand(`ssh ${name} sudo journalctl -u etcd-backup -n 30`, target),
+      onlyLooks: true,
+      finalCommand: toolCommand(`backup --on ${name}`, target),
     });
   return findings;
 }
 
-function diagnoseFailure(
-  name: string,
-  { failure, failureTime }: NonNullable<MemberStatus["backups"]>,
-  bucket: Bucket,
-  { now, target }: Evidence,
-): Finding {
+/** Members whose backups have failed in the same way share one text and one command, which the screens show once. */
+function diagnoseFailure(member: Reached, bucket: Bucket, { members, now, target }: Evidence): Finding {
+  const kind = failureKindOf(member, bucket);
+  const alike = reached(members).filter((other) => isDeepStrictEqual(failureKindOf(other, bucket), kind));
+  const [latest] = alike
+    .flatMap(({ status }) => status.backups ?? [])
+    .sort((a, b) => (b.failureTime ?? 0) - (a.failureTime ?? 0));
+  const { failure = "", failureTime } = latest ?? {};
   const time = failureTime ? new Date(failureTime * 1000) : undefined;
-  const when = time ? ` ${formatRelative(time, now)}, at ${formatTime(time)}` : "";
-  const failed = (reason: string) => `The last backup on ${name} failed${when}: ${reason}`;
-  const backUp = toolCommand(`backup --on ${name}`, target);
-  const writer = bucket.writers[name];
-  if (!writer || !ACCESS_DENIED.test(failure))
+  const when = time
+    ? `${alike.length > 1 ? ", most recently" : ""} ${formatRelative(time, now)}, at ${formatTime(time)}`
+    : "";
+  const failed = (reason: string) => `The last backup on ${namesOf(alike)} failed${when}: ${reason}`;
+  const backups = alike.map(({ controller }) => toolCommand(`backup --on ${controller.name}`, target));
+  if (!kind.deniedAccount)
     return {
       id: "backup-failed",
       problem: failed(failure),
-      advice: `If the cause has passed or is fixed, a new backup on that member clears this: ${DOCS}`,
-      command: backUp,
+      advice: `If the cause has passed or is fixed, a new backup on ${alike.length > 1 ? "each" : "that"} member clears this: ${DOCS}`,
+      command: backups.join(" && "),
     };
-  const grant = [`gs://${bucket.name}`, `--role=${WRITER_ROLE}`, `--member=serviceAccount:${writer}`];
+  const flags = [
+    `gs://${bucket.name}`,
+    `--role=${WRITER_ROLE}`,
+    `--member=serviceAccount:${kind.deniedAccount}`,
+  ];
+  // Without `--condition`, gcloud refuses to change a policy that has a conditional binding.
+  const grant = `gcloud storage buckets add-iam-policy-binding ${flags.map(shellQuote).join(" ")} --condition=None`;
   return {
     id: "backup-failed",
-    // The record ends with the controller's own version of the command below.
+    // The record ends with the controller's own version of the grant.
     problem: failed(failure.replace(/\. To grant access: .*/, "")),
-    advice: `The VM's service account needs the role ${WRITER_ROLE} on the bucket. A new grant takes a few minutes to propagate. Then run \`${backUp}\`: ${DOCS}`,
-    // Without `--condition`, gcloud refuses to change a policy that has a conditional binding.
-    command: `gcloud storage buckets add-iam-policy-binding ${grant.map(shellQuote).join(" ")} --condition=None`,
+    advice: `The VM's service account needs the role ${WRITER_ROLE} on the bucket, and a new backup then clears this. Skip the grant if someone has made it already. It takes a few minutes to propagate, so repeat a backup that is still denied: ${DOCS}`,
+    command: [grant, ...backups].join(" && "),
+  };
+}
+
+/** A failure's text names its own backup, so two failures are compared by the error code with which they begin. */
+function failureKindOf({ controller, status }: Reached, { writers }: Bucket): FailureKind {
+  const failure = status.backups?.failure ?? "";
+  return {
+    code: /^[A-Z_]+:/.exec(failure)?.[0] ?? failure,
+    deniedAccount: ACCESS_DENIED.test(failure) ? writers[controller.name] : undefined,
   };
 }

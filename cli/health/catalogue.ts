@@ -16,12 +16,14 @@ interface Entry<Id> {
   readonly suspects?: readonly Link<Id>[];
   /** While any member has one of these, its fix would be refused, or do harm. */
   readonly forbiddenBy?: readonly Link<Id>[];
-  /** The advice that replaces each fix that this finding forbids. Without it, such a fix is shown, and only waits. */
+  /** The advice that replaces each fix that this finding forbids. Without it, such a fix keeps its advice. */
   readonly meanwhile?: string;
   /** Its advice names the commit to deploy, which is not the deployed one. */
   readonly hasOwnCommit?: true;
-  /** Its first step is not a command, and the command of a later finding must not take its place. */
+  /** A person has to decide something first, and the command of a later finding must not take the place of that step. */
   readonly beginsByHand?: true;
+  /** It reports what has happened, and gives way to every fault that lasts. */
+  readonly hasEnded?: true;
   /** It fails `verify` because something is unknown, and does not show that anything differs. */
   readonly isNoAnswer?: true;
   /** It only sums up the members' findings, and is not one more fault. */
@@ -37,8 +39,12 @@ const when = <const Id extends string>(trait: Trait, ...ids: Id[]) => ids.map((i
 const NO_QUORUM = ["majority-data-lost", "no-quorum"] as const;
 export const NO_LOGIN = ["member-unreachable", "login-refused", "host-key-mismatch"] as const;
 
+const CRASH_LOOP = ["member-crash-loop", "data-disk-read-only"] as const;
+
 /** These say why etcd is not running on a controller, or is not ready. */
 const ETCD_IS_DOWN = [
+  ...CRASH_LOOP,
+  "member-joining",
   "member-restarting",
   "member-stopped",
   "member-unhealthy",
@@ -73,6 +79,8 @@ const REJOIN = {
     "cluster-split",
     "vm-missing",
     "vm-not-running",
+    ...CRASH_LOOP,
+    "member-joining",
     "member-restarting",
     "member-stopped",
     "member-unhealthy",
@@ -87,6 +95,17 @@ const REJOIN = {
 /** A member that has run out of space or trust looks stopped, hung or cut off, depending on the moment. */
 const EXPIRED = [...when("ca-expired", "ca-expiring"), ...when("leaf-expired", "certificate-expiring")];
 const DISK_FULL = when("no-room", "data-disk-full");
+
+/** These can keep etcd from starting. */
+const FAILS_AT_START = [
+  "data-disk-full",
+  ...EXPIRED,
+  ...when("read-at-start", "file-changed"),
+  "unit-drop-in",
+  "wrong-release",
+  "exited-as-removed",
+  "certificate-invalid",
+] as const;
 
 /** Until every member is well, only a repair comes next. `defrag` and `reboot` would be refused, or do harm. */
 const upkeep = (...row: Row) => ({ row, forbiddenBy: UNWELL });
@@ -106,9 +125,11 @@ const CERTIFICATE = {
 const CLOUD_CHANGES = ["cloud-resource-deleted", "cloud-property-differs"] as const;
 const BLOCKED_PEERS = when("peer-path", ...CLOUD_CHANGES);
 
+const LEFT_BY_RUN = when("left-by-run", "up-unfinished");
+
 /** The phases repair most differences on a controller, and they fail without a quorum. */
 const ON_NODE = {
-  followsFrom: when("left-by-run", "up-unfinished"),
+  followsFrom: LEFT_BY_RUN,
   forbiddenBy: ["cluster-split", ...NO_QUORUM],
 } as const;
 
@@ -142,7 +163,7 @@ const SHARED = {
   "access-denied": upkeep("health", "etcd's authentication", "off, or the members' user has the root role"),
   "vm-missing": { row: SSH, ...NOT_IN_SPLIT },
   "disk-missing": { row: SSH, ...NOT_IN_SPLIT },
-  "vm-not-running": { row: SSH },
+  "vm-not-running": { row: SSH, followsFrom: LEFT_BY_RUN },
   "member-unreachable": { row: SSH, suspects: when("ssh-path", ...CLOUD_CHANGES), isNoAnswer: true },
   "login-refused": { row: SSH, ...NOT_IN_SPLIT },
   "host-key-mismatch": { row: SSH, ...NOT_IN_SPLIT },
@@ -150,15 +171,7 @@ const SHARED = {
   "member-stopped": {
     row: MEMBER,
     followsFrom: DISK_FULL,
-    suspects: [
-      "data-disk-full",
-      ...EXPIRED,
-      ...when("read-at-start", "file-changed"),
-      "unit-drop-in",
-      "wrong-release",
-      "exited-as-removed",
-      "certificate-invalid",
-    ],
+    suspects: FAILS_AT_START,
     // The manual has people stop etcd for these, and starting it would undo that step.
     forbiddenBy: [
       "cluster-split",
@@ -173,6 +186,9 @@ const SHARED = {
       ...when("ca-expired", "ca-expiring"),
     ],
   },
+  "member-crash-loop": { row: MEMBER, followsFrom: DISK_FULL, suspects: FAILS_AT_START, beginsByHand: true },
+  "data-disk-read-only": { row: ["data disk", "the data disk", "writable"], ...NOT_IN_SPLIT },
+  "member-joining": { row: MEMBER, forbiddenBy: ["cluster-split", "path-blocked", ...NO_QUORUM] },
   "member-unhealthy": {
     row: MEMBER,
     followsFrom: [...EXPIRED, ...DISK_FULL],
@@ -187,25 +203,18 @@ const SHARED = {
   "member-no-data": { row: MEMBER, ...REJOIN },
   "wal-missing": {
     row: ["data disk", "write-ahead log", "present"],
-    followsFrom: [...ON_NODE.followsFrom, "member-no-data", "restore-unfinished"],
-    forbiddenBy: [
-      ...REJOIN.forbiddenBy,
-      "member-no-data",
-      "data-rolled-back",
-      "data-differs",
-      "disk-missing",
-      "up-unfinished",
-    ],
+    followsFrom: [...LEFT_BY_RUN, "member-no-data", "restore-unfinished"],
+    forbiddenBy: ["cluster-split", "data-differs", "data-disk-unmounted", "member-joining"],
     caveat: "at least one member has lost its write-ahead log",
   },
   "data-rolled-back": { row: ["data disk", "origin of the data", "not a copy"], ...REJOIN },
   "data-unreadable": {
     row: ["health", "its data", "readable"],
-    forbiddenBy: ["cluster-split", "data-differs"],
+    forbiddenBy: ["cluster-split", "data-differs", "member-joining"],
   },
   "data-disk-unmounted": {
     row: ["data disk", "/var/lib/etcd on the data disk", "mounted"],
-    followsFrom: ON_NODE.followsFrom,
+    followsFrom: LEFT_BY_RUN,
     suspects: when("disk-attachment", ...CLOUD_CHANGES),
   },
   "path-blocked": {
@@ -220,30 +229,37 @@ const SHARED = {
     meanwhile:
       "The members' data differs, so do not let this one rejoin yet. It could copy the wrong data: docs/operate/repairs.md#the-members-data-differs",
   },
-  "member-crashed": { ...upkeep("crashes", "recent crashes", "none"), suspects: ["data-disk-full"] },
+  "member-crashed": {
+    row: ["crashes", "recent crashes", "none"],
+    followsFrom: CRASH_LOOP,
+    suspects: ["data-disk-full"],
+    hasEnded: true,
+  },
   "boot-disk-full": {
     row: ["boot disk", "space on the boot disk", `${BOOT_DISK_MIN_FREE_PERCENT} % free or more`],
+    beginsByHand: true,
   },
   "data-disk-full": {
     row: ["data disk", "space on the data disk", `${DATA_DISK_MIN_FREE_PERCENT} % free or more`],
+    beginsByHand: true,
     ...NOT_IN_SPLIT,
   },
   "alarm-nospace": upkeep(...ALARMS),
   // Corrupt data is a cause of unhealthy members. A full database is not.
-  "alarm-raised": { row: ALARMS },
+  "alarm-raised": { row: ALARMS, beginsByHand: true },
   "alarms-unknown": { ...upkeep(...ALARMS), isNoAnswer: true },
   "database-over-quota": QUOTA,
   "database-nearly-full": QUOTA,
   "defrag-due": upkeep("database", "defragmentation", "not due"),
   // It has no row, because no setting declares a disk's speed.
   "slow-disk": { forbiddenBy: UNWELL },
-  "backup-bucket-missing": upkeep("backups", "backup bucket", "exists"),
+  "backup-bucket-missing": { ...upkeep("backups", "backup bucket", "exists"), beginsByHand: true },
   "backup-missing": NEWEST_BACKUP,
   "backup-too-old": NEWEST_BACKUP,
   "backup-overdue": NEWEST_BACKUP,
   "backup-failed": {
     ...upkeep("backups", "last backup", "succeeded"),
-    suspects: ["metadata-rule-missing", ...when("bucket-access", ...CLOUD_CHANGES)],
+    suspects: ["backup-bucket-missing", "metadata-rule-missing", ...when("bucket-access", ...CLOUD_CHANGES)],
   },
   "backup-timer-off": BACKUP_TIMER,
   "backup-not-scheduled": BACKUP_TIMER,
@@ -260,19 +276,19 @@ export const ONLY_VERIFY = {
   // A restore also disables the unit.
   "unit-state": {
     ...ON_NODE,
-    followsFrom: [...ON_NODE.followsFrom, ...when("run-state", ...ETCD_IS_DOWN), "restore-unfinished"],
+    followsFrom: [...LEFT_BY_RUN, ...when("run-state", ...ETCD_IS_DOWN), "restore-unfinished"],
   },
   "unit-drop-in": ON_NODE,
   "wrong-release": ON_NODE,
   "wrong-version": ON_NODE,
   "process-outdated": ON_NODE,
-  "certificate-invalid": { ...ON_NODE, followsFrom: [...EXPIRED, ...ON_NODE.followsFrom] },
+  "certificate-invalid": { ...ON_NODE, followsFrom: [...EXPIRED, ...LEFT_BY_RUN] },
   "certificate-not-served": ON_NODE,
   "metadata-rule-missing": ON_NODE,
   "exited-as-removed": ON_NODE,
   "marked-as-removed": ON_NODE,
   "check-failed": { ...ON_NODE, isNoAnswer: true },
-  "member-list-differs": { followsFrom: ["cluster-split", ...ON_NODE.followsFrom] },
+  "member-list-differs": { followsFrom: ["cluster-split", "member-joining", ...LEFT_BY_RUN] },
   "cluster-id-differs": {
     row: ["one cluster", "cluster ID", "the same on every member"],
     followsFrom: ["cluster-split"],
@@ -283,8 +299,8 @@ export const ONLY_VERIFY = {
   },
   "expiry-unknown": { row: ["expiry", "certificate expiry", "in the stack's outputs"], isNoAnswer: true },
   "cloud-resource-deleted": { followsFrom: when("whole-vm", "vm-missing"), ...NOT_IN_SPLIT },
-  "cloud-property-differs": NOT_IN_SPLIT,
-  "metadata-differs": NOT_IN_SPLIT,
+  "cloud-property-differs": { followsFrom: LEFT_BY_RUN, ...NOT_IN_SPLIT },
+  "metadata-differs": { followsFrom: LEFT_BY_RUN, ...NOT_IN_SPLIT },
   "image-missing": {},
   "console-forbidden": { row: ["VM properties", "reading the VMs' consoles", "allowed"] },
   "state-refreshed": {

@@ -7,8 +7,6 @@ import { namesOf, type Reached, type Surveyed, serving } from "../members/survey
 import type { Evidence } from "./evidence";
 import type { Finding } from "./finding";
 import { archiveAndRejoin } from "./memberData";
-import { hasBlockedPath } from "./paths";
-import { lockHolderOf } from "./service";
 import { isSplit } from "./split";
 
 /** The check's name, in `verify`'s table and in what was not checked. */
@@ -89,6 +87,7 @@ function differsFromMajority(member: Reached, majority: readonly Reached[], evid
       ...finding,
       advice: `Its clients and backups get different data. Compare the members' hashes before you repair it: ${DOCS}`,
       command: toolCommand("verify", evidence.target),
+      onlyLooks: true,
     };
   if (isAhead)
     return {
@@ -100,12 +99,6 @@ function differsFromMajority(member: Reached, majority: readonly Reached[], evid
       ...finding,
       advice: `It also runs another version of etcd. Compare again once all members run the same one: ${DOCS}`,
     };
-  // The command stops a member that is serving, without the stop rule.
-  if (hasBlockedPath(evidence.members) || lockHolderOf(evidence.members) || evidence.pendingPhases.length > 0)
-    return {
-      ...finding,
-      advice: `Let it rejoin only once no path is blocked, and no other run is unfinished: ${DOCS}`,
-    };
   if (majority.length < countMembers(evidence) - 1)
     return {
       ...finding,
@@ -115,6 +108,8 @@ function differsFromMajority(member: Reached, majority: readonly Reached[], evid
     ...finding,
     advice: `Move its data aside and let it rejoin. Do not rely on its backups: ${DOCS}`,
     command: archiveAndRejoin(name, evidence),
+    takesDown: true,
     deploys: true,
+    instead: `It has to rejoin afterwards. Do not rely on its backups: ${DOCS}`,
   };
 }

@@ -1,13 +1,76 @@
-// Members that have crashed recently. systemd restarts etcd within seconds, so they usually look healthy.
+// Members that keep crashing, or have crashed recently. systemd restarts etcd within seconds, so such a member looks
+// stopped, unhealthy or healthy, depending on the moment.
 
+import type { MemberStatus } from "../../client/requests";
 import { toolCommand } from "../../core/toolCommand";
 import { formatTime } from "../format";
-import type { Reached } from "../members/survey";
+import { namesOf, type Reached, reached } from "../members/survey";
 import type { Evidence } from "./evidence";
-import type { Finding } from "./finding";
-import { REPEATED_CRASHES } from "./limits";
+import type { Finding, Fix } from "./finding";
+import { CRASH_LOOP_FAILURES, CRASH_LOOP_MAX_INTERVAL_S, REPEATED_CRASHES } from "./limits";
 
-const DOCS = "docs/operate/repairs.md#crashes";
+const LOOP_GUIDE = "docs/operate/member-down.md#etcd-keeps-crashing";
+const CRASHES_GUIDE = "docs/operate/repairs.md#crashes";
+
+/** systemd's result for a process that the kernel has killed for lack of memory. */
+const OUT_OF_MEMORY = "oom-kill";
+
+/** True if systemd is about to restart etcd, or if etcd has failed at short intervals and the next failure is not overdue. */
+export function isInCrashLoop({ state, time, isRestarting, failures, crashes }: MemberStatus): boolean {
+  if (state === "stopped") return isRestarting === true;
+  const times = (failures ?? []).slice(-CRASH_LOOP_FAILURES).map((failure) => failure.time);
+  if (times.length < CRASH_LOOP_FAILURES || time === undefined || crashes?.areAcknowledged) return false;
+  const intervalS = Math.max(...times.slice(1).map((later, index) => later - (times[index] as number)));
+  return intervalS <= CRASH_LOOP_MAX_INTERVAL_S && time - Math.max(...times) <= 2 * intervalS;
+}
+
+/** Undefined unless the member is in a crash loop. Members with the same cause get the same text, which is shown once. */
+export function diagnoseCrashLoop(member: Reached, { members, target }: Evidence): Finding | undefined {
+  if (!isInCrashLoop(member.status)) return undefined;
+  const cause = causeOf(member);
+  if (cause === "disk") {
+    const { name } = member.controller;
+    return {
+      id: "data-disk-read-only",
+      problem: `etcd keeps crashing on ${name}, because its data disk has become read-only.`,
+      advice: `That usually follows an I/O error. A reboot checks the file system, and mounts it for writing again: ${LOOP_GUIDE}`,
+      command: toolCommand(`ssh ${name} sudo systemctl reboot`, target),
+      takesDown: true,
+    };
+  }
+  const alike = reached(members).filter((other) => isInCrashLoop(other.status) && causeOf(other) === cause);
+  const problem = `etcd keeps crashing on ${namesOf(alike)}, and systemd keeps restarting it.`;
+  const finding = {
+    id: "member-crash-loop",
+    ...readLog((alike[0] ?? member).controller.name, target),
+  } as const;
+  if (cause === "memory")
+    return {
+      ...finding,
+      problem: `${problem} The kernel kills it for lack of memory (${OUT_OF_MEMORY}).`,
+      advice: `Choose a machineType with more memory, and deploy it: ${LOOP_GUIDE}`,
+    };
+  const ifKilled =
+    cause === "signal" ? " If it shows no error, etcd was killed, perhaps for lack of memory." : "";
+  return {
+    ...finding,
+    problem,
+    advice: `Its log says why.${ifKilled} Once the cause is fixed, etcd starts by itself: ${LOOP_GUIDE}`,
+  };
+}
+
+function causeOf({ status }: Reached): "disk" | "memory" | "signal" | "other" {
+  if (status.isDiskReadOnly) return "disk";
+  const result = status.failures?.at(-1)?.result;
+  return result === OUT_OF_MEMORY ? "memory" : result === "signal" ? "signal" : "other";
+}
+
+export function readLog(name: string, target: Evidence["target"]): Omit<Fix, "advice"> {
+  return {
+    command: toolCommand(`ssh ${name} sudo journalctl -u etcd -n 100 --no-pager`, target),
+    onlyLooks: true,
+  };
+}
 
 /** Acknowledged crashes are only a reminder. Otherwise `verify` would fail the very deployment that has fixed them. */
 export function crashFindings(
@@ -18,20 +81,22 @@ export function crashFindings(
   const { count, windowHours, last, areAcknowledged } = crashes;
   const period = `in the last ${windowHours} hours`;
   const howOften = count === 1 ? `once ${period},` : `${count} times ${period}, most recently`;
-  const isOngoing = count >= REPEATED_CRASHES && !areAcknowledged;
+  const isWarning = count >= REPEATED_CRASHES && !areAcknowledged;
+  const cause =
+    last.result === OUT_OF_MEMORY
+      ? "It ran out of memory. Unless you have done so since, choose a machineType with more"
+      : "Its log says why";
+  const asRoot = (words: string) => toolCommand(`ssh ${name} sudo ${words}`, target);
   return [
     {
       id: "member-crashed",
-      severity: isOngoing ? "warning" : "reminder",
+      severity: isWarning ? "warning" : "reminder",
       member: name,
       problem: `etcd on ${name} has crashed ${howOften} at ${formatTime(new Date(last.time * 1000))} (${last.result}).`,
-      advice: isOngoing
-        ? `Its log says why. Fix the cause, then run \`sudo systemctl reset-failed etcd\` on the controller: ${DOCS}`
-        : `Its log says why: ${DOCS}`,
-      command: toolCommand(
-        `ssh ${name} sudo journalctl -u etcd --since @${last.time - 60} --until @${last.time + 1} --no-pager`,
-        target,
-      ),
+      advice: `${cause}${isWarning ? ". Once the cause is fixed, acknowledge the crashes with `systemctl reset-failed`" : ""}: ${CRASHES_GUIDE}`,
+      command: asRoot(`journalctl -u etcd --since @${last.time - 60} --until @${last.time + 1} --no-pager`),
+      onlyLooks: true,
+      finalCommand: isWarning ? asRoot("systemctl reset-failed etcd") : undefined,
     },
   ];
 }

@@ -70,6 +70,7 @@ export function databaseFindings({ members, target }: Pick<Evidence, "members" |
             advice:
               "Find the member whose data differs, and change nothing else: docs/operate/repairs.md#alarms",
             command: toolCommand("etcdctl endpoint hashkv --cluster", target),
+            onlyLooks: true,
           },
   );
   if (!alarms && serving(members).length > 0)
@@ -78,6 +79,7 @@ export function databaseFindings({ members, target }: Pick<Evidence, "members" |
       problem: "No member could list the alarms.",
       advice: "etcd's own error says why: docs/operate/repairs.md#alarms",
       command: toolCommand("etcdctl alarm list", target),
+      onlyLooks: true,
     });
   // The alarm says all that there is to say about the databases' sizes.
   if (alarms?.includes("NOSPACE")) return findings;

@@ -46,6 +46,7 @@ export function diskSpaceFindings(
         advice: disk.advice,
         traits: percent >= 100 ? ["no-room"] : [],
         command: toolCommand(`ssh ${name} sudo du -x ${largeOnes} ${disk.mountPoint}`, target),
+        onlyLooks: true,
       },
     ];
   };

@@ -38,6 +38,8 @@ export interface Evidence {
   readonly replacedExpiry: Readonly<Record<string, string>>;
   /** The phases that the last `pulumi up` did not complete. */
   readonly pendingPhases: readonly string[];
+  /** The resources that a run is changing, or was changing when it was killed. A VM has its controller's name. */
+  readonly beingChanged: readonly string[];
   readonly restore: RestoreProgress;
   /** What could not be checked, each with the reason. */
   readonly unchecked: Readonly<Record<string, string>>;

@@ -16,6 +16,14 @@ export interface Fix {
   /** What to do. It makes sense with or without the command next to it, and is empty if the command says it all. */
   readonly advice: string;
   readonly command?: string | undefined;
+  /** The command changes nothing. Any other command is a repair, and includes whatever it takes to clear the finding. */
+  readonly onlyLooks?: boolean;
+  /** The command stops the finding's member, or its VM. takeDown.ts decides when that is allowed. */
+  readonly takesDown?: boolean;
+  /** What clears the finding once a person has looked, and has fixed the cause. It is never the next command. */
+  readonly finalCommand?: string | undefined;
+  /** Why it has to wait. order.ts adds the reasons that follow from the catalogue. */
+  readonly holdReason?: string | undefined;
   /** It runs `pulumi up` only to put back what was deployed, so it needs the deployed commit. */
   readonly deploys?: boolean;
 }
@@ -27,7 +35,8 @@ export type Row = readonly [check: Check, what: string, declared: string];
 export type Trait =
   | "run-state" // The unit's state says that etcd is not running.
   | "read-at-start" // etcd needs this file to start.
-  | "left-by-run" // The remaining phases of an unfinished `up` set it up.
+  | "left-by-run" // Finishing the last `up` sets it right.
+  | "run-open" // A `pulumi up` is running or was killed, so Pulumi would refuse another.
   | "fixed-by-hand" // No phase repairs it.
   | "whole-vm"
   | "ssh-path"
@@ -48,14 +57,14 @@ export interface Finding extends Fix {
   readonly severity?: Severity;
   /** The controller's name, unless the finding is about the whole cluster. */
   readonly member?: string | undefined;
-  /** What it is about, if the ID and the member do not say: a certificate's name. */
+  /** What it is about, if the ID and the member do not say: a certificate's name, or the controller that another one reports on. */
   readonly subject?: string | undefined;
   /** What was found. */
   readonly problem: string;
   /** Only for an ID whose row in the catalogue is not fixed. */
   readonly row?: Row;
-  /** What to do while another finding forbids the fix. */
-  readonly instead?: Fix;
+  /** The advice while the fix is on hold. */
+  readonly instead?: string;
   readonly traits?: readonly Trait[];
 }
 
@@ -64,9 +73,15 @@ export function deploy(command: string): Fix {
   return { advice: "", command, deploys: true };
 }
 
-/** The advice and the command on one line. */
-export function fixOf({ advice, command }: Fix): string {
-  return command && advice ? `Run \`${command}\`. ${advice}` : (command ?? advice);
+/** The advice and the commands on one line. A fix that is on hold shows the reason instead of its commands. */
+export function fixOf({ advice, command, finalCommand, holdReason }: Fix): string {
+  if (holdReason) return `${describeHold(holdReason)} ${advice}`.trim();
+  if (!command || !advice) return command ?? advice;
+  return `Run \`${command}\`${finalCommand ? `, fix the cause, and then run \`${finalCommand}\`` : ""}. ${advice}`;
+}
+
+export function describeHold(reason: string): string {
+  return `On hold: ${reason}.`;
 }
 
 /** `pulumi up` deploys the checkout, which may have changes that nobody has approved. */

@@ -73,6 +73,7 @@ export async function gatherEvidence(
     recordedExpiry: record(cluster.outputs.certificateExpiry) as Record<string, string>,
     replacedExpiry: record(cluster.outputs.replacedCertificateExpiry) as Record<string, string>,
     pendingPhases: pendingPhases(cluster),
+    beingChanged: state.filter(({ isBeingChanged }) => isBeingChanged).map(({ name }) => name),
     restore: restoreProgress({ members, facts, configured }),
     unchecked: { ...unchecked, ...unreadFacts(members), ...uncheckedPaths(members) },
   };

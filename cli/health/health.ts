@@ -1,6 +1,6 @@
 // The one model of a cluster's health. It is pure: gatherEvidence.ts collects the facts, and the commands present the result.
 
-import { pulumiCommand, toolCommand } from "../../core/toolCommand";
+import { toolCommand } from "../../core/toolCommand";
 import { type Reached, reached, type Surveyed, serving } from "../members/survey";
 import { backupFindings } from "./backups";
 import { CATALOGUE } from "./catalogue";
@@ -12,11 +12,13 @@ import { databaseFindings, isFull, slowDiskFindings } from "./database";
 import { diskSpaceFindings } from "./diskSpace";
 import type { Evidence } from "./evidence";
 import type { Finding } from "./finding";
-import { memberFindings, waitForRun } from "./members";
+import { memberFindings } from "./members";
 import { inOrder, nextCommandOf, type Ordered } from "./order";
 import { pathFindings } from "./paths";
-import { alarmsOf, hasQuorum, lockHolderOf, quorumFindings, restoreFindings } from "./service";
+import { alarmsOf, hasQuorum, quorumFindings, restoreFindings } from "./service";
 import { isSplit, splitFindings } from "./split";
+import { holdIfUnsafe } from "./takeDown";
+import { unfinishedUpFindings } from "./unfinishedRun";
 
 export interface Health {
   /** Null if the controllers that answered cannot tell, or belong to different clusters. */
@@ -63,7 +65,7 @@ export function findingsIn(evidence: Evidence, expiryDays = 0): Finding[] {
     ...clockFindings(evidence),
     ...answered.flatMap((member) => rebootFindings(member, evidence)),
     ...answered.flatMap(slowDiskFindings),
-  ];
+  ].map((finding) => holdIfUnsafe(finding, evidence));
 }
 
 /** Concluded without writing anything: etcd rejects writes only without a quorum, during an alarm, or when it is full. */
@@ -76,26 +78,6 @@ function isWritable(evidence: Evidence): boolean | null {
   if (isFull(evidence.members)) return false;
   const alarms = alarmsOf(evidence.members);
   return alarms && alarms.length === 0;
-}
-
-/** The state looks the same during a run as after one that has failed. Only the stop lock shows that a run is going. */
-export function unfinishedUpFindings({ members, pendingPhases, restore, target }: Evidence): Finding[] {
-  // That run is the restore's own, and the restore's finding says how to finish it.
-  if (pendingPhases.length === 0 || restore.stage === "onNewDisks") return [];
-  const isRestartingMember = lockHolderOf(members)?.startsWith("pulumi-up/");
-  return [
-    {
-      id: "up-unfinished",
-      problem: `The last \`pulumi up\` is still running, or has failed. Phases left: ${pendingPhases.join(", ")}.`,
-      ...(isRestartingMember
-        ? waitForRun(target)
-        : {
-            advice:
-              "First find out whether it is still running: ask your colleagues, and look at the workflow's runs. If it is, wait, and start no other run. " +
-              `Only if it has failed, fix the cause, and run \`${pulumiCommand("up", target)}\` from that run's commit: docs/operate/repairs.md#a-run-has-not-finished`,
-          }),
-    },
-  ];
 }
 
 /** This is only a reminder, because the API servers have their own user, which may have all the access that it needs. */

@@ -23,6 +23,11 @@ export const MAX_HASHED_BYTES = 600 * 2 ** 20;
 /** From this many recent crashes on, a member is expected to crash again. */
 export const REPEATED_CRASHES = 2;
 
+/** A running member is in a crash loop after this many failures, each within the interval of the one before. */
+export const CRASH_LOOP_FAILURES = 3;
+/** Less than the ten minutes after which systemd ends a start that is only waiting for a quorum. */
+export const CRASH_LOOP_MAX_INTERVAL_S = 300;
+
 /** etcd's own advice for the 99th percentile of WAL fsync times: https://etcd.io/docs/v3.5/faq/ */
 export const SLOW_FSYNC_MS = 10;
 

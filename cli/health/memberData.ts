@@ -46,6 +46,7 @@ export function diagnoseServing(
       ...finding,
       advice: `Do not restart any member, and make a backup first. The repair lets this member rejoin and copy the data from the others: ${docs}`,
       ...reinstall,
+      takesDown: true,
     };
   return {
     ...finding,
@@ -142,37 +143,40 @@ function unreadable(name: string, evidence: Evidence): Finding {
   const docs = "docs/operate/repairs.md#bad-data-while-other-members-are-unhealthy";
   if (isMajorityDataLost(evidence))
     return { ...finding, advice: `Leave that data in place, and restore the cluster: ${docs}` };
-  const instead = {
-    advice:
-      "The other members disagree, so leave that data in place until you have settled that: docs/operate/repairs.md#the-members-data-differs",
-  };
+  const instead = `Leave that data in place for now. It may be the only copy of some writes: ${docs}`;
+  const healthy = evidence.members.filter(
+    (other) => other.status?.state === "serving" || lacksOnlyItsHostKey(other, evidence),
+  );
   const othersDown = evidence.members.filter(
-    (other) =>
-      other.controller.name !== name && isMember(other, evidence) && other.status?.state !== "serving",
+    (other) => other.controller.name !== name && isMember(other, evidence) && !healthy.includes(other),
   );
   const mayHaveGoodData = (other: Surveyed) =>
     other.status?.data !== "unreadable" && !hasLostData(other, evidence);
-  if (othersDown.some(mayHaveGoodData) || !isMajority(serving(evidence.members), evidence))
-    return {
-      ...finding,
-      advice: `Another member is down or could not be reached, so leave that data in place for now. It may be the only copy of some writes: ${docs}`,
-      instead,
-    };
+  if (othersDown.some(mayHaveGoodData) || !isMajority(healthy, evidence))
+    return { ...finding, holdReason: "another member is down or could not be reached", advice: instead };
   // A rejoin would be refused. Once all bad data has been moved aside, the members rejoin together.
   if (othersDown.length > 0)
     return {
       ...finding,
       advice: `A majority of the members is healthy, so move the data of ${name} aside. Then run \`${toolCommand("status", evidence.target)}\` for the next step: ${docs}`,
       command: archive(name, evidence),
+      takesDown: true,
       instead,
     };
   return {
     ...finding,
     advice: `All other members are healthy, so move the data of ${name} aside and let it rejoin: docs/operate/member-down.md#the-member-has-bad-data`,
     command: archiveAndRejoin(name, evidence),
+    takesDown: true,
     deploys: true,
     instead,
   };
+}
+
+/** The repair of such a controller stops it, which has to wait until the other members are back. */
+function lacksOnlyItsHostKey(member: Surveyed, { members }: Evidence): boolean {
+  const isReached = serving(members).some(({ status }) => status.reaches?.[member.controller.name]?.client);
+  return !member.status && member.kind === "host-key" && isReached;
 }
 
 /** The program never discards a listed member's data by itself, so the operator has to move it aside. */

@@ -7,11 +7,20 @@ import { isMajority } from "../members/membership";
 import { namesOf, type Reached, reached, type Surveyed } from "../members/survey";
 import { IF_NO_CAPACITY } from "../members/vmAdvice";
 import { expiredOn } from "./certificates";
+import { diagnoseCrashLoop, isInCrashLoop, readLog } from "./crashes";
 import type { Evidence } from "./evidence";
 import type { Finding, Fix } from "./finding";
-import { diagnoseData, diagnoseServing, RESTORE_RECREATES, rejoinTogether, startEtcd } from "./memberData";
+import {
+  convergeAgain,
+  diagnoseData,
+  diagnoseServing,
+  RESTORE_RECREATES,
+  rejoinTogether,
+  startEtcd,
+} from "./memberData";
 import { hasQuorum, isMajorityDataLost, isNeverStarted, lockHolderOf } from "./service";
 import { diagnoseSsh } from "./silence";
+import { isStopLockHeldByUp, KILLED_RUN_GUIDE, waitForRun } from "./unfinishedRun";
 
 /** One finding for each member that is down or could not start again, unless the cluster's own finding already explains it. */
 export function memberFindings(evidence: Evidence): Finding[] {
@@ -19,13 +28,12 @@ export function memberFindings(evidence: Evidence): Finding[] {
     const diagnosis = diagnose(member, evidence);
     return diagnosis ? [{ ...orContinueRestore(diagnosis, evidence), member: member.controller.name }] : [];
   });
-  // A member that is back may be all that the others lack, so the VMs come before the members that are running.
-  const first = [
+  const vms = [
     ...vmsInTheWay(evidence.machines).map(([name]) => name),
     ...findings.flatMap(({ id, member }) => (id === "vm-missing" ? [member] : [])),
   ];
-  const rank = ({ member }: Finding) => (first.includes(member) ? first.indexOf(member) : first.length);
-  return findings.sort((a, b) => rank(a) - rank(b));
+  const placeOf = ({ member }: Finding) => (vms.includes(member) ? vms.indexOf(member) : vms.length);
+  return findings.sort((a, b) => stageOf(a) - stageOf(b) || placeOf(a) - placeOf(b));
 }
 
 /** A restore runs `pulumi up --refresh` itself. By hand, that run is refused, or does not revoke the restore's grant. */
@@ -34,16 +42,18 @@ function orContinueRestore(finding: Finding, { restore, target }: Evidence): Fin
   return { ...finding, command: toolCommand("restore --continue", target), deploys: false };
 }
 
-/** The fix while another run holds the stop lock. */
-export function waitForRun(target: Evidence["target"]): Fix {
-  return {
-    advice: "Wait for that run, and check again in a few minutes.",
-    command: toolCommand("status", target),
-  };
+/**
+ * A member that is back may be all that the others lack, so the surest step comes first. Starting etcd needs nothing from
+ * Google, whereas starting a VM needs its zone. The other repairs follow, then the looking, and last the waiting.
+ */
+function stageOf({ id, command, onlyLooks, traits }: Finding): number {
+  if (command && !onlyLooks) return traits?.includes("clean-stop") ? 0 : 1;
+  return id === "vm-not-running" ? 3 : 2;
 }
 
 function diagnose(member: Surveyed, evidence: Evidence): Finding | undefined {
-  if (member.status && member.status.state === "serving") return diagnoseServing(member, evidence);
+  if (member.status && member.status.state === "serving")
+    return diagnoseServing(member, evidence) ?? diagnoseCrashLoop(member, evidence);
   const { name } = member.controller;
   const holder = lockHolderOf(evidence.members);
   // A holder names the tool and the controller, and sometimes a run: `pulumi-up/controller-1/ID`.
@@ -51,7 +61,8 @@ function diagnose(member: Surveyed, evidence: Evidence): Finding | undefined {
     return {
       id: "member-restarting",
       problem: `${name} is being restarted by another run (${holder}).`,
-      ...waitForRun(evidence.target),
+      traits: isStopLockHeldByUp(evidence) ? ["run-open"] : [],
+      ...waitForRun(evidence),
     };
   const machine = evidence.machines.get(name);
   if (machine?.vmStatus === null) return diagnoseLostVm(name, machine, evidence);
@@ -59,8 +70,10 @@ function diagnose(member: Surveyed, evidence: Evidence): Finding | undefined {
     const step = stepFor(name, machine, evidence.restore.explainsOutage, evidence.target);
     return {
       id: machine.vmStatus === "RUNNING" ? "disk-missing" : "vm-not-running",
-      command: toolCommand("status", evidence.target),
       ...step,
+      ...(!step.command && { command: toolCommand("status", evidence.target), onlyLooks: true }),
+      // A restore needs the VM started by hand, whoever has stopped it.
+      traits: evidence.beingChanged.includes(name) && !evidence.restore.explainsOutage ? ["left-by-run"] : [],
       advice: machine.hasDisk ? `${step.advice} ${IF_NO_CAPACITY}` : step.advice,
     };
   }
@@ -71,17 +84,21 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Finding | undefined 
   const { name } = member.controller;
   const { status } = member;
   const { target } = evidence;
-  const readLog = toolCommand(`ssh ${name} sudo journalctl -u etcd -n 100 --no-pager`, target);
   if (evidence.restore.explainsOutage && hasQuorum(evidence) === false) return undefined;
   if (status.data === "absent" && isNeverStarted(evidence)) return undefined;
   const ofData = diagnoseData(member, evidence);
   if (ofData) return ofData;
   const traits = expiredOn(status, evidence.now);
+  const crashLoop = diagnoseCrashLoop(member, evidence);
+  if (crashLoop) return { ...crashLoop, traits };
   // A controller only probes the client ports, so it reports a blocked peer port as `unhealthy`.
   const lacksLeader = status.state === "no-quorum" || status.hasLeader === false;
-  // A member without a leader is only at fault if enough members are running to elect one. One that hangs is not.
+  // A member without a leader is only at fault if enough members are running to elect one. One that hangs is not,
+  // and neither is one that keeps crashing.
+  const crashing = reached(evidence.members).filter((other) => isInCrashLoop(other.status));
   const running = reached(evidence.members).filter(
-    ({ status: other }) => other.state === "no-quorum" || other.clusterId !== null,
+    (other) =>
+      !crashing.includes(other) && (other.status.state === "no-quorum" || other.status.clusterId !== null),
   );
   if (lacksLeader && (hasQuorum(evidence) || isMajority(running, evidence)))
     return {
@@ -89,10 +106,19 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Finding | undefined 
       problem: `etcd on ${name} is running, but is cut off from the other members.`,
       advice:
         "Its log shows which connections fail. Check the firewalls and routes between the controllers: docs/operate/repairs.md#a-blocked-path",
-      command: readLog,
+      ...readLog(name, target),
       traits,
     };
-  if (status.state === "no-quorum") return undefined;
+  // A learner fails every health check, because it answers no reads that need a quorum.
+  if (status.role === "learner")
+    return {
+      id: "member-joining",
+      problem: `${name} is still joining the cluster: it is a learner, and does not vote yet.`,
+      advice: `If a \`pulumi up\` is running, wait for it. Otherwise a new run promotes the member. If the last one was killed, first recover from that: ${KILLED_RUN_GUIDE}`,
+      command: convergeAgain(name, evidence),
+      deploys: true,
+    };
+  if (status.state === "no-quorum" || (lacksLeader && crashing.length > 0)) return undefined;
   const isStopped = status.state === "stopped";
   const step = isStopped ? "5-start-etcd-where-it-is-stopped" : "6-repair-any-member-that-is-still-down";
   const guide =
@@ -106,9 +132,7 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Finding | undefined 
       problem: `etcd on ${name} is stopped. It shut down cleanly ${formatRelative(time, evidence.now)}, at ${formatTime(time)}.`,
       traits: [...traits, "clean-stop"],
       ...startAgain(member, guide, evidence),
-      instead: {
-        advice: `It may have been stopped because of another finding, so deal with that before you start it: ${guide}`,
-      },
+      instead: `It may have been stopped because of another finding, so deal with that before you start it: ${guide}`,
     };
   }
   return {
@@ -116,18 +140,15 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Finding | undefined 
     id: isStopped ? "member-stopped" : "member-unhealthy",
     problem: `etcd on ${name} is ${isStopped ? "stopped. Its VM is running" : "running, but is not healthy"}.`,
     advice: `Read its log. ${isStopped ? "If that shows no error, start etcd" : "If it logs nothing new, etcd is hung"}: ${guide}`,
-    command: readLog,
+    ...readLog(name, target),
   };
 }
 
-function startAgain(
-  { controller: { name }, status }: Reached,
-  guide: string,
-  { members, target }: Evidence,
-): Fix {
+function startAgain({ controller: { name }, status }: Reached, guide: string, evidence: Evidence): Fix {
+  const { members, target } = evidence;
   if (lockHolderOf(members))
     return {
-      ...waitForRun(target),
+      ...waitForRun(evidence),
       advice: "Another run holds the stop lock. Wait for it, and check again in a few minutes.",
     };
   const cutOff = reached(members).filter((other) => other.status.droppedBy?.includes(name));

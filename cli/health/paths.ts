@@ -101,10 +101,8 @@ export function pathFindings({ members }: Pick<Evidence, "members">): Finding[] 
     id: "path-blocked",
     advice:
       "Check the controllers' own firewalls, and the VPC's firewall rules and routes. Do not restart any member until the path is open: docs/operate/repairs.md#a-blocked-path",
-    instead: {
-      advice:
-        "The cluster is split, so leave the path closed until you have saved the data of every part. Open it before you restore the cluster: docs/operate/repairs.md#a-split-cluster",
-    },
+    instead:
+      "The cluster is split, so leave the path closed until you have saved the data of every part. Open it before you restore the cluster: docs/operate/repairs.md#a-split-cluster",
   } as const;
   const findings: Finding[] = [];
   if (everywhere.length > 0)

@@ -156,6 +156,7 @@ function majorityLost(evidence: Evidence): Finding {
       advice:
         "That data comes from disk snapshots. Stop the API servers, then restore the newest snapshot or the newest backup, whichever is later: docs/operate/disasters.md#recover-from-disk-snapshots",
       command: toolCommand("backup list", target),
+      onlyLooks: true,
     };
   if (newest)
     return {
@@ -177,6 +178,7 @@ function majorityLost(evidence: Evidence): Finding {
     advice:
       "Stop the API servers, then restore the cluster from a backup. Every write since that backup is lost: docs/operate/lost-disks.md",
     command: toolCommand(bucket ? "restore latest" : "restore --help", target),
+    onlyLooks: !bucket,
   };
 }
 

@@ -4,7 +4,7 @@ import type { FailureKind } from "../../client/errors";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { VM_NOT_IN_STATE_GUIDE } from "../clusterState";
 import { instanceCommand, type Machine } from "../members/machines";
-import { namesOf, type Reached, reached, type Surveyed, serving } from "../members/survey";
+import { namesOf, type Reached, reached, type Surveyed } from "../members/survey";
 import { IF_ACCESS_WORKS, ifMemberIsDown } from "../members/vmAdvice";
 import type { Evidence } from "./evidence";
 import type { Finding, Fix } from "./finding";
@@ -36,6 +36,7 @@ export function diagnoseSsh(member: Silent, machine: Machine | undefined, eviden
       ...finding,
       advice: "Check whether its VM is running: docs/operate/member-down.md",
       command: "gcloud compute instances list",
+      onlyLooks: true,
     };
   if (member.kind === "no-vm")
     return {
@@ -53,6 +54,7 @@ export function diagnoseSsh(member: Silent, machine: Machine | undefined, eviden
         `From outside the VPC, add --outside (docs/operate/command-line.md#log-in-to-a-controller). ${IF_ACCESS_WORKS}`,
       // If a route was chosen already, `verify` shows whether a firewall rule has changed.
       command: toolCommand(target.inside || target.outside ? "verify" : "status --outside", target),
+      onlyLooks: true,
     };
   const recreate = evidence.restore.explainsOutage
     ? "continue the restore"
@@ -61,10 +63,11 @@ export function diagnoseSsh(member: Silent, machine: Machine | undefined, eviden
     ...finding,
     advice: `It may be starting, or hung. ${ifMemberIsDown(recreate)}`,
     command: readConsole,
+    onlyLooks: true,
   };
 }
 
-/** An `up` installs the pinned key on a VM that is new, or that it starts. Stopping the VM is offered only if that is harmless. */
+/** An `up` installs the pinned key on a VM that is new, or that it starts. */
 function diagnoseHostKey(
   member: Silent,
   machine: Machine | undefined,
@@ -89,18 +92,23 @@ function diagnoseHostKey(
           }),
     };
   const guide = "docs/operate/repairs.md#a-vm-has-lost-its-host-key";
-  const others = serving(members).filter(({ status }) => !status.lockHolder);
-  if (!machine || others.length === 0 || others.length < members.length - 1)
+  const causes = `Another machine answers at its address, a \`pulumi up\` has not installed the key yet, or the VM has lost it: ${guide}`;
+  // If several controllers have the wrong key, or none answers, their addresses may lead to another network.
+  const mismatches = members.filter((other) => !other.status && other.kind === "host-key");
+  if (!machine || reached(members).length === 0 || mismatches.length > 1)
     return {
       ...finding,
-      advice: `Another machine answers at its address, a \`pulumi up\` has not installed the key yet, or the VM has lost it: ${guide}`,
+      advice: causes,
       command: machine && instanceCommand("get-serial-port-output", name, machine),
+      onlyLooks: true,
     };
   return {
     ...finding,
     advice: `If a \`pulumi up\` is running, wait for it. Otherwise stop the VM, and let Pulumi start it, which reinstalls the key and keeps the VM and its data: ${guide}`,
     command: `${instanceCommand("stop", name, machine)} && ${pulumiCommand("up --refresh", target)}`,
+    takesDown: true,
     deploys: true,
+    instead: causes,
   };
 }
 

@@ -1,7 +1,7 @@
 import { printable } from "../../core/printable";
 import { formatRelative, formatSize } from "../format";
 import { CATALOGUE } from "../health/catalogue";
-import { FROM_DEPLOYED_COMMIT } from "../health/finding";
+import { describeHold, FROM_DEPLOYED_COMMIT } from "../health/finding";
 import { paint } from "../terminal";
 import type { Notice, StatusReport } from "./report";
 import { memberTable, tableFootnote } from "./table";
@@ -58,7 +58,9 @@ function notListed(members: StatusReport["members"]): StatusReport["members"] {
 
 /** A member that did not answer may be healthy, unless Google says that its VM is down or its disk is gone. */
 function healthCount(members: StatusReport["members"]): string {
-  const healthy = members.filter(({ health }) => health === "healthy").length;
+  const healthy = members.filter(
+    ({ health, isInCrashLoop }) => health === "healthy" && !isInCrashLoop,
+  ).length;
   const unknown = members.filter(
     ({ health, vmStatus, hasDisk }) =>
       health === "unreachable" && (vmStatus === null || (vmStatus === "RUNNING" && hasDisk)),
@@ -103,18 +105,23 @@ function groupedByFix(notices: readonly Notice[]): Notice[][] {
   return fixes.map((fix) => notices.filter((notice) => notice.fix === fix));
 }
 
-/** The next command is left out here, because the last line has it. */
+/** The next command is left out here, because the last line has it, unless another command has to follow it. */
 function renderNotices(group: readonly Notice[], nextCommand: string | null): string {
-  const { advice, command, deploys } = group[0] as Notice;
+  const { advice, command, finalCommand, deploys, holdReason } = group[0] as Notice;
   const distinct = new Map(group.map((notice) => [notice.problem, notice]));
-  return [
+  const text = [
     ...[...distinct.values()].map(({ problem, severity }) =>
       paint(severity === "reminder" ? "yellow" : "red", wrap(problem, "* ", "  ")),
     ),
+    ...(holdReason ? [wrap(describeHold(holdReason), "  ", "  ")] : []),
     wrap(advice, "  ", "  "),
+  ];
+  const steps = [
     ...(deploys ? [wrap(FROM_DEPLOYED_COMMIT, "  ", "  ")] : []),
-    ...(command && command !== nextCommand ? [wrapCommand(command, "  Run: ")] : []),
-  ].join("\n");
+    ...(command && (command !== nextCommand || finalCommand) ? [wrapCommand(command, "  Run: ")] : []),
+    ...(finalCommand ? [wrapCommand(finalCommand, "  Then: ")] : []),
+  ];
+  return [...text, ...(holdReason ? [] : steps)].join("\n");
 }
 
 function lastParagraph({ notices, nextCommand }: StatusReport): string[] {

@@ -3,6 +3,7 @@ import { backupTime } from "../../core/etcd/backup";
 import { newestBackup } from "../health/backups";
 import type { SharedId } from "../health/catalogue";
 import { describeExpiry, expiries } from "../health/certificates";
+import { isInCrashLoop } from "../health/crashes";
 import { isDefragDue } from "../health/database";
 import type { Evidence } from "../health/evidence";
 import { fixOf } from "../health/finding";
@@ -30,6 +31,8 @@ export interface MemberReport {
   readonly id: string | null;
   readonly zone: string | null;
   readonly health: (typeof HEALTH)[keyof typeof HEALTH] | "unreachable";
+  /** systemd keeps restarting etcd. `health` is then only its state at this moment. */
+  readonly isInCrashLoop: boolean | null;
   /** Google's status of the VM, or `MISSING`. Google is only asked if the member is unreachable or its disk is not mounted. */
   readonly vmStatus: string | null;
   /** Whether the data disk exists. Null whenever `vmStatus` is. */
@@ -58,7 +61,17 @@ export interface MemberReport {
 export interface Notice
   extends Pick<
     Ordered,
-    "severity" | "member" | "subject" | "problem" | "advice" | "command" | "deploys" | "isConsequence"
+    | "severity"
+    | "member"
+    | "subject"
+    | "problem"
+    | "advice"
+    | "command"
+    | "finalCommand"
+    | "deploys"
+    | "isConsequence"
+    | "isOnHold"
+    | "holdReason"
   > {
   readonly id: SharedId;
   readonly fix: string;
@@ -115,7 +128,19 @@ export function statusReport(evidence: Evidence): StatusReport {
 }
 
 function asNotice(finding: Ordered): Notice {
-  const { id, severity, member, subject, problem, advice, command, deploys, isConsequence } = finding;
+  const {
+    id,
+    severity,
+    member,
+    subject,
+    problem,
+    advice,
+    command,
+    finalCommand,
+    deploys,
+    isConsequence,
+    isOnHold,
+  } = finding;
   return {
     id: id as SharedId,
     severity,
@@ -124,8 +149,11 @@ function asNotice(finding: Ordered): Notice {
     problem,
     advice,
     command,
+    finalCommand,
     deploys,
     isConsequence,
+    isOnHold,
+    holdReason: finding.holdReason,
     fix: fixOf(finding),
   };
 }
@@ -141,6 +169,7 @@ function memberReport({ controller, status }: Surveyed, evidence: Evidence): Mem
     id: status?.memberIds?.[name] ?? listedIds.find(Boolean) ?? null,
     zone: controller.zone || machine?.zone || null,
     health: status ? HEALTH[status.state] : "unreachable",
+    isInCrashLoop: status ? isInCrashLoop(status) : null,
     vmStatus: machine ? (machine.vmStatus ?? "MISSING") : null,
     hasDisk: machine?.hasDisk ?? null,
     hasData: !status || data === "unknown" ? null : data !== "absent",

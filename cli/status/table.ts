@@ -44,13 +44,14 @@ export function memberTable(members: readonly MemberReport[], now: Date, width?:
     : `${tableOf(NAME, ...STATE)}\n${tableOf(NAME, ...DATA)}`;
 }
 
-function healthCell({ health, vmStatus, hasDisk, data }: MemberReport): string {
-  if (health === "healthy") return paint("green", health);
+function healthCell({ health, vmStatus, hasDisk, data, role, isInCrashLoop }: MemberReport): string {
+  if (health === "healthy" && !isInCrashLoop) return paint("green", health);
   if (hasDisk === false) return paint("red", "disk gone");
   if (vmStatus === "MISSING") return paint("red", "VM gone");
   if (vmStatus && vmStatus !== "RUNNING") return paint("red", "VM down");
   if (data === "unreadable") return paint("red", "bad data");
-  return paint("red", data === "absent" ? "no data" : health);
+  if (data === "absent" && health !== "healthy") return paint("red", "no data");
+  return paint("red", isInCrashLoop ? "crash loop" : role === "learner" ? "joining" : health);
 }
 
 function databaseCell({ sizeBytes, quotaBytes }: MemberReport): string | null {

@@ -5,9 +5,9 @@ import type { FindingId } from "../health/catalogue";
 import { expiredOn } from "../health/certificates";
 import type { Evidence } from "../health/evidence";
 import { deploy, type Finding, type Fix, type Trait } from "../health/finding";
-import { unfinishedUpFindings } from "../health/health";
 import { isPending } from "../health/pendingPhases";
 import { hasQuorum } from "../health/service";
+import { unfinishedUpFindings } from "../health/unfinishedRun";
 import { namesOf, reached, serving } from "../members/survey";
 import type { Check } from "./checkTable";
 import type { DeclaredMember } from "./declared";
@@ -86,7 +86,7 @@ function fixAfterUnfinishedRun(
   const isPastInstall = pendingPhases.length > 0 && !pendingPhases.some((phase) => install.endsWith(phase));
   if (!needsInstall || !isPastInstall) return undefined;
   const replace = pulumiCommand(`up --replace '**::${install}'`, target);
-  return { advice: `once no other run is going: ${replace}`, deploys: true };
+  return { ...deploy(replace), advice: "Do this only once no other run is going." };
 }
 
 /** The usual fix: replacing a phase's Command runs that phase again, and every phase after it. */
@@ -95,9 +95,10 @@ export function runPhases(command: string, evidence: Evidence): Fix {
   const [unfinished] = unfinishedUpFindings(evidence);
   if (unfinished) return { advice: unfinished.advice, command: unfinished.command };
   const replace = pulumiCommand(`up --replace '**::${command}'`, evidence.target);
-  return hasQuorum(evidence) === false
-    ? { advice: `once the cluster has a quorum: ${replace}`, deploys: true }
-    : deploy(replace);
+  return {
+    ...deploy(replace),
+    holdReason: hasQuorum(evidence) === false ? "the cluster has no quorum" : undefined,
+  };
 }
 
 /** Names what differs in a split cluster. It goes by the confirmed survey, because an election can come between two answers. */

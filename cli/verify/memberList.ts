@@ -37,7 +37,7 @@ export function memberDifferences(cluster: DeclaredCluster, list: string, eviden
     (each) => !ownerOf(each, cluster) && !declared.some(({ id }) => id === each.id),
   );
   const fix = runPhases(owner?.install ?? cluster.membership, evidence);
-  return [{ ...difference, ...fix, traits: hasStranger ? [] : ["left-by-run"] }];
+  return [{ ...difference, ...fix, subject: owner?.controller, traits: hasStranger ? [] : ["left-by-run"] }];
 }
 
 function ownerOf({ peerUrls }: Member, { members }: DeclaredCluster): DeclaredMember | undefined {

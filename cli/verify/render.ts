@@ -24,7 +24,7 @@ export function renderText({ controllers, rows, findings, unchecked, notes }: Ve
 }
 
 function detailsOf(group: Group): string[] {
-  const [{ what, declared, fix, deploys }] = group;
+  const [{ what, declared, fix, deploys, isOnHold }] = group;
   const places = new Set(group.map(({ where }) => where));
   const values = groupBy(group, ({ found }) => found).map(([{ found }]) => found);
   return [
@@ -32,7 +32,7 @@ function detailsOf(group: Group): string[] {
     `  declared: ${printable(declared)}`,
     ...values.map((found) => `  found:    ${printable(found)}`),
     `  fix:      ${printable(fix)}`,
-    ...(deploys ? [`            ${FROM_DEPLOYED_COMMIT}`] : []),
+    ...(deploys && !isOnHold ? [`            ${FROM_DEPLOYED_COMMIT}`] : []),
     "",
   ];
 }

@@ -26,7 +26,8 @@ export interface LiveState {
 }
 
 /** A finding in `verify --format json`. */
-export interface ReportedFinding extends Pick<Ordered, "id" | "command" | "deploys" | "isConsequence"> {
+export interface ReportedFinding
+  extends Pick<Ordered, "id" | "command" | "deploys" | "isConsequence" | "isOnHold"> {
   /** A controller's name, or `cluster`. */
   readonly where: string;
   readonly check: Check;
@@ -64,7 +65,7 @@ export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 
   const shared = findingsIn(evidence, expiryDays);
   const findings = inOrder([
     ...shared,
-    ...cloud.differences,
+    ...cloud.differences.map((difference) => withOpenRun(difference, evidence)),
     ...failures,
     ...reportedDifferences(cluster, nodes, evidence).filter(
       ({ id, member }) => !shared.some((finding) => finding.id === id && finding.member === member),
@@ -82,16 +83,24 @@ export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 
   };
 }
 
+/** Google has a VM's new values before the run that sets them has recorded them. */
+function withOpenRun(difference: Finding, { beingChanged }: Evidence): Finding {
+  if (!beingChanged.includes(difference.member ?? "")) return difference;
+  return { ...difference, traits: [...(difference.traits ?? []), "left-by-run"] };
+}
+
 /** Empty for a finding that has no row. */
 export function asReported(finding: Ordered): ReportedFinding[] {
   const rowOf = ({ id, row }: Finding) => row ?? CATALOGUE[id].row;
-  const { id, member, subject, problem, severity, suspect, command, deploys, isConsequence } = finding;
+  const { id, member, subject, problem, severity, suspect, command, deploys, isConsequence, isOnHold } =
+    finding;
   const row = rowOf(finding);
   if (!row) return [];
   const [check, what, declared] = row;
-  const first = suspect
-    ? `First fix the likely cause, which is listed above (in the row "${rowOf(suspect)?.[0]}"). If that does not help: `
-    : "";
+  const first =
+    suspect && !isOnHold
+      ? `First fix the likely cause, which is listed above (in the row "${rowOf(suspect)?.[0]}"). If that does not help: `
+      : "";
   return [
     {
       id,
@@ -105,6 +114,7 @@ export function asReported(finding: Ordered): ReportedFinding[] {
       deploys,
       isReminder: severity === "reminder",
       isConsequence,
+      isOnHold,
     },
   ];
 }

@@ -15,6 +15,9 @@ from host.systemd import etcd_property
 # Long enough for a nightly check to see every crash.
 WINDOW_HOURS = 24
 
+# Enough for three rounds of a crash loop, in which etcd is starting, has started and has failed.
+LATEST_EVENTS = 10
+
 # IDs from `journalctl --list-catalog`. Unlike the messages' wording, they are the same in every version of systemd.
 STARTING = "7d4958e842da4a758f6c1cdc7b36dcc5"
 STARTED = "39f53479d3a045ac8e11786248231fbf"
@@ -40,6 +43,12 @@ def recent_crashes() -> list[Crash]:
             crashes.append(Crash(time_of(entry), entry["UNIT_RESULT"]))
         is_ready = entry["MESSAGE_ID"] == STARTED
     return crashes
+
+
+def latest_failures() -> list[Crash]:
+    """Includes the starts that have failed, and returns the oldest first."""
+    events = unit_events(f"--lines={LATEST_EVENTS}")
+    return [Crash(time_of(entry), entry["UNIT_RESULT"]) for entry in events if entry["MESSAGE_ID"] == FAILED]
 
 
 def clean_stop_time() -> Optional[int]:

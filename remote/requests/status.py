@@ -16,7 +16,7 @@ from cluster import stop_lock
 from cluster.connections import drops_connections, probe_others
 from cluster.consistency import members_ahead
 from cluster.etcd import LOCAL, ask_all, etcdctl, member_ids, status, versions
-from cluster.exit_reasons import exited_on_unreadable_data
+from cluster.exit_reasons import exited_on_unreadable_data, is_retrying
 from cluster.fsync import wal_fsync_times
 from cluster.live_member import own_status
 from cluster.quota import quota_in_use
@@ -25,13 +25,13 @@ from cluster.stop_rule import LockUnavailable
 from errors import Unknown, or_default
 from host import clock
 from host.config import linked_version
-from host.crashes import WINDOW_HOURS, are_crashes_acknowledged, clean_stop_time, recent_crashes
+from host.crashes import WINDOW_HOURS, are_crashes_acknowledged, clean_stop_time, latest_failures, recent_crashes
 from host.data_presence import has_data
 from host.disk import is_mounted
-from host.files import disk_use
+from host.files import disk_use, is_read_only
 from host.openssl import expiry_of, issuer_expiry
 from host.paths import BOOT_MOUNT, BUCKET_RECORD, DATA_DIR, ETC
-from host.systemd import is_defragmenting, is_down
+from host.systemd import is_awaiting_restart, is_defragmenting, is_down
 from inputs import Declared
 from requests.reboot import BEGUN, reasons_to_reboot
 from requests.rollout import member_state
@@ -89,6 +89,9 @@ def report_status(declared: Declared) -> answers.MemberStatus:
         "isAccessDenied": is_denied,
         "walFsync": or_null(wal_fsync) if running else None,
         "crashes": or_null(crashes),
+        "failures": or_null(lambda: [{"time": each.unix_time, "result": each.result} for each in latest_failures()]),
+        "isRestarting": or_null(lambda: is_awaiting_restart() or is_retrying()),
+        "isDiskReadOnly": None if state == "serving" else or_null(lambda: is_mounted() and is_read_only(DATA_DIR)),
         "bootDisk": or_null(lambda: disk(BOOT_MOUNT)),
         "dataDisk": or_null(lambda: disk(DATA_DIR) if is_mounted() else None),
         "certificateExpiry": or_null(lambda: expiry_of(ETC / "kubernetes.pem")),

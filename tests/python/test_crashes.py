@@ -1,5 +1,8 @@
 """Which entries of systemd's journal a controller reports as crashes and as clean stops."""
 
+import errno
+import os
+
 import pki
 import pytest
 
@@ -57,6 +60,34 @@ def test_crashes_are_reported_for_a_day_with_the_time_and_cause_of_the_last(node
     node.unit_properties["etcd"] = {"NRestarts": "3"}
     last = {"time": pki.START - 2 * HOUR, "result": "oom-kill"}
     assert node.status()["crashes"] == {"windowHours": 24, "count": 2, "last": last, "areAcknowledged": False}
+
+
+@pytest.mark.parametrize("round", [FAILED_START, f"{START} {CRASH}"], ids=["failed starts", "crashes"])
+def test_at_least_three_rounds_of_a_crash_loop_are_reported_with_their_cause(node, round):
+    log(node, *[round] * 20, START, result="oom-kill")
+    assert node.status()["failures"][-3:] == [{"time": pki.START - HOUR, "result": "oom-kill"}] * 3
+
+
+def test_a_member_that_systemd_will_restart_is_told_from_one_that_stays_stopped(node):
+    node.etcd.stop()
+    assert node.status()["isRestarting"] is False
+    node.unit_properties["etcd"] = {"SubState": "auto-restart"}
+    assert [node.status()[field] for field in ("state", "isRestarting")] == ["stopped", True]
+
+
+@pytest.mark.parametrize("code, is_read_only", [(errno.EROFS, True), (errno.ENOSPC, False)])
+def test_a_read_only_disk_is_told_from_a_full_one(node, monkeypatch, code, is_read_only):
+    real_open = os.open
+
+    def open_on_broken_disk(path, flags, *args, **kwargs):
+        if flags & os.O_WRONLY:
+            raise OSError(code, os.strerror(code))
+        return real_open(path, flags, *args, **kwargs)
+
+    node.etcd.stop()
+    assert node.status()["isDiskReadOnly"] is False
+    monkeypatch.setattr(os, "open", open_on_broken_disk)
+    assert node.status()["isDiskReadOnly"] is is_read_only
 
 
 def test_a_journal_that_cannot_be_read_does_not_pass_for_an_empty_one(node):

@@ -32,6 +32,7 @@ export class EditedAnswers {
   /** How far the operator's clock is ahead. */
   clockAheadS = 0;
   private readonly silent = new Map<string, { error: string; kind: FailureKind }>();
+  private readonly passing = new Map<string, Partial<MemberStatus>>();
 
   status(name: string): MemberStatus {
     return this.answer(`${name} status-with-probes`);
@@ -52,6 +53,11 @@ export class EditedAnswers {
 
   differ(name: string, check: string, ...difference: CheckReport["differences"][string][number]): void {
     this.check(name).differences[check]?.push(difference);
+  }
+
+  /** Only this controller's first status has these values. */
+  atFirst(name: string, values: Partial<MemberStatus>): void {
+    this.passing.set(`${name} status-with-probes`, values);
   }
 
   /** SSH to this controller fails. */
@@ -99,7 +105,7 @@ export class EditedAnswers {
     return { status, verify, statusText: renderStatus(status, evidence.now), verifyText: renderText(verify) };
   }
 
-  /** Every controller gives the same answer when it is asked again. */
+  /** Every controller gives the same answer when it is asked again, except for the values from {@link atFirst}. */
   sources(unrecorded: string[] = []) {
     const [hashes] = Object.keys(HEALTHY.controllers).filter((key) => key.endsWith("hash-data"));
     const controllers = NAMES.flatMap((name) => {
@@ -107,11 +113,13 @@ export class EditedAnswers {
         status: this.status(name),
         "status-with-probes": this.status(name),
         check: this.check(name),
-        "hash-data": this.answer(hashes as string),
+        "hash-data": this.answer<object>(hashes as string),
       };
       return Object.entries(answers).map(([request, answer]) => [
         `${name} ${request}`,
-        Array(2).fill(this.silent.get(name) ?? { answer }),
+        [this.passing.get(`${name} ${request}`), undefined].map(
+          (values) => this.silent.get(name) ?? { answer: { ...answer, ...values } },
+        ),
       ]);
     });
     return replay({ ...this.recording, controllers: Object.fromEntries(controllers) }, unrecorded);

@@ -13,9 +13,11 @@ export interface Fault {
    * What it leaves of its member: `serving` can only happen to a member that serves, `silent` hides everything else about
    * the controller, and the others take the member down. Without this, it can happen in any of those states but `silent`.
    */
-  readonly leaves?: "serving" | "down" | "looks down" | "silent" | "silent but serving";
+  readonly leaves?: "serving" | "serving for now" | "down" | "looks down" | "silent" | "silent but serving";
   /** It cannot be seen unless this many members serve. */
   readonly needsServing?: number;
+  /** Someone has to decide what to do about it, so no repair of a later finding may come next. */
+  readonly needsDecision?: true;
   apply(answers: EditedAnswers, name: string): void;
 }
 
@@ -27,6 +29,15 @@ function crash(answers: EditedAnswers, name: string): void {
   answers.status(name).crashes = { windowHours: 24, count: 4, last, areAcknowledged: false };
 }
 
+/** etcd has failed three times, at these intervals, and systemd has restarted it each time. */
+export function crashEvery(answers: EditedAnswers, name: string, intervalS: number, result: string): void {
+  crash(answers, name);
+  const status = answers.status(name);
+  const nowS = status.time ?? Math.floor(answers.nowS);
+  const failures = [2, 1, 0].map((earlier) => ({ time: nowS - 3 - earlier * intervalS, result }));
+  Object.assign(status, { failures, isRestarting: status.state === "stopped" });
+}
+
 function failBackup(answers: EditedAnswers, name: string): void {
   Object.assign(answers.status(name).backups ?? {}, { failure: "it failed" });
 }
@@ -34,11 +45,12 @@ function failBackup(answers: EditedAnswers, name: string): void {
 function fillDataDisk(state: "stopped" | "unhealthy"): Fault {
   return {
     gives: "data-disk-full",
-    causes: ["member-stopped", "member-unhealthy", "member-crashed", "unit-state"],
+    causes: ["member-stopped", "member-unhealthy", "member-crash-loop", "member-crashed", "unit-state"],
     leaves: "down",
+    needsDecision: true,
     apply(answers, name) {
       answers.takeDown(name, state);
-      crash(answers, name);
+      crashEvery(answers, name, 6, "exit-code");
       answers.status(name).dataDisk = { spacePercent: 100, inodesPercent: 1 };
     },
   };
@@ -64,6 +76,41 @@ export const FAULTS = {
     gives: "member-unhealthy",
     leaves: "down",
     apply: (answers, name) => answers.takeDown(name, "unhealthy"),
+  },
+  "etcd is killed at every start": {
+    gives: "member-crash-loop",
+    causes: ["member-crashed", "unit-state"],
+    leaves: "down",
+    needsDecision: true,
+    apply(answers, name) {
+      answers.takeDown(name, "stopped");
+      crashEvery(answers, name, 6, "oom-kill");
+    },
+  },
+  "etcd is killed every 30 seconds": {
+    gives: "member-crash-loop",
+    causes: ["member-crashed"],
+    leaves: "serving for now",
+    needsDecision: true,
+    apply: (answers, name) => crashEvery(answers, name, 30, "oom-kill"),
+  },
+  "the data disk is read-only": {
+    gives: "data-disk-read-only",
+    causes: ["member-crashed", "unit-state"],
+    leaves: "down",
+    apply(answers, name) {
+      answers.takeDown(name, "stopped");
+      crashEvery(answers, name, 6, "exit-code");
+      Object.assign(answers.status(name), { isDiskReadOnly: true });
+    },
+  },
+  "its join was cut off": {
+    gives: "member-joining",
+    leaves: "down",
+    apply(answers, name) {
+      answers.cutOff(name, "unhealthy");
+      Object.assign(answers.status(name), { role: "learner", hasLeader: true });
+    },
   },
   "the data is gone": {
     gives: "member-no-data",
@@ -116,6 +163,14 @@ export const FAULTS = {
       Object.assign(answers.inGoogle(`instances/${name}`).answer ?? {}, { status: "TERMINATED" });
     },
   },
+  "Google is repairing the VM": {
+    gives: "vm-not-running",
+    leaves: "silent",
+    apply(answers, name) {
+      answers.silence(name, "timeout", "Connection timed out");
+      Object.assign(answers.inGoogle(`instances/${name}`).answer ?? {}, { status: "REPAIRING" });
+    },
+  },
   "the VM is deleted": {
     gives: "vm-missing",
     causes: ["cloud-resource-deleted"],
@@ -129,6 +184,11 @@ export const FAULTS = {
     gives: "login-refused",
     leaves: "silent but serving",
     apply: (answers, name) => answers.silence(name, "key-refused", "Permission denied (publickey)"),
+  },
+  "the host key is wrong": {
+    gives: "host-key-mismatch",
+    leaves: "silent but serving",
+    apply: (answers, name) => answers.silence(name, "host-key", "Host key verification failed"),
   },
   "the write-ahead log is deleted": {
     gives: "wal-missing",
@@ -159,6 +219,7 @@ export const FAULTS = {
   "it has split off": {
     gives: "cluster-split",
     causes: ["cluster-id-differs", "leader-differs"],
+    needsDecision: true,
     leaves: "serving",
     apply: (answers, name) =>
       void Object.assign(answers.status(name), { role: "leader", clusterId: name.slice(-1) }),
@@ -170,11 +231,12 @@ export const FAULTS = {
       for (const name of NAMES) answers.status(name).alarms &&= ["NOSPACE"];
     },
   },
-  "etcd keeps crashing": { gives: "member-crashed", apply: crash },
+  "etcd has crashed four times": { gives: "member-crashed", apply: crash },
   "a backup has failed": { gives: "backup-failed", apply: failBackup },
   "the boot disk is full": {
     gives: "boot-disk-full",
     causes: ["backup-failed"],
+    needsDecision: true,
     apply(answers, name) {
       answers.status(name).bootDisk = { spacePercent: 100, inodesPercent: 1 };
       failBackup(answers, name);
@@ -204,7 +266,7 @@ export const FAULTS = {
   },
   "etcd.env was edited": {
     gives: "file-changed",
-    causes: ["member-stopped"],
+    causes: ["member-stopped", "member-crash-loop"],
     onlyVerifySees: true,
     apply: (answers, name) => answers.differ(name, "files", "file-changed", "/etc/etcd/etcd.env", "a", "b"),
   },

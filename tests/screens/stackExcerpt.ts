@@ -14,9 +14,11 @@ const HAS_KEY = /-----BEGIN|ssh-ed25519|ssh-rsa/;
 export function excerptOf(state: readonly StateResource[]): Record<string, StateResource> {
   return Object.fromEntries(
     state.flatMap((resource) => {
-      const { urn, type, name } = resource;
+      const { urn, type, name, isBeingChanged } = resource;
       const parts = partsOf(resource);
-      return parts ? [[`${type} ${name}`, { urn, type, name, ...parts }]] : [];
+      return parts
+        ? [[`${type} ${name}`, { urn, type, name, ...(isBeingChanged && { isBeingChanged }), ...parts }]]
+        : [];
     }),
   );
 }

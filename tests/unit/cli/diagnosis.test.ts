@@ -242,10 +242,12 @@ test("in a split cluster, verify does not advise putting a deleted firewall rule
   expect(verifyText).not.toMatch(/likely cause|pulumi up/);
 });
 
-test("an election between two controllers' checks is not drift", async () => {
+test("an election between two controllers' answers is not drift", async () => {
   const answers = new EditedAnswers();
-  for (const name of NAMES) Object.assign(answers.check(name), { cluster: "1", leader: name.slice(-1) });
-  expect((await answers.runBoth(printed)).verify.findings).toEqual([]);
+  // The old leader answers before the election, and the new one after it.
+  for (const name of ["controller-0", "controller-1"]) answers.atFirst(name, { role: "leader" });
+  const { status, verify } = await answers.runBoth(printed);
+  expect([status.notices, verify.findings]).toEqual([[], []]);
 });
 
 test.each([

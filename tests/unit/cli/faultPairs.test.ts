@@ -1,3 +1,4 @@
+import type { StatusReport } from "../../../cli/status/report";
 import { EditedAnswers, NAMES } from "../../screens/editedAnswers";
 import { FAULTS, type Fault } from "../../screens/faults";
 import { capturedOutput } from "./commands/fakeControllers";
@@ -9,6 +10,8 @@ beforeEach(() => jest.useFakeTimers());
 afterEach(() => jest.useRealTimers());
 
 type Placed = Fault & { readonly title: string; readonly member: string };
+
+type Outputs = Awaited<ReturnType<EditedAnswers["runBoth"]>>;
 
 const on = (member: string): Placed[] =>
   Object.entries(FAULTS).map(([title, fault]) => ({ ...fault, title, member }));
@@ -44,7 +47,7 @@ function answersWith(faults: readonly Placed[]): EditedAnswers {
 function isHidden(fault: Placed, faults: readonly Placed[]): boolean {
   // The parts of a split cluster differ anyway.
   if (fault.gives === "data-differs" && faults.some(({ gives }) => gives === "cluster-split")) return true;
-  const notServing = faults.filter(({ leaves }) => leaves && leaves !== "serving");
+  const notServing = faults.filter(({ leaves }) => leaves && !leaves.startsWith("serving"));
   return NAMES.length - notServing.length < (fault.needsServing ?? 0);
 }
 
@@ -59,8 +62,66 @@ function positions(
   );
 }
 
+// These go by the commands' own words, and not by what the fixes say about them.
+const LOOKS = / (journalctl|du|get-serial-port-output) |etcd-on-gce (status|verify) /;
+const STOPS =
+  /instances (stop|reset|delete) |systemctl (stop|restart|reboot)\b|etcd-on-gce (reboot|defrag) |-install'/;
+const NEEDS_CONSENT = /reset-failed| rm |pulumi (cancel|config)/;
+
+/** Whether the two other members would keep a quorum without this one. */
+function canSpare(name: string, faults: readonly Placed[]): boolean {
+  const isUnreliable = ({ leaves, member }: Placed) => member !== name && leaves && leaves !== "serving";
+  return !faults.some(
+    (fault) => isUnreliable(fault) || ["path-blocked", "cluster-split"].includes(fault.gives),
+  );
+}
+
+function expectSafeNextCommand({ notices, nextCommand }: StatusReport, faults: readonly Placed[]): void {
+  expect(nextCommand ?? "").not.toMatch(NEEDS_CONSENT);
+  if (!nextCommand || !STOPS.test(nextCommand)) return;
+  const { id, member } = notices.find(({ command }) => command === nextCommand) ?? {};
+  const isDownAlready = faults.some((fault) => fault.member === member && fault.leaves?.endsWith("down"));
+  const stopped = ["reboot-due", "alarm-nospace"].includes(id ?? "") ? NAMES : [member ?? ""];
+  const isSafe = isDownAlready
+    ? !faults.some((fault) => fault.gives === "path-blocked" && !isHidden(fault, faults))
+    : stopped.every((name) => canSpare(name, faults));
+  expect({ nextCommand, isSafe }).toMatchObject({ isSafe: true });
+}
+
+function expectFirstRepairIsNext({ notices, nextCommand }: StatusReport, faults: readonly Placed[]): void {
+  const shown = notices.filter(({ isConsequence }) => !isConsequence);
+  const pressing = shown.filter(({ id, severity }) => severity !== "reminder" && id !== "member-crashed");
+  if (pressing.length === 0) return;
+  const ready = pressing.filter(({ isOnHold }) => !isOnHold);
+  // Two fixes must not wait for each other.
+  expect(ready.filter(({ id }) => id !== "no-quorum")).not.toEqual([]);
+  const decision = ready.findIndex(({ id }) =>
+    faults.some((fault) => fault.needsDecision && fault.gives === id),
+  );
+  const commands = ready
+    .slice(0, decision < 0 ? undefined : decision + 1)
+    .flatMap(({ command }) => command ?? []);
+  expect(nextCommand).toBe(commands.find((command) => !LOOKS.test(command)) ?? commands[0] ?? null);
+}
+
+function expectHoldsAreShown({ status, verify, statusText, verifyText }: Outputs): void {
+  for (const [findings, text] of [
+    [status.notices, statusText],
+    [verify.findings, verifyText],
+  ] as const) {
+    const all: readonly { isOnHold: boolean; fix: string; command?: string | undefined }[] = findings;
+    const offered = all.flatMap(({ isOnHold, command }) => (isOnHold ? [] : (command ?? [])));
+    for (const { fix, command } of all.filter(({ isOnHold }) => isOnHold)) {
+      expect(fix).toMatch(/^On hold/);
+      if (command && !offered.some((other) => other.includes(command)))
+        expect(text.replaceAll(/ \\\n +/g, " ")).not.toContain(command);
+    }
+  }
+}
+
 test.each(CASES)("%s", async (_, faults) => {
-  const { status, verify, statusText } = await answersWith(faults).runBoth(printed);
+  const outputs = await answersWith(faults).runBoth(printed);
+  const { status, verify, statusText } = outputs;
   const ofStatus = status.notices.map(({ id, member }) => [id, member ?? "cluster"] as const);
   const ofVerify = verify.findings.map(({ id, where }) => [id, where] as const);
   const isSplit = faults.some(({ gives }) => gives === "cluster-split");
@@ -86,12 +147,15 @@ test.each(CASES)("%s", async (_, faults) => {
   const [first] = status.notices;
   const [firstOfVerify] = verify.findings;
   const unseen = faults.find(({ gives, onlyVerifySees }) => onlyVerifySees && gives === firstOfVerify?.id);
-  const mayComeFirst =
-    unseen && (!first || first.severity === "reminder" || unseen.causes?.includes(first.id));
+  const canWait = !first || first.severity === "reminder" || first.id === "member-crashed";
+  const mayComeFirst = unseen && (canWait || unseen.causes?.includes(first.id));
   // Only `verify` has the hashes that show which member's data to keep, so the first step of `status` is to run it.
   if (first?.command?.includes("etcd-on-gce verify")) expect(firstOfVerify?.id).toBe(first.id);
   else if (!mayComeFirst) expect(firstOfVerify?.fix).toBe(first?.fix);
-  if (first?.command) expect(status.nextCommand).toBe(first.command);
+
+  expectSafeNextCommand(status, faults);
+  expectFirstRepairIsNext(status, faults);
+  expectHoldsAreShown(outputs);
 
   if (!hasQuorum) expect(status.acceptsWrites).toBe(false);
   if (isSplit) {

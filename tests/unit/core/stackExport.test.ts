@@ -38,3 +38,15 @@ test("a stack with several clusters needs the name of one", () => {
   expect(() => readStackExport(TWO_CLUSTERS)).toThrow("2 clusters (blue, green); choose one with --cluster");
   expect(() => readStackExport(TWO_CLUSTERS, "red")).toThrow("--cluster: got red; the stack has blue, green");
 });
+
+test("a pending update marks its resource, but a pending create does not, because it outlasts later runs", () => {
+  const resources = ["updating", "creating", "untouched"].map((name) => ({ urn: urn("Instance", name) }));
+  const operations = [
+    { type: "updating", resource: resources[0] },
+    { type: "creating", resource: resources[1] },
+  ];
+  const state = readStackExport(
+    JSON.stringify({ deployment: { resources, pending_operations: operations } }),
+  );
+  expect(state.filter(({ isBeingChanged }) => isBeingChanged).map(({ name }) => name)).toEqual(["updating"]);
+});

@@ -83,7 +83,9 @@ test("a certificate that has expired is not called valid", () => {
 test("while a pulumi up holds the stop lock, it says to wait, and does not offer another run", () => {
   const members = [{ lockHolder: "pulumi-up/controller-1" }, {}, {}];
   const text = screen({ members, pendingPhases: ["membership"] });
-  expect(text).toMatch(/Wait for that run.*\n\nNext: npx --no etcd-on-gce status --stack prod\n$/);
+  expect(text).toMatch(
+    /Wait for that run.*\n.*failed-runs.*\n\nNext: npx --no etcd-on-gce status --stack prod\n$/,
+  );
 });
 
 test("it shows the earliest expiry in the chain", () => {

@@ -81,6 +81,7 @@ export function evidenceOf(situation: Situation = {}): Evidence {
     clockAheadMs: 0,
     joins,
     pendingPhases: situation.pendingPhases ?? [],
+    beingChanged: [],
     restore: restoreProgress({
       members: surveyed,
       facts: { ...stateRecordsIn([]), joins },

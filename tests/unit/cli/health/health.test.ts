@@ -106,7 +106,7 @@ describe("one member that is down", () => {
     ["host-key-mismatch", `${gcloud("stop")} && ${REFRESH}`, { ...failing("host-key"), machines: { 1: {} } }],
     [
       "host-key-mismatch",
-      gcloud("get-serial-port-output"),
+      undefined,
       {
         members: [{ lockHolder: "pulumi-up/controller-0/1" }, new ControllerError("host-key", ""), {}],
         machines: { 1: {} },

@@ -65,7 +65,7 @@ test.each<[string, FakeMember, string[]]>([
   ["stopped", STOPPED, ["member-stopped"]],
   ["silent", "lost", ["member-unreachable"]],
   ["isolated", NO_QUORUM, ["member-isolated"]],
-  ["joining", { state: "unhealthy", role: "learner" }, ["member-unhealthy"]],
+  ["joining", { state: "unhealthy", role: "learner" }, ["member-joining"]],
   ["being restarted", { lockHolder: "reboot-1/controller-1" }, []],
 ])("the paths to a member that is %s are not reported", (_, member, ids) => {
   expect(verified({ members: [{}, member, {}] }).text).toMatch(/^network paths +ok +- +ok$/m);

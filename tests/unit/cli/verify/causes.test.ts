@@ -177,7 +177,7 @@ describe("while an up is unfinished", () => {
     const situation = { members: [{}, STOPPED, {}], reports: [report(), node, report()], pendingPhases };
     expect(shown(situation)[0]).toBe("file-changed controller-1");
     expect(verified(situation).findings[0]?.fix).toMatch(
-      /^once no other run .* --replace '\*\*::member-1-install'/,
+      / --replace '\*\*::member-1-install'.* once no other run /,
     );
     const beforeInstall = { ...situation, pendingPhases: ["member-1-install", ...pendingPhases] };
     expect(shown(beforeInstall)).not.toContain("file-changed controller-1");
@@ -257,7 +257,7 @@ test("without a quorum, an edited file comes after the stopped members", () => {
   const reports = [silent({ files: [[...EDITED]] }), silent(), silent()];
   expect(verified({ members: [STOPPED, STOPPED, STOPPED], reports }).findings.at(-1)).toMatchObject({
     id: "file-changed",
-    fix: expect.stringMatching(/^once the cluster has a quorum: /),
+    fix: "On hold: the cluster has no quorum.",
   });
 });
 

@@ -21,6 +21,7 @@ test("a node's difference keeps its ID, and gets a manual fix only where the pha
       deploys: true,
       isReminder: false,
       isConsequence: false,
+      isOnHold: false,
     },
   ]);
   expect(found(differing("unit", "unit-drop-in", "any wording", "", "/etc/x.conf"))).toMatchObject([
