@@ -67,6 +67,13 @@ main() {
   # 3.4.13 and older refuse any other mode.
   chmod 0700 "$DATA_DIR"
   fingerprint >"$RUN_DIR/started-with"
+  # remote/cluster/minor_upgrade.py asks for this. It slows etcd down, so the process must not count as up to date:
+  # otherwise it would keep running like this if the upgrade were interrupted and then reverted.
+  if [[ -e $RUN_DIR/save-raft-snapshot ]]; then
+    rm "$RUN_DIR/save-raft-snapshot" "$RUN_DIR/started-with"
+    echo ETCD_SNAPSHOT_COUNT=1 >>"$RUN_DIR/start.env"
+    chmod 0644 "$RUN_DIR/start.env"
+  fi
 }
 
 main "$@"

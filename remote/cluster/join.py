@@ -9,7 +9,7 @@ from cluster.archives import new_archive
 from cluster.blockers import MEMBER_DOWN_ADVICE, Blockers, agreed_or_refuse, alarm_blockers_except_nospace
 from cluster.blockers import health_blockers, others_in, refuse_on, refuse_persistent_alarm
 from cluster.disk_space import disk_space_blockers
-from cluster.etcd import LOCAL, Member, change, known_members, running_version, status
+from cluster.etcd import LOCAL, Member, ask_all, change, known_members, running_version, status
 from cluster.lag import MAX_LAG, entries_behind, progress_from_backlog, while_log_advances
 from cluster.member_list import healthy_other, own_member, remove_member
 from cluster.quota import quota_blockers
@@ -90,6 +90,7 @@ def join_cluster(declared: Declared, members: Sequence[Member]) -> None:
         log("continuing an interrupted join")
     else:
         members = enter_cluster(declared, members, own)
+    move_leadership_to_3_6(declared)
     archive_data()
     apply_declared(declared)
     grant_permit("existing", initial_cluster_of(declared, members))
@@ -147,6 +148,22 @@ def join_version_blockers(declared: Declared) -> Blockers:
             f"a member still runs etcd {oldest} and can send log entries that etcd {series} cannot read to a controller without data",
             f"set etcdVersion {oldest}, run 'pulumi up', then upgrade",
         )
+
+
+def move_leadership_to_3_6(declared: Declared) -> None:
+    """
+    During an upgrade to 3.6, a leader on 3.5 may send the new member its whole log, with the v2 requests that make 3.6
+    panic. An upgraded member has replaced those with a raft snapshot.
+    """
+    if minor_of(declared.version) != 6:
+        return
+    minors = {url: minor_of(version) for url, version in ask_all(running_version, declared.others).items() if version}
+    upgraded = next((url for url, minor in minors.items() if minor == 6), "")
+    for url in (url for url, minor in minors.items() if upgraded and minor == 5):
+        fields = status(url)
+        if fields["Leader"] == fields["MemberID"]:
+            log(f"transferring the leadership to {upgraded}, which runs etcd 3.6")
+            change("move-leader", f"{status(upgraded)['MemberID']:x}", at=url)
 
 
 def own_role_is(declared: Declared, learner: bool) -> bool:

@@ -10,18 +10,23 @@ from cluster.blockers import Blockers, agreed_or_refuse, others_in, refuse_on, s
 from cluster.disk_space import disk_space_blockers
 from cluster.downgrade import current_version, downgrades, lowers_minor, raises_minor, renew_raft_snapshots
 from cluster.downgrade import start_downgrade
-from cluster.etcd import LOCAL, Member, delete_key, is_healthy, put_key, running_version
+from cluster.etcd import LOCAL, Member, delete_key, is_healthy, put_key, running_version, status
 from cluster.exit_reasons import marked_as_removed
+from cluster.lag import while_log_advances
 from cluster.snapshot import save_snapshot
+from cluster.stop_rule import Stop
+from cluster.stopping import permission_to_stop
 from cluster.undo_upgrade import last_healthy_version
 from cluster.versions import cannot_read_old_log, minor_of, series_of
 from errors import Refusal
 from host import clock
 from host.clock import wait_until
 from host.config import linked_version
-from host.files import file_contains
+from host.files import file_contains, write_file
 from host.log import log
-from host.paths import DATABASE
+from host.paths import DATABASE, RAFT_SNAPSHOT_REQUEST
+from host.systemd import restart_etcd, show_journal
+from host.wal import has_v2_reads, raft_snapshot_index
 from inputs import Declared
 
 # This key is written and deleted before an upgrade to 3.5, and has no other use.
@@ -39,7 +44,7 @@ def reverts_failed_downgrade(declared: Declared) -> bool:
     return series_of(last_healthy_version()) == series_of(declared.version) and not self_is_healthy()
 
 
-def prepare_minor(declared: Declared) -> list[str]:
+def prepare_minor(declared: Declared, stop: Stop) -> list[str]:
     """
     Returns the members to watch after the restart. Rolling back an unfinished upgrade only needs a snapshot, because
     the old release has already run on this data.
@@ -56,6 +61,9 @@ def prepare_minor(declared: Declared) -> list[str]:
     if is_new:
         prepare_data(declared, members)
     save_snapshot(LOCAL)
+    if raises_minor(declared) and minor_of(declared.version) == 6 and has_v2_reads():
+        with permission_to_stop(declared, stop):
+            restart_for_raft_snapshot(declared)
     return [member.client_url for member in others_in(members, declared)] if is_new else []
 
 
@@ -82,6 +90,24 @@ def commit_index(declared: Declared) -> None:
     if not delete_key(PROBE_KEY) or not is_written:
         what = f"the key {PROBE_KEY} could not be written to this member's database and deleted again; without that write, etcd {declared.version} may treat current members as removed"
         raise Refusal("WRITE_FAILED", what, f"Nothing was changed on {declared.name}. Run 'pulumi up' again")
+
+
+def restart_for_raft_snapshot(declared: Declared) -> None:
+    """
+    3.6 panics on the v2 requests that 3.4 has logged, but only reads the entries after the newest raft snapshot. 3.5
+    cannot be asked for a snapshot, and saves one every 100,000 entries unless it is started with a lower count.
+    """
+    applied = status()["RaftAppliedIndex"]
+    log(f"restarting etcd {linked_version()} to save a raft snapshot, because its log has entries that 3.6 cannot read")
+    write_file(RAFT_SNAPSHOT_REQUEST, "")
+    restart_etcd()
+    is_saved = while_log_advances(declared, lambda: self_is_healthy() and raft_snapshot_index() >= applied)
+    if not wait_until(180, "the member is healthy, and has saved a raft snapshot", is_saved):
+        show_journal()
+        what = f"etcd {linked_version()} was restarted, but is not healthy or has saved no raft snapshot; it was not upgraded"
+        raise Refusal(
+            "SNAPSHOT_FAILED", what, f"See 'journalctl -u etcd' on {declared.name}, and run 'pulumi up' again"
+        )
 
 
 def removal_mark_blockers(declared: Declared, members: Sequence[Member]) -> Blockers:

@@ -14,6 +14,8 @@ PERMIT = Path("/var/lib/etcd-node/start-permit.env")
 # Holds the name of the backup bucket, if any. Its mtime is the time of the last good backup or bucket change.
 BUCKET_RECORD = Path("/var/lib/etcd-node/newest-backup")
 RUN_DIR = Path("/run/etcd-node")
+# Tells the start guard to make etcd save raft snapshots all the time, for the next start only.
+RAFT_SNAPSHOT_REQUEST = RUN_DIR / "save-raft-snapshot"
 ETC = Path("/etc/etcd")
 # Each is a link to a directory of certificates: the ones that etcd reads, and the ones that `bootstrap` delivered.
 CURRENT_PKI = ETC / "pki/current"

@@ -185,7 +185,7 @@ def restart_member(declared: Declared) -> list[str]:
         # The preparation changes the cluster, so skip it if the restart would be refused anyway. It can take longer
         # than the lock lasts, which is why the lock is taken afterwards.
         refuse_on(declared, blockers(LiveCluster(declared), stop))
-        watched = prepare_minor(declared)
+        watched = prepare_minor(declared, stop)
     with permission_to_stop(declared, stop):
         log("restarting etcd with the declared configuration")
         apply_declared(declared)

@@ -24,7 +24,7 @@ import main
 import pki
 import pytest
 from cluster import etcd as etcd_client
-from fake_cluster import FakeCluster, initial_cluster, minor, peer_url, wal_of
+from fake_cluster import RAFT_INDEX, FakeCluster, initial_cluster, minor, peer_url, wal_of
 from fake_etcdctl import server_at
 from fake_programs import PID, FakeProcess, Programs
 from fake_storage import TOKEN, FakeStorage
@@ -41,6 +41,7 @@ OTHER_ENV = f"{ETCD_ENV}ETCD_PRE_VOTE=true\n"
 DISK = "/mnt/disks/etcd"
 DATABASE = "/var/lib/etcd/member/snap/db"
 WAL = "/var/lib/etcd/member/wal/0.wal"
+SNAPSHOT_REQUEST = "/run/etcd-node/save-raft-snapshot"
 PERMIT = "/var/lib/etcd-node/start-permit.env"
 
 
@@ -187,6 +188,8 @@ class Controller:
         self.routing_rules = {}
         # Whether a write reaches the database file.
         self.stores_writes = True
+        # Whether etcd saves a raft snapshot when it is started with `snapshot-count` 1.
+        self.saves_raft_snapshots = True
         # Is called instead of `Etcd.start`, when etcd has passed the start guard.
         self.instead_of_start = None
         # The initial cluster state and the initial cluster of every start.
@@ -310,6 +313,10 @@ class Controller:
         self.actions.append(f"etcd {state}")
         self.starts.append((state, members))
         self.load_configuration()
+        if self.exists(SNAPSHOT_REQUEST):
+            self.remove(SNAPSHOT_REQUEST, "/run/etcd-node/started-with")
+            if self.saves_raft_snapshots:
+                self.write(f"/var/lib/etcd/member/snap/{2:016x}-{RAFT_INDEX:016x}.snap", self.etcd.version)
         if self.instead_of_start:
             return self.instead_of_start()
         if not has_data:

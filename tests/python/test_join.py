@@ -309,10 +309,13 @@ class TestVersions:
         replace_with_learner(cluster)
         node.converge("3.6.14").blocked_by(("UPGRADE_TOO_EARLY", "set etcdVersion 3.5.33"))
 
-    @pytest.mark.parametrize("upgraded", [1, 2])
-    def test_it_joins_in_the_middle_of_an_upgrade(self, node, cluster, upgraded):
-        cluster[upgraded].version = "3.6.14"
+    def test_it_joins_in_the_middle_of_an_upgrade(self, node, cluster):
+        cluster[1].version = "3.6.14"
         assert node.converge("3.6.14").ok().actions == JOINED
+
+    def test_it_starts_3_6_under_a_leader_on_3_6_which_has_no_v2_requests_to_send(self, node, cluster):
+        cluster[2].version = "3.6.14"
+        assert node.converge("3.6.14").ok().actions == [*JOINED[:3], "move-leader controller-2", *JOINED[3:]]
 
     def test_it_joins_with_3_7_only_once_no_member_can_send_it_log_entries_of_3_5(self, lost):
         node = lost("3.6.14")

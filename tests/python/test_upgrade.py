@@ -3,7 +3,7 @@
 import pytest
 from cluster.versions import UPGRADE_FROM
 from fake_cluster import client_url
-from fake_controller import DATABASE
+from fake_controller import DATABASE, WAL
 from phase_run import RESTARTED
 
 PUT, DELETE = "put etcd-on-gce/before-minor", "del etcd-on-gce/before-minor"
@@ -152,6 +152,41 @@ class TestMembersMarkedAsRemoved:
         node = deploy("3.5.33")
         node.remove(DATABASE)
         node.converge("3.6.14").refused("CHECK_INTERRUPTED", DATABASE).untouched()
+
+
+class TestV2RequestsBefore36:
+    """3.4 logs a v2 request whenever it is asked for /health, and 3.6 panics if it has to replay one."""
+
+    SNAPSHOTS = "/var/lib/etcd/member/snap"
+
+    @pytest.fixture
+    def node(self, deploy):
+        node = deploy("3.5.33")
+        node.write(WAL, node.path(WAL).read_bytes() + b"\x08\x81\x01\x12\x04QGET\x1a\x00")
+        return node
+
+    def test_3_5_saves_a_raft_snapshot_before_3_6_starts(self, node):
+        assert (node.converge("3.6.14").ok().actions, node.etcd.version) == (2 * RESTARTED, "3.6.14")
+        assert [file.read_text() for file in node.path(self.SNAPSHOTS).glob("*.snap")] == ["3.5.33"]
+
+    def test_an_older_snapshot_is_not_enough(self, node):
+        node.write(f"{self.SNAPSHOTS}/{2:016x}-{100:016x}.snap", "")
+        node.saves_raft_snapshots = False
+        run = node.converge("3.6.14").refused("SNAPSHOT_FAILED", "raft snapshot", "3.5.33")
+        assert (run.actions, node.etcd.version) == (RESTARTED, "3.5.33")
+
+    def test_the_first_restart_obeys_the_stop_rule(self, node, cluster):
+        node.before_call("QGET", cluster[2].stop)
+        node.converge("3.6.14").blocked_by(("MEMBER_UNHEALTHY", client_url(2)))
+
+    def test_the_second_restart_obeys_the_stop_rule(self, node, cluster):
+        node.instead_of_start = lambda: (node.etcd.start(), cluster[2].stop())
+        run = node.converge("3.6.14")
+        assert "MEMBER_UNHEALTHY" in run.stderr
+        assert (run.actions, node.etcd.version) == (RESTARTED, "3.5.33")
+
+    def test_a_patch_upgrade_restarts_the_member_once(self, node):
+        assert_upgrades(node, "3.5.37")
 
 
 class TestNewMinorVersion:

@@ -33,9 +33,14 @@ async function restored(lab: Lab): Promise<void> {
   await upAfterRestore(lab, await restore(lab, controllers(3), await takeSnapshot(lab), "3.4"));
 }
 
+/** 3.4 answers this with a v2 request in its raft log, which 3.6 cannot read. */
+const askForHealth = (lab: Lab) => lab.onHost("controller-0", "curl", "-fsS", "http://127.0.0.1:2381/health");
+
 const BEFORE: readonly Before[] = [
   { what: "empty", from: "3.4.10", count: 3, change: nothing },
   { what: "one write", from: "3.4.10", count: 3, change: (lab) => lab.must("etcdctl", "put", "a", "b") },
+  { what: "asked for its health", from: "3.4.10", count: 3, change: askForHealth },
+  { what: "one member, asked for its health", from: "3.4.23", count: 1, change: askForHealth },
   { what: "one member, empty", from: "3.4.23", count: 1, change: nothing },
   { what: "grown from one to five", from: "3.4.23", count: 1, change: grow(5) },
   { what: "shrunk from five to three", from: "3.4.23", count: 5, change: grow(3) },
@@ -64,6 +69,7 @@ describe.each(BEFORE)("$what, from $from", ({ from, count, change }) => {
       expect(await cluster.memberIds()).toEqual(before);
       const flags = renderAdvisedFlags(version).match(/(?<==)ETCD_.+/g) ?? [];
       for (const host of hosts) expect(await cluster.flags(host)).toEqual(expect.arrayContaining(flags));
+      for (const host of hosts) expect(await cluster.flags(host)).not.toContain("ETCD_SNAPSHOT_COUNT=1");
       await expectNobodyMarked(lab, hosts);
       const { stdout } = await lab.must("etcdctl", "get", "", "--prefix", "--keys-only");
       expect(stdout).not.toContain("etcd-on-gce/");

@@ -58,6 +58,14 @@ describe("with a WAL", () => {
     );
   });
 
+  test("makes one start save raft snapshots on request, and does not record it as the declared configuration", () => {
+    node.write("/run/etcd-node/save-raft-snapshot", "");
+    expectSuccess(guard());
+    expect([node.read(START_ENV), node.exists(STARTED_WITH)]).toEqual(["ETCD_SNAPSHOT_COUNT=1\n", false]);
+    expectSuccess(guard());
+    expect([node.exists(START_ENV), node.exists(STARTED_WITH)]).toEqual([false, true]);
+  });
+
   test("gives the data directory the one mode that every etcd accepts", () => {
     node.run(["chmod", "0755", "/var/lib/etcd"]);
     expectSuccess(guard());
