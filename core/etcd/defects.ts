@@ -82,6 +82,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     problem: "a power loss soon after a defragmentation can bring back a member's old database file",
     fixedIn: { 4: "3.5.37", 5: "3.5.37", 6: "3.6.18", 7: "3.7.5" },
+    breaksDefrag: true,
   },
   {
     problem: "a request with an explicitly empty range_end reads or deletes all later keys too",

@@ -1,6 +1,7 @@
 import { Cluster } from "../e2e/harness/cluster";
 import { untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
+import { CHOSEN_BY_INIT } from "../e2e/harness/recommended";
 
 // The start guard writes two things into etcd's environment. Every first `up` and join tests the permit. This tests the
 // other, which turns off defragmentation at startup when the disk has no room for a copy of the database.
@@ -12,7 +13,7 @@ const cluster = new Cluster(lab);
 beforeAll(() => lab.boot());
 afterAll(() => lab.down());
 
-test.each(["3.4.23", "3.5.33", "3.6.17", "3.7.3"])(
+test.each(["3.4.23", "3.5.33", CHOSEN_BY_INIT, "3.7.3"])(
   "etcd %s starts on a nearly full data disk",
   async (etcdVersion) => {
     await lab.mustUp({ etcdVersion, controllerCount: "1" });

@@ -12,10 +12,13 @@ test.each([
   ["3.4.45", [OLD_CHECK, OLD_PROGRESS]],
   ["3.5.9", [OLD_CHECK, OLD_PROGRESS]],
   ["3.5.22", [OLD_CHECK, OLD_HASHES, OLD_PROGRESS]],
-  ["3.5.33", [OLD_CHECK, OLD_HASHES, OLD_PROGRESS, `EXPERIMENTAL_${DEFRAG}`]],
+  ["3.5.33", [OLD_CHECK, OLD_HASHES, OLD_PROGRESS]],
+  ["3.5.37", [OLD_CHECK, OLD_HASHES, OLD_PROGRESS, `EXPERIMENTAL_${DEFRAG}`]],
   ["3.6.4", [CHECKS, PROGRESS]],
-  ["3.6.14", [CHECKS, PROGRESS, DEFRAG]],
-  ["3.7.3", [CHECKS, PROGRESS, DEFRAG]],
+  ["3.6.17", [CHECKS, PROGRESS]],
+  ["3.6.18", [CHECKS, PROGRESS, DEFRAG]],
+  ["3.7.3", [CHECKS, PROGRESS]],
+  ["3.7.5", [CHECKS, PROGRESS, DEFRAG]],
 ])("etcd %s gets the flags that it supports safely, under its own names for them", (version, flags) => {
   const lines = ["AUTO_COMPACTION_RETENTION=10h", ...flags].map((flag) => `Environment=ETCD_${flag}\n`);
   expect(renderAdvisedFlags(version)).toBe(lines.join(""));
