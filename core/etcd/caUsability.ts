@@ -6,6 +6,9 @@ import type { Sans } from "./certificates";
 /** The DER tag of an object identifier. */
 const OID_TAG = 0x06;
 
+/** The extensions that Go accepts as critical, such as the key usage (15) and the basic constraints (19). */
+const MAY_BE_CRITICAL = [15, 17, 19, 30, 31, 32, 33, 36, 37, 54].map((number) => `2.5.29.${number}`);
+
 /**
  * Returns why etcd would reject this CA or the members' certificates below it, with the fix, or `undefined`. These are
  * rules of Go's crypto/x509 that Node.js neither applies nor exposes.
@@ -18,6 +21,13 @@ export function whyEtcdRejects(caPem: string, members: readonly Sans[]): string 
   const x509 = require("@peculiar/asn1-x509") as typeof import("@peculiar/asn1-x509");
   const ca = new X509Certificate(caPem);
   const { subjectPublicKeyInfo, extensions } = AsnConvert.parse(ca.raw, x509.Certificate).tbsCertificate;
+
+  if (ca.serialNumber.startsWith("-"))
+    return "its serial number is negative, which current etcd releases reject; ask for a CA with a positive one";
+
+  const critical = extensions?.find(({ extnID, critical }) => critical && !MAY_BE_CRITICAL.includes(extnID));
+  if (critical)
+    return `it marks the extension ${critical.extnID} as critical, which etcd rejects; ask for a CA in which that extension is not critical`;
 
   const [curveTag] = new Uint8Array(subjectPublicKeyInfo.algorithm.parameters ?? new ArrayBuffer(0));
   if (ca.publicKey.asymmetricKeyType === "ec" && curveTag !== OID_TAG)

@@ -29,11 +29,15 @@ export function ownCaWarnings(observed: Observed, settings: Settings): string[] 
     .filter(Boolean);
 }
 
-/** Whether the members already trust this certificate, and this run does not begin to sign with it. */
+/**
+ * Whether the members already trust this certificate, and this run neither begins to sign with it nor changes their etcd
+ * release. A newer release may reject a certificate that the running one accepts.
+ */
 function isInUse(generation: number, last: Partial<Settings>, settings: Settings): boolean {
   const name = caName(generation);
   const beginsToSign = generation === settings.caActive && generation !== last.caActive;
-  return last.caCertificates?.[name] === settings.caCertificates[name] && !beginsToSign;
+  const changesRelease = last.etcdVersion !== settings.etcdVersion;
+  return last.caCertificates?.[name] === settings.caCertificates[name] && !beginsToSign && !changesRelease;
 }
 
 function usabilityProblem(generation: number, settings: Settings): string {

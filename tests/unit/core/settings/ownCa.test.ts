@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { createPrivateKey } from "node:crypto";
+import { createPrivateKey, X509Certificate } from "node:crypto";
 import { declaredSettings } from "../../../../core/plan/changes";
 import { ownCaProblems } from "../../../../core/plan/ownCa";
 import { planOf } from "../../../../core/plan/plan";
@@ -118,6 +118,39 @@ test("a certificate that has expired or is not valid yet is refused", () => {
 describe("a CA that etcd cannot use", () => {
   const constrained = (constraints: string) =>
     asFirst(issue(root, { extensions: [...CA_EXTENSIONS, `nameConstraints=critical,${constraints}`] }));
+
+  /** `openssl ca` issues no negative serial numbers, so this sets the sign bit afterwards. */
+  function withNegativeSerial({ cert, key }: KeyPair): KeyPair {
+    const { raw, serialNumber } = new X509Certificate(cert);
+    const content = raw.indexOf(Buffer.from(serialNumber, "hex"));
+    // A positive number whose first bit is set has a zero byte in front.
+    raw[raw[content - 1] === 0 ? content - 1 : content] = 0x80;
+    return { cert: new X509Certificate(raw).toString(), key };
+  }
+
+  test("is refused if its serial number is negative", () => {
+    expect(refusals(undefined, asFirst(withNegativeSerial(ca)))).toEqual([
+      expect.stringMatching(/^caCertificates.ca-1: .*serial number is negative/),
+    ]);
+  });
+
+  test("is refused for another etcd release, although the running one accepts it", () => {
+    const running = { ...asFirst(withNegativeSerial(ca)), etcdVersion: "3.4.10" };
+    expect(refusals(running, running)).toEqual([]);
+    expect(refusals(running, { ...running, etcdVersion: "3.5.33" })).toEqual([
+      expect.stringContaining("serial number is negative"),
+    ]);
+  });
+
+  test.each([
+    ["1.3.6.1.4.1.311.21.1=critical,DER:02:01:00", 1],
+    ["1.3.6.1.4.1.311.21.1=DER:02:01:00", 0],
+    ["subjectKeyIdentifier=critical,hash", 1],
+    ["certificatePolicies=critical,1.2.3.4", 0],
+  ])("the extension %s gives %d refusals", (extension, count) => {
+    const extended = asFirst(issue(root, { extensions: [...CA_EXTENSIONS, extension] }));
+    expect(refusals(undefined, extended)).toEqual(Array(count).fill(expect.stringContaining("as critical")));
+  });
 
   test("is refused if its key has explicit curve parameters", () => {
     const explicit = asFirst(issue(root, { keyType: "P-256 with explicit parameters" }));
