@@ -1,4 +1,4 @@
-import { getDisk, getInstance, getNetwork, getSubnetwork } from "@pulumi/gcp/compute";
+import { getDisk, getInstance, getNetwork, getSubnetwork, getZones } from "@pulumi/gcp/compute";
 import { getClientConfig } from "@pulumi/gcp/organizations";
 import * as pulumi from "@pulumi/pulumi";
 import { fingerprintOn } from "../../core/compatibility";
@@ -31,8 +31,8 @@ export async function observe(
 ): Promise<Observed> {
   const last = await lastRun(component, name, settings.namePrefix);
   const controllers = controllersOf(settings);
-  const lastZones = Object.values(last?.disks ?? {}).map(({ zone }) => zone);
-  const zones = [...new Set([...lastZones, ...settings.zones])];
+  let regionZones: Promise<string[]> | undefined;
+  const allZones = () => (regionZones ??= zonesOf(last?.settings.region ?? settings.region, component));
   // Before the first `up`, the program may still have to create the project or enable its APIs, and then nothing can
   // exist. Any other failure proves nothing: a stack without outputs may have a running cluster.
   const provesAbsence = (error: Error) => !last && (!dependenciesExist || API_DISABLED.test(error.message));
@@ -41,10 +41,7 @@ export async function observe(
   const [found, lookups, isNetworkTaken, client, leaving, subnetRange] = await Promise.all([
     Promise.all(
       controllers.map(({ name, zone }) =>
-        orFallback(
-          findController(name, last ? [last.disks[name]?.zone ?? zone, ...zones] : [zone], component),
-          {},
-        ),
+        orFallback(findController(name, last?.disks[name]?.zone ?? zone, allZones, component), {}),
       ),
     ),
     lookUpSettings(settings, { isFirstRun: !last, dependenciesExist }, component),
@@ -72,6 +69,7 @@ export async function observe(
     subnetRange,
     project: client?.project,
     providerRegion: await providerRegion(component),
+    stack: pulumi.getStack(),
     hasExplicitProvider: explicitProvider(component) !== undefined,
   };
 }
@@ -105,15 +103,28 @@ async function isForeignNetwork(name: string, parent: pulumi.Resource): Promise<
   return network !== undefined && network.description !== ownNetworkDescription();
 }
 
-/** Finds a controller in the first zone that has its VM or its disk. A change that failed halfway may have moved it. */
+/**
+ * Finds a controller in its expected zone, or else wherever the region has its data disk. A run that recorded no outputs
+ * may have put it in any zone, and Pulumi would delete a disk that the plan has not seen.
+ */
 async function findController(
   name: string,
-  [zone = "", ...others]: readonly string[],
+  expectedZone: string,
+  allZones: () => Promise<string[]>,
   parent: pulumi.Resource,
 ): Promise<ObservedController> {
-  const found = await lookUpController(name, zone, parent);
-  const isElsewhere = !found.vm && !found.disk && others.length > 0;
-  return isElsewhere ? findController(name, others, parent) : found;
+  const found = await lookUpController(name, expectedZone, parent);
+  if (found.vm || found.disk) return found;
+  const others = (await allZones()).filter((zone) => zone !== expectedZone);
+  const disk = (await Promise.all(others.map((zone) => lookUpDisk(name, zone, parent)))).find(Boolean);
+  return disk ? { vm: await lookUpVm(name, disk.zone, parent), disk } : found;
+}
+
+/** Leaves out special zones such as `us-central1-ai1a`, which the settings cannot name. */
+async function zonesOf(region: string, parent: pulumi.Resource): Promise<string[]> {
+  // A preview returns an empty object if the provider has not been created yet.
+  const { names = [] } = await getZones({ region }, { parent });
+  return names.filter((zone) => /-[a-z]$/.test(zone));
 }
 
 /** Looks up a controller's VM and data disk in Google Cloud. */

@@ -58,6 +58,8 @@ export function defaultAnswer(
       // This range contains the `subnetCidr` of every cluster, even if several share the subnet.
       return found(id, { ipCidrRange: "0.0.0.0/0" });
     }
+    case "gcp:compute/getZones:getZones":
+      return { names: ["a", "b", "c"].map((letter) => `${inputs.region ?? region}-${letter}`) };
     case "gcp:organizations/getClientConfig:getClientConfig":
       return { project, region };
     case "gcp:serviceaccount/getAccount:getAccount":

@@ -60,6 +60,8 @@ export interface Observed {
   readonly lookupProblems: readonly string[];
   /** The line for an image that Google says does not exist. Any other problem with it is among `lookupProblems`. */
   readonly missingImage?: string | undefined;
+  /** The line of `lookupProblems` for a `serviceAccountEmail` that Google says does not exist. */
+  readonly missingAccount?: string | undefined;
   /**
    * A network with the declared name exists, and this stack did not create it. Only checked until an `up` has
    * succeeded.
@@ -75,6 +77,8 @@ export interface Observed {
   readonly project?: string | undefined;
   /** The region that the provider's own configuration names. */
   readonly providerRegion: string | undefined;
+  /** The stack's name, for the commands in a refusal. */
+  readonly stack?: string;
   /** The program passed a gcp provider to the component, instead of using the stack's default one. */
   readonly hasExplicitProvider?: boolean;
 }

@@ -16,7 +16,7 @@ import { familyImage, images } from "./images";
 import { instances } from "./instances";
 import type { Context, Kind, Target } from "./kind";
 import { listing } from "./listing";
-import { checkLocation, zoneAt } from "./locations";
+import { checkLocation, zoneAt, zonesAt } from "./locations";
 import { machineTypes } from "./machineTypes";
 import { networks, routers, subnetworks } from "./networks";
 import { mustBeReady, Operations } from "./operations";
@@ -65,6 +65,8 @@ export class Compute {
 
   async answer({ method, path, query, body: sent, isByHand }: Request): Promise<Resource> {
     if (method === "GET" && /^projects\/[^/]+\/zones\/[^/]+$/.test(path)) return zoneAt(path);
+    if (method === "GET" && /^projects\/[^/]+\/zones$/.test(path))
+      return listing(path, zonesAt(path), query.filter);
     const [, project = "", scope = "", collection = "", name, action] = PATH.exec(path) ?? [];
     checkLocation(scope);
     const body = withoutUnset(sent);

@@ -28,6 +28,13 @@ export function zoneAt(path: string): Resource {
   return { kind: "compute#zone", name, status: "UP", region, selfLink: selfLink(path) };
 }
 
+/** Every zone. @param path `projects/P/zones` */
+export function zonesAt(path: string): Resource[] {
+  return Object.entries(REGIONS).flatMap(([region, letters]) =>
+    [...letters].map((letter) => zoneAt(`${path}/${region}-${letter}`)),
+  );
+}
+
 /** `regions/R` of a zone or region. */
 export function regionOf({ scope }: Pick<Target, "scope">): string {
   return scope.replace(/^zones\/(.*)-[a-z]$/, "regions/$1");

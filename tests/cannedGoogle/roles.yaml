@@ -132,6 +132,8 @@ permissions:
   compute.subnetworks.update: [owner, editor, compute.admin]
   compute.subnetworks.use: [owner, editor, compute.admin, compute.networkUser]
   compute.subnetworks.useExternalIp: [owner, editor, compute.admin, compute.networkUser]
+  compute.zones.list:
+    [owner, editor, viewer, compute.admin, compute.networkUser, compute.securityAdmin, compute.viewer]
   compute.zoneOperations.get: [owner, editor, viewer, compute.admin, compute.securityAdmin, compute.viewer]
   iam.googleapis.com/workloadIdentityPoolProviders.create: [owner, iam.workloadIdentityPoolAdmin]
   iam.googleapis.com/workloadIdentityPoolProviders.delete: [owner, iam.workloadIdentityPoolAdmin]

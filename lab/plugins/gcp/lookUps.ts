@@ -155,6 +155,17 @@ const LOOK_UPS: Readonly<Record<string, LookUp>> = {
       return { id: `${path}/filters/${filter}`, machineTypes: types as Props[] };
     },
   },
+  "compute/getZones": {
+    args: ["project", "region"],
+    async answer({ compute, config }, { project, region = config.region }) {
+      const { items = [] } = await compute.get(`projects/${project}/zones`);
+      const zones = (items as JsonObject[]).filter((zone) => baseName(zone.region) === region);
+      return {
+        id: `projects/${project}/regions/${region}`,
+        names: zones.map(({ name }) => String(name)).sort(),
+      };
+    },
+  },
   "organizations/getClientConfig": {
     args: [],
     answer: async ({ config }) => ({ accessToken: config.accessToken, project: config.project }),

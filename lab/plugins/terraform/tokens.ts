@@ -28,6 +28,7 @@ export const TOKENS = {
       "gcp:compute/getSubnetwork:getSubnetwork": "google_compute_subnetwork",
       "gcp:compute/getImage:getImage": "google_compute_image",
       "gcp:compute/getMachineTypes:getMachineTypes": "google_compute_machine_types",
+      "gcp:compute/getZones:getZones": "google_compute_zones",
       "gcp:organizations/getClientConfig:getClientConfig": "google_client_config",
       "gcp:serviceaccount/getAccount:getAccount": "google_service_account",
     },

@@ -283,6 +283,7 @@ const LOOK_UPS = [
     { zone: ZONE, filter: 'name = "e2-standard-3"' },
     { zone: "us-west1-z", filter: 'name = "e2-standard-2"' },
   ),
+  lookUp("compute/getZones", { region: "us-central1" }, { region: "us-west9" }),
   lookUp("organizations/getClientConfig", {}),
   lookUp("serviceaccount/getAccount", { accountId: ACCOUNT }, { accountId: `missing-${ACCOUNT}` }),
 ].flat();

@@ -158,7 +158,7 @@ describe("in a preview, with a resource that does not exist yet", () => {
     const graph = await previewOf(program, undefined, {}, cloud);
     expect(graph.byType(":Instance")).toHaveLength(3);
     expect(graph.byType(":RouterNat")).toEqual([]);
-    expect([...new Set(asked)].sort()).toEqual(["getDisk", "getInstance", "getMachineTypes"]);
+    expect([...new Set(asked)].sort()).toEqual(["getDisk", "getInstance", "getMachineTypes", "getZones"]);
     expect(graph.error).toBeUndefined();
   });
 

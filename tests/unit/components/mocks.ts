@@ -90,6 +90,7 @@ export type Cloud = (token: string, asked: Record<string, string>) => Record<str
 export const CLOUD: Cloud = (token, asked) => {
   if (/:get(Instance|Disk|Network)$/.test(token)) throw new Error(`projects/p/any/${asked.name} not found`);
   if (token.endsWith(":getMachineTypes")) return { ...asked, machineTypes: [{ name: "any" }] };
+  if (token.endsWith(":getZones")) return { names: [..."abcf"].map((letter) => `${asked.region}-${letter}`) };
   return { ...asked, selfLink: "any" };
 };
 

@@ -124,7 +124,45 @@ describe("a data disk", () => {
   });
 });
 
-describe.each([":getInstance", ":getDisk"])("a failure of %s", (lookup) => {
+describe("a controller that is not in its declared zone", () => {
+  const unprotected = { deletionProtection: "false" };
+
+  /** A cluster whose controllers are in the zones with these letters, and only there. */
+  const inZones =
+    (letters: string): Cloud =>
+    (token, asked) => {
+      const [, index] = /^controller-(\d)/.exec(asked.name ?? "") ?? [];
+      const isElsewhere = index !== undefined && asked.zone !== `us-west1-${letters[Number(index)]}`;
+      return (isElsewhere ? CLOUD : cloudOf(unprotected))(token, asked);
+    };
+
+  test.each([
+    ["the stack has no outputs, and the zones are reordered", "abc", "bca", {}],
+    ["the stack has no outputs, and the settings no longer name that zone", "fff", "a", {}],
+    [
+      "a failed run has moved it to a zone that the settings no longer name",
+      "fff",
+      "a",
+      outputsOf(unprotected),
+    ],
+  ])("does not lose its data disk without consent if %s", async (_, found, declared, lastOutputs) => {
+    const zones = JSON.stringify([...declared].map((letter) => `us-west1-${letter}`));
+    const settings = { ...unprotected, zones };
+    const { refusals } = planOf(
+      await observedIn(inZones(found), { settings, lastOutputs }),
+      settingsOf(settings),
+    );
+    expect(refusals).toEqual([expect.stringMatching(/controller-0: .*controller-2: .*acceptDataLoss/s)]);
+  });
+
+  test("is not mistaken for somebody else's VM of the same name in another zone", async () => {
+    const foreign: Cloud = (token, asked) =>
+      token.endsWith(":getInstance") && asked.zone === "us-west1-f" ? asked : CLOUD(token, asked);
+    expect(planOf(await observedIn(foreign, { lastOutputs: {} }), settingsOf({})).refusals).toEqual([]);
+  });
+});
+
+describe.each([":getInstance", ":getDisk", ":getZones"])("a failure of %s", (lookup) => {
   const DISABLED = "googleapi: Error 403: Compute Engine API has not been used in project 1 before";
   const DENIED = "googleapi: Error 403: a permission is missing";
   const failing =
