@@ -15,6 +15,8 @@ const ResourceState = z.object({
   custom: z.boolean().optional(),
   /** True for a leftover of an earlier, interrupted replacement. */
   delete: z.boolean().optional(),
+  /** True after `pulumi state taint`, which makes every run replace it. */
+  taint: z.boolean().optional(),
   retainOnDelete: z.boolean().optional(),
   inputs: Values.optional(),
   outputs: Values.optional(),

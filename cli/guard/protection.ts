@@ -1,7 +1,7 @@
 // The plan cannot see that protection will stop a run if the cause is a flag, an edit of the program, or a state that
 // differs from Google Cloud. This finds those cases in the preview.
 
-import { PROTECTION_ADVICE } from "../../core/plan/protection";
+import { PROTECTION_ADVICE, PROTECTION_GUIDE } from "../../core/plan/protection";
 import { parseUrn } from "../../core/urn";
 import { type Change, clusterProtectedBy, groupedBy, memberOf, TYPES } from "./changes";
 import type { Preview, PreviewStep } from "./preview";
@@ -52,12 +52,24 @@ function deletesProtectedVm(
   return (recorded?.outputs ?? recorded?.inputs)?.deletionProtection === true && !recorded?.retainOnDelete;
 }
 
+/** Returns the URNs of the resources that this run replaces because the state marks them as tainted. */
+export function taintedResourcesIn(steps: readonly PreviewStep[]): string[] {
+  return [...new Set(steps.flatMap(({ urn, oldState }) => (oldState?.taint ? [urn] : [])))].sort();
+}
+
 /** Says what protects these resources and how to lift it, in paragraphs. */
-export function explainProtection(urns: readonly string[]): string[] {
+export function explainProtection(urns: readonly string[], taintedUrns: readonly string[] = []): string[] {
   const namesIn = (some: string[]) => some.map((urn) => parseUrn(urn).name).sort();
-  const bySetting = namesIn(urns.filter(isProtectedBySetting));
-  const byProgram = namesIn(urns.filter((urn) => !isProtectedBySetting(urn)));
+  const tainted = namesIn(urns.filter((urn) => taintedUrns.includes(urn)));
+  const others = urns.filter((urn) => !taintedUrns.includes(urn));
+  const bySetting = namesIn(others.filter(isProtectedBySetting));
+  const byProgram = namesIn(others.filter((urn) => !isProtectedBySetting(urn)));
   const paragraphs: string[] = [];
+  if (tainted.length > 0)
+    paragraphs.push(
+      `These protected resources are tainted in Pulumi's state, so every run tries to replace them: ${tainted.join(", ")}.`,
+      `First run \`pulumi state untaint --all\`. If you do mean to replace them, then turn the protection off and use --replace: ${PROTECTION_GUIDE}`,
+    );
   if (bySetting.length > 0)
     paragraphs.push(
       `This run would delete or replace resources that deletionProtection protects: ${bySetting.join(", ")}.`,

@@ -39,7 +39,7 @@ export async function lookUpSettings(
   wanted: CheckedSettings,
   { isFirstRun, dependenciesExist }: Circumstances,
   parent: pulumi.Resource,
-): Promise<Pick<Observed, "lookupProblems" | "missingImage">> {
+): Promise<Pick<Observed, "lookupProblems" | "missingImage" | "missingAccount">> {
   const { machineType, zones, serviceAccountEmail: email, subnetwork } = wanted;
   const checks: Check[] = [["image", () => imageProblem(wanted, parent)]];
   for (const zone of zones) checks.push(["machineType", () => typeProblem(machineType, zone, parent)]);
@@ -50,14 +50,15 @@ export async function lookUpSettings(
   const results = await Promise.all(checks.filter(canRun).map((check) => run(check, isFirstRun)));
   warnAboutUnchecked(results);
   const failed = results.filter(({ problem }) => problem);
-  const missing = failed.find(
-    ({ setting, problem = "" }) => setting === "image" && /\bError 404\b/.test(problem),
+  const [image, account] = ["image", "serviceAccountEmail"].map((name) =>
+    failed.find(({ setting, problem = "" }) => setting === name && /\bError 404\b| not found$/.test(problem)),
   );
   const lineOf = ({ setting, problem }: Result) =>
     `${setting}: got ${JSON.stringify(wanted[setting])}; ${problem}`;
   return {
-    lookupProblems: failed.filter((result) => result !== missing).map(lineOf),
-    missingImage: missing && lineOf(missing),
+    lookupProblems: failed.filter((result) => result !== image).map(lineOf),
+    missingImage: image && lineOf(image),
+    missingAccount: account && lineOf(account),
   };
 }
 

@@ -113,7 +113,7 @@ export function widenedSubnetProblem({ subnetRange }: Observed, { subnetCidr }: 
 export function replacedNetworkProblem(what: string, knownCause: string): string {
   const fix =
     knownCause ||
-    "Leave it out of --replace, and undo any transform that changes it. " +
+    "Leave it out of --replace, and undo any transform that changes it. If it is tainted, run `pulumi state untaint`. " +
       (what === "subnet"
         ? "If its range was widened outside Pulumi, set subnetCidr to the new range. "
         : "") +
@@ -125,7 +125,7 @@ export function replacedNetworkProblem(what: string, knownCause: string): string
 export function replacedCaProblem(generation: number): string {
   return (
     `Pulumi would generate a new key for ${caName(generation)}, the CA that signed the members' certificates, and no member would trust it. ` +
-    "Leave the key out of --replace, and rotate the CA instead. If the key is no longer in the state, the CA is gone: go back to " +
+    "Leave the key out of --replace, or run `pulumi state untaint` if it is tainted, and rotate the CA instead. If the key is no longer in the state, the CA is gone: go back to " +
     "an older state, or move to a new CA with `restore controller-N`: docs/operate/certificates.md#if-the-ca-is-lost"
   );
 }

@@ -9,6 +9,7 @@ import { mayBeSameImage } from "./image";
 import { hasLocalSsds } from "./localSsd";
 import { listed } from "./messages";
 import type { Observed } from "./observed";
+import { DELETED_ACCOUNT_GUIDE } from "./ownAccount";
 import { declaredDisk } from "./vmShape";
 
 /** What to do once Google has removed the image. `verify` gives the same advice. */
@@ -32,11 +33,17 @@ export function lookupProblem(
 }
 
 /** Refuses a replacement that the settings do not call for, which only a preview can find. */
-export function replacedWithoutImageProblem(controllers: readonly string[], missingImage: string): string {
+export function irreplaceableVmProblem(
+  controllers: readonly string[],
+  { missingImage, missingAccount }: Pick<Observed, "missingImage" | "missingAccount">,
+): string {
+  const fix = missingImage
+    ? MISSING_IMAGE_ADVICE
+    : `Or first bring the account back: ${DELETED_ACCOUNT_GUIDE}`;
   return listed(
     `Pulumi would delete the VM of ${controllers.join(", ")}, and could not create a new one:`,
-    [missingImage],
-    `Leave out the --replace flag or the transform that asks for this. ${MISSING_IMAGE_ADVICE}`,
+    [missingImage ?? [], missingAccount ?? []].flat(),
+    `Leave out the --replace flag or the transform that asks for this, or run \`pulumi state untaint\` if the VM is tainted. ${fix}`,
   );
 }
 

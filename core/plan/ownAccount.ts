@@ -8,6 +8,17 @@ import { isFingerprintOf, ownAccountId } from "./vmShape";
 
 const ACCOUNT_SETTINGS = ["serviceAccountEmail", "osLoginServiceAccount"] as const;
 
+export const DELETED_ACCOUNT_GUIDE = "docs/operate/failed-runs.md#the-vms-account-was-deleted";
+
+/** The refusal for an account that is in Pulumi's state, but no longer in Google Cloud. */
+export function deletedAccountProblem(email: string, uniqueId: string): string {
+  return (
+    `the VMs' service account ${email} does not exist any more, so a VM that is stopped or deleted could not come back; no VM was touched. ` +
+    `Within 30 days of its deletion, \`gcloud iam service-accounts undelete ${uniqueId}\` restores it with its roles. ` +
+    `Otherwise, \`pulumi up --refresh\` creates a new account with that name: ${DELETED_ACCOUNT_GUIDE}`
+  );
+}
+
 /** Refuses settings that name the account which this run would delete. */
 export function ownAccountProblem(observed: Observed, settings: Settings): string {
   if (!settings.serviceAccountEmail || !hasCreatedAccount(observed, settings)) return "";

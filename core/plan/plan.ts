@@ -46,6 +46,8 @@ export interface Plan {
   readonly widenedSubnet: string;
   /** Says that the image does not exist any more. The plan accepts that as long as it expects no new VM. */
   readonly missingImage?: string | undefined;
+  /** Says that `serviceAccountEmail` does not exist any more. The plan accepts that as long as it changes no VM. */
+  readonly missingAccount?: string | undefined;
   /** The URN that the component had in the last successful run, if that run recorded it. */
   readonly lastUrn: string | undefined;
   /** Whether the stack has the outputs of a successful run. */
@@ -115,6 +117,7 @@ export function planOf(observed: Observed, settings: Settings): Plan {
     signingCa: isFounded(observed) && !backupToRestore ? last?.settings.caActive : undefined,
     widenedSubnet,
     missingImage: observed.missingImage,
+    missingAccount: observed.missingAccount,
     lastUrn: last?.urn,
     hasLastRun: last !== undefined,
     lastOutputs: last?.outputs,

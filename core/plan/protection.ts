@@ -4,7 +4,8 @@
 import { type Controller, controllersOf } from "../etcd/topology";
 import type { Settings } from "../settings";
 import { seriesOf } from "../settings/machineSeries";
-import { replacingSettings } from "./dataDisks";
+import { pulumiCommand } from "../toolCommand";
+import { isReplaced, replacingSettings } from "./dataDisks";
 import { mayBeSameImage } from "./image";
 import { listed } from "./messages";
 import type { Observed, ObservedController, ObservedVm } from "./observed";
@@ -52,23 +53,57 @@ export function protectionProblem(observed: Observed, settings: Settings): strin
       const verb = setting === "controllerCount" ? "deletes" : "replaces";
       return `${setting}: got ${JSON.stringify(settings[setting])}, which ${verb} ${vms.join(", ")}`;
     }),
-    ...(pendingBackup(observed, settings)
-      ? restoreAdvice(vmsBySetting.get("image") ?? [], observed)
-      : PROTECTION_ADVICE),
+    ...adviceFor(vmsBySetting, observed, settings),
   );
+}
+
+function adviceFor(
+  vmsBySetting: ReadonlyMap<SettingName, string[]>,
+  observed: Observed,
+  settings: Settings,
+): readonly string[] {
+  if (pendingBackup(observed, settings)) return restoreAdvice(vmsBySetting.get("image") ?? [], observed);
+  if (observed.last) return PROTECTION_ADVICE;
+  // Whatever has made the first run fail, such as a stockout, would also stop the run that turns the protection off.
+  return [
+    "The stack records no successful run, so remove the protection by hand. The last command makes the change, and applies deletionProtection again:",
+    ...unprotectCommands([...new Set([...vmsBySetting.values()].flat())], observed),
+    `  ${pulumiCommand("state unprotect --all", observed)}`,
+    `  ${pulumiCommand("up --refresh", observed)}`,
+  ];
+}
+
+function unprotectCommands(names: readonly string[], { controllers }: Observed): string[] {
+  return names.flatMap((name) => {
+    const vm = controllers[name]?.vm;
+    return vm ? [`  ${unprotectCommand(name, vm)}`] : [];
+  });
+}
+
+/**
+ * Says how to unprotect the replaced data disks that have no VM, as after a stockout. Only Pulumi's state knows whether
+ * they are still protected, so this cannot refuse a run by itself. It goes with the refusal that asks for consent.
+ */
+export function protectedDisksAdvice(observed: Observed, settings: Settings): string {
+  const names = controllersOf(settings).flatMap((controller) => {
+    const { vm, disk } = observed.controllers[controller.name] ?? {};
+    return !vm && disk && isReplaced(disk, declaredDisk(settings, controller)) ? [controller.name] : [];
+  });
+  if (!settings.deletionProtection || names.length === 0) return "";
+  return [
+    `deletionProtection also keeps Pulumi from replacing the data disk of ${names.join(", ")}. To allow that, remove Pulumi's protection, which the next run applies again:`,
+    `  ${pulumiCommand("state unprotect --all", observed)}`,
+  ].join("\n");
 }
 
 /**
  * A cluster that needs a restore may be unable to finish the run that turns the protection off, and the change can wait.
  * The exception is a new image, without which a lost VM may be impossible to recreate.
  */
-function restoreAdvice(withNewImage: readonly string[], { controllers }: Observed): string[] {
+function restoreAdvice(withNewImage: readonly string[], observed: Observed): string[] {
   const revert =
     "A restore also applies undeployed changes. Revert this change, or check out the deployed commit, and restore again.";
-  const commands = withNewImage.flatMap((name) => {
-    const vm = controllers[name]?.vm;
-    return vm ? [`  ${unprotectCommand(name, vm)}`] : [];
-  });
+  const commands = unprotectCommands(withNewImage, observed);
   if (commands.length === 0) return [revert, `If the restore cannot work without it, see ${RESTORE_GUIDE}`];
   return [
     revert,

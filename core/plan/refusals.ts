@@ -15,7 +15,7 @@ import { listed } from "./messages";
 import type { Observed } from "./observed";
 import { ownAccountProblem } from "./ownAccount";
 import { ownCaProblems } from "./ownCa";
-import { protectionProblem } from "./protection";
+import { protectedDisksAdvice, protectionProblem } from "./protection";
 import { regionProblem } from "./region";
 import { pendingBackup, restoreOverDisksProblem, restoreProblem } from "./restore";
 import { stepProblems } from "./steps";
@@ -37,8 +37,7 @@ export function refusalsOf(
     : [
         regionProblem(observed, settings),
         // The outputs can be missing although the members have served. Another stack's disks are not ours to delete.
-        nameConflictProblem(observed, settings) ||
-          dataLossProblem(disks.present, disks.declared, settings.acceptDataLoss),
+        nameConflictProblem(observed, settings) || replacedDisksProblem(observed, settings, disks),
         leftoverProblem(observed, settings),
         singleMemberProblem(settings),
         protectionProblem(observed, settings),
@@ -49,6 +48,17 @@ export function refusalsOf(
   const account = ownAccountProblem(observed, settings);
   const suspended = suspendedVmProblems(observed);
   return [restore, localSsd, account, ...suspended, ...clusterProblems, ...ownCa].filter(Boolean);
+}
+
+function replacedDisksProblem(
+  observed: Observed,
+  settings: Settings,
+  { present, declared }: { present: DataDisks; declared: DataDisks },
+): string {
+  const problem = dataLossProblem(present, declared, settings.acceptDataLoss, observed.last?.disks);
+  // The refusal for protected VMs has its own steps, which unprotect the disks too.
+  if (!problem || protectionProblem(observed, settings)) return problem;
+  return [problem, protectedDisksAdvice(observed, settings)].filter(Boolean).join("\n");
 }
 
 function unknownProblem(name: string): string {
@@ -84,7 +94,7 @@ function runningClusterProblems(
     listed("a running cluster cannot make this change in one step:", steps.filter(Boolean)),
     isRestoring
       ? restoreOverDisksProblem(replacedDisks(present, declared))
-      : dataLossProblem(present, declared, settings.acceptDataLoss, last.disks),
+      : replacedDisksProblem(observed, settings, { present, declared }),
     protectionProblem(observed, settings),
   ];
 }

@@ -17,10 +17,10 @@ from ssl import SSLError
 from typing import Callable, Iterable, Iterator, Mapping, Optional
 from urllib.parse import quote
 
-from errors import Refusal
+from errors import Refusal, Unanswered
 from host import clock
 from host.log import log
-from host.metadata import required_metadata
+from host.metadata import metadata, required_metadata
 
 HOST = "storage.googleapis.com"
 ACCOUNT = "instance/service-accounts/default"
@@ -199,7 +199,13 @@ def has_storage_scope() -> bool:
 
 
 def token() -> str:
-    return str(json.loads(required_metadata(f"{ACCOUNT}/token", "access token"))["access_token"])
+    try:
+        return str(json.loads(metadata(f"{ACCOUNT}/token"))["access_token"])
+    except Unanswered as error:
+        # If the metadata server cannot be reached at all, asking it for the account fails with that reason.
+        what = f"the metadata server did not return a token for the VM's service account {service_account()}"
+        fix = "Has that account been deleted or disabled? See docs/operate/failed-runs.md#the-vms-account-was-deleted"
+        raise Refusal("NO_METADATA", what, fix) from error
 
 
 def error_message(response: HTTPResponse) -> str:

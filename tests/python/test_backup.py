@@ -136,6 +136,14 @@ class TestBackup:
         node.storage.fail(fault)
         self.assert_failed(node, code, text)
 
+    def test_names_the_vms_account_if_it_gets_no_token(self, node):
+        del node.metadata["token"]
+        self.assert_failed(node, "NO_METADATA", "etcd@p.iam.gserviceaccount.com", "deleted or disabled")
+
+    def test_blames_the_network_if_the_metadata_server_answers_nothing(self, node):
+        node.metadata.clear()
+        self.assert_failed(node, "NO_METADATA", "firewall")
+
     def test_is_not_uploaded_if_it_cannot_be_restored(self, node, cluster):
         cluster.snapshot = b"wrong checksum".ljust(4128)
         self.assert_failed(node, "BACKUP_DAMAGED", "cannot be restored")

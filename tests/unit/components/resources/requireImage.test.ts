@@ -33,3 +33,22 @@ test("a preview that replaces something else only warns of the image", async () 
 test("a VM may be replaced while the image exists", async () => {
   expect((await previewReplacing(["controller-0"], cloudOf())).error).toBeUndefined();
 });
+
+test("a preview that replaces a VM fails if serviceAccountEmail has been deleted, and any other goes on", async () => {
+  const settings = { serviceAccountEmail: "vms@p.iam.gserviceaccount.com" };
+  const cloud: Cloud = (token, asked) => {
+    if (token.endsWith(":getAccount")) throw new Error(`${asked.accountId} not found`);
+    return cloudOf(settings)(token, asked);
+  };
+  const preview = (replaced: string) =>
+    previewOf(
+      () => new EtcdCluster("etcd", settings).outputs(),
+      (name) => name === replaced,
+      outputsOf(settings),
+      cloud,
+    );
+  expect((await preview("controller-0")).error).toMatch(
+    /could not create a new one:\n.*serviceAccountEmail: got "vms@/,
+  );
+  expect((await preview("member-1-converge")).error).toBeUndefined();
+});

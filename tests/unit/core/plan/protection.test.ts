@@ -172,6 +172,38 @@ describe("after a first run that failed", () => {
     ]);
   });
 
+  test("the way out does not need a run that succeeds with the old settings", () => {
+    const text = refusal(withoutOutputs(runningCluster(ON)), { zones: '["us-west1-a","us-west1-b"]' });
+    expect(text).not.toContain("in a run of its own");
+    expect(text.match(/^ {2}\w.*/gm)).toEqual([
+      expect.stringMatching(/gcloud .* update controller-2 .* --zone=us-west1-c --no-deletion-protection$/),
+      "  pulumi state unprotect --all",
+      "  pulumi up --refresh",
+    ]);
+  });
+
+  describe("and left a data disk without its VM", () => {
+    const stockout = withoutOutputs(
+      withControllers(runningCluster(ON), { "controller-2": { vm: undefined } }),
+    );
+    const refusals = (raw: Raw) =>
+      planOf(stockout, settingsOf({ ...ON, zones: '["us-west1-a","us-west1-b"]', ...raw })).refusals.join(
+        "\n",
+      );
+
+    test("the refusal to replace that disk also says how to unprotect it", () => {
+      expect(refusals({})).toMatch(
+        /acceptDataLoss \w{16}\n.*controller-2.*\n {2}pulumi state unprotect --all$/,
+      );
+      expect(refusals({ deletionProtection: "false" })).not.toContain("unprotect");
+    });
+
+    test("consent is enough for the plan, which cannot see whether that has been done", () => {
+      const [, acceptDataLoss = ""] = /acceptDataLoss (\w{16})/.exec(refusals({})) ?? [];
+      expect(refusals({ acceptDataLoss })).toBe("");
+    });
+  });
+
   test("drift, and another stack's VMs, are not", () => {
     expect(causes(withoutOutputs(withVms(GROWN)), { machineType: "n2-standard-4" })).toEqual([]);
     expect(causes(withoutOutputs(withVms({ isOfAnotherStack: true })), { bootDiskSizeGb: "30" })).toEqual([]);
