@@ -1,5 +1,6 @@
 import { exportedClusters } from "../../core/contract/findOutputs";
 import { parseUrn } from "../../core/urn";
+import { type Caution, cautionsOf } from "./cautions";
 import { type Change, changesIn, membersIn, TYPES } from "./changes";
 import { requireAtMost } from "./input";
 import { applyOverrides, type OverrideResult, overridesFor } from "./overrides";
@@ -27,6 +28,8 @@ export interface GuardReport extends OverrideResult {
   /** - `incomplete`: the preview itself failed, so it may not show every change. */
   readonly verdict: keyof typeof EXIT_CODES;
   readonly exitCode: 0 | 1 | 2;
+  /** Why a reviewer has to read on, even if the verdict is `safe`. */
+  readonly cautions: readonly Caution[];
   readonly program: ProgramMessages;
   /** The number of other errors in the preview. Their text is left out because it may contain secrets. */
   readonly previewErrors: number;
@@ -69,11 +72,7 @@ export function judgePreview(json: unknown, inputs: GuardInputs = {}): GuardRepo
   const verdict = isUnsafe ? "unsafe" : isIncomplete ? "incomplete" : ifComplete;
   // A preview that has ended early lacks steps for that reason alone.
   const stayStopped = isRefused || isIncomplete ? [] : stoppedVmWarnings(program.changes, steps);
-  return {
-    reportVersion: 2,
-    stack,
-    verdict,
-    exitCode: EXIT_CODES[verdict],
+  const findings = {
     program: { ...program, warnings: [...program.warnings, ...stayStopped] },
     ...judged,
     previewErrors: errors.length,
@@ -82,6 +81,8 @@ export function judgePreview(json: unknown, inputs: GuardInputs = {}): GuardRepo
       .filter(({ op, old, new: now }) => op !== "same" && (now ?? old)?.custom !== false)
       .map(({ op, type, name }) => ({ op, type, name })),
   };
+  const cautions = cautionsOf(findings);
+  return { reportVersion: 2, stack, verdict, exitCode: EXIT_CODES[verdict], cautions, ...findings };
 }
 
 /** Lists the existing members. A preview has no step for an unchanged VM, so those come from the outputs. */

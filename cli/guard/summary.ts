@@ -1,7 +1,6 @@
-import { DELETES_ALL_DATA, lossesIn, REMOVES_MEMBERS } from "../../core/plan/losses";
-import { CHANGES_TITLE, MAY_STAY_DOWN } from "../../core/plan/messages";
-import { WRITES_LOST } from "../../core/plan/restore";
-import { memberOf, TYPES } from "./changes";
+import { DELETES_ALL_DATA } from "../../core/plan/losses";
+import { CHANGES_TITLE } from "../../core/plan/messages";
+import { lossesOf } from "./cautions";
 import type { GuardReport } from "./judge";
 import { overrideOf } from "./overrides";
 import { explainProtection } from "./protection";
@@ -54,39 +53,28 @@ function warningsOf({ program: { warnings, providerWarnings } }: GuardReport): L
 }
 
 /** A run with a caution passes the guard, because it may be what the settings ask for, but is never shown as safe. */
-export function toneOf(report: GuardReport): GuardReport["verdict"] | "caution" {
-  return report.verdict === "safe" && cautionsOf(report).length > 0 ? "caution" : report.verdict;
+export function toneOf({ verdict, cautions }: GuardReport): GuardReport["verdict"] | "caution" {
+  return verdict === "safe" && cautions.some((caution) => caution !== "override") ? "caution" : verdict;
 }
 
 /** One sentence for each reason why a reviewer has to read on. */
-function cautionsOf(report: GuardReport): string[] {
-  const { changes, warnings } = report.program;
+function cautionSentences(report: GuardReport): string[] {
+  const { cautions } = report;
   const losses = lossesOf(report);
   const others = new Intl.ListFormat("en").format(losses.filter((loss) => loss !== DELETES_ALL_DATA));
   return [
     losses.includes(DELETES_ALL_DATA) ? `This run ${DELETES_ALL_DATA}.` : "",
-    changes.some((line) => line.endsWith(WRITES_LOST)) ? "This run discards data: it restores a backup." : "",
+    cautions.includes("restore") ? "This run discards data: it restores a backup." : "",
     others ? `Take a second look: this run ${others}.` : "",
-    warnings.some((line) => line.includes(MAY_STAY_DOWN))
+    cautions.includes("member-may-stay-down")
       ? "A member may stay down unless this is applied with `pulumi up --refresh`: see the warnings."
       : "",
+    cautions.includes("override") ? "Allowed by an override." : "",
   ].filter(Boolean);
 }
 
-/** The plan does not know of a controller that only a failed run has added, so its removal shows only in the steps. */
-function lossesOf({ program, resources, allowed }: GuardReport): string[] {
-  const deleted = (kind: string) =>
-    resources.flatMap(({ op, type, name }) => (op === "delete" && type === kind ? name : []));
-  const deletedDisks = new Set(deleted(TYPES.disk));
-  const deletesController = deleted(TYPES.vm).some((vm) => memberOf(vm) && deletedDisks.has(`${vm}-data`));
-  // The override for deleting the whole cluster already names a greater loss.
-  const isDestroyed = allowed.some(({ rule }) => rule === "cluster-destroyed");
-  const unplanned = deletesController && !isDestroyed ? [REMOVES_MEMBERS] : [];
-  return [...new Set([...lossesIn(program.changes), ...unplanned])];
-}
-
 function verdictOf(report: GuardReport): string {
-  const { verdict, program, refused, allowed, resources } = report;
+  const { verdict, program, refused, resources } = report;
   if (program.refusals.length > 0) return "Unsafe: the program refuses this run. Nothing was changed.";
   if (refused.length > 0) {
     const reasons = refused.length === 1 ? "1 reason" : `${refused.length} reasons`;
@@ -99,7 +87,7 @@ function verdictOf(report: GuardReport): string {
     return "Incomplete: the settings are invalid. Nothing was changed.";
   if (verdict === "incomplete")
     return "Incomplete: the preview itself failed, so some changes may be missing.";
-  const sentences = [...cautionsOf(report), ...(allowed.length > 0 ? ["Allowed by an override."] : [])];
+  const sentences = cautionSentences(report);
   if (sentences.length > 0) return sentences.join(" ");
   return resources.length > 0 ? "Safe." : "Safe: nothing changes.";
 }

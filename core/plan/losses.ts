@@ -3,7 +3,7 @@
 
 import { record } from "../json";
 import { SETTING_NAMES, type Settings, settingNamed } from "../settings";
-import { type Loss, lossOf } from "../settings/losses";
+import type { Loss } from "../settings/losses";
 import { placeholderLike } from "../settings/outputRules";
 import { declaredSettings } from "./changes";
 import type { ControllerPlan } from "./controllerPlan";
@@ -16,6 +16,20 @@ export const DELETES_ALL_DATA = "deletes all of the cluster's data";
 
 export const REMOVES_MEMBERS = "removes members";
 
+/** The summaries of the losses of a disk or a member. Every other loss comes from a setting's `takesAway`. */
+const DATA_LOSSES = [
+  DELETES_ALL_DATA,
+  REMOVES_MEMBERS,
+  "replaces data disks",
+  "finds none of the cluster's data disks",
+  "cannot bring the quorum back",
+] as const;
+
+/** This type keeps a new loss of this kind from passing for a setting's, which a workflow's input can approve. */
+interface DataLoss extends Loss {
+  readonly summary: (typeof DATA_LOSSES)[number];
+}
+
 const LOST_DISKS_GUIDE = "docs/operate/lost-disks.md";
 
 /** Returns one line for each thing that this run takes away. */
@@ -24,12 +38,12 @@ export function lossLines(
   settings: Settings,
   controllers: readonly ControllerPlan[],
 ): string[] {
-  const losses = [
+  const ofData: (DataLoss | undefined)[] = [
     lostDisks(observed, controllers),
     lostMembers(observed),
     goneDisks(observed, settings, controllers),
-    ...lostBySettings(observed, settings),
   ];
+  const losses = [...ofData, ...lostBySettings(observed, settings)];
   return losses.flatMap((loss) => (loss ? `this run ${loss.summary}: ${loss.detail}` : []));
 }
 
@@ -38,7 +52,12 @@ export function lossesIn(lines: readonly string[]): string[] {
   return [...new Set(lines.flatMap((line) => /^ +- this run ([^:]+): /.exec(line)?.[1] ?? []))];
 }
 
-function lostDisks({ last }: Observed, controllers: readonly ControllerPlan[]): Loss | undefined {
+/** Whether a loss's summary is that of a disk or a member. */
+export function isDataLoss(summary: string): boolean {
+  return DATA_LOSSES.some((known) => known === summary);
+}
+
+function lostDisks({ last }: Observed, controllers: readonly ControllerPlan[]): DataLoss | undefined {
   const names = controllers.flatMap(({ name, losesData }) => (losesData ? name : [])).join(", ");
   if (!names) return undefined;
   // These disks cannot be read, and no member is running that could refill them.
@@ -57,8 +76,10 @@ function lostDisks({ last }: Observed, controllers: readonly ControllerPlan[]): 
   };
 }
 
-function lostMembers({ leaving = {} }: Observed): Loss | undefined {
-  return lossOf(REMOVES_MEMBERS, "it deletes the VMs and data disks of", Object.keys(leaving));
+function lostMembers({ leaving = {} }: Observed): DataLoss | undefined {
+  const names = Object.keys(leaving).join(", ");
+  if (!names) return undefined;
+  return { summary: REMOVES_MEMBERS, detail: `it deletes the VMs and data disks of ${names}` };
 }
 
 /**
@@ -69,7 +90,7 @@ function goneDisks(
   observed: Observed,
   settings: Settings,
   controllers: readonly ControllerPlan[],
-): Loss | undefined {
+): DataLoss | undefined {
   if (!observed.last || pendingBackup(observed, settings)) return undefined;
   if (!hasDisks(observed))
     return {
