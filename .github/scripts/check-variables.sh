@@ -2,9 +2,9 @@
 # Names the repository variables that a job lacks. Google's login action would blame missing secrets instead.
 #
 # usage: check-variables.sh
-#   STACK                                          the job's stack
-#   ACCOUNT_KIND                                   PREVIEW, VERIFY or UP
-#   PROVIDER, SERVICE_ACCOUNT, PULUMI_BACKEND_URL  the variables' values, which are empty if they are not set
+#   STACK                      the job's stack
+#   ACCOUNT_KIND               PREVIEW, VERIFY or UP
+#   PROVIDER, SERVICE_ACCOUNT  the variables' values, which are empty if they are not set
 set -euo pipefail
 
 suffix=$(tr '[:lower:]' '[:upper:]' <<<"$STACK")
@@ -18,5 +18,4 @@ missing() {
 
 [[ $PROVIDER ]] || missing GCP_WORKLOAD_IDENTITY_PROVIDER
 [[ $SERVICE_ACCOUNT ]] || missing "GCP_${ACCOUNT_KIND}_SERVICE_ACCOUNT"
-[[ ${PULUMI_BACKEND_URL:-} ]] || missing PULUMI_BACKEND_URL
 exit "$status"

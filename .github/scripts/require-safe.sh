@@ -1,27 +1,45 @@
 #!/usr/bin/env bash
-# Copies the guard's report from stdin to stdout. If the job may deploy only safe changes, it fails unless the report
-# begins with `Safe`. The guard's exit code is not enough, because it is also 0 for a run that removes members or
-# discards data.
+# Limits a job that no reviewer has approved. It fails unless the change is safe, or only takes something away by a
+# setting and a person has started this run to approve that. The guard's exit code is not enough, because it is also 0
+# for a run that removes members or discards data.
 #
-# usage: guard | require-safe.sh
-#   SAFE_ONLY  true if nobody has seen a preview or approved the job
-#   STACK      the job's stack
-#   GITHUB_*   as GitHub Actions sets them
+# usage: require-safe.sh REPORT
+#   REPORT    a file with the output of `guard --format json`. It is empty if the guard could not read the preview.
+#   APPROVAL  the workflow's input `approve`, as STACK@COMMIT. Anyone with write access can set it, so only compare it.
+#   STACK     the job's stack
+#   GITHUB_*  as GitHub Actions sets them. check-tip.sh has shown that GITHUB_SHA is the tip of main.
 set -euo pipefail
 
-report=$(cat)
-printf '%s\n' "$report"
-[[ ${SAFE_ONLY:-} == true ]] || exit 0
+report=$1
+wanted=$STACK@$GITHUB_SHA
+approval=${APPROVAL:-}
 
-# The verdict follows the comment's marker, its heading and two empty lines.
-case $(sed -n 5p <<<"$report") in
-  '✅ **Safe.**' | '✅ **Safe: nothing changes.**') exit 0 ;;
-esac
+passes_with_cautions() {
+  jq -es --argjson cautions "$1" '.[0] | .verdict == "safe" and .cautions == $cautions' "$report" >/dev/null
+}
 
-page=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_SHA/docs/operate/production.md#deploy-prod-by-hand
-reason="Nobody has approved a preview of $STACK, so this job deploys only what the guard calls Safe, and takes no overrides."
-next="If the preview itself failed, fix the cause and rerun this job. Otherwise revert the change, or deploy it yourself."
-next+=" Until then, the workflow deploys nothing to $STACK and renews none of its certificates."
-printf '\n**Nothing was changed.** %s %s See [Deploy prod by hand](%s).\n' "$reason" "$next" "$page" >>"$GITHUB_STEP_SUMMARY"
-echo "::error::Nothing was changed. $reason $next See \"Deploy prod by hand\": $page"
-exit 1
+refuse() {
+  local page=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_SHA/docs/operate/$2
+  local text="Nothing was changed. $1 Until then, the workflow deploys nothing to $STACK. See $page"
+  printf '\n%s\n' "$text" >>"$GITHUB_STEP_SUMMARY"
+  echo "::error::$text"
+  exit 1
+}
+
+if passes_with_cautions '[]'; then exit 0; fi
+
+# GitHub rejects an input that the workflow does not declare, and up.yml is the user's own file.
+if passes_with_cautions '["loss-by-setting"]' && grep -qE '^ +approve:' .github/workflows/up.yml; then
+  if [[ ${approval//[[:space:]]/} == "$wanted" ]]; then
+    printf '\n%s\n' "$GITHUB_ACTOR has approved this change by starting the workflow." | tee -a "$GITHUB_STEP_SUMMARY"
+    exit 0
+  fi
+  reason="This change takes something away, so a person has to approve it."
+  [[ -z $approval ]] || reason+=" This run's approval is not for $STACK and the tip of main."
+  command="gh workflow run up.yml --repo $GITHUB_REPOSITORY --raw-field approve=$wanted"
+  refuse "$reason Read the guard's report, and either revert the change or run \`$command\`." workflows.md#approve-a-change-on-pro-or-team
+fi
+
+reason="Nobody has approved a preview of $STACK, so this job takes no overrides, and cannot deploy this change."
+next="If the preview itself failed, fix the cause and rerun this job. Otherwise revert the change, or deploy it by hand."
+refuse "$reason $next" production.md#deploy-prod-by-hand

@@ -3,10 +3,14 @@ name: up
 on:
   push:
     branches: [main]
-  # Only an `up` renews certificates, so run it weekly and on demand, even if nothing else has changed.
+  # Only an `up` renews short-lived certificates, so run it weekly and on demand, even if nothing else has changed.
   schedule:
     - cron: "23 4 * * 2"
   workflow_dispatch:
+    inputs:
+      approve:
+        description: To approve a change on Pro or Team, the STACK@COMMIT that its failed job printed. Otherwise leave it empty.
+        type: string
 permissions: {}
 # Set explicitly: this turns on `pipefail`.
 defaults:
@@ -31,6 +35,7 @@ jobs:
     permissions:
       actions: write
       contents: read
+      issues: write
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
         with:
@@ -48,6 +53,12 @@ jobs:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
         run: .github/scripts/cancel-waiting-runs.sh "$GITHUB_RUN_ID"
+      # If this job fails, prod's job never starts, and so cannot open its issue.
+      - if: failure()
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: .github/scripts/deployment-issue.sh prod failure
   prod:
     needs: [dev, supersede]
     uses: ./.github/workflows/up-stack.yml

@@ -1,5 +1,5 @@
 name: pulumi
-description: Installs Node.js, the project's packages and Pulumi, and logs in to Google Cloud without a key.
+description: Installs Node.js, the project's packages and Pulumi, selects the backend of $STACK, and logs in to Google Cloud without a key.
 inputs:
   workload_identity_provider:
     description: The provider's full name, projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/PROVIDER.
@@ -28,6 +28,8 @@ runs:
         package-manager-cache: false
     # Skip install scripts. Although they run before the login, they could request the job's token themselves.
     - run: npm ci --ignore-scripts
+      shell: bash
+    - run: node --import tsx scripts/stackBackend.ts "$STACK" >>"$GITHUB_ENV"
       shell: bash
     - uses: google-github-actions/auth@7c6bc770dae815cd3e89ee6cdf493a5fab2cc093 # v3.0.0
       with:

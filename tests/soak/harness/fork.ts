@@ -24,7 +24,10 @@ interface Listing {
 }
 
 interface Workflow {
-  readonly jobs: Record<string, { readonly steps: readonly { readonly run?: string }[] }>;
+  readonly jobs: Record<
+    string,
+    { readonly steps: readonly { readonly if?: string; readonly run?: string }[] }
+  >;
 }
 
 /** A fork of this repository with its state in buckets, under KMS keys. It uses Pulumi without the lab's wrapper. */
@@ -89,10 +92,16 @@ export class Fork {
     return ran.all ?? "";
   }
 
-  /** The steps of a workflow that run Pulumi or the tool, as one script. GitHub has an empty pull request and no runs. */
+  /**
+   * The steps of a workflow that run Pulumi or the tool, as one script. GitHub has required reviewers, an empty pull
+   * request and no runs.
+   */
   workflow(file: string, stack: string): string {
     const { jobs } = parse(this.read(`.github/workflows/${file}`)) as Workflow;
-    const steps = Object.values(jobs).flatMap((job) => job.steps.map(({ run = "" }) => run));
+    const steps = Object.values(jobs)
+      .flatMap((job) => job.steps)
+      .filter((step) => !step.if?.includes("SAFE_ONLY == 'true'"))
+      .map(({ run = "" }) => run);
     return [
       `source Pulumi.${stack}.env`,
       `export STACK=${stack} RUNNER_TEMP=$HOME GITHUB_STEP_SUMMARY=$HOME/summary GITHUB_EVENT_NAME=schedule`,

@@ -21,7 +21,12 @@ while (($# > 0)); do
     --app) app=$2 ;;
     --limit) limit=$2 ;;
     --workflow) [[ $2 == up.yml ]] || fail "no workflow $2" ;;
-    --title | --body | --comment) ;;
+    --title | --body | --comment | -F) ;;
+    --method) words+=("$2") ;;
+    --paginate | --silent)
+      shift
+      continue
+      ;;
     -*) fail "unknown flag $1" ;;
     *)
       words+=("$1")
@@ -39,6 +44,10 @@ run_now=".runs[] | select(.databaseId == ${words[2]:-0}) | {jobs: []} + . + .aft
 case ${words[*]} in
   "api repos/us/etcd/git/ref/heads/main") answer '{object: {sha: (.tip // error("HTTP 502"))}}' ;;
   "api repos/us/etcd/actions/workflows/up.yml") answer '{state: .upState}' ;;
+  "api repos/us/etcd/commits/ours/pulls") answer '[{body: .description}]' ;;
+  "api repos/us/etcd/pulls/7") answer '{body: .description}' ;;
+  "api repos/us/etcd/issues/7/comments") answer '[]' ;;
+  "api POST repos/us/etcd/issues/7/comments") record ;;
   "run list")
     answer ".runs | sort_by(-.databaseId) | map(select(\"$status\" == (\"\", .status)) | {$fields})[:$limit]"
     ;;

@@ -15,6 +15,7 @@ export interface Step {
   readonly run?: string;
   readonly env?: Strings;
   readonly with?: Strings;
+  readonly "continue-on-error"?: boolean;
 }
 
 export interface Run {
@@ -32,11 +33,13 @@ export interface Issue {
   readonly author: { readonly login: string };
 }
 
-interface GitHub {
+export interface GitHub {
   /** The tip of main. Without one, asking for it fails. */
-  readonly tip?: string;
+  readonly tip?: string | undefined;
   /** The state of the workflow `up`. By default it is `active`. */
   readonly upState?: string;
+  /** The description of the pull request. */
+  readonly description?: string;
   readonly runs?: readonly Run[];
   readonly issues?: readonly Issue[];
 }
@@ -62,20 +65,30 @@ export function evaluate(expression: string, context: object): unknown {
   const functions = {
     cancelled: () => false,
     contains: (text: string, part: string) => text.toLowerCase().includes(part.toLowerCase()),
-    format: (text: string, value: string) => text.replace("{0}", value),
+    format: (text: string, value = "") => text.replace("{0}", value),
+    fromJSON: JSON.parse,
     toJSON: (value: unknown) => JSON.stringify(value, null, 2),
   };
   return runInNewContext(expression.replace(/^\$\{\{|\}\}$/g, ""), { ...functions, ...context });
+}
+
+/**
+ * Puts the fake gh into a directory, with its answers in `github.json`. The returned function lists the calls that have
+ * changed something.
+ */
+export function installGh(directory: string, github: GitHub): () => string[] {
+  const file = join(directory, "github.json");
+  writeFileSync(file, JSON.stringify({ upState: "active", runs: [], issues: [], ...github }));
+  writeFileSync(`${file}.changes`, "");
+  symlinkSync(join(__dirname, "fakeGh.sh"), join(directory, "gh"));
+  return () => readFileSync(`${file}.changes`, "utf8").split("\n").slice(0, -1);
 }
 
 /** Runs the steps' scripts as run 100 of the commit `ours`, until one fails. `values` replaces their expressions. */
 export function runSteps(steps: readonly Step[], github: GitHub, values: Strings = {}): Outcome {
   const context: Strings = { "github.token": "token", "github.repository": "us/etcd", ...values };
   const directory = mkdtempSync(join(tmpdir(), "github-"));
-  const file = join(directory, "github.json");
-  writeFileSync(file, JSON.stringify({ upState: "active", runs: [], issues: [], ...github }));
-  writeFileSync(`${file}.changes`, "");
-  symlinkSync(join(__dirname, "fakeGh.sh"), join(directory, "gh"));
+  const readChanges = installGh(directory, github);
   let status: number | null = 0;
   let output = "";
   for (const { run, env = {}, if: condition } of steps) {
@@ -89,9 +102,11 @@ export function runSteps(steps: readonly Step[], github: GitHub, values: Strings
       encoding: "utf8",
       env: {
         PATH: `${directory}:${process.env.PATH}`,
-        FAKE_GITHUB: file,
+        FAKE_GITHUB: join(directory, "github.json"),
         GITHUB_SERVER_URL: "https://github.com",
         GITHUB_REPOSITORY: "us/etcd",
+        GITHUB_JOB: "job",
+        GITHUB_REF: "refs/heads/main",
         GITHUB_REF_NAME: "main",
         GITHUB_RUN_ID: "100",
         GITHUB_SHA: "ours",
@@ -102,7 +117,7 @@ export function runSteps(steps: readonly Step[], github: GitHub, values: Strings
     status = ran.status;
     output += ran.stdout + ran.stderr;
   }
-  const changes = readFileSync(`${file}.changes`, "utf8").split("\n").slice(0, -1);
+  const changes = readChanges();
   rmSync(directory, { recursive: true });
   return { status, output, changes };
 }

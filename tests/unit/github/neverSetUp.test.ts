@@ -52,7 +52,12 @@ function start(workflow: string, job: string, vars: Record<string, string> = {})
   const outputs = Object.fromEntries(
     (readFileSync(outputFile, "utf8").match(/.+/g) ?? []).map((line) => line.split("=")),
   );
-  const steps = { setup: { outputs }, tip: { outcome: "skipped" }, verify: { outputs: {} } };
+  const steps = {
+    setup: { outputs },
+    tip: { outcome: "skipped" },
+    guard: { outcome: "skipped" },
+    verify: { outputs: {} },
+  };
   const context = { steps, vars, env: {}, inputs: { stack: "dev" } };
   const later = all.slice(at + 1).filter((step) => evaluate(step.if ?? "true", context));
   return { status, stdout, later, context };
@@ -110,5 +115,5 @@ test("nightly opens no issue if nothing is set up", () => {
     const skipped = evaluate(verify.outputs.skipped, start("nightly.yml", "verify", vars).context);
     return evaluate(tell.if, { needs: { verify: { result: "success", outputs: { skipped } } } });
   };
-  expect([tells({}), tells({ PULUMI_BACKEND_URL_DEV: "gs://state" })]).toEqual([false, true]);
+  expect([tells({}), tells({ GCP_VERIFY_SERVICE_ACCOUNT_DEV: "etcd-verify" })]).toEqual([false, true]);
 });

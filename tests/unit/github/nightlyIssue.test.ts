@@ -9,7 +9,7 @@ const NEWER = Array.from({ length: 50 }, (_, i) => ({ ...OWN, number: 10 + i, ti
 
 const CREATE = "issue create --title The nightly check is red --body";
 const COMMENT =
-  "issue comment 7 --body The check is still failing: https://github.com/us/etcd/actions/runs/100";
+  "issue comment 7 --body The run lists each problem and the command that fixes it. See https://github.com/us/etcd/actions/runs/100";
 
 test.each<[string, string, Issue[], string[]]>([
   ["failure", "no issue", [], [CREATE]],
@@ -18,7 +18,7 @@ test.each<[string, string, Issue[], string[]]>([
   ["failure", "its issue behind many others", [OWN, STRANGERS, ...NEWER], [COMMENT]],
   ["failure", "two of its issues", [OWN, { ...OWN, number: 6 }], [COMMENT]],
   ["cancelled", "its issue", [OWN], [COMMENT]],
-  ["success", "its issue", [OWN, STRANGERS], ["issue close 7 --comment The check passes again:"]],
+  ["success", "its issue", [OWN, STRANGERS], ["issue close 7 --comment This run has succeeded:"]],
   ["success", "two of its issues", [OWN, { ...OWN, number: 6 }], ["issue close 7", "issue close 6"]],
   ["success", "no issue", [], []],
 ])("nightly reports the result `%s`, with %s", (result, _what, issues, calls) => {

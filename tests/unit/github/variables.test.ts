@@ -13,25 +13,25 @@ describe.each([
   ["up-stack.yml", "up", "GCP_UP_SERVICE_ACCOUNT_PROD"],
 ])("the login of %s", (workflow, job, accountVariable) => {
   const inputs = stepsOf(workflow, job).find(({ uses }) => uses === LOGIN)?.with;
-  const logIn = (provider: string, account: string, backend: string): Outcome => {
+  const logIn = (provider: string, account: string): Outcome => {
     const values = {
       "inputs.account_kind": inputs?.account_kind ?? "",
       "inputs.workload_identity_provider": provider,
       "inputs.service_account": account,
     };
-    return runSteps([{ ...FIRST, env: { ...FIRST.env, PULUMI_BACKEND_URL: backend } }], {}, values);
+    return runSteps([FIRST], {}, values);
   };
 
   test.each([
-    ["", "", "", ["GCP_WORKLOAD_IDENTITY_PROVIDER_PROD", accountVariable, "PULUMI_BACKEND_URL_PROD"]],
-    ["pool", "", "gs://state", [accountVariable]],
-  ])("names what is missing from %j, %j and %j, and the page", (provider, account, backend, missing) => {
-    const { status, output } = logIn(provider, account, backend);
+    ["", "", ["GCP_WORKLOAD_IDENTITY_PROVIDER_PROD", accountVariable]],
+    ["pool", "", [accountVariable]],
+  ])("names what is missing from %j and %j, and the page", (provider, account, missing) => {
+    const { status, output } = logIn(provider, account);
     expect([status, output.match(/\w+_PROD/g)]).toEqual([1, missing]);
     expect(output).toContain("docs/operate/github-actions.md");
   });
 
   test("goes on if every variable is set", () => {
-    expect(logIn("pool", "account", "gs://state")).toMatchObject({ status: 0, output: "" });
+    expect(logIn("pool", "account")).toMatchObject({ status: 0, output: "" });
   });
 });

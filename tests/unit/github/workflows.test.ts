@@ -56,8 +56,11 @@ test.each(jobs)("%s declares its permissions, and may write only what it needs",
   expect(job.permissions).toBeDefined();
   // These jobs do not log in to Google Cloud.
   const others: Readonly<Record<string, string[]>> = {
-    "up.yml supersede": ["actions"],
+    "up.yml supersede": ["actions", "issues"],
     "nightly.yml tell": ["issues"],
+    "nightly.yml runners": [],
+    "up-stack.yml tell": ["issues"],
+    "up-stack.yml runners": [],
   };
   const allowed = others[name] ?? ["id-token", name.startsWith("preview") ? "pull-requests" : "issues"];
   const writes = Object.entries(job.permissions ?? {}).filter(([, value]) => value === "write");
@@ -137,22 +140,16 @@ test("each stack logs in through its own identity pool", () => {
   expect(providers).toEqual(["matrix.stack", "matrix.stack", "inputs.stack"].map(ownPool));
 });
 
-test("each stack has its own state bucket, so write access to one cannot affect another's up", () => {
-  const backends = jobs.flatMap(([name, { env }]) => (env ? [[name, env.PULUMI_BACKEND_URL]] : []));
-  expect(Object.fromEntries(backends)).toEqual({
-    "nightly.yml verify": ofStack("PULUMI_BACKEND_URL", "matrix.stack"),
-    "preview.yml preview": ofStack("PULUMI_BACKEND_URL", "matrix.stack"),
-    "up-stack.yml up": ofStack("PULUMI_BACKEND_URL", "inputs.stack"),
-  });
-});
-
 test.each(["dev", "prod"])("every job stores the state as Pulumi.%s.env does on a laptop", (stack) => {
   const exported = readFileSync(join(SHIPPED_STACKS, `Pulumi.${stack}.env`), "utf8").matchAll(
     /^export (PULUMI_DIY_\w+)=(.*)$/gm,
   );
   const settings = Object.fromEntries([...exported].map(([, name, value]) => [name, value]));
   expect(settings).not.toEqual({});
-  for (const [, { env }] of jobs) if (env?.PULUMI_BACKEND_URL) expect(env).toMatchObject(settings);
+  const loggedIn = jobs.filter(([, { steps }]) =>
+    steps?.some(({ uses }) => uses === "./.github/actions/pulumi"),
+  );
+  expect(loggedIn.map(([, { env }]) => env)).toMatchObject([settings, settings, settings]);
 });
 
 test("every job runs Node.js 24 or later, because security fixes for 22 end in April 2027", () => {

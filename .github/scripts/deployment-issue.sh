@@ -1,0 +1,31 @@
+#!/usr/bin/env bash
+# Keeps an issue open for as long as main is not deployed to a stack. `nightly` would not notice that, because it
+# compares the cluster with what was last deployed.
+#
+# usage: deployment-issue.sh STACK RESULT
+#   RESULT             the result of the job that was to deploy the stack
+#   WAS_TIP            true if that job started, and found that its commit was the tip of main
+#   GITHUB_*           as GitHub Actions sets them
+#   GH_REPO, GH_TOKEN  for the GitHub CLI
+set -euo pipefail
+
+stack=$1 result=$2
+workflow=.github/workflows/up.yml
+
+[[ $GITHUB_REF == refs/heads/main ]] || exit 0
+stacks=$(sed -nE "s/^ *stack: *[\"']?(\w+).*/\1/p" "$workflow")
+# A stack that the workflow does not deploy would never have a run that closes its issue.
+[[ $GITHUB_JOB != supersede ]] || grep -qxF "$stack" <<<"$stacks" || exit 0
+# A run that was overtaken before it began to deploy has not failed. If GitHub does not name the tip, report the run.
+if [[ $result != success && ${WAS_TIP:-} != true ]]; then
+  tip=$(gh api "repos/$GITHUB_REPOSITORY/git/ref/heads/main" --jq .object.sha) || tip=$GITHUB_SHA
+  [[ $tip == "$GITHUB_SHA" ]] || exit 0
+fi
+
+details="The workflow up could not deploy and verify commit $GITHUB_SHA on $stack."
+if grep -qE "^ *needs:.*\b$stack\b" "$workflow"; then
+  later=$(sed "0,/^$stack\$/d" <<<"$stacks")
+  for other in $later; do details+=" $other is waiting for $stack, and gets no changes until this is fixed."; done
+fi
+details+=" The next run that succeeds closes this issue."
+"$(dirname "$0")/status-issue.sh" "$result" "main is not deployed to $stack" "$details"

@@ -1,0 +1,98 @@
+import { stringify } from "yaml";
+import { needs } from "../../needs";
+import { read } from "../repository";
+import { BOT, type GitHub, type Issue, runSteps, stepsOf } from "./fakeGitHub";
+import { Runner, type Trigger } from "./runner";
+
+const { test } = needs("Linux", "jq");
+const runner = new Runner(["dev", "prod"]);
+
+const OPEN: Issue = { number: 7, title: "main is not deployed to prod", state: "open", author: BOT };
+const OF_DEV: Issue = { ...OPEN, number: 8, title: "main is not deployed to dev" };
+const CREATED = [
+  expect.stringMatching(/^issue create --title main is not deployed to prod --body .*runs\/100$/),
+];
+const NOTHING = read("tests/previews/nothing.json");
+const NEWER = { tip: "newer" };
+
+/** Returns the changes to the issues. */
+function deploy(trigger: Partial<Trigger>, stack = "prod"): string[] {
+  const vars = {
+    [`GCP_WORKLOAD_IDENTITY_PROVIDER_${stack}`]: "pool",
+    [`GCP_SAFE_UP_SERVICE_ACCOUNT_${stack}`]: "up",
+  };
+  return runner.run("up-stack.yml", { stack, vars, preview: NOTHING, ...trigger }).changes;
+}
+
+test.each<[string, Partial<Trigger>]>([
+  ["the guard refuses the change", { preview: read("tests/previews/open-to-world.json") }],
+  ["a variable is missing", { vars: {} }],
+  ["pulumi up fails", { failsAt: "pulumi up" }],
+  ["the job is rejected", { neverStarted: { up: "failure" } }],
+  ["the job never gets a runner", { neverStarted: { up: "cancelled" } }],
+  ["someone cancels the tip's run", { neverStarted: { up: "cancelled" }, isCancelled: true }],
+  ["the runners' labels cannot be read", { neverStarted: { runners: "failure" } }],
+  ["GitHub does not name the tip", { github: { tip: undefined } }],
+])("an issue is opened if %s", (_, trigger) => {
+  expect(deploy(trigger)).toEqual(CREATED);
+});
+
+test("an issue is opened if a deployment fails after main has moved on", () => {
+  const values = { "inputs.stack": "prod", "needs.up.result": "failure", "needs.up.outputs.was_tip": "true" };
+  expect(runSteps(stepsOf("up-stack.yml", "tell"), NEWER, values).changes).toEqual(CREATED);
+  const { up } = runner.run("up-stack.yml", { stack: "prod", vars: {} }).jobs;
+  expect(up).toMatchObject({ result: "failure", outputs: { was_tip: "true" } });
+});
+
+test.each<[string, Partial<Trigger>]>([
+  ["is outdated", { github: NEWER }],
+  ["is cancelled by a newer one", { github: NEWER, neverStarted: { up: "cancelled" }, isCancelled: true }],
+  ["is rejected for a newer one", { github: NEWER, neverStarted: { up: "failure" } }],
+  ["was started on another branch", { ref: "refs/heads/other", neverStarted: { up: "failure" } }],
+])("a run that %s leaves the issues alone", (_, trigger) => {
+  expect(deploy({ ...trigger, github: { ...trigger.github, issues: [OPEN] } })).toEqual([]);
+});
+
+test("a further failure adds a comment, and a success closes only that stack's issue", () => {
+  const github = { issues: [OPEN, OF_DEV] };
+  expect(deploy({ github, vars: {} })).toEqual([expect.stringMatching(/^issue comment 7 /)]);
+  expect(deploy({ github })).toEqual([expect.stringMatching(/^issue close 7 /)]);
+});
+
+test("a repository that was never set up gets no issue, and closes none", () => {
+  for (const stack of ["dev", "prod"]) runner.commit(`Pulumi.${stack}.yaml`, "");
+  expect(deploy({ vars: {}, github: { issues: [OPEN] } })).toEqual([]);
+});
+
+test("an issue that cannot be written does not keep the next stack from being deployed", () => {
+  const { tell } = runner.run("up-stack.yml", { stack: "dev", vars: {}, failsAt: "deployment-issue" }).jobs;
+  expect(tell?.result).toBe("success");
+});
+
+test("dev's issue says that prod is waiting, but only if up.yml deploys prod after it", () => {
+  const bodyOf = (stack: string, ...jobs: string[]) => {
+    runner.commit(".github/workflows/up.yml", `jobs:\n${jobs.join("")}`);
+    return deploy({ neverStarted: { up: "failure" } }, stack).join();
+  };
+  const dev = "  dev:\n    with:\n      stack: dev\n";
+  const prod = "  prod:\n    needs: [dev, supersede]\n    with:\n      stack: prod\n";
+  expect(bodyOf("dev", dev, prod)).toContain("prod is waiting for dev");
+  for (const body of [bodyOf("prod", dev, prod), bodyOf("dev", dev), bodyOf("prod", prod)])
+    expect(body).toMatch(/^issue create (?!.*waiting)/);
+});
+
+// A fork without a prod stack may have removed this job.
+const SUPERSEDE = stepsOf("up.yml", "supersede");
+
+if (SUPERSEDE.length > 0)
+  test("a failure between dev and prod opens prod's issue, unless the run is outdated or prod is deployed by hand", () => {
+    const changesWith = (github: GitHub, stack = "prod") => {
+      const jobs = {
+        supersede: { "runs-on": "ubuntu-24.04", steps: SUPERSEDE },
+        [stack]: { if: "false", with: { stack } },
+      };
+      runner.commit(".github/workflows/up.yml", stringify({ on: {}, jobs }));
+      return runner.run("up.yml", { stack, vars: {}, github, failsAt: "check-enabled" }).changes;
+    };
+    expect([changesWith({}), changesWith(NEWER), changesWith({}, "dev")]).toEqual([CREATED, [], []]);
+  });

@@ -1,0 +1,243 @@
+import { spawnSync } from "node:child_process";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parse } from "yaml";
+import { checkoutWithCompiledTool } from "../compiled";
+import { ROOT } from "../repository";
+import { evaluate, type GitHub, installGh, LOGIN, type Step } from "./fakeGitHub";
+
+type Strings = Readonly<Record<string, string>>;
+type Result = "success" | "failure" | "cancelled" | "skipped";
+
+interface Job {
+  readonly if?: string;
+  readonly needs?: string;
+  readonly "runs-on": string;
+  readonly environment?: string;
+  readonly strategy?: object;
+  readonly env?: Strings;
+  readonly outputs?: Strings;
+  readonly steps: readonly Step[];
+}
+
+export interface Trigger {
+  readonly stack: string;
+  /** GitHub ignores the case of a variable's name, but here it has to be the stack's. */
+  readonly vars: Strings;
+  /** What `pulumi preview --json` prints. */
+  readonly preview?: string;
+  readonly github?: GitHub;
+  readonly ref?: string;
+  /** The inputs of a run that a person has started. Without them, a push has started it. */
+  readonly inputs?: Strings;
+  /** The jobs that end before their first step, as after a rejection, and their results. */
+  readonly neverStarted?: Readonly<Record<string, Result>>;
+  /** Whether someone cancels the run while those jobs wait. */
+  readonly isCancelled?: boolean;
+  /** A part of the script of a step that is to fail. */
+  readonly failsAt?: string;
+}
+
+export interface Ran {
+  readonly result: Result;
+  readonly outputs: Strings;
+  readonly runsOn?: string;
+  readonly environment?: string;
+  /** The service account and the backend with which the job has logged in. */
+  readonly login?: { readonly account: string; readonly backend: string | undefined };
+  readonly isDeployed?: boolean;
+  readonly log?: string;
+}
+
+/** These need Google Cloud, a stack's state or a cluster, and have tests of their own. */
+const LEFT_OUT = /npm ci|gcloud|--key-only|--silent verify|renewal-issue|pulumi up/;
+
+/** Runs a workflow's jobs for one stack as run 100 of the commit `ours`, with the real guard and scripts. */
+export class Runner {
+  private directory = "";
+
+  /** Call this where `beforeEach` may be called. Each of these stacks gets a project and an env file. */
+  constructor(stacks: readonly string[]) {
+    const compiled = checkoutWithCompiledTool();
+    beforeEach(() => {
+      this.directory = mkdtempSync(join(tmpdir(), "workflow-"));
+      mkdirSync(this.path("checkout"));
+      for (const name of readdirSync(compiled).filter((one) => !/^(Pulumi\..+\.\w+|\.github)$/.test(one)))
+        symlinkSync(join(compiled, name), this.path(`checkout/${name}`));
+      cpSync(join(ROOT, ".github"), this.path("checkout/.github"), { recursive: true });
+      for (const stack of stacks) {
+        this.commit(`Pulumi.${stack}.yaml`, `config:\n  gcp:project: ${stack}-project\n`);
+        this.commit(
+          `Pulumi.${stack}.env`,
+          `export PROJECT=${stack}-project\nexport PULUMI_BACKEND_URL="gs://$PROJECT-pulumi"\n`,
+        );
+      }
+    });
+    afterEach(() => rmSync(this.directory, { recursive: true }));
+  }
+
+  /** Writes a file of the commit, or deletes it. */
+  commit(name: string, text: string | undefined): void {
+    if (text === undefined) rmSync(this.path(`checkout/${name}`));
+    else writeFileSync(this.path(`checkout/${name}`), text);
+  }
+
+  /** Reads a file that the last run has left in RUNNER_TEMP. The jobs' summaries are in `summary`. */
+  read(name: string): string {
+    const path = this.path(`temp/${name}`);
+    return existsSync(path) ? readFileSync(path, "utf8") : "";
+  }
+
+  /** Returns each job by its name, and the calls of gh that changed something. */
+  run(workflow: string, trigger: Trigger): { jobs: Record<string, Ran>; changes: string[] } {
+    const temp = this.path("temp");
+    rmSync(temp, { recursive: true, force: true });
+    mkdirSync(temp);
+    const readChanges = installGh(temp, { tip: "ours", ...trigger.github });
+    writeFileSync(join(temp, "recorded"), trigger.preview ?? "");
+    writeFileSync(join(temp, "pulumi"), '#!/bin/sh\ncat "$RUNNER_TEMP/recorded"\n', { mode: 0o755 });
+
+    const { on, jobs } = this.parse(`.github/workflows/${workflow}`);
+    const pullRequest = { number: 7, head: { sha: "head", repo: { full_name: "us/etcd" } } };
+    const event = {
+      inputs: trigger.inputs ?? {},
+      ...("pull_request" in on && { pull_request: pullRequest }),
+    };
+    const ran: Record<string, Ran> = {};
+    for (const [name, job] of Object.entries<Job>(jobs)) {
+      // As on GitHub, a context is empty unless the job has a matrix, or the workflow has inputs.
+      const context = {
+        vars: trigger.vars,
+        matrix: job.strategy ? { stack: trigger.stack } : {},
+        inputs: on.workflow_call ? { stack: trigger.stack } : {},
+        needs: job.needs ? { [job.needs]: ran[job.needs] } : {},
+        github: { token: "token", repository: "us/etcd", event },
+        runner: { environment: "github-hosted" },
+      };
+      const isCancelled =
+        !!trigger.isCancelled && Object.keys(trigger.neverStarted ?? {}).some((one) => one in ran);
+      const isGreen = !job.needs || ran[job.needs]?.result === "success";
+      const result = isDue(job.if, { ...context, cancelled: () => isCancelled }, isGreen)
+        ? trigger.neverStarted?.[name]
+        : "skipped";
+      ran[name] = result ? { result, outputs: {} } : this.runJob(name, job, context, trigger);
+    }
+    return { jobs: ran, changes: readChanges() };
+  }
+
+  private runJob(name: string, job: Job, context: object, trigger: Trigger): Ran {
+    const env: Record<string, string> = { GITHUB_JOB: name, ...filledIn(job.env, context) };
+    const steps = Object.fromEntries(job.steps.map(({ id }) => [id, { outcome: "skipped", outputs: {} }]));
+    const now = { ...context, env, steps };
+    let [log, isDeployed, login] = ["", false, undefined as Ran["login"]];
+
+    const succeeds = (step: Step, own: object): boolean => {
+      if (step.uses === LOGIN) {
+        const withInputs = { ...now, inputs: filledIn(step.with, own) };
+        const inner: Step[] = this.parse(`${LOGIN}/action.yml`).runs.steps;
+        return inner.every((one) => !isDue(one.if, withInputs, true) || succeeds(one, withInputs));
+      }
+      if (step.uses?.startsWith("google-github-actions/auth@"))
+        login = { account: filledIn(step.with, own).service_account ?? "", backend: env.PULUMI_BACKEND_URL };
+      if (trigger.failsAt && step.run?.includes(trigger.failsAt)) return false;
+      isDeployed ||= !!step.run?.includes("pulumi up");
+      if (!step.run || LEFT_OUT.test(step.run)) return true;
+      const { status, stdout, stderr } = this.runScript(
+        step.run,
+        { ...env, ...filledIn(step.env, own) },
+        trigger,
+      );
+      log += stdout + stderr;
+      Object.assign(env, this.takePairs("env"));
+      return status === 0;
+    };
+
+    let isGreen = true;
+    for (const step of job.steps) {
+      if (!isDue(step.if, now, isGreen)) continue;
+      const outcome = succeeds(step, now) ? "success" : "failure";
+      steps[String(step.id)] = { outcome, outputs: this.takePairs("output") };
+      isGreen &&= outcome === "success" || !!step["continue-on-error"];
+    }
+    const { runsOn, environment } = filledIn(
+      { runsOn: job["runs-on"], environment: job.environment ?? "" },
+      context,
+    );
+    const result = isGreen ? "success" : "failure";
+    return {
+      result,
+      outputs: filledIn(job.outputs, now),
+      runsOn,
+      environment,
+      login,
+      isDeployed,
+      log,
+    } as Ran;
+  }
+
+  private runScript(script: string, env: Strings, { inputs, ref = "refs/heads/main" }: Trigger) {
+    const temp = this.path("temp");
+    return spawnSync("bash", ["--noprofile", "--norc", "-eo", "pipefail", "-c", script], {
+      cwd: this.path("checkout"),
+      encoding: "utf8",
+      env: {
+        PATH: `${temp}:${process.env.PATH}`,
+        HOME: temp,
+        npm_config_update_notifier: "false",
+        FAKE_GITHUB: join(temp, "github.json"),
+        RUNNER_TEMP: temp,
+        GITHUB_ENV: join(temp, "env"),
+        GITHUB_OUTPUT: join(temp, "output"),
+        GITHUB_STEP_SUMMARY: join(temp, "summary"),
+        GITHUB_ACTOR: "alice",
+        GITHUB_EVENT_NAME: inputs ? "workflow_dispatch" : "push",
+        GITHUB_SERVER_URL: "https://github.com",
+        GITHUB_REPOSITORY: "us/etcd",
+        GITHUB_REF: ref,
+        GITHUB_REF_NAME: ref.replace("refs/heads/", ""),
+        GITHUB_SHA: "ours",
+        GITHUB_RUN_ID: "100",
+        ...env,
+      },
+    });
+  }
+
+  /** Reads and empties a file of `NAME=VALUE` lines. */
+  private takePairs(name: string): Strings {
+    const pairs = [...this.read(name).matchAll(/^(\w[\w-]*)=(.*)$/gm)].map(([, key, value]) => [key, value]);
+    writeFileSync(this.path(`temp/${name}`), "");
+    return Object.fromEntries(pairs);
+  }
+
+  private parse(name: string) {
+    return parse(readFileSync(this.path(`checkout/${name}`), "utf8"));
+  }
+
+  private path(name: string): string {
+    return join(this.directory, name);
+  }
+}
+
+/** A condition without a status function also requires that nothing before it has failed. */
+function isDue(condition = "true", context: object, isGreen: boolean): boolean {
+  const hasStatusFunction = /\b(always|cancelled|failure)\(\)/.test(condition);
+  const functions = { always: () => true, failure: () => !isGreen };
+  return (hasStatusFunction || isGreen) && !!evaluate(condition, { ...functions, ...context });
+}
+
+function filledIn(values: Strings | undefined, context: object): Strings {
+  const fill = (value: string) =>
+    String(value).replace(/\$\{\{.*?\}\}/gs, (expression) => String(evaluate(expression, context) ?? ""));
+  return Object.fromEntries(Object.entries(values ?? {}).map(([name, value]) => [name, fill(value)]));
+}
