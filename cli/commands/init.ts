@@ -47,6 +47,12 @@ Exit code: 0 ready, 1 a check found a problem, 2 it failed or was cancelled.`,
           "reviewer",
         ),
       )
+      .addOption(
+        new Option(
+          "--safe-only",
+          "set the stack up without required reviewers, if you are on the Team plan and init cannot see that",
+        ).conflicts("unreviewed"),
+      )
       .option("--dry-run", "print the commands instead of running them")
       .option("--force", "go ahead even if a check finds a problem")
       .addOption(formatOption())

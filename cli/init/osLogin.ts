@@ -5,6 +5,8 @@ import { grantCommand, onProject, onServiceAccount, projectOfAccount, readPolicy
 import { IMPERSONATE, LOGIN_ROLE, TOKEN_CREATOR_ROLE } from "../preflight/needs";
 import type { Login } from "../preflight/tools";
 import { type Action, type Part, permissionsOn } from "./action";
+import { accountOf } from "./github/jobs";
+import { inspectLoginAccount } from "./github/loginAccount";
 import type { Goal } from "./goal";
 import { ACCOUNT_ADMIN_ROLE, accountExists } from "./serviceAccounts";
 
@@ -67,5 +69,11 @@ export async function inspectOsLogin(goal: Goal, login: Login, hasIamApi: boolea
         retryOn,
       },
   ];
-  return { actions: actions.filter((action) => action !== false) };
+  // With `--github`, that part makes the grant, because it may have to create `etcd-up` first.
+  const hasDeployer = !goal.github && hasIamApi && (await accountExists(accountOf("up", project), project));
+  const deployer = hasDeployer ? await inspectLoginAccount(email, project, hasIamApi) : {};
+  return {
+    ...deployer,
+    actions: [...actions.filter((action) => action !== false), ...(deployer.actions ?? [])],
+  };
 }

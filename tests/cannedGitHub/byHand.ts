@@ -14,11 +14,28 @@ export interface Choices {
   readonly isAlone?: boolean;
 }
 
-/** Follows "Set it up once" of version 0.5.0: it pastes the blocks, and makes the clicks. */
+/** Like {@link setUpAsOf050}, but with the two narrower rules that the upgrade to 0.14.0 applies. */
 export async function setUpByHand(
   world: Workplace,
   stacks: readonly Stack[],
   choices: Choices = { reviewer: TEAM },
+): Promise<void> {
+  const whilePublic =
+    world.github.visibility === "public" ? " && assertion.repository_visibility == 'public'" : "";
+  const narrowed = BLOCKS.replace(
+    "attribute.ref/refs/heads/main",
+    '"attribute.environment/verify-$STACK"',
+  ).replace("== '$REPOSITORY'", (condition) => condition + whilePublic);
+  await setUpAsOf050(world, stacks, choices, narrowed);
+  for (const stack of stacks) delete world.github.variables[`PULUMI_BACKEND_URL_${stack.toUpperCase()}`];
+}
+
+/** Follows "Set it up once" of version 0.5.0: it pastes the blocks, and makes the clicks. 0.13.0 set up the same. */
+export async function setUpAsOf050(
+  world: Workplace,
+  stacks: readonly Stack[],
+  choices: Choices = { reviewer: TEAM },
+  commands = BLOCKS,
 ): Promise<void> {
   const { github, google } = world;
   protectMain(world, choices);
@@ -34,7 +51,8 @@ export async function setUpByHand(
     });
 
     const project = projectOf(stack);
-    const blocks = BLOCKS.replace("Pulumi.dev.env", `Pulumi.${stack}.env`)
+    const blocks = commands
+      .replace("Pulumi.dev.env", `Pulumi.${stack}.env`)
       .replace("STACK=dev", `STACK=${stack}`)
       .replace("my-org/etcd-on-gce", REPOSITORY)
       // A person takes long enough to paste the next command for the pool to exist.

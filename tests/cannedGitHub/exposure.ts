@@ -40,9 +40,11 @@ function mainNeedsApproval(github: GitHubState): boolean {
 
 /** Whether a job needs a second person before it gets a token with this attribute, such as `attribute.environment/prod`. */
 export function isProtected(github: GitHubState, attribute: string): boolean {
-  if (attribute === "attribute.ref/refs/heads/main") return mainNeedsApproval(github);
+  // A grant to all of main is never protected, because dev's jobs run there, with a state that anyone can write.
   const [, environment] = /^attribute\.environment\/(.*)$/.exec(attribute) ?? [];
   if (!environment) return false;
+  // The pool accepts this environment only on main, where only nightly's job for that stack names it.
+  if (environment.startsWith("verify-")) return mainNeedsApproval(github);
   if (environment.startsWith("preview-")) return waitsForReviewer(github, environment);
   const isChecked = github.planHasReviewers
     ? waitsForReviewer(github, environment)

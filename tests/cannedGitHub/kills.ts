@@ -45,7 +45,7 @@ export function testKills(): void {
       grantsAfterEachKill.push(world.grants().length);
       expect(world.changes).toHaveLength(grantsAfterEachKill.length);
     }
-    // 5 changes protect, 6 create, 15 grant roles, 5 set variables, 3 let jobs log in, and 4 turn things on.
-    expect(grantsAfterEachKill).toEqual([...Array(31).fill(0), 1, 2, 3, 3, 3, 3, 3]);
+    // 5 changes protect, 6 create, 15 grant roles, 4 set variables, 3 let jobs log in, and 4 turn things on.
+    expect(grantsAfterEachKill).toEqual([...Array(30).fill(0), 1, 2, 3, 3, 3, 3, 3]);
   });
 }

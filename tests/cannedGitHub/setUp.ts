@@ -2,7 +2,7 @@ import type { Json } from "../cannedGoogle/cloud";
 import type { Gcloud } from "../cannedGoogle/laptop";
 import { manualBlock } from "../manual/blocks";
 import { read } from "../unit/repository";
-import { setUpByHand } from "./byHand";
+import { setUpAsOf050, setUpByHand } from "./byHand";
 import { TEAM } from "./state";
 import { accountOf, Workplace } from "./workplace";
 
@@ -42,11 +42,14 @@ export function testGitHubSetUp(tools: Gcloud): void {
   let byHand: Json | undefined;
 
   test(
-    "a setup made from the manual of 0.5.0 needs no change, until the audit finds faults in it",
+    "a setup from the manual of 0.5.0 needs only the audit's updates, until the audit finds faults in it",
     async () => {
       const { github, google } = world;
       world.logInToBoth(DOCUMENTED_ROLES);
-      await setUpByHand(world, ["dev", "prod"]);
+      await setUpAsOf050(world, ["dev", "prod"]);
+      const dev = await world.audit("dev", "--unreviewed");
+      await world.repair([...dev.problems, ...dev.warnings, ...(await world.audit("prod")).problems]);
+      for (const stack of ["DEV", "PROD"]) delete github.variables[`PULUMI_BACKEND_URL_${stack}`];
       byHand = stateOf(world);
       const clean = { exitCode: 0, commands: [], problems: [], warnings: [] };
       expect(await world.audit("dev", "--unreviewed")).toMatchObject(clean);
@@ -72,16 +75,16 @@ export function testGitHubSetUp(tools: Gcloud): void {
         [
           'prod also accepts the tag "main"',
           "the environment preview-prod has no reviewers",
-          "the provider github has the condition",
-          "the pool has a second provider, other",
           `${member} has roles/iam.workloadIdentityUser`,
           "jobs can log in as etcd-preview without the protection",
           "jobs can log in as etcd-up without the protection",
+          "the provider github has the condition",
+          "the pool has a second provider, other",
         ].map((text) => expect.stringContaining(text)),
       ]);
 
       await world.repair(problems);
-      expect(world.grants()).toEqual(["verify attribute.ref/refs/heads/main"]);
+      expect(world.grants()).toEqual(["verify attribute.environment/verify-prod"]);
       await world.mustInit("prod", `--reviewer ${TEAM}`);
       google.resources.delete(`${world.poolOf()}/providers/other`);
       expect(stateOf(world)).toEqual(byHand);
@@ -132,7 +135,7 @@ export function testGitHubSetUp(tools: Gcloud): void {
       await world.repair((await world.audit("prod")).problems);
       await world.mustInit("prod");
       expect([world.grants(), world.exposedGrants()]).toEqual([
-        ["verify attribute.ref/refs/heads/main", "up attribute.environment/prod"],
+        ["verify attribute.environment/verify-prod", "up attribute.environment/prod"],
         [],
       ]);
       expect(world.github.variables).not.toHaveProperty("GCP_UP_SERVICE_ACCOUNT_PROD");

@@ -1,7 +1,7 @@
 import { shellQuote } from "../../../core/controller/shell";
 import { gcloudJson } from "../../gcloud";
 import type { Binding } from "../../iamPolicy";
-import { type CheckResult, problem } from "../../preflight/checkResult";
+import { type CheckResult, problem, warning } from "../../preflight/checkResult";
 import { ACCOUNT_NOT_PROPAGATED } from "../../preflight/googleErrors";
 import { grantCommand, type IamResource, onProject, onServiceAccount } from "../../preflight/iam";
 import { TOKEN_CREATOR_ROLE } from "../../preflight/needs";
@@ -43,15 +43,15 @@ export async function inspectAccounts(
 }
 
 async function inspectAccount(
-  { project, stack }: GitHubGoal,
+  { project, stack, isReviewed }: GitHubGoal,
   pool: string,
   job: Job,
   exists: boolean,
 ): Promise<Account> {
   const account = onServiceAccount(accountOf(job, project), project);
   const environment = environmentOf(job, stack);
-  const attribute = environment ? `attribute.environment/${environment}` : "attribute.ref/refs/heads/main";
-  const own = { role: LOG_IN_ROLE, member: `principalSet://iam.googleapis.com/${pool}/${attribute}` };
+  const inPool = `principalSet://iam.googleapis.com/${pool}`;
+  const own = { role: LOG_IN_ROLE, member: `${inPool}/attribute.environment/${environment}` };
   const isOwn = ({ role, member }: Binding) => role === own.role && member === own.member;
   const bindings = exists ? await readBindings(account) : [];
   const needs = (permission: string) => ({
@@ -73,19 +73,33 @@ async function inspectAccount(
     ],
   };
   const grant = {
-    title: `Let jobs ${environment ? `in the environment ${environment}` : "on main"} log in as etcd-${job}`,
+    title: `Let jobs in the environment ${environment} log in as etcd-${job}`,
     command: grantCommand(account, own.member, own.role),
     needs: needs("setIamPolicy"),
     retryOn: exists ? ACCOUNT_NOT_PROPAGATED.asMember : ACCOUNT_NOT_PROPAGATED.justCreated,
   };
+  const isGranted = bindings.some(isOwn);
+  const trustsMain = ({ role, member }: Binding) =>
+    job === "verify" && role === LOG_IN_ROLE && member === `${inPool}/attribute.ref/refs/heads/main`;
+  // The pool accepts this environment only on main, so the narrower grant lets in no job that the wider one did not.
+  const tooWide = (wide: Binding) =>
+    (isReviewed ? problem : warning)(
+      GRANTS,
+      `every job on main can log in as etcd-verify and read the keys of ${stack}, including a job that runs another stack's code`,
+      [
+        `once nightly.yml on main names the environment verify-STACK, narrow the grant:`,
+        ...(isGranted ? [] : [`${grant.command} &&`]),
+        revokeCommand(account, wide),
+      ].join("\n"),
+    );
   return {
     job,
     create: exists ? undefined : create,
-    grant: bindings.some(isOwn) ? undefined : grant,
+    grant: isGranted ? undefined : grant,
     revoke: revokeCommand(account, own),
     strangers: bindings
       .filter((one) => !isOwn(one) && (one.role === LOG_IN_ROLE || POOL_MEMBER.test(one.member)))
-      .map((one) => stranger(account, one)),
+      .map((one) => (trustsMain(one) ? tooWide(one) : stranger(account, one))),
   };
 }
 

@@ -3,7 +3,7 @@ import { type CheckResult, notChecked, problem, warning } from "../../preflight/
 import type { Action } from "../action";
 import type { Repository } from "./repository";
 import { type Reviewer, withoutRepeats } from "./reviewers";
-import { NO_REVIEWERS_ON_PLAN, type Safeguard, SHOW_PLAN } from "./safeguard";
+import { IF_ON_TEAM, NO_REVIEWERS_ON_PLAN, type Safeguard } from "./safeguard";
 
 const CHECK = "Environments";
 const MAX_REVIEWERS = 6;
@@ -97,10 +97,7 @@ export function inspectEnvironment(environment: Environment, rules: EnvironmentR
     title,
     command: ghCommand("PUT", environment.path, bodyOf(environment, rules)),
     fixes: [
-      [
-        /billing plan/,
-        `init could not see your plan, and ${NO_REVIEWERS_ON_PLAN}\nOn the Team plan, ${SHOW_PLAN}.`,
-      ],
+      [/billing plan/, `init could not see your plan, and ${NO_REVIEWERS_ON_PLAN}\nTo finish ${IF_ON_TEAM}.`],
       [
         /can_admins_bypass/,
         `Create the environment ${name} in the repository's settings, and turn off its bypass for administrators there.`,

@@ -15,8 +15,9 @@ import type { VmAccount } from "../vmAccount";
 import { ACCOUNT_ADMIN_ROLE, type Account, GRANTS, inspectAccounts, strangersInProject } from "./accounts";
 import { protectFirst, type Step } from "./gate";
 import type { GitHubGoal } from "./goal";
+import { inspectLoginAccount } from "./loginAccount";
 import { inspectPool, POOL_ADMIN_ROLE, poolName } from "./pool";
-import { inspectProtection, type Protection } from "./protection";
+import { inspectProtection } from "./protection";
 import { type Repository, readRepository, Unusable } from "./repository";
 import { findReviewer, readCaller } from "./reviewers";
 import { inspectRoles } from "./roles";
@@ -28,6 +29,8 @@ const CHECK = "GitHub";
 /** The APIs that exchange a job's token for an account's. */
 const LOGIN_APIS = ["iamcredentials.googleapis.com", "sts.googleapis.com"];
 const ROLES = `${POOL_ADMIN_ROLE}, ${ACCOUNT_ADMIN_ROLE}, roles/resourcemanager.projectIamAdmin and the admin roles of the state's bucket and key`;
+const NO_LONGER_PUBLIC =
+  "the repository is no longer public, and you cannot see whether its plan has required reviewers";
 
 /** What `init` already knows about the stack. */
 interface Known {
@@ -66,7 +69,7 @@ async function inspect(
     reviewers: await Promise.all(goal.reviewers.map((one) => findReviewer(one, repository))),
   };
   const hasIamApi = hasApi(IAM_API);
-  const [protection, variables, workflows, pool, accounts, roles, apis] = await Promise.all([
+  const [protection, variables, workflows, pool, accounts, roles, apis, osLogin] = await Promise.all([
     inspectProtection(goal, repository, people),
     inspectVariables(goal, repository, poolName(projectNumber)),
     // A preview that does not log in still has to run, to say so.
@@ -75,6 +78,9 @@ async function inspect(
     inspectAccounts(goal, poolName(projectNumber), hasIamApi),
     inspectRoles(goal, vmAccount, { key: hasApi(KMS_API), accounts: hasIamApi }),
     disabledApis(project, LOGIN_APIS),
+    settings.osLoginServiceAccount && jobs.includes("up")
+      ? inspectLoginAccount(settings.osLoginServiceAccount, project, hasIamApi)
+      : undefined,
   ]);
 
   const wanted = accounts.filter(({ job }) => jobs.includes(job));
@@ -87,6 +93,7 @@ async function inspect(
     ...wanted.map(({ create }): Step => [create, []]),
     [pool.createProvider, revived],
     ...wanted.flatMap(({ job, grant }) => roles.missing[job].map((role): Step => [role, grant ? [] : [job]])),
+    ...(osLogin?.actions ?? []).map((action): Step => [action, revived.filter((job) => job === "up")]),
     ...(variables.actions ?? []).map((action): Step => [action, []]),
     [variables.removal, ["up"]],
     ...wanted.map(({ job, grant }): Step => [grant, [job]]),
@@ -96,14 +103,20 @@ async function inspect(
   const isBlind = goal.isReviewed && !hasIamApi;
   const early = (action: Action | undefined) => (action && isBlind ? { ...action, isEarly: true } : action);
 
-  const trust = [
-    ...protection.results,
-    ...pool.results,
-    ...accounts.flatMap(({ strangers }) => strangers),
+  const strangers = [
+    ...accounts.flatMap((account) => account.strangers),
     ...strangersInProject(project, roles.projectBindings),
   ];
-  const isRepaired = ({ job }: Account) => jobs.includes(job) && problemsIn(trust).length === 0;
-  const exposed = granted.filter(({ job }) => protection.gaps[job].length > 0);
+  const isTrusted = problemsIn([...protection.results, ...strangers, ...pool.results]).length === 0;
+  const isRepaired = ({ job }: Account) => jobs.includes(job) && isTrusted;
+  // GitHub may go on showing the reviewers that it has ignored since the repository was made private.
+  const doubtsReviewers =
+    pool.wasPublic && repository.hasReviewers === undefined && goal.isReviewed && !goal.isSafeOnly;
+  const gapsOf = ({ job }: Account) => [
+    ...protection.gaps[job],
+    ...(doubtsReviewers && job !== "verify" ? [NO_LONGER_PUBLIC] : []),
+  ];
+  const exposed = granted.filter((account) => gapsOf(account).length > 0);
   return {
     actions: protectFirst(
       goal,
@@ -114,8 +127,11 @@ async function inspect(
     ),
     results: [
       ok(CHECK, `logged in as ${caller.name}, an administrator of ${repository.name}`),
-      ...trust,
-      ...exposed.map((account) => exposure(goal, account, protection, isRepaired(account))),
+      ...protection.results,
+      ...strangers,
+      ...exposed.map((account) => exposure(goal, account, gapsOf(account), isRepaired(account))),
+      // Repairing the pool can let jobs log in, so those commands follow the ones that revoke a grant.
+      ...pool.results,
       ...(hasIamApi
         ? []
         : [
@@ -125,10 +141,11 @@ async function inspect(
               "enable it, and run init again",
             ),
           ]),
+      ...(osLogin?.results ?? []),
       ...(variables.results ?? []),
       ...(workflows.results ?? []),
     ],
-    cannotBeForced: goal.isReviewed && (problemsIn(trust).length > 0 || !exposed.every(isRepaired)),
+    cannotBeForced: goal.isReviewed && (!isTrusted || !exposed.every(isRepaired)),
     notes: [...notesOf(settings), ...mergeNotes(goal, repository, caller.name)],
   };
 }
@@ -137,10 +154,10 @@ async function inspect(
 function exposure(
   goal: GitHubGoal,
   { job, revoke }: Account,
-  { gaps }: Protection,
+  gaps: readonly string[],
   isRepaired: boolean,
 ): CheckResult {
-  const detail = `jobs can log in as etcd-${job} without the protection that the keys of ${goal.stack} need: ${gaps[job].join("; ")}`;
+  const detail = `jobs can log in as etcd-${job} without the protection that the keys of ${goal.stack} need: ${gaps.join("; ")}`;
   const fix = isRepaired
     ? "let init add the protection, or revoke the grant"
     : "revoke the grant until it is protected";
@@ -148,12 +165,12 @@ function exposure(
   return isRepaired && !goal.isAudit ? asWarning(result) : result;
 }
 
-function notesOf({ sshReach, subnetwork, osLoginServiceAccount }: Settings): string[] {
+function notesOf({ sshReach, subnetwork }: Settings): string[] {
   return [
     sshReach !== "iap" &&
       "Without sshReach iap, the jobs need your own runners: docs/operate/github-actions.md#runners",
-    (subnetwork !== "" || osLoginServiceAccount !== "") &&
-      "With a Shared VPC or OS Login, the workflows' accounts need more roles: docs/operate/networks-and-ssh.md",
+    subnetwork !== "" &&
+      "In a Shared VPC, the workflows' accounts need more roles: docs/operate/networks-and-ssh.md#using-an-existing-network",
   ].filter((note) => note !== false);
 }
 

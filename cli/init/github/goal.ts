@@ -14,6 +14,7 @@ export interface GitHubFlags {
   readonly github?: string;
   readonly reviewer?: readonly string[];
   readonly unreviewed?: boolean;
+  readonly safeOnly?: boolean;
   readonly dryRun?: boolean;
 }
 
@@ -34,6 +35,10 @@ export interface GitHubGoal {
   readonly jobs: readonly Job[];
   /** Whether `up` deploys only safe changes, without a preview or an approval. The plan decides: see safeOnly.ts. */
   readonly isSafeOnly: boolean;
+  /** Whether the user has said, with `--safe-only`, that the plan has no required reviewers. */
+  readonly asksForSafeOnly: boolean;
+  /** The directory of the Pulumi project. */
+  readonly dir: string;
   /** The status checks that a pull request should have to pass. */
   readonly checks: readonly string[];
 }
@@ -47,8 +52,8 @@ export function gitHubGoalOf(
   const { github: repository, reviewer: reviewers = [], project } = flags;
   const { stack, dir } = local;
   if (repository === undefined) {
-    if (reviewers.length > 0 || flags.unreviewed)
-      throw new Error("--reviewer and --unreviewed need --github OWNER/REPO");
+    if (reviewers.length > 0 || flags.unreviewed || flags.safeOnly)
+      throw new Error("--reviewer, --unreviewed and --safe-only need --github OWNER/REPO");
     return undefined;
   }
   if (!REPOSITORY_NAME.test(repository))
@@ -86,6 +91,8 @@ export function gitHubGoalOf(
     isAudit: flags.dryRun === true,
     jobs,
     isSafeOnly: false,
+    asksForSafeOnly: flags.safeOnly === true,
+    dir,
     checks: ["test", ...stacksNamedFor("preview", dir).map((name) => `preview (${name})`)],
   };
 }

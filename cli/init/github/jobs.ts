@@ -18,17 +18,23 @@ export function accountOf(job: Job, project: string): string {
   return `etcd-${job}@${project}.iam.gserviceaccount.com`;
 }
 
-/** The nightly check has no environment, because it cannot wait for an approval. */
-export function environmentOf(job: Job, stack: string): string | undefined {
-  return { preview: `preview-${stack}`, verify: undefined, up: stack }[job];
+/** A job's token names its environment, which is how Google tells one stack's jobs from another's. */
+export function environmentOf(job: Job, stack: string): string {
+  return { preview: `preview-${stack}`, verify: `verify-${stack}`, up: stack }[job];
 }
 
-/** The stacks that a job's workflow names, in the nearest `.github/workflows` in this directory or above it. */
-export function stacksNamedFor(job: Job, dir: string): string[] {
+/** The path of a file in the nearest `.github/workflows` in this directory or above it, if that has the file. */
+export function findWorkflow(name: string, dir: string): string | undefined {
   const workflows = join(dir, ".github/workflows");
-  if (!existsSync(workflows)) return dirname(dir) === dir ? [] : stacksNamedFor(job, dirname(dir));
-  const file = join(workflows, WORKFLOW_OF[job]);
-  if (!existsSync(file)) return [];
+  if (!existsSync(workflows)) return dirname(dir) === dir ? undefined : findWorkflow(name, dirname(dir));
+  const file = join(workflows, name);
+  return existsSync(file) ? file : undefined;
+}
+
+/** The stacks that a job's workflow names. */
+export function stacksNamedFor(job: Job, dir: string): string[] {
+  const file = findWorkflow(WORKFLOW_OF[job], dir);
+  if (!file) return [];
   return Object.values(record(readYaml(file, parse).jobs))
     .flatMap((one) => at(one, "strategy", "matrix", "stack") ?? at(one, "with", "stack") ?? [])
     .map(String)

@@ -19,6 +19,8 @@ const MAPPING = {
   "attribute.environment":
     "has(assertion.environment) && (assertion.ref == 'refs/heads/main' || assertion.environment.startsWith('preview-')) ? assertion.environment : ''",
 };
+/** On most plans, GitHub ignores the reviewers once a public repository is made private. Logins must fail then. */
+const WHILE_PUBLIC = " && assertion.repository_visibility == 'public'";
 
 interface Pool {
   readonly name: string;
@@ -36,6 +38,8 @@ export interface PoolPart {
   readonly createPool?: Action | undefined;
   /** This lets jobs use every binding that already names the pool. */
   readonly createProvider?: Action | undefined;
+  /** Whether the provider was set up for a public repository, which is now private. */
+  readonly wasPublic?: boolean;
   readonly results: readonly CheckResult[];
 }
 
@@ -66,21 +70,37 @@ export async function inspectPool(
     `${POOLS} providers ${verb} ${shellQuote(id)} ${inPool.join(" ")}`;
   const own = providers.find(({ name }) => baseName(name) === "github");
   // The ID outlives a rename, after which someone else could take the name.
-  const condition = `assertion.repository_id == '${repository.id}' && assertion.repository == '${repository.name}'`;
+  const isThisRepository = `assertion.repository_id == '${repository.id}' && assertion.repository == '${repository.name}'`;
+  const condition = isThisRepository + (repository.isPublic ? WHILE_PUBLIC : "");
   const mapping = Object.entries(MAPPING).map((pair) => pair.join("="));
   // Neither text has a character that is special within double quotes.
   const flags = `--issuer-uri=${ISSUER} --attribute-mapping="${mapping.join(",")}" --attribute-condition="${condition}"`;
+  const update = `${onProvider("update-oidc")} ${flags}`;
   const differences = own ? differencesOf(own, condition) : [];
+  const differsOnlyBy = (other: string) =>
+    !!own && other !== condition && differencesOf(own, other).length === 0;
+  const wasPublic = !repository.isPublic && !!own?.attributeCondition?.endsWith(WHILE_PUBLIC);
+  const describeDifferences = (): CheckResult => {
+    if (differsOnlyBy(isThisRepository))
+      return problem(
+        CHECK,
+        `the provider github would still accept ${repository.name} if it were made private, although GitHub may then ignore its reviewers`,
+        `narrow its condition, which no job notices while the repository is public:\n${update}`,
+      );
+    if (differsOnlyBy(isThisRepository + WHILE_PUBLIC))
+      return problem(
+        CHECK,
+        `no job can log in, because the provider github accepts ${repository.name} only while it is public`,
+        `first revoke every grant that is reported above, because this lets jobs log in again:\n${update}`,
+      );
+    return repairedBy(`the provider github has ${differences.join(", and ")}`, update);
+  };
   const problems = [
     pool?.disabled && repairedBy("the pool github is disabled", `${onPool("update")} --no-disabled`),
     own?.state === "DELETED" && repairedBy("the provider github is deleted", onProvider("undelete")),
     own?.disabled &&
       repairedBy("the provider github is disabled", `${onProvider("update-oidc")} --no-disabled`),
-    differences.length > 0 &&
-      repairedBy(
-        `the provider github has ${differences.join(", and ")}`,
-        `${onProvider("update-oidc")} ${flags}`,
-      ),
+    differences.length > 0 && describeDifferences(),
     own?.oidc?.jwksJson &&
       problem(
         CHECK,
@@ -121,6 +141,7 @@ export async function inspectPool(
   return {
     createPool: pool ? undefined : createPool,
     createProvider: own ? undefined : createProvider,
+    wasPublic,
     results: own && problems.length === 0 ? [ok(CHECK, `accepts only ${repository.name}`)] : problems,
   };
 }

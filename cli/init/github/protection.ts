@@ -7,7 +7,7 @@ import { checkJobLockout, checkMergeLockout, checkTeamLockout } from "./lockout"
 import { checkStatusChecks, inspectMain, readMainRules } from "./mainBranch";
 import type { Repository } from "./repository";
 import { isSameReviewer, type Reviewer } from "./reviewers";
-import { NO_REVIEWERS_ON_PLAN, type Safeguard, SHOW_PLAN } from "./safeguard";
+import { IF_ON_TEAM, NO_REVIEWERS_ON_PLAN, type Safeguard } from "./safeguard";
 import { describeSafeOnly } from "./safeOnly";
 
 const CHECK = "Reviews";
@@ -99,7 +99,9 @@ export async function inspectProtection(
       up: [...ignored("up"), ...up.gaps, ...main.gaps],
     },
     confirmations:
-      repository.hasReviewers === undefined ? { preview: preview.confirmation, up: up.confirmation } : {},
+      repository.hasReviewers === undefined && !isSafeOnly
+        ? { preview: preview.confirmation, up: up.confirmation }
+        : {},
   };
 }
 
@@ -133,7 +135,7 @@ function checkReviewers(
   const assumed = notChecked(
     CHECK,
     "you cannot see the plan, so init assumes GitHub Enterprise, and requires reviewers",
-    `on the Team plan, ${SHOW_PLAN}`,
+    IF_ON_TEAM,
   );
   const isAssumed =
     hasReviewers === undefined && environments.some(({ reviewers }) => reviewers.length === 0);
@@ -150,7 +152,7 @@ function checkReviewers(
       : notChecked(
           CHECK,
           `${name} lists ${names}, but GitHub ignores that without the Enterprise plan, and you cannot see the plan`,
-          `${SHOW_PLAN} with --dry-run`,
+          `have an owner of the organisation run \`gh auth refresh --scopes admin:org\`, and then this audit. Or ${IF_ON_TEAM}`,
         );
   });
   return isAssumed ? [...results, assumed] : results;

@@ -21,6 +21,7 @@ export interface Repository {
   readonly path: string;
   readonly owner: string;
   readonly isInOrganisation: boolean;
+  readonly isPublic: boolean;
   readonly hasIssues: boolean;
   /** Whether its plan can protect `main`, and limit an environment to a branch. */
   readonly hasBranchRules: boolean;
@@ -63,6 +64,7 @@ export async function readRepository(typed: string): Promise<Repository> {
     path,
     owner: found.owner.login,
     isInOrganisation: found.owner.type === "Organization",
+    isPublic: !found.private,
     hasIssues: found.has_issues,
     hasBranchRules,
     hasReviewers: hasBranchRules && (await planHasReviewers(found)),

@@ -1,25 +1,39 @@
 import { type CheckResult, warning } from "../../preflight/checkResult";
 import type { GitHubGoal } from "./goal";
-import type { Repository } from "./repository";
+import { type Repository, Unusable } from "./repository";
 
 // On Pro and Team, a private repository can protect `main`, but cannot make a job wait for an approval. A preview would
-// give the stack's keys to every branch, so there is none, and `up` deploys only what the guard calls safe.
+// give the stack's keys to every branch, so there is none, and `up` deploys only what the guard calls safe, or a
+// loss by a setting that a person approves.
 
-/** Chooses that mode only if GitHub shows that the plan has no reviewers. A plan that is not visible may have them. */
-export function goalOnPlan(goal: GitHubGoal, { hasBranchRules, hasReviewers }: Repository): GitHubGoal {
-  const isSafeOnly = goal.isReviewed && goal.jobs.includes("up") && hasBranchRules && hasReviewers === false;
+/**
+ * Chooses that mode if GitHub shows that the plan has no reviewers. A plan that is not visible may have them, so then
+ * the user has to ask for it.
+ *
+ * @throws Unusable if the user asks for it although the repository can have reviewers.
+ */
+export function goalOnPlan(goal: GitHubGoal, { name, hasBranchRules, hasReviewers }: Repository): GitHubGoal {
+  if (goal.asksForSafeOnly && hasReviewers)
+    throw new Unusable(
+      `--safe-only is for a plan without required reviewers, but ${name} can have them`,
+      "leave out --safe-only, and give --reviewer",
+    );
+  const lacksReviewers = hasReviewers === false || goal.asksForSafeOnly;
+  const isSafeOnly = goal.isReviewed && goal.jobs.includes("up") && hasBranchRules && lacksReviewers;
   return isSafeOnly ? { ...goal, isSafeOnly, jobs: goal.jobs.filter((job) => job !== "preview") } : goal;
 }
 
 /** What the user agrees to. */
-export function describeSafeOnly({ stack, project }: GitHubGoal): CheckResult {
+export function describeSafeOnly({ stack, project, asksForSafeOnly }: GitHubGoal): CheckResult {
+  const reason = asksForSafeOnly ? "you gave --safe-only" : "your plan has no required reviewers";
   return warning(
     "Reviews",
     [
-      `your plan has no required reviewers, so the workflows deploy ${stack} from the protected main, and no job waits for an approval.`,
+      `${reason}, so the workflows deploy ${stack} from the protected main, and no job waits for an approval.`,
       `Pull requests get no preview of ${stack}, because no branch may read its keys.`,
-      "The job deploys only what the guard calls Safe, which includes renewing certificates, and takes no overrides.",
-      "For any other change it fails before it changes anything, and you deploy by hand: docs/operate/production.md#deploy-prod-by-hand",
+      "By itself, the job deploys only what the guard calls Safe, and it takes no overrides.",
+      "Anyone with write access can approve a merged setting that takes something away, such as a range, by starting the workflow.",
+      "For any other change the job fails before it changes anything, and you deploy by hand: docs/operate/production.md#deploy-prod-by-hand",
       "The review of a pull request is the only protection, and anyone with write access can approve one until .github/CODEOWNERS names the reviewers.",
       `Code on main can log in as etcd-up, which controls every VM in ${project} and can write the state`,
     ].join("\n"),

@@ -4,8 +4,9 @@ import type { Action } from "../action";
 export const NO_REVIEWERS_ON_PLAN =
   'a private repository needs GitHub Enterprise for reviewers. See "Without required reviewers": docs/operate/github-actions.md#without-required-reviewers';
 
-export const SHOW_PLAN =
-  "have an owner of the organisation run `gh auth refresh --scopes admin:org`, and then init";
+/** The way on for someone who cannot see the plan. Only an owner of the organisation can. */
+export const IF_ON_TEAM =
+  "on the Team plan, run init with --safe-only, which sets the stack up without required reviewers";
 
 /** The result of looking at one thing on GitHub that keeps unreviewed code away from an account. */
 export interface Safeguard {

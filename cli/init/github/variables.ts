@@ -45,10 +45,9 @@ export async function inspectVariables(
     named(job === "up" && isSafeOnly ? SAFE_UP : `GCP_${job}_SERVICE_ACCOUNT`);
   const wanted: Variable[] = [
     { name: named("GCP_WORKLOAD_IDENTITY_PROVIDER"), value: `${pool}/providers/github` },
-    { name: named("PULUMI_BACKEND_URL"), value: `gs://${goal.backend.bucket}` },
     ...jobs.map((job) => ({ name: accountVariable(job), value: accountOf(job, project) })),
   ];
-  const environments = jobs.flatMap((job) => environmentOf(job, stack) ?? []);
+  const environments = jobs.map((job) => environmentOf(job, stack));
   const [own, inherited, ...overrides] = await Promise.all([
     ghList<Variable>(`${path}/actions/variables`, "variables"),
     repository.isInOrganisation ? listIfAny(`${path}/actions/organization-variables`) : NONE,

@@ -30,9 +30,7 @@ test("the page lists the roles and the variables that init sets up", () => {
     );
     expect(cells.map(inCode)).toEqual(granted);
   }
-  expect(page.match(/\b[A-Z_]+_DEV\b/g)?.filter((name) => name !== "RUNNER_DEV")).toEqual(
-    Object.keys(world.github.variables),
-  );
+  expect(page.match(/\b[A-Z_]+_DEV\b/g)).toEqual(Object.keys(world.github.variables));
 });
 
 test("by Google's roles, each account has what permissions.md asks for, and only etcd-up can write", () => {

@@ -128,7 +128,7 @@ test("on the Team plan, three runs of init and one branch, which edits no code, 
   const changed = await world.laptop.must("git -C ~/origin.git diff --name-only main production");
   expect(changed.match(/^(?!Pulumi\.(dev|prod)\.(yaml|env)$).+/gm)).toEqual([".github/CODEOWNERS"]);
   expect([world.grants(), world.exposedGrants()]).toEqual([
-    ["verify attribute.ref/refs/heads/main", "up attribute.environment/prod"],
+    ["verify attribute.environment/verify-prod", "up attribute.environment/prod"],
     [],
   ]);
   expect(await world.audit("prod")).toMatchObject({ exitCode: 0, commands: [], problems: [] });
@@ -146,7 +146,7 @@ test("with prod taken out of two workflows, the same commands let only the night
   Object.assign(world.github, { visibility: "private", plan: "team" });
   world.nameStacks({ preview: ["dev"] });
   await paste(STEPS);
-  expect([world.grants(), world.exposedGrants()]).toEqual([["verify attribute.ref/refs/heads/main"], []]);
+  expect([world.grants(), world.exposedGrants()]).toEqual([["verify attribute.environment/verify-prod"], []]);
 });
 
 test("deploying by hand takes what was merged on GitHub, and not the checkout's old main", async () => {

@@ -1,3 +1,4 @@
+import { IMPERSONATE } from "../../../../cli/preflight/needs";
 import { setUpByHand } from "../../../cannedGitHub/byHand";
 import { REPOSITORY, TEAM } from "../../../cannedGitHub/state";
 import { accountOf, Workplace } from "../../../cannedGitHub/workplace";
@@ -21,14 +22,19 @@ describe("the provider", () => {
         assertion,
         (value: unknown) => value !== undefined,
       );
-    const accepts = (repository: string, id: number) =>
-      evaluate(provider().attributeCondition, { repository, repository_id: String(id) });
+    const accepts = (repository: string, id: number, visibility = "public") =>
+      evaluate(provider().attributeCondition, {
+        repository,
+        repository_id: String(id),
+        repository_visibility: visibility,
+      });
     const { id } = world.github;
     expect([accepts(REPOSITORY, id), accepts(REPOSITORY, id + 1), accepts("other/name", id)]).toEqual([
       true,
       false,
       false,
     ]);
+    expect(["private", "internal"].filter((visibility) => accepts(REPOSITORY, id, visibility))).toEqual([]);
 
     for (const [ref, environment, expected] of [
       ["refs/heads/main", "prod", "prod"],
@@ -37,6 +43,8 @@ describe("the provider", () => {
       ["refs/tags/main", "prod", ""],
       ["refs/pull/7/merge", "preview-prod", "preview-prod"],
       ["refs/heads/main", undefined, ""],
+      ["refs/heads/main", "verify-prod", "verify-prod"],
+      ["refs/heads/evil", "verify-prod", ""],
     ])
       expect([
         ref,
@@ -126,6 +134,31 @@ test("with serviceAccountEmail, etcd-up may act only as that account", async () 
     false,
   ]);
   expect((await world.audit("dev", "--unreviewed")).commands).toEqual([]);
+});
+
+describe("with OS Login, etcd-up may impersonate the login account", () => {
+  const OS_LOGIN = "npx --no etcd-on-gce init --stack prod --project my-prod-project --yes --os-login";
+  const mayImpersonate = (job: string) =>
+    world.google.allows(
+      memberOf(accountOf(job)),
+      IMPERSONATE,
+      world.google.get(accountName(accountOf("ssh"))),
+    );
+  const github = (flags = "") => world.command("prod", `--yes ${REVIEWED} ${flags}`);
+
+  test.each([
+    ["after --github and then --os-login", () => [github(), OS_LOGIN]],
+    ["in the other order", () => [OS_LOGIN, github()]],
+    ["with both flags in one run", () => [github("--os-login")]],
+  ])("%s", async (_, commands) => {
+    world.logInAsOwner();
+    for (const command of commands()) await world.laptop.must(command);
+    expect(["preview", "verify", "up"].filter(mayImpersonate)).toEqual(["up"]);
+    expect((await world.audit("prod")).commands).toEqual([]);
+
+    world.google.get(accountName(accountOf("ssh"))).bindings = [];
+    expect((await world.audit("prod")).commands).toEqual([expect.stringMatching(/etcd-up@.*TokenCreator/)]);
+  });
 });
 
 test.each([true, false])(

@@ -385,12 +385,16 @@ describe("main", () => {
 describe("a private repository", () => {
   const makePrivate = (fields: Json) => Object.assign(world.github, { visibility: "private", ...fields });
   const onlyNightly = () => world.nameStacks({ preview: ["dev"] });
+  beforeEach(() => void makePrivate({ plan: "enterprise" }));
 
   test("without reviewers gets only etcd-verify for a stack that only nightly.yml names", async () => {
     makePrivate({ plan: "team" });
     onlyNightly();
     await world.mustInit("prod");
-    expect([world.grants(), world.exposedGrants()]).toEqual([["verify attribute.ref/refs/heads/main"], []]);
+    expect([world.grants(), world.exposedGrants()]).toEqual([
+      ["verify attribute.environment/verify-prod"],
+      [],
+    ]);
     expect([world.github.environments, world.google.resources.has(accountName(accountOf("up")))]).toEqual([
       [],
       false,

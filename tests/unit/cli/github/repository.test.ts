@@ -29,6 +29,8 @@ describe("init refuses", () => {
     ["--github a/b --reviewer alice --unreviewed", "cannot be used with"],
     ["--reviewer alice", "need --github"],
     ["--unreviewed", "need --github"],
+    ["--safe-only", "need --github"],
+    ["--github a/b --safe-only --unreviewed", "cannot be used with"],
     ["--github a/b --stack staging", "names the stack staging"],
     ["--github a/b --stack my-stack", "lower-case letters"],
     ["--github a/b --stack Staging", "lower-case letters"],
@@ -108,11 +110,11 @@ test("variables are found on any page and in the organisation, and a wrong one i
   for (let number = 0; number < 60; number++) github.variables[`OTHER_${number}`] = "x";
   await setUpByHand(world, ["dev"]);
   const right = { ...github.variables };
-  github.organisationVariables.PULUMI_BACKEND_URL_DEV = right.PULUMI_BACKEND_URL_DEV ?? "";
-  delete github.variables.PULUMI_BACKEND_URL_DEV;
+  github.organisationVariables.GCP_VERIFY_SERVICE_ACCOUNT_DEV = right.GCP_VERIFY_SERVICE_ACCOUNT_DEV ?? "";
+  delete github.variables.GCP_VERIFY_SERVICE_ACCOUNT_DEV;
   expect((await world.audit("dev", "--unreviewed")).commands).toEqual([]);
 
-  github.organisationVariables.PULUMI_BACKEND_URL_DEV = "gs://other";
+  github.organisationVariables.GCP_VERIFY_SERVICE_ACCOUNT_DEV = "other";
   github.variables.GCP_UP_SERVICE_ACCOUNT_DEV = "other";
   github.environment("dev").variables.GCP_UP_SERVICE_ACCOUNT_DEV = "other";
   const { problems } = await world.audit("dev", "--unreviewed");

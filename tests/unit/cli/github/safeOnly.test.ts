@@ -8,7 +8,7 @@ beforeEach(() => world.logInAsOwner());
 
 const SAFE_UP = "GCP_SAFE_UP_SERVICE_ACCOUNT_PROD";
 const UP = "GCP_UP_SERVICE_ACCOUNT_PROD";
-const FROM_MAIN = ["verify attribute.ref/refs/heads/main", "up attribute.environment/prod"];
+const FROM_MAIN = ["verify attribute.environment/verify-prod", "up attribute.environment/prod"];
 const CLEAN = { exitCode: 0, commands: [], problems: [] };
 
 const containing = (...texts: string[]) => texts.map((text) => expect.stringContaining(text));
@@ -55,26 +55,49 @@ describe("the plan decides", () => {
   });
 
   test.each([{ hasAdminOrgScope: false }, { callerOwnsOrganisation: false }])(
-    "a plan that %j hides gets no grant, and the way to show it is named",
+    "a plan that %j hides gets no grant, until the administrator asks for the weaker setup",
     async (fields) => {
       makePrivate({ plan: "team", ...fields });
-      expect((await world.audit("prod", `--reviewer ${TEAM}`)).notChecked.join()).toContain("admin:org");
+      expect((await world.audit("prod", `--reviewer ${TEAM}`)).notChecked.join()).toContain("--safe-only");
       const { exitCode, all } = await world.init("prod", `--reviewer ${TEAM} --force`);
       expect([exitCode, world.grants(), upVariables()]).toEqual([2, [], []]);
-      expect(all).toMatch(/billing plan.*gh auth refresh --scopes admin:org/s);
+      expect(all).toMatch(/billing plan.*run init with --safe-only/s);
 
-      makePrivate({ plan: "team", hasAdminOrgScope: true, callerOwnsOrganisation: true });
-      await world.mustInit("prod", `--reviewer ${TEAM}`);
+      const flags = `--reviewer ${TEAM} --safe-only`;
+      world.forgetChanges();
+      const unconfirmed = await world.laptop.type(world.command("prod", flags));
+      expect([unconfirmed.exitCode, world.changes]).toEqual([2, []]);
+      expect(unconfirmed.stderr).toMatch(/you gave --safe-only.*no job waits for an approval.*It will:/s);
+      await world.mustInit("prod", flags);
       expectSafeOnly();
+      expect(await world.audit("prod", flags)).toMatchObject(CLEAN);
     },
   );
+
+  test.each([{ plan: "enterprise" }, { visibility: "public" }, { plan: "free" }])(
+    "with %j, --safe-only is refused",
+    async (fields) => {
+      makePrivate(fields);
+      await expectStopped("--safe-only", fields.plan === "free" ? "Free plan" : "leave out --safe-only");
+    },
+  );
+
+  test("on a hidden Enterprise plan, --safe-only removes no reviewer", async () => {
+    makePrivate({ plan: "enterprise", callerOwnsOrganisation: false });
+    world.github.environment("prod").reviewers = [TEAM];
+    await world.mustInit("prod", "--safe-only");
+    expect(world.github.environment("prod")).toMatchObject({
+      reviewers: [TEAM],
+      patterns: [{ name: "main" }],
+    });
+  });
 
   test("the audit does not take the variable as proof of a plan that it cannot see", async () => {
     makePrivate({ plan: "team" });
     await world.mustInit("prod");
     world.github.hasAdminOrgScope = false;
     const { exitCode, notChecked } = await world.audit("prod");
-    expect([exitCode, notChecked.join()]).toEqual([1, expect.stringContaining("admin:org")]);
+    expect([exitCode, notChecked.join()]).toEqual([1, expect.stringContaining("--safe-only")]);
     await expectStopped("", "has no reviewers");
   });
 
@@ -171,6 +194,7 @@ describe("when the plan changes", () => {
   test.each([true, false])(
     "a downgrade gets no grant until etcd-preview's is revoked, if GitHub still shows the reviewers: %s",
     async (shows) => {
+      makePrivate({ plan: "enterprise" });
       await setUpByHand(world, ["prod"]);
       makePrivate({ plan: "team" }).doubts.showsIgnoredRules = shows;
       const { problems } = await world.audit("prod");
