@@ -20,6 +20,7 @@ export function clusterNeeds(projectId: string, settings: Settings): Need[] {
     ...(sshReach === "external" ? named("compute.addresses", "create delete use") : []),
     ...["global", "region", "zone"].map((scope) => `compute.${scope}Operations.get`),
     "compute.machineTypes.list",
+    "compute.zones.list",
   ];
   const tunnel = {
     on,

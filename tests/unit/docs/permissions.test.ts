@@ -89,13 +89,14 @@ function permissionOf(method: string, path: string): string {
   return `${api}.${collection}.${own[method as keyof typeof own]}`;
 }
 
-// The recordings do not include reading a VM's console, expanding a subnet or changing its flow logs.
+// The recordings do not include reading a VM's console, listing zones, expanding a subnet or changing its flow logs.
 const called = new Set([
   ...recorded,
   ...sent,
   "compute.instances.getSerialPortOutput",
   "compute.subnetworks.expandIpCidrRange",
   "compute.subnetworks.update",
+  "compute.zones.list",
 ]);
 
 test("the page names what each recorded call needs, and nothing else", () => {
