@@ -20,8 +20,11 @@ export function isInCrashLoop({ state, time, isRestarting, failures, crashes }: 
   if (state === "stopped") return isRestarting === true;
   const times = (failures ?? []).slice(-CRASH_LOOP_FAILURES).map((failure) => failure.time);
   if (times.length < CRASH_LOOP_FAILURES || time === undefined || crashes?.areAcknowledged) return false;
+  const lastTime = Math.max(...times);
+  // If it was the starts that failed, one that has succeeded ends the loop.
+  if (state === "serving" && crashes?.last?.time !== lastTime) return false;
   const intervalS = Math.max(...times.slice(1).map((later, index) => later - (times[index] as number)));
-  return intervalS <= CRASH_LOOP_MAX_INTERVAL_S && time - Math.max(...times) <= 2 * intervalS;
+  return intervalS <= CRASH_LOOP_MAX_INTERVAL_S && time - lastTime <= 2 * intervalS;
 }
 
 /** Undefined unless the member is in a crash loop. Members with the same cause get the same text, which is shown once. */
@@ -39,7 +42,9 @@ export function diagnoseCrashLoop(member: Reached, { members, target }: Evidence
     };
   }
   const alike = reached(members).filter((other) => isInCrashLoop(other.status) && causeOf(other) === cause);
-  const problem = `etcd keeps crashing on ${namesOf(alike)}, and systemd keeps restarting it.`;
+  const problem = alike.some(({ status }) => hasFailedRepeatedly(status))
+    ? `etcd keeps crashing on ${namesOf(alike)}, and systemd keeps restarting it.`
+    : `etcd has just crashed on ${namesOf(alike)}, and systemd is restarting it.`;
   const finding = {
     id: "member-crash-loop",
     ...readLog((alike[0] ?? member).controller.name, target),
@@ -57,6 +62,11 @@ export function diagnoseCrashLoop(member: Reached, { members, target }: Evidence
     problem,
     advice: `Its log says why.${ifKilled} Once the cause is fixed, etcd starts by itself: ${LOOP_GUIDE}`,
   };
+}
+
+function hasFailedRepeatedly({ failures }: MemberStatus): boolean {
+  const [earlier, last] = (failures ?? []).slice(-2);
+  return earlier !== undefined && last !== undefined && last.time - earlier.time <= CRASH_LOOP_MAX_INTERVAL_S;
 }
 
 function causeOf({ status }: Reached): "disk" | "memory" | "signal" | "other" {

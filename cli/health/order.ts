@@ -19,7 +19,8 @@ export interface Ordered extends Finding {
 
 /**
  * What can be fixed now comes first, by severity, and otherwise as given. Then come the fixes that are on hold, the
- * faults that have ended, the reminders and the consequences. A suspect moves up to just before the finding that it may have caused.
+ * faults that have ended, the reminders and the consequences. A suspect moves up to just before the finding that it
+ * may have caused.
  */
 export function inOrder(findings: readonly Finding[]): Ordered[] {
   const linked = (finding: Finding, links: readonly Link<FindingId>[] = []) =>

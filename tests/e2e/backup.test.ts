@@ -27,7 +27,7 @@ test("up warns but succeeds when the backup bucket does not exist, and verify re
     const { stdout } = await lab.run("verify");
     expect(stdout).toMatch(/^backups +DRIFT +DRIFT +DRIFT$/m);
     expect(stdout).toContain("The backup bucket gs://etcd-backups does not exist.");
-    expect(stdout).toMatch(/found: +The last backup on controller-0 failed .* UTC: STORAGE_REFUSED/);
+    expect(stdout).toMatch(/found: +The last backup on controller-0.* failed.* UTC: STORAGE_REFUSED/);
   });
 });
 

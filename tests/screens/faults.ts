@@ -35,6 +35,7 @@ export function crashEvery(answers: EditedAnswers, name: string, intervalS: numb
   const status = answers.status(name);
   const nowS = status.time ?? Math.floor(answers.nowS);
   const failures = [2, 1, 0].map((earlier) => ({ time: nowS - 3 - earlier * intervalS, result }));
+  Object.assign(status.crashes ?? {}, { last: failures.at(-1) });
   Object.assign(status, { failures, isRestarting: status.state === "stopped" });
 }
 

@@ -47,6 +47,14 @@ describe("a crash loop", () => {
     expect(statusText).not.toMatch(/machineType|hung/);
   });
 
+  test("is not claimed after one crash, and no start is advised while systemd restarts etcd", async () => {
+    const answers = having(["etcd is killed at every start", "controller-1"]);
+    answers.status("controller-1").failures?.splice(0, 2);
+    const { statusText } = await answers.runBoth(printed);
+    expect(statusText).toContain("etcd has just crashed on controller-1, and systemd is restarting it.");
+    expect(statusText).not.toMatch(/keeps crashing on|start etcd/);
+  });
+
   test("on two members is not blamed on the third, which has no leader", async () => {
     const answers = having(["etcd is killed at every start", "controller-1", "controller-2"]);
     answers.cutOff("controller-0", "unhealthy");
@@ -72,6 +80,11 @@ describe("a crash loop", () => {
       "the VM has restarted",
       "member-crashed",
       ({ crashes }) => Object.assign(crashes ?? {}, { areAcknowledged: true }),
+    ],
+    [
+      "only its starts have failed, and one has now succeeded",
+      "member-crashed",
+      ({ crashes, failures }) => Object.assign(crashes ?? {}, { last: failures?.[0] }),
     ],
     ["someone has stopped etcd", "member-stopped", (status) => Object.assign(status, { state: "stopped" })],
   ])("has ended if %s", async (_, id, change) => {
