@@ -134,6 +134,17 @@ test("on the Team plan, three runs of init and one branch, which edits no code, 
   expect(await world.audit("prod")).toMatchObject({ exitCode: 0, commands: [], problems: [] });
 });
 
+test("the people on call get the state's key in another region, and the account for OS Login", async () => {
+  const prod = "npx --no etcd-on-gce init --stack prod --project my-prod-project --os-login";
+  await paste([`${prod} --region europe-west1\n`, ...STEPS]);
+  const group = `group:${VALUES.GROUP}`;
+  expect(world.laptop.read("Pulumi.prod.env")).toContain("REGION=us-west1");
+  expect([
+    rolesOf(group, "projects/my-prod-project/locations/europe-west1/keyRings/pulumi/cryptoKeys/etcd"),
+    rolesOf(group, accountName(accountOf("ssh"))),
+  ]).toEqual([["roles/cloudkms.cryptoKeyEncrypterDecrypter"], ["roles/iam.serviceAccountTokenCreator"]]);
+});
+
 test("the scraper's block can be left out", async () => {
   await paste(STEPS.slice(0, AFTER_FIRST_UP).filter((block) => block !== manualBlock("allow-scraper")));
   expect(settingsIn(world.laptop.read("Pulumi.prod.yaml"))).toEqual({
