@@ -24,6 +24,8 @@ export interface Account {
   readonly grant: Action | undefined;
   /** The command that removes the grant. */
   readonly revoke: string;
+  /** The command that removes a grant to every job on `main`. Undefined if there is none. */
+  readonly revokeWider: string | undefined;
   /** A problem for everyone else who can become the account through a pool. */
   readonly strangers: readonly CheckResult[];
 }
@@ -43,7 +45,7 @@ export async function inspectAccounts(
 }
 
 async function inspectAccount(
-  { project, stack, isReviewed }: GitHubGoal,
+  { project, stack }: GitHubGoal,
   pool: string,
   job: Job,
   exists: boolean,
@@ -78,29 +80,41 @@ async function inspectAccount(
     needs: needs("setIamPolicy"),
     retryOn: exists ? ACCOUNT_NOT_PROPAGATED.asMember : ACCOUNT_NOT_PROPAGATED.justCreated,
   };
-  const isGranted = bindings.some(isOwn);
-  const trustsMain = ({ role, member }: Binding) =>
-    job === "verify" && role === LOG_IN_ROLE && member === `${inPool}/attribute.ref/refs/heads/main`;
-  // The pool accepts this environment only on main, so the narrower grant lets in no job that the wider one did not.
-  const tooWide = (wide: Binding) =>
-    (isReviewed ? problem : warning)(
-      GRANTS,
-      `every job on main can log in as etcd-verify and read the keys of ${stack}, including a job that runs another stack's code`,
-      [
-        `once nightly.yml on main names the environment verify-STACK, narrow the grant:`,
-        ...(isGranted ? [] : [`${grant.command} &&`]),
-        revokeCommand(account, wide),
-      ].join("\n"),
-    );
+  const allOfMain = `${inPool}/attribute.ref/refs/heads/main`;
+  const wider = bindings.find(
+    ({ role, member }) => job === "verify" && role === LOG_IN_ROLE && member === allOfMain,
+  );
   return {
     job,
     create: exists ? undefined : create,
-    grant: isGranted ? undefined : grant,
+    grant: bindings.some(isOwn) ? undefined : grant,
     revoke: revokeCommand(account, own),
+    revokeWider: wider && revokeCommand(account, wider),
     strangers: bindings
-      .filter((one) => !isOwn(one) && (one.role === LOG_IN_ROLE || POOL_MEMBER.test(one.member)))
-      .map((one) => (trustsMain(one) ? tooWide(one) : stranger(account, one))),
+      .filter((one) => !isOwn(one) && !(wider && one.role === wider.role && one.member === wider.member))
+      .filter(({ role, member }) => role === LOG_IN_ROLE || POOL_MEMBER.test(member))
+      .map((one) => stranger(account, one)),
   };
+}
+
+/**
+ * Reports a grant of `etcd-verify` to all of `main`. The pool accepts the job's environment only on `main`, so the
+ * grant that replaces it lets in no further job.
+ *
+ * @param isProtected whether `main` is protected well enough for that grant.
+ */
+export function checkWiderGrant(
+  { stack, jobs, isReviewed }: GitHubGoal,
+  { job, grant, revokeWider }: Account,
+  isProtected: boolean,
+): CheckResult[] {
+  if (!revokeWider) return [];
+  const detail = `every job on main can log in as etcd-${job} and read the keys of ${stack}, including a job that runs another stack's code`;
+  const fix =
+    grant && isProtected && jobs.includes(job)
+      ? `once nightly.yml on main names the environment verify-STACK, narrow the grant:\n${grant.command} &&\n${revokeWider}`
+      : `revoke that grant, and run init again:\n${revokeWider}`;
+  return [(isReviewed ? problem : warning)(GRANTS, detail, fix)];
 }
 
 /** The accounts inherit the project's policy. */

@@ -12,7 +12,14 @@ import { disabledApis, IAM_API } from "../../preflight/project";
 import { type Action, enableApis, lookUpFailed, type Part } from "../action";
 import { KMS_API } from "../stateKey";
 import type { VmAccount } from "../vmAccount";
-import { ACCOUNT_ADMIN_ROLE, type Account, GRANTS, inspectAccounts, strangersInProject } from "./accounts";
+import {
+  ACCOUNT_ADMIN_ROLE,
+  type Account,
+  checkWiderGrant,
+  GRANTS,
+  inspectAccounts,
+  strangersInProject,
+} from "./accounts";
 import { protectFirst, type Step } from "./gate";
 import type { GitHubGoal } from "./goal";
 import { inspectLoginAccount } from "./loginAccount";
@@ -105,6 +112,7 @@ async function inspect(
 
   const strangers = [
     ...accounts.flatMap((account) => account.strangers),
+    ...accounts.flatMap((one) => checkWiderGrant(goal, one, protection.gaps[one.job].length === 0)),
     ...strangersInProject(project, roles.projectBindings),
   ];
   const isTrusted = problemsIn([...protection.results, ...strangers, ...pool.results]).length === 0;

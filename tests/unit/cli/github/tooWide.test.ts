@@ -36,6 +36,13 @@ describe("a setup of 0.13.0", () => {
     expect(world.github.variables).toEqual(variables);
   });
 
+  test("is offered no narrower grant while main is not protected", async () => {
+    await setUpAsOf050(world, ["prod"]);
+    Object.assign(world.github, { visibility: "private", plan: "free" });
+    await world.repair((await world.audit("prod")).problems);
+    expect(world.grants()).toEqual([]);
+  });
+
   test("only gets a warning about the grant of an unreviewed stack, which init leaves", async () => {
     Object.assign(world.github, { visibility: "private", plan: "team" });
     await setUpAsOf050(world, ["dev"]);
