@@ -42,7 +42,7 @@ test("a preview that replaces a VM fails if serviceAccountEmail has been deleted
   };
   const preview = (replaced: string) =>
     previewOf(
-      () => new EtcdCluster("etcd", settings).outputs(),
+      () => new EtcdCluster("etcd", { ...REQUIRED, ...settings }).outputs(),
       (name) => name === replaced,
       outputsOf(settings),
       cloud,
