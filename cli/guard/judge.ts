@@ -6,7 +6,7 @@ import { requireAtMost } from "./input";
 import { applyOverrides, type OverrideResult, overridesFor } from "./overrides";
 import { readPreview } from "./preview";
 import { messagesIn, type ProgramMessages } from "./program";
-import { protectedResourcesIn } from "./protection";
+import { protectedResourcesIn, taintedResourcesIn } from "./protection";
 import { clusterRules } from "./rules/cluster";
 import { commandRules } from "./rules/commands";
 import { exposureRules } from "./rules/exposure";
@@ -35,6 +35,8 @@ export interface GuardReport extends OverrideResult {
   readonly previewErrors: number;
   /** The URNs of the protected resources that the run would fail to delete or replace. No override allows that. */
   readonly protectedResources: readonly string[];
+  /** The URNs of the resources that the state marks as tainted, which makes Pulumi replace them. */
+  readonly taintedResources: readonly string[];
   readonly resources: readonly Pick<Change, "op" | "type" | "name">[];
 }
 
@@ -77,6 +79,7 @@ export function judgePreview(json: unknown, inputs: GuardInputs = {}): GuardRepo
     ...judged,
     previewErrors: errors.length,
     protectedResources,
+    taintedResources: taintedResourcesIn(steps),
     resources: changes
       .filter(({ op, old, new: now }) => op !== "same" && (now ?? old)?.custom !== false)
       .map(({ op, type, name }) => ({ op, type, name })),

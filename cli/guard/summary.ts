@@ -32,7 +32,7 @@ export function summaryOf(report: GuardReport, wording: Wording): Line[] {
   return [
     { kind: "verdict", text: verdictOf(report) },
     ...asPrinted([...program.refusals, ...program.settingsProblems]),
-    ...text(...explainProtection(report.protectedResources)),
+    ...text(...explainProtection(report.protectedResources, report.taintedResources)),
     ...(program.changes.length > 0 ? [...text(CHANGES_TITLE), ...asPrinted(program.changes)] : []),
     ...items(refused.map(({ rule, reason, safeWay }) => `\`${rule}\`: ${reason}. Fix: ${safeWay}.`)),
     ...(overrides.length > 0 ? [...text(wording.toAllow), ...overrides] : []),

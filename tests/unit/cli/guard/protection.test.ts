@@ -84,6 +84,12 @@ test("protected resources are sorted, whatever the order of the engine's steps",
   expect(judge([stack(), ...steps.reverse()]).protectedResources).toEqual(sorted);
 });
 
+test("a tainted VM is not blamed on a change that could be left out", () => {
+  const { comment } = judge([stack(), vm("replace", true, { taint: true })]);
+  expect(comment).toMatch(/tainted.*: controller-2\..*`pulumi state untaint --all`/s);
+  expect(comment).not.toContain("without this change");
+});
+
 test("another error is not blamed on the protection", () => {
   expect(judge([stack()], errorOnDisk("Error 403")).comment).not.toContain("deletionProtection");
 });
