@@ -2,6 +2,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { findOutputs, type Outputs } from "../core/contract/findOutputs";
 import {
   type ClusterOutputs,
+  type PublicOutputs,
+  publicOutputsOf,
   requireContractVersion,
   type SshAccess,
   validateOutputs,
@@ -21,6 +23,8 @@ export interface EtcdStack {
   readonly addresses: readonly string[];
   /** The stack's outputs. The whole object is secret, because it contains private keys. */
   readonly outputs: pulumi.Output<ClusterOutputs>;
+  /** The outputs that hold no private key. They are not secret, so a preview shows the inputs that use them. */
+  readonly publicOutputs: pulumi.Output<PublicOutputs>;
   /**
    * Returns a controller's SSH connection as a secret. The etcd stack must set `exportSshAccess`. Any number of Commands
    * may use the connection in parallel.
@@ -61,9 +65,11 @@ export async function readEtcdStack(
   const { value: exported = {} } = await settled(stack.outputs);
   asRunError(name, () => requireContractVersion(own(exported).contractVersion));
   const endpoints = own(exported).endpoints as string[];
+  const outputs = pulumi.secret(applyCheck(stack.outputs, (all) => validateOutputs(own(all))));
   return {
     addresses: endpoints.map((endpoint) => new URL(endpoint).hostname),
-    outputs: pulumi.secret(applyCheck(stack.outputs, (all) => validateOutputs(own(all)))),
+    outputs,
+    publicOutputs: pulumi.unsecret(outputs.apply(publicOutputsOf)),
     connection: (index) =>
       pulumi.secret(
         applyCheck(stack.outputs, (all) => sshAccessOf(own(all), index)).apply((access) =>

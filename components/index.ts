@@ -1,6 +1,6 @@
 /** The public API of the `etcd-on-gce` package. */
 
-export type { ClusterOutputs, MemberOutput, SshAccess } from "../core/contract/outputs";
+export type { ClusterOutputs, MemberOutput, PublicOutputs, SshAccess } from "../core/contract/outputs";
 // Helpers for programs that install their own software on the controllers, as examples/control-plane does.
 export { renderCertificateFiles } from "../core/controller/certificateFiles";
 export { contentHash } from "../core/controller/contentHash";

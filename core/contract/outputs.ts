@@ -38,6 +38,9 @@ export interface ClusterOutputs {
   readonly subnetSelfLink: string;
 }
 
+/** The contract's outputs that hold no private key. */
+export type PublicOutputs = Omit<ClusterOutputs, "kubernetesKeyPem" | "etcdClientKeyPem">;
+
 /** SSH access to one controller, in the shape of a remote Command's `connection`. */
 export interface SshAccess {
   /** `controller-0`… */
@@ -149,6 +152,24 @@ export function validateOutputs(raw: Readonly<Record<string, unknown>>): Cluster
     throw notUsable(names.join(", "));
   }
   return raw as unknown as ClusterOutputs;
+}
+
+/** Copies each output by name, because a stack exports more than the contract, and a later output may hold a key. */
+export function publicOutputsOf(outputs: ClusterOutputs): PublicOutputs {
+  return {
+    contractVersion: outputs.contractVersion,
+    memberList: outputs.memberList,
+    members: outputs.members,
+    endpoints: outputs.endpoints,
+    clusterToken: outputs.clusterToken,
+    etcdVersion: outputs.etcdVersion,
+    caCertPem: outputs.caCertPem,
+    kubernetesCertPem: outputs.kubernetesCertPem,
+    etcdClientCertPem: outputs.etcdClientCertPem,
+    certificateExpiry: outputs.certificateExpiry,
+    networkSelfLink: outputs.networkSelfLink,
+    subnetSelfLink: outputs.subnetSelfLink,
+  };
 }
 
 /**

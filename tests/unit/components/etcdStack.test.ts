@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { EtcdCluster, readEtcdStack, runWithMocks } from "../../../components";
+import { settled } from "../../../components/engine/settled";
 import { etcdOutputs } from "./etcdOutputs";
 import { CLOUD, graphOf, stackGraphOf } from "./mocks";
 
@@ -51,6 +52,35 @@ describe("stack references", () => {
     const program = async () => [await readEtcdStack("o/p/s"), await readEtcdStack("o/p/s")];
     expect((await graphOf(program, etcdOutputs("etcd"))).byType(REFERENCE)).toHaveLength(2);
   });
+});
+
+describe("publicOutputs", () => {
+  const all = { ...etcdOutputs("etcd"), caKeyPem: "a key", addedLater: "another key" };
+  const { kubernetesKeyPem, etcdClientKeyPem, sshAccess, clusterUrn, vmFingerprints, ...expected } =
+    etcdOutputs("etcd");
+
+  async function read(exported: Record<string, unknown>) {
+    const program = async () => {
+      const { outputs, publicOutputs } = await readEtcdStack("o/p/s");
+      return {
+        value: (await settled(publicOutputs)).value,
+        isSecret: await pulumi.isSecret(publicOutputs.subnetSelfLink),
+        isSecretInOutputs: await pulumi.isSecret(outputs.subnetSelfLink),
+      };
+    };
+    return (await graphOf(program, exported)).exported;
+  }
+
+  test.each([
+    ["at the top level", () => ({ ...all, etcdClientKeyPem: pulumi.secret(etcdClientKeyPem) })],
+    ["under a name, which makes them one secret", () => ({ etcd: pulumi.secret(all) })],
+  ])(
+    "has only the contract's outputs without a key, in plain, if they are exported %s",
+    async (_, exported) => {
+      // An input that turned from secret to plain would rerun a user's Command, so `outputs` has to stay secret.
+      expect(await read(exported())).toEqual({ value: expected, isSecret: false, isSecretInOutputs: true });
+    },
+  );
 });
 
 describe("the ports of IAP tunnels", () => {
