@@ -43,7 +43,8 @@ export class Credentials extends pulumi.ComponentResource {
     this.clientCaPem = ca.certPem;
     this.admin = this.createAdmin(`${name}-admin`, ca.certPem, caKey.privateKeyPem);
     this.serviceAccountKeyPem = this.key(`${name}-service-account-key`).privateKeyPem;
-    this.encryptionKeyPem = this.key(`${name}-encryption-key`).privateKeyPem;
+    // The secrets in etcd and in its backups outlive this stack, and a new key could not decrypt them.
+    this.encryptionKeyPem = this.key(`${name}-encryption-key`, { protect: true }).privateKeyPem;
     this.registerOutputs({});
   }
 
@@ -77,7 +78,7 @@ export class Credentials extends pulumi.ComponentResource {
     return { certPem: cert.certPem, keyPem: key.privateKeyPem };
   }
 
-  private key(name: string): PrivateKey {
-    return new PrivateKey(name, { algorithm: "ECDSA", ecdsaCurve: "P256" }, { parent: this });
+  private key(name: string, opts?: pulumi.CustomResourceOptions): PrivateKey {
+    return new PrivateKey(name, { algorithm: "ECDSA", ecdsaCurve: "P256" }, { ...opts, parent: this });
   }
 }

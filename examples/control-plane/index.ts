@@ -17,7 +17,7 @@ module.exports = async () => {
       address,
       count: etcd.addresses.length,
       connection: etcd.connection(index),
-      etcd: etcd.outputs,
+      etcd,
       credentials,
       after: previous ? [previous] : [],
     });
@@ -28,7 +28,7 @@ module.exports = async () => {
     apiServers: servers,
     adminKubeconfig: pulumi.secret(
       pulumi
-        .all([etcd.outputs, credentials.admin.certPem, credentials.admin.keyPem, ready])
+        .all([etcd.publicOutputs, credentials.admin.certPem, credentials.admin.keyPem, ready])
         .apply(([{ caCertPem }, cert, key]) => renderKubeconfig(servers[0] ?? "", caCertPem, cert, key)),
     ),
   };

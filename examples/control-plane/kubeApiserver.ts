@@ -4,8 +4,8 @@ import type { types } from "@pulumi/command";
 import { Command } from "@pulumi/command/remote/command";
 import * as pulumi from "@pulumi/pulumi";
 import {
-  type ClusterOutputs,
   contentHash,
+  type EtcdStack,
   renderCertificateFiles,
   renderNodeBundle,
   shellCommand,
@@ -25,8 +25,7 @@ export interface KubeApiserverArgs {
   /** How many API servers there are. */
   readonly count: number;
   readonly connection: pulumi.Output<types.input.remote.ConnectionArgs>;
-  /** The etcd stack's outputs. Secret. */
-  readonly etcd: pulumi.Output<ClusterOutputs>;
+  readonly etcd: EtcdStack;
   readonly credentials: Credentials;
   /** The API servers that must be ready before this one may restart. */
   readonly after: pulumi.Resource[];
@@ -77,7 +76,7 @@ export class KubeApiserver extends pulumi.ComponentResource {
     const { clientCaPem, serviceAccountKeyPem, encryptionKeyPem } = args.credentials;
     const stdin = pulumi.secret(
       pulumi
-        .all([install.stdout, args.etcd, clientCaPem, serviceAccountKeyPem, encryptionKeyPem])
+        .all([install.stdout, args.etcd.outputs, clientCaPem, serviceAccountKeyPem, encryptionKeyPem])
         .apply(([run, etcd, clientCa, serviceAccountKey, encryptionKey]) =>
           renderCertificateFiles(run, {
             "etcd-ca.pem": etcd.caCertPem,
@@ -91,16 +90,21 @@ export class KubeApiserver extends pulumi.ComponentResource {
           }),
         ),
     );
-    const create = pulumi.all([args.etcd, clientCaPem, this.unit()]).apply(([etcd, clientCa, unit]) =>
-      shellCommand(`sudo timeout -k 10 300 ${LIB}/serve.sh`, {
-        version: args.settings.version,
-        unit: contentHash([unit]),
-        certificates: contentHash([etcd.caCertPem, etcd.kubernetesCertPem, etcd.etcdClientCertPem, clientCa]),
-      }),
-    );
-    // The command line holds nothing secret, although it is derived from secret outputs.
-    const shown = pulumi.unsecret(create);
-    return this.command("serve", { create: shown, update: shown, stdin, logging: "none" }, [
+    const create = pulumi
+      .all([args.etcd.publicOutputs, clientCaPem, this.unit()])
+      .apply(([etcd, clientCa, unit]) =>
+        shellCommand(`sudo timeout -k 10 300 ${LIB}/serve.sh`, {
+          version: args.settings.version,
+          unit: contentHash([unit]),
+          certificates: contentHash([
+            etcd.caCertPem,
+            etcd.kubernetesCertPem,
+            etcd.etcdClientCertPem,
+            clientCa,
+          ]),
+        }),
+      );
+    return this.command("serve", { create, update: create, stdin, logging: "none" }, [
       install,
       ...args.after,
     ]);
@@ -108,10 +112,8 @@ export class KubeApiserver extends pulumi.ComponentResource {
 
   private unit(): pulumi.Output<string> {
     const { address, count, etcd, settings } = this.args;
-    return pulumi.unsecret(
-      etcd.apply(({ endpoints }) =>
-        renderUnit({ address, count, etcdServers: endpoints, serviceCidr: settings.serviceCidr }),
-      ),
+    return etcd.publicOutputs.apply(({ endpoints }) =>
+      renderUnit({ address, count, etcdServers: endpoints, serviceCidr: settings.serviceCidr }),
     );
   }
 

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** A fenced code block in the README or in the operators' pages. */
+/** A fenced code block in the README, the control plane example's README or the operators' pages. */
 export interface Block {
   /** The page's path from the repository's root. */
   readonly page: string;
@@ -28,6 +28,7 @@ function blocksIn(page: string): Block[] {
 
 export const BLOCKS: readonly Block[] = [
   "README.md",
+  "examples/control-plane/README.md",
   ...readdirSync(join(ROOT, "docs/operate"))
     .filter((file) => file.endsWith(".md"))
     .map((file) => `docs/operate/${file}`),

@@ -2,8 +2,10 @@ import { join } from "node:path";
 import { Backups } from "../e2e/harness/backups";
 import { BUILD_LIMIT_MS, ControlPlane } from "../e2e/harness/controlPlane";
 import { Lab, UP } from "../e2e/harness/lab";
+import { commandsOf, wordsOf } from "../e2e/harness/page";
 import { bootAsProduction } from "../e2e/harness/production";
 import { commitOf, programOf } from "../e2e/harness/releasedProgram";
+import { filledIn, manualBlock } from "../manual/blocks";
 
 // A stack that reads the etcd stack has the URN of its stack reference and the ports of its IAP tunnels in its state.
 
@@ -32,4 +34,30 @@ test("the control plane of 0.13.0 has nothing to change after an upgrade of its 
 test("it has nothing to change after an upgrade of an etcd stack that keeps its certificates' lifetime", async () => {
   await lab.mustUp({ certValidityHours: "8760" });
   expect(await previewWithoutChanges()).toMatchObject({ status: 0 });
+});
+
+describe("the key that encrypts Kubernetes secrets", () => {
+  const pulumi = (...args: string[]) => ["pulumi", ...args, "-C", controlPlane.project, "--yes"];
+  const isInState = async () =>
+    (await lab.must("pulumi", "-C", controlPlane.project, "stack", "export")).stdout.includes(
+      "-encryption-key",
+    );
+  const keyInUse = () =>
+    lab.onHost("controller-0", "sha256sum", "/var/lib/kubernetes/pki/current/encryption.yaml");
+
+  test("is protected by the first up after the upgrade, and outlives a destroy", async () => {
+    const before = await keyInUse();
+    await controlPlane.mustUp();
+    await expect(lab.must(...pulumi("destroy"))).rejects.toThrow(/credentials-encryption-key.*protected/s);
+    await lab.must(...pulumi("destroy", "--exclude-protected"));
+    expect(await controlPlane.mustUp()).toMatch(/kube-apiserver-0-serve created/);
+    expect(await keyInUse()).toBe(before);
+  });
+
+  test("is deleted by the commands in the example's README", async () => {
+    expect(await isInState()).toBe(true);
+    for (const command of commandsOf(filledIn(manualBlock("delete-encryption-key"), { STACK: "lab" })))
+      await lab.must(...pulumi(...wordsOf(command).slice(1)));
+    expect(await isInState()).toBe(false);
+  });
 });

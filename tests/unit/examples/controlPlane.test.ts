@@ -119,6 +119,11 @@ describe("the control plane", () => {
     expect(logging).toBe("none");
   });
 
+  test("protects only the encryption key, without which the secrets in etcd cannot be read", () => {
+    const names = [...graph.options].filter(([, { protect }]) => protect).map(([name]) => name);
+    expect(names).toEqual(["credentials-encryption-key"]);
+  });
+
   test("starts nothing that the stack's outputs do not name", () => {
     expect(JSON.stringify(graph.one("kube-apiserver-2-install").inputs.stdin)).toContain(
       "--etcd-servers=https://10.240.0.10:2379,https://10.240.0.11:2379,https://10.240.0.12:2379",
