@@ -10,6 +10,7 @@ import { Lab } from "../e2e/harness/lab";
 import { RECOMMENDED } from "../e2e/harness/recommended";
 import { sumOf } from "../e2e/harness/releasedProgram";
 import { manualBlock } from "../manual/blocks";
+import { testControlPlaneStack } from "./cases/controlPlaneStack";
 import { Fork, type Login } from "./harness/fork";
 import { ROOT } from "./harness/laptop";
 
@@ -88,6 +89,8 @@ test("the workflows' read-only login can preview and verify, but not deploy", as
   expect(await inProd("fails", UP, "reader")).toContain("storage.objects.create");
   expect(verified).toContain(ANNOUNCEMENT);
 });
+
+testControlPlaneStack(fork, KEY);
 
 test("a refresh that only updates the stack's reference to itself is not drift", async () => {
   expect(await inProd(0, "pulumi refresh --yes --skip-preview --stack prod")).toContain("1 updated");
