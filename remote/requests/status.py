@@ -89,7 +89,7 @@ def report_status(declared: Declared) -> answers.MemberStatus:
         "isAccessDenied": is_denied,
         "walFsync": or_null(wal_fsync) if running else None,
         "crashes": or_null(crashes),
-        "failures": or_null(lambda: [{"time": each.unix_time, "result": each.result} for each in latest_failures()]),
+        "failures": or_null(failures),
         "isRestarting": or_null(lambda: is_awaiting_restart() or is_retrying()),
         "isDiskReadOnly": None if state == "serving" else or_null(lambda: is_mounted() and is_read_only(DATA_DIR)),
         "bootDisk": or_null(lambda: disk(BOOT_MOUNT)),
@@ -151,6 +151,10 @@ def crashes() -> answers.Crashes:
         "last": {"time": found[-1].unix_time, "result": found[-1].result} if found else None,
         "areAcknowledged": are_crashes_acknowledged(),
     }
+
+
+def failures() -> list[answers.Crash]:
+    return [{"time": failure.unix_time, "result": failure.result} for failure in latest_failures()]
 
 
 def disk(path: Path) -> answers.DiskUse:
