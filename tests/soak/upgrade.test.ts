@@ -15,6 +15,8 @@ let clusterId: string;
 beforeAll(async () => {
   await lab.boot();
   await lab.mustUp(CLIENTS_MAY_REACH);
+  // This leaves a v2 request in the log, so the upgrade to 3.6 has to restart each member twice, under load.
+  await lab.onHost("controller-0", "curl", "-fsS", "http://127.0.0.1:2381/health");
   clusterId = await cluster.clusterId();
 });
 afterAll(() => lab.down());
