@@ -50,7 +50,7 @@ export interface MockedStack {
  * @example
  * ```ts
  * const { vms } = await runWithMocks(() => new EtcdCluster("etcd", { etcdVersion: "3.6.17" }).outputs());
- * assert.equal(vms.length, 5);
+ * assert.equal(vms.length, 3);
  * ```
  */
 export function runWithMocks(program: () => unknown, options: MockOptions = {}): Promise<MockedStack> {
