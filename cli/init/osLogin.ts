@@ -1,7 +1,8 @@
+import { projectOfAccount } from "../../core/serviceAccounts";
 import { hasBinding } from "../iamPolicy";
 import { callFailed, problem, warning } from "../preflight/checkResult";
 import { ACCOUNT_NOT_PROPAGATED } from "../preflight/googleErrors";
-import { grantCommand, onProject, onServiceAccount, projectOfAccount, readPolicy } from "../preflight/iam";
+import { grantCommand, onProject, onServiceAccount, readPolicy } from "../preflight/iam";
 import { IMPERSONATE, LOGIN_ROLE, TOKEN_CREATOR_ROLE } from "../preflight/needs";
 import type { Login } from "../preflight/tools";
 import { type Action, type Part, permissionsOn } from "./action";

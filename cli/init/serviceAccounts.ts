@@ -1,5 +1,5 @@
+import { projectOfAccount } from "../../core/serviceAccounts";
 import { gcloudJson } from "../gcloud";
-import { projectOfAccount } from "../preflight/iam";
 
 export const ACCOUNT_ADMIN_ROLE = "roles/iam.serviceAccountAdmin";
 

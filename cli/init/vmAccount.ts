@@ -1,9 +1,10 @@
 import { shellQuote } from "../../core/controller/shell";
 import { ownAccountId } from "../../core/plan/vmShape";
+import { projectOfAccount } from "../../core/serviceAccounts";
 import { hasBinding } from "../iamPolicy";
 import { type CheckResult, callFailed, notChecked, problem, warning } from "../preflight/checkResult";
 import { ACCOUNT_NOT_PROPAGATED } from "../preflight/googleErrors";
-import { grantCommand, onProject, onServiceAccount, projectOfAccount, readPolicy } from "../preflight/iam";
+import { grantCommand, onProject, onServiceAccount, readPolicy } from "../preflight/iam";
 import type { Action, Part } from "./action";
 import { revokeCommand } from "./github/accounts";
 import { accountOf } from "./github/jobs";

@@ -2,6 +2,7 @@ import { googleJsonIn } from "../../client/http/googleJson";
 import { httpRequest } from "../../client/http/request";
 import { shellQuote } from "../../core/controller/shell";
 import { at } from "../../core/json";
+import { projectOfAccount } from "../../core/serviceAccounts";
 import { gcloudJson } from "../gcloud";
 import { Policy } from "../iamPolicy";
 import type { Login } from "./tools";
@@ -79,11 +80,6 @@ export function onSubnet(path: string): IamResource {
     gcloudGroup: "compute networks subnets",
     gcloudArgs: [name, `--region=${region}`, `--project=${project}`],
   };
-}
-
-/** The project in a service account's address. Undefined for users, and for accounts that Google creates. */
-export function projectOfAccount(email: string): string | undefined {
-  return /@([a-z][a-z0-9-]+)\.iam\.gserviceaccount\.com$/.exec(email)?.[1];
 }
 
 /** The shell command that grants a role. @param member undefined if the account is not known. */

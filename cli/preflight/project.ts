@@ -1,8 +1,8 @@
+import { projectOfAccount } from "../../core/serviceAccounts";
 import type { Settings } from "../../core/settings";
 import { gcloudJson } from "../gcloud";
 import { type CheckResult, notChecked, ok, problem, warning } from "./checkResult";
 import { enableCommand } from "./googleErrors";
-import { projectOfAccount } from "./iam";
 import type { Login } from "./tools";
 
 export const COMPUTE_API = "compute.googleapis.com";

@@ -6,6 +6,7 @@ import { googleJsonIn } from "../../client/http/googleJson";
 import { httpRequest, RequestError } from "../../client/http/request";
 import { containsRange } from "../../core/cidr";
 import type { Observed } from "../../core/plan/observed";
+import { projectOfAccount } from "../../core/serviceAccounts";
 import type { Settings } from "../../core/settings";
 import { seriesName } from "../../core/settings/machineSeries";
 import { NOT_KNOWN } from "../../core/settings/outputRules";
@@ -103,7 +104,10 @@ async function imageProblem(
 }
 
 async function accountProblem(email: string, parent: pulumi.Resource): Promise<string> {
-  const { disabled } = await getAccount({ accountId: email }, { parent });
+  // Given only the address, IAM answers 403 instead of 404 for an account that has been deleted.
+  const project = projectOfAccount(email);
+  const accountId = project ? `projects/${project}/serviceAccounts/${email}` : email;
+  const { disabled } = await getAccount({ accountId }, { parent });
   if (disabled) return "it is disabled";
   // Skip the permission check in a preview, whose own account does not need to act as the VMs' account.
   if (pulumi.runtime.isDryRun() || !(await isDenied(email, parent))) return "";

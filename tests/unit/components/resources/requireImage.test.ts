@@ -35,10 +35,14 @@ test("a VM may be replaced while the image exists", async () => {
 });
 
 test("a preview that replaces a VM fails if serviceAccountEmail has been deleted, and any other goes on", async () => {
-  const settings = { serviceAccountEmail: "vms@p.iam.gserviceaccount.com" };
+  const settings = { serviceAccountEmail: "vms@etcd-project.iam.gserviceaccount.com" };
   const cloud: Cloud = (token, asked) => {
-    if (token.endsWith(":getAccount")) throw new Error(`${asked.accountId} not found`);
-    return cloudOf(settings)(token, asked);
+    if (!token.endsWith(":getAccount")) return cloudOf(settings)(token, asked);
+    // IAM only says that an account does not exist if the request names its project.
+    const namesProject = asked.accountId?.startsWith("projects/etcd-project/");
+    throw new Error(
+      namesProject ? `${asked.accountId} not found` : "googleapi: Error 403: Permission denied",
+    );
   };
   const preview = (replaced: string) =>
     previewOf(
