@@ -7,7 +7,7 @@ import { formatRelative, formatTime } from "../format";
 import { reached, serving } from "../members/survey";
 import type { Evidence } from "./evidence";
 import type { Finding, Trait } from "./finding";
-import { DAY_MS, EXPIRY_NOTICE_DAYS } from "./limits";
+import { DAY_MS, EXPIRY_NOTICE_DAYS, REPLACED_NOTICE_DAYS } from "./limits";
 import { installAgain } from "./pendingPhases";
 
 const LIST = new Intl.ListFormat("en-GB");
@@ -128,10 +128,11 @@ function describeTime(time: Date, now: Date): string {
   return `${formatRelative(time, now)}, at ${formatTime(time)}`;
 }
 
-/** Reports each replaced certificate until the old one expires, because the tool cannot see which one the API servers use. */
+/** Reports each replaced certificate in the old one's last year, because the tool cannot see which one the API servers use. */
 export function renewalFindings({ replacedExpiry, now }: Evidence): Finding[] {
   return Object.entries(replacedExpiry)
     .filter(([, deadline]) => isRenewalPending(deadline, now))
+    .filter(([, deadline]) => Date.parse(deadline) - now.getTime() <= REPLACED_NOTICE_DAYS * DAY_MS)
     .map(([name, deadline]) => {
       const time = new Date(deadline);
       const [end, install] =

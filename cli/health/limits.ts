@@ -38,6 +38,12 @@ export const MIN_FSYNC_SAMPLES = 1000;
 export const EXPIRY_NOTICE_DAYS = 30;
 
 /**
+ * How long before a replaced certificate expires its reminder begins. Nobody can dismiss the reminder, so without this
+ * limit one change of a ten-year certificate would show it for the rest of the cluster's life.
+ */
+export const REPLACED_NOTICE_DAYS = 365;
+
+/**
  * The age at which the cluster's newest backup is too old. It allows for one member that misses its turn, and for the
  * hour that the next backup may take to finish.
  */

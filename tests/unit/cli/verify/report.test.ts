@@ -160,6 +160,13 @@ describe("certificates", () => {
     );
     expect(verified({ replacedExpiry, now: new Date("2030-02-01") }).findings).toEqual([]);
   });
+
+  test("a replaced client certificate is due only in the old one's last year", () => {
+    expect(verified({ replacedExpiry: { kubernetes: "2039-06-01T00:00:00Z" } }).text).not.toContain("due");
+    expect(verified({ replacedExpiry: { kubernetes: "2031-01-01T11:00:00Z" } }).text).toMatch(
+      /^API servers +due/m,
+    );
+  });
 });
 
 describe("Google Cloud", () => {
