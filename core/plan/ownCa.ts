@@ -14,7 +14,9 @@ export function ownCaProblems(observed: Observed, settings: Settings, now: Date)
     .flatMap((generation) => [
       swapProblem(generation, last, settings, now),
       validityProblem(generation, last, settings, now),
-      isInUse(generation, last, settings) ? "" : usabilityProblem(generation, settings),
+      isInUse(generation, last, settings)
+        ? newReleaseProblem(generation, last, settings)
+        : usabilityProblem(generation, settings),
     ])
     .concat(observed.unknown?.includes("caPrivateKeys") ? [] : missingKeyProblem(settings))
     .filter(Boolean);
@@ -29,15 +31,20 @@ export function ownCaWarnings(observed: Observed, settings: Settings): string[] 
     .filter(Boolean);
 }
 
-/**
- * Whether the members already trust this certificate, and this run neither begins to sign with it nor changes their etcd
- * release. A newer release may reject a certificate that the running one accepts.
- */
+/** Whether the members already trust this certificate, and this run does not begin to sign with it. */
 function isInUse(generation: number, last: Partial<Settings>, settings: Settings): boolean {
   const name = caName(generation);
   const beginsToSign = generation === settings.caActive && generation !== last.caActive;
-  const changesRelease = last.etcdVersion !== settings.etcdVersion;
-  return last.caCertificates?.[name] === settings.caCertificates[name] && !beginsToSign && !changesRelease;
+  return last.caCertificates?.[name] === settings.caCertificates[name] && !beginsToSign;
+}
+
+/** Another etcd release may reject a certificate that the running one accepts. */
+function newReleaseProblem(generation: number, last: Partial<Settings>, settings: Settings): string {
+  const problem = last.etcdVersion === settings.etcdVersion ? "" : usabilityProblem(generation, settings);
+  return (
+    problem &&
+    `${problem}. First set etcdVersion back to ${last.etcdVersion}, and rotate the CA on that release`
+  );
 }
 
 function usabilityProblem(generation: number, settings: Settings): string {

@@ -138,7 +138,7 @@ describe("a CA that etcd cannot use", () => {
     const running = { ...asFirst(withNegativeSerial(ca)), etcdVersion: "3.4.10" };
     expect(refusals(running, running)).toEqual([]);
     expect(refusals(running, { ...running, etcdVersion: "3.5.33" })).toEqual([
-      expect.stringContaining("serial number is negative"),
+      expect.stringMatching(/serial number is negative.* First set etcdVersion back to 3\.4\.10, and rotate/),
     ]);
   });
 
