@@ -11,6 +11,7 @@ import { mustType } from "../e2e/harness/typePage";
 
 const HOSTS = controllers(3);
 const STOPS_ALL = "a restore stops every member";
+const CONSOLE_POLICY = "compute.disableInstanceDataAccessApis";
 const lab = new Lab();
 const cluster = new Cluster(lab);
 const backups = new Backups(lab);
@@ -167,6 +168,33 @@ test("the first backup is an old setting by now, and is not restored again", asy
   expect(await lab.mustUp()).toContain("is an old setting");
   expect(await tool(1, "restore", address, "--yes")).toMatch(/already been restored, and .* has replaced it/);
   expect([await backups.valueOf("key"), await cluster.pids(HOSTS)]).toEqual(["in the snapshot", pids]);
+  await backups.retryFailed(HOSTS);
+  await cluster.expectAsDeclared();
+});
+
+test("verify finds a policy that forbids reading the consoles", async () => {
+  await lab.must("policy", "deny", CONSOLE_POLICY);
+  expect(await tool(1, "verify")).toMatch(/a new VM cannot get its host key.*\n1 difference between/s);
+  await lab.must("policy", "allow", CONSOLE_POLICY);
+});
+
+test("a restore onto new disks that fails before the VMs have their host keys is finished by one step", async () => {
+  backups.grant("objectCreator");
+  await backups.put("key", "before every disk was lost");
+  const backup = await backups.save("controller-1");
+  for (const host of HOSTS) await cluster.loseVm(host, true);
+  await lab.setConsole({ isRefused: true });
+  const failure = await tool(1, "restore", backup, "--yes");
+  await lab.setConsole({});
+  expect(failure).toMatch(/^(?!.*--abort).*CONSOLE_REFUSED.*restore --continue/s);
+  expect(roles()).not.toContain("Viewer");
+
+  const status = await tool(1, "status");
+  expect(status).toMatch(/^Next: .*restore --continue/m);
+  expect(status).not.toMatch(/pulumi up --refresh|--abort/);
+  expect(await tool(0, "restore", "--continue", "--yes")).not.toContain("may have newer data");
+  expect(await backups.valueOf("key")).toBe("before every disk was lost");
+  expect(roles()).not.toContain("Viewer");
   await backups.retryFailed(HOSTS);
   await cluster.expectAsDeclared();
 });
