@@ -16,6 +16,9 @@ workflow=.github/workflows/up.yml
 stacks=$(sed -nE "s/^ *stack: *[\"']?(\w+).*/\1/p" "$workflow")
 # A stack that the workflow does not deploy would never have a run that closes its issue.
 [[ $GITHUB_JOB != supersede ]] || grep -qxF "$stack" <<<"$stacks" || exit 0
+# GitHub queues only one job per stack, so while one waits for its reviewer, each weekly or manual run cancels the one
+# before it. All of them have the same commit, which may well be deployed already.
+if [[ $result == cancelled && ${WAS_TIP:-} != true && $GITHUB_EVENT_NAME != push ]]; then exit 0; fi
 # A run that was overtaken before it began to deploy has not failed. If GitHub does not name the tip, report the run.
 if [[ $result != success && ${WAS_TIP:-} != true ]]; then
   tip=$(gh api "repos/$GITHUB_REPOSITORY/git/ref/heads/main" --jq .object.sha) || tip=$GITHUB_SHA

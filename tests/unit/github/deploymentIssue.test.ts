@@ -31,6 +31,7 @@ test.each<[string, Partial<Trigger>]>([
   ["the job is rejected", { neverStarted: { up: "failure" } }],
   ["the job never gets a runner", { neverStarted: { up: "cancelled" } }],
   ["someone cancels the tip's run", { neverStarted: { up: "cancelled" }, isCancelled: true }],
+  ["a manual run is rejected", { inputs: {}, neverStarted: { up: "failure" } }],
   ["the runners' labels cannot be read", { neverStarted: { runners: "failure" } }],
   ["GitHub does not name the tip", { github: { tip: undefined } }],
 ])("an issue is opened if %s", (_, trigger) => {
@@ -47,10 +48,27 @@ test("an issue is opened if a deployment fails after main has moved on", () => {
 test.each<[string, Partial<Trigger>]>([
   ["is outdated", { github: NEWER }],
   ["is cancelled by a newer one", { github: NEWER, neverStarted: { up: "cancelled" }, isCancelled: true }],
+  ["loses its place in the queue to another of the tip", { inputs: {}, neverStarted: { up: "cancelled" } }],
   ["is rejected for a newer one", { github: NEWER, neverStarted: { up: "failure" } }],
   ["was started on another branch", { ref: "refs/heads/other", neverStarted: { up: "failure" } }],
 ])("a run that %s leaves the issues alone", (_, trigger) => {
   expect(deploy({ ...trigger, github: { ...trigger.github, issues: [OPEN] } })).toEqual([]);
+});
+
+test.each([
+  ["before its job starts opens no issue", "", []],
+  ["while it deploys opens an issue", "true", CREATED],
+])("a weekly run that is cancelled %s", (_, wasTip, changes) => {
+  const steps = stepsOf("up-stack.yml", "tell").map((step) => ({
+    ...step,
+    env: { ...step.env, GITHUB_EVENT_NAME: "schedule" },
+  }));
+  const values = {
+    "inputs.stack": "prod",
+    "needs.up.result": "cancelled",
+    "needs.up.outputs.was_tip": wasTip,
+  };
+  expect(runSteps(steps, { tip: "ours" }, values)).toMatchObject({ status: 0, changes });
 });
 
 test("a further failure adds a comment, and a success closes only that stack's issue", () => {
