@@ -92,7 +92,7 @@ describe("with the recommended release", () => {
   });
 
   test("after upload-certs with the same file, a second node downloads the three files", async () => {
-    await node.mustKubeadm("init", "phase", "upload-config", "kubeadm", CONFIG);
+    await node.mustKubeadm("init", "phase", "upload-config", "all", CONFIG);
     await node.mustKubeadm("init", "phase", "bootstrap-token", CONFIG);
     const uploaded = await node.mustKubeadm("init", "phase", "upload-certs", "--upload-certs", CONFIG);
     const second = new KubeadmNode(lab, "second-node");
