@@ -72,6 +72,24 @@ for (const [shell, test] of SHELLS) {
   });
 }
 
+test.each([
+  ["LF", "\n"],
+  ["CRLF", "\r\n"],
+])("the new stack gets prod's KMS key from a stack file with %s line endings", async (_, newline) => {
+  const key = "gcpkms://projects/acme-prod/locations/us-west1/keyRings/pulumi/cryptoKeys/etcd-2";
+  const clone = join(dir, "clone");
+  for (const path of [clone, join(dir, "control-plane")]) mkdirSync(path);
+  writeFileSync(join(clone, "Pulumi.prod.env"), "");
+  writeFileSync(join(clone, "Pulumi.prod.yaml"), `secretsprovider: ${key}${newline}config: {}${newline}`);
+  writeProgram("pulumi", 'echo "$*"');
+  const { stdout } = await execa("bash", ["-c", manualBlock("create-reader-stack")], {
+    cwd: clone,
+    env: { PATH: `${dir}/bin:${process.env.PATH}` },
+    stdin: "ignore",
+  });
+  expect(stdout.split("\n")).toContain(`stack init prod --secrets-provider=${key}`);
+});
+
 needs("curl").describe("production.md's check from the node", () => {
   const MEMBERS = ["10.240.0.10", "10.240.0.11", "10.240.0.12"];
   const extensions = [`subjectAltName=${MEMBERS.map((address) => `IP:${address}`).join(",")}`];
