@@ -13,7 +13,7 @@ const POLICY = "compute.disableInstanceDataAccessApis";
  * @throws Error if no console could be read for any other reason.
  */
 export async function consoleFindings(vms: readonly StateResource[], read: ReadResource): Promise<Finding[]> {
-  for (const path of vms.map(apiPathOf)) {
+  for (const path of vms.map(apiPathOf).sort()) {
     if (at(await read(path), "status") !== "RUNNING") continue;
     try {
       if ((await read(`${path}/serialPort`)) !== undefined) return [];
