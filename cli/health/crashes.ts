@@ -8,6 +8,7 @@ import { namesOf, type Reached, reached } from "../members/survey";
 import type { Evidence } from "./evidence";
 import type { Finding, Fix } from "./finding";
 import { CRASH_LOOP_FAILURES, CRASH_LOOP_MAX_INTERVAL_S, REPEATED_CRASHES } from "./limits";
+import { diagnoseData } from "./memberData";
 
 const LOOP_GUIDE = "docs/operate/member-down.md#etcd-keeps-crashing";
 const CRASHES_GUIDE = "docs/operate/repairs.md#crashes";
@@ -28,8 +29,9 @@ export function isInCrashLoop({ state, time, isRestarting, failures, crashes }: 
 }
 
 /** Undefined unless the member is in a crash loop. Members with the same cause get the same text, which is shown once. */
-export function diagnoseCrashLoop(member: Reached, { members, target }: Evidence): Finding | undefined {
+export function diagnoseCrashLoop(member: Reached, evidence: Evidence): Finding | undefined {
   if (!isInCrashLoop(member.status)) return undefined;
+  const { members, target } = evidence;
   const cause = causeOf(member);
   if (cause === "disk") {
     const { name } = member.controller;
@@ -41,7 +43,10 @@ export function diagnoseCrashLoop(member: Reached, { members, target }: Evidence
       takesDown: true,
     };
   }
-  const alike = reached(members).filter((other) => isInCrashLoop(other.status) && causeOf(other) === cause);
+  // A member that crashes on its data has a finding of its own, and its log says nothing about this member.
+  const alike = reached(members).filter(
+    (other) => isInCrashLoop(other.status) && causeOf(other) === cause && !diagnoseData(other, evidence),
+  );
   const problem = alike.some(({ status }) => hasFailedRepeatedly(status))
     ? `etcd keeps crashing on ${namesOf(alike)}, and systemd keeps restarting it.`
     : `etcd has just crashed on ${namesOf(alike)}, and systemd is restarting it.`;

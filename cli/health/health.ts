@@ -7,7 +7,7 @@ import { CATALOGUE } from "./catalogue";
 import { certificateFindings, expiredOn, renewalFindings } from "./certificates";
 import { clockFindings } from "./clock";
 import { consistencyFindings } from "./consistency";
-import { crashFindings } from "./crashes";
+import { crashFindings, isInCrashLoop } from "./crashes";
 import { databaseFindings, isFull, slowDiskFindings } from "./database";
 import { diskSpaceFindings } from "./diskSpace";
 import type { Evidence } from "./evidence";
@@ -34,8 +34,8 @@ export function assess(evidence: Evidence): Health {
   const { members } = evidence;
   const findings = inOrder(findingsIn(evidence));
   const acceptsWrites = isWritable(evidence);
-  const areAllWell =
-    serving(members).length === members.length && !findings.some(({ id }) => CATALOGUE[id].caveat);
+  const healthy = serving(members).filter(({ status }) => !isInCrashLoop(status));
+  const areAllWell = healthy.length === members.length && !findings.some(({ id }) => CATALOGUE[id].caveat);
   return {
     acceptsWrites,
     isHealthy: acceptsWrites === true && areAllWell,

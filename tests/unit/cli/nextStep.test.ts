@@ -62,6 +62,22 @@ describe("a crash loop", () => {
     expect(status.notices.filter(({ member }) => member === "controller-0")).toEqual([]);
   });
 
+  test("makes the cluster unhealthy, even at a moment when the member serves", async () => {
+    const { status } = await having(["etcd is killed every 30 seconds", "controller-1"]).runBoth(printed);
+    expect([status.acceptsWrites, status.isHealthy]).toEqual([true, false]);
+    const ended = await having(["etcd has crashed four times", "controller-1"]).runBoth(printed);
+    expect(ended.status.isHealthy).toBe(true);
+  });
+
+  test("leads to its own member's log, although another member keeps crashing on bad data", async () => {
+    const answers = having(["the data is damaged", "controller-0"], ["etcd has exited", "controller-1"]);
+    for (const name of ["controller-0", "controller-1"]) crashEvery(answers, name, 6, "exit-code");
+    answers.cutOff("controller-2", "no-quorum");
+    const { status, statusText } = await answers.runBoth(printed);
+    expect(status.nextCommand).toBe(onController("controller-1", "journalctl -u etcd -n 100 --no-pager"));
+    expect(statusText).toContain("etcd keeps crashing on controller-1, and systemd");
+  });
+
   test("on a read-only disk is ended by a reboot", async () => {
     const { status } = await having(["the data disk is read-only", "controller-1"]).runBoth(printed);
     expect([shown(status.notices), status.nextCommand]).toEqual([
