@@ -58,7 +58,7 @@ export function diagnoseCrashLoop(member: Reached, evidence: Evidence): Finding 
     return {
       ...finding,
       problem: `${problem} The kernel kills it for lack of memory (${OUT_OF_MEMORY}).`,
-      advice: `Choose a machineType with more memory, and deploy it: ${LOOP_GUIDE}`,
+      advice: `Choose a machineType with more memory, and deploy it. If the run is refused for lack of a quorum, stop etcd where it keeps crashing, and repeat the run: ${LOOP_GUIDE}`,
     };
   const ifKilled =
     cause === "signal" ? " If it shows no error, etcd was killed, perhaps for lack of memory." : "";

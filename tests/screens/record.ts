@@ -22,8 +22,11 @@ function visitOf(name: string, lab: Lab, backups: Backups): Visit {
     console.log(`$ ${block.trim()}`);
     await mustType(lab.dir, [block]);
   };
+  const status = async (): Promise<StatusReport> =>
+    JSON.parse((await lab.run("tool", "status", "--format=json")).stdout);
   return {
     lab,
+    status,
     backups,
     type,
     async record(programs) {
@@ -35,14 +38,12 @@ function visitOf(name: string, lab: Lab, backups: Backups): Visit {
       console.log(`verify: ${report.findings.map(({ id }) => id).join(", ") || "no findings"}`);
     },
     async followVerify() {
-      const command = report?.findings.find((finding) => finding.command)?.command;
+      const command = report?.findings.find((finding) => finding.command && !finding.isOnHold)?.command;
       if (!command) throw new Error("verify has printed no command");
       await type(command);
     },
     async followStatus() {
-      const { nextCommand }: StatusReport = JSON.parse(
-        (await lab.run("tool", "status", "--format=json")).stdout,
-      );
+      const { nextCommand } = await status();
       if (!nextCommand) throw new Error("status has printed no command");
       await type(nextCommand);
     },

@@ -2,13 +2,15 @@
 
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import type { StatusReport } from "../../cli/status/report";
 import { enginesOf } from "../../lab/commands/shared/engine";
 import type { Backups } from "../e2e/harness/backups";
-import { Cluster, controllers, zoneOf } from "../e2e/harness/cluster";
-import { untilWell } from "../e2e/harness/faults";
+import { Cluster, controllers, etcdctlFor, zoneOf } from "../e2e/harness/cluster";
+import { leaveAsLearner, untilWell } from "../e2e/harness/faults";
 import type { Lab } from "../e2e/harness/lab";
 import { filledIn, manualBlock } from "../manual/blocks";
 import { editDatabase } from "../soak/harness/damage";
+import { KILLED, killAtEveryStart, untilLooping } from "./crashLoops";
 import { expireCertificates } from "./expireCertificates";
 
 export interface Visit {
@@ -18,6 +20,7 @@ export interface Visit {
   record(programs?: string): Promise<void>;
   /** Types the first command that the recorded `verify` has printed. */
   followVerify(): Promise<void>;
+  status(): Promise<StatusReport>;
   /** Runs `status`, and types its next command. */
   followStatus(): Promise<void>;
   /** Types commands from the manual. */
@@ -41,6 +44,12 @@ async function untilExited(lab: Lab): Promise<void> {
     await sleep(200);
 }
 
+/** record.ts repeats failed backups after each state, which would hide advice that has left one. */
+async function requireNoFailedBackup(status: Visit["status"]): Promise<void> {
+  const left = (await status()).notices.find(({ id }) => id === "backup-failed");
+  if (left) throw new Error(`the advice has not cleared this: ${left.problem}`);
+}
+
 function majorityStopped(...hosts: string[]) {
   return async ({ lab, record, followVerify, followStatus, type }: Visit) => {
     await stopEtcd(lab, ...hosts);
@@ -52,6 +61,24 @@ function majorityStopped(...hosts: string[]) {
       // The second member to run brings the quorum back.
       if (HOSTS.length - hosts.length + index > 0) await untilWell(lab, host);
     }
+  };
+}
+
+/** Every member keeps being killed, and the operator follows the manual to a larger machine type. */
+function outOfMemory(lines: string, machineType: string) {
+  return async ({ lab, record, status, followStatus, type }: Visit) => {
+    for (const host of HOSTS) await killAtEveryStart(lab, host, lines);
+    for (const host of HOSTS) await untilLooping(lab, host);
+    await record();
+    await followStatus();
+    const addMemory = filledIn(manualBlock("add-memory"), { MACHINE_TYPE: machineType });
+    await type(addMemory).catch(async (error: Error) => {
+      if (!error.message.includes("cannot be stopped safely now")) throw error;
+      console.log("The run was refused.");
+      for (const { name, isInCrashLoop } of (await status()).members)
+        if (isInCrashLoop) await type(forMember(name, manualBlock("stop-crashing-etcd")));
+      await type(addMemory);
+    });
   };
 }
 
@@ -105,12 +132,36 @@ export const STATES: States = {
     await followVerify();
   },
 
-  async "backup-denied"({ backups, record, followVerify, type }) {
+  async "backup-denied"({ backups, record, followVerify }) {
     backups.grant();
     await backups.start("controller-0").catch(() => undefined);
     await record();
     await followVerify();
-    await type("npx --no etcd-on-gce backup --on controller-0");
+  },
+
+  async "backups-denied-everywhere"({ backups, record, followStatus, status }) {
+    backups.grant();
+    for (const host of HOSTS) await backups.start(host).catch(() => undefined);
+    await record();
+    await followStatus();
+    await requireNoFailedBackup(status);
+  },
+
+  async "join-cut-off"({ lab, record, followStatus }) {
+    await leaveAsLearner(lab, HOST);
+    await record();
+    await followStatus();
+  },
+
+  async "resize-killed"({ lab, record, type }) {
+    await lab.set({ machineType: "n2-highmem-4" });
+    const up = lab.startUp();
+    const earlierStops = lab.stops().length;
+    await up.shows(() => lab.stops().length > earlierStops || undefined);
+    lab.cutNow();
+    await up.ended;
+    await record();
+    await type("pulumi cancel --yes && npx --no etcd-on-gce recover && pulumi up --refresh");
   },
 
   async "metadata-key-added"({ lab, record, followVerify }) {
@@ -186,6 +237,35 @@ export const STATES: States = {
     await record();
     await followVerify();
     await type(`npx --no etcd-on-gce ssh ${HOST} sudo systemctl reset-failed etcd`);
+  },
+
+  async "data-disk-read-only"({ lab, record, followStatus }) {
+    await stopEtcd(lab, HOST);
+    await lab.onHost(HOST, "mount", "-o", "remount,ro", "/mnt/disks/etcd");
+    await lab.onHost(HOST, "systemctl", "start", "--no-block", "etcd");
+    await untilLooping(lab, HOST);
+    await record();
+    await followStatus();
+  },
+
+  "all-killed-while-serving": outOfMemory(KILLED.whileServing, "n2-highmem-8"),
+
+  "all-killed-at-once": outOfMemory(KILLED.atOnce, "n2-highmem-16"),
+
+  "all-killed-while-loading": outOfMemory(KILLED.whileLoading, "n2-highmem-32"),
+
+  async "full-disk-freed"({ lab, record, status, followStatus, type }) {
+    await lab.must("fill", HOST);
+    // etcd only runs out of space once it has filled its preallocated WAL file.
+    const put = `head -c 1000000 /dev/urandom | base64 -w0 | ${etcdctlFor()} put big >/dev/null`;
+    await lab.onHost("controller-0", "bash", "-c", `for i in $(seq 60); do ${put}; done; true`);
+    await untilLooping(lab, HOST);
+    await lab.must("unfill", HOST);
+    await untilWell(lab, HOST);
+    while ((await status()).members.some(({ isInCrashLoop }) => isInCrashLoop)) await sleep(1000);
+    await record();
+    await followStatus();
+    for (const { finalCommand } of (await status()).notices) if (finalCommand) await type(finalCommand);
   },
 
   async "vm-deleted"({ lab, record, followVerify }) {

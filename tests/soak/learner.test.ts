@@ -1,14 +1,9 @@
 import { Cluster, etcdctlFor } from "../e2e/harness/cluster";
-import { untilWell } from "../e2e/harness/faults";
+import { leaveAsLearner, untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
 
 const lab = new Lab();
 const cluster = new Cluster(lab);
-
-/** Kills a join just before it promotes the learner. A phase runs every program through `timeout`, which this wraps. */
-const KILLING_TIMEOUT = `#!/bin/sh
-case "$*" in *" member promote "*) rm "$0"; kill -9 $PPID; exit 1 ;; esac
-exec /usr/bin/timeout "$@"`;
 
 /** Runs etcdctl on a controller and returns its output. `ends` has the last octet of each endpoint's address. */
 function etcdctl(host: string, ends: readonly number[], words: string): Promise<string> {
@@ -21,10 +16,7 @@ const ADD_LEARNER = "member add another --learner --peer-urls=https://10.240.0.1
 beforeAll(async () => {
   await lab.boot();
   await lab.mustUp();
-  await lab.must("wipe", "controller-1");
-  const plant = 'echo "$0" >/usr/local/bin/timeout; chmod +x /usr/local/bin/timeout';
-  await lab.onHost("controller-1", "sh", "-c", plant, KILLING_TIMEOUT);
-  await lab.upRefused({}, "--replace", "**::member-1-converge");
+  await leaveAsLearner(lab, "controller-1");
 });
 afterAll(() => lab.down());
 

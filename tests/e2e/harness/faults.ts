@@ -88,6 +88,19 @@ async function runAgain(lab: Lab, phase: string, settingsBefore: string): Promis
   lab.putSettings(declared);
 }
 
+/** Kills a join just before it promotes the learner. A phase runs every program through `timeout`, which this wraps. */
+const KILLING_TIMEOUT = `#!/bin/sh
+case "$*" in *" member promote "*) rm "$0"; kill -9 $PPID; exit 1 ;; esac
+exec /usr/bin/timeout "$@"`;
+
+/** Wipes a member, and cuts its rejoin off before the promotion. */
+export async function leaveAsLearner(lab: Lab, host: string): Promise<void> {
+  await lab.must("wipe", host);
+  const plant = 'echo "$0" >/usr/local/bin/timeout; chmod +x /usr/local/bin/timeout';
+  await lab.onHost(host, "sh", "-c", plant, KILLING_TIMEOUT);
+  await lab.upRefused({}, "--replace", `**::${memberOf(host)}-converge`);
+}
+
 /** Waits until a member is healthy. @throws Error with etcdctl's output after three minutes. */
 export async function untilWell(lab: Lab, host: string): Promise<void> {
   const end = Date.now() + 180_000;
