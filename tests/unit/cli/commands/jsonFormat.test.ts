@@ -53,6 +53,7 @@ test("status prints only JSON, with null for what it could not read", async () =
     inUseBytes: 2 ** 19,
     quotaBytes: 2 ** 31,
     isDefragDue: false,
+    isInCrashLoop: false,
     backups: "ok",
     lastBackup: { address: ADDRESS, time: TIME },
     certificateExpiry: "2096-10-02T07:06:40.000Z",
