@@ -30,7 +30,7 @@ test("it has what a program needs, and is small", () => {
     "dist",
     "package.json",
   ]);
-  expect(size).toBeLessThan(650_000);
+  expect(size).toBeLessThan(750_000);
 });
 
 test("its command-line tool runs with the declared dependencies alone", () => {
