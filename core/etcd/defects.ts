@@ -157,7 +157,7 @@ export function releaseAdvice(release: string, members: number): string | undefi
   const steps = fixed.minor === version.minor ? "take-a-new-patch-release" : "from-34";
   return (
     `etcd ${release} has known defects: ${defects[0]?.problem}${more}. ` +
-    `To fix them, set etcdVersion to ${to}, and add its checksum with \`npm run releases -- add ${to}\` or etcdSha256: ` +
+    `To fix them, set etcdVersion to ${to}, and etcdSha256 to its checksum: ` +
     `docs/operate/upgrade.md#${steps}`
   );
 }

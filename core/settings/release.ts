@@ -124,8 +124,8 @@ function checkVersion(etcdVersion: string, report: ReportProblem, all: Settings)
   else if (fix) report(etcdVersion, fix);
   else if (all.etcdSha256 === "" && knownSha256(etcdVersion, all.architecture) === undefined) {
     const tarball = tarballName(etcdVersion, all.architecture);
-    const add = `run 'npm run releases -- add ${etcdVersion}' and commit its changes`;
-    report(etcdVersion, `its checksum is not known; ${add}, or set etcdSha256 to the checksum of ${tarball}`);
+    const steps = "docs/operate/upgrade.md#take-a-new-patch-release";
+    report(etcdVersion, `its checksum is not known; set etcdSha256 to the checksum of ${tarball}: ${steps}`);
   }
 }
 

@@ -63,9 +63,7 @@ test.each([
   ["3.6.17", "3.6.18"],
   ["3.7.1", "3.7.5"],
 ])("the advice for %s is %s, which has no known defect", (release, fixed) => {
-  expect(releaseAdvice(release, 3)).toContain(
-    `to ${fixed}, and add its checksum with \`npm run releases -- add ${fixed}\``,
-  );
+  expect(releaseAdvice(release, 3)).toContain(`to ${fixed}, and etcdSha256 to its checksum`);
   expect(defectsOf(parseVersion(fixed) as Version, 3)).toEqual([]);
 });
 

@@ -54,7 +54,7 @@ test("the description of etcdVersion does not send an existing cluster straight 
 // These releases will never exist. A real one could be added to the table at any time.
 test.each(["3.4.9999", "3.5.9999", "3.6.9999", "3.7.9999"])("%s needs a checksum", (etcdVersion) => {
   expect(problemsOf({ etcdVersion })).toEqual([
-    `etcdVersion: got "${etcdVersion}"; its checksum is not known; run 'npm run releases -- add ${etcdVersion}' and commit its changes, or set etcdSha256 to the checksum of etcd-v${etcdVersion}-linux-amd64.tar.gz`,
+    `etcdVersion: got "${etcdVersion}"; its checksum is not known; set etcdSha256 to the checksum of etcd-v${etcdVersion}-linux-amd64.tar.gz: docs/operate/upgrade.md#take-a-new-patch-release`,
   ]);
   expect(problemsOf({ etcdVersion, etcdSha256: SHA })).toEqual([]);
 });
