@@ -74,6 +74,7 @@ export class Workplace extends World {
   }: Record<string, string[]>): void {
     const dir = join(this.laptop.fork, ".github/workflows");
     mkdirSync(dir, { recursive: true });
+    writeFileSync(join(dir, "test.yml"), read(".github/workflows/test.yml"));
     const edit = (file: string, change: (jobs: Json) => void) => {
       const key = JSON.stringify([file, preview, up, nightly]);
       if (!editedWorkflows.has(key)) {

@@ -2,7 +2,7 @@ import { findProject } from "../../stack/projectFiles";
 import { type Backend, type BucketBackend, secretsProviderOf } from "../backend";
 import { recordedBackend } from "../envFile";
 import { type LocalProject, readLocalProject, STACK_NAME } from "../localProject";
-import { JOBS, type Job, stacksNamedFor } from "./jobs";
+import { findWorkflow, JOBS, type Job, stacksNamedFor } from "./jobs";
 
 export const REPOSITORY_NAME = /^\w[\w-]*\/(?!\.\.?$)[\w.-]+$/;
 const REVIEWER_NAME = /^\w[\w-]*(\/\w[\w.-]*)?$/;
@@ -93,7 +93,11 @@ export function gitHubGoalOf(
     isSafeOnly: false,
     asksForSafeOnly: flags.safeOnly === true,
     dir,
-    checks: ["test", ...stacksNamedFor("preview", dir).map((name) => `preview (${name})`)],
+    checks: [
+      // Only a fork has this program's own tests.
+      ...(findWorkflow("test.yml", dir) ? ["test"] : []),
+      ...stacksNamedFor("preview", dir).map((name) => `preview (${name})`),
+    ],
   };
 }
 
