@@ -14,7 +14,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { checkoutWithCompiledTool } from "../compiled";
-import { ROOT } from "../repository";
 import { evaluate, type GitHub, installGh, LOGIN, type Step } from "./fakeGitHub";
 
 type Strings = Readonly<Record<string, string>>;
@@ -61,21 +60,23 @@ export interface Ran {
 }
 
 /** These need Google Cloud, a stack's state or a cluster, and have tests of their own. */
-const LEFT_OUT = /npm ci|gcloud|--key-only|--silent verify|renewal-issue|pulumi up/;
+const LEFT_OUT = /npm ci|gcloud|--key-only| verify --|renewal-issue|pulumi up/;
 
 /** Runs a workflow's jobs for one stack as run 100 of the commit `ours`, with the real guard and scripts. */
 export class Runner {
   private directory = "";
 
   /** Call this where `beforeEach` may be called. Each of these stacks gets a project and an env file. */
-  constructor(stacks: readonly string[]) {
-    const compiled = checkoutWithCompiledTool();
+  constructor(stacks: readonly string[], repository = checkoutWithCompiledTool()) {
     beforeEach(() => {
       this.directory = mkdtempSync(join(tmpdir(), "workflow-"));
       mkdirSync(this.path("checkout"));
-      for (const name of readdirSync(compiled).filter((one) => !/^(Pulumi\..+\.\w+|\.github)$/.test(one)))
-        symlinkSync(join(compiled, name), this.path(`checkout/${name}`));
-      cpSync(join(ROOT, ".github"), this.path("checkout/.github"), { recursive: true });
+      for (const name of readdirSync(repository).filter((one) => !/^(Pulumi\..+\.\w+|\.github)$/.test(one)))
+        symlinkSync(join(repository, name), this.path(`checkout/${name}`));
+      cpSync(join(repository, ".github"), this.path("checkout/.github"), {
+        recursive: true,
+        dereference: true,
+      });
       for (const stack of stacks) {
         this.commit(`Pulumi.${stack}.yaml`, `config:\n  gcp:project: ${stack}-project\n`);
         this.commit(

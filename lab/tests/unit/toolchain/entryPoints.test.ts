@@ -117,7 +117,7 @@ test("npm test installs the npm packages, and neither runs what belongs to test:
 });
 
 test.each([
-  ["1", "leaves out", `${JEST} tests/unit/(package|examples/testRunners)\\.\n`],
+  ["1", "leaves out", `${JEST} tests/unit/(package|examples/testRunners|newRepository/installed)\\.\n`],
   ["0", "runs", `${JEST}\n`],
 ])("with ETCD_TESTS_SAMPLE=%s, npm test %s the tests that build the package", (value, _, call) => {
   fake("lab/bin/with-variable", `ETCD_TESTS_SAMPLE=${value} exec "\${0%/*}/test"`);

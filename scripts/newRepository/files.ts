@@ -1,0 +1,125 @@
+// The text files of a team's repository, which are all derived from this repository's own.
+
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { parse, stringify } from "yaml";
+import { withoutDeadLinks } from "./manual";
+
+export const ROOT = join(__dirname, "../..");
+
+/** The contents of files, by their paths in the team's repository. */
+export type Files = Readonly<Record<string, string>>;
+
+const USERS_WORKFLOW = ".github/workflows/up.yml";
+const OUR_WORKFLOWS = [
+  ".github/actions/pulumi/action.yml",
+  ".github/workflows/nightly.yml",
+  ".github/workflows/preview.yml",
+  ".github/workflows/up-stack.yml",
+];
+/** In .gitignore and .gitattributes, this line ends the part that a team needs too. */
+const ONLY_HERE = "\n# `npm run new` leaves out the rest.\n";
+
+const PROGRAM = `const { EtcdCluster, stackSettings } = require("etcd-on-gce");
+
+// The stack's settings come from Pulumi.STACK.yaml: docs/operate/settings.md.
+module.exports = new EtcdCluster("etcd", stackSettings()).outputs();
+`;
+
+const POLICY_PACK = `const { PolicyPack } = require("@pulumi/policy");
+const { policies } = require("etcd-on-gce/dist/policy/policies");
+
+new PolicyPack("etcd-on-gce", { policies });
+`;
+
+const README = `# etcd
+
+This repository deploys etcd clusters on Google Compute Engine, with Pulumi and etcd-on-gce. Each \`Pulumi.STACK.yaml\` has the settings of one cluster.
+
+**If a cluster is down, full or has lost data, go to the [incident guide](docs/operate/incidents.md).**
+
+To check a cluster that has been deployed:
+
+\`\`\`sh
+npm ci &&
+  source Pulumi.prod.env &&
+  npx --no etcd-on-gce status --stack prod
+\`\`\`
+
+| To | Read |
+|---|---|
+| Create a cluster | [The first cluster](docs/operate/first-cluster.md#3-log-in-to-google-cloud), and [from a dev cluster to production](docs/operate/production.md) |
+| Change a cluster | [Settings](docs/operate/settings.md), and [the workflows](docs/operate/workflows.md) |
+| Move to a newer etcd-on-gce | [Upgrade this program](docs/operate/upgrade-program.md), which also says which files an upgrade overwrites |
+| Do anything else | [The manual](docs/README.md) |
+`;
+
+/** The files that belong to the team once they have been written. An upgrade never changes them. */
+export function usersFiles(): Files {
+  const stackFiles = ["dev", "prod"].flatMap((stack) => [`Pulumi.${stack}.yaml`, `Pulumi.${stack}.env`]);
+  return {
+    // In a fork, the stack files at the root name real projects. The tests keep copies of the shipped ones.
+    ...copies(stackFiles, (name) => read(`tests/stacks/${name}`)),
+    [USERS_WORKFLOW]: withInstalledPackage(USERS_WORKFLOW),
+    ".gitignore": teamsPartOf(".gitignore"),
+    "Pulumi.yaml": asJavaScriptProject("Pulumi.yaml"),
+    "README.md": README,
+    "index.js": PROGRAM,
+  };
+}
+
+/** The files that every upgrade rewrites. */
+export function ourFiles(): Files {
+  const tools = {
+    ...copies([...OUR_WORKFLOWS, ...scriptsUsedBy([USERS_WORKFLOW, ...OUR_WORKFLOWS])], withInstalledPackage),
+    ".gitattributes": teamsPartOf(".gitattributes"),
+    "policy/PulumiPolicy.yaml": asJavaScriptProject("policy/PulumiPolicy.yaml"),
+    "policy/index.js": POLICY_PACK,
+    "policy/package.json": read("policy/package.json").replace("index.ts", "index.js"),
+  };
+  const pages = ["UPGRADING.md", "docs/README.md", ...filesIn("docs/operate", ".md")];
+  const copied = [...pages, ...Object.keys(tools), USERS_WORKFLOW];
+  return { ...tools, ...copies(pages, (page) => withoutDeadLinks(page, read(page), copied)) };
+}
+
+export function read(path: string): string {
+  return readFileSync(join(ROOT, path), "utf8");
+}
+
+function copies(paths: readonly string[], contentOf: (path: string) => string): Files {
+  return Object.fromEntries(paths.map((path) => [path, contentOf(path)]));
+}
+
+function filesIn(folder: string, extension: string): string[] {
+  const names = readdirSync(join(ROOT, folder)).filter((name) => name.endsWith(extension));
+  return names.sort().map((name) => `${folder}/${name}`);
+}
+
+/** The scripts that these files name, and those that the scripts name in turn. */
+function scriptsUsedBy(callers: readonly string[], left = filesIn(".github/scripts", ".sh")): string[] {
+  const text = callers.map(read).join("\n");
+  const used = left.filter((script) => text.includes(script.replace(".github/scripts/", "")));
+  const unused = left.filter((script) => !used.includes(script));
+  return used.length === 0 ? [] : [...used, ...scriptsUsedBy(used, unused)];
+}
+
+/** Here the workflows run the sources. A team has only the compiled package, and none of our npm scripts. */
+function withInstalledPackage(path: string): string {
+  return read(path)
+    .replace(/npm run --silent (\w+) --/g, "npx --no etcd-on-gce $1")
+    .replace(/node --import tsx (\S+)\.ts/g, `node node_modules/etcd-on-gce/dist/$1.js`);
+}
+
+function teamsPartOf(path: string): string {
+  return String(read(path).split(ONLY_HERE)[0]);
+}
+
+/**
+ * JavaScript needs no compiler, and starts faster. The project declares no `config`, which would freeze today's
+ * defaults, and refuse every run once a setting is removed.
+ */
+function asJavaScriptProject(path: string): string {
+  const { config: _, ...project } = parse(read(path));
+  const runtime = { name: "nodejs", options: { typescript: false } };
+  return stringify({ ...project, main: "index.js", runtime }, { lineWidth: 0 });
+}

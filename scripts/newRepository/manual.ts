@@ -1,0 +1,21 @@
+import { posix } from "node:path";
+import { isNewer } from "./versions";
+
+/** Matches code too, so that text in it is never taken for a link. */
+const CODE_OR_LINK = /^ *```[\s\S]*?^ *```|`[^`\n]*`|\[((?:`[^`\n]*`|[^[\]`\n])*)\]\(([^)\s]+)\)/gm;
+
+/** Turns each link to a file or folder that is not among the `copied` paths into plain text. */
+export function withoutDeadLinks(page: string, markdown: string, copied: readonly string[]): string {
+  return markdown.replace(CODE_OR_LINK, (whole, text?: string, target?: string) => {
+    if (text === undefined || target === undefined || /^(#|\w+:)/.test(target)) return whole;
+    const linked = posix.join(posix.dirname(page), target.replace(/\/?(#.*)?$/, ""));
+    return copied.some((path) => path === linked || path.startsWith(`${linked}/`)) ? whole : text;
+  });
+}
+
+/** The sections of UPGRADING.md for the versions after this one, the oldest first. */
+export function stepsSince(version: string, upgrading: string): string[] {
+  const isLater = (section: string) => isNewer(/^## (\d+\.\d+\.\d+)$/m.exec(section)?.[1] ?? "", version);
+  const sections = upgrading.split(/^(?=## )/m).filter(isLater);
+  return sections.reverse().map((section) => section.trimEnd());
+}

@@ -1,0 +1,7 @@
+import { ourFiles, usersFiles } from "../scripts/newRepository/files";
+import { writeFiles } from "../scripts/newRepository/write";
+
+/** Writes the text files of `npm run new`, which needs neither a build nor npm. `installInto` adds the package. */
+export function generateInto(dir: string): void {
+  writeFiles(dir, { ...usersFiles(), ...ourFiles(), "package.json": "{}" });
+}

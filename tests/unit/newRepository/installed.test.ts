@@ -1,0 +1,59 @@
+import { spawnSync } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { writeFiles } from "../../../scripts/newRepository/write";
+import { generateInto } from "../../generated";
+import { installInto } from "../../installed";
+import { needs } from "../../needs";
+import { Runner } from "../github/runner";
+import { read } from "../repository";
+
+// Runs the jobs in a generated repository, which has the built package, and neither our sources nor tsx.
+
+const { test } = needs("Linux", "jq");
+const DIR = join(tmpdir(), `etcd-generated-${randomUUID()}`);
+/** The recorded previews are of this stack. */
+const stack = "lab";
+
+beforeAll(() => {
+  generateInto(DIR);
+  installInto(DIR);
+});
+afterAll(() => rmSync(DIR, { recursive: true }));
+const runner = new Runner([stack], DIR);
+
+const varsFor = (account: string) => ({
+  GCP_WORKLOAD_IDENTITY_PROVIDER_lab: "pool",
+  [`GCP_${account}_SERVICE_ACCOUNT_lab`]: "account",
+});
+
+test("a pull request gets the guard's comment", () => {
+  const preview = read("tests/previews/nothing.json");
+  const { jobs } = runner.run("preview.yml", { stack, vars: varsFor("PREVIEW"), preview });
+  expect(jobs.preview).toMatchObject({ result: "success", login: { backend: "gs://lab-project-pulumi" } });
+  expect(runner.read("comment.md")).toContain("Safe: nothing changes.");
+});
+
+test.each([
+  ["nothing", "success"],
+  ["open-to-world", "failure"],
+])("without reviewers, the deployment of the preview `%s` ends in %s", (name, result) => {
+  const preview = read(`tests/previews/${name}.json`);
+  const { jobs } = runner.run("up-stack.yml", { stack, vars: varsFor("SAFE_UP"), preview });
+  expect(jobs.up).toMatchObject({ result, isDeployed: result === "success" });
+  expect(runner.read("summary")).toContain("etcd preview guard");
+});
+
+test("the program's warnings reach the job's summary", () => {
+  const urn = "urn:pulumi:lab::etcd-on-gce::etcd-on-gce:index:EtcdCluster::etcd";
+  const event = JSON.stringify({
+    diagnosticEvent: { severity: "warning", urn, message: "the disk is small" },
+  });
+  writeFiles(DIR, { "pulumi.sh": `#!/bin/sh\necho '${event}' >"$4"\n` });
+  const summary = join(DIR, "summary");
+  const env = { ...process.env, GITHUB_STEP_SUMMARY: summary };
+  expect(spawnSync(".github/scripts/with-warnings.sh", ["./pulumi.sh"], { cwd: DIR, env }).status).toBe(0);
+  expect(readFileSync(summary, "utf8")).toContain("the disk is small");
+});

@@ -1,0 +1,247 @@
+import { execFileSync } from "node:child_process";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { gunzipSync, gzipSync } from "node:zlib";
+import { PROGRAM_RELEASE } from "../../../core/programRelease";
+import ours from "../../../package.json";
+import { writeFiles, writeRepository } from "../../../scripts/newRepository/write";
+import { ROOT, read } from "../repository";
+
+// These tests run the real npm and git. The package has our package.json, but no code, so that nothing is built.
+
+const RECORD = ".etcd-on-gce.json";
+const PREVIEW = ".github/workflows/preview.yml";
+
+let home: string;
+let dir: string;
+let count = 0;
+let tarball: Buffer;
+
+const git = (...args: string[]) =>
+  execFileSync("git", ["-c", "user.name=You", "-c", "user.email=you@example.com", ...args], {
+    cwd: dir,
+    encoding: "utf8",
+    stdio: "pipe",
+  });
+const text = (path: string) => readFileSync(join(dir, path), "utf8");
+const json = (path: string) => JSON.parse(text(path));
+const run = (packed = tarball) => writeRepository(dir, () => packed);
+
+function packageWith(files: Record<string, string>): Buffer {
+  const folder = join(home, `package-${count++}`);
+  writeFiles(join(folder, "package"), { ...files, "package.json": JSON.stringify(ours) });
+  return execFileSync("tar", ["-czf", "-", "-C", folder, "package"]);
+}
+
+function commit(files: Record<string, string | Buffer> = {}, ...deleted: string[]): void {
+  writeFiles(dir, files);
+  for (const path of deleted) rmSync(join(dir, path));
+  git("add", "--all");
+  git("commit", "--quiet", "--no-gpg-sign", "--message", "Change");
+}
+
+const recordWith = (fields: object) => ({ [RECORD]: JSON.stringify({ ...json(RECORD), ...fields }) });
+
+beforeAll(() => {
+  home = mkdtempSync(join(tmpdir(), "etcd new-"));
+  // With an empty cache, this shows that npm needs no registry.
+  jest.replaceProperty(process, "env", {
+    ...process.env,
+    npm_config_offline: "true",
+    npm_config_cache: join(home, "cache"),
+  });
+  tarball = packageWith({});
+  dir = join(home, "first");
+  run();
+  commit();
+});
+beforeEach(() => {
+  dir = join(home, `repository-${count++}`);
+  cpSync(join(home, "first"), dir, { recursive: true });
+});
+afterAll(() => {
+  jest.restoreAllMocks();
+  rmSync(home, { recursive: true });
+});
+
+describe("a new repository", () => {
+  test("is on the branch main, with the tarball in Git and executable scripts", () => {
+    expect(git("branch", "--show-current")).toBe("main\n");
+    const tracked = git("ls-files", "--stage");
+    expect(tracked).toContain(`\t${json("package.json").dependencies["etcd-on-gce"].replace("file:", "")}\n`);
+    expect(tracked).toMatch(/^100755 .*\/with-warnings\.sh$/m);
+    expect(git("check-ignore", "client-key.pem", "snapshot.db", "node_modules/x")).toMatch(
+      /pem\n.*db\n.*x\n/,
+    );
+  });
+
+  test("locks the versions that we test, and nothing that only our tests need", () => {
+    const { "etcd-on-gce": _, ...dependencies } = json("package.json").dependencies;
+    expect(Object.keys(dependencies)).toEqual(expect.arrayContaining(Object.keys(ours.peerDependencies)));
+    expect(ours.devDependencies).toMatchObject(dependencies);
+
+    const namesAndVersions = (lock: string) =>
+      Object.entries<{ version: string }>(JSON.parse(lock).packages).map(
+        ([path, { version }]) => `${path.split("node_modules/").at(-1)}@${version}`,
+      );
+    const tested = namesAndVersions(read("package-lock.json"));
+    const locked = namesAndVersions(text("package-lock.json"));
+    expect(locked.filter((one) => !tested.includes(one))).toEqual([
+      "@undefined",
+      `etcd-on-gce@${ours.version}`,
+    ]);
+    expect(locked.filter((one) => /^(jest|tsx|@swc\/core|etcd-lab)@/.test(one))).toEqual([]);
+  });
+
+  test("can be the clone of an empty repository", () => {
+    dir = join(home, "clone");
+    mkdirSync(dir);
+    git("init", "--quiet");
+    expect(run()).toContain("npm ci");
+    expect(existsSync(join(dir, "index.js"))).toBe(true);
+  });
+});
+
+describe("an upgrade", () => {
+  test("from the same files changes nothing, even if the tarball is compressed differently", () => {
+    const report = run(gzipSync(gunzipSync(tarball), { level: 1 }));
+    expect(git("status", "--porcelain")).toBe("");
+    expect(report).toContain("There are no upgrade steps.");
+    expect(report).not.toContain("had been changed");
+  });
+
+  test("keeps the team's files, lists of stacks and packages, and recreates no file that they have deleted", () => {
+    const manifest = json("package.json");
+    const kept = {
+      "index.js": "// Ours.\n",
+      "Pulumi.prod.yaml": "config: {}\n",
+      ".github/workflows/up.yml": "name: ours\n",
+      "docs/operate/our-runbook.txt": "# Ours\n",
+      [PREVIEW]: text(PREVIEW).replace("[dev, prod]", "[staging, prod]"),
+    };
+    const nightly = ".github/workflows/nightly.yml";
+    const edited = {
+      [nightly]: text(nightly).replace("stack: [dev, prod]", "stack:\n          - 'prod' # Only this one."),
+      "package.json": `\uFEFF${JSON.stringify({ ...manifest, name: "ours", scripts: { hello: "echo" } })}\r\n`,
+    };
+    commit({ ...kept, ...edited }, "Pulumi.dev.yaml", "Pulumi.dev.env");
+
+    expect(run()).not.toContain("preview.yml");
+    for (const [path, content] of Object.entries(kept)) expect(text(path)).toBe(content);
+    expect(text(nightly)).toContain("stack: [prod]\n");
+    expect(json("package.json")).toEqual({ ...manifest, name: "ours", scripts: { hello: "echo" } });
+    expect(readdirSync(dir).filter((name) => name.startsWith("Pulumi.dev"))).toEqual([]);
+  });
+
+  test("installs the new package, removes what we have dropped, names each edit, and prints the steps", () => {
+    const { ourFiles } = json(RECORD);
+    const [dropped, added, script] = [
+      "docs/operate/old.txt",
+      "docs/operate/glossary.md",
+      ".github/scripts/comment.sh",
+    ];
+    const [oldTarball] = readdirSync(join(dir, "vendor"));
+    const before = { [script]: text(script), "UPGRADING.md": text("UPGRADING.md") };
+    const oldFiles = { ...ourFiles, [added]: undefined, [dropped]: ourFiles[added] };
+    commit(
+      {
+        ...recordWith({ version: "0.12.0", ourFiles: oldFiles }),
+        [dropped]: text(added),
+        [added]: "Ours.",
+        [script]: "Edited.",
+      },
+      "UPGRADING.md",
+    );
+
+    const report = run(packageWith({ "new.js": "" }));
+    expect(report.match(/^ {2}\S+ \(\w+\)$/gm)?.sort()).toEqual([
+      `  ${script} (overwritten)`,
+      "  UPGRADING.md (restored)",
+      `  ${added} (overwritten)`,
+    ]);
+    expect(report.match(/^## .*/gm)?.slice(0, 2)).toEqual(["## 0.13.0", "## 0.14.0"]);
+    for (const [path, content] of Object.entries(before)) expect(text(path)).toBe(content);
+    expect([existsSync(join(dir, dropped)), statSync(join(dir, script)).mode & 0o100]).toEqual([
+      false,
+      0o100,
+    ]);
+    const tarballs = readdirSync(join(dir, "vendor"));
+    expect(tarballs).toEqual([expect.not.stringContaining(String(oldTarball))]);
+    expect(json("package-lock.json").packages["node_modules/etcd-on-gce"].resolved).toBe(
+      `file:vendor/${tarballs[0]}`,
+    );
+    expect(json(RECORD).version).toBe(PROGRAM_RELEASE);
+  });
+
+  test("raises an older version of a package, and never lowers one that the team has raised", () => {
+    const [manifest, lock] = [json("package.json"), json("package-lock.json")];
+    const versions = { "@pulumi/gcp": "9.999.0", "@pulumi/tls": "5.0.1" };
+    for (const [name, version] of Object.entries(versions)) {
+      manifest.dependencies[name] = version;
+      lock.packages[`node_modules/${name}`].version = version;
+    }
+    commit({ "package.json": JSON.stringify(manifest), "package-lock.json": JSON.stringify(lock) });
+    run();
+    const expected = { ...versions, "@pulumi/tls": ours.devDependencies["@pulumi/tls"] };
+    expect(json("package.json").dependencies).toMatchObject(expected);
+    for (const [name, version] of Object.entries(expected))
+      expect(json("package-lock.json").packages[`node_modules/${name}`].version).toBe(version);
+  });
+
+  test("replaces a tarball that someone has tampered with, so that a reviewer sees it", () => {
+    const path = `vendor/${readdirSync(join(dir, "vendor"))[0]}`;
+    commit({ [path]: packageWith({ "backdoor.js": "" }) });
+    expect(run()).toContain(`${path} (overwritten)`);
+    expect(git("status", "--porcelain")).toBe(` M ${path}\n`);
+  });
+
+  test("changes nothing if npm fails", () => {
+    const manifest = { ...json("package.json"), devDependencies: { ours: "file:missing.tgz" } };
+    commit({ "package.json": JSON.stringify(manifest), "UPGRADING.md": "Edited." });
+    expect(() => run()).toThrow(/npm could not write the lock file.*missing\.tgz/s);
+    expect(git("status", "--porcelain")).toBe("");
+  });
+});
+
+test.each<[string, () => void, RegExp]>([
+  [
+    "a downgrade",
+    () => commit(recordWith({ version: "0.100.0" })),
+    /0\.100\.0, which is newer .* revert its commit/,
+  ],
+  [
+    "an uncommitted edit",
+    () => writeFiles(dir, { "index.js": "" }),
+    /has uncommitted changes.* Commit or stash/,
+  ],
+  ["an untracked file", () => writeFiles(dir, { "notes.md": "" }), /has uncommitted changes/],
+  [
+    "a folder without Git",
+    () => rmSync(join(dir, ".git"), { recursive: true }),
+    /no Git history.* Commit its files/,
+  ],
+  ["a folder that it did not write", () => commit({}, RECORD), /did not write it.* new or empty folder/],
+  [
+    "a record that lists a file elsewhere",
+    () => commit(recordWith({ ourFiles: { "../first/index.js": "" } })),
+    /not valid/,
+  ],
+  ["a record that is not JSON", () => commit({ [RECORD]: "<<<<<<<" }), /cannot read .*\.etcd-on-gce\.json/],
+  ["a file", () => (dir = join(dir, "index.js")), /is not a folder/],
+  ["a folder in the clone", () => (dir = join(ROOT, "mine")), /is inside this clone/],
+])("%s is refused before the package is built", (_, prepare, message) => {
+  prepare();
+  const pack = jest.fn(() => tarball);
+  expect(() => writeRepository(dir, pack)).toThrow(message);
+  expect(pack).not.toHaveBeenCalled();
+});
