@@ -1,3 +1,5 @@
+import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import execa from "execa";
 import { engineEnvironment } from "../../lab/commands/shared/engine";
@@ -5,6 +7,8 @@ import { engineArguments, parseInvocation } from "../../lab/commands/shared/invo
 import { inNetns } from "../../lab/commands/shared/netns";
 import { ROOT } from "../../lab/commands/shared/paths";
 import { stackConfig } from "../../lab/commands/shared/stackConfig";
+import { generateInto } from "../generated";
+import { installInto } from "../installed";
 import { lab, seconds, UP } from "./lab";
 
 /** How many times each program's `up` is timed. The programs take turns. */
@@ -12,24 +16,38 @@ const ROUNDS = 3;
 /** A program that declares only the providers, so that Pulumi starts the same plugins. */
 const PLUGINS = join(ROOT, "tests/bench/programs/plugins");
 
-/** A `pulumi up` that changes nothing, against an empty program with the same plugins. */
+/** A `pulumi up` that changes nothing, here and in a generated repository, against an empty program with the same plugins. */
 export async function benchUp(): Promise<string> {
-  const programs = [ROOT, PLUGINS];
+  const programs = [ROOT, generatedRepository(), PLUGINS];
   for (const program of programs) await lab("pulumi", "-C", program, ...UP);
   const times = programs.map((): Took[] => []);
   for (let round = 0; round < ROUNDS; round++)
     for (const [index, program] of programs.entries()) times[index]?.push(await timeNoOp(program));
-  const [ours, empty] = times.map((took) => ({
+  const [ours, generated, empty] = times.map((took) => ({
     wall: median(took.map(({ wallMs }) => wallMs)),
     cpu: median(took.map(({ cpuMs }) => cpuMs)),
-  })) as [Record<"wall" | "cpu", number>, Record<"wall" | "cpu", number>];
-  const figures = ({ wall, cpu }: typeof ours) => `${seconds(wall)}, CPU ${seconds(cpu)}`;
+  })) as [Median, Median, Median];
+  const figures = ({ wall, cpu }: Median) => `${seconds(wall)}, CPU ${seconds(cpu)}`;
+  const ratios = ({ wall, cpu }: Median) =>
+    `ratio ${(wall / empty.wall).toFixed(2)}, by CPU time ${(cpu / empty.cpu).toFixed(2)}`;
   return [
-    `an up without a change:           ${figures(ours)}`,
-    `an empty program with the plugins: ${figures(empty)}`,
-    `ratio: ${(ours.wall / empty.wall).toFixed(2)}, by CPU time ${(ours.cpu / empty.cpu).toFixed(2)}`,
+    `an up without a change, in this repository: ${figures(ours)}; ${ratios(ours)}`,
+    `the same in a generated repository:         ${figures(generated)}; ${ratios(generated)}`,
+    `an empty program with the plugins:          ${figures(empty)}`,
   ].join("\n");
 }
+
+/** Its project has the same name as ours, so it runs on the same stack. */
+function generatedRepository(): string {
+  const dir = mkdtempSync(join(tmpdir(), "etcd-generated-"));
+  process.on("exit", () => rmSync(dir, { recursive: true }));
+  generateInto(dir);
+  installInto(dir);
+  copyFileSync(join(ROOT, "Pulumi.lab.yaml"), join(dir, "Pulumi.lab.yaml"));
+  return dir;
+}
+
+type Median = Record<"wall" | "cpu", number>;
 
 interface Took {
   readonly wallMs: number;

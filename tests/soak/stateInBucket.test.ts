@@ -1,24 +1,12 @@
-import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { goalOf } from "../../cli/init/goal";
-import { readLocalProject } from "../../cli/init/localProject";
-import { stackActions } from "../../cli/init/stackActions";
-import { readYaml } from "../../cli/preflight/stackFile";
 import { Backups } from "../e2e/harness/backups";
 import { controllers, etcdctlFor } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
-import { RECOMMENDED } from "../e2e/harness/recommended";
-import { sumOf } from "../e2e/harness/releasedProgram";
 import { manualBlock } from "../manual/blocks";
-import { testControlPlaneStack } from "./cases/controlPlaneStack";
-import { Fork, type Login } from "./harness/fork";
-import { ROOT } from "./harness/laptop";
+import { keyOf, type Login, PROJECTS, Repository } from "./harness/repository";
 
 // The manual's setup: a state bucket, a KMS key and an env file for each of dev and prod. Only prod has a cluster.
 
-const PROJECTS = { dev: "etcd-dev", prod: "etcd-lab" };
-const keyOf = (project: string, name = "etcd") =>
-  `projects/${project}/locations/us-west1/keyRings/pulumi/cryptoKeys/${name}`;
 const [KEY, NEW_KEY] = [keyOf(PROJECTS.prod), keyOf(PROJECTS.prod, "etcd-2")];
 const FILE = "Pulumi.prod.yaml";
 const TOOL = "npx --no etcd-on-gce";
@@ -30,7 +18,7 @@ const NO_PASSPHRASE = "unable to read PULUMI_CONFIG_PASSPHRASE_FILE: open /dev/n
 
 const lab = new Lab();
 const backups = new Backups(lab);
-const fork = new Fork(lab);
+const fork = new Repository(lab, "fork");
 
 const inProd = (exitCode: number | "fails", commands: string, login?: Login) =>
   fork.type(exitCode, `source Pulumi.prod.env\n${commands}`, login);
@@ -46,27 +34,9 @@ let committed = "";
 
 beforeAll(async () => {
   await backups.boot();
-  const buckets = Object.values(PROJECTS).map((project) => `${project}-pulumi`);
-  await fork.start(buckets, [keyOf(PROJECTS.dev), KEY, NEW_KEY]);
-  for (const [stack, project] of Object.entries(PROJECTS)) {
-    const actions = stackActions(
-      goalOf(readLocalProject(fork.dir, stack), { project }),
-      undefined,
-      undefined,
-    );
-    await fork.type(0, actions.map(({ command }) => command).join("\n"));
-  }
-  const { config } = parse(fork.read(FILE));
-  editFile({
-    config: {
-      ...config,
-      ...(readYaml(join(ROOT, "Pulumi.lab.yaml")).config as object),
-      "etcd-on-gce:deletionProtection": true,
-      "etcd-on-gce:etcdVersion": RECOMMENDED,
-      "etcd-on-gce:etcdSha256": sumOf(RECOMMENDED).etcdSha256,
-      "etcd-on-gce:backupBucket": backups.bucket,
-    },
-  });
+  fork.copySources();
+  await fork.start([NEW_KEY]);
+  await fork.prepareStacks(backups);
   committed = fork.read(FILE);
   await inProd(0, UP);
 });
@@ -89,8 +59,6 @@ test("the workflows' read-only login can preview and verify, but not deploy", as
   expect(await inProd("fails", UP, "reader")).toContain("storage.objects.create");
   expect(verified).toContain(ANNOUNCEMENT);
 });
-
-testControlPlaneStack(fork, KEY);
 
 test("a refresh that only updates the stack's reference to itself is not drift", async () => {
   expect(await inProd(0, "pulumi refresh --yes --skip-preview --stack prod")).toContain("1 updated");

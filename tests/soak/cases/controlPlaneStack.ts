@@ -1,27 +1,25 @@
-import { copyFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import execa from "execa";
 import { manualBlock } from "../../manual/blocks";
-import type { Fork } from "../harness/fork";
-import { ROOT } from "../harness/laptop";
+import type { Repository } from "../harness/repository";
 
 /**
  * Follows docs/operate/control-plane.md from an empty folder to a stack that reads prod's outputs.
  *
- * @param fork has a running cluster in its stack `prod`.
+ * @param repository has a running cluster in its stack `prod`.
  * @param key the KMS key of that stack.
  */
-export function testControlPlaneStack(fork: Fork, key: string): void {
-  const project = join(fork.dir, "../control-plane");
+export function testControlPlaneStack(repository: Repository, key: string): void {
+  const project = join(repository.dir, "../control-plane");
   const inProject = (exitCode: number | "fails", commands: string) =>
-    fork.type(exitCode, `source Pulumi.prod.env\ncd '${project}'\n${commands}`);
+    repository.type(exitCode, `source Pulumi.prod.env\ncd '${project}'\n${commands}`);
 
   describe("the manual's control-plane stack", () => {
     beforeAll(async () => {
-      copyFileSync(join(ROOT, "tsconfig.package.json"), join(fork.dir, "tsconfig.package.json"));
       // npm needs its registry, which the lab's network cannot reach.
       const install = `source Pulumi.prod.env\n${manualBlock("create-reader-project")}`;
-      await execa("bash", ["--norc", "-c", install], { cwd: fork.dir });
+      await execa("bash", ["--norc", "-c", install], { cwd: repository.dir });
       writeFileSync(join(project, "Pulumi.yaml"), manualBlock("reader-project-file"));
       writeFileSync(join(project, "index.ts"), manualBlock("reader-program"));
     });
@@ -34,7 +32,7 @@ export function testControlPlaneStack(fork: Fork, key: string): void {
 
     test("shows the public outputs, and keeps the client key secret under prod's KMS key", async () => {
       const confirm = "export PULUMI_SKIP_CONFIRMATIONS=true";
-      const output = await fork.type(0, `${confirm}\n${manualBlock("create-reader-stack")}`);
+      const output = await repository.type(0, `${confirm}\n${manualBlock("create-reader-stack")}`);
       expect(output).toContain("https://10.240.0.12:2379");
       expect(output).toContain("/subnetworks/kubernetes");
       expect(output).toMatch(/clientKey *: \[secret\]/);

@@ -1,7 +1,7 @@
-import { appendFileSync } from "node:fs";
+import { appendFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { inNamespace } from "../../../cli/preflight/stackFile";
+import { inNamespace, requireValidSettings } from "../../../cli/preflight/stackFile";
 import { releaseWithoutDefects } from "../../../core/etcd/defects";
 import { knownSha256 } from "../../../core/etcd/releases";
 import { accountOf, Workplace } from "../../cannedGitHub/workplace";
@@ -9,12 +9,15 @@ import { accountName, memberOf } from "../../cannedGoogle/cloud";
 import { checksumLine } from "../../cannedGoogle/etcdReleases";
 import { installPrograms, type Program } from "../../cannedGoogle/programs";
 import { YOU } from "../../cannedGoogle/world";
+import { generateInto } from "../../generated";
 import { BLOCKS, filledIn, manualBlock } from "../../manual/blocks";
+import { needs } from "../../needs";
 import { shippedSettings } from "../../stacks";
 import { read } from "../repository";
 
-// Follows production.md from top to bottom, with the canned Google and GitHub. controlPlane.test.ts runs its two blocks
-// for the control plane's node, and tests/soak/productionGuide.test.ts runs the commands that need a real cluster.
+// Follows production.md from top to bottom in a generated repository, with the canned Google and GitHub.
+// controlPlane.test.ts runs its two blocks for the control plane's node, and tests/soak/productionGuide.test.ts runs the
+// commands that need a real cluster.
 
 const FOR_THE_NODE = [manualBlock("copy-credentials"), manualBlock("check-from-node")];
 const BY_HAND = manualBlock("deploy-by-hand");
@@ -45,19 +48,17 @@ const SETTINGS = {
 
 /** Answers yes to `init`, and skips the tool's other commands, because the canned Google has no controllers. */
 const READER = 'npx() { [ "$3" != init ] || command npx "$@" --yes; }\n';
-const CLONE = `git init --quiet --bare ~/origin.git
+/** Gives the repository its Git folder, as `npm run new` does, and creates the empty one on GitHub. */
+const GIT = `git init --quiet --bare ~/origin.git
 git init --quiet --initial-branch main
-git remote add origin ~/origin.git
 git config user.name You
 git config user.email ${YOU}
-git add --all
-git commit --quiet --message "Finish the tutorial"
-git push --quiet --set-upstream origin main`;
+git config url.$HOME/origin.git.insteadOf https://github.com/my-org/etcd-on-gce`;
 
 const world = new Workplace("quick");
 let uninstallNpm: () => void;
 
-/** `npm ci` has nothing to install in this fork. */
+/** `npm ci` has nothing to install here. */
 const npm: Program = ({ args }) => {
   expect(args).toEqual(["ci"]);
   return "";
@@ -65,10 +66,12 @@ const npm: Program = ({ args }) => {
 
 beforeEach(async () => {
   const { laptop, google } = world;
+  rmSync(laptop.fork, { recursive: true });
+  generateInto(laptop.fork);
   world.logInToBoth();
   google.grant(world.addProject(VALUES.BACKUP_PROJECT).name, memberOf(YOU), "roles/owner");
   uninstallNpm = await installPrograms(join(laptop.home, "bin"), { npm });
-  await laptop.must([READER, manualBlock("first-init"), manualBlock("first-up"), CLONE].join(""));
+  await laptop.must([READER, manualBlock("first-init"), manualBlock("first-up"), GIT].join(""));
 });
 afterEach(() => uninstallNpm());
 
@@ -121,10 +124,9 @@ test("prod has its final settings at the first up, and ends with backups, review
 test("on the Team plan, three runs of init and one branch, which edits no code, let the workflows deploy prod", async () => {
   Object.assign(world.github, { visibility: "private", plan: "team" });
   await paste(STEPS);
-  expect(STEPS.join("").match(/etcd-on-gce init |git push /g)).toEqual([
-    ...Array(3).fill("etcd-on-gce init "),
-    "git push ",
-  ]);
+  const [init, push] = ["etcd-on-gce init ", "git push "];
+  // Once `init --github` has protected main, nobody can push to it.
+  expect(STEPS.join("").match(/etcd-on-gce init |git push /g)).toEqual([push, init, init, init, push]);
   const changed = await world.laptop.must("git -C ~/origin.git diff --name-only main production");
   expect(changed.match(/^(?!Pulumi\.(dev|prod)\.(yaml|env)$).+/gm)).toEqual([".github/CODEOWNERS"]);
   expect([world.grants(), world.exposedGrants()]).toEqual([
@@ -132,6 +134,8 @@ test("on the Team plan, three runs of init and one branch, which edits no code, 
     [],
   ]);
   expect(await world.audit("prod")).toMatchObject({ exitCode: 0, commands: [], problems: [] });
+  const { stderr } = await world.laptop.type(world.command("prod", "--dry-run"));
+  expect(stderr).toContain("without these checks: preview (dev), preview (prod)");
 });
 
 test("the people on call get the state's key in another region, and the account for OS Login", async () => {
@@ -175,5 +179,27 @@ test("an existing subnet can be set before step 1", async () => {
     ...SETTINGS,
     subnetwork: "projects/my-prod-project/regions/us-west1/subnetworks/backend",
     subnetCidr: "10.10.3.0/24",
+  });
+});
+
+test("a team that leaves a fork moves prod's pool with the command that init prints", async () => {
+  await paste(STEPS);
+  Object.assign(world.github, { id: world.github.id + 1 });
+  const { exitCode, all } = await world.laptop.type(world.command("prod", "--yes"));
+  expect([exitCode, all]).toEqual([1, expect.stringContaining("the provider github has the condition")]);
+  await world.laptop.must(/gcloud .* update-oidc .*/.exec(all)?.[0] ?? "false");
+  await world.laptop.must(world.command("prod", "--yes"));
+  expect(await world.audit("prod")).toMatchObject({ exitCode: 0, commands: [], problems: [] });
+});
+
+needs("curl").test("taking a patch release of etcd changes only the stack's file", async () => {
+  const VERSION = "3.6.9999";
+  await paste(STEPS);
+  const block = filledIn(manualBlock("take-patch-release"), { STACK: "prod", VERSION });
+  await world.laptop.must(`export CURL_CA_BUNDLE=$NODE_EXTRA_CA_CERTS\n{\n${block}} || exit`);
+  expect((await world.laptop.type("git status --porcelain")).stdout).toBe(" M Pulumi.prod.yaml");
+  expect(requireValidSettings(settingsIn(world.laptop.read("Pulumi.prod.yaml")))).toMatchObject({
+    etcdVersion: VERSION,
+    etcdSha256: checksumLine(VERSION).slice(0, 64),
   });
 });

@@ -1,10 +1,17 @@
 import { once } from "node:events";
-import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type execa from "execa";
-import { parse } from "yaml";
+import execa from "execa";
+import { parse, stringify } from "yaml";
+import { goalOf } from "../../../cli/init/goal";
+import { readLocalProject } from "../../../cli/init/localProject";
+import { stackActions } from "../../../cli/init/stackActions";
+import { readYaml } from "../../../cli/preflight/stackFile";
 import { readToolchain } from "../../../lab/commands/shared/toolchain";
+import type { Backups } from "../../e2e/harness/backups";
 import type { Lab } from "../../e2e/harness/lab";
+import { RECOMMENDED } from "../../e2e/harness/recommended";
+import { sumOf } from "../../e2e/harness/releasedProgram";
 import { SHIPPED_STACKS } from "../../stacks";
 import { expectExit, onLaptop, ROOT } from "./laptop";
 
@@ -30,36 +37,75 @@ interface Workflow {
   >;
 }
 
-/** A fork of this repository with its state in buckets, under KMS keys. It uses Pulumi without the lab's wrapper. */
-export class Fork {
+export const PROJECTS = { dev: "etcd-dev", prod: "etcd-lab" };
+const BUCKETS = Object.values(PROJECTS).map((project) => `${project}-pulumi`);
+export const keyOf = (project: string, name = "etcd") =>
+  `projects/${project}/locations/us-west1/keyRings/pulumi/cryptoKeys/${name}`;
+
+/** A team's repository with its state in buckets, under KMS keys. It uses Pulumi without the lab's wrapper. */
+export class Repository {
   readonly dir: string;
   private readonly home: string;
   private servers: execa.ExecaChildProcess | undefined;
   private certificateFile = "";
-  private buckets: readonly string[] = [];
   private readonly searched = new Set<string>();
 
-  constructor(private readonly lab: Lab) {
+  constructor(
+    private readonly lab: Lab,
+    name: string,
+  ) {
     this.home = join(lab.dir, "home");
-    this.dir = join(this.home, "fork");
+    this.dir = join(this.home, name);
   }
 
-  /** Call this after the lab has booted. */
-  async start(buckets: readonly string[], keys: readonly string[]): Promise<void> {
-    this.buckets = buckets;
+  /** Makes this a fork. */
+  copySources(): void {
     for (const name of SOURCES) cpSync(join(ROOT, name), join(this.dir, name), { recursive: true });
     for (const name of STACK_FILES) cpSync(join(SHIPPED_STACKS, name), join(this.dir, name));
     symlinkSync(join(ROOT, "node_modules"), join(this.dir, "node_modules"));
+  }
+
+  /** Runs `npm run new`, and returns what it prints. It then installs the packages as a job does, with an empty cache. */
+  async generate(): Promise<string> {
+    const { stdout } = await execa("npm", ["run", "new", "--", this.dir], { cwd: ROOT });
+    const cache = mkdtempSync(join(this.home, "npm-cache-"));
+    await execa("npm", ["ci", "--ignore-scripts", "--no-audit", `--cache=${cache}`], { cwd: this.dir });
+    return stdout;
+  }
+
+  /** Starts Cloud Storage and Cloud KMS, with a bucket and a key for each stack. Call this after the lab has booted. */
+  async start(moreKeys: readonly string[]): Promise<void> {
+    const keys = [...Object.values(PROJECTS).map((project) => keyOf(project)), ...moreKeys];
     // Pulumi keeps the last login and the selected stack in its home, so other labs must not share it.
     mkdirSync(join(this.home, ".pulumi"));
     symlinkSync(join(readToolchain().pulumiHome, "plugins"), join(this.home, ".pulumi/plugins"));
 
-    const flags = [...buckets.map((name) => `--bucket=${name}`), ...keys.map((name) => `--key=${name}`)];
+    const flags = [...BUCKETS.map((name) => `--bucket=${name}`), ...keys.map((name) => `--key=${name}`)];
     const program = [join(ROOT, "lab/toolchain/run.sh"), "lab/stateBackend/main.ts"];
     const env = { ETCD_LAB_DIR: this.lab.dir, ETCD_LAB_ROOT: ROOT };
     this.servers = this.lab.inNetwork([...program, ...flags], { env });
     const ready = once(this.servers.stdout as NodeJS.ReadableStream, "data");
     this.certificateFile = String(await Promise.race([ready, this.servers])).trim();
+  }
+
+  /** Creates both stacks as `init` does, and points prod at the lab. */
+  async prepareStacks(backups: Backups): Promise<void> {
+    for (const [stack, project] of Object.entries(PROJECTS)) {
+      const actions = stackActions(
+        goalOf(readLocalProject(this.dir, stack), { project }),
+        undefined,
+        undefined,
+      );
+      await this.type(0, actions.map(({ command }) => command).join("\n"));
+    }
+    const file = parse(this.read("Pulumi.prod.yaml"));
+    Object.assign(file.config, readYaml(join(ROOT, "Pulumi.lab.yaml")).config, {
+      "etcd-on-gce:deletionProtection": true,
+      "etcd-on-gce:etcdVersion": RECOMMENDED,
+      "etcd-on-gce:etcdSha256": sumOf(RECOMMENDED).etcdSha256,
+      "etcd-on-gce:backupBucket": backups.bucket,
+    });
+    this.write("Pulumi.prod.yaml", stringify(file));
   }
 
   async stop(): Promise<void> {
@@ -106,7 +152,7 @@ export class Fork {
       `source Pulumi.${stack}.env`,
       `export STACK=${stack} RUNNER_TEMP=$HOME GITHUB_STEP_SUMMARY=$HOME/summary GITHUB_EVENT_NAME=schedule`,
       "gh() { if [[ $1 == api ]]; then echo '{}'; else echo 0; fi; }",
-      ...steps.filter((step) => /(^| )(pulumi|npm run) /m.test(step)),
+      ...steps.filter((step) => /(^| )(pulumi|npm run|npx) /m.test(step)),
     ].join("\n");
   }
 
@@ -116,7 +162,7 @@ export class Fork {
       const curl = ["curl", "-fsS", "--noproxy", "*", `${BUCKETS_API}/${path}`];
       return Buffer.from((await this.lab.inNetwork(curl, { encoding: "base64" })).stdout, "base64");
     };
-    for (const bucket of this.buckets) {
+    for (const bucket of BUCKETS) {
       const { items = [] } = JSON.parse(String(await get(`${bucket}/o`))) as Listing;
       for (const { name, generation } of items) {
         const url = `gs://${bucket}/${name}#${generation}`;

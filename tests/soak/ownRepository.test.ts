@@ -1,0 +1,71 @@
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { Backups } from "../e2e/harness/backups";
+import { Lab } from "../e2e/harness/lab";
+import { filledIn, manualBlock } from "../manual/blocks";
+import { testControlPlaneStack } from "./cases/controlPlaneStack";
+import { keyOf, PROJECTS, Repository } from "./harness/repository";
+
+// A team's repository from `npm run new`, with its own node_modules, and prod's state in a bucket under a KMS key.
+
+const KEY = keyOf(PROJECTS.prod);
+const AS_DECLARED = /^Everything .*is as declared/m;
+const NO_CHANGES = "pulumi preview --stack prod --expect-no-changes";
+
+const lab = new Lab();
+const backups = new Backups(lab);
+const own = new Repository(lab, "etcd");
+
+const paste = (block: string, values = {}) =>
+  own.type(0, `export PULUMI_SKIP_CONFIRMATIONS=true\n{\n${filledIn(block, values)}} || exit`);
+const inProd = (commands: string) => own.type(0, `source Pulumi.prod.env\n${commands}`);
+
+beforeAll(async () => {
+  await backups.boot();
+  await own.generate();
+  await own.start([]);
+  await own.prepareStacks(backups);
+});
+afterAll(() => own.stop().finally(() => lab.down()));
+
+test("the production guide's blocks create a cluster, back it up and verify it", async () => {
+  await paste(manualBlock("allow-clients"), { API_SERVERS: "10.240.0.32/28" });
+  expect(await paste(manualBlock("create-prod"))).toMatch(/✓ Safe.*started, controller-2/s);
+  expect(await paste(manualBlock("first-backup"))).toMatch(
+    /^Saved gs:.*^Test restore: +succeeded$.*is as declared/ms,
+  );
+});
+
+test("the policy pack checks a preview", async () => {
+  expect(await inProd(`${NO_CHANGES} --policy-pack policy`)).toContain("✅ etcd-on-gce@");
+});
+
+test("an upgrade installs the new package, and the workflows' steps then deploy and verify it", async () => {
+  // Make the repository look as if an older version, with another package, had written it.
+  const record = JSON.parse(own.read(".etcd-on-gce.json"));
+  const [tarball] = readdirSync(join(own.dir, "vendor"));
+  const [from, to] = [`vendor/${tarball}`, "vendor/etcd-on-gce-0.13.0-0.tgz"];
+  const ourFiles = { ...record.ourFiles, [from]: undefined, [to]: record.ourFiles[from] };
+  own.write(".etcd-on-gce.json", JSON.stringify({ ...record, version: "0.13.0", ourFiles }));
+  await own.type(0, `mv ${from} ${to} && sed -i 's#${from}#${to}#' package.json package-lock.json`);
+  await own.type(
+    0,
+    "git add --all && git -c user.name=You -c user.email=you@example.com commit --quiet --message Old",
+  );
+  const settings = own.read("Pulumi.prod.yaml");
+
+  expect(await own.generate()).toMatch(/from etcd-on-gce 0\.13\.0 .*^## 0\.14\.0$/ms);
+  expect([readdirSync(join(own.dir, "vendor")), own.read("Pulumi.prod.yaml")]).toEqual([[tarball], settings]);
+  expect(await own.type(0, own.workflow("preview.yml", "prod"), "reader")).toContain("Safe: nothing changes");
+  expect(await own.type(0, own.workflow("up-stack.yml", "prod"))).toMatch(AS_DECLARED);
+  expect(await own.type(0, own.workflow("nightly.yml", "prod"), "reader")).toMatch(AS_DECLARED);
+});
+
+test("a fork declares the same cluster, so a team that leaves one sees no change", async () => {
+  const fork = new Repository(lab, "fork");
+  fork.copySources();
+  for (const file of ["Pulumi.prod.yaml", "Pulumi.prod.env"]) fork.write(file, own.read(file));
+  expect(await inProd(`cd '${fork.dir}'\n${NO_CHANGES}`)).toContain("unchanged");
+});
+
+testControlPlaneStack(own, KEY);
