@@ -19,3 +19,10 @@ export function stepsSince(version: string, upgrading: string): string[] {
   const sections = upgrading.split(/^(?=## )/m).filter(isLater);
   return sections.reverse().map((section) => section.trimEnd());
 }
+
+/** A repository that was generated between two releases has only the steps that its version had at that time. */
+export function stepsAddedTo(version: string, upgrading: string, earlierCopy: string): string[] {
+  const section = upgrading.split(/^(?=## )/m).find((one) => one.startsWith(`## ${version}\n`)) ?? "";
+  const added = section.split("\n").filter((line) => line.startsWith("- ") && !earlierCopy.includes(line));
+  return added.length > 0 ? [`## ${version}\n\n${added.join("\n")}`] : [];
+}

@@ -4,17 +4,19 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node
 import { dirname, join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { stacksNamedFor, WORKFLOW_OF } from "../../cli/init/github/jobs";
+import { readText } from "../../cli/stack/textFile";
 import { shellQuote } from "../../core/controller/shell";
 import { PROGRAM_RELEASE } from "../../core/programRelease";
-import { type Files, ourFiles, ROOT, read, usersFiles } from "./files";
+import { type Files, ourFiles, ROOT, usersFiles } from "./files";
 import { inspectFolder, RECORD_FILE, type RunRecord } from "./folder";
-import { stepsSince } from "./manual";
+import { stepsAddedTo, stepsSince } from "./manual";
 import { packageFiles, type Tarball } from "./packages";
 
 type Content = string | Buffer;
 
+const UPGRADING = "UPGRADING.md";
 /** The one line of our workflows that a team edits. */
-const STACK_LIST = /^( +stack: )\[.*\].*$/m;
+const STACK_LIST = /^( +stack: )\[.*?\]/m;
 
 /**
  * Writes a team's repository into a folder, or upgrades the one that is there.
@@ -44,7 +46,7 @@ export function writeRepository(dir: string, pack: () => Buffer): string {
     ...packageFiles(dir, tarball),
     [RECORD_FILE]: `${JSON.stringify(record, undefined, 2)}\n`,
   };
-  const report = last ? upgradeReport(dir, last, record) : firstReport(dir);
+  const report = last ? upgradeReport(dir, last, record, String(texts[UPGRADING])) : firstReport(dir);
 
   for (const path of Object.keys(last?.ourFiles ?? {}))
     if (!(path in users)) rmSync(join(dir, path), { force: true });
@@ -116,14 +118,15 @@ Then go on with docs/operate/first-cluster.md.`;
 }
 
 /** Call this before the files are overwritten. */
-function upgradeReport(dir: string, last: RunRecord, now: RunRecord): string {
+function upgradeReport(dir: string, last: RunRecord, now: RunRecord, upgrading: string): string {
   const edits = Object.keys({ ...last.ourFiles, ...now.ourFiles }).flatMap((path) => {
     const found = fingerprintIn(dir, path);
     if (now.usersFiles.includes(path) || found === last.ourFiles[path] || found === now.ourFiles[path])
       return [];
     return `  ${path} (${found === undefined ? "restored" : path in now.ourFiles ? "overwritten" : "removed"})`;
   });
-  const steps = stepsSince(last.version, read("UPGRADING.md"));
+  const theirs = existsSync(join(dir, UPGRADING)) ? readText(join(dir, UPGRADING)) : upgrading;
+  const steps = [...stepsAddedTo(last.version, upgrading, theirs), ...stepsSince(last.version, upgrading)];
   return [
     `Upgraded ${dir} from etcd-on-gce ${last.version} to ${now.version}.`,
     ...(edits.length > 0

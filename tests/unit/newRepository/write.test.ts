@@ -183,6 +183,20 @@ describe("an upgrade", () => {
     expect(json(RECORD).version).toBe(PROGRAM_RELEASE);
   });
 
+  test("within one version prints the steps that have been added to it since", () => {
+    const [step = "none"] = /^- .*\n/m.exec(read("UPGRADING.md")) ?? [];
+    commit({ "UPGRADING.md": text("UPGRADING.md").replace(/^- .*\n/m, "") });
+    const report = run();
+    expect(report).toContain(`Follow these upgrade steps:\n\n## ${PROGRAM_RELEASE}\n\n${step.slice(0, 30)}`);
+    expect(report.match(/^- /gm)).toHaveLength(1);
+  });
+
+  test("names a workflow whose list of stacks loses a comment", () => {
+    commit({ [PREVIEW]: text(PREVIEW).replace("[dev, prod]", "[dev] # We deploy prod by hand.") });
+    expect(run()).toContain(`${PREVIEW} (overwritten)`);
+    expect(text(PREVIEW)).toContain("stack: [dev]\n");
+  });
+
   test("raises an older version of a package, and never lowers one that the team has raised", () => {
     const [manifest, lock] = [json("package.json"), json("package-lock.json")];
     const versions = { "@pulumi/gcp": "9.999.0", "@pulumi/tls": "5.0.1" };
