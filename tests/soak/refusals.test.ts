@@ -1,4 +1,6 @@
 import { Lab } from "../e2e/harness/lab";
+import { commentOnPreview } from "../e2e/harness/pullRequest";
+import { testFailedFirstRun } from "./cases/failedFirstRun";
 import { testLocalSsds } from "./cases/localSsd";
 
 // Tests how `pulumi up` reports requests that Google Cloud refuses.
@@ -55,6 +57,8 @@ test.each<[constraint: string, words: string, settings?: Record<string, string>]
   await lab.must("pulumi", "destroy", "--yes", "--skip-preview", "--non-interactive");
 });
 
+describe("after a protected stack's first run has failed,", () => testFailedFirstRun(lab));
+
 test("up reports a stockout, and succeeds once the zone has capacity", async () => {
   expect((await lab.must("stockout", "us-west1-b", "e2")).output).toContain(
     "no capacity in us-west1-b for e2",
@@ -97,6 +101,18 @@ test("missing permission to use the service account fails the run before a VM is
   expect(await lab.api("GET", "zones/us-west1-a/instances/controller-0")).toMatchObject({
     status: "RUNNING",
   });
+});
+
+test("no VM is replaced while the stack's own account is deleted, and a refresh recreates it", async () => {
+  const account = "etcd-controller@etcd-lab.iam.gserviceaccount.com";
+  const vm = () => lab.api("GET", "zones/us-west1-a/instances/controller-0");
+  const before = await vm();
+  await lab.api("DELETE", `serviceAccounts/${account}`);
+  expect(await lab.upRefused({ bootDiskSizeGb: "25" })).toContain(`${account} does not exist any more`);
+  expect((await commentOnPreview(lab))[1]).toContain("`pulumi up --refresh` creates a new account");
+  expect(await vm()).toEqual(before);
+  await lab.mustUp({}, "--refresh");
+  expect(await vm()).not.toEqual(before);
 });
 
 test("a change that a stockout has stopped halfway is reverted by the run that the plan names", async () => {
