@@ -1,5 +1,5 @@
 import { remote } from "@pulumi/command";
-import * as pulumi from "@pulumi/pulumi";
+import type * as pulumi from "@pulumi/pulumi";
 import { settled } from "../engine/settled";
 import type { Connection } from "./connection";
 
@@ -29,14 +29,6 @@ export class PhaseCommand extends remote.Command {
       // Otherwise a `--replace` that fails would keep the old success, and the next plain `up` would find nothing to do.
       { ...options, deleteBeforeReplace: true },
     );
-  }
-
-  /** The public host key with which the Command last connected. A skipped one still has its old key. */
-  pinnedHostKey(): pulumi.Output<string> {
-    // The plugin returns the connection as a secret with a secret in it, and the SDK unwraps only one of the two.
-    return pulumi
-      .unsecret(this.connection)
-      .apply((stored): string => pulumi.runtime.unwrapRpcSecret(stored)?.hostKey ?? "");
   }
 
   /** Tells what this `up` did with the Command. A skipped one still has its old script. One that failed under `--continue-on-error` has an unknown stdout. */

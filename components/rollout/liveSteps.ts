@@ -2,8 +2,6 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { type ControllerClient, SshController } from "../../client/controller";
-import { ControllerError } from "../../client/errors";
-import { accessToVm } from "../../client/ssh/access";
 import { initialCluster } from "../../core/etcd/topology";
 import type { ControllerPlan } from "../../core/plan/controllerPlan";
 import { STOPPED_TITLE } from "../../core/plan/messages";
@@ -18,6 +16,7 @@ import { lookUpVm } from "../planning/observe";
 import { PER_DIAL_S } from "../resources/connection";
 import type { ControllerVm } from "../resources/controllerVm";
 import type { MemberNode } from "../resources/memberNode";
+import { VmAccess } from "../resources/vmAccess";
 import type { ControllerDriver, Driver, VmOutcome } from "./controllerSteps";
 import { type VmWatch, watchVm } from "./vmBoots";
 
@@ -36,9 +35,6 @@ export interface ClusterParts {
   readonly settings: Settings;
   readonly plan: Plan;
   readonly controllers: readonly ControllerParts[];
-  readonly deployKey: pulumi.Output<string>;
-  /** The firewall rules, without which SSH may not get through. */
-  readonly network: readonly pulumi.Resource[];
   /** The steps record here what they are waiting for, so that a run that stalls can say where. */
   readonly waits: Set<string>;
 }
@@ -137,14 +133,9 @@ class LiveController implements ControllerDriver {
 
   /** Until the VM has been applied, this uses the address that was observed at the start of the run. */
   private async access() {
-    const { settings, deployKey, network } = this.cluster;
     const { vm } = this.parts;
     const seen = this.isApplied ? await lookUpVm(this.name, vm.controller.zone, vm) : this.plan.vm;
-    const { value: keys } = await settled({ hostKey: vm.hostKey, privateKey: deployKey });
-    await settled(network.map(({ urn }) => urn));
-    if (!seen || !keys?.hostKey || !keys.privateKey)
-      throw new ControllerError("no-vm", "its VM or its SSH keys do not exist");
-    return accessToVm(settings, vm.controller, seen, keys);
+    return VmAccess.of(vm).to(seen);
   }
 }
 

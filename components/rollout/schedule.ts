@@ -7,7 +7,7 @@ import { settled } from "../engine/settled";
 import { Turn, waitingFor } from "../engine/turn";
 import type { ControllerVm } from "../resources/controllerVm";
 import type { MemberNode } from "../resources/memberNode";
-import type { Network } from "../resources/network";
+import { VmAccess } from "../resources/vmAccess";
 import { requireConsoleInPreview, requireConsoleInUp } from "./consoleCheck";
 import { DrivenCluster } from "./controllerSteps";
 import { liveDriver } from "./liveSteps";
@@ -17,7 +17,6 @@ import { rollOut } from "./rollout";
 
 /** The resources whose order matters. */
 export interface Scheduled {
-  readonly network: Network;
   readonly vms: readonly ControllerVm[];
   readonly members: readonly MemberNode[];
 }
@@ -82,22 +81,21 @@ export class Schedule {
   }
 
   /** Starts the rollout, which gives the resources their turns. */
-  start(settings: Settings, { network, vms, members }: Scheduled, deployKey: pulumi.Output<string>): void {
+  start(settings: Settings, { vms, members }: Scheduled): void {
     this.members = members;
     const controllers = this.turns.map((turns, index) => ({
       ...turns,
       vm: vms[index] as ControllerVm,
       member: members[index] as MemberNode,
     }));
-    const parts = { settings, controllers, deployKey, network: network.ready, waits: this.waits };
+    const parts = { settings, controllers, waits: this.waits };
     const connect = (plan: Plan) => new DrivenCluster(plan, liveDriver({ ...parts, plan }));
-    const checked = { settings, vms, deployKey, network: network.ready };
     if (pulumi.runtime.isDryRun()) {
       // A preview changes nothing, so it needs no order.
       for (const turn of this.turns.flatMap(Object.values)) turn.begin();
       this.confirmRestore(this.plan.then(({ backupToRestore }) => backupToRestore));
       void this.plan.then((plan) => checkUnpredictedReplacement(plan, vms, () => connect(plan)));
-      void this.plan.then((plan) => requireConsoleInPreview({ ...checked, plan }));
+      void this.plan.then((plan) => requireConsoleInPreview(plan, vms));
       return;
     }
     // A rejection is left unhandled on purpose: the SDK then fails the run, as it does for a resource.
@@ -105,9 +103,9 @@ export class Schedule {
       const driver = liveDriver({ ...parts, plan });
       const cluster = new DrivenCluster(plan, driver);
       this.cluster = cluster;
-      await Promise.all(vms.map((vm) => vm.resumeKeyInstall()));
+      await Promise.all(vms.map((vm) => VmAccess.of(vm).prepare()));
       const { backupToRestore, beganMs } = await admitRestore(plan, cluster);
-      await requireConsoleInUp({ ...checked, plan: { ...plan, backupToRestore } });
+      await requireConsoleInUp({ ...plan, backupToRestore }, vms);
       this.restoreBeganMs = beganMs;
       this.confirmRestore(backupToRestore);
       await rollOut({ ...plan, backupToRestore, assumesRestarts: await driver.assumesRestarts() }, cluster);

@@ -5,7 +5,7 @@ import { sshFailure } from "../../../../client/ssh/failure";
 import { runOnNode } from "../../../../client/ssh/runOnNode";
 import { lookUpVm } from "../../../../components/planning/observe";
 import type { ControllerVm, ControllerVmArgs } from "../../../../components/resources/controllerVm";
-import { resumeKeyInstall, waitForFirstLogin } from "../../../../components/resources/firstLogin";
+import { VmAccess } from "../../../../components/resources/vmAccess";
 import type { ObservedVm } from "../../../../core/plan/observed";
 
 jest.mock("@pulumi/gcp/compute", () => ({ getInstanceSerialPort: jest.fn() }));
@@ -68,12 +68,12 @@ function controllerWith(before: Partial<ObservedVm> | undefined, plan: object, o
     sshDialErrorLimit: 1,
   };
   const vm = { hostKey: "PINNED", controller } as unknown as ControllerVm;
-  return [vm, args as unknown as ControllerVmArgs] as const;
+  return new VmAccess(vm, args as unknown as ControllerVmArgs, pulumi.output("SECRET"));
 }
 
 /** Waits for the VM with ID 1. */
 function wait(before: Partial<ObservedVm> | undefined, plan: object = {}, osLogin?: object): Promise<void> {
-  return waitForFirstLogin(...controllerWith(before, plan, osLogin), "1", pulumi.output("SECRET"));
+  return controllerWith(before, plan, osLogin).waitForLogin("1");
 }
 
 describe("the host key", () => {
@@ -178,7 +178,7 @@ describe("the host key", () => {
 
 describe("before the rollout asks the members", () => {
   const resume = (before: Partial<ObservedVm> | undefined, plan: object = { converged: undefined }) =>
-    resumeKeyInstall(...controllerWith(before, plan), pulumi.output("SECRET"));
+    controllerWith(before, plan).prepare();
 
   test("a VM that a killed run has left with a temporary key gets its own, although the console is late", async () => {
     presents(TEMPORARY);

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { endRun } from "../../../../components/engine/endRun";
 import { acceptedPlan } from "../../../../components/planning/acceptedPlan";
-import { waitForFirstLogin } from "../../../../components/resources/firstLogin";
+import { VmAccess } from "../../../../components/resources/vmAccess";
 import { OS_LOGIN_USER_KEY } from "../../../../core/controller/login";
 import { parseSettings } from "../../core/settings/parsed";
 import { build, cloudOf, marksOf } from "../build";
@@ -11,7 +11,7 @@ jest.mock("../../../../components/engine/endRun", () => ({
   ...jest.requireActual("../../../../components/engine/endRun"),
   endRun: jest.fn(),
 }));
-jest.mock("../../../../components/resources/firstLogin");
+const waitForLogin = jest.spyOn(VmAccess.prototype, "waitForLogin");
 
 const ACCOUNT = "etcd-ssh@p.iam.gserviceaccount.com";
 const ON = { osLoginServiceAccount: ACCOUNT };
@@ -67,12 +67,7 @@ test("the key goes to the account's profile before any VM turns OS Login on, and
       hostKey: `ssh-ed25519 PUBLIC(controller-${index}-host-key)`,
     });
   }
-  expect(waitForFirstLogin).toHaveBeenCalledWith(
-    expect.anything(),
-    expect.anything(),
-    "id-of-controller-2",
-    expect.anything(),
-  );
+  expect(waitForLogin).toHaveBeenCalledWith("id-of-controller-2");
 });
 
 test("the program grants nothing on a VM account that it did not create", async () => {
