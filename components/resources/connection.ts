@@ -32,7 +32,7 @@ export function connectionTo(
 }
 
 /** Returns the connection to the bastion, which has its own pinned host key and accepts the same deploy key. */
-export function bastionEndpoint(
+function bastionEndpoint(
   { host, port = 22, user, hostKey }: BastionSetting,
   dialErrorLimit: number,
   privateKey: pulumi.Input<string>,

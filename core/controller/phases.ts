@@ -143,8 +143,8 @@ export interface RestoreLimits {
 }
 
 /**
- * Parses a Command's logical name into its phase and, if it belongs to a member, that member's index. `reach` is the
- * step that waits on the bastion for a VM.
+ * Parses a Command's logical name into its phase and, if it belongs to a member, that member's index. A state of
+ * 0.13.0 or earlier may also have `reach`, which waited on the bastion. The next run deletes it, even in a restore.
  */
 export function parseCommandName(name: string): { phase: Phase | "reach"; index?: number } | undefined {
   const [, index, own, clusters] =

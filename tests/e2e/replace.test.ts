@@ -31,7 +31,7 @@ test("switching SSH from public to internal addresses, then to a bastion, replac
   await lab.mustUp({ sshReach: "internal" });
   expect((await lab.outputs()).externalAddresses).toEqual([]);
   const output = await lab.mustUp(await makeBastion(lab));
-  expect(output).toContain("member-2-reach created");
+  expect(output).toContain("member-2-install updated");
   expect([await vms(), await cluster.pids(HOSTS)]).toEqual([before, pids]);
   await cluster.expectAsDeclared();
 });

@@ -8,7 +8,7 @@ import { bindingOf, type RuleInput, subjectOf, type Violation } from "../violati
 const WORDS = String.raw`(?:(?: | \\\n {2})(?:[\w@%+=:,./-]+|'(?:[^']|'\\'')*'))*`;
 /** The program's own commands: a script sent on stdin, or the installed node program. */
 const OWN_COMMAND = new RegExp(
-  `^(?:sudo timeout -k 10 \\d+ )?(?:bash -s(?: --${WORDS})?|python3 -B ${NODE_LIB_DIR}${WORDS})$`,
+  `^(?:sudo timeout -k 10 \\d+ )?(?:bash -s|python3 -B ${NODE_LIB_DIR}${WORDS})$`,
 );
 
 /** Finds Commands that are not one of the program's phases, and phases that run something else. */

@@ -1,6 +1,5 @@
 import type { PreviewStep } from "../../../../cli/guard/preview";
 import { renderPhase, withTimeLimit } from "../../../../core/controller/phases";
-import { renderReach } from "../../../../core/controller/reach";
 import { type Inputs, refusedIn, step } from "./steps";
 
 const CONVERGE = renderPhase("converge", {
@@ -12,14 +11,6 @@ const CONVERGE = renderPhase("converge", {
   instance: "3",
   vm: "4",
 } as Parameters<typeof renderPhase<"converge">>[1]);
-const REACH = renderReach({
-  name: "controller-0",
-  ip: "10.240.0.10",
-  "host-key": "ssh-ed25519 AAAA",
-  limit: "600",
-  instance: "7",
-  vm: "f00",
-});
 
 const converge = (inputs: Inputs) =>
   step("update", "command", "member-1-converge", { old: { create: CONVERGE }, new: inputs });
@@ -38,7 +29,10 @@ test.each<[string, PreviewStep]>([
       new: { create: "old.sh", update: CONVERGE },
     }),
   ],
-  ["the wait on the bastion", step("create", "command", "member-0-reach", { new: { create: REACH } })],
+  [
+    "the deletion of the wait on the bastion, which a state of 0.13.0 has",
+    step("delete", "command", "member-0-reach", { old: { create: "bash -s -- --name controller-0" } }),
+  ],
   ["one that goes", step("delete", "command", "debug", { old: { create: "id" } })],
 ])("a phase is not an unknown command: %s", (_, change) => {
   expect(refusedIn(change)).toEqual([]);
@@ -52,10 +46,6 @@ test.each<[string, PreviewStep]>([
   ["a phase with more behind it", converge({ create: `${CONVERGE}; id` })],
   ["a phase with more before it", converge({ create: `id; ${CONVERGE}` })],
   ["a phase with a word that a shell reads", converge({ create: CONVERGE.replace(" converge ", " $(id) ") })],
-  [
-    "the wait on the bastion by another program",
-    step("create", "command", "member-0-reach", { new: { create: REACH.replace("-s --", "-c id --") } }),
-  ],
   ["a phase with another update", converge({ create: CONVERGE, update: "id" })],
   ["a phase that hides its text", converge({ create: "[secret]" })],
   ["a phase with a word for its end", converge({ create: CONVERGE, delete: "id" })],
