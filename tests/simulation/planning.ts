@@ -90,7 +90,7 @@ function lastRun(world: World, settings: Settings): LastRun | undefined {
       project: "p",
       hardware: hardwareHash(hardwareOf({ machineType: controllerAt(world, index).recordedMachineType })),
     })),
-    convergedMembers: each(() => ({ diskCreatedAt: idOf(true), bootstrapRun: idOf(true) })),
+    convergedMembers: each(() => ({ bootstrapRun: idOf(true) })),
   };
   return lastRunOf(outputs);
 }

@@ -28,7 +28,7 @@ const hostKeyOf = (controller: string) => `ssh-ed25519 PUBLIC(${controller}-host
 /** The outputs that an `up` with these settings leaves for the next one. */
 export function outputsOf(raw: Raw = {}): Record<string, unknown> {
   const { settings, controllers } = declaredBy(raw);
-  const member = { diskCreatedAt: DISK_CREATED_AT, bootstrapRun: MEMBER_LIST.trim() };
+  const member = { bootstrapRun: MEMBER_LIST.trim() };
   return {
     settings: declaredSettings(settings),
     vmFingerprints: marksOf(raw),

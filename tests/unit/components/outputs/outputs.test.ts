@@ -5,7 +5,7 @@ import { type ClusterOutputs, CONTRACT_OUTPUTS } from "../../../../core/contract
 import { PROGRAM_RELEASE } from "../../../../core/programRelease";
 import { REQUIRED } from "../../core/settings/parsed";
 import { marksOf } from "../build";
-import { type Cloud, DISK_CREATED_AT, type Graph, graphOf } from "../mocks";
+import { type Cloud, type Graph, graphOf } from "../mocks";
 
 const HOST_KEY = `ssh-ed25519 ${"A".repeat(68)}`;
 
@@ -121,7 +121,7 @@ describe("index.ts", () => {
     expect(await known(vmFingerprints)).toMatchObject(marksOf());
     expect(await known(appliedVms)).toMatchObject({ "controller-1": { instanceId: "id-of-controller-1" } });
     expect(await known(convergedMembers)).toMatchObject({
-      "controller-4": { diskCreatedAt: DISK_CREATED_AT, bootstrapRun: graph.memberList.trim() },
+      "controller-4": { bootstrapRun: graph.memberList.trim() },
     });
     expect(await known(clusterUrn)).toMatch(/:EtcdCluster::etcd$/);
     expect(await known(generation)).toBe(0);

@@ -35,7 +35,7 @@ export function runningCluster(raw: Raw = {}): Observed & { last: LastRun } {
       generation: 0,
       restoredBackups: withBackup([], settings.restoreFrom),
       vms: each(({ name }) => ({ instanceId: name, project: "p", hardware: "" })),
-      members: each(() => ({ diskCreatedAt: "at first", bootstrapRun: "run 1" })),
+      members: each(() => ({ bootstrapRun: "run 1" })),
     },
     controllers: each((controller) => ({
       vm: {
