@@ -13,6 +13,9 @@ const ANNOUNCED_KEY = new RegExp(`^${ANNOUNCEMENT}(ssh-ed25519 [A-Za-z0-9+/]{68}
  * The key has its own path, because the guest agent regenerates the usual host keys on a new VM. sshd sends a keepalive
  * every 15 seconds, which lets a bastion tell a quiet phase from a dead VM. Its unit is `ssh.service` on Debian and
  * Ubuntu, and `sshd.service` elsewhere.
+ *
+ * A hardening role may write an `sshd_config` that includes no drop-in. Only the program's own file is then included,
+ * because the others could undo the hardening. It has to come first, because sshd offers the first key of each type.
  */
 const PREAMBLE = `set -euo pipefail
 umask 077
@@ -21,10 +24,24 @@ conf=/etc/ssh/sshd_config.d/10-pinned-host-key.conf
 exec 9</etc/ssh/
 flock 9
 settings() { printf 'HostKey %s\\nClientAliveInterval 15\\n' "$key"; }
+sshd_uses_key() {
+  # sshd refuses to read its configuration without this directory, which exists only while its unit runs.
+  mkdir -p -m 0755 /run/sshd
+  [[ $(sshd -T 2>/dev/null | grep -m 1 '^hostkey ') == "hostkey $key" ]]
+}
+include_settings() {
+  local main=/etc/ssh/sshd_config
+  cp -p "$main" "$main.new"
+  { echo "Include $conf" && cat "$main"; } >"$main.new"
+  sshd -t -f "$main.new"
+  sync "$main.new"
+  mv -f "$main.new" "$main"
+}
 restart_sshd() {
   mkdir -p "$(dirname "$conf")"
   settings >"$conf"
   chmod 0644 "$conf"
+  sshd_uses_key || include_settings
   sync "$key" "$conf" "$(dirname "$key")"
   # sshd may have given up by now: on a new VM it starts before the guest agent has made its usual keys.
   for unit in ssh.service sshd.service; do
@@ -35,7 +52,7 @@ restart_sshd() {
 
 /**
  * Renders the script that a controller runs at every boot. A VM that lacks its pinned key makes a temporary one, and
- * prints the public half on its console.
+ * prints the public half on its console. The program also runs it over SSH, to replace a key without a boot.
  *
  * @param hostKey the pinned public key, in authorized_keys format.
  */
@@ -44,7 +61,7 @@ export function renderStartupScript(hostKey: string): string {
 ${PREAMBLE}
 public_key() { ssh-keygen -y -f "$key" 2>/dev/null | cut -d ' ' -f 1,2; }
 if [[ $(public_key) == '${hostKey}' ]]; then
-  settings | cmp -s - "$conf" || restart_sshd
+  { settings | cmp -s - "$conf" && sshd_uses_key; } || restart_sshd
   exit 0
 fi
 rm -f "$key.new" "$key.new.pub"
@@ -54,19 +71,19 @@ mv -f "$key.new" "$key"
 restart_sshd
 temporary=$(public_key)
 flock -u 9
-${renderConsoleLine(`${ANNOUNCEMENT}$temporary`)}`;
+${renderConsoleLine(`${ANNOUNCEMENT}$temporary`, 10)}`;
 }
 
 /**
- * Renders a script that prints a line on the console. It does so several times, because the kernel's messages can break
- * a line.
+ * Renders a script that prints a line on the console once a second. Any one attempt can be lost: the kernel's messages
+ * can break a line, and a write fails while the getty hangs up the port during a boot.
  *
  * @param line the program's own text, in which the shell expands variables.
  */
-export function renderConsoleLine(line: string): string {
-  return `for pause in 0 0.5 0.5; do
-  sleep "$pause"
-  printf '\\n%s\\n' "${line}" >>/dev/console
+export function renderConsoleLine(line: string, times: number): string {
+  return `for ((printed = 0; printed < ${times}; printed++)); do
+  ((printed == 0)) || sleep 1
+  printf '\\n%s\\n' "${line}" >>/dev/console || true
 done
 `;
 }

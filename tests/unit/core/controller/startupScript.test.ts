@@ -1,6 +1,15 @@
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
@@ -11,7 +20,7 @@ import {
 } from "../../../../core/controller/startupScript";
 import { needs } from "../../../needs";
 
-needs("Linux", "ssh").describe("run by bash", () => {
+needs("Linux", "ssh", "/usr/sbin/sshd").describe("run by bash", () => {
   const RESTARTED = "reset-failed ssh.service\nrestart ssh.service\n";
   let dir: string;
   let pinned: string;
@@ -19,6 +28,7 @@ needs("Linux", "ssh").describe("run by bash", () => {
   const read = (name: string) => readFileSync(path(name), "utf8");
   const KEY_FILE = "ssh/pinned_host_ed25519_key";
   const CONF = "ssh/sshd_config.d/10-pinned-host-key.conf";
+  const SSHD_CONFIG = "ssh/sshd_config";
   const publicKeyOf = (name: string) =>
     execFileSync("ssh-keygen", ["-y", "-f", path(name)], { encoding: "utf8" }).trim();
   const fake = (program: string, script: string) =>
@@ -31,13 +41,20 @@ needs("Linux", "ssh").describe("run by bash", () => {
     // reset-failed fails, as it does for a unit that systemd does not know yet.
     fake("systemctl", `echo "$@" >>${dir}/calls\n[ "$1" = restart ]`);
     fake("sleep", "");
+    // The real sshd reads the test's configuration. If root runs it, it needs its own directory even for that.
+    fake("sshd", `exec /usr/sbin/sshd -f ${path(SSHD_CONFIG)} "$@"`);
+    if (process.getuid?.() === 0) mkdirSync("/run/sshd", { recursive: true, mode: 0o755 });
+    writeFileSync(path(SSHD_CONFIG), `Include ${path("ssh/sshd_config.d")}/*.conf\n`);
     execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "", "-f", path("pinned")]);
     pinned = publicKeyOf("pinned");
   });
   afterEach(() => rmSync(dir, { recursive: true }));
 
   const inDir = (script: string) =>
-    script.replaceAll("/etc/ssh/", `${dir}/ssh/`).replaceAll("/dev/console", path("console"));
+    script
+      .replaceAll("/etc/ssh/", `${dir}/ssh/`)
+      .replaceAll("/run/sshd", path("run"))
+      .replaceAll("/dev/console", path("console"));
   const env = () => ({ ...process.env, PATH: `${dir}/bin:${process.env.PATH}` });
 
   /** Returns the calls of systemctl. */
@@ -63,7 +80,11 @@ needs("Linux", "ssh").describe("run by bash", () => {
     expect(install()).toBe(RESTARTED);
     expect(read(KEY_FILE)).toBe(read("pinned"));
     expect([KEY_FILE, CONF].map((name) => statSync(path(name)).mode & 0o777)).toEqual([0o600, 0o644]);
-    expect(readdirSync(path("ssh")).sort()).toEqual(["pinned_host_ed25519_key", "sshd_config.d"]);
+    expect(readdirSync(path("ssh")).sort()).toEqual([
+      "pinned_host_ed25519_key",
+      "sshd_config",
+      "sshd_config.d",
+    ]);
   });
 
   test("a boot with the pinned key restarts nothing and prints nothing", () => {
@@ -95,6 +116,39 @@ needs("Linux", "ssh").describe("run by bash", () => {
     install();
     await booted;
     expect(read(KEY_FILE)).toBe(read("pinned"));
+  });
+
+  test("a boot announces its key although the console hangs up during the first five seconds", () => {
+    // A write to a directory fails, as one to a terminal does after a hangup.
+    const script = `rm ${path("console")}; mkdir ${path("console")}; exec 2>/dev/null; ${renderStartupScript(pinned)}`;
+    fake(
+      "sleep",
+      `seq "$1" >>${dir}/seconds\n[ "$(wc -l <${dir}/seconds)" != 5 ] || rmdir ${path("console")}`,
+    );
+    run(script);
+    expect(announcedKey(consoleLines(read("console")))).toBe(publicKeyOf(KEY_FILE));
+  });
+
+  describe("if a hardening role has written an sshd_config without Include", () => {
+    const hardened = () =>
+      `HostKey ${path("pinned")}\nX11Forwarding no\nMatch User nobody\n  MaxSessions 1\n`;
+    beforeEach(() => {
+      install();
+      writeFileSync(path(SSHD_CONFIG), hardened());
+      chmodSync(path(SSHD_CONFIG), 0o640);
+    });
+
+    test("one boot includes only the program's file, on the first line", () => {
+      expect([boot(), boot()]).toEqual([RESTARTED, ""]);
+      expect(read(SSHD_CONFIG)).toBe(`Include ${path(CONF)}\n${hardened()}`);
+      expect(statSync(path(SSHD_CONFIG)).mode & 0o777).toBe(0o640);
+    });
+
+    test("a file that sshd rejects is left as it is, and sshd is not restarted", () => {
+      writeFileSync(path(SSHD_CONFIG), "NoSuchOption yes\n");
+      expect(() => run(`exec 2>&1; ${renderStartupScript(pinned)}`)).toThrow();
+      expect([read(SSHD_CONFIG), read("calls")]).toEqual(["NoSuchOption yes\n", ""]);
+    });
   });
 
   test("restarts sshd.service if there is no ssh.service", () => {
