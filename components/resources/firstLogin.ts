@@ -2,96 +2,105 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ControllerError, FailureKind } from "../../client/errors";
-import type { Access } from "../../client/ssh/access";
-import { commandFailure } from "../../client/ssh/failure";
-import { runOnNode } from "../../client/ssh/runOnNode";
-import { announcedKey, renderKeyInstall } from "../../core/controller/startupScript";
-import type { ControllerVmArgs } from "./controllerVm";
-import { CONSOLE_GUIDE, type ConsoleReading, consoleRefusal } from "./vmConsole";
+import { announcedKey, renderKeyInstall, renderStartupScript } from "../../core/controller/startupScript";
+import type { ConsoleReading } from "./vmConsole";
 
 const PAUSE_MS = 1_000;
-export const SCRIPT_LIMIT_MS = 90_000;
-/** The failures that mean that the VM was reached but rejected the user. sshd hangs up on a user whom OS Login denies. */
-const REFUSED: readonly FailureKind[] = ["key-refused", "sudo-refused", "disconnected"];
+const LONGEST_PAUSE_MS = 20_000;
 /** The failures that are caused by this machine, so that waiting for the VM cannot help. */
 const LOCAL: readonly FailureKind[] = ["local", "no-local-user", "no-gcloud"];
-export const NEXT = "No further VM was touched. Fix this, and run `pulumi up` again";
-const RESET =
-  "No further VM was touched. Reset the VM while the other members are healthy, and run `pulumi up` again";
-const STOP_AGAIN =
-  "No further VM was touched. Fix this, then stop the VM again while the other members are healthy, and run `pulumi up --refresh`";
+/** sshguard blocks an address after 15 connections that end in one of these, so the pauses between them grow. */
+const REJECTED: readonly FailureKind[] = ["host-key", "key-refused", "bastion"];
+const DO_NOTHING = "true\n";
 
-/** Why an attempt has failed. `console` is present if the VM did not present its pinned key. */
-export interface Failure {
-  readonly error: ControllerError;
+/** A VM to log in to. */
+export interface LoginTarget {
+  /** Runs a script as root, over a connection that this host key verifies. Returns the error, if there is one. */
+  run(hostKey: string, script: string): Promise<ControllerError | undefined>;
+  readConsole(): Promise<ConsoleReading>;
+  /** Called once, if the first attempt fails. */
+  logWait(): void;
+  /** The pinned public key. */
+  readonly hostKey: string;
+  /** Undefined until the VM's metadata names the pinned key, because a boot would discard it before that. */
+  readonly hostPrivateKey: string | undefined;
+  readonly oldHostKeys: readonly string[];
+  /** This run has created the VM. */
+  readonly isNew: boolean;
+}
+
+/** Why an attempt has failed. */
+export interface LoginFailure {
+  /** Undefined if no connection has failed, because the VM has yet to announce a key. */
+  readonly error?: ControllerError;
+  /** Present if the VM lacks its pinned key. */
   readonly console?: ConsoleReading;
 }
 
-/** A VM to log in to, and the host key that it should have. */
-export interface LoginTarget {
-  /** Returns a connection that this host key verifies. */
-  to(hostKey: string): Promise<Access>;
-  readConsole(): Promise<ConsoleReading>;
-  readonly hostKey: string;
-  readonly hostPrivateKey: string;
-}
+/** One series of attempts to log in to a VM. */
+export class FirstLogin {
+  /** The key from the console, if the VM has been left with it because its metadata does not name the pinned one yet. */
+  temporaryKey: string | undefined;
+  /** Set while the VM is about to announce a key, and gets no connection. `after` is the one that it announced last. */
+  private awaited: { readonly after?: string | undefined } | undefined;
 
-/** Tries until the VM accepts a login as root and has its pinned key. Returns the last failure otherwise. */
-export async function logIn(target: LoginTarget, limitS: number): Promise<Failure | undefined> {
-  const deadline = Date.now() + limitS * 1000;
-  for (;;) {
-    const failure = await logInOrInstallKey(target);
-    if (!failure || isPermanent(failure) || Date.now() >= deadline) return failure;
-    await sleep(PAUSE_MS);
+  constructor(private readonly target: LoginTarget) {
+    this.awaited = target.isNew ? {} : undefined;
+  }
+
+  /** Tries until the VM accepts a login as root. Returns the last failure if it never does. */
+  async run(limitS: number): Promise<LoginFailure | undefined> {
+    const deadline = Date.now() + limitS * 1000;
+    let pauseMs = PAUSE_MS;
+    for (let attempt = 1; ; attempt++) {
+      const failure = await this.attempt();
+      if (!failure || failure.console?.isRefused || isAmong(LOCAL, failure) || Date.now() >= deadline)
+        return failure;
+      if (attempt === 1) this.target.logWait();
+      const isRejected = isAmong(REJECTED, failure);
+      await sleep(isRejected ? Math.min(pauseMs, deadline - Date.now()) : PAUSE_MS);
+      if (isRejected) pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
+    }
+  }
+
+  private async attempt(): Promise<LoginFailure | undefined> {
+    const { target } = this;
+    let error: ControllerError | undefined;
+    if (!this.awaited) {
+      error = await target.run(target.hostKey, DO_NOTHING);
+      if (error?.kind !== "host-key") return error && { error };
+    }
+    const console = await target.readConsole();
+    const announced = announcedKey(console.lines);
+    if (announced && announced !== this.awaited?.after) {
+      this.awaited = undefined;
+      error = await this.logInWith(announced);
+      if (error?.kind !== "host-key") return error && { error, console };
+    }
+    if (!error) return { console };
+    // The VM keeps an old key for as long as its next one could not be read.
+    for (const oldKey of console.isRead ? target.oldHostKeys : []) {
+      // An attacker may have that key. So this sends no secret, and only the console can show that the script has run.
+      error = await target.run(oldKey, renderStartupScript(target.hostKey));
+      if (!error) {
+        this.awaited = { after: announced };
+        return { console };
+      }
+      if (error.kind !== "host-key") break;
+    }
+    return { error, console };
+  }
+
+  /** The pinned key is sent only over a connection that is verified with the key on the console, which Google vouches for. */
+  private async logInWith(announced: string): Promise<ControllerError | undefined> {
+    const { run, hostPrivateKey } = this.target;
+    if (hostPrivateKey) return run(announced, renderKeyInstall(hostPrivateKey));
+    const error = await run(announced, DO_NOTHING);
+    if (!error) this.temporaryKey = announced;
+    return error;
   }
 }
 
-function isPermanent({ console, error }: Failure): boolean {
-  return console?.isRefused || LOCAL.includes(error.kind);
-}
-
-/** The pinned key is sent only over a connection that is verified with the key on the console, which Google vouches for. */
-async function logInOrInstallKey(target: LoginTarget): Promise<Failure | undefined> {
-  const mismatch = await runAsRoot(await target.to(target.hostKey), "true\n");
-  if (mismatch?.kind !== "host-key") return mismatch && { error: mismatch };
-  const console = await target.readConsole();
-  const temporaryKey = announcedKey(console.lines);
-  if (!temporaryKey) return { error: mismatch, console };
-  const error = await runAsRoot(await target.to(temporaryKey), renderKeyInstall(target.hostPrivateKey));
-  return error && { error, console };
-}
-
-function runAsRoot(access: Access, script: string): Promise<ControllerError | undefined> {
-  return runOnNode(access, script, SCRIPT_LIMIT_MS).then(
-    ({ status, stderr }) => (status === 0 ? undefined : commandFailure(stderr)),
-    (error: ControllerError) => error,
-  );
-}
-
-/** @param isCheckedAgain whether the next run looks for the key on this VM, even if it does not have to start it. */
-export function explain(
-  { error, console }: Failure,
-  { osLogin, controller }: ControllerVmArgs,
-  user: string,
-  isCheckedAgain: boolean,
-): string {
-  if (console?.isRefused)
-    return `${consoleRefusal(console)}\n${isCheckedAgain ? NEXT : STOP_AGAIN}: ${CONSOLE_GUIDE}`;
-  if (console && error.kind === "host-key") {
-    const found = announcedKey(console.lines)
-      ? "nor the temporary key on its console, so another machine may be answering at its address"
-      : `and no temporary key has appeared: ${console.description}`;
-    return [
-      `HOST_KEY_NOT_INSTALLED: it did not present its pinned host key, ${found}. No secret was sent to it.`,
-      `Its startup script prints that key at each boot. Look for the script's errors with \`gcloud compute instances get-serial-port-output ${controller.name} --zone=${controller.zone}\`.`,
-      `${isCheckedAgain ? RESET : STOP_AGAIN}: ${CONSOLE_GUIDE}`,
-    ].join("\n");
-  }
-  if (osLogin && REFUSED.includes(error.kind))
-    return [
-      `OS_LOGIN_REFUSED: ${user} could not log in as an administrator: ${error.message}`,
-      `${osLogin.email} needs roles/compute.osAdminLogin on the project, and roles/iam.serviceAccountUser on the VMs' service account.`,
-      `${NEXT}: docs/operate/networks-and-ssh.md#os-login`,
-    ].join("\n");
-  return `VM_NOT_REACHED: it did not answer over SSH: ${error.message}\n${NEXT}: docs/operate/error-codes.md`;
+function isAmong(kinds: readonly FailureKind[], { error }: LoginFailure): boolean {
+  return error !== undefined && kinds.includes(error.kind);
 }

@@ -3,9 +3,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import { ControllerError } from "../../client/errors";
 import { type Access, accessToVm } from "../../client/ssh/access";
+import { commandFailure } from "../../client/ssh/failure";
 import { runOnNode } from "../../client/ssh/runOnNode";
 import { renderConsoleLine } from "../../core/controller/startupScript";
-import { mayLackHostKey } from "../../core/plan/hostKey";
+import { isHostKeyReplaced, mayLackHostKey, oldHostKeys } from "../../core/plan/hostKey";
 import { STOPPED_TITLE } from "../../core/plan/messages";
 import type { ObservedVm } from "../../core/plan/observed";
 import { endRun } from "../engine/endRun";
@@ -14,16 +15,22 @@ import { settled } from "../engine/settled";
 import { lookUpVm } from "../planning/observe";
 import { PER_DIAL_S } from "./connection";
 import type { ControllerVm, ControllerVmArgs } from "./controllerVm";
-import { explain, type Failure, logIn, NEXT, SCRIPT_LIMIT_MS } from "./firstLogin";
+import { FirstLogin, type LoginFailure } from "./firstLogin";
+import { loginProblem, RUN_AGAIN } from "./loginProblem";
 import { type ConsoleReading, readConsole } from "./vmConsole";
 
 const PREPARE_LIMIT_S = 60;
+const SCRIPT_LIMIT_MS = 90_000;
 
 /** A property of the VM would be part of the package's public API. */
 const accesses = new WeakMap<ControllerVm, VmAccess>();
 
 /** The program's own SSH access to one VM. The phases use the VM's `connection` instead. */
 export class VmAccess {
+  /** See {@link FirstLogin.temporaryKey}. */
+  private temporaryKey: string | undefined;
+  private hasWaitedForLogin = false;
+
   static of(vm: ControllerVm): VmAccess {
     return accesses.get(vm) as VmAccess;
   }
@@ -37,7 +44,7 @@ export class VmAccess {
   }
 
   /** How to log in to the VM as Google Cloud reported it. This waits for the keys and the firewall rules. */
-  async to(seen: ObservedVm | undefined, hostKey: pulumi.Input<string> = this.vm.hostKey): Promise<Access> {
+  async to(seen: ObservedVm | undefined, hostKey = this.temporaryKey ?? this.vm.hostKey): Promise<Access> {
     const { osLogin, deployKey, network, controller } = this.args;
     const privateKey = osLogin?.privateKey ?? deployKey.privateKeyOpenssh;
     const { value: keys } = await settled({ hostKey, privateKey });
@@ -51,76 +58,110 @@ export class VmAccess {
     return readConsole(this.args.controller, this.vm);
   }
 
-  /** Has the VM print a line on its console, and returns whether it did. */
+  /** Has the VM print a line on its console, and returns whether it did. The line is no secret, so an old key will do. */
   async printOnConsole(line: string): Promise<boolean> {
-    const { vm: seen } = await this.args.plan;
-    if (!seen || seen.isStopped) return false;
-    return this.to(seen)
-      .then((access) => runOnNode(access, renderConsoleLine(line), SCRIPT_LIMIT_MS))
-      .then(
-        ({ status }) => status === 0,
-        () => false,
-      );
+    const plan = await this.args.plan;
+    if (!plan.vm || plan.vm.isStopped) return false;
+    const { value: hostKey } = await settled(this.temporaryKey ?? this.vm.hostKey);
+    for (const key of [...(hostKey ? [hostKey] : []), ...oldHostKeys(plan, hostKey)]) {
+      const error = await this.run(plan.vm, key, renderConsoleLine(line, 3));
+      if (error?.kind !== "host-key") return !error;
+    }
+    return false;
   }
 
   /**
-   * Installs the pinned key on a running VM that an earlier run may have left with a temporary one. This has to come
-   * before the rollout, which assumes that a VM that does not answer is serving. It would hold that VM back until the other
-   * members have recovered, although they may need it for a quorum.
+   * Makes a running VM answer if its key has been replaced, or if an earlier run may have left it with a temporary one.
+   * This has to come before the rollout, which assumes that a VM that does not answer is serving. It would hold that VM
+   * back until the other members have recovered, although they may need it for a quorum.
    *
-   * A failure does not end the run, which may be about to replace the VM. {@link waitForLogin} reports it later.
+   * A fault of the VM does not end the run, which may be about to replace it. {@link waitForLogin} reports it later.
    */
   async prepare(): Promise<void> {
     const plan = await this.args.plan;
-    const seen = plan.vm;
-    if (currentMocks() || !seen?.hostKey || seen.isStopped) return;
-    if (!mayLackHostKey(plan, seen.instanceId, seen.hostKey)) return;
+    if (currentMocks() || !plan.vm) return;
     const { value: hostKey } = await settled(this.vm.hostKey);
-    if (hostKey === seen.hostKey) await this.logIn(seen, PREPARE_LIMIT_S);
+    if (!mayLackHostKey(plan, hostKey)) return;
+    const failure = await this.logIn(plan.vm, { limitS: PREPARE_LIMIT_S });
+    // The run would overwrite the metadata, which may be the only record of the key that the VM still presents.
+    if (failure?.console?.isRead === false && isHostKeyReplaced(plan, hostKey))
+      await this.fail(this.explain(failure, plan.vm, true));
   }
 
   /**
    * Waits until the phases can log in to the VM as root, and gives it its pinned host key if it lacks that. A VM that the
-   * last successful run has left in this state is not contacted.
+   * last successful run has left in this state is not contacted, unless this run stops or starts it.
    *
    * The phases cannot wait for OS Login by themselves. They retry a refused login but not a refused sudo, and the guest
    * agent opens sshd to OS Login before it sets up sudo. Waiting here also stops a switch at the first VM if a role is
    * missing.
+   *
+   * @param instanceId the VM's ID after Pulumi has applied it.
    */
-  async waitForLogin(instanceId: string): Promise<void> {
-    if (pulumi.runtime.isDryRun() || currentMocks()) return;
+  async waitForLogin(instanceId: string, { hasRestarted = false } = {}): Promise<void> {
+    if (pulumi.runtime.isDryRun() || currentMocks() || this.hasWaitedForLogin) return;
     const { osLogin, controller } = this.args;
-    const { value: { user, hostKey = "" } = {} } = await settled({
+    const { value: { user, hostKey } = {} } = await settled({
       user: osLogin?.user,
       hostKey: this.vm.hostKey,
     });
     const plan = await this.args.plan;
     const isNew = plan.vm?.instanceId !== instanceId;
+    // A VM that has lost its key announces a temporary one when it boots.
+    const hasBooted = isNew || hasRestarted || plan.expectsStop || plan.vm?.isStopped;
     const needsOsLogin =
       osLogin !== undefined && (isNew || plan.vm?.loginUser !== user || !(await osLogin.isProven));
-    if (!needsOsLogin && !mayLackHostKey(plan, instanceId, hostKey)) return;
+    if (!needsOsLogin && !hasBooted && !mayLackHostKey(plan, hostKey)) return;
 
+    this.hasWaitedForLogin = true;
     const seen = await lookUpVm(controller.name, controller.zone, this.vm).catch((error: Error) =>
-      this.fail(`its VM could not be looked up: ${error.message}\n${NEXT}`),
+      this.fail(`its VM could not be looked up: ${error.message}\n${RUN_AGAIN}`),
     );
     const isAsDeclared = needsOsLogin ? seen?.loginUser === user : seen?.hostKey === hostKey;
     // `--target` has left the VM out, so it is still missing, stopped, or set up for another user or key.
     if (!seen || seen.isStopped || !isAsDeclared) return;
-    const accepted = needsOsLogin ? `, and for OS Login to accept ${osLogin.email}` : "";
-    void pulumi.log.info(`waiting for its SSH host key${accepted}`, this.vm, undefined, true);
-    const failure = await this.logIn(seen);
+    const failure = await this.logIn(seen, { isNew });
     // A run must be able to repair the rest of a cluster while one of its VMs hangs.
     if (!failure || (!isNew && !needsOsLogin && !failure.console)) return;
-    const isCheckedAgain = mayLackHostKey({ ...plan, vm: seen }, instanceId, hostKey);
-    await this.fail(explain(failure, this.args, seen.loginUser, isCheckedAgain));
+    await this.fail(this.explain(failure, seen, mayLackHostKey({ ...plan, vm: seen }, hostKey)));
   }
 
-  private async logIn(seen: ObservedVm, limitS = Number.POSITIVE_INFINITY): Promise<Failure | undefined> {
+  private async logIn(
+    seen: ObservedVm,
+    { isNew = false, limitS = Number.POSITIVE_INFINITY },
+  ): Promise<LoginFailure | undefined> {
+    const { osLogin, plan, sshDialErrorLimit } = this.args;
     const { value: keys } = await settled({ hostKey: this.vm.hostKey, hostPrivateKey: this.hostPrivateKey });
     // `--target` can leave the keys out, and then no phase can log in either.
     if (!keys || !(await this.to(seen).catch(() => undefined))) return undefined;
-    const target = { to: (key: string) => this.to(seen, key), readConsole: () => this.readConsole() };
-    return logIn({ ...target, ...keys }, Math.min(limitS, this.args.sshDialErrorLimit * PER_DIAL_S));
+    const accepted = osLogin ? `, and for OS Login to accept ${osLogin.email}` : "";
+    const login = new FirstLogin({
+      run: (hostKey, script) => this.run(seen, hostKey, script),
+      readConsole: () => this.readConsole(),
+      logWait: () =>
+        void pulumi.log.info(`waiting for its SSH host key${accepted}`, this.vm, undefined, true),
+      hostKey: keys.hostKey,
+      hostPrivateKey: seen.hostKey === keys.hostKey ? keys.hostPrivateKey : undefined,
+      oldHostKeys: isNew ? [] : oldHostKeys(await plan, keys.hostKey),
+      isNew,
+    });
+    const failure = await login.run(Math.min(limitS, sshDialErrorLimit * PER_DIAL_S));
+    this.temporaryKey = login.temporaryKey;
+    return failure;
+  }
+
+  private run(seen: ObservedVm, hostKey: string, script: string): Promise<ControllerError | undefined> {
+    return this.to(seen, hostKey)
+      .then((access) => runOnNode(access, script, SCRIPT_LIMIT_MS))
+      .then(
+        ({ status, stderr }) => (status === 0 ? undefined : commandFailure(stderr)),
+        (error: ControllerError) => error,
+      );
+  }
+
+  private explain(failure: LoginFailure, { loginUser: user }: ObservedVm, isCheckedAgain: boolean): string {
+    const { controller, osLogin } = this.args;
+    return loginProblem(failure, { controller, user, osLoginAccount: osLogin?.email, isCheckedAgain });
   }
 
   private fail(problem: string): Promise<never> {

@@ -11,6 +11,8 @@ export interface ConsoleReading {
   readonly lines: readonly string[];
   /** Says what was read, or why nothing was. It is safe to print. */
   readonly description: string;
+  /** False if the call failed, which says nothing about the VM. */
+  readonly isRead: boolean;
   /** Asking again cannot help until someone has changed a role or a policy. */
   readonly isRefused: boolean;
 }
@@ -27,12 +29,12 @@ export async function readConsole(
     const description = last
       ? `its console has ${lines.length} lines, and the last is ${JSON.stringify(controllerText(last.slice(0, 200)))}`
       : "its console is empty";
-    return { lines, description, isRefused: false };
+    return { lines, description, isRead: true, isRefused: false };
   } catch (error) {
     const message = controllerText((error as Error).message.replace(/\s+/g, " ").trim());
     // Google answers 403 for a rate limit too.
     const isRefused = /Error (403|412)\b/.test(message) && !/rateLimitExceeded/i.test(message);
-    return { lines: [], description: `its console could not be read: ${message}`, isRefused };
+    return { lines: [], description: `its console could not be read: ${message}`, isRead: false, isRefused };
   }
 }
 
@@ -40,7 +42,7 @@ export async function readConsole(
 export function consoleRefusal({ description }: ConsoleReading): string {
   return (
     `CONSOLE_REFUSED: ${description}\n` +
-    "A new VM gets its host key only if Pulumi can read its console. That needs the permission " +
+    "A VM gets a host key only if Pulumi can read its console. That needs the permission " +
     "compute.instances.getSerialPortOutput, which roles/compute.admin has, and the organisation policy " +
     "compute.disableInstanceDataAccessApis must not be enforced. " +
     "If you cannot change that, and want to delete a new cluster, see docs/operate/failed-runs.md#the-first-run-cannot-succeed"

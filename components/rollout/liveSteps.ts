@@ -93,6 +93,8 @@ class LiveController implements ControllerDriver {
     const outcome = (await watch?.outcome()) ?? "untouched";
     this.isApplied = true;
     if (instanceId === undefined) return "left-out";
+    if (outcome === "restarted" && !watch?.assumesRestart)
+      await VmAccess.of(vm).waitForLogin(instanceId, { hasRestarted: true });
     const wasToRun = outcome === "not-running" && (await outputsInState(vm.instance)).desiredStatus;
     return wasToRun ? "not-started" : outcome;
   }

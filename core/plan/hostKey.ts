@@ -3,23 +3,31 @@
 import type { ControllerPlan } from "./controllerPlan";
 import type { Plan } from "./plan";
 
-type Known = Pick<ControllerPlan, "vm" | "converged" | "expectsStop">;
+type Known = Pick<ControllerPlan, "vm" | "converged">;
 
 /**
- * Whether the run has to check that a VM presents this key, because it may be offering a temporary one.
+ * Whether a running VM may lack this key, because the last successful run has not seen it present that.
  *
- * @param instanceId the VM's ID after Pulumi has applied it.
+ * @param hostKey undefined in a preview that replaces the key.
  */
-export function mayLackHostKey(
-  { vm, converged, expectsStop }: Known,
-  instanceId: string,
-  hostKey: string,
-): boolean {
-  // Stopping a VM is how an operator gets its key reinstalled, and a boot disk can only be swapped while it is stopped.
-  if (vm?.instanceId !== instanceId || vm.isStopped) return true;
-  // This run has only just given the VM the startup script for this key, which does not run until the next boot.
-  if (vm.hostKey !== hostKey) return expectsStop;
-  return converged?.instanceId !== instanceId || converged.hostKey !== hostKey;
+export function mayLackHostKey({ vm, converged }: Known, hostKey: string | undefined): boolean {
+  if (!vm || vm.isStopped) return false;
+  if (hostKey === undefined) return true;
+  // Up to format f8d4cd7d, nothing records the key, and the startup script installs it.
+  if (vm.hostKey === undefined && converged?.hostKey === undefined) return false;
+  return converged?.instanceId !== vm.instanceId || converged.hostKey !== hostKey;
+}
+
+/** Whether the key has been replaced in Pulumi's state, and a running VM's metadata does not name the new one yet. */
+export function isHostKeyReplaced(known: Known, hostKey: string | undefined): boolean {
+  return mayLackHostKey(known, hostKey) && (hostKey === undefined || known.vm?.hostKey !== hostKey);
+}
+
+/** The keys that this one has replaced, and that the VM may still present. They may have leaked. */
+export function oldHostKeys({ vm, converged }: Known, hostKey: string | undefined): string[] {
+  return [...new Set([vm?.hostKey, converged?.hostKey])].flatMap((key) =>
+    key && key !== hostKey ? key : [],
+  );
 }
 
 /** Up to format f8d4cd7d, the startup script contains the private host key. The state has it until a run has succeeded. */

@@ -42,7 +42,7 @@ export interface ObservedVm {
   readonly externalIp: string | undefined;
   /** The user that the deploy key logs in as. */
   readonly loginUser: string;
-  /** The public host key that its startup script expects. Never connect with it: whoever can edit the VM can change it. */
+  /** The public host key that its startup script expects. Anyone who can edit the VM can change it, so trust no host that has it. */
   readonly hostKey?: string | undefined;
 }
 

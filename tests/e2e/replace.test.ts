@@ -1,4 +1,4 @@
-import { ENGINE_RANGE, makeBastion } from "./harness/bastion";
+import { addDeployKey, ENGINE_RANGE, makeBastion } from "./harness/bastion";
 import { CLIENTS_MAY_REACH, Cluster, controllers, SEED_IDS } from "./harness/cluster";
 import { Lab } from "./harness/lab";
 import { ownProgram, setMachineType } from "./harness/ownProgram";
@@ -30,7 +30,9 @@ test("switching SSH from public to internal addresses, then to a bastion, replac
   expect((await lab.outputs()).externalAddresses).toHaveLength(3);
   await lab.mustUp({ sshReach: "internal" });
   expect((await lab.outputs()).externalAddresses).toEqual([]);
-  const output = await lab.mustUp(await makeBastion(lab));
+  const bastion = await makeBastion(lab);
+  await addDeployKey(lab);
+  const output = await lab.mustUp(bastion);
   expect(output).toContain("member-2-install updated");
   expect([await vms(), await cluster.pids(HOSTS)]).toEqual([before, pids]);
   await cluster.expectAsDeclared();

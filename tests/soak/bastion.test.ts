@@ -1,5 +1,6 @@
-import { makeBastion } from "../e2e/harness/bastion";
-import { Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster";
+import { setTimeout as sleep } from "node:timers/promises";
+import { addDeployKey, makeBastion } from "../e2e/harness/bastion";
+import { Cluster, controllers, SEED_IDS, zoneOf } from "../e2e/harness/cluster";
 import { untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
 
@@ -11,22 +12,31 @@ const lab = new Lab();
 const cluster = new Cluster(lab);
 const sh = (host: string, script: string) => lab.onHost(host, "sh", "-c", script);
 
-beforeAll(async () => {
-  await lab.boot();
-  await lab.mustUp();
-  await lab.mustUp(await makeBastion(lab));
-});
+beforeAll(() => lab.boot());
 afterAll(() => lab.down());
 
-test("up waits for a node that presents the wrong host key until it presents the pinned one", async () => {
-  const conf = "/etc/ssh/sshd_config.d/10-pinned-host-key.conf";
-  await sh("controller-0", `mv ${conf} /root/pinned && ssh-keygen -A && systemctl restart ssh`);
-  const run = lab.startUp("--replace", "**::member-0-reach", "--replace", "**::member-0-install");
-  expect(await run.shows((output) => /member-0-reach creat/.exec(output)?.[0])).toBeDefined();
-  await new Promise((resolve) => setTimeout(resolve, 10_000));
-  await sh("controller-0", `mv /root/pinned ${conf} && systemctl restart ssh`);
+test("a first up finishes if the deploy key is added to the bastion while it runs", async () => {
+  // The bastion needs the cluster's subnet, so a run that can create no VM comes first.
+  for (const host of HOSTS) await lab.must("stockout", zoneOf(host));
+  await lab.upRefused();
+  for (const host of HOSTS) await lab.must("restock", zoneOf(host));
+  await lab.set(await makeBastion(lab));
+
+  const run = lab.startUp();
+  const refusals = "journalctl -u ssh | grep -c 'authenticating user jump' || true";
+  expect(await run.shows((output) => /waiting for its SSH host key/.exec(output)?.[0])).toBeDefined();
+  for (let second = 0; Number(await sh("bastion", refusals)) < HOSTS.length; second++) {
+    expect(second).toBeLessThan(120);
+    await sleep(1_000);
+  }
+  await addDeployKey(lab);
   const { status, output } = await run.ended;
   expect([status, output]).toEqual([0, expect.stringContaining("member-0-install created")]);
+});
+
+test("a host key is replaced through the bastion", async () => {
+  await lab.mustUp({}, "--replace", "**:PrivateKey::controller-0-host-key");
+  expect(lab.stops()).toEqual([]);
 });
 
 test("replaced and recreated VMs are reachable through the bastion", async () => {

@@ -4,7 +4,7 @@ import { Lab } from "../e2e/harness/lab";
 import { runBlock } from "../e2e/harness/page";
 import { expectNoKeyPublished } from "../e2e/harness/published";
 
-// A new VM's host key arrives through a console that is late, empty, refused, cleared or forged, or the run says why not.
+// A new or replaced host key arrives through a console that is late, empty, refused, cleared or forged, or the run says why not.
 
 const HOSTS = controllers(3);
 const POLICY = "compute.disableInstanceDataAccessApis";
@@ -98,15 +98,35 @@ test("a run that is killed while it waits for a new VM's key is finished by the 
   await cluster.expectMembers(3);
 });
 
-test("the command that status gives reinstalls a lost key, and keeps the VM and the key", async () => {
+const fingerprintOn = (host: string) => lab.onHost(host, "ssh-keygen", "-l", "-f", KEY_FILE);
+
+async function loseKey(host: string): Promise<void> {
+  await lab.onHost(host, "sh", "-c", `rm ${KEY_FILE} && ssh-keygen -q -t ed25519 -N '' -f ${KEY_FILE}`);
+  await lab.onHost(host, "sh", "-c", `rm ${KEY_FILE}.pub && systemctl restart ssh`);
+}
+
+/** sshd then offers the usual host keys, which the lab's hosts may lack. */
+async function dropInclude(host: string): Promise<void> {
+  await lab.onHost(host, "sed", "-i", "/^Include /d", "/etc/ssh/sshd_config");
+  await lab.onHost(host, "sh", "-c", "ssh-keygen -A && systemctl restart ssh");
+}
+
+/** Every controller answers the tool, which pins the keys in the state. */
+async function expectReachable(): Promise<void> {
+  for (const host of HOSTS) await lab.must("tool", "ssh", host, "true");
+}
+
+test.each([
+  ["a lost key", loseKey],
+  ["an sshd_config without Include", dropInclude],
+])("the command that status gives repairs %s, and keeps the VM and the key", async (_, damage) => {
   const host = "controller-1";
   const identity = async () => [
     ((await lab.api("GET", `zones/${zoneOf(host)}/instances/${host}`)) as { id: string }).id,
-    await lab.onHost(host, "ssh-keygen", "-l", "-f", KEY_FILE),
+    await fingerprintOn(host),
   ];
   const before = await identity();
-  await lab.onHost(host, "sh", "-c", `rm ${KEY_FILE} && ssh-keygen -q -t ed25519 -N '' -f ${KEY_FILE}`);
-  await lab.onHost(host, "sh", "-c", `rm ${KEY_FILE}.pub && systemctl restart ssh`);
+  await damage(host);
 
   const { nextCommand } = JSON.parse((await lab.run("tool", "status", "--format", "json")).stdout);
   expect(nextCommand).toMatch(/^gcloud compute instances stop controller-1 .* && pulumi up --refresh/);
@@ -114,4 +134,77 @@ test("the command that status gives reinstalls a lost key, and keeps the VM and 
   expect(await identity()).toEqual(before);
   await backups.retryFailed(HOSTS);
   await cluster.expectAsDeclared();
+});
+
+test("a run that restarts a VM reinstalls a key that it has lost unnoticed", async () => {
+  const before = await fingerprintOn("controller-2");
+  await loseKey("controller-2");
+  await lab.mustUp({ machineType: "e2-standard-2" });
+  expect(await fingerprintOn("controller-2")).toBe(before);
+});
+
+describe("--replace of a host key", () => {
+  const replacing = (...hosts: string[]) =>
+    hosts.flatMap((host) => ["--replace", `**:PrivateKey::${host}-host-key`]);
+  const upWithPreview = (...flags: string[]) =>
+    lab.run("pulumi", "up", "--yes", "--non-interactive", ...flags);
+  const fingerprints = () => Promise.all(HOSTS.map(fingerprintOn));
+
+  test("is refused by the preview if the console is, and the old key still works", async () => {
+    await lab.setConsole({ isRefused: true });
+    const { status, output } = await upWithPreview(...replacing("controller-1"));
+    expect([status === 0, output]).toEqual([false, expect.stringContaining("CONSOLE_REFUSED")]);
+    await expectReachable();
+  });
+
+  test("replaces all three keys at once, and restarts no VM or member", async () => {
+    const [before, pids] = [await fingerprints(), await cluster.pids(HOSTS)];
+    const { status, output } = await upWithPreview(...replacing(...HOSTS));
+    expect([status, output]).toEqual([0, expect.stringContaining("3 replaced")]);
+    expect(new Set([...before, ...(await fingerprints())]).size).toBe(6);
+    expect([await cluster.pids(HOSTS), lab.stops()]).toEqual([pids, []]);
+    await expectReachable();
+    await expectNoKeyPublished(lab, HOSTS);
+  });
+
+  test("is finished by a plain up if the console was refused only after the preview", async () => {
+    const before = await fingerprintOn("controller-1");
+    await lab.setConsole({ isRefused: true });
+    expect(await lab.upRefused({}, ...replacing("controller-1"))).toContain("controller-1: CONSOLE_REFUSED");
+    expect(await fingerprintOn("controller-1")).toBe(before);
+    await lab.setConsole({});
+    expect((await upWithPreview()).status).toBe(0);
+    expect([(await fingerprintOn("controller-1")) === before, lab.stops()]).toEqual([false, []]);
+    await expectReachable();
+  });
+
+  test("is finished by a plain up after a kill at each step, each followed by another --replace", async () => {
+    const moments = [
+      // The VM has the new key, which only its metadata records.
+      /member-1-install updating/,
+      // The VM has a temporary key, and the metadata still names the last one.
+      /waiting for its SSH host key/,
+      // The metadata names the new key, which may not have been sent yet.
+      /Instance controller-1 updated/,
+    ];
+    for (const moment of moments) {
+      const run = lab.startUp(...replacing("controller-1"));
+      expect(await run.shows((output) => moment.exec(output)?.[0])).toBeDefined();
+      expect(lab.cutNow()).toBe(true);
+      await run.ended;
+      await lab.unlock();
+    }
+    await lab.mustUp();
+    expect(lab.stops()).toEqual([]);
+    await expectReachable();
+  });
+
+  test("works for all three keys in a run that also changes machineType", async () => {
+    const before = await fingerprints();
+    await lab.mustUp({ machineType: "e2-standard-4" }, ...replacing(...HOSTS));
+    expect(lab.membersTakenDown().sort()).toEqual(HOSTS);
+    expect(new Set([...before, ...(await fingerprints())]).size).toBe(6);
+    await backups.retryFailed(HOSTS);
+    await cluster.expectAsDeclared();
+  });
 });

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { readStackExport } from "../../core/stackExport";
 import { Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
-import { commandsOf, runBlock } from "../e2e/harness/page";
+import { runBlock } from "../e2e/harness/page";
 import { filledIn, manualBlock } from "../manual/blocks";
 import { enginesOwn, forgedBy, logIn, opensEtcd, type Pair } from "./harness/thief";
 
@@ -58,18 +58,23 @@ test("after the deploy key is rotated, every controller rejects the old one, and
   await expectClean();
 });
 
-test("the old host key is rejected as soon as the first command has run", async () => {
-  const block = filledIn(manualBlock("replace-host-key"), { CONTROLLER: "controller-1" });
-  const [replace = "", ...after] = commandsOf(block);
-  await runBlock(lab, replace);
-  // The VM still presents the stolen key, as the thief would.
-  expect((await lab.run("ssh", "controller-1", "true")).output).toContain("Host key verification failed");
-  const refused = await lab.upRefused({ sshDialErrorLimit: "2" });
-  expect(refused).toMatch(/controller-1: HOST_KEY_NOT_INSTALLED: .*Reset the VM/s);
-  await lab.unset("sshDialErrorLimit");
-  await runBlock(lab, after.join("\n"));
-  await lab.must("ssh", "controller-1", "true");
-  expect(await logIn(lab, deployKeyOf(await keysNow()), "controller-1")).toBe("in");
+/** The public half of the key that a controller's sshd offers. */
+const offeredBy = (host: string) => lab.onHost(host, "ssh-keyscan", "-t", "ed25519", "127.0.0.1");
+
+test("after a host key is replaced, its controller offers another one, and no member has restarted", async () => {
+  const [before, pids] = [await offeredBy("controller-1"), await cluster.pids(HOSTS)];
+  await runBlock(lab, filledIn(manualBlock("replace-host-key"), { CONTROLLER: "controller-1" }));
+  expect(await offeredBy("controller-1")).not.toBe(before);
+  expect(await cluster.pids(HOSTS)).toEqual(pids);
+  await expectClean();
+});
+
+test("the steps of 0.13.0 for a host key, with a targeted run and a reset, still replace it", async () => {
+  const [key, before] = ["**:PrivateKey::controller-2-host-key", await offeredBy("controller-2")];
+  await lab.mustUp({}, "--replace", key, "--target", key, "--target", "**:Instance::controller-2");
+  await lab.must("reset", "controller-2");
+  await lab.mustUp();
+  expect(await offeredBy("controller-2")).not.toBe(before);
   await expectClean();
 });
 

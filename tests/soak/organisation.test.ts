@@ -49,7 +49,8 @@ test("the first up from a workstation creates everything except the cluster, wit
   await nft("add rule inet workstation out ip daddr 10.240.0.0/24 tcp dport 22 drop");
   const output = await lab.upRefused({
     sshReach: "internal",
-    sshDialErrorLimit: "1",
+    // A new VM gets no connection until it has booted and announced a key.
+    sshDialErrorLimit: "4",
     canIpForward: "false",
     diskKmsKey: KEY,
     serviceAccountEmail: ACCOUNT,

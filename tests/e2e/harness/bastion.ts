@@ -5,10 +5,11 @@ import type { Lab } from "./lab";
 export const ENGINE_RANGE = "192.0.2.1/32";
 const ZONE = "zones/us-west1-a";
 const USER = "jump";
-/** The startup script from docs/operate/networks-and-ssh.md. It also generates host keys, which the lab's images lack. */
+/** The startup script from docs/operate/networks-and-ssh.md. It also creates the user, and host keys, which the lab's images lack. */
 const STARTUP = [
   "#!/bin/sh",
   "ssh-keygen -A",
+  `useradd --create-home --shell /usr/sbin/nologin --password '*' ${USER}`,
   "echo 'ChannelTimeout direct-tcpip=1m' >/etc/ssh/sshd_config.d/10-channels.conf",
   "echo 'net.ipv4.tcp_syn_retries = 2' >/etc/sysctl.d/10-dials.conf",
   "sysctl --load /etc/sysctl.d/10-dials.conf",
@@ -16,9 +17,20 @@ const STARTUP = [
   "systemctl restart ssh",
 ].join("\n");
 
-/** Creates a bastion in the cluster's subnet as docs/operate/networks-and-ssh.md describes, and returns its settings. */
-export async function makeBastion(lab: Lab): Promise<Record<string, string>> {
+/** Lets the deploy key forward connections to the controllers, and do nothing else on the bastion. */
+export async function addDeployKey(lab: Lab): Promise<void> {
   const key = readStackExport(await lab.plainState()).find(({ name }) => name === "etcd-deploy-key");
+  const targets = [10, 11, 12, 13, 14, 15, 16].map((host) => `permitopen="10.240.0.${host}:22"`);
+  const line = `restrict,port-forwarding,${targets.join(",")} ${String(key?.outputs.publicKeyOpenssh).trim()}`;
+  const script = `mkdir -p ~${USER}/.ssh && echo "$0" >~${USER}/.ssh/authorized_keys`;
+  await lab.onHost("bastion", "sh", "-c", script, line);
+}
+
+/**
+ * Creates a bastion in the cluster's subnet as docs/operate/networks-and-ssh.md describes, and returns its settings. It
+ * accepts no key until {@link addDeployKey} has run.
+ */
+export async function makeBastion(lab: Lab): Promise<Record<string, string>> {
   const network = "projects/etcd-lab/global/networks/kubernetes-the-hard-way";
   const made = [
     await lab.api("POST", "global/firewalls", {
@@ -49,7 +61,6 @@ export async function makeBastion(lab: Lab): Promise<Record<string, string>> {
       tags: { items: ["bastion"] },
       metadata: {
         items: [
-          { key: "ssh-keys", value: `${USER}:${String(key?.outputs.publicKeyOpenssh)}` },
           { key: "enable-oslogin", value: "FALSE" },
           { key: "startup-script", value: STARTUP },
         ],

@@ -12,6 +12,7 @@ export const RELEASE_SET: readonly string[] = [
   "pendingCreates",
   "faultsDuring",
   "walk",
+  "hostKeys",
   // The safety of the data, and getting it back.
   "lastCopy",
   "unpredicted",

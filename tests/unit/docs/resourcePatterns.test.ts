@@ -82,11 +82,6 @@ const EXPECTATIONS: readonly Expectation[] = [
     intended: (_, prefix) => [`PrivateKey ${prefix}controller-1-host-key`],
   },
   {
-    page: "leaked-keys.md",
-    pattern: '"**:Instance::$CONTROLLER"',
-    intended: (_, prefix) => [`Instance ${prefix}controller-1`],
-  },
-  {
     page: "replace-member.md",
     pattern: '"**:Instance::${NAME_PREFIX}controller-*"',
     intended: (_, prefix) => ALL.map((index) => `Instance ${prefix}controller-${index}`),

@@ -6,6 +6,7 @@ import { runOnNode } from "../../../../client/ssh/runOnNode";
 import { lookUpVm } from "../../../../components/planning/observe";
 import type { ControllerVm, ControllerVmArgs } from "../../../../components/resources/controllerVm";
 import { VmAccess } from "../../../../components/resources/vmAccess";
+import { renderStartupScript } from "../../../../core/controller/startupScript";
 import type { ObservedVm } from "../../../../core/plan/observed";
 
 jest.mock("@pulumi/gcp/compute", () => ({ getInstanceSerialPort: jest.fn() }));
@@ -65,7 +66,7 @@ function controllerWith(before: Partial<ObservedVm> | undefined, plan: object, o
     controller,
     network: { ready: [] },
     plan: { vm: before && { ...VM, ...before }, converged: RECORDED, expectsStop: false, ...plan },
-    sshDialErrorLimit: 1,
+    sshDialErrorLimit: 60,
   };
   const vm = { hostKey: "PINNED", controller } as unknown as ControllerVm;
   return new VmAccess(vm, args as unknown as ControllerVmArgs, pulumi.output("SECRET"));
@@ -84,7 +85,7 @@ describe("the host key", () => {
       { hostKey: undefined },
       { converged: {} },
     ],
-    ["whose key this run replaces, and which has not been reset yet", { hostKey: "LEAKED" }, {}],
+    ["whose metadata someone has edited", { hostKey: "OTHER" }, {}],
   ])("is not checked on a running VM %s", async (_, before, plan) => {
     await wait(before, plan);
     expect([ssh.mock.calls, serialPort.mock.calls]).toEqual([[], []]);
@@ -96,13 +97,56 @@ describe("the host key", () => {
     ["was replaced by a run that failed", {}, { converged: { ...RECORDED, instanceId: "0" } }],
     ["was created by a first run that failed", {}, { converged: undefined }],
     ["was reset after its key had been replaced", {}, { converged: { ...RECORDED, hostKey: "LEAKED" } }],
-    ["is restarted by the run that replaces its key", { hostKey: "LEAKED" }, { expectsStop: true }],
+    ["is restarted by this run", {}, { expectsStop: true }],
     ["was stopped", { isStopped: true }, {}],
   ])("is sent to a VM that %s, verified by the key on its console", async (_, before, plan) => {
     presents(TEMPORARY);
     consoleShows(ANNOUNCED);
     await wait(before, plan);
     expect(secretSentTo()).toEqual([`controller-0 ${TEMPORARY}\n`]);
+  });
+
+  test("is checked once after a restart that the plan has not predicted", async () => {
+    presents(TEMPORARY);
+    consoleShows(ANNOUNCED);
+    const access = controllerWith({}, {});
+    await access.waitForLogin("1");
+    for (const _call of [1, 2]) await access.waitForLogin("1", { hasRestarted: true });
+    expect(secretSentTo()).toEqual([`controller-0 ${TEMPORARY}\n`]);
+  });
+
+  test("is sent over the first connection that a new VM gets, because sshguard counts failed ones", async () => {
+    presents(TEMPORARY);
+    consoleShows(ANNOUNCED);
+    for (let second = 0; second < 60; second++) serialPort.mockResolvedValueOnce({ contents: "" } as never);
+    await wait(undefined);
+    expect([ssh.mock.calls.length, secretSentTo().length]).toEqual([1, 1]);
+  });
+
+  test("is tried first on any other VM, and less often than sshguard allows if it is two minutes late", async () => {
+    presents(TEMPORARY);
+    const start = Date.now();
+    serialPort.mockImplementation(
+      async () => ({ contents: Date.now() > start + 120_000 ? ANNOUNCED : "" }) as never,
+    );
+    await wait({ isStopped: true });
+    expect(ssh.mock.calls[0]?.[0].knownHosts).toBe("controller-0 PINNED\n");
+    expect(ssh.mock.calls.length).toBeLessThan(15);
+    expect(secretSentTo()).toHaveLength(1);
+  });
+
+  test("a console that cannot be read is not blamed on the VM", async () => {
+    presents(TEMPORARY);
+    serialPort.mockRejectedValue(new Error("googleapi: Error 429: Quota exceeded"));
+    const { message } = await wait(undefined, { converged: undefined }).catch((error) => error);
+    expect(message).toMatch(/Error 429: Quota exceeded.*run `pulumi up` again/s);
+    expect(message).not.toMatch(/reset|startup script/i);
+  });
+
+  test("if a boot has not repaired it, the next step is a new VM on the same disk", async () => {
+    presents("OTHER");
+    consoleShows("\nbooting\n");
+    await expect(wait({ isStopped: true })).rejects.toThrow(/#delete-the-vm-and-keep-its-data-disk$/);
   });
 
   test("needs no console if the VM has it already", async () => {
@@ -155,12 +199,14 @@ describe("the host key", () => {
   });
 
   test("a VM that does not answer ends the run only if the run has created it", async () => {
+    consoleShows(ANNOUNCED);
     ssh.mockRejectedValue(sshFailure("Connection timed out", {}));
     await wait({ isStopped: true });
     await expect(wait(undefined)).rejects.toThrow(/controller-0: VM_NOT_REACHED: .*Connection timed out/);
   });
 
   test("a machine without OpenSSH does not wait", async () => {
+    consoleShows(ANNOUNCED);
     ssh.mockRejectedValue(new ControllerError("local", "ssh is not installed"));
     await expect(wait(undefined)).rejects.toThrow("ssh is not installed");
     expect(ssh).toHaveBeenCalledTimes(1);
@@ -199,14 +245,100 @@ describe("before the rollout asks the members", () => {
     ["is stopped", { isStopped: true }, undefined],
     ["the last run has recorded", {}, {}],
     ["has its key in its startup script", { hostKey: undefined }, undefined],
-    ["expects a key that this run replaces", { hostKey: "LEAKED" }, undefined],
   ])("no SSH connection is opened to a VM that %s", async (_, before, plan) => {
     await resume(before, plan);
     expect(ssh).not.toHaveBeenCalled();
   });
 });
 
+describe("a replaced host key", () => {
+  const STALE = `booting\r\netcd-on-gce temporary host key: ssh-ed25519 ${"S".repeat(68)}\r\n`;
+  const PLAN = { converged: { ...RECORDED, hostKey: "LEAKED" } };
+  /** The key that verified each connection which the VM accepted, and what that connection did. */
+  let accepted: string[];
+
+  /** A running VM that does what the scripts say. Its console still shows the key from its first boot. */
+  function vmPresents(key: string): void {
+    accepted = [];
+    consoleShows(key === TEMPORARY ? STALE + ANNOUNCED : STALE);
+    ssh.mockImplementation(async ({ knownHosts }, script) => {
+      if (knownHosts !== `controller-0 ${key}\n`) throw sshFailure("Host key verification failed.", {});
+      const isStartup = script === renderStartupScript("PINNED");
+      accepted.push(
+        `${key}: ${isStartup ? "startup script" : script.includes("SECRET") ? "install" : "login"}`,
+      );
+      if (script.includes("SECRET")) key = "PINNED";
+      if (isStartup) {
+        key = TEMPORARY;
+        consoleShows(STALE + ANNOUNCED);
+        for (const _late of [1, 2, 3]) serialPort.mockResolvedValueOnce({ contents: STALE } as never);
+      }
+      return ROOT;
+    });
+  }
+
+  test.each([
+    ["the metadata names the old key", "LEAKED", "LEAKED"],
+    ["a killed run has updated the metadata", "PINNED", "LEAKED"],
+    ["a failed run has installed another key", "SECOND", "SECOND"],
+    ["a killed run has put another key only in the metadata", "SECOND", "LEAKED"],
+  ])(
+    "arrives without a boot if %s, and the old key only runs the startup script",
+    async (_, hostKey, key) => {
+      vmPresents(key);
+      const access = controllerWith({ hostKey }, PLAN);
+      await access.prepare();
+      await access.waitForLogin("1");
+      expect(accepted.filter((one) => one.startsWith(key))).toEqual([`${key}: startup script`]);
+      expect(accepted.filter((one) => one.endsWith("install"))).toEqual([`${TEMPORARY}: install`]);
+      expect(ssh.mock.calls.length - accepted.length).toBeLessThan(5);
+    },
+  );
+
+  test.each(["LEAKED", TEMPORARY])(
+    "waits for the metadata, and until then the rollout asks with the console's key: %s",
+    async (key) => {
+      vmPresents(key);
+      const access = controllerWith({ hostKey: "LEAKED" }, PLAN);
+      await access.prepare();
+      expect([secretSentTo(), (await access.to(VM)).knownHosts]).toEqual([[], `controller-0 ${TEMPORARY}\n`]);
+      await access.waitForLogin("1");
+      expect((await access.to(VM)).knownHosts).toBe("controller-0 PINNED\n");
+    },
+  );
+
+  test("arrives after the VM's turn if the VM refused the login before it", async () => {
+    vmPresents("LEAKED");
+    await wait({ hostKey: "LEAKED" }, PLAN);
+    expect(accepted).toEqual(["LEAKED: startup script", `${TEMPORARY}: install`]);
+  });
+
+  test("is not sent to a host that has the old key and only claims to have run the script", async () => {
+    presents("LEAKED");
+    consoleShows(STALE);
+    const access = controllerWith({ hostKey: "LEAKED" }, PLAN);
+    await access.prepare();
+    expect((await access.to(VM)).knownHosts).toBe("controller-0 PINNED\n");
+    await expect(access.waitForLogin("1")).rejects.toThrow(/HOST_KEY_NOT_INSTALLED/);
+    expect(secretSentTo()).not.toContain("controller-0 LEAKED\n");
+  });
+
+  test.each([403, 429])(
+    "leaves the old key on the VM and in its metadata if the console gives %i",
+    async (status) => {
+      vmPresents("LEAKED");
+      serialPort.mockRejectedValue(new Error(`googleapi: Error ${status}`));
+      await expect(controllerWith({ hostKey: "LEAKED" }, PLAN).prepare()).rejects.toThrow(
+        /run `pulumi up` again/,
+      );
+      expect(accepted).toEqual([]);
+    },
+  );
+});
+
 describe("with OS Login", () => {
+  beforeEach(() => consoleShows(ANNOUNCED));
+
   const waitForLogin = (before: Partial<ObservedVm> | undefined, isProven = true) =>
     wait(before, {}, { email: "ssh@p.iam.gserviceaccount.com", user: "sa_123", privateKey: "KEY", isProven });
 
@@ -216,8 +348,6 @@ describe("with OS Login", () => {
   });
 
   test.each([
-    ["is new", undefined, true],
-    ["was replaced", { instanceId: "0" }, true],
     ["had another user", { loginUser: "etcd-deploy" }, true],
     ["was switched by a run that failed", {}, false],
   ])("a VM that %s is checked, with its pinned host key", async (_, before, isProven) => {
@@ -245,7 +375,6 @@ describe("with OS Login", () => {
     "a login without sudo to %s ends the run, naming the roles",
     async (key) => {
       presents(key, NO_SUDO);
-      consoleShows(ANNOUNCED);
       await expect(waitForLogin(undefined)).rejects.toThrow(
         /controller-0: OS_LOGIN_REFUSED: .*a password is required\n.* needs roles\/compute.osAdminLogin/,
       );

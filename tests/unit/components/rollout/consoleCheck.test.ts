@@ -20,7 +20,7 @@ jest.mock("node:timers/promises", () => ({
 const RUNNING = { vm: { isStopped: false, loginUser: "etcd-deploy" } };
 const REPLACED = { ...RUNNING, mayReplaceVm: true, isCreated: true };
 const MISSING = { isCreated: true };
-const EMPTY = { lines: [], description: "its console is empty", isRefused: false };
+const EMPTY = { lines: [], description: "its console is empty", isRead: true, isRefused: false };
 const ssh = jest.mocked(runOnNode);
 
 beforeEach(() => {
@@ -30,12 +30,13 @@ beforeEach(() => {
 });
 afterEach(() => jest.useRealTimers());
 
-/** @param controllers their plans. `isCreated` means that a preview does not know the VM's ID. */
+/** @param controllers their plans. `isCreated` means that a preview does not know the VM's ID, and `isKeyReplaced` the same for its host key. */
 function clusterOf(controllers: readonly object[], backupToRestore = "") {
   const vms = controllers.map((plan, index) => {
     const controller = { index, name: `controller-${index}`, ip: `10.240.0.1${index}` };
     const instance = { id: pulumi.output("isCreated" in plan ? pulumi.unknown : "id") };
-    const vm = { controller, hostKey: "PINNED", instance } as ControllerVm;
+    const hostKey = pulumi.output("isKeyReplaced" in plan ? pulumi.unknown : "PINNED");
+    const vm = { controller, hostKey, instance } as ControllerVm;
     const args = { controller, plan, deployKey: { privateKeyOpenssh: "KEY" }, network: { ready: [] } };
     new VmAccess(vm, args as unknown as ControllerVmArgs, pulumi.output("SECRET"));
     return vm;
@@ -72,6 +73,13 @@ describe.each([
     expect(readConsole).toHaveBeenCalledTimes(1);
   });
 
+  test("does not blame the image if the consoles cannot be read", async () => {
+    jest.mocked(readConsole).mockResolvedValue({ ...EMPTY, isRead: false, description: "Error 429" });
+    const { message } = await check(...clusterOf([REPLACED])).catch((error) => error);
+    expect(message).toContain("Error 429");
+    expect(message).not.toContain("serial port");
+  });
+
   test("goes on if no VM runs or answers", async () => {
     ssh.mockRejectedValue(new Error("timed out"));
     await check(...clusterOf([REPLACED, { vm: { isStopped: true } }]));
@@ -81,6 +89,27 @@ describe.each([
   test("goes on if it first creates a missing VM, whose key is the better test", async () => {
     await check(...clusterOf([REPLACED, MISSING]));
     expect(ssh).not.toHaveBeenCalled();
+  });
+});
+
+describe("a preview that replaces a host key", () => {
+  const NEW_KEY = { vm: { ...RUNNING.vm, hostKey: "LEAKED" }, isKeyReplaced: true };
+
+  test("checks the console, and logs in with the key in the VM's metadata", async () => {
+    await expect(requireConsoleInPreview(...clusterOf([NEW_KEY]))).rejects.toThrow(/CONSOLE_SILENT/);
+    expect(ssh.mock.calls.map(([{ knownHosts }]) => knownHosts)).toEqual(["controller-0 LEAKED\n"]);
+  });
+
+  test("is refused if Google refuses, even if it cannot log in", async () => {
+    ssh.mockRejectedValue(new Error("timed out"));
+    await requireConsoleInPreview(...clusterOf([NEW_KEY]));
+    jest.mocked(readConsole).mockResolvedValue({ ...EMPTY, isRefused: true });
+    await expect(requireConsoleInPreview(...clusterOf([NEW_KEY]))).rejects.toThrow(/CONSOLE_REFUSED/);
+  });
+
+  test("is refused if nothing records the old key, as up to format f8d4cd7d", async () => {
+    const cluster = clusterOf([{ ...RUNNING, isKeyReplaced: true }]);
+    await expect(requireConsoleInPreview(...cluster)).rejects.toThrow(/controller-0: .* without --replace/s);
   });
 });
 
