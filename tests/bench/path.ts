@@ -32,13 +32,12 @@ export async function benchPath(): Promise<string> {
   // Leave out components: their duration is only that of their children.
   const made = Export.parse(JSON.parse(stdout)).deployment.resources.filter(({ custom }) => custom);
   const urns = made.map(({ urn }) => urn);
-  const chain = longestChain(
-    made.map(({ urn, dependencies }) => ({
-      name: urn,
-      after: [...dependencies, ...turnsBefore(urn, urns)],
-      ms: took.get(urn) ?? 0,
-    })),
-  );
+  const links = made.map(({ urn, dependencies }) => ({
+    name: urn,
+    after: [...dependencies, ...turnsBefore(urn, urns)],
+    ms: took.get(urn) ?? 0,
+  }));
+  const chain = longestChain(withHostKeyWaits(links, begun));
   const total = lengthOf(chain);
   const startupMs = Math.min(...chain.flatMap(({ name }) => begun.get(name) ?? [])) - began;
   return [
@@ -52,6 +51,25 @@ export async function benchPath(): Promise<string> {
 function turnsBefore(urn: string, urns: readonly string[]): string[] {
   if (!urn.endsWith("-converge")) return [];
   return urns.filter((other) => other.endsWith("-bootstrap") || (other.endsWith("-converge") && other < urn));
+}
+
+/**
+ * Adds the wait for each VM to boot and get its host key, which is no resource's step. It is counted from when the last
+ * dependency of the member's `install` has finished until `install` begins.
+ *
+ * @param begun when each step began, in milliseconds.
+ */
+export function withHostKeyWaits(links: readonly Link[], begun: ReadonlyMap<string, number>): Link[] {
+  return links.flatMap((link) => {
+    if (!link.name.endsWith("-install")) return link;
+    const before = links.filter(({ name }) => link.after.includes(name));
+    const ready = Math.max(...before.map(({ name, ms }) => (begun.get(name) ?? 0) + ms));
+    const name = link.name.replace(/install$/, "host-key-wait");
+    return [
+      { name, after: link.after, ms: (begun.get(link.name) ?? ready) - ready },
+      { ...link, after: [name] },
+    ];
+  });
 }
 
 /** One thing that an `up` does. */
