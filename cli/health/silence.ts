@@ -91,6 +91,15 @@ function diagnoseHostKey(
             deploys: true,
           }),
     };
+  if (machine?.hasNewHostKey)
+    return {
+      ...finding,
+      problem: `The host key of ${name} has been replaced, but its VM does not have the new one yet.`,
+      advice:
+        "If a `pulumi up` is running, wait for it. Otherwise a new run installs the key, without a restart.",
+      command: pulumiCommand("up", target),
+      deploys: true,
+    };
   const guide = "docs/operate/repairs.md#a-vm-has-lost-its-host-key";
   const causes = `Another machine answers at its address, a \`pulumi up\` has not installed the key yet, or the VM has lost it: ${guide}`;
   // If several controllers have the wrong key, or none answers, their addresses may lead to another network.

@@ -18,6 +18,8 @@ export interface Machine {
   readonly hasFailedUpdate?: boolean;
   /** Whether the VM was created after the last successful run, which had another one. */
   readonly isNew?: boolean;
+  /** Whether its host key was replaced in the state after the last successful run. */
+  readonly hasNewHostKey?: boolean;
 }
 
 /** By controller name. A controller is missing if Google was not asked about it, or did not answer. */
@@ -63,7 +65,14 @@ async function lookUpMachine(
     hasDisk: disk !== undefined,
     ...(vm && inState && hasOtherFingerprint(vm, inState) ? { hasFailedUpdate: true } : {}),
     ...(vm && appliedId && at(vm, "id") !== appliedId ? { isNew: true } : {}),
+    ...(hasNewHostKey(name, state) ? { hasNewHostKey: true } : {}),
   };
+}
+
+function hasNewHostKey(name: string, state: readonly StateResource[]): boolean {
+  const recorded = at(clusterOutputs(state), "convergedMembers", name, "hostKey");
+  const pinned = state.find((resource) => resource.name === `${name}-host-key`)?.outputs.publicKeyOpenssh;
+  return typeof recorded === "string" && typeof pinned === "string" && pinned.trim() !== recorded;
 }
 
 /**
