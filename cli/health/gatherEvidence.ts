@@ -74,7 +74,7 @@ export async function gatherEvidence(
     replacedExpiry: record(cluster.outputs.replacedCertificateExpiry) as Record<string, string>,
     pendingPhases: pendingPhases(cluster),
     beingChanged: state.filter(({ isBeingChanged }) => isBeingChanged).map(({ name }) => name),
-    restore: restoreProgress({ members, facts, configured }),
+    restore: restoreProgress({ members, facts, machines, configured }),
     unchecked: { ...unchecked, ...unreadFacts(members), ...uncheckedPaths(members) },
   };
 }

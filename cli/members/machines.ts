@@ -7,6 +7,9 @@ import { clusterOutputs, type StateResource } from "../../core/stackExport";
 import { pulumiCommand, type Target } from "../../core/toolCommand";
 import type { ReadResource } from "../verify/computeApi";
 
+/** The fields in which the Compute API says what a disk was copied from. */
+const COPY_SOURCES = ["sourceSnapshot", "sourceInstantSnapshot", "sourceDisk", "sourceImage"];
+
 /** A controller's VM and data disk. */
 export interface Machine {
   readonly project: string;
@@ -14,6 +17,8 @@ export interface Machine {
   /** Such as `RUNNING` or `TERMINATED`. Null if the VM does not exist. */
   readonly vmStatus: string | null;
   readonly hasDisk: boolean;
+  /** Whether the data disk was created from a snapshot or another copy, rather than blank. */
+  readonly isDiskCopy?: boolean;
   /** Whether the VM's fingerprint differs from the state's, as it does after an update that has failed halfway. */
   readonly hasFailedUpdate?: boolean;
   /** Whether the VM was created after the last successful run, which had another one. */
@@ -63,6 +68,7 @@ async function lookUpMachine(
     zone,
     vmStatus: vm ? String(at(vm, "status")) : null,
     hasDisk: disk !== undefined,
+    ...(COPY_SOURCES.some((source) => at(disk, source)) ? { isDiskCopy: true } : {}),
     ...(vm && inState && hasOtherFingerprint(vm, inState) ? { hasFailedUpdate: true } : {}),
     ...(vm && appliedId && at(vm, "id") !== appliedId ? { isNew: true } : {}),
     ...(hasNewHostKey(name, state) ? { hasNewHostKey: true } : {}),

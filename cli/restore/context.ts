@@ -48,8 +48,6 @@ export interface RestoreIo {
 export interface RestoreContext extends RestoreIo, RestoreEvidence, Membership {
   readonly options: RestoreOptions & { readonly configKey: string };
   readonly facts: StackFacts;
-  /** What Google says about the controllers that did not answer, or have not mounted their data disk. */
-  readonly machines: Machines;
   readonly restore: RestoreProgress;
   readonly now: Date;
 }
@@ -64,20 +62,19 @@ export async function readContext(given: RestoreOptions, io: RestoreIo): Promise
     given,
     given.continue || given.abort ? newestMarker(members) : undefined,
   );
-  const evidence = { facts, members, configured: io.stack.config(options.configKey) };
-  const restore = restoreProgress(evidence);
-  // Consent to lose the survivors' data does not cover writes that they have accepted since.
-  const ignoreSurvivors =
-    STAGES[restore.stage].protects === "nothing" ? options.ignoreSurvivors : given.ignoreSurvivors;
   // An abort does not depend on the answer, so it does not wait for Google.
   const names = given.abort ? [] : withUnexaminedDisk(members, facts);
   const machines: Machines =
     names.length > 0 ? await withProgress("Asking Google Cloud", io.stack.machines(names)) : new Map();
+  const evidence = { facts, members, machines, configured: io.stack.config(options.configKey) };
+  const restore = restoreProgress(evidence);
+  // Consent to lose the survivors' data does not cover writes that they have accepted since.
+  const ignoreSurvivors =
+    STAGES[restore.stage].protects === "nothing" ? options.ignoreSurvivors : given.ignoreSurvivors;
   return {
     ...io,
     ...evidence,
     joins: facts.joins,
-    machines,
     options: { ...options, ignoreSurvivors },
     restore,
     now: new Date(),

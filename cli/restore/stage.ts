@@ -3,6 +3,7 @@
 
 import type { RestoreState } from "../../client/requests";
 import { includesBackup } from "../../core/etcd/backup";
+import type { Machines } from "../members/machines";
 import { isAddedByFailedRun, isMajority } from "../members/membership";
 import { type Reached, reached, type Surveyed, serving } from "../members/survey";
 import { isPartOfRestore, type StateRecords } from "./stateRecords";
@@ -108,6 +109,8 @@ export type Marker = NonNullable<RestoreState["inProgress"]>;
 export interface RestoreEvidence {
   readonly members: readonly Surveyed[];
   readonly facts: StateRecords;
+  /** What Google says about the controllers that did not answer, or have not mounted their data disk. */
+  readonly machines: Machines;
   /** `restoreFrom` in this checkout's stack file. */
   readonly configured: string;
 }
@@ -228,9 +231,14 @@ export function hasBegunUp(backup: string, { resources }: StateRecords): boolean
   return resources.some(({ name }) => isPartOfRestore(name, backup, "limits", "began", "command"));
 }
 
-/** Whether that `pulumi up` has left only disks without data of their own. A member's answer overrules the state. */
-export function hasBegunOnNewDisks(backup: string, { facts, members }: RestoreEvidence): boolean {
-  return facts.hasOnlyNewDisks && hasBegunUp(backup, facts) && withOwnData(members).length === 0;
+/**
+ * Whether that `pulumi up` has left only disks without data of their own. The members and Google overrule the state,
+ * because someone may have recreated a disk from a snapshot since.
+ */
+export function hasBegunOnNewDisks(backup: string, { facts, members, machines }: RestoreEvidence): boolean {
+  const hasData =
+    withOwnData(members).length > 0 || [...machines.values()].some(({ isDiskCopy }) => isDiskCopy);
+  return facts.hasOnlyNewDisks && hasBegunUp(backup, facts) && !hasData;
 }
 
 /** The newest marker wins, because a controller may have missed a later restore. */

@@ -1,9 +1,9 @@
 import { parseCommandName, parsePhase, restoreName, restoreStashName } from "../../core/controller/phases";
-import { at } from "../../core/json";
+import { at, record } from "../../core/json";
 import { GENERATION_LABEL } from "../../core/plan/generation";
 import { restoredBackupsIn } from "../../core/plan/lastRun";
 import type { StateResource } from "../../core/stackExport";
-import { type ClusterState, type ControllerState, clusterIn } from "../clusterState";
+import { type ClusterState, clusterIn } from "../clusterState";
 import { type JoinRecords, joinRecordsOf } from "../members/membership";
 
 /** What Pulumi's state records about restores, and about the members that they concern. */
@@ -30,7 +30,7 @@ export function stateRecordsIn(state: readonly StateResource[]): StateRecords {
   };
 }
 
-function hasOnlyNewDisks({ outputs, controllers }: ClusterState, state: readonly StateResource[]): boolean {
+function hasOnlyNewDisks({ outputs }: ClusterState, state: readonly StateResource[]): boolean {
   const disks = state.filter(
     ({ type, name }) => type === "gcp:compute:Disk" && /controller-\d+-data$/.test(name),
   );
@@ -39,12 +39,13 @@ function hasOnlyNewDisks({ outputs, controllers }: ClusterState, state: readonly
     Number(at(disk.outputs, "labels", GENERATION_LABEL)) > Number(outputs.generation ?? 0);
   // A run that fails after `bootstrap` leaves the outputs as they were, although its members may have served clients.
   // A `bootstrap` that last ran on the VM of the last successful run belongs to a disk that is gone.
-  const mayHaveStarted = ({ name, phases: { bootstrap } }: ControllerState) => {
-    if (!bootstrap) return false;
-    const instance = parsePhase("bootstrap", String(bootstrap.inputs.update))?.instance;
-    return !instance || instance !== at(outputs, "appliedVms", name, "instanceId");
+  const oldVms = Object.values(record(outputs.appliedVms)).map((vm) => at(vm, "instanceId"));
+  const mayHaveStarted = ({ name, inputs }: StateResource) => {
+    if (parseCommandName(name)?.phase !== "bootstrap") return false;
+    const instance = parsePhase("bootstrap", String(inputs.update))?.instance;
+    return !instance || !oldVms.includes(instance);
   };
-  return disks.length > 0 && disks.every(isOfLaterGeneration) && !controllers.some(mayHaveStarted);
+  return disks.length > 0 && disks.every(isOfLaterGeneration) && !state.some(mayHaveStarted);
 }
 
 /** Whether a resource is one of these parts of the restore of this backup: a member's Command, or one of the two Stashes. */

@@ -85,6 +85,7 @@ export function evidenceOf(situation: Situation = {}): Evidence {
     restore: restoreProgress({
       members: surveyed,
       facts: { ...stateRecordsIn([]), joins },
+      machines: new Map(),
       configured: "",
     }),
     unchecked: situation.unchecked ?? {},

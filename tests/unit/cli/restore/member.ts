@@ -21,6 +21,8 @@ export class Member {
   hasFailedUpdate = false;
   /** Its data disk was detached and deleted. */
   isDiskDeleted = false;
+  /** Its data disk was recreated from a snapshot. */
+  isDiskCopy = false;
   isDisabled = false;
   /** The controllers that did not answer when its marker was written. */
   silentAtStart: string[] | null = null;
@@ -116,6 +118,7 @@ export class Member {
       zone: "us-west1-a",
       vmStatus,
       hasDisk,
+      isDiskCopy: this.isDiskCopy,
       hasFailedUpdate: this.hasFailedUpdate,
     };
   }

@@ -28,7 +28,7 @@ const stopped = (silentAtStart?: string[]): FakeMember => ({
 
 const surveyed = (...members: FakeMember[]) => evidenceOf({ members }).members;
 const progressOf = (...members: FakeMember[]) =>
-  restoreProgress({ members: surveyed(...members), facts: NO_RECORDS, configured: OLD });
+  restoreProgress({ members: surveyed(...members), facts: NO_RECORDS, machines: new Map(), configured: OLD });
 const stageOf = (...members: FakeMember[]) => progressOf(...members).stage;
 
 test("a restore has been called off if one serving member has no marker", () => {
@@ -54,7 +54,14 @@ test("a restore does not revoke access that one silent controller may record as 
 
 test("a backup in the outputs counts as started while one disk has data", () => {
   const facts = { ...NO_RECORDS, restoredBackups: [OLD] };
-  expect(hasStartedOn(OLD, { members: surveyed(empty, STOPPED, empty), facts, configured: OLD })).toBe(true);
+  expect(
+    hasStartedOn(OLD, {
+      members: surveyed(empty, STOPPED, empty),
+      facts,
+      machines: new Map(),
+      configured: OLD,
+    }),
+  ).toBe(true);
 });
 
 test("--ignore-survivors is left to the marker if one controller can hold that", () => {
@@ -92,7 +99,12 @@ test("no member has started on a backup that one of them lacks, even if a failed
   function stageAfter(...restored: string[]) {
     const names = ["controller-0", ...restored.map((member) => restoreName(member, OLD))];
     const resources = names.map((name) => ({ name, urn: "" }));
-    return restoreProgress({ members, facts: { ...NO_RECORDS, joins, resources }, configured: OLD }).stage;
+    return restoreProgress({
+      members,
+      facts: { ...NO_RECORDS, joins, resources },
+      machines: new Map(),
+      configured: OLD,
+    }).stage;
   }
   expect(stageAfter("member-0", "member-1")).toBe("maybeStopped");
   expect(stageAfter("member-0", "member-1", "member-2")).toBe("unknown");

@@ -117,6 +117,14 @@ describe("the state's word that the disks are new", () => {
     await expect(world.restore()).rejects.toThrow("data also exists on controller-0");
   });
 
+  test("does not count against a disk that has been recreated from a snapshot since", async () => {
+    const world = await failedWorld();
+    Object.assign(world.members[0] as Member, { isLost: true, isDiskCopy: true, data: "from a snapshot" });
+    expect((await healthOf(world)).nextCommand).not.toBe(CONTINUE);
+    for (const source of [undefined, OLD, NEW])
+      await expect(world.restore(source)).rejects.toThrow("a member may have newer data");
+  });
+
   test("does not count for a restore that only the stack file names", async () => {
     const world = await failedWorld();
     world.operator.configured = NEW;
@@ -128,12 +136,15 @@ describe("the state shows only new disks", () => {
   const NAMES = ["controller-0", "controller-1"];
   const APPLIED = { vmFingerprints: {}, appliedVms: { "controller-0": { instanceId: "old" } } };
 
-  /** @param bootstrappedOn the ID of the VM on which the first member's `bootstrap` last ran, if it has run. */
+  /**
+   * The state has no VMs, as after a refresh that has found them deleted.
+   *
+   * @param bootstrappedOn the ID of the VM on which the first member's `bootstrap` last ran, if it has run.
+   */
   function hasOnlyNewDisks(outputs: object, generations: number[], bootstrappedOn?: string): boolean {
     const update = renderPhase("bootstrap", { instance: bootstrappedOn } as never);
     return stateRecordsIn([
       resource("pulumi:pulumi:Stack", "stack", {}, outputs),
-      ...NAMES.map((name) => resource("gcp:compute:Instance", name, {})),
       ...generations.map((generation, index) => {
         const labels = generation > 0 ? { [GENERATION_LABEL]: String(generation) } : {};
         return resource("gcp:compute:Disk", `${NAMES[index]}-data`, { labels }, { labels });
