@@ -54,8 +54,10 @@ export class VmAccess {
     return accessToVm(this.args, controller, seen, keys);
   }
 
-  readConsole(): Promise<ConsoleReading> {
-    return readConsole(this.args.controller, this.vm);
+  /** @param seen by default, the VM that the run has found. It may be in another zone than the declared one. */
+  async readConsole(seen?: ObservedVm): Promise<ConsoleReading> {
+    const { zone } = seen ?? (await this.args.plan).vm ?? this.args.controller;
+    return readConsole({ name: this.args.controller.name, zone }, this.vm);
   }
 
   /** Has the VM print a line on its console, and returns whether it did. The line is no secret, so an old key will do. */
@@ -137,7 +139,7 @@ export class VmAccess {
     const accepted = osLogin ? `, and for OS Login to accept ${osLogin.email}` : "";
     const login = new FirstLogin({
       run: (hostKey, script) => this.run(seen, hostKey, script),
-      readConsole: () => this.readConsole(),
+      readConsole: () => this.readConsole(seen),
       logWait: () =>
         void pulumi.log.info(`waiting for its SSH host key${accepted}`, this.vm, undefined, true),
       hostKey: keys.hostKey,

@@ -19,7 +19,7 @@ export interface ConsoleReading {
 
 /** Reads the output of a VM's first serial port. */
 export async function readConsole(
-  { name, zone }: Controller,
+  { name, zone }: Pick<Controller, "name" | "zone">,
   parent: pulumi.Resource,
 ): Promise<ConsoleReading> {
   try {

@@ -33,7 +33,7 @@ afterEach(() => jest.useRealTimers());
 /** @param controllers their plans. `isCreated` means that a preview does not know the VM's ID, and `isKeyReplaced` the same for its host key. */
 function clusterOf(controllers: readonly object[], backupToRestore = "") {
   const vms = controllers.map((plan, index) => {
-    const controller = { index, name: `controller-${index}`, ip: `10.240.0.1${index}` };
+    const controller = { index, name: `controller-${index}`, ip: `10.240.0.1${index}`, zone: "us-west1-a" };
     const instance = { id: pulumi.output("isCreated" in plan ? pulumi.unknown : "id") };
     const hostKey = pulumi.output("isKeyReplaced" in plan ? pulumi.unknown : "PINNED");
     const vm = { controller, hostKey, instance } as ControllerVm;
@@ -55,11 +55,17 @@ describe.each([
 
   test("that replaces a VM goes on once any console shows the line, even late", async () => {
     const start = Date.now();
-    jest.mocked(readConsole).mockImplementation(async ({ index }) => {
+    jest.mocked(readConsole).mockImplementation(async ({ name }) => {
       const line = /"(etcd-on-gce .*)"/.exec(ssh.mock.calls[0]?.[1] ?? "")?.[1] ?? "";
-      return index === 1 && Date.now() > start + 30_000 ? { ...EMPTY, lines: [line] } : EMPTY;
+      return name === "controller-1" && Date.now() > start + 30_000 ? { ...EMPTY, lines: [line] } : EMPTY;
     });
     await expect(check(...clusterOf([REPLACED, RUNNING]))).resolves.toBeUndefined();
+  });
+
+  test("that moves a VM to another zone reads the console in the zone where it is now", async () => {
+    const moved = { ...REPLACED, vm: { ...RUNNING.vm, zone: "us-west1-c" } };
+    await check(...clusterOf([moved])).catch(() => undefined);
+    expect(jest.mocked(readConsole).mock.lastCall?.[0]).toEqual({ name: "controller-0", zone: "us-west1-c" });
   });
 
   test("is refused if the consoles show only the line of an earlier check", async () => {
