@@ -24,16 +24,24 @@ conf=/etc/ssh/sshd_config.d/10-pinned-host-key.conf
 exec 9</etc/ssh/
 flock 9
 settings() { printf 'HostKey %s\\nClientAliveInterval 15\\n' "$key"; }
+# sshd refuses to read its configuration without /run/sshd. systemd removes that directory whenever sshd stops, which
+# it does several times during a first boot.
+ask_sshd() {
+  for _ in 1 2 3 4 5; do
+    mkdir -p -m 0755 /run/sshd
+    sshd "$@" && return
+    sleep 1
+  done
+  return 1
+}
 sshd_uses_key() {
-  # sshd refuses to read its configuration without this directory, which exists only while its unit runs.
-  mkdir -p -m 0755 /run/sshd
-  [[ $(sshd -T 2>/dev/null | grep -m 1 '^hostkey ') == "hostkey $key" ]]
+  [[ $(grep -m 1 '^hostkey ' <<<"$(ask_sshd -T 2>/dev/null)") == "hostkey $key" ]]
 }
 include_settings() {
   local main=/etc/ssh/sshd_config
   cp -p "$main" "$main.new"
   { echo "Include $conf" && cat "$main"; } >"$main.new"
-  sshd -t -f "$main.new"
+  ask_sshd -t -f "$main.new"
   sync "$main.new"
   mv -f "$main.new" "$main"
 }

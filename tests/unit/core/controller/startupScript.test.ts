@@ -129,6 +129,18 @@ needs("Linux", "ssh", "/usr/sbin/sshd").describe("run by bash", () => {
     expect(announcedKey(consoleLines(read("console")))).toBe(publicKeyOf(KEY_FILE));
   });
 
+  test("a boot announces its key, and edits nothing, although sshd's directory is removed while sshd restarts", () => {
+    const removed = "echo 'Missing privilege separation directory' >&2; exit 255";
+    const real = `exec /usr/sbin/sshd -f ${path(SSHD_CONFIG)} "$@"`;
+    fake("sshd", `echo >>${dir}/tries\n[ "$(wc -l <${dir}/tries)" -gt 2 ] || { ${removed}; }\n${real}`);
+    const before = read(SSHD_CONFIG);
+    boot();
+    expect([announcedKey(consoleLines(read("console"))), read(SSHD_CONFIG)]).toEqual([
+      publicKeyOf(KEY_FILE),
+      before,
+    ]);
+  });
+
   describe("if a hardening role has written an sshd_config without Include", () => {
     const hardened = () =>
       `HostKey ${path("pinned")}\nX11Forwarding no\nMatch User nobody\n  MaxSessions 1\n`;
