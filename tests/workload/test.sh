@@ -11,6 +11,6 @@ source "$TOOLCHAIN/go.sh"
 ensure_go
 etcd=$(mktemp -d)
 trap 'rm -rf "$etcd"' EXIT
-tar -xzf "$MIRROR/v$LAB_ETCD_VERSION/etcd-v$DEFAULT_ETCD_VERSION-linux-amd64.tar.gz" -C "$etcd" --strip-components=1
+tar -xzf "$MIRROR/v$LAB_ETCD_VERSION/etcd-v$LAB_ETCD_VERSION-linux-amd64.tar.gz" -C "$etcd" --strip-components=1
 cd "$here"
 ETCD_BIN=$etcd/etcd "$GO" test .
