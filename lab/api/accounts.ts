@@ -43,20 +43,21 @@ export function registerAccounts(app: FastifyInstance, store: Store): void {
     return accounts.length > 0 ? { accounts } : {};
   });
 
-  app.get<Call>(`${base}/:account`, ({ params }) => find(params.account));
+  app.get<Call>(`${base}/:account`, ({ params }) => find(params, "get"));
 
   app.patch<Call>(`${base}/:account`, ({ params, body: { serviceAccount = {} } }) => {
     const { displayName, description } = serviceAccount;
-    return put({ ...find(params.account), displayName, description });
+    return put({ ...find(params, "update"), displayName, description });
   });
 
-  app.post<Call>(`${base}/:account`, ({ params: { account }, body, url }) => {
-    const [email = "", verb = ""] = account.split(":");
-    if (verb === "testIamPermissions") return mayBeUsed(find(email)) ? body : {};
-    if (verb === "getIamPolicy") return policyOf(find(email));
-    if (verb === "setIamPolicy") return put({ ...find(email), policy: body.policy }).policy;
+  app.post<Call>(`${base}/:account`, ({ params, body, url }) => {
+    const [email = "", verb = ""] = params.account.split(":");
+    const account = find({ ...params, account: email }, verb);
+    if (verb === "testIamPermissions") return mayBeUsed(account) ? body : {};
+    if (verb === "getIamPolicy") return policyOf(account);
+    if (verb === "setIamPolicy") return put({ ...account, policy: body.policy }).policy;
     if (!["disable", "enable"].includes(verb)) throw notImplemented(`POST ${url}`);
-    return put({ ...find(email), disabled: verb === "disable" });
+    return put({ ...account, disabled: verb === "disable" });
   });
 
   // https://cloud.google.com/iam/docs/reference/credentials/rest/v1/projects.serviceAccounts/generateAccessToken
@@ -66,13 +67,11 @@ export function registerAccounts(app: FastifyInstance, store: Store): void {
     const account = accountsIn(store).find((one) => one.email === email);
     if (account && !account.disabled && grants(policyOf(account), LAB_USER, TOKEN_CREATOR))
       return { accessToken: tokenOf({ email, scopes: ["https://www.googleapis.com/auth/cloud-platform"] }) };
-    const message =
-      "Permission 'iam.serviceAccounts.getAccessToken' denied on resource (or it may not exist).";
-    throw new ApiError(403, "forbidden", message, { status: "PERMISSION_DENIED" });
+    throw denied("getAccessToken");
   });
 
   app.delete<Call>(`${base}/:account`, ({ params }) => {
-    store.remove(String(find(params.account).name));
+    store.remove(String(find(params, "delete").name));
     return {};
   });
 
@@ -82,11 +81,19 @@ export function registerAccounts(app: FastifyInstance, store: Store): void {
     return changed;
   }
 
-  function find(email: string): Resource {
-    const found = accountsIn(store).find((account) => account.email === email);
+  function find({ project, account }: Call["Params"], verb: string): Resource {
+    const found = accountsIn(store).find(({ email }) => email === account);
     if (found) return found;
+    // With "-" for the project, IAM does not reveal that an account is missing. See `name` in
+    // https://cloud.google.com/iam/docs/reference/rest/v1/projects.serviceAccounts/get
+    if (project === "-") throw denied(verb);
     throw new ApiError(404, "notFound", "Unknown service account", { status: "NOT_FOUND" });
   }
+}
+
+function denied(verb: string): ApiError {
+  const message = `Permission 'iam.serviceAccounts.${verb}' denied on resource (or it may not exist).`;
+  return new ApiError(403, "forbidden", message, { status: "PERMISSION_DENIED" });
 }
 
 /** Returns an account's IAM policy. The default lets the lab's user run VMs as the account and impersonate it. */

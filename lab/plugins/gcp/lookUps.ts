@@ -174,7 +174,8 @@ const LOOK_UPS: Readonly<Record<string, LookUp>> = {
     args: ["accountId", "project"],
     async answer({ iam }, { accountId = "", project }) {
       const wanted = accountId.includes("@") ? accountId : `${accountId}@${project}.iam.gserviceaccount.com`;
-      const live = await found(iam, `projects/-/serviceAccounts/${baseName(wanted)}`);
+      const id = wanted.startsWith("projects/") ? wanted : `projects/-/serviceAccounts/${wanted}`;
+      const live = await found(iam, id);
       const { name, email, uniqueId, displayName = "", disabled = false } = live;
       return {
         id: name,

@@ -285,7 +285,12 @@ const LOOK_UPS = [
   ),
   lookUp("compute/getZones", { region: "us-central1" }, { region: "us-west9" }),
   lookUp("organizations/getClientConfig", {}),
-  lookUp("serviceaccount/getAccount", { accountId: ACCOUNT }, { accountId: `missing-${ACCOUNT}` }),
+  lookUp(
+    "serviceaccount/getAccount",
+    { accountId: ACCOUNT },
+    { accountId: `missing-${ACCOUNT}` },
+    { accountId: `${PROJECT}/serviceAccounts/missing-${ACCOUNT}` },
+  ),
 ].flat();
 
 const NAMES = Object.keys(RESOURCES) as ResourceName[];

@@ -53,7 +53,11 @@ test("lookups return what is needed to check a new VM: the image's size, and whe
   const account = (accountId: string) =>
     gcp.invoke("gcp:serviceaccount/getAccount:getAccount", { accountId });
   expect((await account("controllers@p.iam.gserviceaccount.com")).disabled).toBe(false);
-  await expect(account("nosuch")).rejects.toThrow(/nosuch@p\.iam\.gserviceaccount\.com not found$/m);
+  const missing = "nosuch@p.iam.gserviceaccount.com";
+  await expect(account(`projects/p/serviceAccounts/${missing}`)).rejects.toThrow(/\.com not found$/m);
+  // Unless the lookup names the project, IAM does not reveal that an account is missing.
+  for (const name of ["nosuch", missing])
+    await expect(account(name)).rejects.toThrow(/Error 403: Permission 'iam\.serviceAccounts\.get' denied/);
 });
 
 test("a lookup fails if it has no result, or names something that does not exist", async () => {

@@ -1,4 +1,4 @@
-import { accountName, homeOf } from "../cloud";
+import { accountName, homeOf, Refusal } from "../cloud";
 import type { Call, Route } from "./call";
 
 function projectFor(call: Call, api: string, id: string, permission?: string) {
@@ -86,9 +86,15 @@ export const PROJECT_ROUTES: readonly Route[] = [
     },
   ],
   [
-    /^POST \/iam\/v1\/projects\/[^/]+\/serviceAccounts\/([^/]+):(\w+Iam\w+)$/,
-    (call, email, verb) => {
+    /^POST \/iam\/v1\/projects\/([^/]+)\/serviceAccounts\/([^/]+):(\w+Iam\w+)$/,
+    (call, project, email, verb) => {
       iamProject(call, homeOf(email) ?? "");
+      // With "-" for the project, IAM does not reveal that an account is missing.
+      if (project === "-" && !call.cloud.resources.has(accountName(email)))
+        throw new Refusal(
+          403,
+          `Permission 'iam.serviceAccounts.${verb}' denied on resource (or it may not exist).`,
+        );
       return call.iam(verb, "iam.serviceAccounts", call.cloud.get(accountName(email)));
     },
   ],
