@@ -10,7 +10,6 @@ export const RECOMMENDED_RELEASES: readonly GeneratedPart[] = [
   releaseAfter("docs/operate/library.md", /etcdVersion: "/),
   releaseAfter("docs/operate/upgrade.md", /The one for 3\.6 is /),
   releaseAfter("docs/operate/upgrade.md", /The one for 3\.5 is /, recommendedRelease(5)),
-  releaseAfter("docs/operate/upgrade.md", /etcd-on-gce:etcdVersion: /, recommendedRelease(6)),
   releaseAfter("docs/operate/selftest.md", /starts on etcd /, recommendedRelease(5)),
   releaseAfter("examples/own-program/index.ts", /"etcdVersion"\) \?\? "/),
   releaseAfter("tests/stacks/Pulumi.dev.yaml", /etcdVersion: /),
@@ -20,6 +19,7 @@ export const RECOMMENDED_RELEASES: readonly GeneratedPart[] = [
 /** The places that name the release to use in production. */
 export const RELEASES_WITHOUT_DEFECTS: readonly GeneratedPart[] = [
   releaseAfter("docs/operate/networks-and-ssh.md", /such as `VERSION=/, releaseWithoutDefects()),
+  releaseAfter("docs/operate/upgrade.md", /Upgrade to /, releaseWithoutDefects(6)),
   releaseAfter("docs/operate/upgrade.md", /For production, use /, releaseWithoutDefects()),
   releaseAfter("docs/operate/upgrade.md", /For 3\.5, that is /, releaseWithoutDefects(5)),
 ];
