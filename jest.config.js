@@ -30,7 +30,7 @@ module.exports = {
   projects: [
     {
       ...project("unit", ["tests/unit", "tests/bench/unit", "lab/tests/unit"]),
-      // docs/develop/test-setup.md explains these files.
+      // See docs/develop/testing.md#how-jest-is-set-up.
       testEnvironment: "<rootDir>/tests/jest/environment.js",
       setupFilesAfterEnv: [
         "<rootDir>/tests/jest/sharedPackages.ts",

@@ -1,5 +1,5 @@
-// Jest's Node.js environment, with additions that make the unit tests faster. docs/develop/test-setup.md has the
-// measurements.
+// Jest's Node.js environment, with additions that make the unit tests faster.
+// docs/develop/testing.md#how-jest-is-set-up says how they affect a test.
 
 const { AsyncLocalStorage } = require("node:async_hooks");
 const { runInContext } = require("node:vm");

@@ -1,6 +1,6 @@
 """
-The program runs unmodified, in this process, against a fake controller and a fake cluster. docs/develop/testing-remote.md
-explains how to write a test.
+The program runs unmodified, in this process, against a fake controller and a fake cluster.
+docs/develop/testing.md#test-the-controllers-program explains how to write a test.
 """
 
 import atexit

@@ -13,8 +13,8 @@ test("no page is a stub that only points to another page", () => {
   expect(pages.filter((page) => isStub(read(page)))).toEqual([]);
 });
 
-const references = FILES.filter((file) => /\.(ts|py|sh|ya?ml)$/.test(file)).flatMap(
-  (file) => read(file).match(/docs\/operate\/[\w-]+\.md(#[\w-]+)?/g) ?? [],
+const references = FILES.filter((file) => /\.([jt]s|py|sh|ya?ml)$/.test(file)).flatMap(
+  (file) => read(file).match(/docs\/(operate|develop|adr)\/[\w-]+\.md(#[\w-]+)?/g) ?? [],
 );
 
 test("messages and comments name pages and anchors that exist", () => {
