@@ -76,7 +76,7 @@ export function consentRefusal(
       : "",
     isFounded ? "" : MAY_BE_LEFTOVERS,
     `To keep the data, run ${command("restore --abort")}, and repeat this run. If the abort does not reset restoreFrom, remove that setting yourself.`,
-    `To restore this backup, which discards every write that is not in it, run ${command(`restore ${backup}`)}: docs/operate/how-restore-works.md#consent`,
+    `To restore this backup, which discards every write that is not in it, run ${command(`restore ${backup}`)}: docs/operate/restore.md#consent`,
     silent.length > 0
       ? `${silent.join(", ")} did not answer, so that command may ask you to start a VM, or to add --ignore-survivors.`
       : "",

@@ -27,7 +27,7 @@ export const EFFECTS = {
   download:
     "no restart, except that switching to or from `gs://` stops and starts the VMs one at a time if there is no backup bucket: [networks-and-ssh.md](networks-and-ssh.md#run-without-internet-access)",
   restore:
-    "a new backup replaces all data, and etcd must be stopped and disabled first: [how-restore-works.md](how-restore-works.md#restore-by-pull-request). Removing the setting changes no data",
+    "a new backup replaces all data, and etcd must be stopped and disabled first: [restore.md](restore.md#restore-by-pull-request). Removing the setting changes no data",
   members:
     "members join or leave one at a time: [replace-member.md](replace-member.md#add-or-remove-members)",
   reach:
