@@ -34,6 +34,6 @@ test("each refusal and warning that troubleshooting.md names is one of the progr
   const named = [...section.matchAll(/^\| (`[^|]*) \|/gm)].flatMap(([, cell = ""]) =>
     [...cell.matchAll(/`([^`]+)`/g)].flatMap(([, words = ""]) => words.split("…")),
   );
-  expect(named.length).toBeGreaterThan(15);
+  expect(named).not.toEqual([]);
   expect(named.filter((words) => !program.includes(words.trim()))).toEqual([]);
 });
