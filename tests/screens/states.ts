@@ -57,7 +57,7 @@ function majorityStopped(...hosts: string[]) {
     await followVerify();
     for (const [index, host] of hosts.entries()) {
       if (index === 1) await followStatus();
-      if (index === 2) await type(forMember(host, manualBlock("start-etcd-for-quorum")));
+      if (index === 2) await type(forMember(host, manualBlock("start-etcd")));
       // The second member to run brings the quorum back.
       if (HOSTS.length - hosts.length + index > 0) await untilWell(lab, host);
     }
