@@ -26,7 +26,7 @@ import pytest
 from cluster import etcd as etcd_client
 from fake_cluster import RAFT_INDEX, FakeCluster, initial_cluster, minor, peer_url, wal_of
 from fake_etcdctl import server_at
-from fake_programs import PID, FakeProcess, Programs
+from fake_programs import BLANK_DISK, DEVICE, PID, FakeProcess, Programs
 from fake_storage import TOKEN, FakeStorage
 from host import clock, config, files, harden, paths, storage
 from host.systemd import variables
@@ -164,7 +164,7 @@ class Controller:
     """A test sets the attributes and files, runs a phase, and checks the `Run` and the state that it left."""
 
     def __init__(self, deployment, index):
-        self.deployment, self.cluster, self.storage = deployment, deployment.cluster, deployment.storage
+        self.deployment, self.cluster, self.storage = (deployment, deployment.cluster, deployment.storage)
         self.etcd, self.clock = self.cluster[index], self.cluster.clock
         self.name, self.ip = self.etcd.name, self.etcd.ip
         self.metadata = {"name": self.name, "ip": self.ip, "id": "100", "email": "etcd@p.iam.gserviceaccount.com"}
@@ -172,17 +172,19 @@ class Controller:
         self.set_scopes("logging.write", "devstorage.read_write")
         self.mirror, self.missing_tools, self.is_arm = {}, set(), False
         self.system_state = "running"
-        self.is_mounted, self.free_mib, self.free_inodes = True, 10_000, 1000
+        self.is_mounted = True
+        self.free_on_boot_disk = SimpleNamespace(mib=8000, inodes=1000)
+        self.free_on_data_disk = SimpleNamespace(mib=10_000, inodes=1000)
         # The space and the inodes in use, as df prints them.
         self.boot_disk_use, self.data_disk_use = " 15%    6%", "  1%    1%"
         # What systemd has logged about its units, as the fields of journal entries.
         self.systemd_journal = []
         # etcd's journal has no times, so this marks the only one that is asked for: when its release was linked.
         self.lines_before_release = 0
-        self.blkid, self.disk_is_blank, self.disk_gib = (2, ""), True, 20
+        self.blkid, self.disk_gib = (2, ""), 20
         # A broken unit fails to start, and a skipped one has a condition that is not met.
         self.active_units, self.broken_units, self.skipped_units = set(), set(), set()
-        self.unit_properties, self.needs_daemon_reload, self.backup_journal = {}, False, []
+        self.unit_properties, self.needs_daemon_reload, self.backup_journal = ({}, False, [])
         self.is_enabled = True
         # The rules of `ip rule`, by priority.
         self.routing_rules = {}
@@ -194,7 +196,7 @@ class Controller:
         self.instead_of_start = None
         # The initial cluster state and the initial cluster of every start.
         self.starts = []
-        self.calls, self.actions, self.hooks, self.hanging, self.is_killed = [], [], {}, [], False
+        self.calls, self.actions, self.hooks, self.hanging, self.is_killed = ([], [], {}, [], False)
 
     @property
     def client_port_is_closed(self):
@@ -252,7 +254,7 @@ class Controller:
         for directory in ("/usr/local/bin", "/run/etcd-node", "/var/tmp", "/var/lib"):
             self.path(directory).mkdir(parents=True)
         if stage == "fresh":
-            self.write("/dev/disk/by-id/google-etcd-data", "")
+            self.write(DEVICE, BLANK_DISK)
             return
         self.path(f"{DISK}/data").mkdir(0o700, parents=True)
         shutil.chown(self.path(f"{DISK}/data"), "etcd", "etcd")

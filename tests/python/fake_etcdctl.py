@@ -37,12 +37,15 @@ def server_at(caller, url):
     return server if server and caller.reaches(server) and (caller.index, port) not in server.blocked else None
 
 
-def handshake_succeeds(server, ca_file, cert_file):
-    if not Path(ca_file).exists() or not Path(cert_file).exists():
+def handshake_succeeds(server, files):
+    """`files` are the client's CA bundle, certificate and key."""
+    try:
+        bundle, certificate, key = (Path(file).read_text() for file in files)
+    except FileNotFoundError:
         return False
     now = server.cluster.clock.time()
-    trusts_server = pki.trusts(Path(ca_file).read_text(), server.certificate(), now)
-    return trusts_server and pki.trusts(server.trusted, Path(cert_file).read_text(), now)
+    trusts_client = pki.KEYS.get(certificate) == key and pki.trusts(server.trusted, certificate, now)
+    return trusts_client and pki.trusts(bundle, server.certificate(), now)
 
 
 def check_refusals(server, request):
@@ -51,9 +54,9 @@ def check_refusals(server, request):
             raise Failure(server.cluster.refusals[request, at])
 
 
-def http_get(caller, url, ca_file, cert_file, is_http1):
+def http_get(caller, url, certificates, is_http1):
     server, path = server_at(caller, url), urlsplit(url).path
-    if not server or server.hangs or not handshake_succeeds(server, ca_file, cert_file):
+    if not server or server.hangs or not handshake_succeeds(server, certificates):
         raise Failure("no connection")
     check_refusals(server, path)
     cluster = server.cluster
@@ -107,7 +110,7 @@ class Etcdctl:
     """One call of etcdctl. Each request is a method: `member_add` for `etcdctl member add`."""
 
     def __init__(self, caller, version, argv, stdin):
-        self.caller, self.cluster, self.version, self.stdin = caller, caller.cluster, version, stdin
+        self.caller, self.cluster, self.version, self.stdin = (caller, caller.cluster, version, stdin)
         self.flags, words = parse(argv)
         length = 2 if words[0] in GROUPS else 1
         self.request, self.arguments = " ".join(words[:length]), words[length:]
@@ -119,7 +122,8 @@ class Etcdctl:
         if "endpoints" not in self.flags:
             return method(*self.arguments)
         self.server = server = server_at(self.caller, self.flags["endpoints"])
-        if not server or not server.answers or not handshake_succeeds(server, self.flags["cacert"], self.flags["cert"]):
+        certificates = [self.flags[name] for name in ("cacert", "cert", "key")]
+        if not server or not server.answers or not handshake_succeeds(server, certificates):
             raise Failure(TIMEOUT)
         check_refusals(server, self.request)
         if server.member and server.member.is_learner and self.request != "endpoint status":
@@ -325,10 +329,11 @@ class Etcdctl:
         if "help" in self.flags:
             return "--bump-revision uint\n" if minor(self.version) >= 5 else "--data-dir string\n"
         content = Path(file).read_bytes()
-        if len(content) % 512 != 32 and "skip-hash-check" not in self.flags:
-            raise Failure("snapshot missing hash but --skip-hash-check=false")
-        if b"wrong checksum" in content:
-            raise Failure("expected sha256 [1], got [2]")
+        if "skip-hash-check" not in self.flags:
+            if len(content) % 512 != 32:
+                raise Failure("snapshot missing hash but --skip-hash-check=false")
+            if b"wrong checksum" in content:
+                raise Failure("expected sha256 [1], got [2]")
         for name, data in (("snap/db", content), ("wal/0.wal", b"")):
             path = Path(self.flags["data-dir"], "member", name)
             path.parent.mkdir(parents=True)

@@ -1,6 +1,6 @@
 """
 The programs that a phase starts on a fake controller. Each is a method that returns its output or raises `Exit`. Only
-`tar` and `openssl` really run, and any other program fails the test.
+`cmp`, `tar` and `openssl` really run, and any other program fails the test.
 """
 
 import io
@@ -21,6 +21,9 @@ from host import paths
 from host.systemd import variables
 
 PID = "100"
+DEVICE = "/dev/disk/by-id/google-etcd-data"
+BLANK_DISK = bytes(4096)
+EXT4_MAGIC = b"\x53\xef"
 OPENSSL_RESULTS = {}
 
 
@@ -37,7 +40,7 @@ class FakeProcess:
     """Stands in for `subprocess.Popen`. The program runs once its stdin is closed."""
 
     def __init__(self, controller, argv, stdin, stdout, stderr, env=None):
-        self.controller, self.target, self.merges = controller, stdout, stderr == subprocess.STDOUT
+        self.controller, self.target, self.merges = (controller, stdout, stderr == subprocess.STDOUT)
         # Without `timeout --foreground SECONDS`.
         self.argv = argv[3:] if argv[0] == "timeout" else argv
         self.returncode, self.stdin, self.stdout = None, self, io.BytesIO()
@@ -77,6 +80,26 @@ class FakeProcess:
 
 def value_after(flag, argv):
     return argv[argv.index(flag) + 1]
+
+
+def ext4_of(gib):
+    """
+    Returns the start of a formatted disk. Its first 1024 bytes are zeros, and the superblock follows:
+    https://docs.kernel.org/filesystems/ext4/super.html
+    """
+    superblock = bytearray(1024)
+    superblock[0x4:0x8] = (gib << 18).to_bytes(4, "little")
+    # Blocks have 1024 << 2 bytes.
+    superblock[0x18] = 2
+    superblock[0x38:0x3A] = EXT4_MAGIC
+    return bytes(1024) + superblock + bytes(2048)
+
+
+def http_error(status, argv):
+    """Without `--fail`, curl prints the error page and succeeds."""
+    if any(re.fullmatch(r"--fail|-[a-zA-Z]*f[a-zA-Z]*", word) for word in argv):
+        raise Exit(22, stderr=f"curl: (22) The requested URL returned error: {status}\n")
+    return f"<html>Error {status}</html>\n"
 
 
 class Programs:
@@ -128,15 +151,17 @@ class Programs:
     def curl(self, *argv):
         url = argv[-1]
         if url.startswith("http://metadata.google.internal/"):
+            if "Metadata-Flavor: Google" not in argv:
+                return http_error(403, argv)
             source = self.node.metadata
         elif "--output" in argv:
             source = self.node.mirror
         else:
-            certificates = value_after("--cacert", argv), value_after("--cert", argv)
-            return http_get(self.etcd, url, *certificates, "--http1.1" in argv)
+            certificates = [value_after(flag, argv) for flag in ("--cacert", "--cert", "--key")]
+            return http_get(self.etcd, url, certificates, "--http1.1" in argv)
         content = source.get(url.rpartition("/")[2])
         if content is None:
-            raise Exit(22, stderr="curl: (22) The requested URL returned error: 404\n")
+            return http_error(404, argv)
         if "--output" not in argv:
             return content
         Path(value_after("--output", argv)).write_bytes(content)
@@ -257,16 +282,18 @@ class Programs:
         elif rules.pop(priority, None) is None:
             raise Exit(2)
 
-    def mountpoint(self, *_):
+    def mountpoint(self, *argv):
+        assert argv[-1] == str(paths.DATA_DIR), "the fake knows no other mount point"
         if not self.node.is_mounted:
             raise Exit(32)
 
     def df(self, columns, *argv):
         node = self.node
-        if "pcent" not in columns:
-            return f"Avail IFree\n{node.free_mib} {node.free_inodes}\n"
         is_data_disk = node.is_mounted and Path(argv[-1]).resolve().is_relative_to(paths.DISK_MOUNT)
-        return f"Use% IUse%\n{node.data_disk_use if is_data_disk else node.boot_disk_use}\n"
+        if "pcent" in columns:
+            return f"Use% IUse%\n{node.data_disk_use if is_data_disk else node.boot_disk_use}\n"
+        free = node.free_on_data_disk if is_data_disk else node.free_on_boot_disk
+        return f"Avail IFree\n{free.mib} {free.inodes}\n"
 
     def du(self, *argv):
         return f"1\t{argv[-1]}\n"
@@ -280,18 +307,27 @@ class Programs:
     def getent(self, *_):
         """The sandbox tests create the user."""
 
-    def blkid(self, *_):
+    def require_data_disk(self, device):
+        assert Path(device) == self.node.path(DEVICE), "the fake knows no other device"
+
+    def blkid(self, *argv):
+        self.require_data_disk(argv[-1])
+        assert argv[:-1] == ("--probe", "--match-tag", "TYPE", "--output", "value"), "the fake knows no other query"
         raise Exit(*self.node.blkid)
 
-    def cmp(self, *_):
-        raise Exit(0 if self.node.disk_is_blank else 1)
+    def cmp(self, *argv):
+        raise Exit(*pki.run_real(["cmp", *argv]))
 
-    def mkfs_ext4(self, *_):
+    def mkfs_ext4(self, *argv):
+        self.require_data_disk(argv[-1])
         self.node.actions.append("format")
+        self.node.write(DEVICE, ext4_of(self.node.disk_gib))
         self.node.blkid = (0, "ext4\n")
 
-    def blockdev(self, *_):
+    def blockdev(self, query, device):
+        self.require_data_disk(device)
+        assert query == "--getsize64", "the fake knows no other query"
         return f"{self.node.disk_gib << 30}\n"
 
-    def resize2fs(self, *_):
-        pass
+    def resize2fs(self, device):
+        self.require_data_disk(device)

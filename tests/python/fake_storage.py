@@ -43,7 +43,7 @@ class FakeStorage:
         method, target, _ = request.readline().decode().split()
         headers = parse_headers(request)
         self.requests.append(f"{method} {target}")
-        fault, self.faults_left = self.fault if self.faults_left > 0 else None, self.faults_left - 1
+        fault, self.faults_left = (self.fault if self.faults_left > 0 else None, self.faults_left - 1)
         if headers["Authorization"] != f"Bearer {TOKEN}":
             return error(401, "Invalid Credentials")
         if isinstance(fault, int):
@@ -51,7 +51,7 @@ class FakeStorage:
         url = urlsplit(target)
         if method == "GET":
             return self.download(unquote(url.path.rpartition("/")[2]), fault)
-        return self.upload(parse_qs(url.query)["name"][0], headers.get_boundary(), request.read(), fault)
+        return self.upload(parse_qs(url.query), headers.get_boundary(), request.read(), fault)
 
     def download(self, name, fault):
         if name not in self.objects:
@@ -61,13 +61,14 @@ class FakeStorage:
         whole = response(200, sent, f"X-Goog-Hash: crc32c=AAAAAA==, md5={md5_of(content)}")
         return whole[: -len(content) // 2] if fault == "cut" else whole
 
-    def upload(self, name, boundary, body, fault):
+    def upload(self, query, boundary, body, fault):
+        [name] = query["name"]
         if fault == "cut":
             return b""
         parts = (b"\r\n" + body).split(f"\r\n--{boundary}".encode())[1:-1]
         metadata, content = (part.partition(b"\r\n\r\n")[2] for part in parts)
         content += b"?" if fault == "damaged" else b""
-        if name in self.objects:
+        if name in self.objects and query.get("ifGenerationMatch") == ["0"]:
             return error(412, "At least one of the pre-conditions you specified did not hold.")
         if json.loads(metadata).get("md5Hash", md5_of(content)) != md5_of(content):
             return error(400, "Provided MD5 hash doesn't match calculated MD5 hash.")

@@ -35,6 +35,8 @@ subjectAltName = IP:127.0.0.1
 
 # The CA's generation and the validity period of each certificate, for the fake's TLS handshakes.
 ISSUED = {}
+# The private key of each certificate.
+KEYS = {}
 
 
 class Certificates(NamedTuple):
@@ -79,7 +81,7 @@ def sign(subject, key, generation, period, *flags):
         since, until = (time.strftime("%y%m%d%H%M%SZ", time.gmtime(START + offset)) for offset in period)
         options = f"-batch -notext -config config -keyfile ca-key -in request -startdate {since} -enddate {until}"
         certificate = openssl("ca", *options.split(), *flags, cwd=work)
-    ISSUED[certificate] = (generation, period)
+    ISSUED[certificate], KEYS[certificate] = (generation, period), key
     return certificate
 
 

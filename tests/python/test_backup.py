@@ -226,10 +226,10 @@ class TestStatusReports:
         node.unit_properties[unit] = properties
         assert (reported(node, "isTimerOn"), reported(node, "failure")) == expected
 
-    @pytest.mark.parametrize("exhausted", ["free_mib", "free_inodes"])
+    @pytest.mark.parametrize("exhausted", ["mib", "inodes"])
     def test_a_boot_disk_that_is_too_full_for_the_record_is_named(self, node, exhausted):
         node.unit_properties["etcd-backup.service"] = {"Result": "exit-code"}
-        setattr(node, exhausted, 0)
+        setattr(node.free_on_boot_disk, exhausted, 0)
         assert reported(node, "failure").startswith("BOOT_DISK_FULL: ")
 
     @pytest.mark.parametrize("hours", [9, -48])

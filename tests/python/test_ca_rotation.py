@@ -41,6 +41,13 @@ def test_each_step_is_taken_once_the_previous_one_is_complete(at, before, step, 
     assert (node.etcd.trusted, node.etcd.certificate()) == certificates(step)[:2]
 
 
+def test_the_new_ca_may_sign_for_a_new_key_as_after_a_leak(at):
+    node, new = at(BOTH), pki.issue("second", *SIGNED)
+    node.bootstrap(new).ok()
+    node.converge().ok()
+    assert node.etcd.certificate() == new.cert
+
+
 class TestRefused:
     def test_replacing_the_ca_in_one_step(self, at):
         take(at(OLD), NEW).blocked_by(*on("CA_STILL_USED"))

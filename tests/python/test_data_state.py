@@ -1,8 +1,8 @@
 """Whether a member's data is reported as readable, unreadable, absent or unknown."""
 
 import pytest
+from fake_programs import BLANK_DISK, DEVICE, ext4_of
 
-DEVICE = "/dev/disk/by-id/google-etcd-data"
 OPENED = '{"level":"info","msg":"starting etcd server"}'
 DAMAGED_PAGE = "panic: freepages: failed to get all reachable pages (page 7: multiple references)"
 FAILED = "etcd.service: Failed with result 'exit-code'."
@@ -79,8 +79,8 @@ def test_a_mounted_disk_without_a_log_has_no_data(node):
 @pytest.mark.parametrize("disk, data", [("detached", "unknown"), ("used", "unknown"), ("blank", "absent")])
 def test_an_empty_mount_point_means_no_data_only_if_the_disk_is_blank(node, disk, data):
     node.lose_data()
-    node.is_mounted, node.disk_is_blank = False, disk != "used"
+    node.is_mounted = False
     if disk != "detached":
-        node.write(DEVICE, "")
+        node.write(DEVICE, ext4_of(20) if disk == "used" else BLANK_DISK)
     assert node.status()["data"] == data
     assert node.run("member-state", node.document()).answer()["hasData"] is {"unknown": None, "absent": False}[data]

@@ -7,6 +7,7 @@ import tarfile
 
 import pytest
 from fake_controller import DISK
+from fake_programs import DEVICE, EXT4_MAGIC, ext4_of
 from phase_run import RUN_ID
 from phases import install as install_phase
 
@@ -198,7 +199,7 @@ class TestReleaseIsRefused:
         install(node, **offer(node, contains="3.4.9")).refused("WRONG_RELEASE", "'3.4.9'", "3.4.10", "etcdVersion")
 
     def test_if_no_inode_is_free(self, node):
-        node.free_inodes = 0
+        node.free_on_boot_disk.inodes = 0
         install(node).refused("BOOT_DISK_FULL", " 0 MiB free")
 
 
@@ -236,13 +237,24 @@ class TestDataDisk:
             "DISK_NOT_EMPTY", f"{kind or 'something unreadable'} (blkid exit code {status})"
         ).untouched()
 
-    def test_without_a_signature_is_not_formatted_if_it_is_unreadable_or_not_blank(self, node):
-        node.disk_is_blank = False
+    @pytest.mark.parametrize(
+        "content",
+        [ext4_of(20).replace(EXT4_MAGIC, bytes(2)), b"\1" + bytes(4095), bytes(2047) + b"\1" + bytes(2048)],
+        ids=["damaged superblock", "first byte", "last byte of the superblock"],
+    )
+    def test_without_a_signature_is_not_formatted_unless_it_is_blank(self, node, content):
+        node.write(DEVICE, content)
+        install(node).refused("DISK_NOT_EMPTY", "dmesg").untouched()
+
+    def test_that_cannot_be_read_is_not_formatted(self, node):
+        # Even root cannot read from a directory.
+        node.remove(DEVICE)
+        node.path(DEVICE).mkdir()
         install(node).refused("DISK_NOT_EMPTY", "dmesg").untouched()
 
     def test_that_does_not_appear_fails_the_phase(self, node):
-        node.remove("/dev/disk/by-id/google-etcd-data")
-        install(node).refused("DATA_DISK_MISSING", "/dev/disk/by-id/google-etcd-data")
+        node.remove(DEVICE)
+        install(node).refused("DATA_DISK_MISSING", DEVICE)
 
     @pytest.mark.parametrize("unit", ["mnt-disks-etcd.mount", "var-lib-etcd.mount"])
     def test_that_does_not_mount_fails_the_phase(self, node, unit):
@@ -262,5 +274,7 @@ class TestDataDisk:
         assert install(node, size="30").refused("DISK_NOT_GROWN", "20 GiB", "30").calls_with("resize2fs") == []
 
     def test_whose_file_system_does_not_grow_fails_the_phase(self, node):
+        node.blkid = (0, "ext4\n")
+        node.write(DEVICE, ext4_of(10))
         node.before_call("resize2fs", lambda: (1, "", "Permission denied to resize filesystem"))
         assert "Permission denied" in install(node).refused("DISK_NOT_GROWN", "file system").stderr

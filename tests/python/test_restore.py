@@ -68,6 +68,11 @@ def test_the_old_data_is_archived_and_bootstrap_starts_the_member_on_the_backup(
     assert_restored(node)
 
 
+def test_all_files_of_the_restored_data_are_flushed_before_it_is_recorded_as_complete(node):
+    steps = ["snapshot restore /", f"sync --file-system {DISK}/", "/built-from"]
+    assert restore(node).ok().order(*steps) == steps
+
+
 def test_the_same_backup_is_not_restored_twice(node):
     restore(node).ok()
     node.bootstrap(mode="update", backup=BACKUP).ok()
@@ -191,7 +196,7 @@ class TestDataIsLeftAlone:
         assert node.storage.requests == []
 
     def test_without_space_on_the_data_disk(self, node):
-        node.free_mib = 255
+        node.free_on_data_disk.mib = 255
         restore(node).refused("DATA_DISK_FULL", "255 MiB free", "dataDiskSizeGb")
 
     @pytest.mark.parametrize(

@@ -99,12 +99,12 @@ class TestWhileEtcdServes:
         assert node.list(DISK) == before
 
     def test_nothing_is_downloaded_that_could_fill_the_data_disk(self, node):
-        node.free_mib = 2000
+        node.free_on_data_disk.mib = 2000
         prepare(node, sizeBytes=900 * MIB).refused("DATA_DISK_FULL", "2056 MiB")
         assert node.storage.requests == []
 
     def test_the_room_for_a_survivors_data_follows_from_its_database(self, node):
-        node.free_mib, node.etcd.database_size = 2000, 900 * MIB
+        node.free_on_data_disk.mib, node.etcd.database_size = 2000, 900 * MIB
         ask(node, "check-room", backup=BACKUP, sizeBytes=0).refused("DATA_DISK_FULL", "2056 MiB")
 
     def test_a_revision_that_has_been_served_is_refused(self, node, cluster):

@@ -7,17 +7,17 @@ from datetime import datetime
 import pytest
 from fake_cluster import CLUSTER_ID, wal_of
 from fake_controller import DATABASE, DISK, WAL
+from fake_programs import DEVICE, ext4_of
 from phases import install as install_phase
 from test_install import install
 
 SUNDAY, MONDAY, FRIDAY = (f"2026-01-0{day}T00:00:00.000-08:00" for day in (4, 5, 9))
-DEVICE = "/dev/disk/by-id/google-etcd-data"
 
 
 @pytest.fixture(autouse=True)
 def attached_disk(node, monkeypatch):
     monkeypatch.setattr(install_phase, "install_sent_files", lambda: None)
-    node.write(DEVICE, "")
+    node.write(DEVICE, ext4_of(20))
     node.blkid = (0, "ext4")
     set_last_write(node, SUNDAY)
 
@@ -96,8 +96,7 @@ def test_a_member_that_already_serves_from_a_copy_is_left_running(node):
 
 @pytest.mark.parametrize("gib", [10, 20])
 def test_a_resize2fs_that_is_too_old_matters_only_if_the_disk_has_grown(node, gib):
-    blocks_of_4_kib = (gib << 18).to_bytes(4, "little") + bytes(16) + b"\2"
-    node.path(DEVICE).write_bytes(bytes(1028) + blocks_of_4_kib + bytes(1000))
+    node.write(DEVICE, ext4_of(gib))
     node.before_call("resize2fs", lambda: (1, "", "resize2fs: Filesystem has unsupported feature(s)"))
     if gib == 20:
         install(node).ok()

@@ -79,7 +79,7 @@ class TestAMemberThatAnswers:
         assert send_data(node).ok().data == database_after(1)
 
     def test_sends_its_database_file_if_the_boot_disk_has_no_room_for_a_snapshot(self, node):
-        node.free_mib = 0
+        node.free_on_boot_disk.mib = 0
         run = send_data(node).ok()
         assert (run.data, run.calls_with("snapshot save")) == (database_after(1), [])
 
@@ -97,7 +97,7 @@ class TestAMemberThatDoesNotAnswer:
 
     def test_needs_no_room_on_the_boot_disk(self, node, fault):
         fault(node)
-        node.free_mib = 0
+        node.free_on_boot_disk.mib = 0
         assert send_data(node).ok().data == database_after(1)
 
     def test_says_if_it_has_no_database(self, node, fault):
@@ -127,7 +127,7 @@ class TestADatabaseThatChangesDuringTheCopy:
     def test_blames_the_boot_disk_if_only_that_kept_a_serving_member_from_giving_a_snapshot(
         self, node, commit_during_copies
     ):
-        node.free_mib = 0
+        node.free_on_boot_disk.mib = 0
         commit_during_copies(1)
         send_data(node).refused("BOOT_DISK_FULL", "free some space")
 

@@ -91,6 +91,12 @@ describe("on a fresh node", () => {
   });
 });
 
+test("a disk whose superblock is damaged is not formatted, although blkid finds nothing on it", () => {
+  node.write("/fake/disk-start", "\0".repeat(1024) + "damaged".padEnd(3072, "\0"));
+  expectFailure(install(), "DISK_NOT_EMPTY");
+  expect(node.calls(FORMATTED)).toEqual([]);
+});
+
 describe("on a disk that another image has used", () => {
   const DISK = "/mnt/disks/etcd";
 

@@ -58,6 +58,7 @@ export function makeTree(): string {
   linkSystem(tree);
   cpSync("/etc/ld.so.cache", join(tree, "etc/ld.so.cache"));
   cpSync(FAKES, join(tree, "fake"), { recursive: true });
+  writeFileSync(join(tree, "fake/disk-start"), Buffer.alloc(4096));
   return tree;
 }
 
