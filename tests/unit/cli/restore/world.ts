@@ -12,6 +12,7 @@ import { consentRefusal, missingConsent } from "../../../../components/rollout/r
 import { COMMAND_TYPE, restoreName, restoreStashName } from "../../../../core/controller/phases";
 import { withBackup } from "../../../../core/etcd/backup";
 import { parseUrn } from "../../../../core/urn";
+import { database } from "../backups/database";
 import { HEALTHY } from "../commands/fakeControllers";
 import { Member, refuse } from "./member";
 import { Operator, type Step } from "./operator";
@@ -21,14 +22,9 @@ export const NEW = "gs://bucket/20260131T120000Z-controller-1-3.5.33.db";
 
 /** A database of three pages with bbolt's two headers, followed by its checksum as in a snapshot. */
 export function snapshot(clusterVersion = "3.5.0"): Buffer {
-  const database = Buffer.alloc(3 * 4096);
-  for (const page of [0, 4096]) {
-    database.writeUInt32LE(0xed0cdaed, page + 16);
-    database.writeUInt32LE(4096, page + 24);
-    database.writeBigUInt64LE(3n, page + 56);
-  }
-  database.write(`clusterVersion${clusterVersion}`, 9000);
-  return Buffer.concat([database, createHash("sha256").update(database).digest()]);
+  const content = database({ inHeaders: [3, 3], inFile: 3 });
+  content.write(`clusterVersion${clusterVersion}`, 9000);
+  return Buffer.concat([content, createHash("sha256").update(content).digest()]);
 }
 
 const STORAGE_CLIENT = readFileSync(join(__dirname, "../../../../remote/host/storage.py"), "utf8");
