@@ -44,7 +44,7 @@ export interface Trigger {
   readonly neverStarted?: Readonly<Record<string, Result>>;
   /** Whether someone cancels the run while those jobs wait. */
   readonly isCancelled?: boolean;
-  /** A part of the script of a step that is to fail. */
+  /** A part of the command that is to fail. */
   readonly failsAt?: string;
 }
 
@@ -59,8 +59,10 @@ export interface Ran {
   readonly log?: string;
 }
 
-/** These need Google Cloud, a stack's state or a cluster, and have tests of their own. */
-const LEFT_OUT = /npm ci|gcloud|--key-only| verify --|renewal-issue|pulumi up/;
+/** These need a registry, Google Cloud or a stack's outputs. */
+const LEFT_OUT = /npm ci|gcloud|renewal-issue/;
+/** These need a stack's state or a cluster, so their scripts get the programs in `stand-ins` instead of npm and Node.js. */
+const NEEDS_STACK = /--key-only| verify --|pulumi up/;
 
 /** Runs a workflow's jobs for one stack as run 100 of the commit `ours`, with the real guard and scripts. */
 export class Runner {
@@ -107,7 +109,11 @@ export class Runner {
     mkdirSync(temp);
     const readChanges = installGh(temp, { tip: "ours", ...trigger.github });
     writeFileSync(join(temp, "recorded"), trigger.preview ?? "");
-    writeFileSync(join(temp, "pulumi"), '#!/bin/sh\ncat "$RUNNER_TEMP/recorded"\n', { mode: 0o755 });
+    mkdirSync(join(temp, "stand-ins"));
+    for (const name of ["pulumi", "stand-ins/npm"])
+      symlinkSync(join(__dirname, "fakePulumi.sh"), join(temp, name));
+    // with-warnings.sh starts Node.js to read Pulumi's events. summary.test.ts tests that.
+    writeFileSync(join(temp, "stand-ins/node"), "#!/bin/sh\ncat >/dev/null\n", { mode: 0o755 });
 
     const { on, jobs } = this.parse(`.github/workflows/${workflow}`);
     const pullRequest = { number: 7, head: { sha: "head", repo: { full_name: "us/etcd" } } };
@@ -141,7 +147,7 @@ export class Runner {
     const env: Record<string, string> = { GITHUB_JOB: name, ...filledIn(job.env, context) };
     const steps = Object.fromEntries(job.steps.map(({ id }) => [id, { outcome: "skipped", outputs: {} }]));
     const now = { ...context, env, steps };
-    let [log, isDeployed, login] = ["", false, undefined as Ran["login"]];
+    let [log, login] = ["", undefined as Ran["login"]];
 
     const succeeds = (step: Step, own: object): boolean => {
       if (step.uses === LOGIN) {
@@ -151,9 +157,10 @@ export class Runner {
       }
       if (step.uses?.startsWith("google-github-actions/auth@"))
         login = { account: filledIn(step.with, own).service_account ?? "", backend: env.PULUMI_BACKEND_URL };
-      if (trigger.failsAt && step.run?.includes(trigger.failsAt)) return false;
-      isDeployed ||= !!step.run?.includes("pulumi up");
-      if (!step.run || LEFT_OUT.test(step.run)) return true;
+      if (!step.run) return true;
+      // A stand-in fails by itself, so that the script around it decides whether the step fails.
+      if (trigger.failsAt && step.run.includes(trigger.failsAt) && !NEEDS_STACK.test(step.run)) return false;
+      if (LEFT_OUT.test(step.run)) return true;
       const { status, stdout, stderr } = this.runScript(
         step.run,
         { ...env, ...filledIn(step.env, own) },
@@ -182,21 +189,25 @@ export class Runner {
       runsOn,
       environment,
       login,
-      isDeployed,
+      isDeployed: this.read("deployed") !== "",
       log,
     } as Ran;
   }
 
-  private runScript(script: string, env: Strings, { inputs, ref = "refs/heads/main" }: Trigger) {
+  private runScript(script: string, env: Strings, trigger: Trigger) {
+    const { stack, inputs, ref = "refs/heads/main", failsAt = "" } = trigger;
     const temp = this.path("temp");
+    const standIns = NEEDS_STACK.test(script) ? `${temp}/stand-ins:` : "";
     return spawnSync("bash", ["--noprofile", "--norc", "-eo", "pipefail", "-c", script], {
       cwd: this.path("checkout"),
       encoding: "utf8",
       env: {
-        PATH: `${temp}:${process.env.PATH}`,
+        PATH: `${standIns}${temp}:${process.env.PATH}`,
         HOME: temp,
         npm_config_update_notifier: "false",
         FAKE_GITHUB: join(temp, "github.json"),
+        FAKE_STACK: stack,
+        FAKE_FAILS_AT: failsAt,
         RUNNER_TEMP: temp,
         GITHUB_ENV: join(temp, "env"),
         GITHUB_OUTPUT: join(temp, "output"),

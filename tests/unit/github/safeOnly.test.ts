@@ -76,6 +76,10 @@ describe("the deployment", () => {
     expect(deploy({ ...REVIEWED, ...SAFE_ONLY }, OPENS_SSH)).toMatchObject(REFUSED);
   });
 
+  test("stops if the stack's file names another key than its state", () => {
+    expect(deploy(REVIEWED, previewWith(), { failsAt: "--key-only" })).toMatchObject(REFUSED);
+  });
+
   test("cannot log in if the variable is missing, and warns against setting the other one by hand", () => {
     expect(deploy(COMMON, previewWith())).toMatchObject({
       ...REFUSED,

@@ -1,0 +1,19 @@
+#!/usr/bin/env bash
+# Stands in for Pulumi, and for the tool's commands that need a stack's state. Only the stack $FAKE_STACK exists, and a
+# call that contains $FAKE_FAILS_AT fails.
+set -euo pipefail
+
+call="${0##*/} $* "
+fail() {
+  echo "$call: $1" >&2
+  exit 1
+}
+[[ $call == *" --stack $FAKE_STACK "* ]] || fail "no such stack"
+[[ -z $FAKE_FAILS_AT || $call != *"$FAKE_FAILS_AT"* ]] || fail "failed"
+
+case $call in
+  "pulumi preview "*"--json "*) cat "$RUNNER_TEMP/recorded" ;;
+  "pulumi up "*"--yes "*) echo "$call" >"$RUNNER_TEMP/deployed" ;;
+  "npm run "*" guard -- --key-only "* | "npm run "*" verify -- "*) ;;
+  *) fail "unknown call" ;;
+esac
