@@ -21,7 +21,14 @@ jest.mock("node:timers/promises", () => ({
 
 const TEMPORARY = `ssh-ed25519 ${"T".repeat(68)}`;
 const ANNOUNCED = `booting\r\netcd-on-gce temporary host key: ${TEMPORARY}\r\n`;
-const VM = { instanceId: "1", loginUser: "sa_123", hostKey: "PINNED", isStopped: false } as ObservedVm;
+const ZONE = "us-west1-a";
+const VM = {
+  instanceId: "1",
+  zone: ZONE,
+  loginUser: "sa_123",
+  hostKey: "PINNED",
+  isStopped: false,
+} as ObservedVm;
 const RECORDED = { instanceId: "1", hostKey: "PINNED" };
 const ROOT = { status: 0, stdout: "", stderr: "" };
 const NO_SUDO = { status: 1, stdout: "", stderr: "sudo: a password is required\n" };
@@ -31,7 +38,7 @@ const serialPort = jest.mocked(getInstanceSerialPort);
 beforeEach(() => {
   jest.useFakeTimers({ doNotFake: ["nextTick", "setImmediate", "setTimeout"] });
   jest.spyOn(pulumi.log, "info").mockResolvedValue();
-  jest.mocked(lookUpVm).mockResolvedValue(VM);
+  jest.mocked(lookUpVm).mockImplementation(async (name, zone) => (isOurVm(name, zone) ? VM : undefined));
   ssh.mockReset();
   serialPort.mockReset();
   presents("PINNED");
@@ -46,8 +53,16 @@ function presents(hostKey: string, answer = ROOT): void {
   });
 }
 
+function isOurVm(name: string, zone: string | undefined): boolean {
+  return name === "controller-0" && zone === ZONE;
+}
+
+/** The startup script prints to the first of the VM's four serial ports. */
 function consoleShows(contents: string): void {
-  serialPort.mockResolvedValue({ contents } as never);
+  serialPort.mockImplementation(async ({ instance, zone, port }) => {
+    if (!isOurVm(instance, zone)) throw new Error("googleapi: Error 404: The resource was not found");
+    return { contents: port === 1 ? contents : "" } as never;
+  });
 }
 
 /** The host keys that verified the connections over which the private key was sent. */
@@ -59,7 +74,7 @@ function secretSentTo(): string[] {
 
 /** A controller whose VM was `before` when the run began. */
 function controllerWith(before: Partial<ObservedVm> | undefined, plan: object, osLogin?: object) {
-  const controller = { name: "controller-0", ip: "10.240.0.10", zone: "us-west1-a" };
+  const controller = { name: "controller-0", ip: "10.240.0.10", zone: ZONE };
   const args = {
     osLogin,
     deployKey: { privateKeyOpenssh: "KEY" },
@@ -94,6 +109,7 @@ describe("the host key", () => {
   test.each([
     ["is new", undefined, {}],
     ["was replaced", { instanceId: "0" }, {}],
+    ["was moved to another zone", { instanceId: "0", zone: "us-west1-c" }, {}],
     ["was replaced by a run that failed", {}, { converged: { ...RECORDED, instanceId: "0" } }],
     ["was created by a first run that failed", {}, { converged: undefined }],
     ["was reset after its key had been replaced", {}, { converged: { ...RECORDED, hostKey: "LEAKED" } }],

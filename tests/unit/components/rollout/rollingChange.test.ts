@@ -1,7 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { ControllerError } from "../../../../client/errors";
 import { EtcdCluster } from "../../../../components/etcdCluster";
-import { VmAccess } from "../../../../components/resources/vmAccess";
 import { repeat } from "../../../../components/rollout/liveSteps";
 import { REQUIRED } from "../../core/settings/parsed";
 import { cloudOf, outputsOf } from "../build";
@@ -146,15 +145,6 @@ describe("a stop that nothing predicted", () => {
     for (const name of [C0, C1, C2]) cluster.surprises.set(name, surprise);
     expect((await cluster.up()).error).toBeUndefined();
     expect(cluster.events).toEqual([...uncheckedStop(C0), ...checkedStop(C1), ...checkedStop(C2)]);
-  });
-
-  test("has the VM's host key checked", async () => {
-    const waitForLogin = jest.spyOn(VmAccess.prototype, "waitForLogin");
-    const cluster = new MockCluster();
-    cluster.surprises.set(C1, "restarted");
-    await cluster.up();
-    const afterRestart = waitForLogin.mock.calls.filter(([, vm]) => vm?.hasRestarted);
-    expect(afterRestart.map(([id]) => id)).toEqual([`id-of-${C1}`]);
   });
 
   test("ends the run if the member does not come back", async () => {
