@@ -148,6 +148,35 @@ BREAKS = [
         "elif False:",
         "tests/python/test_install.py",
     ),
+    # Taking a disk for blank without looking at its superblock.
+    Break("remote/host/disk.py", "--bytes=2048", "--bytes=1024", "tests/python/test_install.py"),
+    Break("remote/host/data_presence.py", "--bytes=2048", "--bytes=1024", "tests/python/test_data_state.py"),
+    # Restoring a snapshot without verifying its checksum.
+    Break(
+        "remote/backups/restored_data.py",
+        "version, file, directory, *flags)",
+        'version, file, directory, "--skip-hash-check", *flags)',
+        "tests/python/test_restore.py",
+    ),
+    # Judging a database by one of its two headers.
+    Break("cli/backups/snapshotFile.ts", "Math.min(", "Math.max(", "tests/unit/cli/backups/snapshotFile.test.ts"),
+    # Deploying any change without a reviewer, because this workflow has no matrix.
+    Break(
+        ".github/workflows/up-stack.yml",
+        "!!vars[format('GCP_SAFE_UP_SERVICE_ACCOUNT_{0}', inputs.stack)]",
+        "!!vars[format('GCP_SAFE_UP_SERVICE_ACCOUNT_{0}', matrix.stack)]",
+        "tests/unit/github/safeOnly.test.ts",
+        "takes an override",
+    ),
+    # Not waiting for a step that does nothing under Pulumi's mocks.
+    *(
+        Break(file, f"await {call}", f"void {call}", "tests/unit/components/rollout/pendingHostKeys.test.ts")
+        for file, call in [
+            ("components/rollout/schedule.ts", "requireConsoleInUp"),
+            ("components/resources/controllerVm.ts", "access.waitForLogin"),
+            ("components/rollout/liveSteps.ts", "VmAccess.of(vm).waitForLogin"),
+        ]
+    ),
     Break(STEPS, 'if (verdict.answer !== "yes")', "if (false)", "tests/unit/components/rollout/rollingChange.test.ts"),
     Break(
         STEPS, 'return outcome === "restarted";', "return false;", "tests/unit/components/rollout/rollingChange.test.ts"
