@@ -68,6 +68,8 @@ beforeEach(async () => {
   const { laptop, google } = world;
   rmSync(laptop.fork, { recursive: true });
   generateInto(laptop.fork);
+  // The page is written for the Team plan, which a plain `gh auth login` cannot see.
+  Object.assign(world.github, { visibility: "private", plan: "team", hasAdminOrgScope: false });
   world.logInToBoth();
   google.grant(world.addProject(VALUES.BACKUP_PROJECT).name, memberOf(YOU), "roles/owner");
   uninstallNpm = await installPrograms(join(laptop.home, "bin"), { npm });
@@ -79,6 +81,13 @@ afterEach(() => uninstallNpm());
 async function paste(blocks: readonly string[]): Promise<void> {
   const typed = blocks.map((block) => `{\n${filledIn(block, VALUES)}} || exit\n`);
   await world.laptop.must([READER, "source Pulumi.dev.env\n", ...typed].join(""));
+}
+
+/** Runs the manual's audit of prod, which must print no problem and no command. Returns its warnings. */
+async function warningsOfAudit(command = manualBlock("audit-github")): Promise<string[]> {
+  const { exitCode, stdout, stderr } = await world.laptop.type(command);
+  expect([exitCode, stdout]).toEqual([0, ""]);
+  return stderr.match(/^ {2}warning .*/gm) ?? [];
 }
 
 function settingsIn(stackFile: string) {
@@ -102,8 +111,6 @@ test("prod has its final settings at the first up, and ends with backups, review
   expect(settingsIn(pushed)).toEqual(SETTINGS);
   expect(rolesOf(controllers, bucket)).toEqual(["roles/storage.objectCreator"]);
   expect(rolesOf(memberOf(accountOf("verify")), bucket)).toEqual(["roles/storage.legacyBucketReader"]);
-  expect([world.grants().length, world.exposedGrants()]).toEqual([3, []]);
-  expect(await world.audit("prod")).toMatchObject({ exitCode: 0, commands: [], problems: [] });
 
   const [, rolesForUp = ""] =
     /^\| every `pulumi up` \|(.*)\|$/m.exec(read("docs/operate/permissions.md")) ?? [];
@@ -121,8 +128,7 @@ test("prod has its final settings at the first up, and ends with backups, review
   ]);
 });
 
-test("on the Team plan, three runs of init and one branch, which edits no code, let the workflows deploy prod", async () => {
-  Object.assign(world.github, { visibility: "private", plan: "team" });
+test("three runs of init and one branch, which edits no code, let the workflows deploy prod", async () => {
   await paste(STEPS);
   const [init, push] = ["etcd-on-gce init ", "git push "];
   // Once `init --github` has protected main, nobody can push to it.
@@ -133,9 +139,27 @@ test("on the Team plan, three runs of init and one branch, which edits no code, 
     ["verify attribute.environment/verify-prod", "up attribute.environment/prod"],
     [],
   ]);
-  expect(await world.audit("prod")).toMatchObject({ exitCode: 0, commands: [], problems: [] });
-  const { stderr } = await world.laptop.type(world.command("prod", "--dry-run"));
-  expect(stderr).toContain("without these checks: preview (dev), preview (prod)");
+  expect(await warningsOfAudit()).toEqual([
+    expect.stringContaining("without these checks: preview (dev), preview (prod)"),
+    expect.stringContaining("no job waits for an approval"),
+  ]);
+});
+
+test("in a public repository, the same commands without --safe-only also let pull requests preview prod", async () => {
+  const withReviewers = (block: string) => block.replace(" --safe-only", "");
+  world.github.visibility = "public";
+  await paste(STEPS.map(withReviewers));
+  expect([world.grants().length, world.exposedGrants()]).toEqual([3, []]);
+  expect(await warningsOfAudit(withReviewers(manualBlock("audit-github")))).toEqual([
+    expect.stringContaining("without these checks: preview (dev), preview (prod)"),
+  ]);
+});
+
+test("main is pushed even if the tutorial's reader has already committed everything", async () => {
+  await paste(['git add --all && git commit --message "Add dev"\n', ...STEPS.slice(0, 1)]);
+  expect(await world.laptop.must("git -C ~/origin.git show main:Pulumi.dev.yaml")).toContain(
+    "my-dev-project",
+  );
 });
 
 test("the people on call get the state's key in another region, and the account for OS Login", async () => {
@@ -158,7 +182,6 @@ test("the scraper's block can be left out", async () => {
 });
 
 test("with prod taken out of two workflows, the same commands let only the nightly check into prod", async () => {
-  Object.assign(world.github, { visibility: "private", plan: "team" });
   world.nameStacks({ preview: ["dev"] });
   await paste(STEPS);
   expect([world.grants(), world.exposedGrants()]).toEqual([["verify attribute.environment/verify-prod"], []]);
@@ -185,11 +208,11 @@ test("an existing subnet can be set before step 1", async () => {
 test("a team that leaves a fork moves prod's pool with the command that init prints", async () => {
   await paste(STEPS);
   Object.assign(world.github, { id: world.github.id + 1 });
-  const { exitCode, all } = await world.laptop.type(world.command("prod", "--yes"));
+  const { exitCode, all } = await world.laptop.type(world.command("prod", "--safe-only --yes"));
   expect([exitCode, all]).toEqual([1, expect.stringContaining("the provider github has the condition")]);
   await world.laptop.must(/gcloud .* update-oidc .*/.exec(all)?.[0] ?? "false");
-  await world.laptop.must(world.command("prod", "--yes"));
-  expect(await world.audit("prod")).toMatchObject({ exitCode: 0, commands: [], problems: [] });
+  await world.laptop.must(world.command("prod", "--safe-only --yes"));
+  expect(await world.audit("prod", "--safe-only")).toMatchObject({ exitCode: 0, commands: [], problems: [] });
 });
 
 needs("curl").test("taking a patch release of etcd changes only the stack's file", async () => {
