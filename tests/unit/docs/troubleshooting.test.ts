@@ -30,10 +30,13 @@ test("each refusal and warning that troubleshooting.md names is one of the progr
   const program = FILES.filter((file) => /^(components|core)\/.*\.ts$/.test(file))
     .map(read)
     .join("\n");
-  const section = read("docs/operate/troubleshooting.md").split(/^## /m)[1] ?? "";
-  const named = [...section.matchAll(/^\| (`[^|]*) \|/gm)].flatMap(([, cell = ""]) =>
-    [...cell.matchAll(/`([^`]+)`/g)].flatMap(([, words = ""]) => words.split("…")),
-  );
-  expect(named).not.toEqual([]);
-  expect(named.filter((words) => !program.includes(words.trim()))).toEqual([]);
+  const sections = read("docs/operate/troubleshooting.md").split(/^## /m);
+  const section = sections.find((text) => text.startsWith("Refused before anything is touched")) ?? "";
+  const rows = section.split("\n").filter((line) => /^\|(?!---| message | warning )/.test(line));
+  const quotedIn = (row: string) =>
+    [...(row.split("|")[1] ?? "").matchAll(/`([^`]+)`/g)].flatMap(([, words = ""]) => words.split("…"));
+  // Otherwise a change to the page's layout could leave most of its messages unchecked.
+  expect(rows.length).toBeGreaterThan(5);
+  expect(rows.filter((row) => quotedIn(row).length === 0)).toEqual([]);
+  expect(rows.flatMap(quotedIn).filter((words) => !program.includes(words.trim()))).toEqual([]);
 });
