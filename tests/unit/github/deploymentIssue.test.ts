@@ -28,6 +28,7 @@ test.each<[string, Partial<Trigger>]>([
   ["the guard refuses the change", { preview: read("tests/previews/open-to-world.json") }],
   ["a variable is missing", { vars: {} }],
   ["pulumi up fails", { failsAt: "pulumi up" }],
+  ["verify finds a problem afterwards", { failsAt: " verify --" }],
   ["the job is rejected", { neverStarted: { up: "failure" } }],
   ["the job never gets a runner", { neverStarted: { up: "cancelled" } }],
   ["someone cancels the tip's run", { neverStarted: { up: "cancelled" }, isCancelled: true }],

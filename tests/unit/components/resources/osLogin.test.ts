@@ -115,14 +115,16 @@ test.each([
   },
 );
 
+// Given only the address, IAM does not reveal that an account is missing.
+const DENIED = "Error 403: Permission 'iam.serviceAccounts.get' denied on resource (or it may not exist).";
 const missing: Cloud = (token, asked) => {
-  if (token.endsWith(":getAccount")) throw new Error(`${ACCOUNT} not found`);
+  if (token.endsWith(":getAccount")) throw new Error(`googleapi: ${DENIED}`);
   return CLOUD(token, asked);
 };
 
 test.each([
   ["is disabled", withAccount(CLOUD, { disabled: true }), "it is disabled"],
-  ["does not exist", missing, `${ACCOUNT} not found`],
+  ["does not exist", missing, DENIED],
 ])("an account that %s is refused with the plan", async (_, cloud, reason) => {
   jest.mocked(endRun).mockImplementation((message) => Promise.reject(message));
   const plan = () =>
