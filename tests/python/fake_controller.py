@@ -164,7 +164,7 @@ class Controller:
     """A test sets the attributes and files, runs a phase, and checks the `Run` and the state that it left."""
 
     def __init__(self, deployment, index):
-        self.deployment, self.cluster, self.storage = (deployment, deployment.cluster, deployment.storage)
+        self.deployment, self.cluster, self.storage = deployment, deployment.cluster, deployment.storage
         self.etcd, self.clock = self.cluster[index], self.cluster.clock
         self.name, self.ip = self.etcd.name, self.etcd.ip
         self.metadata = {"name": self.name, "ip": self.ip, "id": "100", "email": "etcd@p.iam.gserviceaccount.com"}
@@ -184,7 +184,7 @@ class Controller:
         self.blkid, self.disk_gib = (2, ""), 20
         # A broken unit fails to start, and a skipped one has a condition that is not met.
         self.active_units, self.broken_units, self.skipped_units = set(), set(), set()
-        self.unit_properties, self.needs_daemon_reload, self.backup_journal = ({}, False, [])
+        self.unit_properties, self.needs_daemon_reload, self.backup_journal = {}, False, []
         self.is_enabled = True
         # The rules of `ip rule`, by priority.
         self.routing_rules = {}
@@ -196,7 +196,7 @@ class Controller:
         self.instead_of_start = None
         # The initial cluster state and the initial cluster of every start.
         self.starts = []
-        self.calls, self.actions, self.hooks, self.hanging, self.is_killed = ([], [], {}, [], False)
+        self.calls, self.actions, self.hooks, self.hanging, self.is_killed = [], [], {}, [], False
 
     @property
     def client_port_is_closed(self):

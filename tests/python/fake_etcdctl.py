@@ -110,7 +110,7 @@ class Etcdctl:
     """One call of etcdctl. Each request is a method: `member_add` for `etcdctl member add`."""
 
     def __init__(self, caller, version, argv, stdin):
-        self.caller, self.cluster, self.version, self.stdin = (caller, caller.cluster, version, stdin)
+        self.caller, self.cluster, self.version, self.stdin = caller, caller.cluster, version, stdin
         self.flags, words = parse(argv)
         length = 2 if words[0] in GROUPS else 1
         self.request, self.arguments = " ".join(words[:length]), words[length:]

@@ -40,7 +40,7 @@ class FakeProcess:
     """Stands in for `subprocess.Popen`. The program runs once its stdin is closed."""
 
     def __init__(self, controller, argv, stdin, stdout, stderr, env=None):
-        self.controller, self.target, self.merges = (controller, stdout, stderr == subprocess.STDOUT)
+        self.controller, self.target, self.merges = controller, stdout, stderr == subprocess.STDOUT
         # Without `timeout --foreground SECONDS`.
         self.argv = argv[3:] if argv[0] == "timeout" else argv
         self.returncode, self.stdin, self.stdout = None, self, io.BytesIO()

@@ -43,7 +43,7 @@ class FakeStorage:
         method, target, _ = request.readline().decode().split()
         headers = parse_headers(request)
         self.requests.append(f"{method} {target}")
-        fault, self.faults_left = (self.fault if self.faults_left > 0 else None, self.faults_left - 1)
+        fault, self.faults_left = self.fault if self.faults_left > 0 else None, self.faults_left - 1
         if headers["Authorization"] != f"Bearer {TOKEN}":
             return error(401, "Invalid Credentials")
         if isinstance(fault, int):
