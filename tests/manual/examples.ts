@@ -19,15 +19,14 @@ export const EXAMPLES: readonly GeneratedPart[] = [
   { file: "docs/operate/workflows.md", marks: htmlMarks("comment"), render: quoted(pullRequestComment) },
 ];
 
-/** The commands that production.md shares with the pages that explain them, so that its reader need not leave it. */
-export const SHARED_BLOCKS: readonly GeneratedPart[] = Object.entries({
-  "set-up-github": manualBlock("set-up-github"),
-  "copy-credentials": manualBlock("copy-credentials"),
-}).map(([mark, block]) => ({
-  file: "docs/operate/production.md",
-  marks: htmlMarks(mark),
-  render: () => `\`\`\`sh\n${block}\`\`\``,
-}));
+/** The commands that production.md shares with the page that explains them, so that its reader need not leave it. */
+export const SHARED_BLOCKS: readonly GeneratedPart[] = [
+  {
+    file: "docs/operate/production.md",
+    marks: htmlMarks("set-up-github"),
+    render: () => `\`\`\`sh\n${manualBlock("set-up-github")}\`\`\``,
+  },
+];
 
 /** The colours are removed, because the renderers add them if `npm run generate` runs in a terminal. */
 function fenced(print: () => string | Promise<string>): GeneratedPart["render"] {

@@ -11,7 +11,11 @@ import { needs } from "../../needs";
 import { exportOf, filesOf, outputsSignedBy } from "../cli/commands/credentialsStack";
 import { checkoutWithCompiledTool } from "../compiled";
 
-const COPY = filledIn(manualBlock("copy-credentials"), { NODE: "cp-1" });
+const NODE = { NODE: "cp-1", NODE_PROJECT: "acme-nodes", NODE_ZONE: "us-west1-b" };
+const COPIES = {
+  ssh: filledIn(manualBlock("copy-credentials"), NODE),
+  IAP: filledIn(manualBlock("copy-through-iap"), NODE),
+};
 const CHECKOUT = checkoutWithCompiledTool();
 const CA = makeRoot();
 const OUTPUTS = outputsSignedBy(CA);
@@ -38,21 +42,26 @@ beforeEach(() => {
   writeProgram("pulumi", "cat state");
   writeProgram("npx", `shift 2\nexec '${process.execPath}' '${CHECKOUT}/cli/bin.js' "$@"`);
   writeProgram("ssh", `shift 2\nexec sh -c "$(echo "$*" | sed 's| /| node/|g')"`);
+  // The node has no public address, and gcloud passes whatever follows `--` to ssh.
+  const tunnel = "compute ssh cp-1 --project=acme-nodes --zone=us-west1-b --tunnel-through-iap -- -T";
+  writeProgram("gcloud", `case "$*" in "${tunnel} "*) shift 8 && exec ssh cp-1 "$@" ;; esac\nexit 1`);
 });
 afterEach(() => rmSync(dir, { recursive: true }));
 
-const SHELLS = Object.entries({ bash: test, zsh: needs("zsh").test });
+const PASTES = Object.entries({ bash: test, zsh: needs("zsh").test }).flatMap(([shell, test]) =>
+  Object.entries(COPIES).map(([route, block]) => ({ shell, test, route, block })),
+);
 
-for (const [shell, test] of SHELLS) {
+for (const { shell, test, route, block } of PASTES) {
   const paste = () =>
-    execa(shell, ["-c", COPY], {
+    execa(shell, ["-c", block], {
       cwd: dir,
       env: { PATH: `${dir}/bin:${process.env.PATH}`, TMPDIR: join(dir, "tmp") },
       stdin: "ignore",
       reject: false,
     });
 
-  test(`in ${shell}, the block replaces the API server's files, and keeps no copy`, async () => {
+  test(`in ${shell}, the block for ${route} replaces the API server's files, and keeps no copy`, async () => {
     expect(await paste()).toMatchObject({
       exitCode: 0,
       stdout: expect.stringContaining("https://10.7.0.10:2379"),
@@ -65,7 +74,7 @@ for (const [shell, test] of SHELLS) {
     ["the login has expired", () => writeProgram("pulumi", "echo 'error: invalid_grant' >&2; exit 255")],
     ["the stack's env file is missing", () => rmSync(join(dir, "Pulumi.prod.env"))],
     ["the node cannot be reached", () => writeProgram("ssh", "exit 255")],
-  ])(`in ${shell}, the block fails and copies nothing if %s`, async (_, breakIt) => {
+  ])(`in ${shell}, the block for ${route} fails and copies nothing if %s`, async (_, breakIt) => {
     breakIt();
     const { failed } = await paste();
     expect([failed, filesOnNode(), temporaryKeys()]).toEqual([true, OLD_FILES, []]);
@@ -111,7 +120,7 @@ needs("curl").describe("production.md's check from the node", () => {
     const { port } = etcd.address() as AddressInfo;
     writeProgram("sudo", `exec "$@" --noproxy '*' --connect-to ::127.0.0.1:${port}`);
     const check = manualBlock("check-from-node").replaceAll(" /etc/", " node/etc/");
-    return execa("bash", ["-c", `{\n${COPY}} >/dev/null\n${check}`], {
+    return execa("bash", ["-c", `{\n${COPIES.IAP}} >/dev/null\n${check}`], {
       cwd: dir,
       env: { PATH: `${dir}/bin:${process.env.PATH}`, TMPDIR: join(dir, "tmp") },
       stdin: "ignore",

@@ -19,7 +19,7 @@ import { read } from "../repository";
 // controlPlane.test.ts runs its two blocks for the control plane's node, and tests/soak/productionGuide.test.ts runs the
 // commands that need a real cluster.
 
-const FOR_THE_NODE = [manualBlock("copy-credentials"), manualBlock("check-from-node")];
+const FOR_THE_NODE = [manualBlock("copy-through-iap"), manualBlock("check-from-node")];
 const BY_HAND = manualBlock("deploy-by-hand");
 const STEPS = BLOCKS.filter(
   ({ page, language }) => page === "docs/operate/production.md" && language === "sh",
