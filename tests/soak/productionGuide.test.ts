@@ -11,7 +11,13 @@ import { manualBlock } from "../manual/blocks";
 
 const ZONE = "zones/us-west1-a";
 const NODE = "control-plane-0";
-const VALUES = { API_SERVERS: "10.240.0.32/28", SCRAPER: "10.240.0.101/32", NODE };
+const VALUES = {
+  API_SERVERS: "10.240.0.32/28",
+  SCRAPER: "10.240.0.101/32",
+  NODE,
+  NODE_PROJECT: "etcd-lab",
+  NODE_ZONE: "us-west1-a",
+};
 
 const lab = new Lab();
 const backups = new Backups(lab);
@@ -62,8 +68,10 @@ test("a preview is then empty", async () => {
 
 test("a node in the API servers' range gets the files, and finds every member healthy", async () => {
   const pid = await createNode("10.240.0.32");
-  const ssh = `ssh() { nsenter -t ${pid} -m -u -i -n -p -- sh -c "\${*:2}"; }\n`;
-  await type(ssh, manualBlock("copy-credentials"));
+  // The lab's gcloud has no `compute ssh`, so this function runs the command on the node.
+  const login = `compute ssh ${NODE} --project=etcd-lab --zone=us-west1-a --tunnel-through-iap -- -T`;
+  const gcloud = `gcloud() { [[ $* == "${login} "* ]] && nsenter -t ${pid} -m -u -i -n -p -- sh -c "\${*:9}"; }\n`;
+  await type(gcloud, manualBlock("copy-through-iap"));
   const answers = await lab.onHost(NODE, "bash", "-c", manualBlock("check-from-node"));
   expect(answers).toBe(manualBlock("healthy-from-node").trimEnd());
 });
