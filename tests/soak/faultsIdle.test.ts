@@ -1,6 +1,6 @@
 import type { VerifyReport } from "../../cli/verify/report";
 import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
-import { FAULTS, type Fault, repair } from "../e2e/harness/faults";
+import { FAULTS, type Fault, repair, untilPeersAreReconnected } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
 import { RECOMMENDED } from "../e2e/harness/recommended";
 import { expectNothingLost, startClients } from "../e2e/harness/watched";
@@ -55,6 +55,7 @@ describe("a cluster with no change in progress", () => {
   test.each(FAULTS.map((fault) => [fault.name, fault] as const))(
     "survives a fault on its leader (%s), reports it, and recovers",
     async (_name, fault: Fault) => {
+      await untilPeersAreReconnected(lab, HOSTS);
       const victim = await cluster.leader(HOSTS);
       victims.add(victim);
       try {

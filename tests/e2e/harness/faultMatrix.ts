@@ -1,5 +1,5 @@
 import { addressOf, controllers } from "./cluster";
-import { type Fault, repair } from "./faults";
+import { type Fault, repair, untilPeersAreReconnected } from "./faults";
 import type { Lab } from "./lab";
 
 /** A change that can be repeated any number of times. */
@@ -45,6 +45,8 @@ export async function meetEveryFault(
   let declared = "";
   let settingsBefore = lab.settings();
   for (const fault of faults) {
+    // The run that repairs such a fault needs the other members to have a quorum.
+    if (fault.needsUp) await untilPeersAreReconnected(lab, await hosts());
     if (!isDone && change.takesData && fault.takesData) {
       await lab.mustUp({}, ...(change.flags ?? []));
       isDone = true;

@@ -111,3 +111,13 @@ export async function untilWell(lab: Lab, host: string): Promise<void> {
     await new Promise((resolve) => setTimeout(resolve, 1000));
   }
 }
+
+/**
+ * Waits until no controller is still retransmitting to a peer. Many releases of etcd keep a connection through
+ * a partition, and TCP may then wait for two minutes before it tries that connection again. Two followers can thus be
+ * healthy without reaching each other, and a fault of the leader would cost the quorum.
+ */
+export async function untilPeersAreReconnected(lab: Lab, hosts: readonly string[]): Promise<void> {
+  const wait = `while ss -Htni state established '( sport = :2380 or dport = :2380 )' | grep -q backoff; do sleep 1; done`;
+  await Promise.all(hosts.map((host) => lab.onHost(host, "timeout", "170", "sh", "-c", wait)));
+}
