@@ -19,7 +19,7 @@ export const EXAMPLES: readonly GeneratedPart[] = [
   { file: "docs/operate/workflows.md", marks: htmlMarks("comment"), render: quoted(pullRequestComment) },
 ];
 
-/** The commands that production.md shares with the page that explains them, so that its reader need not leave it. */
+/** Copies the setup commands from github-actions.md into production.md, so that the guide can be followed on its own. */
 export const SHARED_BLOCKS: readonly GeneratedPart[] = [
   {
     file: "docs/operate/production.md",

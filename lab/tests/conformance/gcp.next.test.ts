@@ -54,7 +54,9 @@ test("lookups return what is needed to check a new VM: the image's size, and whe
     gcp.invoke("gcp:serviceaccount/getAccount:getAccount", { accountId });
   expect((await account("controllers@p.iam.gserviceaccount.com")).disabled).toBe(false);
   const missing = "nosuch@p.iam.gserviceaccount.com";
-  await expect(account(`projects/p/serviceAccounts/${missing}`)).rejects.toThrow(/\.com not found$/m);
+  await expect(account(`projects/p/serviceAccounts/${missing}`)).rejects.toThrow(
+    /nosuch@p\.iam\.gserviceaccount\.com not found$/m,
+  );
   // Unless the lookup names the project, IAM does not reveal that an account is missing.
   for (const name of ["nosuch", missing])
     await expect(account(name)).rejects.toThrow(/Error 403: Permission 'iam\.serviceAccounts\.get' denied/);

@@ -45,7 +45,7 @@ export async function meetEveryFault(
   let declared = "";
   let settingsBefore = lab.settings();
   for (const fault of faults) {
-    // The run that repairs such a fault needs the other members to have a quorum.
+    // `pulumi up` can repair the next victim only if the other members have a quorum without it.
     if (fault.needsUp) await untilPeersAreReconnected(lab, await hosts());
     if (!isDone && change.takesData && fault.takesData) {
       await lab.mustUp({}, ...(change.flags ?? []));

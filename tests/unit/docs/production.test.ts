@@ -68,7 +68,8 @@ beforeEach(async () => {
   const { laptop, google } = world;
   rmSync(laptop.fork, { recursive: true });
   generateInto(laptop.fork);
-  // The page is written for the Team plan, which a plain `gh auth login` cannot see.
+  // production.md assumes a private repository on the Team plan. `gh auth login` does not request the scope `admin:org`
+  // by default, so `init` cannot read the organisation's plan.
   Object.assign(world.github, { visibility: "private", plan: "team", hasAdminOrgScope: false });
   world.logInToBoth();
   google.grant(world.addProject(VALUES.BACKUP_PROJECT).name, memberOf(YOU), "roles/owner");

@@ -35,7 +35,7 @@ test("each refusal and warning that troubleshooting.md names is one of the progr
   const rows = section.split("\n").filter((line) => /^\|(?!---| message | warning )/.test(line));
   const quotedIn = (row: string) =>
     [...(row.split("|")[1] ?? "").matchAll(/`([^`]+)`/g)].flatMap(([, words = ""]) => words.split("…"));
-  // Otherwise a change to the page's layout could leave most of its messages unchecked.
+  // Check that the rows and their messages were found, or reformatting the tables would make this test pass trivially.
   expect(rows.length).toBeGreaterThan(5);
   expect(rows.filter((row) => quotedIn(row).length === 0)).toEqual([]);
   expect(rows.flatMap(quotedIn).filter((words) => !program.includes(words.trim()))).toEqual([]);

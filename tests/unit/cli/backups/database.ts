@@ -3,7 +3,7 @@ interface Layout {
   readonly inHeaders: readonly [number, number];
   /** The number of pages in the file. */
   readonly inFile: number;
-  /** bbolt uses the page size of the machine that created the database. */
+  /** The size of a database page, which bbolt sets to the operating system's memory page size when it creates the file. */
   readonly pageBytes?: number;
 }
 

@@ -19,10 +19,13 @@ describe.each([4096, 65_536])("a database with pages of %i bytes", (pageBytes) =
   test.each([
     ["first", [1_000_000, 3]],
     ["second", [3, 1_000_000]],
-  ] as const)("is accepted although its %s header is damaged and records too many", async (_, inHeaders) => {
-    const { databaseBytes } = await inspect(database({ inHeaders, inFile: 3, pageBytes }));
-    expect(databaseBytes).toBe(3 * pageBytes);
-  });
+  ] as const)(
+    "is accepted although its %s header is damaged and records too many pages",
+    async (_, inHeaders) => {
+      const { databaseBytes } = await inspect(database({ inHeaders, inFile: 3, pageBytes }));
+      expect(databaseBytes).toBe(3 * pageBytes);
+    },
+  );
 
   test("is refused if the file is shorter than both headers say", async () => {
     await expect(inspect(database({ inHeaders: [5, 4], inFile: 3, pageBytes }))).rejects.toThrow(
