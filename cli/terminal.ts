@@ -48,17 +48,17 @@ export function paint(colour: keyof typeof COLOURS, text: string): string {
 /**
  * Asks before something destructive. Say what will happen first, then call this with a question such as "Restore?".
  *
+ * @param leftAs what the command has changed so far, for the error.
  * @throws Error unless the answer is yes or `--yes` was given. Without a terminal there is nobody to ask, so it throws.
  */
 export async function confirm(
   question: string,
   { yes }: { readonly yes?: boolean | undefined },
+  leftAs = "nothing was changed",
 ): Promise<void> {
   if (yes) return;
   if (!process.stdin.isTTY)
-    throw new Error(
-      "nothing was changed: there is no terminal to ask for confirmation. Add --yes to go ahead.",
-    );
+    throw new Error(`${leftAs}: there is no terminal to ask for confirmation. Add --yes to go ahead.`);
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   // On a terminal that has closed, reading fails, and so does leaving raw mode.
   const failed = new Promise<string>((resolve) => terminal.on("error", () => resolve("")));
@@ -70,5 +70,5 @@ export async function confirm(
     failed,
   ]);
   terminal.close();
-  if (!/^y(es)?$/i.test(answer.trim())) throw new Error("cancelled; nothing was changed");
+  if (!/^y(es)?$/i.test(answer.trim())) throw new Error(`cancelled; ${leftAs}`);
 }

@@ -10,7 +10,7 @@ export const UNDELETE_DOCS = "docs/operate/backup.md#recover-deleted-backups";
 
 const READER_ROLE = "roles/storage.objectViewer";
 /** While a region is down, gcloud may retry a listing for many minutes. */
-const LOOKUP_LIMIT_MS = 60_000;
+export const LOOKUP_LIMIT_MS = 60_000;
 
 /** What `gcloud storage ls --json` prints for each generation of a deleted bucket. `metadata` is the API's `Bucket`. */
 const DeletedBuckets = z.array(z.object({ metadata: z.object({ hardDeleteTime: z.coerce.date() }) }));

@@ -6,11 +6,11 @@ import { projectId } from "../preflight/project";
 export const init = defineCommand({
   name: "init",
   summary: "prepare a Google Cloud project and a stack for the first `pulumi up`",
-  description: `Prepares a Google Cloud project and a stack for the first \`pulumi up\`: the APIs, a bucket for the state, a KMS key for its secrets, the stack, its region and zones, and a release of etcd without known defects. The stack is dev unless you give --stack. A stack that you have already created in Pulumi Cloud, or with a passphrase, stays where it is.
+  description: `Prepares a Google Cloud project and a stack for the first \`pulumi up\`: the APIs, a bucket for the state, a KMS key for its secrets, the stack, its region and zones, Debian 13, and a release of etcd without known defects. The stack is dev unless you give --stack. A stack that you have already created in Pulumi Cloud, or with a passphrase, stays where it is.
 
 A new stack with deletion protection also gets hourly backups, to a bucket in its own project and region. To choose another bucket, give --backup-bucket, --backup-project and --backup-region. To do without backups, set backupBucket to "" in the stack's file.
 
-First it checks your tools, billing, permissions, quotas and organisation policies, and lists everything that it finds with its fix. A problem stops it, and a warning does not. Then it shows what is missing and asks once. It creates no VMs, and you can run it again.
+First it checks your tools, billing, permissions, quotas and organisation policies, and lists everything that it finds with its fix. A problem stops it, and a warning does not. Then it shows what is missing, and asks before it creates that. If the checks need an API that is disabled, it first asks to enable it. It creates no VMs, and you can run it again.
 
 With --github, it also uses gh to set up the stack for the workflows, and lets a job log in only once GitHub shows that it is protected. With --dry-run as well, it audits that setup.
 
@@ -23,6 +23,10 @@ Exit code: 0 ready, 1 a check found a problem, 2 it failed or was cancelled.`,
     return line
       .requiredOption("--project <id>", "the Google Cloud project", projectId)
       .option("--region <region>", "the region (default: the one in the stack's file, or us-west1)")
+      .option(
+        "--on-call <member>",
+        "group:EMAIL or user:EMAIL of the people on call, who get full control of the cluster and its backups",
+      )
       .option("--bucket <name>", "the bucket for the state (default: PROJECT-pulumi)")
       .option("--kms-key <name>", "an existing KMS key for the state's secrets: projects/…/cryptoKeys/KEY")
       .option(

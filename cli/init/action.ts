@@ -20,8 +20,6 @@ export interface Action {
   readonly retryOn?: RegExp | undefined;
   /** The way out of each error that does not name one. */
   readonly fixes?: readonly (readonly [error: RegExp, fix: string])[];
-  /** If the command fails, `init` reports this warning, skips the remaining actions, and still succeeds. */
-  readonly warnOnFailure?: (error: string) => CheckResult;
   /** Runs before each attempt, and throws if the command would not be safe now. */
   readonly before?: () => Promise<void>;
   /** Throws if the command has succeeded without having its effect. */
@@ -44,6 +42,23 @@ export interface Part {
   readonly notes?: readonly string[];
   /** Commands to print at the end, after `pulumi up`. */
   readonly afterUp?: readonly string[];
+  /** The bucket in which a stack without resources has the backups of its earlier cluster. */
+  readonly earlierBackups?: string | undefined;
+}
+
+/** Adds another way out to whatever can make a part fail: its problems, a missing role, or a command that Google refuses. */
+export function withAlternative<T extends Part>(part: T, alternative: string): T {
+  const results = part.results?.map((result) =>
+    result.status === "problem" ? { ...result, fix: `${result.fix}\n${alternative}` } : result,
+  );
+  const actions = part.actions?.map(
+    (action): Action => ({
+      ...action,
+      ...(action.needs && { needs: { ...action.needs, alternative } }),
+      fixes: [...(action.fixes ?? []), [/./, alternative]],
+    }),
+  );
+  return { ...part, results, actions };
 }
 
 /** Wraps a command that reads JSON from `"$FILE"`, because gcloud cannot read its files from a pipe. */

@@ -29,8 +29,6 @@ interface BackupBucket extends Part {
   /** Undefined if the bucket is yet to be created. */
   readonly policy?: Policy;
   readonly location?: string | undefined;
-  /** The action that creates the bucket, unless it exists. */
-  readonly creation?: Action;
   /** The URL of the bucket's first object, unless it is empty. */
   readonly firstObject?: string | undefined;
 }
@@ -47,7 +45,9 @@ export async function inspectBackupBucket(goal: BackupGoal): Promise<BackupBucke
   if (found?.owner === "this project") return existingBucket(goal, found.description);
   if (found) {
     const detail = `gs://${bucket} exists, and ${found.owner === "unknown" ? "may not be" : "is not"} in the project ${project}`;
-    const fix = `give --backup-bucket another name. If the bucket is yours, give its project with --backup-project, and get ${ADMIN_ROLE} there`;
+    const fix = goal.isDefault
+      ? `if the bucket is in ${project}, get ${ADMIN_ROLE} there`
+      : `give --backup-bucket another name. If the bucket is yours, give its project with --backup-project, and get ${ADMIN_ROLE} there`;
     return { results: [problem(CHECK, detail, fix)] };
   }
   if (seen instanceof Error) throw new Error(`the project ${project} cannot be read: ${seen.message}`);
@@ -73,7 +73,6 @@ async function newBucket(goal: BackupGoal, { parent }: Project): Promise<BackupB
     parent ? checkPolicies(project, creationUses()) : [],
   ]);
   return {
-    creation: create,
     actions: [create, update(goal, [], true)],
     results: [
       ...problemsIn(checked.flat()).map((result) => ({ ...result, check: `The project ${project}` })),

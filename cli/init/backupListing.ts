@@ -4,7 +4,7 @@ import { grantCommand, onBucket, readPolicy } from "../preflight/iam";
 import type { Login } from "../preflight/tools";
 import { type Part, permissionsOn } from "./action";
 import { CHECK } from "./backupBucket";
-import { ADMIN_ROLE, type Grant, hasGrant, LISTER_ROLE } from "./backupPolicy";
+import { type Grant, hasGrant, LISTER_ROLE } from "./backupPolicy";
 import { accountOf } from "./github/jobs";
 import type { Goal } from "./goal";
 import { accountExists } from "./serviceAccounts";
@@ -22,7 +22,7 @@ export function listingGrant(project: string): Grant {
  * With `--github`, lets `etcd-verify` list the stack's backups. The bucket is usually in another project, and the
  * workflows work without this grant, so missing access to the bucket never stops `init`.
  */
-export async function inspectBackupListing(goal: Goal, login: Login, hasIamApi: boolean): Promise<Part> {
+export async function inspectBackupListing(goal: Goal, login: Login): Promise<Part> {
   const { project, github, backups } = goal;
   const name = backups?.bucket ?? goal.settings.backupBucket;
   if (!name || !github?.jobs.includes("verify")) return {};
@@ -32,8 +32,6 @@ export async function inspectBackupListing(goal: Goal, login: Login, hasIamApi: 
     title: `Let etcd-verify list the backups in gs://${name}`,
     command,
     retryOn: ACCOUNT_NOT_PROPAGATED.asMember,
-    // In this case `--dry-run` leaves out the command that creates the account.
-    isEarly: github.isReviewed && !hasIamApi,
   };
   // If the account exists, `--backup-bucket` includes this grant in the policy that it writes.
   if (backups)
@@ -46,7 +44,7 @@ export async function inspectBackupListing(goal: Goal, login: Login, hasIamApi: 
       results: [notChecked(CHECK, `whether etcd-verify may list gs://${name}: ${policy.message}`, fix)],
     };
   if (hasGrant(policy, grant)) return {};
-  const manage = { on: bucket, role: ADMIN_ROLE, permissions: ["storage.buckets.setIamPolicy"] };
+  const manage = { on: bucket, ...bucket.toGrant };
   if ((await permissionsOn(login, manage, [])).mayUse) return { actions: [action] };
   return {
     results: [warning(CHECK, `etcd-verify may not list gs://${name}, and you may not grant it that`, fix)],

@@ -68,7 +68,11 @@ export function policyActions(
     ...(needsAdmin
       ? [{ role: ADMIN_ROLE, member: admin, purpose: "read backups and manage the bucket" }]
       : []),
-  ].filter((grant) => !hasGrant({ bindings }, grant));
+  ].filter(
+    (grant, index, all) =>
+      !hasGrant({ bindings }, grant) &&
+      index === all.findLastIndex(({ role, member }) => role === grant.role && member === grant.member),
+  );
   if (!isOpenToProject && missing.length === 0) return [];
 
   const kept = bindings

@@ -1,12 +1,12 @@
-import { shellQuote } from "../../core/controller/shell";
 import { parseBackup, WRITER_ROLE } from "../../core/etcd/backup";
+import { toolCommand } from "../../core/toolCommand";
 import { UNDELETE_DOCS } from "../backups/storage";
 import { type CheckResult, notChecked, problem, problemsIn, warning } from "../preflight/checkResult";
 import { grantCommand, onBucket } from "../preflight/iam";
 import type { Login } from "../preflight/tools";
-import { type Action, lookUpFailed, type Part } from "./action";
+import { lookUpFailed, type Part } from "./action";
 import { CHECK, inspectBackupBucket } from "./backupBucket";
-import { type BackupGoal, BUCKET_FLAGS } from "./backupFlags";
+import type { BackupGoal } from "./backupFlags";
 import { listingGrant } from "./backupListing";
 import {
   ADMIN_ROLE,
@@ -16,16 +16,12 @@ import {
   hasWriterFrom,
   policyActions,
 } from "./backupPolicy";
+import { checkOtherWriters, earlierBackupsIn } from "./bucketOwner";
 import { accountOf } from "./github/jobs";
 import type { Goal } from "./goal";
 import { accountExists } from "./serviceAccounts";
 import { stackName } from "./stackActions";
 import { ownAccountOf, type VmAccount } from "./vmAccount";
-
-export interface Backups extends Part {
-  /** The action that creates the bucket, unless it exists. */
-  readonly creation?: Action | undefined;
-}
 
 /** Finds out what has to be created and granted for backups to the goal's bucket. */
 export async function inspectBackups(
@@ -33,7 +29,8 @@ export async function inspectBackups(
   login: Login,
   hasResources: boolean,
   vmAccount: VmAccount,
-): Promise<Backups> {
+  onCall: readonly string[],
+): Promise<Part> {
   const { backups, project, settings } = goal;
   if (!backups) return {};
   const admin = backups.admin ?? login.member;
@@ -48,8 +45,11 @@ export async function inspectBackups(
   ]);
   if (found instanceof Error)
     return refused([lookUpFailed(CHECK, found, `${ADMIN_ROLE} on the project ${backups.project}`)]);
-  const { policy, location, creation, firstObject = "", actions = [], results = [] } = found;
+  const { policy, location, firstObject = "", actions = [], results = [] } = found;
   if (problemsIn(results).length > 0 && actions.length === 0) return refused(results);
+  // A running stack has two accounts for a while when it changes from one to the other.
+  const shared = policy && !hasResources && checkOtherWriters(goal, backups.bucket, policy);
+  if (shared) return refused([shared]);
 
   const write: Grant = { role: WRITER_ROLE, member: `serviceAccount:${controllers}`, purpose: "add backups" };
   const list = listingGrant(project);
@@ -62,13 +62,20 @@ export async function inspectBackups(
   // A new policy would lock out the bucket's users, and `restore latest` could pick another cluster's backup.
   if (firstObject && !isInUse) {
     const detail = `gs://${backups.bucket} already holds objects, and is not this stack's backupBucket`;
-    return refused([problem(CHECK, detail, "give --backup-bucket a new name")]);
+    const other = backups.isDefault ? "" : ". Otherwise give --backup-bucket a new name";
+    return refused([
+      problem(
+        CHECK,
+        detail,
+        `if they are this stack's backups, set backupBucket to ${backups.bucket}${other}`,
+      ),
+    ]);
   }
   // The user has not chosen the default bucket, so an existing one must be as an interrupted run would have left it.
   if (backups.isDefault && policy && settings.backupBucket !== backups.bucket) {
     const isOwn = location === backups.region && (isWrittenTo || hasOnlyDefaultGrants(policy, project));
     const detail = `gs://${backups.bucket} exists, and was not created for this stack`;
-    if (!isOwn) return refused([problem(CHECK, detail, `give ${BUCKET_FLAGS}`)]);
+    if (!isOwn) return refused([problem(CHECK, detail, "if nobody needs it, delete it")]);
   }
 
   const mayGrantWrite = controllersExist ?? (hasResources || !!vmAccount.email);
@@ -77,7 +84,12 @@ export async function inspectBackups(
     return refused([problem(CHECK, detail, "create it, or correct serviceAccountEmail")]);
   }
   const grants = [...(mayGrantWrite ? [write] : []), ...(nightlyExists ? [list] : [])];
-  const setPolicy = policyActions(backups, policy, admin, grants);
+  const restorers = onCall.map((member) => ({
+    role: ADMIN_ROLE,
+    member,
+    purpose: "read and restore backups",
+  }));
+  const setPolicy = policyActions(backups, policy, admin, [...grants, ...restorers]);
   const grant = ({ member, role }: Grant) => grantCommand(onBucket(backups.bucket), member, role);
   const caveats = [
     // Only the backup project has been searched for a deleted bucket, and the user may have named another one.
@@ -108,22 +120,23 @@ export async function inspectBackups(
       !hasGrant(policy ?? {}, list) &&
       notChecked(CHECK, `whether ${nightly} exists`, `if it does, run:\n${grant(list)}`),
   ];
-  const tool = (command: string) => `npx --no etcd-on-gce ${command}`;
+  const isRunning =
+    hasResources && isWrittenTo && (settings.backupBucket === backups.bucket || !readsStackFile);
+  // In a deployed program of the user's own, the account is not late but has another name.
+  const isAccountLate = !mayGrantWrite && !(hasResources && !readsStackFile);
   return {
-    creation,
     // Updating a bucket changes the etag of its policy, so a policy that has been read is written first.
     actions: policy ? [...setPolicy, ...actions] : [...actions, ...setPolicy],
     results: [...results, ...caveats.filter((caveat) => caveat !== false)],
-    settings: { backupBucket: backups.bucket },
-    // In a deployed program of the user's own, the account is not late but has another name.
-    ...(mayGrantWrite || (hasResources && !readsStackFile)
-      ? { afterUp: [tool(`backup --stack ${shellQuote(stackName(goal))}`)] }
-      : {
-          notes: [
-            `The controllers' account ${controllers} does not exist yet. Backups fail until you run init again, after \`pulumi up\`.`,
-          ],
-          afterUp: [tool(`init --stack ${goal.local.stack} --project ${project} ${flagsOf(backups)}`)],
-        }),
+    ...(isRunning ? {} : { settings: { backupBucket: backups.bucket } }),
+    ...(hasResources && !isRunning ? { afterUp: [toolCommand("backup", { stack: stackName(goal) })] } : {}),
+    ...(firstObject && !hasResources ? await earlierBackupsIn(backups.bucket) : {}),
+    ...(isAccountLate && {
+      notes: [
+        `The controllers' account ${controllers} does not exist yet. Backups fail until you run init again, after \`pulumi up\`.`,
+      ],
+      afterUp: [toolCommand(`init --project ${project} ${flagsOf(backups)}`, { stack: goal.local.stack })],
+    }),
   };
 }
 

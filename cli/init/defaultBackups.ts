@@ -1,30 +1,38 @@
-import { type CheckResult, callFailed, ok, problemsIn, warning } from "../preflight/checkResult";
-import { checkPermissions } from "../preflight/permissions";
+import { type CheckResult, notChecked, ok, problem } from "../preflight/checkResult";
+import { ACCOUNT_ADMIN_ROLE } from "../preflight/iam";
 import type { Login } from "../preflight/tools";
+import { lookUpFailed, type Part, withAlternative } from "./action";
 import { BILLED_DAYS } from "./backupBucket";
 import { type BackupGoal, BUCKET_FLAGS } from "./backupFlags";
-import { type Backups, inspectBackups } from "./backups";
+import { inspectBackups } from "./backups";
+import { inspectNamedBucket } from "./bucketOwner";
 import type { Goal } from "./goal";
-import { isSetInFile } from "./localProject";
-import { ACCOUNT_ADMIN_ROLE, listAccounts } from "./serviceAccounts";
-import type { StateBucket } from "./stateBucket";
-import { inspectVmAccount, ownAccountOf, type VmAccount } from "./vmAccount";
+import { hasLine, isSetInFile } from "./localProject";
+import { listAccounts } from "./serviceAccounts";
+import { ACCOUNT_SETTINGS, inspectVmAccount, ownAccountOf, type VmAccount } from "./vmAccount";
 
-// The backups that a new protected stack gets without any flag. The user has not asked for them, so whatever prevents
-// them is a warning, and `init` goes on.
+// The backups that a new protected stack gets without any flag. Only the user may decide to go without them, so whatever
+// prevents them stops `init`.
 
 const CHECK = "Backups";
-const DOCS = "docs/operate/backup.md#the-default-bucket";
 const SUFFIX = "-etcd-backups";
 const MAX_BUCKET_NAME_LENGTH = 63;
-/** These settings decide which account the controllers run as, and who must be able to act as it. */
-const ACCOUNT_SETTINGS = ["serviceAccountEmail", "namePrefix", "osLoginServiceAccount"];
 
 interface BackupSetup {
   /** The bucket that this run sets up, if any. */
   readonly bucket: BackupGoal | undefined;
   readonly vmAccount: VmAccount;
-  readonly backups: Backups;
+  readonly backups: Part;
+}
+
+/** What the choice of the bucket depends on, besides the goal. */
+interface Known {
+  readonly login: Login;
+  readonly hasResources: boolean;
+  /** False if the stack has resources, or may have some that this login cannot see yet. */
+  readonly isNewStack: boolean;
+  /** The people on call, who have to be able to restore from a bucket that this run sets up. */
+  readonly onCall: readonly string[];
 }
 
 /**
@@ -32,54 +40,49 @@ interface BackupSetup {
  *
  * @throws Error if `--backup-admin` is given without a bucket to which it could apply.
  */
-export async function inspectBackupSetup(
-  goal: Goal,
-  login: Login,
-  state: StateBucket,
-  hasIamApi: boolean,
-): Promise<BackupSetup> {
-  const hasResources = !!state.resources;
+export async function inspectBackupSetup(goal: Goal, known: Known): Promise<BackupSetup> {
+  const { login, hasResources, isNewStack, onCall } = known;
   const inspect = async (bucket: BackupGoal | undefined): Promise<BackupSetup> => {
     const chosen = { ...goal, backups: bucket };
-    const vmAccount = await inspectVmAccount(chosen, hasResources, hasIamApi);
-    return { bucket, vmAccount, backups: await inspectBackups(chosen, login, hasResources, vmAccount) };
+    const vmAccount = await inspectVmAccount(chosen, hasResources);
+    const backups = await inspectBackups(chosen, login, hasResources, vmAccount, onCall);
+    return { bucket, vmAccount, backups };
   };
-  const without = async (reason: CheckResult) => ({
-    ...(await inspect(undefined)),
-    backups: { results: [reason] },
-  });
+  const without = async (backups: Part) => ({ ...(await inspect(undefined)), backups });
   if (goal.backups) return inspect(goal.backups);
 
   const bucket = defaultBucketOf(goal);
-  // A stack that has been created before may have resources that this login cannot see yet.
-  const isNewStack = !hasResources && !(state.unreadable && goal.local.secretsProvider);
   const isNamed = goal.settings.backupBucket === bucket.bucket;
-  if (!(isNamed ? needsUpdate(goal, isNewStack) : isNewStack && leavesBackupsOpen(goal))) {
-    if (goal.backupAdmin === undefined) return inspect(undefined);
+  const named = isNewStack ? await inspectNamedBucket(goal) : {};
+  if (named.cannotBeForced) return without(named);
+  if (
+    !(isNamed ? needsUpdate(goal, isNewStack, !!named.lacksGrant) : isNewStack && leavesBackupsOpen(goal))
+  ) {
+    if (goal.backupAdmin === undefined)
+      return without(isNewStack && !goal.local.readsStackFile ? { results: [UNKNOWN_IN_PROGRAM] } : named);
     throw new Error(
-      `--backup-admin: this stack does not use the default bucket, so give it together with ${BUCKET_FLAGS}: ${DOCS}`,
+      `--backup-admin: this stack does not use the default bucket, so give it together with ${BUCKET_FLAGS}: docs/operate/backup.md#the-default-bucket`,
     );
   }
 
-  const accountObstacle = hasResources ? undefined : await checkAccount(goal, hasIamApi);
-  if (accountObstacle) return without(accountObstacle);
-  const setup = await inspect(bucket);
-  // The stack relies on a bucket that its file names, so a problem with that bucket stops `init`.
-  if (isNamed) return setup;
-
-  const { actions = [], results = [], settings = {}, creation } = setup.backups;
-  const needs = [...(setup.vmAccount.actions ?? []), ...actions].flatMap((action) => action.needs ?? []);
-  const problems = problemsIn([...results, ...(await checkPermissions(login, needs))]);
-  if (problems.length > 0) return without(noBackups(problems.map(({ detail }) => detail).join("; ")));
-  // No check can foresee every refusal, such as that of a custom organisation policy.
-  const warnOnFailure = (error: string) => noBackups(`gs://${bucket.bucket} could not be created: ${error}`);
-  const backups = {
-    actions: actions.map((action) => (action === creation ? { ...action, warnOnFailure } : action)),
-    results: [...results, costAndLimits(goal, bucket)],
-    settings,
+  const alternative = `To choose a bucket yourself instead, give ${BUCKET_FLAGS}.\nTo go without backups, write \`${goal.local.name}:backupBucket: ""\` in Pulumi.${goal.local.stack}.yaml.`;
+  const obstacle = hasResources ? undefined : await checkAccount(goal);
+  if (obstacle) return without(withAlternative({ results: [obstacle], cannotBeForced: true }, alternative));
+  const { vmAccount, backups } = await inspect(bucket);
+  if (isNamed) return { bucket, vmAccount, backups };
+  const results = [...(backups.results ?? []), ...(backups.settings ? [costAndLimits(goal, bucket)] : [])];
+  return {
+    bucket,
+    vmAccount: withAlternative(vmAccount, alternative),
+    backups: withAlternative({ ...backups, results }, alternative),
   };
-  return { ...setup, backups };
 }
+
+const UNKNOWN_IN_PROGRAM = notChecked(
+  CHECK,
+  "whether your program sets backupBucket. Without it, the cluster has no backups",
+  `to create a bucket for them, give ${BUCKET_FLAGS}`,
+);
 
 /** The bucket is in the cluster's project and region, so that no data goes to a place that the user has not chosen. */
 function defaultBucketOf({ project, local, settings, backupAdmin: admin }: Goal): BackupGoal {
@@ -91,48 +94,40 @@ function defaultBucketOf({ project, local, settings, backupAdmin: admin }: Goal)
 
 /** Any `backupBucket` line is the user's decision, even an empty one. */
 function leavesBackupsOpen({ local, settings }: Goal): boolean {
-  const hasLine = "backupBucket" in local.settings || local.encryptedSettings.includes("backupBucket");
-  return local.readsStackFile && settings.deletionProtection && !hasLine;
+  return local.readsStackFile && settings.deletionProtection && !hasLine(local, "backupBucket");
 }
 
 /**
  * Whether a default bucket that an earlier run has set up gets another administrator or account, or is left behind in
- * another region. Otherwise it is not inspected, because a colleague who reruns `init` may have no access to it.
+ * another region. Otherwise it is not set up again, because a colleague who reruns `init` may have no access to it.
  */
-function needsUpdate({ backupAdmin, formerRegion, local }: Goal, isNewStack: boolean): boolean {
+function needsUpdate(
+  { backupAdmin, formerRegion, local }: Goal,
+  isNewStack: boolean,
+  lacksGrant: boolean,
+): boolean {
   const hasMoved = formerRegion !== undefined || !isSetInFile(local, "serviceAccountEmail");
-  return backupAdmin !== undefined || (isNewStack && hasMoved);
+  return backupAdmin !== undefined || lacksGrant || (isNewStack && hasMoved);
 }
 
-/** Returns a warning unless the stack's file names the controllers' account, or `init` can create a new one. */
-async function checkAccount(goal: Goal, hasIamApi: boolean): Promise<CheckResult | undefined> {
+/** Returns a problem unless the stack's file names the controllers' account, or `init` can create a new one. */
+async function checkAccount(goal: Goal): Promise<CheckResult | undefined> {
   const { local, project } = goal;
   const encrypted = ACCOUNT_SETTINGS.find((name) => local.encryptedSettings.includes(name));
-  if (encrypted) return noBackups(`${encrypted} is encrypted`, "Store it in plain text, and run init again.");
-  // `init` looks again once it has enabled the API.
-  if (isSetInFile(local, "serviceAccountEmail") || !hasIamApi) return undefined;
+  if (encrypted) {
+    const detail = `${encrypted} is encrypted, so init cannot tell which account will add the backups`;
+    return problem(CHECK, detail, "store it in plain text");
+  }
+  if (isSetInFile(local, "serviceAccountEmail")) return undefined;
 
   const [email, accounts] = [ownAccountOf(goal), await listAccounts(project)];
-  if (accounts instanceof Error) {
-    // The failed call's result makes `init` wait for an API that it has only just enabled.
-    const failed = callFailed(CHECK, accounts);
-    const reason = `it cannot tell whether ${email} exists: ${failed.detail}`;
-    return { ...failed, ...noBackups(reason, `Get ${ACCOUNT_ADMIN_ROLE}, and run init again.`) };
-  }
+  if (accounts instanceof Error) return lookUpFailed(CHECK, accounts, ACCOUNT_ADMIN_ROLE);
   // The account may be another cluster's, whose VMs could then write to this stack's backups.
   if (!accounts.some((account) => account.email === email)) return undefined;
-  return noBackups(
-    `the account ${email} exists, and Pulumi.${local.stack}.yaml does not name it`,
-    "If another cluster uses that account, set namePrefix. If not, set serviceAccountEmail to it. Then run init again.",
-  );
-}
-
-function noBackups(reason: string, remedy?: string): CheckResult {
-  const choices = `To choose a bucket yourself, run init with ${BUCKET_FLAGS}. To do without backups, set backupBucket to "": ${DOCS}`;
-  return warning(
+  return problem(
     CHECK,
-    `init sets up no backups, because ${reason}`,
-    remedy ? `${remedy}\n${choices}` : choices,
+    `the account ${email}, which would add the backups, exists, and Pulumi.${local.stack}.yaml does not name it`,
+    "if another cluster uses that account, set namePrefix. If not, set serviceAccountEmail to it",
   );
 }
 

@@ -9,6 +9,7 @@ export interface BucketDescription {
   readonly versioning?: { readonly enabled?: boolean };
   readonly lifecycle?: { readonly rule?: readonly object[] };
   readonly retentionPolicy?: object;
+  readonly defaultEventBasedHold?: boolean;
   readonly iamConfiguration?: {
     readonly uniformBucketLevelAccess?: { readonly enabled?: boolean };
     readonly publicAccessPrevention?: string;
@@ -17,7 +18,7 @@ export interface BucketDescription {
 
 type FoundBucket =
   | { readonly owner: "this project"; readonly description: BucketDescription }
-  | { readonly owner: "another project" | "unknown" };
+  | { readonly owner: "another project" | "unknown"; readonly description?: BucketDescription };
 
 /**
  * Finds out who owns a bucket. It asks the bucket first, because listing a project's buckets may fail while any region
@@ -40,9 +41,10 @@ export async function findBucket(
       ...flags,
     );
     if (projectNumber && description.projectNumber)
-      return description.projectNumber === projectNumber
-        ? { owner: "this project", description }
-        : { owner: "another project" };
+      return {
+        owner: description.projectNumber === projectNumber ? "this project" : "another project",
+        description,
+      };
   } catch (error) {
     if (isNotFound(error as Error)) return undefined;
     if (!isDenied(error as Error)) throw error;

@@ -1,13 +1,18 @@
 import type { Architecture } from "../../core/etcd/releases";
 import { prefixed } from "../../core/etcd/topology";
 import { SETTINGS, type Settings } from "../../core/settings";
+import { seriesOf } from "../../core/settings/machineSeries";
 import { applicableChecksum } from "../../core/settings/release";
 import { type RawSettings, requireValidSettings, STARTER_SETTINGS } from "../preflight/stackFile";
 import { type Backend, type BackendFlags, bucketBackend, USE_ANOTHER_STACK } from "./backend";
 import { type BackupFlags, type BackupGoal, backupGoalOf } from "./backupFlags";
 import { type GitHubFlags, type GitHubGoal, gitHubGoalOf } from "./github/goal";
-import { isSetInFile, type LocalProject } from "./localProject";
+import { hasLine, isSetInFile, type LocalProject } from "./localProject";
 import type { ListedStack } from "./stacks";
+
+/** The image of a new stack. The setting's default is older, because changing it would replace existing VMs. */
+const NEW_IMAGE = "projects/debian-cloud/global/images/family/debian-13";
+const ON_CALL = /^(group|user):[^\s@,]+@[\w.-]+$/;
 
 /** What `init` is to set up, from its flags and the project's files. */
 export interface Goal {
@@ -24,19 +29,22 @@ export interface Goal {
   readonly zones: readonly string[] | undefined;
   /** The region in the stack's file, if `--region` names another one. */
   readonly formerRegion: string | undefined;
-  /** Settings that the stack's file does not have yet. */
+  /** Settings that the file of a stack without resources is to get. */
   readonly newSettings: RawSettings;
   /** Whether to create `osLoginServiceAccount` and grant its roles. */
   readonly setsUpOsLogin: boolean;
   /** The bucket that the flags name. Whether the stack gets the default bucket instead depends on its state. */
   readonly backups: BackupGoal | undefined;
   readonly backupAdmin: string | undefined;
+  /** The people on call, as IAM names them: `group:EMAIL` or `user:EMAIL`. */
+  readonly onCall: string | undefined;
   readonly github: GitHubGoal | undefined;
 }
 
 export interface Flags extends BackendFlags, BackupFlags, GitHubFlags {
   readonly region?: string;
   readonly osLogin?: boolean;
+  readonly onCall?: string;
 }
 
 /**
@@ -44,7 +52,9 @@ export interface Flags extends BackendFlags, BackupFlags, GitHubFlags {
  * @throws Error if a flag or a setting is invalid, or if the stack's file belongs to another cluster.
  */
 export function goalOf(local: LocalProject, flags: Flags, ownStack?: ListedStack): Goal {
-  const { project } = flags;
+  const { project, onCall } = flags;
+  if (onCall !== undefined && !ON_CALL.test(onCall))
+    throw new Error(`--on-call: got ${JSON.stringify(onCall)}; write group:EMAIL or user:EMAIL`);
   if (local.provider.project !== undefined && local.provider.project !== project)
     throw new Error(
       `--project: got ${project}, but Pulumi.${local.stack}.yaml is for ${local.provider.project}. ${USE_ANOTHER_STACK}`,
@@ -56,14 +66,15 @@ export function goalOf(local: LocalProject, flags: Flags, ownStack?: ListedStack
   const loginAccount = `${prefixed(String(local.settings.namePrefix ?? ""), "etcd-ssh")}@${project}.iam.gserviceaccount.com`;
   const newSettings = {
     ...(Object.keys(local.settings).length === 0 ? STARTER_SETTINGS : {}),
-    ...(flags.osLogin && !local.settings.osLoginServiceAccount
-      ? { osLoginServiceAccount: loginAccount }
-      : {}),
+    ...(hasLine(local, "image") ? {} : { image: newImageFor(local.settings.machineType) }),
   };
   // The zones are chosen later, once Google has said which ones exist.
   const rawSettings = {
     ...local.settings,
     ...newSettings,
+    ...(flags.osLogin && !local.settings.osLoginServiceAccount
+      ? { osLoginServiceAccount: loginAccount }
+      : {}),
     etcdVersion: local.settings.etcdVersion || STARTER_SETTINGS.etcdVersion,
     region,
     zones: zones ?? [`${region}-b`],
@@ -86,7 +97,13 @@ export function goalOf(local: LocalProject, flags: Flags, ownStack?: ListedStack
     github: gitHubGoalOf(local, flags, backend),
     backups: backupGoalOf(flags, settings.region, "bucket" in backend ? backend.bucket : undefined),
     backupAdmin: flags.backupAdmin,
+    onCall,
   };
+}
+
+function newImageFor(machineType: unknown): string {
+  const series = seriesOf(String(SETTINGS.machineType.read(machineType ?? "")));
+  return series?.architecture === "arm64" ? `${NEW_IMAGE}-arm64` : NEW_IMAGE;
 }
 
 /** A checksum, a mirror and a backup each tie the stack to the release in its file. So may a value that `init` cannot read. */

@@ -1,8 +1,7 @@
 import { type CheckResult, notChecked, ok } from "../preflight/checkResult";
 import { clusterNeeds } from "../preflight/needs";
 import { checkPermissions } from "../preflight/permissions";
-import { checkAccess, checkCapacity, checkOrganisation } from "../preflight/preflight";
-import { apisFor, COMPUTE_API, IAM_API } from "../preflight/project";
+import { checkCapacity, checkOrganisation } from "../preflight/preflight";
 import type { RawSettings } from "../preflight/stackFile";
 import type { Login } from "../preflight/tools";
 import { clusterUses } from "../preflight/uses";
@@ -12,41 +11,39 @@ import { inspectBackupListing } from "./backupListing";
 import { inspectBackupSetup } from "./defaultBackups";
 import { inspectGitHub } from "./github/github";
 import type { Goal } from "./goal";
+import type { Access } from "./lookUpApis";
+import { inspectOnCall, peopleOnCall } from "./onCall";
 import { inspectOsLogin } from "./osLogin";
 import { inspectRelease } from "./release";
 import { stackActions, turnOnBackups } from "./stackActions";
 import { inspectBucket, type StateBucket } from "./stateBucket";
-import { inspectKey, KMS_API } from "./stateKey";
+import { inspectKey } from "./stateKey";
 
 export interface Inventory {
   readonly results: readonly CheckResult[];
   /** Undefined if a problem, such as a missing login, prevents finding out what to do, or cannot be forced. */
   readonly actions?: readonly Action[];
-  /** The APIs that the first action enables. Without them, some things could not be looked up. */
-  readonly enables: readonly string[];
-  readonly projectNumber?: string | undefined;
   readonly zones?: readonly string[] | undefined;
   readonly hasResources?: boolean;
-  /** The settings that the stack's file is to get: those of the goal, and those of the parts. */
+  /** The settings that the stack is to get: those of the parts, and for a new stack those of the goal. */
   readonly newSettings?: RawSettings;
   readonly notes?: readonly string[];
   readonly afterUp?: readonly string[];
+  readonly earlierBackups?: string | undefined;
 }
 
 /** Finds out what is missing, and what would stop `pulumi up`. Changes nothing. */
-export async function takeInventory(goal: Goal): Promise<Inventory> {
+export async function takeInventory(goal: Goal, access: Access): Promise<Inventory> {
   const { project, settings, local, backend } = goal;
-  const apis = [...apisFor(settings), ...("bucket" in backend ? [KMS_API] : [])];
-  const access = await checkAccess(project, apis, "bucket" in backend);
-  const { login, disabledApis: enables = apis } = access;
-  if (!login) return { results: access.results, enables: [] };
+  const { login, otherApis } = access;
+  if (!login) return { results: access.results };
 
   const projectNumber = access.project?.projectNumber;
-  const hasApi = (api: string) => !access.disabledApis?.includes(api);
-  const [state, key, osLogin] = await Promise.all([
+  const [state, key, osLogin, people] = await Promise.all([
     inspectState(goal, login, projectNumber),
-    "bucket" in backend ? inspectKey(backend, login, hasApi(KMS_API)) : undefined,
-    inspectOsLogin(goal, login, hasApi(IAM_API)),
+    "bucket" in backend ? inspectKey(backend, login) : undefined,
+    inspectOsLogin(goal, login),
+    peopleOnCall(goal),
   ]);
   // Creating a second stack of this name would hide the first one's state, and the cluster with it.
   if ("bucket" in backend && backend.isBucketGuessed && state.resources === undefined)
@@ -61,25 +58,37 @@ export async function takeInventory(goal: Goal): Promise<Inventory> {
       `--region: got ${settings.region}, but stack ${local.stack} has resources in ${goal.formerRegion}. ${USE_ANOTHER_STACK}`,
     );
 
-  const { bucket, vmAccount, backups } = await inspectBackupSetup(goal, login, state, hasApi(IAM_API));
-  const [capacity, release, github, listing] = await Promise.all([
-    inspectCapacity(goal, hasResources, hasApi(COMPUTE_API)),
+  // A stack that has been created before may have resources that this login cannot see yet.
+  const mayExist = !!state.unreadable && !!local.secretsProvider;
+  const isNewStack = !hasResources && !mayExist;
+  const { bucket, vmAccount, backups } = await inspectBackupSetup(goal, {
+    login,
+    hasResources,
+    isNewStack,
+    onCall: people,
+  });
+  const [capacity, release, github, listing, onCall] = await Promise.all([
+    inspectCapacity(goal, hasResources),
     inspectRelease(goal, hasResources),
-    goal.github && inspectGitHub(goal.github, { settings, projectNumber, hasApi, vmAccount }),
-    inspectBackupListing({ ...goal, backups: bucket }, login, hasApi(IAM_API)),
+    goal.github && inspectGitHub(goal.github, { settings, projectNumber, vmAccount }),
+    inspectBackupListing({ ...goal, backups: bucket }, login),
+    inspectOnCall(goal, people, { login, vmAccount, setsUpBucket: !!bucket }),
   ]);
   const beforeStack: Part[] = [release, state, key ?? {}];
-  // The backups come last, because the remaining actions are skipped if the default bucket cannot be created.
-  const afterStack: Part[] = [osLogin, vmAccount, github ?? {}, backups, listing];
+  const afterStack: Part[] = [osLogin, vmAccount, onCall, github ?? {}, backups, listing];
   const parts = [...beforeStack, ...afterStack];
-  const newSettings: RawSettings = Object.assign({}, goal.newSettings, ...parts.map((part) => part.settings));
+  const newSettings: RawSettings = Object.assign(
+    {},
+    hasResources ? {} : goal.newSettings,
+    ...parts.map((part) => part.settings),
+  );
   const zones = capacity.zones ?? goal.zones;
   const actions = [
-    ...(enables.length > 0 ? [enableApis(enables, project)] : []),
+    ...(otherApis.length > 0 ? [enableApis(otherApis, project)] : []),
     ...beforeStack.flatMap((part) => part.actions ?? []),
     // The stack's file names the controllers' account before it is created. Otherwise the run after an interrupted
     // one could not tell that account from another cluster's.
-    ...stackActions({ ...goal, newSettings }, state.resources, zones),
+    ...stackActions({ ...goal, newSettings }, state.resources, zones, mayExist),
     ...afterStack.flatMap((part) => part.actions ?? []),
     ...turnOnBackups({ ...goal, newSettings }, state.resources),
   ];
@@ -110,10 +119,11 @@ export async function takeInventory(goal: Goal): Promise<Inventory> {
     ...parts.flatMap((part) => part.results ?? []),
     ...uncheckedSettings(goal),
   ];
-  if (parts.some((part) => part.cannotBeForced)) return { results, enables: [] };
+  if (parts.some((part) => part.cannotBeForced)) return { results };
   const notes = parts.flatMap((part) => part.notes ?? []);
   const afterUp = parts.flatMap((part) => part.afterUp ?? []);
-  return { results, actions, enables, projectNumber, zones, hasResources, newSettings, notes, afterUp };
+  const { earlierBackups } = backups;
+  return { results, actions, zones, hasResources, newSettings, notes, afterUp, earlierBackups };
 }
 
 async function inspectState(
@@ -134,11 +144,11 @@ async function inspectState(
 async function inspectCapacity(
   { project, settings, zones, local }: Goal,
   hasResources: boolean,
-  hasComputeApi: boolean,
 ): ReturnType<typeof checkCapacity> {
-  const skipped = (why: string) => ({ results: [notChecked("Zones and quotas", why)] });
-  if (hasResources) return skipped("the stack already has resources, which count against the quotas");
-  if (!hasComputeApi) return skipped("init does this once it has enabled the Compute Engine API");
+  if (hasResources) {
+    const why = "the stack already has resources, which count against the quotas";
+    return { results: [notChecked("Zones and quotas", why)] };
+  }
   return checkCapacity({
     projectId: project,
     settings,

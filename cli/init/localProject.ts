@@ -72,6 +72,11 @@ export function isSetInFile({ settings, encryptedSettings }: LocalProject, name:
   return !!settings[name] || encryptedSettings.includes(name);
 }
 
+/** Whether the stack's file mentions a setting at all, even with an empty value. */
+export function hasLine({ settings, encryptedSettings }: LocalProject, name: string): boolean {
+  return name in settings || encryptedSettings.includes(name);
+}
+
 /** The text of the program's entry point and the files beside it. */
 function programSource(main: string): string {
   const dir = /\.[cm]?[jt]s$/.test(main) ? dirname(main) : main;

@@ -1,7 +1,6 @@
 import { projectOfAccount } from "../../core/serviceAccounts";
 import { hasBinding } from "../iamPolicy";
 import { callFailed, problem, warning } from "../preflight/checkResult";
-import { ACCOUNT_NOT_PROPAGATED } from "../preflight/googleErrors";
 import { grantCommand, onProject, onServiceAccount, readPolicy } from "../preflight/iam";
 import { IMPERSONATE, LOGIN_ROLE, TOKEN_CREATOR_ROLE } from "../preflight/needs";
 import type { Login } from "../preflight/tools";
@@ -9,18 +8,19 @@ import { type Action, type Part, permissionsOn } from "./action";
 import { accountOf } from "./github/jobs";
 import { inspectLoginAccount } from "./github/loginAccount";
 import type { Goal } from "./goal";
-import { ACCOUNT_ADMIN_ROLE, accountExists } from "./serviceAccounts";
+import { grantAction } from "./grant";
+import { accountExists, createAccount } from "./serviceAccounts";
 
 const CHECK = "OS Login";
 
 /** Checks `osLoginServiceAccount` and its role. With `--os-login`, it returns actions for what is missing instead. */
-export async function inspectOsLogin(goal: Goal, login: Login, hasIamApi: boolean): Promise<Part> {
+export async function inspectOsLogin(goal: Goal, login: Login): Promise<Part> {
   const { project, setsUpOsLogin } = goal;
   const email = goal.settings.osLoginServiceAccount;
   if (!email) return {};
   const [member, on] = [`serviceAccount:${email}`, onProject(project)];
   const [exists, mayLogIn] = await Promise.all([
-    hasIamApi ? accountExists(email, project) : undefined,
+    accountExists(email, project),
     readPolicy(on).then(
       // An administrator may have limited the role to some VMs, and `init` must not widen it.
       (policy) => hasBinding(policy, { role: LOGIN_ROLE, member }, { countConditional: true }),
@@ -40,41 +40,33 @@ export async function inspectOsLogin(goal: Goal, login: Login, hasIamApi: boolea
   const account = onServiceAccount(email, project);
   const impersonate = { on: account, role: TOKEN_CREATOR_ROLE, permissions: [IMPERSONATE] };
   const mayImpersonate = !isNew && (await permissionsOn(login, impersonate, [])).mayUse;
-  const retryOn = isNew ? ACCOUNT_NOT_PROPAGATED.justCreated : undefined;
   const actions: (Action | false)[] = [
-    isNew && {
-      title: `Create the service account ${email}, as which Pulumi logs in to the controllers`,
-      command: `gcloud iam service-accounts create ${email.replace(/@.*/, "")} --project=${project}`,
-      needs: { on, role: ACCOUNT_ADMIN_ROLE, permissions: ["iam.serviceAccounts.create"], isCertain: true },
-    },
-    mayLogIn !== true && {
-      title: `Let ${email} log in as root to every VM of the project that uses OS Login`,
-      command: grantLogin,
-      needs: {
+    isNew && createAccount(email, "with which Pulumi logs in to the controllers"),
+    mayLogIn !== true &&
+      grantAction({
         on,
-        role: "roles/resourcemanager.projectIamAdmin",
-        permissions: ["resourcemanager.projects.setIamPolicy"],
-      },
-      retryOn,
-    },
+        member,
+        role: LOGIN_ROLE,
+        purpose: `${email} log in as root to every VM of the project that uses OS Login`,
+      }),
     login.member !== undefined &&
       !mayImpersonate && {
-        title: `Let ${login.member} impersonate ${email}`,
-        command: grantCommand(account, login.member, TOKEN_CREATOR_ROLE),
+        ...grantAction({
+          on: account,
+          member: login.member,
+          role: TOKEN_CREATOR_ROLE,
+          purpose: `${login.member} impersonate ${email}`,
+          createdIn: isNew ? project : undefined,
+        }),
         grants: TOKEN_CREATOR_ROLE,
-        needs: {
-          on: isNew ? on : account,
-          role: ACCOUNT_ADMIN_ROLE,
-          permissions: ["iam.serviceAccounts.setIamPolicy"],
-        },
-        retryOn,
       },
   ];
   // With `--github`, that part makes the grant, because it may have to create `etcd-up` first.
-  const hasDeployer = !goal.github && hasIamApi && (await accountExists(accountOf("up", project), project));
-  const deployer = hasDeployer ? await inspectLoginAccount(email, project, hasIamApi) : {};
+  const hasDeployer = !goal.github && (await accountExists(accountOf("up", project), project));
+  const deployer = hasDeployer ? await inspectLoginAccount(email, project) : {};
   return {
     ...deployer,
+    settings: goal.local.settings.osLoginServiceAccount ? {} : { osLoginServiceAccount: email },
     actions: [...actions.filter((action) => action !== false), ...(deployer.actions ?? [])],
   };
 }

@@ -1,7 +1,10 @@
+import { shellQuote } from "../../core/controller/shell";
 import { projectOfAccount } from "../../core/serviceAccounts";
 import { gcloudJson } from "../gcloud";
+import { ACCOUNT_ADMIN_ROLE, onProject } from "../preflight/iam";
+import type { Action } from "./action";
 
-export const ACCOUNT_ADMIN_ROLE = "roles/iam.serviceAccountAdmin";
+export const ACT_AS_ROLE = "roles/iam.serviceAccountUser";
 
 /** The part of IAM's `ServiceAccount` that is used here. */
 interface ServiceAccount {
@@ -20,4 +23,20 @@ export async function accountExists(email: string, project: string): Promise<boo
   if (projectOfAccount(email) !== project) return undefined;
   const accounts = await listAccounts(project);
   return accounts instanceof Error ? undefined : accounts.some((account) => account.email === email);
+}
+
+/** @param purpose follows the account's address in the title, as in `for the controllers`. */
+export function createAccount(email: string, purpose: string, ...flags: string[]): Action {
+  const [id = "", project = ""] = [email.split("@")[0], projectOfAccount(email)];
+  const args = [id, ...flags, `--project=${project}`];
+  return {
+    title: `Create the service account ${email} ${purpose}`,
+    command: `gcloud iam service-accounts create ${args.map(shellQuote).join(" ")}`,
+    needs: {
+      on: onProject(project),
+      role: ACCOUNT_ADMIN_ROLE,
+      permissions: ["iam.serviceAccounts.create"],
+      isCertain: true,
+    },
+  };
 }

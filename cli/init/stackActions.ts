@@ -17,11 +17,13 @@ export function stackName({ backend, local }: Goal): string {
  * never changed.
  *
  * @param resources the number of resources in the stack. Undefined if there is no stack.
+ * @param mayExist whether the stack may be in a bucket that this login could not read, and was not checked as a new one.
  */
 export function stackActions(
   goal: Goal,
   resources: number | undefined,
   zones: readonly string[] | undefined,
+  mayExist = false,
 ): Action[] {
   const { local, project, backend, settings } = goal;
   const { stack } = local;
@@ -54,6 +56,12 @@ export function stackActions(
         title: `Create the stack ${stack}`,
         command: `${pulumiFor(goal)} stack init ${stack} --secrets-provider=${secretsProviderOf(backend)}`,
         retryOn: NO_ROLE_YET,
+        after: async () => {
+          if (mayExist)
+            throw new Error(
+              `init could not tell earlier that ${stack} is a new stack, so it has not finished; run init again`,
+            );
+        },
       },
   ];
   return [...actions.filter((action) => action !== false), ...(resources ? [] : setConfig(goal, config))];

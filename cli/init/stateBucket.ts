@@ -11,7 +11,7 @@ import { findStack } from "./stacks";
 
 const CHECK = "State bucket";
 const ADMIN_ROLE = "roles/storage.admin";
-const STATE_ROLE = "roles/storage.objectAdmin";
+export const STATE_ROLE = "roles/storage.objectAdmin";
 const [UPDATE, SET_POLICY] = ["storage.buckets.update", "storage.buckets.setIamPolicy"];
 /** What Google gives a new bucket: 7 days. */
 export const SOFT_DELETE_SECONDS = 604_800;
@@ -44,6 +44,10 @@ export async function inspectBucket(
       const deleted = local.secretsProvider ? await checkDeletedBucket(CHECK, bucket, project) : [];
       return { ...part, results: [...results, ...deleted] };
     }
+    const locked =
+      (found.owner === "this project" || isBucketChosen) && checkOverwritable(bucket, found.description);
+    if (locked)
+      return { ...(await existingBucket(goal, bucket, login)), results: [locked], cannotBeForced: true };
     if (found.owner === "this project") return await existingBucket(goal, bucket, login, found.description);
 
     const detail = `gs://${bucket} ${found.owner === "unknown" ? "may be" : "is"} in another project`;
@@ -64,6 +68,23 @@ export async function inspectBucket(
       unreadable: error as Error,
     };
   }
+}
+
+/** Pulumi overwrites the state and deletes its lock in every run. */
+function checkOverwritable(
+  bucket: string,
+  description: BucketDescription | undefined,
+): CheckResult | undefined {
+  const refuse = (what: string, flag: string) =>
+    problem(
+      CHECK,
+      `gs://${bucket} has ${what}, so Pulumi could neither overwrite the state nor delete its lock`,
+      `give --bucket with another bucket. Or, if nothing in this one needs that protection, remove it:\ngcloud storage buckets update gs://${bucket} ${flag}`,
+    );
+  if (description?.retentionPolicy) return refuse("a retention policy", "--clear-retention-period");
+  if (description?.defaultEventBasedHold)
+    return refuse("a default event-based hold", "--no-default-event-based-hold");
+  return undefined;
 }
 
 function newBucket({ project, settings }: Goal, bucket: string, { member }: Login): Part {

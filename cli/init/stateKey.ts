@@ -10,7 +10,7 @@ import type { BucketBackend } from "./backend";
 export const KMS_API = "cloudkms.googleapis.com";
 const CHECK = "KMS key";
 const ADMIN_ROLE = "roles/cloudkms.admin";
-const KEY_ROLE = "roles/cloudkms.cryptoKeyEncrypterDecrypter";
+export const KEY_ROLE = "roles/cloudkms.cryptoKeyEncrypterDecrypter";
 const SET_POLICY = "cloudkms.cryptoKeys.setIamPolicy";
 const USE = ["cloudkms.cryptoKeyVersions.useToEncrypt", "cloudkms.cryptoKeyVersions.useToDecrypt"];
 
@@ -18,14 +18,9 @@ interface KeyDescription {
   readonly primary?: { readonly state: string };
 }
 
-/** Finds out what the key that encrypts the state's secrets lacks. Without the API, nothing can be looked up yet. */
-export async function inspectKey(
-  { key, isKeyGiven }: BucketBackend,
-  login: Login,
-  hasApi: boolean,
-): Promise<Part> {
+/** Finds out what the key that encrypts the state's secrets lacks. */
+export async function inspectKey({ key, isKeyGiven }: BucketBackend, login: Login): Promise<Part> {
   const ifMissing = (hasRing: boolean) => (isKeyGiven ? {} : newKey(key, login, hasRing));
-  if (!hasApi) return ifMissing(false);
   const found = await gcloudJson<KeyDescription>("kms", "keys", "describe", key).catch(
     (error: Error) => error,
   );

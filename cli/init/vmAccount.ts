@@ -1,19 +1,18 @@
-import { shellQuote } from "../../core/controller/shell";
 import { ownAccountId } from "../../core/plan/vmShape";
 import { projectOfAccount } from "../../core/serviceAccounts";
 import { hasBinding } from "../iamPolicy";
-import { type CheckResult, callFailed, notChecked, problem, warning } from "../preflight/checkResult";
-import { ACCOUNT_NOT_PROPAGATED } from "../preflight/googleErrors";
-import { grantCommand, onProject, onServiceAccount, readPolicy } from "../preflight/iam";
-import type { Action, Part } from "./action";
-import { revokeCommand } from "./github/accounts";
+import { type CheckResult, callFailed, problem, warning } from "../preflight/checkResult";
+import { ACCOUNT_ADMIN_ROLE, onProject, onServiceAccount, readPolicy, revokeCommand } from "../preflight/iam";
+import type { Part } from "./action";
 import { accountOf } from "./github/jobs";
 import type { Goal } from "./goal";
+import { inspectGrant } from "./grant";
 import { isSetInFile } from "./localProject";
-import { ACCOUNT_ADMIN_ROLE, listAccounts } from "./serviceAccounts";
+import { ACT_AS_ROLE, createAccount, listAccounts } from "./serviceAccounts";
 
 const CHECK = "The controllers' account";
-const ACT_AS = "roles/iam.serviceAccountUser";
+/** These settings decide which account the controllers run as, and who must be able to act as it. */
+export const ACCOUNT_SETTINGS = ["serviceAccountEmail", "namePrefix", "osLoginServiceAccount"];
 /**
  * This description tells an account that `init` has created from one that a stack's state holds, which that stack's
  * `pulumi destroy` would delete. Existing accounts and docs/operate/delete-cluster.md rely on its exact text.
@@ -33,33 +32,37 @@ export function ownAccountOf({ project, settings }: Goal): string {
   return `${ownAccountId(settings.namePrefix)}@${project}.iam.gserviceaccount.com`;
 }
 
+/** The account that the controllers run as. Undefined if that depends on the program's code, or on an encrypted setting. */
+export function knownAccountOf(goal: Goal): string | undefined {
+  const { local, settings } = goal;
+  const isHidden =
+    !local.readsStackFile ||
+    ["serviceAccountEmail", "namePrefix"].some((name) => local.encryptedSettings.includes(name));
+  return settings.serviceAccountEmail || (isHidden ? undefined : ownAccountOf(goal));
+}
+
 /**
- * A new stack with backups gets its controllers' account from `init`. If the first `pulumi up` created it, the
- * account could not be granted its role on the bucket before the first backup.
+ * A new stack with backups or people on call gets its controllers' account from `init`. If the first `pulumi up` created
+ * it, no role could be granted to it, or on it, before that run.
  */
-export async function inspectVmAccount(
-  goal: Goal,
-  hasResources: boolean,
-  hasIamApi: boolean,
-): Promise<VmAccount> {
-  const { project, local, backups } = goal;
+export async function inspectVmAccount(goal: Goal, hasResources: boolean): Promise<VmAccount> {
+  const { project, local, backups, onCall } = goal;
   const [own, inFile] = [ownAccountOf(goal), goal.settings.serviceAccountEmail];
-  const isNewWithBackups = !!backups && !hasResources && local.readsStackFile;
-  const mayProvide = isNewWithBackups && !isSetInFile(local, "serviceAccountEmail");
+  const isNeededEarly = !!(backups || onCall) && !hasResources && !!knownAccountOf(goal);
+  const mayProvide = isNeededEarly && !isSetInFile(local, "serviceAccountEmail");
   const email = mayProvide ? own : inFile;
   const unchanged = { email: inFile, isNew: false };
   const home = projectOfAccount(email);
   if (!home) return unchanged;
-  // `init` looks again once it has enabled the API.
-  const accounts = home !== project || hasIamApi ? await listAccounts(home) : [];
+  const accounts = await listAccounts(home);
   if (accounts instanceof Error) {
     // This result also makes `init` wait for an API that it has only just enabled.
-    const fix = `get ${ACCOUNT_ADMIN_ROLE}, so that init can create the account before the first backup`;
+    const fix = `get ${ACCOUNT_ADMIN_ROLE}, so that init can create the account before the first \`pulumi up\``;
     return { ...unchanged, results: mayProvide ? [callFailed(CHECK, accounts, fix)] : [] };
   }
   const found = accounts.find((account) => account.email === email);
   // An interrupted run may have named the account in the stack's file without creating it.
-  const isNew = isNewWithBackups && email === own && !found;
+  const isNew = isNeededEarly && email === own && !found;
   if (!isNew && found?.description !== CREATED_BY_INIT) return unchanged;
 
   if (!hasResources && email !== own) {
@@ -67,32 +70,15 @@ export async function inspectVmAccount(
     const fix = `remove serviceAccountEmail from Pulumi.${local.stack}.yaml, so that the stack gets an account of its own. Then run init again, with --backup-bucket unless the stack uses the default bucket or none, to let that account add backups`;
     return { ...unchanged, results: [problem(CHECK, detail, fix)] };
   }
+  const flags = ["--display-name=etcd controllers", `--description=${CREATED_BY_INIT}`];
+  const creation = createAccount(own, "for the controllers", ...flags);
   const { actions = [], results = [] } = await inspectLoginGrant(goal, email, isNew);
   return {
     email,
     isNew,
-    actions: [...(isNew ? [creation(goal)] : []), ...actions],
+    actions: [...(isNew ? [creation] : []), ...actions],
     results: [...results, ...(mayProvide ? await checkDeployerRoles(project) : [])],
     settings: mayProvide ? { serviceAccountEmail: email } : {},
-  };
-}
-
-function creation(goal: Goal): Action {
-  const { project, settings } = goal;
-  const flags = [
-    `--display-name=etcd controllers`,
-    `--description=${CREATED_BY_INIT}`,
-    `--project=${project}`,
-  ];
-  return {
-    title: `Create the service account ${ownAccountOf(goal)} for the controllers, with no role on the project`,
-    command: `gcloud iam service-accounts create ${ownAccountId(settings.namePrefix)} ${flags.map(shellQuote).join(" ")}`,
-    needs: {
-      on: onProject(project),
-      role: ACCOUNT_ADMIN_ROLE,
-      permissions: ["iam.serviceAccounts.create"],
-      isCertain: true,
-    },
   };
 }
 
@@ -100,28 +86,13 @@ function creation(goal: Goal): Action {
 async function inspectLoginGrant({ project, settings }: Goal, email: string, isNew: boolean): Promise<Part> {
   const loginAccount = settings.osLoginServiceAccount;
   if (!loginAccount) return {};
-  const [account, member] = [onServiceAccount(email, project), `serviceAccount:${loginAccount}`];
-  const command = grantCommand(account, member, ACT_AS);
-  const policy = isNew ? {} : await readPolicy(account).catch(() => undefined);
-  if (!policy)
-    return {
-      results: [
-        notChecked(CHECK, `whether ${loginAccount} may act as ${email}`, `if it may not, run:\n${command}`),
-      ],
-    };
-  // An administrator may have added a condition, and `init` must not widen the grant.
-  if (hasBinding(policy, { role: ACT_AS, member }, { countConditional: true })) return {};
-  const grant: Action = {
-    title: `Let ${loginAccount} act as ${email}, which OS Login requires`,
-    command,
-    needs: {
-      on: isNew ? onProject(project) : account,
-      role: ACCOUNT_ADMIN_ROLE,
-      permissions: ["iam.serviceAccounts.setIamPolicy"],
-    },
-    retryOn: isNew ? ACCOUNT_NOT_PROPAGATED.justCreated : ACCOUNT_NOT_PROPAGATED.asMember,
-  };
-  return { actions: [grant] };
+  return inspectGrant(CHECK, {
+    on: onServiceAccount(email, project),
+    member: `serviceAccount:${loginAccount}`,
+    role: ACT_AS_ROLE,
+    purpose: `${loginAccount} act as ${email}, which OS Login requires`,
+    createdIn: isNew ? project : undefined,
+  });
 }
 
 /**
@@ -131,7 +102,7 @@ async function inspectLoginGrant({ project, settings }: Goal, email: string, isN
 async function checkDeployerRoles(project: string): Promise<CheckResult[]> {
   const [on, member] = [onProject(project), `serviceAccount:${accountOf("up", project)}`];
   const policy = await readPolicy(on).catch(() => ({}));
-  const revocations = [ACCOUNT_ADMIN_ROLE, ACT_AS]
+  const revocations = [ACCOUNT_ADMIN_ROLE, ACT_AS_ROLE]
     .filter((role) => hasBinding(policy, { role, member }, { countConditional: false }))
     .map((role) => revokeCommand(on, { role, member }));
   if (revocations.length === 0) return [];

@@ -4,7 +4,7 @@ import { shellQuote } from "../../core/controller/shell";
 import { at } from "../../core/json";
 import { projectOfAccount } from "../../core/serviceAccounts";
 import { gcloudJson } from "../gcloud";
-import { Policy } from "../iamPolicy";
+import { type Binding, Policy } from "../iamPolicy";
 import type { Login } from "./tools";
 
 /** The addresses of the APIs that are called directly, in the form of gcloud's `api_endpoint_overrides`. */
@@ -16,6 +16,8 @@ const ENDPOINTS = {
   storage: "https://storage.googleapis.com/storage/v1/",
 };
 
+export const ACCOUNT_ADMIN_ROLE = "roles/iam.serviceAccountAdmin";
+
 /** Something that has its own IAM policy. A role that is granted on it does not show on its project. */
 export interface IamResource {
   /** For messages, such as `the project my-project`. */
@@ -26,6 +28,8 @@ export interface IamResource {
   /** gcloud's group of commands for it, and the arguments that name it. */
   readonly gcloudGroup: string;
   readonly gcloudArgs: readonly string[];
+  /** What it takes to grant a role on it. */
+  readonly toGrant: { readonly role: string; readonly permissions: readonly string[] };
 }
 
 export function onProject(id: string): IamResource {
@@ -35,6 +39,10 @@ export function onProject(id: string): IamResource {
     testPath: `v1/projects/${id}:testIamPermissions`,
     gcloudGroup: "projects",
     gcloudArgs: [id],
+    toGrant: {
+      role: "roles/resourcemanager.projectIamAdmin",
+      permissions: ["resourcemanager.projects.setIamPolicy"],
+    },
   };
 }
 
@@ -45,6 +53,7 @@ export function onBucket(name: string): IamResource {
     testPath: `b/${name}/iam/testPermissions`,
     gcloudGroup: "storage buckets",
     gcloudArgs: [`gs://${name}`],
+    toGrant: { role: "roles/storage.admin", permissions: ["storage.buckets.setIamPolicy"] },
   };
 }
 
@@ -56,6 +65,7 @@ export function onKey(name: string): IamResource {
     testPath: `v1/${name}:testIamPermissions`,
     gcloudGroup: "kms keys",
     gcloudArgs: [name],
+    toGrant: { role: "roles/cloudkms.admin", permissions: ["cloudkms.cryptoKeys.setIamPolicy"] },
   };
 }
 
@@ -67,6 +77,7 @@ export function onServiceAccount(email: string, project: string): IamResource {
     testPath: `v1/projects/-/serviceAccounts/${email}:testIamPermissions`,
     gcloudGroup: "iam service-accounts",
     gcloudArgs: [email, `--project=${projectOfAccount(email) ?? project}`],
+    toGrant: { role: ACCOUNT_ADMIN_ROLE, permissions: ["iam.serviceAccounts.setIamPolicy"] },
   };
 }
 
@@ -79,6 +90,7 @@ export function onSubnet(path: string): IamResource {
     testPath: `${path}/testIamPermissions`,
     gcloudGroup: "compute networks subnets",
     gcloudArgs: [name, `--region=${region}`, `--project=${project}`],
+    toGrant: { role: "roles/compute.admin", permissions: ["compute.subnetworks.setIamPolicy"] },
   };
 }
 
@@ -92,6 +104,12 @@ export function grantCommand(
   // Without --condition, gcloud refuses to change a policy that has a conditional binding. Subnets have no such flag.
   const condition = gcloudGroup.startsWith("compute") ? [] : ["--condition=None"];
   return `gcloud ${gcloudGroup} add-iam-policy-binding ${[...args, ...condition].map(shellQuote).join(" ")}`;
+}
+
+/** `--all` removes the binding whether or not it has a condition. */
+export function revokeCommand({ gcloudGroup, gcloudArgs }: IamResource, { role, member }: Binding): string {
+  const args = [...gcloudArgs, `--member=${member}`, `--role=${role}`, "--all"];
+  return `gcloud ${gcloudGroup} remove-iam-policy-binding ${args.map(shellQuote).join(" ")}`;
 }
 
 /** Reads the resource's own policy. @param flags more flags for gcloud. */

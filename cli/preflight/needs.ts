@@ -3,6 +3,7 @@ import { onProject, onServiceAccount, onSubnet } from "./iam";
 import type { Need } from "./permissions";
 
 export const IMPERSONATE = "iam.serviceAccounts.getAccessToken";
+export const COMPUTE_ADMIN_ROLE = "roles/compute.admin";
 export const LOGIN_ROLE = "roles/compute.osAdminLogin";
 export const TOKEN_CREATOR_ROLE = "roles/iam.serviceAccountTokenCreator";
 
@@ -28,7 +29,7 @@ export function clusterNeeds(projectId: string, settings: Settings): Need[] {
     permissions: ["iap.tunnelInstances.accessViaIAP"],
   };
   return [
-    { on, role: "roles/compute.admin", permissions: vms },
+    { on, role: COMPUTE_ADMIN_ROLE, permissions: vms },
     ...networkNeeds(projectId, settings),
     ...accountNeeds(projectId, settings),
     ...(sshReach === "iap" ? [tunnel] : []),
@@ -59,7 +60,7 @@ function networkNeeds(projectId: string, { subnetwork, sshReach }: Settings): Ne
     ...(isPublic ? [] : named("compute.routers", "create delete get update")),
   ];
   const permissions = [...(subnetwork ? [] : ownNetwork), ...useSubnet, ...firewall];
-  return [{ on: onProject(projectId), role: "roles/compute.admin", permissions }];
+  return [{ on: onProject(projectId), role: COMPUTE_ADMIN_ROLE, permissions }];
 }
 
 function accountNeeds(projectId: string, { serviceAccountEmail, osLoginServiceAccount }: Settings): Need[] {

@@ -15,6 +15,8 @@ export interface Need {
    * account, or under a condition, does not show when the project is asked.
    */
   readonly isCertain?: boolean;
+  /** A way out that needs none of them. */
+  readonly alternative?: string;
 }
 
 /** Asks each resource, and reports each role that the login lacks, with the command that grants it. */
@@ -42,9 +44,12 @@ async function checkResource(login: Login, needs: readonly [Need, ...Need[]]): P
     const more = missing.length > MAX_NAMED ? ` and ${missing.length - MAX_NAMED} more` : "";
     const detail = `you lack ${missing.slice(0, MAX_NAMED).join(", ")}${more} on ${on.label}`;
     const fix = `ask an administrator to run:\n${grant(group[0].role)}`;
-    return group.some(({ isCertain, permissions }) => isCertain && permissions.some(isMissing))
-      ? problem(CHECK, detail, fix)
-      : warning(CHECK, detail, `unless you have a narrower or conditional grant, ${fix}`);
+    const certain = group.filter(({ isCertain, permissions }) => isCertain && permissions.some(isMissing));
+    if (certain.length === 0)
+      return warning(CHECK, detail, `unless you have a narrower or conditional grant, ${fix}`);
+    // It is no way out if something else needs the same role.
+    const alternative = certain.every((need) => need.alternative) ? `\n${certain[0]?.alternative}` : "";
+    return problem(CHECK, detail, fix + alternative);
   });
   return results.length > 0
     ? results

@@ -7,6 +7,7 @@ import type { Login } from "./tools";
 
 export const COMPUTE_API = "compute.googleapis.com";
 export const IAM_API = "iam.googleapis.com";
+export const STORAGE_API = "storage.googleapis.com";
 export const OS_LOGIN_APIS = ["oslogin.googleapis.com", "iamcredentials.googleapis.com"];
 const ACCOUNT_PROJECT_APIS = ["cloudbilling", "cloudkms", "cloudresourcemanager", "iam", "serviceusage"].map(
   (name) => `${name}.googleapis.com`,
@@ -56,7 +57,7 @@ export async function checkBilling(id: string): Promise<CheckResult[]> {
 export function apisFor({ sshReach, osLoginServiceAccount }: Settings): string[] {
   const iap = sshReach === "iap" ? ["iap.googleapis.com"] : [];
   const osLogin = osLoginServiceAccount ? OS_LOGIN_APIS : [];
-  return [COMPUTE_API, IAM_API, ...iap, ...osLogin, "storage.googleapis.com"];
+  return [COMPUTE_API, IAM_API, ...iap, ...osLogin, STORAGE_API];
 }
 
 export async function disabledApis(id: string, needed: readonly string[]): Promise<string[]> {

@@ -1,4 +1,15 @@
-import { CST, type Document, isNode, isPair, isScalar, Lexer, parseAllDocuments, visit } from "yaml";
+import {
+  CST,
+  type Document,
+  isMap,
+  isNode,
+  isPair,
+  isScalar,
+  Lexer,
+  parseAllDocuments,
+  type Scalar,
+  visit,
+} from "yaml";
 
 // Pulumi's parser is more lenient than YAML 1.2. It ignores everything after the first document, and needs neither a
 // space before a comment nor indentation inside quotes and brackets. It also accepts `\'` in double quotes. A file that
@@ -21,10 +32,14 @@ export function parsePulumiYaml(source: string): unknown {
   const [document] = parseAllDocuments(withPlainApostrophes(text), { schema: "failsafe", merge: true });
   if (document?.errors[0]) throw document.errors[0];
   if (document) requireNoCycle(document);
-  const root = document?.contents;
-  return isScalar(root) && root.type === "PLAIN" && NULL.test(String(root.value))
-    ? undefined
-    : document?.toJS();
+  const config = document?.get("config");
+  // Pulumi reads a setting whose value is null as an empty string.
+  for (const { value } of isMap(config) ? config.items : []) if (isNull(value)) value.value = "";
+  return isNull(document?.contents) ? undefined : document?.toJS();
+}
+
+function isNull(node: unknown): node is Scalar {
+  return isScalar(node) && node.type === "PLAIN" && NULL.test(String(node.value));
 }
 
 /** Removes the backslash of each `\'` that YAML 1.2 rejects. Outside double quotes, it is part of the value. */

@@ -63,7 +63,7 @@ export class Workplace extends World {
   logInAsOwner(): void {
     this.logInToBoth();
     this.enableApis();
-    for (const api of this.project.apis) this.google.project(projectOf("prod")).apis.add(api);
+    this.enableApis(this.google.project(projectOf("prod")));
   }
 
   /** Gives the fork this repository's workflows, with other lists of stacks. */

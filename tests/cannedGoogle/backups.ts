@@ -4,7 +4,7 @@ import type { Laptop } from "./laptop";
 /** The commands that `init` prints after `Next:`. */
 export function nextCommands(output: string): string[] {
   const [, lines = ""] = /^Next:\n((?: {2}.*\n?)*)/m.exec(output) ?? [];
-  return lines.split("\n").flatMap((line) => line.trim() || []);
+  return lines.split("\n").flatMap((line) => line.trim().replace(/ &&$/, "") || []);
 }
 
 /** Follows "Set it up" of backup.md for a deployed stack, and returns what its last block prints. */

@@ -63,6 +63,8 @@ export class Cloud {
   readonly changes: string[] = [];
   /** New service accounts and identity pools. IAM is eventually consistent, so the first use of one is refused. */
   readonly unpropagated = new Set<string>();
+  /** The members of each Google group, such as `group:oncall@example.com`. While there is none, every name is accepted. */
+  readonly groups = new Map<string, string[]>();
   /** Whether some location cannot be reached. */
   hasOutage = false;
   /** Whether `testIamPermissions` takes `iam.googleapis.com/…`, as the roles have it. Error messages use `iam.…`. */
@@ -120,6 +122,15 @@ export class Cloud {
     this.setPolicy(resource, [...resource.bindings, ...roles.map((role) => ({ role, members: [member] }))]);
   }
 
+  /** Policies keep a deleted account's bindings, under another name: https://cloud.google.com/iam/docs/allow-policies#handle-deleted-members */
+  deleteAccount(email: string): void {
+    this.resources.delete(accountName(email));
+    for (const binding of [...this.resources.values()].flatMap(({ bindings }) => bindings))
+      binding.members = binding.members.map((one) =>
+        one === memberOf(email) ? `deleted:${one}?uid=123456789012345678901` : one,
+      );
+  }
+
   setPolicy(resource: Resource, bindings: Binding[]): void {
     for (const { role, members } of bindings) {
       if (!TABLE.roles.includes(role.replace("roles/", ""))) throw new Error(`add ${role} to roles.yaml`);
@@ -140,7 +151,7 @@ export class Cloud {
   /** On a bucket, `projectOwner:P` stands for the Owners of P, and likewise for Editors and Viewers. */
   private includes(entry: string, member: string): boolean {
     const [, basicRole, id = ""] = /^project(Owner|Editor|Viewer):(.*)$/.exec(entry) ?? [];
-    if (!basicRole) return entry === member;
+    if (!basicRole) return entry === member || !!this.groups.get(entry)?.includes(member);
     return this.project(id).bindings.some(
       ({ role, members }) => role === `roles/${basicRole.toLowerCase()}` && members.includes(member),
     );
@@ -148,6 +159,8 @@ export class Cloud {
 
   private requireMember(member: string): void {
     const [type, email = ""] = member.split(":");
+    if (type === "group" && this.groups.size > 0 && !this.groups.has(member))
+      throw new Refusal(400, `Group ${email} does not exist.`);
     if (type === "user" && memberOf(email) !== member)
       throw new Refusal(400, `Principal ${email} is of type "serviceAccount".`);
     if (

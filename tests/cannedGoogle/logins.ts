@@ -45,8 +45,8 @@ export function testLogins(gcloud: Gcloud): void {
 
   async function expectRefused(flags = ""): Promise<string> {
     const { exitCode, all } = await init(flags);
-    expect({ exitCode, all }).toEqual({ exitCode: 1, all: expect.stringContaining("Nothing was changed") });
-    expect(world.google.changes).toEqual([]);
+    expect({ exitCode, all }).toEqual({ exitCode: 1, all: expect.stringContaining("Fix the problems") });
+    expect(world.google.changes.filter((change) => !change.includes("/serviceusage/"))).toEqual([]);
     return all;
   }
 
@@ -123,6 +123,12 @@ export function testLogins(gcloud: Gcloud): void {
     await expectReady();
     expectMayDeploy(YOU);
     await expectBackups(YOU, "roles/storage.admin");
+  });
+
+  test("the same roles give prod its backups", async () => {
+    world.logIn(DOCUMENTED_ROLES);
+    await expectReady("--stack prod");
+    expect(world.laptop.read("Pulumi.prod.yaml")).toContain(`backupBucket: ${PROJECT}-prod-etcd-backups`);
   });
 
   test("an Editor is told which roles to ask for, and then gets through", async () => {

@@ -42,6 +42,8 @@ function bucketFields(flags: Context["flags"]): Json {
     ...(count
       ? { retentionPolicy: { retentionPeriod: String(Number(count) * (unit === "d" ? 86_400 : 1)) } }
       : {}),
+    ...("clear-retention-period" in flags ? { retentionPolicy: null } : {}),
+    ...("no-default-event-based-hold" in flags ? { defaultEventBasedHold: false } : {}),
     ...("versioning" in flags ? { versioning: { enabled: true } } : {}),
     ...("lifecycle-file" in flags ? { lifecycle: readJson(flags["lifecycle-file"]) } : {}),
   };

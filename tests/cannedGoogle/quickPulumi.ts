@@ -56,7 +56,9 @@ export class QuickPulumi {
         throw new Error(`error: configuration key '${args.at(-1)}' not found for stack '${name}'`);
       return `${value}\n`;
     } else if (command === "config set") {
-      file.config[args.at(-2) ?? ""] = args.at(-1);
+      // Without a value, Pulumi asks for one, or reads stdin. The relay passes none, so that is like pressing Enter.
+      const [key = "", value = ""] = args.slice(args.indexOf("--stack") + 2);
+      file.config[key] = value;
     } else if (args[0] === "up") {
       this.up(file.config, api, stack.resourceCount === 0);
       stack.resourceCount = 64;

@@ -62,9 +62,9 @@ export class World {
     this.laptop.logIn(account);
   }
 
-  /** Saves `init` its second round of checks, in tests that are about something else. */
-  enableApis(): void {
-    for (const api of ["cloudkms", "compute", "iam", "iap"]) this.project.apis.add(api);
+  /** Saves `init` its first step, in tests that are about something else. */
+  enableApis(project = this.project): void {
+    for (const api of ["cloudkms", "compute", "iam", "iap"]) project.apis.add(api);
   }
 
   /**
@@ -83,11 +83,16 @@ export class World {
   }
 
   /** Has the administrator run every gcloud command in a report, and returns the commands. */
-  async askAdmin(report: string): Promise<string[]> {
+  askAdmin(report: string): Promise<string[]> {
+    return this.followAdvice(report, ADMIN);
+  }
+
+  /** Runs every gcloud command in a report, and returns the commands. */
+  async followAdvice(report: string, account = YOU): Promise<string[]> {
     const commands = [
       ...new Set([...report.matchAll(/^ +(gcloud .*)$/gm)].map(([, command = ""]) => command)),
     ];
-    await this.laptop.must(commands.join("\n"), ADMIN);
+    await this.laptop.must(commands.join("\n"), account);
     return commands;
   }
 

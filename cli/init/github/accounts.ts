@@ -1,17 +1,21 @@
-import { shellQuote } from "../../../core/controller/shell";
-import { gcloudJson } from "../../gcloud";
 import type { Binding } from "../../iamPolicy";
 import { type CheckResult, problem, warning } from "../../preflight/checkResult";
 import { ACCOUNT_NOT_PROPAGATED } from "../../preflight/googleErrors";
-import { grantCommand, type IamResource, onProject, onServiceAccount } from "../../preflight/iam";
+import {
+  grantCommand,
+  type IamResource,
+  onProject,
+  onServiceAccount,
+  revokeCommand,
+} from "../../preflight/iam";
 import { TOKEN_CREATOR_ROLE } from "../../preflight/needs";
 import type { Action } from "../action";
+import { createAccount, listAccounts } from "../serviceAccounts";
 import type { GitHubGoal } from "./goal";
 import { accountOf, environmentOf, JOBS, type Job } from "./jobs";
 import { readBindings } from "./policy";
 
 export const GRANTS = "Grants";
-export const ACCOUNT_ADMIN_ROLE = "roles/iam.serviceAccountAdmin";
 const LOG_IN_ROLE = "roles/iam.workloadIdentityUser";
 const POOL_MEMBER = /^principal(Set)?:\/\/.*\/workloadIdentityPools\//;
 
@@ -31,15 +35,10 @@ export interface Account {
 }
 
 /** Looks at all three accounts, because a grant works even if no workflow on `main` uses it. */
-export async function inspectAccounts(
-  goal: GitHubGoal,
-  pool: string,
-  hasIamApi: boolean,
-): Promise<Account[]> {
+export async function inspectAccounts(goal: GitHubGoal, pool: string): Promise<Account[]> {
   const { project } = goal;
-  const listed = hasIamApi
-    ? await gcloudJson<{ email: string }[]>("iam", "service-accounts", "list", `--project=${project}`)
-    : [];
+  const listed = await listAccounts(project);
+  if (listed instanceof Error) throw listed;
   const exists = (job: Job) => listed.some(({ email }) => email === accountOf(job, project));
   return Promise.all(JOBS.map((job) => inspectAccount(goal, pool, job, exists(job))));
 }
@@ -56,16 +55,8 @@ async function inspectAccount(
   const own = { role: LOG_IN_ROLE, member: `${inPool}/attribute.environment/${environment}` };
   const isOwn = ({ role, member }: Binding) => role === own.role && member === own.member;
   const bindings = exists ? await readBindings(account) : [];
-  const needs = (permission: string) => ({
-    on: exists ? account : onProject(project),
-    role: ACCOUNT_ADMIN_ROLE,
-    permissions: [`iam.serviceAccounts.${permission}`],
-    isCertain: true,
-  });
   const create = {
-    title: `Create the service account etcd-${job}`,
-    command: `gcloud iam service-accounts create etcd-${job} --project=${project}`,
-    needs: needs("create"),
+    ...createAccount(accountOf(job, project), "for the workflows"),
     uses: [
       {
         constraint: "iam.disableServiceAccountCreation",
@@ -77,7 +68,7 @@ async function inspectAccount(
   const grant = {
     title: `Let jobs in the environment ${environment} log in as etcd-${job}`,
     command: grantCommand(account, own.member, own.role),
-    needs: needs("setIamPolicy"),
+    needs: { on: exists ? account : onProject(project), ...account.toGrant, isCertain: true },
     retryOn: exists ? ACCOUNT_NOT_PROPAGATED.asMember : ACCOUNT_NOT_PROPAGATED.justCreated,
   };
   const allOfMain = `${inPool}/attribute.ref/refs/heads/main`;
@@ -129,10 +120,4 @@ export function strangersInProject(project: string, bindings: readonly Binding[]
 function stranger(on: IamResource, binding: Binding): CheckResult {
   const detail = `${binding.member} has ${binding.role} on ${on.label}, which init cannot show to be protected`;
   return problem(GRANTS, detail, `remove it:\n${revokeCommand(on, binding)}`);
-}
-
-/** `--all` removes the binding whether or not it has a condition. */
-export function revokeCommand({ gcloudGroup, gcloudArgs }: IamResource, { role, member }: Binding): string {
-  const args = [...gcloudArgs, `--member=${member}`, `--role=${role}`, "--all"];
-  return `gcloud ${gcloudGroup} remove-iam-policy-binding ${args.map(shellQuote).join(" ")}`;
 }

@@ -71,7 +71,7 @@ export function protectFirst(
       const isEarly = admits.some(
         (job) => protection.gaps[job].length > 0 || job in protection.confirmations,
       );
-      return { ...action, isEarly: isEarly || !!action.isEarly, before: () => requireProtected(admits) };
+      return { ...action, isEarly, before: () => requireProtected(admits) };
     }),
   ];
 }

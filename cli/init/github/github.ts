@@ -1,25 +1,11 @@
 import type { Settings } from "../../../core/settings";
 import { GhError, ghAdvice } from "../../gh";
-import {
-  asWarning,
-  type CheckResult,
-  notChecked,
-  ok,
-  problem,
-  problemsIn,
-} from "../../preflight/checkResult";
-import { disabledApis, IAM_API } from "../../preflight/project";
-import { type Action, enableApis, lookUpFailed, type Part } from "../action";
-import { KMS_API } from "../stateKey";
+import { asWarning, type CheckResult, ok, problem, problemsIn } from "../../preflight/checkResult";
+import { ACCOUNT_ADMIN_ROLE } from "../../preflight/iam";
+import { disabledApis } from "../../preflight/project";
+import { enableApis, lookUpFailed, type Part } from "../action";
 import type { VmAccount } from "../vmAccount";
-import {
-  ACCOUNT_ADMIN_ROLE,
-  type Account,
-  checkWiderGrant,
-  GRANTS,
-  inspectAccounts,
-  strangersInProject,
-} from "./accounts";
+import { type Account, checkWiderGrant, GRANTS, inspectAccounts, strangersInProject } from "./accounts";
 import { protectFirst, type Step } from "./gate";
 import type { GitHubGoal } from "./goal";
 import { inspectLoginAccount } from "./loginAccount";
@@ -43,7 +29,6 @@ const NO_LONGER_PUBLIC =
 interface Known {
   readonly settings: Settings;
   readonly projectNumber: string | undefined;
-  readonly hasApi: (api: string) => boolean;
   readonly vmAccount: VmAccount;
 }
 
@@ -62,10 +47,7 @@ function failure(error: Error): CheckResult {
   return problem(CHECK, error.message, `${ghAdvice(error)}. Then run init again`);
 }
 
-async function inspect(
-  asked: GitHubGoal,
-  { settings, projectNumber, hasApi, vmAccount }: Known,
-): Promise<Part> {
+async function inspect(asked: GitHubGoal, { settings, projectNumber, vmAccount }: Known): Promise<Part> {
   const { project } = asked;
   if (!projectNumber) throw new Error(`the number of the project ${project} could not be read`);
   const [repository, caller] = await Promise.all([readRepository(asked.repository), readCaller()]);
@@ -75,18 +57,17 @@ async function inspect(
     caller,
     reviewers: await Promise.all(goal.reviewers.map((one) => findReviewer(one, repository))),
   };
-  const hasIamApi = hasApi(IAM_API);
   const [protection, variables, workflows, pool, accounts, roles, apis, osLogin] = await Promise.all([
     inspectProtection(goal, repository, people),
     inspectVariables(goal, repository, poolName(projectNumber)),
     // A preview that does not log in still has to run, to say so.
     inspectWorkflows(asked, repository),
-    inspectPool(project, repository, hasIamApi),
-    inspectAccounts(goal, poolName(projectNumber), hasIamApi),
-    inspectRoles(goal, vmAccount, { key: hasApi(KMS_API), accounts: hasIamApi }),
+    inspectPool(project, repository),
+    inspectAccounts(goal, poolName(projectNumber)),
+    inspectRoles(goal, vmAccount),
     disabledApis(project, LOGIN_APIS),
     settings.osLoginServiceAccount && jobs.includes("up")
-      ? inspectLoginAccount(settings.osLoginServiceAccount, project, hasIamApi)
+      ? inspectLoginAccount(settings.osLoginServiceAccount, project)
       : undefined,
   ]);
 
@@ -106,9 +87,6 @@ async function inspect(
     ...wanted.map(({ job, grant }): Step => [grant, [job]]),
     ...(workflows.actions ?? []).map((action): Step => [action, revived]),
   ];
-  // Without the IAM API, older grants cannot be seen. `init` looks again once it has enabled the API.
-  const isBlind = goal.isReviewed && !hasIamApi;
-  const early = (action: Action | undefined) => (action && isBlind ? { ...action, isEarly: true } : action);
 
   const strangers = [
     ...accounts.flatMap((account) => account.strangers),
@@ -126,13 +104,7 @@ async function inspect(
   ];
   const exposed = granted.filter((account) => gapsOf(account).length > 0);
   return {
-    actions: protectFirst(
-      goal,
-      repository,
-      people,
-      protection,
-      steps.map(([action, admits]) => [early(action), admits]),
-    ),
+    actions: protectFirst(goal, repository, people, protection, steps),
     results: [
       ok(CHECK, `logged in as ${caller.name}, an administrator of ${repository.name}`),
       ...protection.results,
@@ -140,15 +112,6 @@ async function inspect(
       ...exposed.map((account) => exposure(goal, account, gapsOf(account), isRepaired(account))),
       // Repairing the pool can let jobs log in, so those commands follow the ones that revoke a grant.
       ...pool.results,
-      ...(hasIamApi
-        ? []
-        : [
-            notChecked(
-              GRANTS,
-              "who can log in as them, because the IAM API is off",
-              "enable it, and run init again",
-            ),
-          ]),
       ...(osLogin?.results ?? []),
       ...(variables.results ?? []),
       ...(workflows.results ?? []),

@@ -48,19 +48,13 @@ export function poolName(projectNumber: string): string {
 }
 
 /** Finds out whether the project has a pool that accepts this repository's tokens, and no others. */
-export async function inspectPool(
-  project: string,
-  repository: Repository,
-  hasIamApi: boolean,
-): Promise<PoolPart> {
+export async function inspectPool(project: string, repository: Repository): Promise<PoolPart> {
   const place = [`--project=${project}`, "--location=global"];
   const inPool = [...place, "--workload-identity-pool=github"];
   const read = <T>(...args: string[]) => gcloudJson<T>("iam", "workload-identity-pools", ...args);
-  const pool = hasIamApi
-    ? await read<Pool>("describe", "github", ...place).catch((error: Error) => {
-        if (!isNotFound(error)) throw error;
-      })
-    : undefined;
+  const pool = await read<Pool>("describe", "github", ...place).catch((error: Error) => {
+    if (!isNotFound(error)) throw error;
+  });
   const onPool = (verb: string) => `${POOLS} ${verb} github ${place.join(" ")}`;
   if (pool?.state === "DELETED")
     return { results: [repairedBy("the pool github is deleted", onPool("undelete"))] };

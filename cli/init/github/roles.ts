@@ -8,8 +8,8 @@ import {
   onProject,
   onServiceAccount,
 } from "../../preflight/iam";
-import type { Need } from "../../preflight/permissions";
 import type { Action } from "../action";
+import { ACT_AS_ROLE } from "../serviceAccounts";
 import type { VmAccount } from "../vmAccount";
 import type { GitHubGoal } from "./goal";
 import { accountOf, type Job } from "./jobs";
@@ -19,7 +19,6 @@ type Place = "project" | "bucket" | "key" | "vmAccount";
 type Roles = readonly (readonly [Place, role: string])[];
 
 const TUNNEL = ["project", "roles/iap.tunnelResourceAccessor"] as const;
-const ACT_AS = "roles/iam.serviceAccountUser";
 /** Anyone who can write the state can run code in the next `pulumi up`, so these only read. */
 const READ: Roles = [
   ["project", "roles/compute.viewer"],
@@ -36,7 +35,7 @@ const DEPLOY: Roles = [
 /** These let `etcd-up` impersonate every account in the project. It needs them only to create the VMs' account. */
 const CREATE_VM_ACCOUNT: Roles = [
   ["project", "roles/iam.serviceAccountAdmin"],
-  ["project", ACT_AS],
+  ["project", ACT_AS_ROLE],
 ];
 
 export interface RolesPart {
@@ -44,15 +43,10 @@ export interface RolesPart {
   readonly projectBindings: readonly Binding[];
 }
 
-/**
- * Finds the roles that each job's account lacks.
- *
- * @param canRead whether the APIs for keys and accounts are enabled.
- */
+/** Finds the roles that each job's account lacks. */
 export async function inspectRoles(
   { project, backend }: GitHubGoal,
   { email: vmAccount, isNew }: VmAccount,
-  canRead: { readonly key: boolean; readonly accounts: boolean },
 ): Promise<RolesPart> {
   const resources: Record<Place, IamResource> = {
     project: onProject(project),
@@ -63,8 +57,8 @@ export async function inspectRoles(
   const [inProject, bucket, key, onVmAccount] = await Promise.all([
     readBindings(resources.project),
     readBindings(resources.bucket),
-    canRead.key ? readBindings(resources.key) : [],
-    vmAccount && !isNew && canRead.accounts ? readBindings(resources.vmAccount) : [],
+    readBindings(resources.key),
+    vmAccount && !isNew ? readBindings(resources.vmAccount) : [],
   ]);
   // A role on the project also applies to its service accounts.
   const bindings = { project: inProject, bucket, key, vmAccount: [...onVmAccount, ...inProject] };
@@ -75,7 +69,9 @@ export async function inspectRoles(
       .map(([place, role]) => ({
         title: `Grant etcd-${job} ${role} on ${place === "key" ? "the state's key" : resources[place].label}`,
         command: grantCommand(resources[place], member, role),
-        ...(place === "project" && { needs: mayGrantOn(resources.project) }),
+        ...(place === "project" && {
+          needs: { on: resources.project, ...resources.project.toGrant, isCertain: true },
+        }),
         // An earlier run may have created the account moments ago.
         retryOn: ACCOUNT_NOT_PROPAGATED[place === "vmAccount" && isNew ? "justCreated" : "asMember"],
       }));
@@ -85,13 +81,11 @@ export async function inspectRoles(
       // A preview runs unreviewed code, so it gets no tunnel to the controllers.
       preview: missingOf("preview", READ),
       verify: missingOf("verify", [...READ, TUNNEL]),
-      up: missingOf("up", [...DEPLOY, ...(vmAccount ? [["vmAccount", ACT_AS] as const] : CREATE_VM_ACCOUNT)]),
+      up: missingOf("up", [
+        ...DEPLOY,
+        ...(vmAccount ? [["vmAccount", ACT_AS_ROLE] as const] : CREATE_VM_ACCOUNT),
+      ]),
     },
     projectBindings: inProject,
   };
-}
-
-function mayGrantOn(on: IamResource): Need {
-  const permissions = ["resourcemanager.projects.setIamPolicy"];
-  return { on, role: "roles/resourcemanager.projectIamAdmin", permissions, isCertain: true };
 }

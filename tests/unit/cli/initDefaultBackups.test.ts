@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { softDeleteBucket } from "../../cannedGoogle/apis/storage";
 import { BACKUP_FLAGS, BackupWorld, CONTROLLERS } from "../../cannedGoogle/backupBucket";
 import { accountName, type Json, memberOf } from "../../cannedGoogle/cloud";
+import { QuickPulumi } from "../../cannedGoogle/quickPulumi";
 import { ADMIN, INIT, PROJECT, YOU } from "../../cannedGoogle/world";
 
 // The backups that `init` gives a new protected stack without any flag.
@@ -76,7 +77,6 @@ describe("creates neither a bucket nor an account, and does not warn", () => {
     { deletionProtection: "false" },
     { backupBucket: "" },
     { backupBucket: null },
-    { backupBucket: "made-by-hand" },
   ])("with %j", (settings) => {
     world.laptop.editStackFile(settings);
     return expectNoBackups();
@@ -114,20 +114,34 @@ describe("creates neither a bucket nor an account, and does not warn", () => {
   });
 });
 
-describe("warns, names the flags, and finishes without backups", () => {
-  async function expectWarning(reason: string): Promise<void> {
-    const output = await world.laptop.must(INIT);
-    const warning = /^ {2}warning +Backups: .*(\n {15}.*)*/m.exec(output)?.[0];
-    expect(warning).toContain(reason);
-    expect(warning).toContain("--backup-bucket, --backup-project and --backup-region");
-    expect(output).toMatch(/is ready.\nRead the warnings above/);
+describe("stops, names the ways out, and changes nothing", () => {
+  const WAYS_OUT = /--backup-bucket, --backup-project and --backup-region.*\n.*etcd-on-gce:backupBucket: ""/;
+
+  async function expectProblem(reason: string): Promise<void> {
+    world.google.changes.length = 0;
+    const { exitCode, all } = await world.laptop.type(INIT);
+    const problem = all.match(/^ {2}PROBLEM .*(\n {15}.*)*/gm)?.find((text) => text.includes(reason));
+    expect([exitCode, world.google.changes, problem ?? all]).toEqual([
+      1,
+      [],
+      expect.stringMatching(WAYS_OUT),
+    ]);
     expect(world.setting).toBeUndefined();
+  }
+
+  /** Also with --force, and until the user decides to go without backups. */
+  async function expectNeverReady(reason: string): Promise<void> {
+    await expectProblem(reason);
+    const { exitCode, all } = await world.laptop.type(`${INIT} --force`);
+    expect([exitCode > 0, all.includes("is ready"), world.setting]).toEqual([true, false, undefined]);
+    world.laptop.editStackFile({ backupBucket: "" });
+    await world.laptop.must(INIT);
   }
 
   async function expectUntouched(reason: string): Promise<void> {
     const bucket = () => JSON.stringify([world.google.resources.get(BUCKET)?.json, world.grants(BUCKET)]);
     const before = bucket();
-    await expectWarning(reason);
+    await expectNeverReady(reason);
     expect([bucket(), world.account, exists(accountName(CONTROLLERS))]).toEqual([before, undefined, false]);
   }
 
@@ -157,8 +171,9 @@ describe("warns, names the flags, and finishes without backups", () => {
   test("if a deleted bucket of that name can still be recovered", async () => {
     world.google.add(BUCKET, world.project);
     softDeleteBucket(world.google, NAME);
-    await expectWarning("can be recovered until");
-    expect(exists(BUCKET)).toBe(false);
+    await expectProblem("can be recovered until");
+    await world.laptop.must(`${INIT} --force`);
+    expect([world.setting, exists(BUCKET)]).toEqual([NAME, true]);
   });
 
   describe("if an organisation policy forbids the bucket", () => {
@@ -168,13 +183,13 @@ describe("warns, names the flags, and finishes without backups", () => {
 
     test("and the check finds it", async () => {
       world.project.json.parent = { type: "organization", id: "1" };
-      await expectWarning("storage.retentionPolicySeconds forbids");
-      expect(world.account).toBeUndefined();
+      await expectNeverReady("storage.retentionPolicySeconds forbids");
     });
 
-    test("and only Google's refusal shows it, after which up works, and a rerun tries again", async () => {
+    test("and only Google's refusal shows it, and a rerun tries again", async () => {
       world.project.json.parent = undefined;
-      await expectWarning(`gs://${NAME} could not be created`);
+      const { exitCode, all } = await world.laptop.type(INIT);
+      expect([exitCode, all, world.setting]).toEqual([2, expect.stringMatching(WAYS_OUT), undefined]);
       world.project.policies = {};
       await world.laptop.must(`${INIT}\n${UP}`);
       expect(world.grants(BUCKET)).toContain(writes(CONTROLLERS));
@@ -184,7 +199,7 @@ describe("warns, names the flags, and finishes without backups", () => {
   test.each([
     ["list accounts", [], "iam.serviceAccounts.list"],
     ["create an account", ["roles/viewer"], "you lack iam.serviceAccounts.create"],
-  ])("if you have only the roles for init, and may not %s", async (_, roles, reason) => {
+  ])("if you have no role for accounts, and may not %s", async (_, roles, reason) => {
     world.project.bindings = [{ role: "roles/owner", members: [memberOf(ADMIN)] }];
     world.logIn([
       ...roles,
@@ -192,7 +207,7 @@ describe("warns, names the flags, and finishes without backups", () => {
       "roles/storage.admin",
       "roles/cloudkms.admin",
     ]);
-    await expectWarning(reason);
+    await expectNeverReady(reason);
     expect(exists(BUCKET)).toBe(false);
   });
 
@@ -200,7 +215,7 @@ describe("warns, names the flags, and finishes without backups", () => {
     "if the controllers' account exists with the description %s, and the file does not name it",
     async (description) => {
       world.google.add(accountName(CONTROLLERS), world.project, { email: CONTROLLERS, description });
-      await expectWarning("set namePrefix");
+      await expectProblem("set namePrefix");
       expect([world.account, exists(BUCKET)]).toEqual([undefined, false]);
 
       world.laptop.editStackFile({ namePrefix: "blue" });
@@ -211,7 +226,7 @@ describe("warns, names the flags, and finishes without backups", () => {
 
   test("if the account that the file names does not exist", async () => {
     world.laptop.editStackFile({ serviceAccountEmail: `vms@${PROJECT}.iam.gserviceaccount.com` });
-    await expectWarning("does not exist");
+    await expectNeverReady("does not exist");
     expect(exists(BUCKET)).toBe(false);
   });
 
@@ -220,9 +235,27 @@ describe("warns, names the flags, and finishes without backups", () => {
     await world.laptop.must(INIT);
     world.addAccount(CONTROLLERS);
     world.laptop.editStackFile({ backupBucket: undefined, serviceAccountEmail: { secure: "v1:AAAA" } });
-    await expectWarning("serviceAccountEmail is encrypted");
+    await expectNeverReady("serviceAccountEmail is encrypted");
     expect(exists(BUCKET)).toBe(false);
   });
+});
+
+test("a stack that was removed, in a bucket that could not be read, is not called ready without its backups", async () => {
+  world.laptop.editStackFile({ backupBucket: "" });
+  await world.laptop.must(INIT);
+  world.laptop.editStackFile({ backupBucket: undefined });
+  world.laptop.pulumi.stacks.pop();
+  world.google.resources.delete(`buckets/${PROJECT}-pulumi/objects/dev.json.gz`);
+  jest.spyOn(world.laptop.pulumi, "run").mockImplementation(function (this: QuickPulumi, invocation) {
+    if (invocation.args.includes("ls")) throw new Error("error: could not list bucket");
+    return QuickPulumi.prototype.run.call(this, invocation);
+  });
+  const { exitCode, all } = await world.laptop.type(`${INIT} --force`);
+  expect([exitCode, all]).toEqual([2, expect.stringContaining("run init again")]);
+
+  jest.restoreAllMocks();
+  await world.laptop.must(INIT);
+  expect(world.setting).toBe(NAME);
 });
 
 test("an account that the file names may add backups", async () => {
@@ -268,8 +301,9 @@ test("after a late change of namePrefix, the advice leads to an account that may
   expect((await world.laptop.type(INIT)).all).toMatch(/PROBLEM.*\n.*remove serviceAccountEmail/);
 
   world.laptop.editStackFile({ serviceAccountEmail: undefined });
+  await world.followAdvice((await world.laptop.type(INIT)).all);
   await world.laptop.must(INIT);
-  expect(world.grants(BUCKET)).toContain(writes(`blue-${CONTROLLERS}`));
+  expect(world.grants(BUCKET)).toEqual([YOU_ADMINISTER, writes(`blue-${CONTROLLERS}`)]);
 });
 
 test("after a late change of region, it warns that the bucket stays behind", async () => {

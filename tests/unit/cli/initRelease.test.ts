@@ -177,7 +177,7 @@ describe("a program that does not read the stack's file", () => {
     );
     expect(releaseInFile()).toEqual([STARTER, undefined]);
     await world.laptop.must("source Pulumi.dev.env\npulumi up --stack dev");
-    expect(await argumentsFrom()).not.toMatch(/etcdVersion|etcdSha256/);
+    expect(await argumentsFrom()).toBeUndefined();
   });
 
   test("is told that it needs --force even with a checksum in its code, which init cannot see", async () => {

@@ -117,6 +117,7 @@ test("after a late change of namePrefix, the advice leads to an account that may
   expect((await world.laptop.type(INIT)).all).toMatch(/remove serviceAccountEmail .* with --backup-bucket/);
 
   world.laptop.editStackFile({ serviceAccountEmail: undefined });
+  await world.followAdvice((await world.init()).all);
   await world.mustInit();
   expect(world.grants()).toContain(writes(`blue-${CONTROLLERS}`));
 });

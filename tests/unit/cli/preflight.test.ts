@@ -111,6 +111,64 @@ describe("as an Owner", () => {
     expect(world.laptop.read("Pulumi.dev.env")).toContain("PULUMI_BACKEND_URL=gs://ours\n");
   });
 
+  test.each([{ retentionPolicy: { retentionPeriod: "86400" } }, { defaultEventBasedHold: true }])(
+    "a state bucket with %j is refused, because Pulumi could not overwrite its state",
+    async (protection) => {
+      await asAdmin("storage buckets create gs://ours --location=us-west1 --uniform-bucket-level-access");
+      Object.assign(world.google.get("buckets/ours").json, protection);
+      const report = await refused("--bucket ours --force");
+      expect(report).toMatch(/PROBLEM +State bucket: gs:..ours has .*, so Pulumi could neither overwrite/);
+      await world.askAdmin(report);
+      await ready("--bucket ours");
+    },
+  );
+
+  test.each([
+    [{}, "debian-13"],
+    [{ machineType: "T2A-standard-2" }, "debian-13-arm64"],
+    [{ image: "projects/debian-cloud/global/images/family/debian-12" }, "debian-12"],
+  ])("a new stack with %j gets the image %s", async (settings, family) => {
+    world.laptop.editStackFile(settings);
+    await ready("--force");
+    expect(world.laptop.stackFile.config["etcd-on-gce:image"]).toBe(
+      `projects/debian-cloud/global/images/family/${family}`,
+    );
+  });
+
+  test("a running stack without an image gets none, and is not told to set one", async () => {
+    await ready();
+    world.laptop.editStackFile({ image: undefined });
+    await world.laptop.must("source Pulumi.dev.env && pulumi up --stack dev");
+    expect(await ready()).not.toContain("image");
+    expect(world.laptop.read("Pulumi.dev.yaml")).not.toContain("image");
+  });
+
+  describe("while an API for its look-ups is disabled", () => {
+    beforeEach(() => world.project.apis.delete("compute"));
+
+    test("init runs exactly the two lists that it has shown", async () => {
+      const { stderr } = await init();
+      const [, ...lists] = stderr.split("It will:\n");
+      expect(lists).toHaveLength(2);
+      for (const list of lists) {
+        const [shown = "", ran = ""] = list.split("\n\n");
+        expect(ran.split("Checking the rest")[0]?.trim().split("\n")).toEqual(
+          shown.replace(/^ {2}- /gm, "").split("\n"),
+        );
+      }
+      expect(lists[0]).toMatch(/^ {2}- Enable compute.googleapis.com\n\n/);
+    });
+
+    test("a dry run prints only the command that enables it, and says that the rest was not checked", async () => {
+      const { exitCode, stdout, stderr } = await init("--dry-run");
+      expect([exitCode, stdout.split("\n").slice(1)]).toEqual([
+        0,
+        [`gcloud services enable compute.googleapis.com --project=${PROJECT}`],
+      ]);
+      expect(stderr).toMatch(/not checked +Google Cloud: the rest of the setup/);
+    });
+  });
+
   test("where keys must be in an HSM, an existing key can be used, and later runs remember it", async () => {
     world.project.policies = { "cloudkms.allowedProtectionLevels": allow("HSM") };
     expect(await refused()).toMatch(/`--protection-level=hsm`.*--kms-key/);

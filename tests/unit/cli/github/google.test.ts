@@ -165,6 +165,7 @@ test.each([true, false])(
   "an Editor is told which roles to ask for, if Google accepts the dump's name of a pool's permission: %s",
   async (isAccepted) => {
     world.logInToBoth(["roles/editor"]);
+    world.enableApis(world.google.project("my-prod-project"));
     world.google.acceptsLongPermissionNames = isAccepted;
     const { exitCode, all } = await world.init("prod", REVIEWED);
     expect([exitCode, world.changes]).toEqual([1, []]);

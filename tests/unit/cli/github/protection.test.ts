@@ -238,12 +238,13 @@ describe("protect first, grant last", () => {
     },
   );
 
-  test("while the IAM API is off, older grants cannot be seen, so --dry-run prints nothing that could revive them", async () => {
+  test("while the IAM API is off, older grants cannot be seen, so the audit fails, and prints nothing that could revive them", async () => {
     await setUpByHand(world, ["prod"]);
     world.google.project("my-prod-project").apis.delete("iam");
     expect(await world.audit("prod")).toMatchObject({
+      exitCode: 1,
       commands: containing("services enable iam.googleapis.com"),
-      notChecked: expect.arrayContaining(containing("who can log in as them")),
+      problems: containing("the audit could not check the rest of the setup"),
     });
   });
 });

@@ -1,0 +1,91 @@
+import { WRITER_ROLE } from "../../core/etcd/backup";
+import { gcloudStorage, LOOKUP_LIMIT_MS } from "../backups/storage";
+import { bindingsIn, hasBinding, type Policy } from "../iamPolicy";
+import { type CheckResult, notChecked, problem, warning } from "../preflight/checkResult";
+import { isNotFound } from "../preflight/googleErrors";
+import { onBucket, readPolicy, revokeCommand } from "../preflight/iam";
+import type { Part } from "./action";
+import { CHECK } from "./backupBucket";
+import { BUCKET_FLAGS } from "./backupFlags";
+import type { Goal } from "./goal";
+import { knownAccountOf } from "./vmAccount";
+
+// A backup bucket belongs to one cluster, or `restore latest` could pick another cluster's data. That a stack's file names
+// a bucket proves nothing, because people copy these files.
+
+/** The roles with which an account can add backups, other than that of the bucket's administrators. */
+const WRITER_ROLES = [
+  WRITER_ROLE,
+  "roles/storage.objectUser",
+  "roles/storage.objectAdmin",
+  "roles/storage.legacyBucketWriter",
+];
+
+interface NamedBucket extends Part {
+  /** Whether the bucket is missing, or its policy does not let the controllers add backups. */
+  readonly lacksGrant?: boolean;
+}
+
+/** Checks the bucket that the file of a stack without resources names. */
+export async function inspectNamedBucket(goal: Goal): Promise<NamedBucket> {
+  const { local, settings } = goal;
+  const name = settings.backupBucket;
+  if (!name) return {};
+  const policy = await readPolicy(onBucket(name)).catch((error: Error) => error);
+  if (policy instanceof Error && isNotFound(policy)) {
+    const fix = `create it with ${BUCKET_FLAGS}, or remove backupBucket from Pulumi.${local.stack}.yaml`;
+    const missing = problem(CHECK, `gs://${name} is this stack's backupBucket, but does not exist`, fix);
+    return { results: [missing], lacksGrant: true };
+  }
+  if (policy instanceof Error) {
+    const detail = `whether another cluster backs up to gs://${name}: ${policy.message}`;
+    return { results: [notChecked(CHECK, detail)] };
+  }
+  const shared = checkOtherWriters(goal, name, policy);
+  if (shared) return { results: [shared], cannotBeForced: true };
+
+  const account = knownAccountOf(goal);
+  const member = `serviceAccount:${account}`;
+  const lacksGrant =
+    !!account &&
+    !WRITER_ROLES.some((role) => hasBinding(policy, { role, member }, { countConditional: true }));
+  const detail = `the policy of gs://${name} does not let the controllers' account ${account} add backups`;
+  const fix = `unless it has that role on the bucket's project, name the bucket with ${BUCKET_FLAGS}`;
+  return {
+    ...(await earlierBackupsIn(name)),
+    lacksGrant,
+    results: lacksGrant ? [warning(CHECK, detail, fix)] : [],
+  };
+}
+
+/** Returns a problem if an account other than that of this stack's controllers may add backups. */
+export function checkOtherWriters(goal: Goal, bucket: string, policy: Policy): CheckResult | undefined {
+  const own = knownAccountOf(goal)?.toLowerCase();
+  const isOwn = (member: string) =>
+    own ? member === `serviceAccount:${own}` : member.endsWith(`@${goal.project}.iam.gserviceaccount.com`);
+  // Google lists a deleted account as `deleted:serviceAccount:…`, so a stack keeps its bucket after `destroy`.
+  const others = bindingsIn(policy, { countConditional: true }).filter(
+    ({ role, member }) =>
+      WRITER_ROLES.includes(role) && member.startsWith("serviceAccount:") && !isOwn(member),
+  );
+  if (others.length === 0) return undefined;
+  const accounts = [...new Set(others.map(({ member }) => member.replace("serviceAccount:", "")))];
+  const ownBucket =
+    goal.backups?.isDefault === false
+      ? "give --backup-bucket a new name"
+      : `remove backupBucket from Pulumi.${goal.local.stack}.yaml, so that this stack does not use that bucket`;
+  return problem(
+    CHECK,
+    `gs://${bucket} belongs to another cluster: ${accounts.join(" and ")} may add backups to it`,
+    [
+      `${ownBucket}. Only if no cluster runs as that account any more, revoke its role instead:`,
+      ...others.map((binding) => revokeCommand(onBucket(bucket), binding)),
+    ].join("\n"),
+  );
+}
+
+/** For a stack without resources, notices the backups of its earlier cluster. */
+export async function earlierBackupsIn(bucket: string): Promise<Part> {
+  const backups = await gcloudStorage.list(bucket, LOOKUP_LIMIT_MS).catch(() => []);
+  return backups.length > 0 ? { earlierBackups: bucket } : {};
+}

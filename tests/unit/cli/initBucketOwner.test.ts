@@ -1,0 +1,101 @@
+import { BACKUP_FLAGS, BackupWorld, CONTROLLERS } from "../../cannedGoogle/backupBucket";
+import { nextCommands } from "../../cannedGoogle/backups";
+import { memberOf } from "../../cannedGoogle/cloud";
+import { ADMIN, INIT, PROJECT, YOU } from "../../cannedGoogle/world";
+
+// A backup bucket belongs to one cluster.
+
+const world = new BackupWorld("quick");
+const STAGING = `${INIT} --stack staging --project my-staging-project`;
+const RESTORE = "npx --no etcd-on-gce restore --stack dev latest";
+
+beforeEach(() => world.laptop.editStackFile({ deletionProtection: true }));
+
+const deploy = (flags: string) =>
+  world.prepare(`${INIT} ${flags}\nsource Pulumi.dev.env\npulumi up --stack dev`);
+
+describe.each([
+  ["the default bucket", ""],
+  ["a bucket from the flags", BACKUP_FLAGS],
+])("with %s", (_, flags) => {
+  beforeEach(() => deploy(flags));
+
+  describe("a copy of the stack's file", () => {
+    beforeEach(async () => {
+      const staging = world.addProject("my-staging-project");
+      world.google.grant(staging.name, memberOf(YOU), "roles/owner");
+      world.enableApis(staging);
+      await world.laptop.must(
+        "grep -vE 'secretsprovider|gcp:project|serviceAccountEmail' Pulumi.dev.yaml >Pulumi.staging.yaml",
+      );
+      world.google.changes.length = 0;
+    });
+
+    test("may not keep it, even with --force, and gets its own once the line is gone", async () => {
+      const { exitCode, all } = await world.laptop.type(`${STAGING} --force`);
+      expect([exitCode, world.google.changes]).toEqual([1, []]);
+      expect(all).toContain(
+        `gs://${world.setting} belongs to another cluster: ${CONTROLLERS} may add backups`,
+      );
+      expect(all).toContain("Fix: remove backupBucket from Pulumi.staging.yaml");
+
+      await world.laptop.must(
+        `grep -v backupBucket Pulumi.staging.yaml >copy\nmv copy Pulumi.staging.yaml\n${STAGING}`,
+      );
+      expect(world.laptop.read("Pulumi.staging.yaml")).toContain("my-staging-project-staging-etcd-backups");
+    });
+
+    test("may not name it with the flags either", async () => {
+      const project = flags ? "my-backup-project" : PROJECT;
+      const named = `--backup-bucket ${world.setting} --backup-project ${project} --backup-region us-east1`;
+      const { exitCode, all } = await world.laptop.type(`${STAGING} --force ${named}`);
+      expect([exitCode, world.google.changes, all]).toEqual([
+        1,
+        [],
+        expect.stringContaining("belongs to another cluster"),
+      ]);
+    });
+  });
+
+  describe("after destroy", () => {
+    beforeEach(() => {
+      for (const stack of world.laptop.pulumi.stacks) stack.resourceCount = 0;
+    });
+
+    test("the stack keeps it, and is offered the restore instead of `pulumi up`", async () => {
+      const output = await world.laptop.must(INIT);
+      expect(output).not.toMatch(/^ {2}warning|It will/m);
+      expect(nextCommands(output).filter((command) => /restore|pulumi up/.test(command))).toEqual([RESTORE]);
+      expect(output).toContain("To start with an empty cluster, run `pulumi up --stack dev` instead");
+    });
+
+    test("a deleted account of the earlier cluster does not count", async () => {
+      world.google.deleteAccount(CONTROLLERS);
+      world.laptop.editStackFile({ namePrefix: "blue", serviceAccountEmail: undefined });
+      expect(nextCommands(await world.laptop.must(`${INIT} ${flags}`))).toContain(RESTORE);
+      expect(world.grants(`buckets/${world.setting}`)).toContain(
+        `roles/storage.objectCreator ${memberOf(`blue-${CONTROLLERS}`)}`,
+      );
+    });
+
+    test("a colleague who may not read the bucket's policy can still run init", async () => {
+      const output = await world.laptop.must(INIT, ADMIN);
+      expect(output).toMatch(/not checked +Backup bucket: whether another cluster backs up to/);
+    });
+  });
+});
+
+test("a new stack is not ready while the bucket in its file does not exist", async () => {
+  world.laptop.editStackFile({ backupBucket: "my-etcd-backups" });
+  const { exitCode, all } = await world.laptop.type(INIT);
+  expect([exitCode, all]).toEqual([1, expect.stringMatching(/PROBLEM .*my-etcd-backups .* does not exist/)]);
+  expect(await world.mustInit()).not.toMatch(/^ {2}warning/m);
+});
+
+test("init warns if the controllers may not add backups to a bucket that was made by hand", async () => {
+  await world.laptop.must(
+    `gcloud storage buckets create gs://by-hand --project=${PROJECT} --location=us-east1`,
+  );
+  world.laptop.editStackFile({ backupBucket: "by-hand" });
+  expect(await world.laptop.must(INIT)).toMatch(/warning .*gs:..by-hand does not let .* add backups/);
+});

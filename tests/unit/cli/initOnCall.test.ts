@@ -1,0 +1,134 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { BACKUP_FLAGS, BackupWorld, CONTROLLERS } from "../../cannedGoogle/backupBucket";
+import { nextCommands } from "../../cannedGoogle/backups";
+import { accountName, memberOf } from "../../cannedGoogle/cloud";
+import { permissionsMissingFor } from "../../cannedGoogle/documentedPermissions";
+import { ADMIN, INIT, PROJECT, YOU } from "../../cannedGoogle/world";
+
+const world = new BackupWorld("quick");
+const [GROUP, ZOE] = ["group:oncall@example.com", "zoe@example.com"];
+const ON_CALL = `--on-call ${GROUP}`;
+const UP = "source Pulumi.dev.env\npulumi up --stack dev";
+const LOGIN_ACCOUNT = `etcd-ssh@${PROJECT}.iam.gserviceaccount.com`;
+const may = (permission: string, resource: string, account = ZOE) =>
+  world.google.allows(memberOf(account), permission, world.google.get(resource));
+
+beforeEach(() => {
+  world.google.groups.set(GROUP, [memberOf(ZOE)]);
+  world.laptop.editStackFile({ deletionProtection: true });
+});
+
+/** Compares a member of the group, who has no other role, with permissions.md. */
+function expectMayRepairAndRestore(): void {
+  expect(permissionsMissingFor(world, ZOE, { account: CONTROLLERS, backupBucket: world.setting })).toEqual(
+    [],
+  );
+  expect(may("iam.serviceAccounts.actAs", world.project.name)).toBe(false);
+}
+
+test("one run lets the group deploy, log in and restore, besides the person who runs it", async () => {
+  const output = await world.laptop.must(`${INIT} ${ON_CALL}`);
+  expect(output).not.toMatch(/^ {2}warning/m);
+  expect(output).toMatch(
+    /full control of the cluster and its backups, without a review.*It will:.*Let group:oncall/s,
+  );
+  expectMayRepairAndRestore();
+  expect(may("storage.objects.get", `buckets/${world.setting}`, YOU)).toBe(true);
+  expect(await world.laptop.must(`${INIT} ${ON_CALL}`)).not.toContain("It will");
+
+  world.laptop.logIn(ZOE);
+  expect(
+    await world.laptop.must(`${UP}\nnpx --no etcd-on-gce backup list --bucket ${world.setting}`),
+  ).toContain("-controller-0-");
+});
+
+test("with --backup-admin, both can restore", async () => {
+  await world.laptop.must(`${INIT} ${ON_CALL} --backup-admin user:ann@example.com`);
+  expectMayRepairAndRestore();
+  expect(may("storage.objects.get", `buckets/${world.setting}`, "ann@example.com")).toBe(true);
+});
+
+test.each([
+  [[ON_CALL, BACKUP_FLAGS, "--os-login"]],
+  [["--os-login", ON_CALL, BACKUP_FLAGS]],
+  [[BACKUP_FLAGS, "--os-login", ON_CALL]],
+  [[`${BACKUP_FLAGS} --os-login ${ON_CALL}`]],
+])("the flags can come in any order: %j", async (runs) => {
+  for (const flags of runs) await world.laptop.must(`${INIT} ${flags}`);
+  expect(world.setting).toBe("my-etcd-backups");
+  expectMayRepairAndRestore();
+  expect(may("iam.serviceAccounts.getAccessToken", accountName(LOGIN_ACCOUNT))).toBe(true);
+});
+
+test("someone who only deploys does not get the next bucket", async () => {
+  await world.laptop.must(INIT);
+  world.google.grant(world.project.name, memberOf(ZOE), "roles/compute.admin");
+  world.google.grant(accountName(CONTROLLERS), memberOf(ZOE), "roles/iam.serviceAccountUser");
+  await world.mustInit();
+  expect(may("storage.objects.get", "buckets/my-etcd-backups")).toBe(false);
+});
+
+test("a new stack without backups gets its account from init, so that the group can act as it", async () => {
+  world.laptop.editStackFile({ backupBucket: "" });
+  await world.laptop.must(`${INIT} ${ON_CALL}`);
+  expect([world.setting, world.account]).toEqual(["", CONTROLLERS]);
+  expectMayRepairAndRestore();
+});
+
+test("on a running stack it only grants, and leaves the account and the backups as they are", async () => {
+  world.laptop.editStackFile({ backupBucket: "" });
+  await world.deploy();
+  world.laptop.editStackFile({ backupBucket: undefined });
+  const file = world.laptop.read("Pulumi.dev.yaml");
+  const output = await world.laptop.must(`${INIT} ${ON_CALL}`);
+  expect(world.laptop.read("Pulumi.dev.yaml")).toBe(file);
+  expect(world.google.changes.filter((change) => !/(setIamPolicy|\/iam)$/.test(change))).toEqual([]);
+  expect(nextCommands(output).join("\n")).not.toMatch(/serviceAccountEmail|backupBucket/);
+  expectMayRepairAndRestore();
+});
+
+test("it prints the grants that it cannot make, and those commands work", async () => {
+  await world.prepare(`${INIT} ${BACKUP_FLAGS}\n${UP}`);
+  world.google.get("buckets/my-etcd-backups").bindings = [
+    { role: "roles/storage.admin", members: [memberOf(ADMIN)] },
+  ];
+  world.project.bindings = [
+    { role: "roles/owner", members: [memberOf(ADMIN)] },
+    { role: "roles/editor", members: [memberOf(YOU)] },
+    { role: "roles/cloudkms.cryptoKeyEncrypterDecrypter", members: [memberOf(YOU)] },
+    { role: "roles/iap.tunnelResourceAccessor", members: [memberOf(YOU)] },
+  ];
+  const output = await world.laptop.must(`${INIT} ${ON_CALL}`);
+  expect(output).toMatch(/warning +On call: group:oncall@example.com needs roles\/compute.admin/);
+  await world.askAdmin(output);
+  expectMayRepairAndRestore();
+});
+
+test("for a program that does not read the stack's file, it does not guess the account or the bucket", async () => {
+  writeFileSync(join(world.laptop.fork, "index.ts"), 'new EtcdCluster("etcd", { namePrefix: "blue" });\n');
+  world.addAccount(CONTROLLERS);
+  const output = await world.laptop.must(`${INIT} ${ON_CALL}`);
+  expect(may("iam.serviceAccounts.actAs", accountName(CONTROLLERS))).toBe(false);
+  expect(output).toMatch(
+    /add-iam-policy-binding EMAIL .*serviceAccountUser.*add-iam-policy-binding gs:..BUCKET/s,
+  );
+});
+
+test("a misspelled group fails at once, with Google's reason", async () => {
+  const { exitCode, all } = await world.laptop.type(`${INIT} --on-call group:oncal@example.com`);
+  expect([exitCode, all]).toEqual([2, expect.stringContaining("Group oncal@example.com does not exist")]);
+  expect(all).not.toContain("Waiting");
+});
+
+test.each(["oncall@example.com", "allUsers", "domain:example.com", "group:a@b.com,group:c@d.com"])(
+  "--on-call %s is refused before anything is changed",
+  async (member) => {
+    const { exitCode, all } = await world.laptop.type(`${INIT} --on-call ${member}`);
+    expect([exitCode, world.google.changes, all]).toEqual([
+      2,
+      [],
+      expect.stringContaining("write group:EMAIL or user:EMAIL"),
+    ]);
+  },
+);
