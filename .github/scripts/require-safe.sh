@@ -42,4 +42,4 @@ fi
 
 reason="Nobody has approved a preview of $STACK, so this job takes no overrides, and cannot deploy this change."
 next="If the preview itself failed, fix the cause and rerun this job. Otherwise revert the change, or deploy it by hand."
-refuse "$reason $next" production.md#deploy-prod-by-hand
+refuse "$reason $next" workflows.md#deploy-prod-by-hand

@@ -1,7 +1,6 @@
 import { stripVTControlCharacters } from "node:util";
 import { type GeneratedPart, htmlMarks, updateFiles } from "../../scripts/generatedParts";
 import { backupList, restoreDryRun, restoreQuestion } from "./backups";
-import { manualBlock } from "./blocks";
 import { newDevStatus, statusWithStoppedVm, verifyWithDrift } from "./health";
 import { initQuestion } from "./init";
 import { previewInLab, pullRequestComment } from "./preview";
@@ -19,15 +18,6 @@ export const EXAMPLES: readonly GeneratedPart[] = [
   { file: "docs/operate/workflows.md", marks: htmlMarks("comment"), render: quoted(pullRequestComment) },
 ];
 
-/** Copies the setup commands from github-actions.md into production.md, so that the guide can be followed on its own. */
-export const SHARED_BLOCKS: readonly GeneratedPart[] = [
-  {
-    file: "docs/operate/production.md",
-    marks: htmlMarks("set-up-github"),
-    render: () => `\`\`\`sh\n${manualBlock("set-up-github")}\`\`\``,
-  },
-];
-
 /** The colours are removed, because the renderers add them if `npm run generate` runs in a terminal. */
 function fenced(print: () => string | Promise<string>): GeneratedPart["render"] {
   return async () => ["```text", stripVTControlCharacters(await print()).trimEnd(), "```"].join("\n");
@@ -38,4 +28,4 @@ function quoted(print: () => string): GeneratedPart["render"] {
   return async () => print().trimEnd().replace(/^/gm, "> ").replace(/ $/gm, "");
 }
 
-if (require.main === module) void updateFiles([...EXAMPLES, ...SHARED_BLOCKS]);
+if (require.main === module) void updateFiles(EXAMPLES);

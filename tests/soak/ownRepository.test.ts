@@ -2,7 +2,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { Backups } from "../e2e/harness/backups";
 import { Lab } from "../e2e/harness/lab";
-import { filledIn, manualBlock } from "../manual/blocks";
+import { manualBlock } from "../manual/blocks";
 import { testControlPlaneStack } from "./cases/controlPlaneStack";
 import { keyOf, PROJECTS, Repository } from "./harness/repository";
 
@@ -16,8 +16,7 @@ const lab = new Lab();
 const backups = new Backups(lab);
 const own = new Repository(lab, "etcd");
 
-const paste = (block: string, values = {}) =>
-  own.type(0, `export PULUMI_SKIP_CONFIRMATIONS=true\n{\n${filledIn(block, values)}} || exit`);
+const paste = (block: string) => own.type(0, `export PULUMI_SKIP_CONFIRMATIONS=true\n{\n${block}} || exit`);
 const inProd = (commands: string) => own.type(0, `source Pulumi.prod.env\n${commands}`);
 
 beforeAll(async () => {
@@ -28,11 +27,10 @@ beforeAll(async () => {
 });
 afterAll(() => own.stop().finally(() => lab.down()));
 
-test("the production guide's blocks create a cluster, back it up and verify it", async () => {
-  await paste(manualBlock("allow-clients"), { API_SERVERS: "10.240.0.32/28" });
-  expect(await paste(manualBlock("create-prod"))).toMatch(/✓ Safe.*started, controller-2/s);
-  expect(await paste(manualBlock("first-backup"))).toMatch(
-    /^Saved gs:.*^Test restore: +succeeded$.*is as declared/ms,
+test("the production guide's blocks create a cluster, verify it and test its first backup", async () => {
+  const answer = "10.240.0.32/28";
+  expect(await paste(`{\n${manualBlock("create-prod")}} <<<${answer}\n`)).toMatch(
+    /started, controller-2.*is as declared.*^Test restore: +succeeded$/ms,
   );
 });
 

@@ -3,7 +3,7 @@ import { Cluster } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { bootAsProduction, prepareLikeInit } from "../e2e/harness/production";
 import { CHOSEN_BY_INIT } from "../e2e/harness/recommended";
-import { mustType } from "../e2e/harness/typePage";
+import { mustType, typeBlocks } from "../e2e/harness/typePage";
 import { manualBlock } from "../manual/blocks";
 
 // Follows docs/operate/production.md on a real cluster. tests/unit/docs/production.test.ts runs its `init` commands,
@@ -12,8 +12,6 @@ import { manualBlock } from "../manual/blocks";
 const ZONE = "zones/us-west1-a";
 const NODE = "control-plane-0";
 const VALUES = {
-  API_SERVERS: "10.240.0.32/28",
-  SCRAPER: "10.240.0.101/32",
   NODE,
   NODE_PROJECT: "etcd-lab",
   NODE_ZONE: "us-west1-a",
@@ -46,20 +44,19 @@ async function createNode(networkIP: string): Promise<string> {
   return (await lab.pathOn(NODE, "")).replace(/\D/g, "");
 }
 
-test("the first up has all the settings, and makes a backup", async () => {
-  await type(manualBlock("allow-clients"));
-  await type(manualBlock("allow-scraper"));
-  const output = await type(manualBlock("create-prod"));
-  expect(output).toContain("✓ Safe");
+test("the commands after Next: create the cluster, verify it and test its first backup", async () => {
+  const output = await type(`{\n${manualBlock("create-prod")}} <<<10.240.0.32/28\n`);
   expect(output).not.toMatch(/warning: .*backup/);
-  expect(backups.objects()).not.toEqual([]);
+  expect(output).toMatch(/started, controller-2.*^Everything .*is as declared.*^Test restore: +succeeded$/ms);
   expect(await new Cluster(lab).versions(["controller-0"])).toEqual([CHOSEN_BY_INIT]);
-  expect((await lab.outputs()).metricsTargets).toHaveLength(3);
 });
 
-test("a backup succeeds, it can be restored, and verify finds nothing", async () => {
-  const output = await type(manualBlock("first-backup"));
-  expect(output).toMatch(/^Saved gs:.*^Test restore: +succeeded$.*^Everything .*is as declared/ms);
+test("in the rehearsal, status leads from a stopped VM to a healthy cluster, and the restore works", async () => {
+  const { output } = await typeBlocks(lab.dir, [manualBlock("rehearse-outage")]);
+  expect(output).toContain("The cluster accepts writes. 2 of 3 members are healthy.");
+  await type(`${/^Next:\s+(.*)/m.exec(output)?.[1]}\n`);
+  await type(`for _ in {1..30}; do npx --no etcd-on-gce status --stack prod && exit; sleep 2; done; false\n`);
+  expect(await type(manualBlock("rehearse-restore"))).toMatch(/^Restored/m);
 });
 
 test("a preview is then empty", async () => {

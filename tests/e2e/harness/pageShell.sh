@@ -53,7 +53,9 @@ gcloud() {
   done
   local roles=$ETCD_LAB_DIR/$bucket.roles vm=zones/$zone/instances/${words[3]-}
   case "${words[*]}" in
-    "compute instances start "* | "compute instances reset "*) "$LAB" api POST "$vm/${words[2]}" >/dev/null ;;
+    "compute instances start "* | "compute instances stop "* | "compute instances reset "*)
+      "$LAB" api POST "$vm/${words[2]}" >/dev/null
+      ;;
     "compute instances update "*" --no-deletion-protection")
       "$LAB" api POST "$vm/setDeletionProtection?deletionProtection=false" >/dev/null
       ;;

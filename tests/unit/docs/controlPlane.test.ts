@@ -99,7 +99,7 @@ test.each([
   expect(stdout.split("\n")).toContain(`stack init prod --secrets-provider=${key}`);
 });
 
-needs("curl").describe("production.md's check from the node", () => {
+needs("curl").describe("the check from the node", () => {
   const MEMBERS = ["10.240.0.10", "10.240.0.11", "10.240.0.12"];
   const extensions = [`subjectAltName=${MEMBERS.map((address) => `IP:${address}`).join(",")}`];
   let unhealthy: string | undefined;

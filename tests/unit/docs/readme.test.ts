@@ -5,7 +5,7 @@ import { CONTRACT_OUTPUTS } from "../../../core/contract/outputs";
 import { SETTING_NAMES } from "../../../core/settings";
 import { GENERATED } from "../../../scripts/generate";
 import { updatedText } from "../../../scripts/generatedParts";
-import { EXAMPLES, SHARED_BLOCKS } from "../../manual/examples";
+import { EXAMPLES } from "../../manual/examples";
 import { needs } from "../../needs";
 import { FILES, ROOT, read } from "../repository";
 import { anchorsOf } from "./pages";
@@ -32,12 +32,9 @@ function labCommands(): string[] {
   return [...labHelp.matchAll(/^ {2}([\w-]+) /gm)].map((match) => match[1] as string);
 }
 
-test.each([...GENERATED, ...EXAMPLES, ...SHARED_BLOCKS])(
-  "$file is what `npm run generate` makes",
-  async (part) => {
-    expect(read(part.file)).toBe(await updatedText(part));
-  },
-);
+test.each([...GENERATED, ...EXAMPLES])("$file is what `npm run generate` makes", async (part) => {
+  expect(read(part.file)).toBe(await updatedText(part));
+});
 
 test("every output of the contract is documented", () => {
   const documented = rowsBetween(read("docs/operate/control-plane.md"), "outputs");
