@@ -119,17 +119,20 @@ export class Takeover {
     });
   }
 
-  testUp(): void {
-    test("one up takes over the cluster without a restart or a console, replaces only the leaf certificates, publishes no key, and leaves nothing to change", async () => {
+  /** Before 0.14.0, the leaf certificates lasted one year, so the takeover replaces them. */
+  testUp({ hasTenYearCertificates = false } = {}): void {
+    test("one up takes over the cluster without a restart or a console, replaces only one-year certificates, publishes no key, and leaves nothing to change", async () => {
       const before = await lastingParts(this.lab);
       expect(before.resources.length).toBeGreaterThan(30);
       await this.lab.setConsole({ isRefused: true });
       this.upOutput = await this.lab.mustUp();
       await this.lab.setConsole({});
       await expectNoKeyPublished(this.lab, HOSTS);
-      const resources = expect.arrayContaining(before.resources.filter((line) => !line.includes(LEAF_TYPE)));
+      const kept = before.resources.filter((line) => hasTenYearCertificates || !line.includes(LEAF_TYPE));
+      const resources = expect.arrayContaining(kept);
       expect(await lastingParts(this.lab)).toEqual({ ...before, resources });
       await this.expectTenYearCertificates();
+      expect(this.upOutput.includes("certificate etcd-client was replaced")).toBe(!hasTenYearCertificates);
       expect(await this.backups.valueOf(KEY)).toBe(LATER);
       expect(await this.lab.api("GET", "zones/us-west1-a/instances/controller-0")).toMatchObject({
         deletionProtection: true,
@@ -165,14 +168,12 @@ export class Takeover {
       expect(history?.split("\n")).toEqual([this.backup, expect.stringContaining("/restored-again/")]);
   }
 
-  /** The old release's default was one year. */
   private async expectTenYearCertificates(): Promise<void> {
     const installed = await this.onEachHost("/etc/etcd/kubernetes.pem");
     for (const pem of [...installed, (await this.lab.outputs()).etcdClientCertPem])
       expect(Date.parse(new X509Certificate(String(pem)).validTo)).toBeGreaterThan(
         Date.now() + NINE_YEARS_MS,
       );
-    expect(this.upOutput).toContain("the API servers' certificate etcd-client was replaced");
   }
 
   /** Runs a command of the old release's tool, and kills it as soon as it starts `pulumi up`. */

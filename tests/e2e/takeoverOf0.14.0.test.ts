@@ -5,12 +5,11 @@ import { testCertificates } from "./cases/certificates";
 import { bootAsProduction } from "./harness/production";
 import { Takeover } from "./harness/takeover";
 
-// The latest release stands for the newest format, 7f512769, which records each VM's public host key. The soak suites
-// take over the other formats.
+// The latest release stands for the newest format, 35132126. The soak suites take over the other formats.
 
 const DESTROY = ["pulumi", "destroy", "--yes", "--skip-preview", "--non-interactive"];
 
-const takeover = new Takeover("0.13.0");
+const takeover = new Takeover("0.14.0");
 const { lab, backups } = takeover;
 
 beforeAll(async () => {
@@ -21,15 +20,13 @@ afterAll(() => lab.down());
 
 takeover.testOldRestore();
 
-test("0.13.0 has recorded each VM and its public host key", async () => {
-  const member = { instanceId: expect.any(String), hostKey: expect.stringMatching(/^ssh-ed25519 /) };
-  expect(Object.values((await lab.outputs()).convergedMembers as object)).toMatchObject(
-    Array(3).fill(member),
-  );
+test("0.14.0 has recorded no creation time for the disks of its members", async () => {
+  const members = Object.values((await lab.outputs()).convergedMembers as object);
+  expect(members.map((member) => "diskCreatedAt" in member)).toEqual([false, false, false]);
 });
 
 takeover.testStatus();
-takeover.testUp();
+takeover.testUp({ hasTenYearCertificates: true });
 takeover.testRestoreAgain();
 
 // tests/soak/cases/destroy.ts tries the other forms of the command.
