@@ -11,7 +11,7 @@ import { hasLine, isSetInFile, type LocalProject } from "./localProject";
 import type { ListedStack } from "./stacks";
 
 /** The image of a new stack. The setting's default is older, because changing it would replace existing VMs. */
-const NEW_IMAGE = "projects/debian-cloud/global/images/family/debian-13";
+export const NEW_IMAGE = "projects/debian-cloud/global/images/family/debian-13";
 const ON_CALL = /^(group|user):[^\s@,]+@[\w.-]+$/;
 
 /** What `init` is to set up, from its flags and the project's files. */

@@ -167,7 +167,7 @@ describe("with one VM lost, and the protection removed by hand", () => {
 });
 
 test("once the image is gone, a preview with --replace fails, and no VM is deleted", async () => {
-  const sourceImage = "projects/debian-cloud/global/images/family/debian-12";
+  const sourceImage = "projects/debian-cloud/global/images/family/debian-13";
   await lab.api("POST", "global/images", { name: "own", sourceImage });
   await deploy({ deletionProtection: "false" }, secondLook("turns off deletion protection"));
   await deploy({ image: "projects/etcd-lab/global/images/own" });

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, parseDocument } from "yaml";
+import { NEW_IMAGE } from "../../../cli/init/goal";
 import { tarballName } from "../../../core/etcd/releases";
 import { SHIPPED_STACKS } from "../../stacks";
 import type { Backups } from "./backups";
@@ -36,6 +37,7 @@ export async function prepareLikeInit(lab: Lab): Promise<void> {
   });
   await lab.set({
     serviceAccountEmail: (account as { email: string }).email,
+    image: NEW_IMAGE,
     etcdVersion: CHOSEN_BY_INIT,
     etcdSha256: `${sumOf(CHOSEN_BY_INIT).etcdSha256}  ${tarballName(CHOSEN_BY_INIT, "amd64")}`,
   });
