@@ -18,7 +18,7 @@ export function controllerNamesIn(state: readonly StateResource[]): string[] {
  */
 export function accessOf(state: readonly StateResource[], controller: string, route: Route = {}): Access {
   const { controllers } = clusterIn(state);
-  const instance = controllers.find(({ name }) => name === controller)?.vm;
+  const { vm: instance, phases } = controllers.find(({ name }) => name === controller) ?? {};
   if (!instance) {
     if (controllers.length === 0) throw new Error(NO_CONTROLLERS);
     const known = controllerNamesIn(state).join(", ") || "no VMs; run `pulumi up`";
@@ -43,12 +43,15 @@ export function accessOf(state: readonly StateResource[], controller: string, ro
   const [name = "", zone = "", project = ""] = ["name", "zone", "project"].map((property) =>
     String(instance.outputs[property]),
   );
+  // The state has a replaced key from the start of the run, but this phase only once the VM presents it.
+  const usedByPhase = at(phases?.install?.inputs.connection, "hostKey");
   return accessTo({
     controller,
     host: String((usesInternalIp ? undefined : external) ?? ip),
     user: loginUserOf(instance.outputs.metadata),
     privateKey: key("-deploy-key", "privateKeyOpenssh"),
     hostKey: key(`${controller}-host-key`, "publicKeyOpenssh"),
+    formerHostKey: typeof usedByPhase === "string" ? usedByPhase : undefined,
     bastion:
       proxy && !isDirect
         ? {

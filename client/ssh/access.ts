@@ -28,6 +28,8 @@ export interface Destination {
   /** See `loginUserOf` in core/controller/login.ts. */
   readonly user: string;
   readonly hostKey: string;
+  /** The key that the controller still presents if a run has not finished replacing it. */
+  readonly formerHostKey?: string | undefined;
   readonly privateKey: string;
   readonly bastion?:
     | { readonly host: string; readonly port?: number; readonly user: string; readonly hostKey: string }
@@ -36,11 +38,13 @@ export interface Destination {
 }
 
 /** Builds the ssh(1) options for a destination, with every host key pinned. */
-export function accessTo({ controller, host, user, hostKey, privateKey, bastion, iap }: Destination): Access {
+export function accessTo(destination: Destination): Access {
+  const { controller, host, user, hostKey, formerHostKey = hostKey, privateKey, bastion, iap } = destination;
+  const pinned = [...new Set([hostKey.trim(), formerHostKey.trim()])].map((key) => `${controller} ${key}\n`);
   return {
     way: bastion ? "bastion" : iap ? "iap" : "direct",
     privateKey: `${privateKey.trim()}\n`,
-    knownHosts: `${controller} ${hostKey.trim()}\n${bastion ? `bastion ${bastion.hostKey.trim()}\n` : ""}`,
+    knownHosts: `${pinned.join("")}${bastion ? `bastion ${bastion.hostKey.trim()}\n` : ""}`,
     target: `${user}@${host}`,
     options: {
       HostKeyAlias: controller,

@@ -2,7 +2,12 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ControllerError, FailureKind } from "../../client/errors";
-import { announcedKey, renderKeyInstall, renderStartupScript } from "../../core/controller/startupScript";
+import {
+  announcedKey,
+  renderKeyInstall,
+  renderStartupScript,
+  SSHD_CONFIG_INVALID,
+} from "../../core/controller/startupScript";
 import type { ConsoleReading } from "./vmConsole";
 
 const PAUSE_MS = 1_000;
@@ -25,6 +30,8 @@ export interface LoginTarget {
   /** Undefined until the VM's metadata names the pinned key, because a boot would discard it before that. */
   readonly hostPrivateKey: string | undefined;
   readonly oldHostKeys: readonly string[];
+  /** It is not the VM's turn yet, so an old key stays in use. */
+  readonly keepsOldKey: boolean;
   /** This run has created the VM. */
   readonly isNew: boolean;
 }
@@ -39,8 +46,8 @@ export interface LoginFailure {
 
 /** One series of attempts to log in to a VM. */
 export class FirstLogin {
-  /** The key from the console, if the VM has been left with it because its metadata does not name the pinned one yet. */
-  temporaryKey: string | undefined;
+  /** The key that the VM has been left with until it gets the pinned one: an old key, or the one from the console. */
+  interimKey: string | undefined;
   /** Set while the VM is about to announce a key, and gets no connection. `after` is the one that it announced last. */
   private awaited: { readonly after?: string | undefined } | undefined;
 
@@ -54,8 +61,7 @@ export class FirstLogin {
     let pauseMs = PAUSE_MS;
     for (let attempt = 1; ; attempt++) {
       const failure = await this.attempt();
-      if (!failure || failure.console?.isRefused || isAmong(LOCAL, failure) || Date.now() >= deadline)
-        return failure;
+      if (!failure || needsPerson(failure) || Date.now() >= deadline) return failure;
       if (attempt === 1) this.target.logWait();
       const isRejected = isAmong(REJECTED, failure);
       await sleep(isRejected ? Math.min(pauseMs, deadline - Date.now()) : PAUSE_MS);
@@ -81,7 +87,11 @@ export class FirstLogin {
     // The VM keeps an old key for as long as its next one could not be read.
     for (const oldKey of console.isRead ? target.oldHostKeys : []) {
       // An attacker may have that key. So this sends no secret, and only the console can show that the script has run.
-      error = await target.run(oldKey, renderStartupScript(target.hostKey));
+      error = await target.run(oldKey, target.keepsOldKey ? DO_NOTHING : renderStartupScript(target.hostKey));
+      if (!error && target.keepsOldKey) {
+        this.interimKey = oldKey;
+        return undefined;
+      }
       if (!error) {
         this.awaited = { after: announced };
         return { console };
@@ -96,9 +106,13 @@ export class FirstLogin {
     const { run, hostPrivateKey } = this.target;
     if (hostPrivateKey) return run(announced, renderKeyInstall(hostPrivateKey));
     const error = await run(announced, DO_NOTHING);
-    if (!error) this.temporaryKey = announced;
+    if (!error) this.interimKey = announced;
     return error;
   }
+}
+
+function needsPerson(failure: LoginFailure): boolean {
+  return failure.console?.isRefused || isAmong(LOCAL, failure) || failure.error?.code === SSHD_CONFIG_INVALID;
 }
 
 function isAmong(kinds: readonly FailureKind[], { error }: LoginFailure): boolean {

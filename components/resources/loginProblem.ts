@@ -1,5 +1,5 @@
 import type { FailureKind } from "../../client/errors";
-import { announcedKey } from "../../core/controller/startupScript";
+import { announcedKey, SSHD_CONFIG_INVALID } from "../../core/controller/startupScript";
 import type { Controller } from "../../core/etcd/topology";
 import type { LoginFailure } from "./firstLogin";
 import { CONSOLE_GUIDE, type ConsoleReading, consoleRefusal } from "./vmConsole";
@@ -28,6 +28,12 @@ interface Circumstances {
 export function loginProblem({ error, console }: LoginFailure, circumstances: Circumstances): string {
   const { user, osLoginAccount } = circumstances;
   if (console && (!error || error.kind === "host-key")) return hostKeyProblem(console, circumstances);
+  if (error?.code === SSHD_CONFIG_INVALID)
+    return [
+      error.message.trim(),
+      "The VM has kept its current host key, because sshd would not start again. Correct its sshd_config until `sudo sshd -t` passes. Do not restart the VM before that.",
+      `${RUN_AGAIN}: docs/operate/error-codes.md`,
+    ].join("\n");
   if (osLoginAccount && error && REFUSED.includes(error.kind))
     return [
       `OS_LOGIN_REFUSED: ${user} could not log in as an administrator: ${error.message}`,

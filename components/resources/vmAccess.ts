@@ -27,8 +27,8 @@ const accesses = new WeakMap<ControllerVm, VmAccess>();
 
 /** The program's own SSH access to one VM. The phases use the VM's `connection` instead. */
 export class VmAccess {
-  /** See {@link FirstLogin.temporaryKey}. */
-  private temporaryKey: string | undefined;
+  /** See {@link FirstLogin.interimKey}. */
+  private interimKey: string | undefined;
   private hasWaitedForLogin = false;
 
   static of(vm: ControllerVm): VmAccess {
@@ -44,7 +44,7 @@ export class VmAccess {
   }
 
   /** How to log in to the VM as Google Cloud reported it. This waits for the keys and the firewall rules. */
-  async to(seen: ObservedVm | undefined, hostKey = this.temporaryKey ?? this.vm.hostKey): Promise<Access> {
+  async to(seen: ObservedVm | undefined, hostKey = this.interimKey ?? this.vm.hostKey): Promise<Access> {
     const { osLogin, deployKey, network, controller } = this.args;
     const privateKey = osLogin?.privateKey ?? deployKey.privateKeyOpenssh;
     const { value: keys } = await settled({ hostKey, privateKey });
@@ -64,7 +64,7 @@ export class VmAccess {
   async printOnConsole(line: string): Promise<boolean> {
     const plan = await this.args.plan;
     if (!plan.vm || plan.vm.isStopped) return false;
-    const { value: hostKey } = await settled(this.temporaryKey ?? this.vm.hostKey);
+    const { value: hostKey } = await settled(this.interimKey ?? this.vm.hostKey);
     for (const key of [...(hostKey ? [hostKey] : []), ...oldHostKeys(plan, hostKey)]) {
       const error = await this.run(plan.vm, key, renderConsoleLine(line, 3));
       if (error?.kind !== "host-key") return !error;
@@ -77,14 +77,27 @@ export class VmAccess {
    * This has to come before the rollout, which assumes that a VM that does not answer is serving. It would hold that VM
    * back until the other members have recovered, although they may need it for a quorum.
    *
-   * A fault of the VM does not end the run, which may be about to replace it. {@link waitForLogin} reports it later.
+   * The VM keeps an old key until {@link dropOldKey}. Only this run knows its temporary key, so the command-line tool
+   * could otherwise reach no member while the run waits for one that is down.
    */
-  async prepare(): Promise<void> {
+  prepare(): Promise<void> {
+    return this.reachBeforeUpdate({ keepsOldKey: true });
+  }
+
+  /** Call this in the VM's turn, before Pulumi overwrites the metadata that records the old key. */
+  async dropOldKey(): Promise<void> {
+    const { value: hostKey } = await settled(this.vm.hostKey);
+    if (this.interimKey && oldHostKeys(await this.args.plan, hostKey).includes(this.interimKey))
+      await this.reachBeforeUpdate({ keepsOldKey: false });
+  }
+
+  /** A fault of the VM does not end the run, which may be about to replace it. {@link waitForLogin} reports it later. */
+  private async reachBeforeUpdate({ keepsOldKey }: { keepsOldKey: boolean }): Promise<void> {
     const plan = await this.args.plan;
     if (currentMocks() || !plan.vm) return;
     const { value: hostKey } = await settled(this.vm.hostKey);
     if (!mayLackHostKey(plan, hostKey)) return;
-    const failure = await this.logIn(plan.vm, { limitS: PREPARE_LIMIT_S });
+    const failure = await this.logIn(plan.vm, { keepsOldKey, limitS: PREPARE_LIMIT_S });
     // The run would overwrite the metadata, which may be the only record of the key that the VM still presents.
     if (failure?.console?.isRead === false && isHostKeyReplaced(plan, hostKey))
       await this.fail(this.explain(failure, plan.vm, true));
@@ -130,7 +143,7 @@ export class VmAccess {
 
   private async logIn(
     seen: ObservedVm,
-    { isNew = false, limitS = Number.POSITIVE_INFINITY },
+    { isNew = false, keepsOldKey = false, limitS = Number.POSITIVE_INFINITY },
   ): Promise<LoginFailure | undefined> {
     const { osLogin, plan, sshDialErrorLimit } = this.args;
     const { value: keys } = await settled({ hostKey: this.vm.hostKey, hostPrivateKey: this.hostPrivateKey });
@@ -145,10 +158,11 @@ export class VmAccess {
       hostKey: keys.hostKey,
       hostPrivateKey: seen.hostKey === keys.hostKey ? keys.hostPrivateKey : undefined,
       oldHostKeys: isNew ? [] : oldHostKeys(await plan, keys.hostKey),
+      keepsOldKey,
       isNew,
     });
     const failure = await login.run(Math.min(limitS, sshDialErrorLimit * PER_DIAL_S));
-    this.temporaryKey = login.temporaryKey;
+    this.interimKey = login.interimKey;
     return failure;
   }
 

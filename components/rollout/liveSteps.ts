@@ -88,6 +88,7 @@ class LiveController implements ControllerDriver {
   async applyVm(): Promise<VmOutcome> {
     const { vm, vmTurn } = this.parts;
     const watch = await this.watch;
+    await VmAccess.of(vm).dropOldKey();
     vmTurn.begin();
     const instanceId = await this.succeeded(vm.instanceId, "its VM");
     const outcome = (await watch?.outcome()) ?? "untouched";

@@ -4,6 +4,9 @@
 /** The metadata key with the public host key that the VM's startup script expects. */
 export const HOST_KEY_METADATA = "etcd-host-key";
 
+/** The code of the error with which the scripts keep the current key, because sshd would not start again. */
+export const SSHD_CONFIG_INVALID = "SSHD_CONFIG_INVALID";
+
 const ANNOUNCEMENT = "etcd-on-gce temporary host key: ";
 const ANNOUNCED_KEY = new RegExp(`^${ANNOUNCEMENT}(ssh-ed25519 [A-Za-z0-9+/]{68})$`);
 
@@ -34,8 +37,9 @@ ask_sshd() {
   done
   return 1
 }
+# Newer versions of OpenSSH print HostKey instead of hostkey.
 sshd_uses_key() {
-  [[ $(grep -m 1 '^hostkey ' <<<"$(ask_sshd -T 2>/dev/null)") == "hostkey $key" ]]
+  [[ $(grep -i -m 1 '^hostkey ' <<<"$(ask_sshd -T 2>/dev/null)") == *" $key" ]]
 }
 include_settings() {
   local main=/etc/ssh/sshd_config
@@ -51,11 +55,27 @@ restart_sshd() {
   chmod 0644 "$conf"
   sshd_uses_key || include_settings
   sync "$key" "$conf" "$(dirname "$key")"
-  # sshd may have given up by now: on a new VM it starts before the guest agent has made its usual keys.
-  for unit in ssh.service sshd.service; do
-    systemctl reset-failed "$unit" || true
-    systemctl restart "$unit" && break
+  # sshd may have given up by now: on a new VM it starts before the guest agent has made its usual keys. And a restart
+  # fails if something else restarts sshd at the same moment.
+  for _ in 1 2 3 4 5; do
+    for unit in ssh.service sshd.service; do
+      systemctl reset-failed "$unit" || true
+      systemctl restart "$unit" && return
+    done
+    sleep 1
   done
+  return 1
+}
+# The running sshd needs the current key for every login, so it stays unless sshd would start with the new one.
+use_new_key() {
+  local errors
+  if ! errors=$(ask_sshd -t -h "$key.new" 2>&1); then
+    rm -f "$key.new"
+    echo "etcd-node: ERROR ${SSHD_CONFIG_INVALID}: $(awk '!seen[$0]++' <<<"$errors" | tr -s '\\r\\n' ' ')" >&2
+    return 1
+  fi
+  mv -f "$key.new" "$key"
+  restart_sshd
 }`;
 
 /**
@@ -75,8 +95,7 @@ fi
 rm -f "$key.new" "$key.new.pub"
 ssh-keygen -q -t ed25519 -N '' -C '' -f "$key.new"
 rm "$key.new.pub"
-mv -f "$key.new" "$key"
-restart_sshd
+use_new_key
 temporary=$(public_key)
 flock -u 9
 ${renderConsoleLine(`${ANNOUNCEMENT}$temporary`, 10)}`;
@@ -106,8 +125,7 @@ export function renderKeyInstall(hostPrivateKey: string): string {
 cat >"$key.new" <<'END_OF_KEY'
 ${hostPrivateKey.trim()}
 END_OF_KEY
-mv -f "$key.new" "$key"
-restart_sshd
+use_new_key
 `;
 }
 

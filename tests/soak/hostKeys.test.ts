@@ -199,6 +199,28 @@ describe("--replace of a host key", () => {
     await expectReachable();
   });
 
+  test("keeps the old key on a VM whose sshd_config has a mistake, which the tool can then correct", async () => {
+    await lab.onHost("controller-1", "sh", "-c", "echo NoSuchOption yes >>/etc/ssh/sshd_config");
+    const before = await fingerprintOn("controller-1");
+    expect(await lab.upRefused({}, ...replacing("controller-1"))).toMatch(
+      /controller-1: SSHD_CONFIG_INVALID: .*Bad configuration option: NoSuchOption/,
+    );
+    await lab.must("tool", "ssh", "controller-1", "sudo sed -i /NoSuchOption/d /etc/ssh/sshd_config");
+    await lab.mustUp();
+    expect(await fingerprintOn("controller-1")).not.toBe(before);
+    await expectReachable();
+  });
+
+  test("leaves the healthy VMs reachable while the run waits for one that does not answer", async () => {
+    await lab.onHost("controller-0", "systemctl", "stop", "ssh");
+    const run = lab.startUp(...replacing(...HOSTS));
+    expect(await run.shows((output) => /Instance controller-0 updated/.exec(output)?.[0])).toBeDefined();
+    for (const host of HOSTS.slice(1)) await lab.must("tool", "ssh", host, "true");
+    await lab.onHost("controller-0", "systemctl", "start", "ssh");
+    expect(await run.ended).toMatchObject({ status: 0 });
+    await expectReachable();
+  });
+
   test("works for all three keys in a run that also changes machineType", async () => {
     const before = await fingerprints();
     await lab.mustUp({ machineType: "e2-standard-4" }, ...replacing(...HOSTS));

@@ -64,6 +64,17 @@ test.each([
   expect(accessOf([...STATE.slice(0, 2), vm], "controller-1").target).toBe(`${user}@10.240.0.11`);
 });
 
+test("also accepts the host key that a run has not finished replacing", () => {
+  const knownHostsWith = (hostKey: string) => {
+    const install = resource("command:remote:Command", "member-1-install", {}, { connection: { hostKey } });
+    return accessOf([...STATE, install], "controller-1").knownHosts;
+  };
+  expect(knownHostsWith("ssh-ed25519 OLD")).toBe(
+    "controller-1 ssh-ed25519 AAAA1\ncontroller-1 ssh-ed25519 OLD\n",
+  );
+  expect(knownHostsWith("ssh-ed25519 AAAA1")).toBe("controller-1 ssh-ed25519 AAAA1\n");
+});
+
 test("connects directly to a public address", () => {
   const state = [...STATE.slice(0, 2), instance("controller-1", { natIp: "203.0.113.9" })];
   expect(accessOf(state, "controller-1", { outside: true })).toMatchObject({

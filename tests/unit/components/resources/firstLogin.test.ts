@@ -298,18 +298,19 @@ describe("a replaced host key", () => {
     ["a killed run has updated the metadata", "PINNED", "LEAKED"],
     ["a failed run has installed another key", "SECOND", "SECOND"],
     ["a killed run has put another key only in the metadata", "SECOND", "LEAKED"],
-  ])(
-    "arrives without a boot if %s, and the old key only runs the startup script",
-    async (_, hostKey, key) => {
-      vmPresents(key);
-      const access = controllerWith({ hostKey }, PLAN);
-      await access.prepare();
-      await access.waitForLogin("1");
-      expect(accepted.filter((one) => one.startsWith(key))).toEqual([`${key}: startup script`]);
-      expect(accepted.filter((one) => one.endsWith("install"))).toEqual([`${TEMPORARY}: install`]);
-      expect(ssh.mock.calls.length - accepted.length).toBeLessThan(5);
-    },
-  );
+  ])("arrives without a boot if %s, and the old key carries no secret", async (_, hostKey, key) => {
+    vmPresents(key);
+    const access = controllerWith({ hostKey }, PLAN);
+    await access.prepare();
+    await access.dropOldKey();
+    await access.waitForLogin("1");
+    expect(accepted.filter((one) => one.startsWith(key))).toEqual([
+      `${key}: login`,
+      `${key}: startup script`,
+    ]);
+    expect(accepted.filter((one) => one.endsWith("install"))).toEqual([`${TEMPORARY}: install`]);
+    expect(ssh.mock.calls.length - accepted.length).toBeLessThan(9);
+  });
 
   test.each(["LEAKED", TEMPORARY])(
     "waits for the metadata, and until then the rollout asks with the console's key: %s",
@@ -317,11 +318,32 @@ describe("a replaced host key", () => {
       vmPresents(key);
       const access = controllerWith({ hostKey: "LEAKED" }, PLAN);
       await access.prepare();
+      await access.dropOldKey();
       expect([secretSentTo(), (await access.to(VM)).knownHosts]).toEqual([[], `controller-0 ${TEMPORARY}\n`]);
       await access.waitForLogin("1");
       expect((await access.to(VM)).knownHosts).toBe("controller-0 PINNED\n");
     },
   );
+
+  test("stays on the VM until its turn, and the rollout asks with it", async () => {
+    vmPresents("LEAKED");
+    const access = controllerWith({ hostKey: "LEAKED" }, PLAN);
+    await access.prepare();
+    expect([accepted, (await access.to(VM)).knownHosts]).toEqual([
+      ["LEAKED: login"],
+      "controller-0 LEAKED\n",
+    ]);
+  });
+
+  test("if sshd rejects its configuration, the run ends at once, quotes it, and advises no reset", async () => {
+    const stderr = "etcd-node: ERROR SSHD_CONFIG_INVALID: line 3: Bad configuration option: Oops\n";
+    presents("LEAKED", { status: 1, stdout: "", stderr });
+    consoleShows(STALE);
+    const start = Date.now();
+    const { message } = await wait({ hostKey: "LEAKED" }, PLAN).catch((error) => error);
+    expect(message).toMatch(/controller-0: SSHD_CONFIG_INVALID: line 3: Bad .*Oops\nThe VM has kept its/);
+    expect([Date.now() - start < 1000, /reset/i.test(message)]).toEqual([true, false]);
+  });
 
   test("arrives after the VM's turn if the VM refused the login before it", async () => {
     vmPresents("LEAKED");
@@ -334,6 +356,7 @@ describe("a replaced host key", () => {
     consoleShows(STALE);
     const access = controllerWith({ hostKey: "LEAKED" }, PLAN);
     await access.prepare();
+    await access.dropOldKey();
     expect((await access.to(VM)).knownHosts).toBe("controller-0 PINNED\n");
     await expect(access.waitForLogin("1")).rejects.toThrow(/HOST_KEY_NOT_INSTALLED/);
     expect(secretSentTo()).not.toContain("controller-0 LEAKED\n");

@@ -1,4 +1,4 @@
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import {
   chmodSync,
@@ -12,6 +12,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { commandFailure } from "../../../../client/ssh/failure";
 import {
   announcedKey,
   consoleLines,
@@ -161,6 +162,42 @@ needs("Linux", "ssh", "/usr/sbin/sshd").describe("run by bash", () => {
       expect(() => run(`exec 2>&1; ${renderStartupScript(pinned)}`)).toThrow();
       expect([read(SSHD_CONFIG), read("calls")]).toEqual(["NoSuchOption yes\n", ""]);
     });
+  });
+
+  test.each([
+    ["temporary", () => renderStartupScript("ssh-ed25519 NEXT")],
+    ["pinned", () => renderKeyInstall(read("pinned"))],
+  ])("a mistake in sshd_config keeps the current key from being replaced with a %s one", (_, script) => {
+    boot();
+    const before = read(KEY_FILE);
+    writeFileSync(path(SSHD_CONFIG), "NoSuchOption yes\n", { flag: "a" });
+    const { status, stderr } = spawnSync("bash", ["-c", inDir(script())], { encoding: "utf8", env: env() });
+    expect([status, read(KEY_FILE), read("calls")]).toEqual([1, before, RESTARTED]);
+    expect(commandFailure(stderr)).toMatchObject({
+      code: "SSHD_CONFIG_INVALID",
+      message: expect.stringMatching(/line 2: Bad configuration option: NoSuchOption/),
+    });
+  });
+
+  test("a first boot works on a VM that has no other host key yet", () => {
+    writeFileSync(path(SSHD_CONFIG), `HostKey ${path("missing")}\n`, { flag: "a" });
+    boot();
+    expect(announcedKey(consoleLines(read("console")))).toBe(publicKeyOf(KEY_FILE));
+  });
+
+  test("no boot edits sshd_config if sshd prints its keywords in mixed case, as OpenSSH 10.4 does", () => {
+    const real = `/usr/sbin/sshd -f ${path(SSHD_CONFIG)} "$@"`;
+    fake("sshd", `printed=$(${real}) || exit\nprintf %s "$printed" | sed 's/^hostkey /HostKey /'`);
+    const before = read(SSHD_CONFIG);
+    install();
+    expect([boot(), read(SSHD_CONFIG)]).toEqual(["", before]);
+  });
+
+  test("a boot announces its key although another restart of sshd cancels the first one", () => {
+    const tries = `echo >>${dir}/tries\n[ "$(wc -l <${dir}/tries)" -gt 1 ]`;
+    fake("systemctl", `[ "$*" = "restart ssh.service" ] || exit 1\n${tries}`);
+    boot();
+    expect(announcedKey(consoleLines(read("console")))).toBe(publicKeyOf(KEY_FILE));
   });
 
   test("restarts sshd.service if there is no ssh.service", () => {
