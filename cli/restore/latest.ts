@@ -7,8 +7,8 @@ import type { RestoreContext } from "./context";
 // Several clusters may share a bucket. A backup's name, TIME-CONTROLLER-VERSION.db, is the only record of where it came
 // from, and the controller's name starts with the cluster's `namePrefix`.
 
-/** Returns this cluster's newest backup. @throws Error if there is none, or the cluster is ambiguous. */
-export async function latestBackup(bucket: string, context: RestoreContext): Promise<StoredBackup> {
+/** Returns this cluster's backups, oldest first. @throws Error if there is none, or the cluster is ambiguous. */
+export async function ownBackups(bucket: string, context: RestoreContext): Promise<StoredBackup[]> {
   const backups = (await context.storage.list(bucket)).filter(
     ({ address }) => address === `gs://${bucket}/${basename(address)}`,
   );
@@ -20,7 +20,8 @@ export async function latestBackup(bucket: string, context: RestoreContext): Pro
   const newest = new Map(backups.map((backup) => [prefixOf(backupSource(backup.address)), backup]));
   const own = ownPrefix(context);
   const candidates = [...newest].filter(([prefix]) => own === undefined || prefix === own);
-  if (candidates.length === 1 && candidates[0]) return candidates[0][1];
+  if (candidates.length === 1)
+    return backups.filter(({ address }) => prefixOf(backupSource(address)) === candidates[0]?.[0]);
   const problem =
     candidates.length === 0
       ? "has no backups of this cluster, only of clusters with a different namePrefix"

@@ -19,7 +19,8 @@ import { type Reached, type Surveyed, serving } from "../members/survey";
 import { withProgress } from "../terminal";
 import { abortFirstAdvice, bringBackAdvice, commandFor, commandTo, unmountedAdvice } from "./advice";
 import type { RestoreContext } from "./context";
-import { latestBackup, unrecordedBackupRefusal } from "./latest";
+import { refuseEmptyLatest } from "./emptyBackup";
+import { ownBackups, unrecordedBackupRefusal } from "./latest";
 import {
   hasBegunOnNewDisks,
   hasStartedOn,
@@ -158,9 +159,12 @@ async function latestSource(context: RestoreContext): Promise<Source> {
   if (needsOnlyFinishing(unfinished, context.restore)) return { address: unfinished };
   const bucket = context.options.bucket ?? ownBucket(context);
   if (!bucket) throw new Error("the stack has no backupBucket; name a bucket with --bucket");
-  const { address, sizeBytes } = await latestBackup(bucket, context);
+  const backups = await ownBackups(bucket, context);
+  const { address, sizeBytes } = backups.at(-1) as StoredBackup;
   const restored = context.options.again ? undefined : restoredInto(address, context);
-  return restored ? { address: restored } : { address, sizeBytes, latest: address };
+  if (restored) return { address: restored };
+  await refuseEmptyLatest(backups, context);
+  return { address, sizeBytes, latest: address };
 }
 
 /**

@@ -14,6 +14,8 @@ export interface StateRecords {
   readonly restoredBackups: readonly string[];
   /** Whether all data disks were created while the cluster had no other, and no run has started etcd on them. */
   readonly hasOnlyNewDisks: boolean;
+  /** When the oldest data disk was created. Undefined if the state has none. */
+  readonly disksCreatedAt: Date | undefined;
   readonly joins: JoinRecords;
   readonly resources: readonly Pick<StateResource, "name" | "urn">[];
 }
@@ -21,19 +23,25 @@ export interface StateRecords {
 export function stateRecordsIn(state: readonly StateResource[]): StateRecords {
   const cluster = clusterIn(state);
   const { outputs } = cluster;
+  const disks = state.filter(
+    ({ type, name }) => type === "gcp:compute:Disk" && /controller-\d+-data$/.test(name),
+  );
+  const creationTimes = disks.flatMap((disk) => Date.parse(String(disk.outputs.creationTimestamp)) || []);
   return {
     lastRestoreFrom: String(at(outputs, "settings", "restoreFrom") ?? ""),
     restoredBackups: restoredBackupsIn(outputs),
-    hasOnlyNewDisks: hasOnlyNewDisks(cluster, state),
+    hasOnlyNewDisks: hasOnlyNewDisks(cluster, disks, state),
+    disksCreatedAt: creationTimes.length > 0 ? new Date(Math.min(...creationTimes)) : undefined,
     joins: joinRecordsOf(cluster),
     resources: state,
   };
 }
 
-function hasOnlyNewDisks({ outputs }: ClusterState, state: readonly StateResource[]): boolean {
-  const disks = state.filter(
-    ({ type, name }) => type === "gcp:compute:Disk" && /controller-\d+-data$/.test(name),
-  );
+function hasOnlyNewDisks(
+  { outputs }: ClusterState,
+  disks: readonly StateResource[],
+  state: readonly StateResource[],
+): boolean {
   const isOfLaterGeneration = (disk: StateResource) =>
     Object.keys(outputs).length === 0 ||
     Number(at(disk.outputs, "labels", GENERATION_LABEL)) > Number(outputs.generation ?? 0);

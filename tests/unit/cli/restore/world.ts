@@ -73,6 +73,7 @@ export class World {
   isLocked = false;
   hasFinishedUp = true;
   hasOnlyNewDisks = false;
+  disksCreatedAt: Date | undefined = new Date("2026-01-01");
   /** The controllers that the outputs list with a disk, although the state no longer has them. */
   diskOwners: string[] = [];
   joins: JoinRecords = { deployed: [], converged: [], untouched: [] };
@@ -136,6 +137,7 @@ export class World {
       lastRestoreFrom: this.last,
       restoredBackups: this.restoredBackups,
       hasOnlyNewDisks: this.hasOnlyNewDisks,
+      disksCreatedAt: this.disksCreatedAt,
       limits: this.deployed,
       hasFinishedUp: this.hasFinishedUp,
       diskOwners: this.diskOwners,
