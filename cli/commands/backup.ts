@@ -24,6 +24,7 @@ import {
 } from "../members/survey";
 import { withOwnData } from "../restore/stage";
 import { configValue, openStack } from "../stack";
+import { requireNotCommitted } from "../stack/repository";
 import { printReport, progress, sayIfInterrupted, withProgress } from "../terminal";
 
 const COPY_GUIDE = "docs/operate/restore.md#save-the-data-of-a-member-that-is-not-serving";
@@ -92,7 +93,7 @@ export async function makeBackup(
   controllers: readonly StackController[],
 ): Promise<void> {
   const { output, format } = options;
-  if (output !== undefined) requireNewFile(output);
+  if (output !== undefined) requireNewFile(output, options);
   const controller = await withProgress("Asking the controllers", chooseMember(options, controllers));
   const member = controller.name;
   if (output !== undefined) return saveToFile(controller, output, options);
@@ -150,13 +151,14 @@ function stopAndCopyAdvice(member: string, output: string, target: Target): stri
   ].join("\n");
 }
 
-function requireNewFile(path: string): void {
+function requireNewFile(path: string, target: Target): void {
   const refuse = (fix: string) => new Error(`--output: got "${path}"; ${fix}`);
   if (path.startsWith("-"))
     throw refuse("give a file name. A snapshot is checked before it is kept, so it cannot go to stdout");
   if (existsSync(path)) throw new Error(`--output: ${path} already exists; choose another name`);
   if (path === "" || path.endsWith("/") || !existsSync(dirname(path)))
     throw refuse("give a new file in a folder that exists");
+  requireNotCommitted(path, target);
 }
 
 /** A follower is preferred, because load on the leader slows down every write. */

@@ -1,5 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { statSync } from "node:fs";
+import { join } from "node:path";
 import { stringify } from "yaml";
 import { type ClusterOutputs, validateOutputs } from "../../core/contract/outputs";
 import { isSignedByAny } from "../../core/etcd/renewalDeadline";
@@ -9,6 +10,7 @@ import { defineCommand, localPath } from "../command";
 import { writePrivateFiles } from "../credentials/privateFiles";
 import { formatRelative, formatTime } from "../format";
 import { openAndAnnounce } from "../stack";
+import { requireNotCommitted } from "../stack/repository";
 import { out, progress } from "../terminal";
 
 /** Where docs/operate/control-plane.md copies the files on a control plane node. */
@@ -38,6 +40,7 @@ Exit code: 0 done, 1 failed.`,
   async run(options) {
     const { output } = options;
     requireDirectory(output);
+    requireNotCommitted(join(output, "client-key.pem"), options);
     const outputs = validateOutputs(clusterOutputs(openAndAnnounce(options)));
     const expiry = describeExpiry(outputs, new Date());
     await writePrivateFiles(output, {
