@@ -2,6 +2,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parse, stringify } from "yaml";
 import { backupName } from "../../core/etcd/backup";
+import { prefixed } from "../../core/etcd/topology";
 import { accountName, type Json, Refusal } from "./cloud";
 import type { CannedGoogle } from "./google";
 import type { Invocation } from "./programs";
@@ -73,11 +74,11 @@ export class QuickPulumi {
   private up(config: Json, api: (request: string, body?: Json) => Json, isFirstRun: boolean): void {
     const [project, bucket] = [config["gcp:project"], config["etcd-on-gce:backupBucket"]];
     const named = config["etcd-on-gce:serviceAccountEmail"];
-    const account = named ?? `etcd-controller@${project}.iam.gserviceaccount.com`;
+    const accountId = prefixed(config["etcd-on-gce:namePrefix"] ?? "", "etcd-controller");
+    const account = named ?? `${accountId}@${project}.iam.gserviceaccount.com`;
     // The program cannot use a named account that is missing, or adopt an existing one as its own.
     if (named) this.google.get(accountName(named));
-    else if (isFirstRun)
-      api(`POST /iam/v1/projects/${project}/serviceAccounts`, { accountId: "etcd-controller" });
+    else if (isFirstRun) api(`POST /iam/v1/projects/${project}/serviceAccounts`, { accountId });
     // A run takes long enough for IAM to learn of the account.
     this.google.unpropagated.delete(account);
     const name = backupName(new Date(), "controller-0", "3.5.33");

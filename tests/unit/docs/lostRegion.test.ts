@@ -4,6 +4,7 @@ import { inNamespace, requireValidSettings } from "../../../cli/preflight/stackF
 import { parseBackup } from "../../../core/etcd/backup";
 import { CONTROLLER_TAG, controllersOf } from "../../../core/etcd/topology";
 import { BACKUP_FLAGS, CONTROLLERS } from "../../cannedGoogle/backupBucket";
+import { nextCommands } from "../../cannedGoogle/backups";
 import { memberOf } from "../../cannedGoogle/cloud";
 import { INIT, World, YOU } from "../../cannedGoogle/world";
 import { filledIn, manualBlock } from "../../manual/blocks";
@@ -38,7 +39,7 @@ test("the fence denies both of etcd's ports on the old controllers, ahead of eve
   );
 });
 
-test("an Owner gets to a new stack and its backup without anything in the lost region", async () => {
+test("an Owner gets to a new stack and its backup without anything in the lost region, and then turns backups on", async () => {
   const { google, laptop } = world;
   world.logIn(["roles/owner"]);
   google.grant(world.addProject("my-backup-project").name, memberOf(YOU), "roles/owner");
@@ -77,4 +78,17 @@ test("an Owner gets to a new stack and its backup without anything in the lost r
     [...output.matchAll(/^typed: (.*)$/gm)].map(([, word = ""]) => word),
   );
   expect([options.stack, parseBackup(String(source))]).toEqual(["prod2", expect.anything()]);
+
+  const values = {
+    NEW_BUCKET: "my-new-backups",
+    BACKUP_PROJECT: "my-backup-project",
+    BACKUP_REGION: "us-east1",
+  };
+  const backUp = filledIn(manualBlock("back-up-new-stack"), values).replace(" init ", " init --yes ");
+  const restored = "STACK=prod2\nsource Pulumi.prod2.env\npulumi up --stack prod2";
+  expect(nextCommands(await laptop.must(`${restored}\n${backUp}`)).slice(-3)).toEqual([
+    "pulumi config set --stack prod2 etcd-on-gce:backupBucket my-new-backups",
+    "pulumi up --stack prod2",
+    "npx --no etcd-on-gce backup --stack prod2",
+  ]);
 });
