@@ -1,7 +1,15 @@
 // When the certificates and their CAs expire.
 
 import type { MemberStatus } from "../../client/requests";
-import { isRenewalPending, whoUses } from "../../core/etcd/renewalDeadline";
+import { caName } from "../../core/etcd/ownCa";
+import {
+  BEFORE_STEP_3,
+  endsWithCa,
+  isOldCaStillTrusted,
+  isRenewalPending,
+  ROTATE_INSTEAD,
+  whoUses,
+} from "../../core/etcd/renewalDeadline";
 import { pulumiCommand } from "../../core/toolCommand";
 import { formatRelative, formatTime } from "../format";
 import { reached, serving } from "../members/survey";
@@ -128,24 +136,40 @@ function describeTime(time: Date, now: Date): string {
   return `${formatRelative(time, now)}, at ${formatTime(time)}`;
 }
 
-/** Reports each replaced certificate in the old one's last year, because the tool cannot see which one the API servers use. */
-export function renewalFindings({ replacedExpiry, now }: Evidence): Finding[] {
-  return Object.entries(replacedExpiry)
-    .filter(([, deadline]) => isRenewalPending(deadline, now))
-    .filter(([, deadline]) => Date.parse(deadline) - now.getTime() <= REPLACED_NOTICE_DAYS * DAY_MS)
-    .map(([name, deadline]) => {
-      const time = new Date(deadline);
-      const [end, install] =
-        time <= now
-          ? [`stopped working at ${formatTime(time)} or earlier`, "the new one and caCertPem now"]
-          : [`expires ${describeTime(time, now)}`, "the new one before then"];
-      return {
+/**
+ * Reports each replaced certificate in the old one's last year, and during a CA rotation, because the tool cannot see which
+ * one the API servers use.
+ */
+export function renewalFindings({ replacedExpiry, recordedExpiry, cas, now }: Evidence): Finding[] {
+  const isRotating = isOldCaStillTrusted(cas);
+  return Object.entries(replacedExpiry).flatMap(([name, deadline]): Finding[] => {
+    const time = new Date(deadline);
+    const isNear = time.getTime() - now.getTime() <= REPLACED_NOTICE_DAYS * DAY_MS;
+    if (!isRenewalPending(deadline, now) || !(isNear || isRotating)) return [];
+    const give = (what: string) =>
+      `${whoUses(name)} Give them ${what}, if you have not already. That cannot be checked from here: ${DOCS}#renew-certificates`;
+    const reminder = (end: string, advice: string): Finding[] => [
+      {
         id: "client-certificate-replaced",
         severity: "reminder",
         subject: name,
         row: ["API servers", `certificate ${name} was replaced`, "the API servers use the new one"],
         problem: `The API servers' certificate ${name} was replaced, and the old one ${end}.`,
-        advice: `${whoUses(name)} Give them ${install}, if you have not already. That cannot be checked from here: ${DOCS}#renew-certificates`,
-      };
-    });
+        advice,
+      },
+    ];
+    if (time <= now)
+      return reminder(
+        `stopped working at ${formatTime(time)} or earlier`,
+        give("the new one and caCertPem now"),
+      );
+    const expires = `expires ${describeTime(time, now)}`;
+    if (isRotating)
+      return reminder(
+        isNear ? expires : "works only while its CA is trusted",
+        give(`the new one ${BEFORE_STEP_3}`),
+      );
+    const needsRotation = endsWithCa(deadline, recordedExpiry[caName(cas.caActive)]);
+    return reminder(expires, needsRotation ? ROTATE_INSTEAD : give("the new one before then"));
+  });
 }

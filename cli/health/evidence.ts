@@ -1,4 +1,5 @@
 import type { DataHash } from "../../client/requests";
+import type { CaGenerations } from "../../core/etcd/renewalDeadline";
 import type { Route, Target } from "../../core/toolCommand";
 import type { StoredBackup } from "../backups/storage";
 import type { Machines } from "../members/machines";
@@ -36,6 +37,7 @@ export interface Evidence {
   readonly recordedExpiry: Readonly<Record<string, string>>;
   /** When the API servers' previous certificates expire, for those that an `up` has replaced. */
   readonly replacedExpiry: Readonly<Record<string, string>>;
+  readonly cas: CaGenerations;
   /** The phases that the last `pulumi up` did not complete. */
   readonly pendingPhases: readonly string[];
   /** The resources that a run is changing, or was changing when it was killed. A VM has its controller's name. */

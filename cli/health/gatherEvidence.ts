@@ -72,6 +72,7 @@ export async function gatherEvidence(
     },
     recordedExpiry: record(cluster.outputs.certificateExpiry) as Record<string, string>,
     replacedExpiry: record(cluster.outputs.replacedCertificateExpiry) as Record<string, string>,
+    cas: { caActive: 1, caTrusted: [1], ...record(cluster.outputs.settings) },
     pendingPhases: pendingPhases(cluster),
     beingChanged: state.filter(({ isBeingChanged }) => isBeingChanged).map(({ name }) => name),
     restore: restoreProgress({ members, facts, machines, configured }),

@@ -9,6 +9,7 @@ import {
   type PhaseValues,
   parsePhase,
 } from "../../core/controller/phases";
+import { at } from "../../core/json";
 import type { StateResource } from "../../core/stackExport";
 import { type ControllerState, clusterIn, IF_A_RESOURCE_EXISTS, NO_CONTROLLERS } from "../clusterState";
 
@@ -39,6 +40,8 @@ export interface DeclaredCluster {
   readonly memberList: readonly Member[];
   /** The name of the resource that runs the last phase. */
   readonly membership: string;
+  /** Whether it has `deletionProtection`, and so has data that matters. */
+  readonly isProtected: boolean;
 }
 
 /**
@@ -47,7 +50,7 @@ export interface DeclaredCluster {
  * @throws Error if no `up` has finished creating the cluster.
  */
 export function declaredCluster(state: readonly StateResource[]): DeclaredCluster {
-  const { controllers, membership } = clusterIn(state);
+  const { controllers, membership, outputs } = clusterIn(state);
   if (controllers.length === 0) throw new Error(NO_CONTROLLERS);
   const list = membership?.outputs.stdout;
   if (!membership || typeof list !== "string")
@@ -59,6 +62,7 @@ export function declaredCluster(state: readonly StateResource[]): DeclaredCluste
     members: controllers.filter(isComplete).map(declaredMember),
     memberList: parseMemberList(memberListIn(list)),
     membership: membership.name,
+    isProtected: at(outputs, "settings", "deletionProtection") === true,
   };
 }
 

@@ -16,6 +16,8 @@ import { canRun, wasCompared } from "./needs";
 import type { Answer } from "./runChecks";
 
 const CLUSTER = "cluster";
+const NO_BACKUPS =
+  "This cluster is protected, but has no backups, so a bad deletion or the loss of its disks cannot be undone: docs/operate/backup.md#set-it-up";
 
 /** What was found out about the running cluster. */
 export interface LiveState {
@@ -78,7 +80,7 @@ export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 
     rows: rowsOf(cluster, nodes, findings, live),
     findings,
     unchecked: { ...cloud.unchecked, ...evidence.unchecked },
-    notes: notesAbout(cluster),
+    notes: notesAbout(cluster, evidence),
     hasDrift: findings.some(({ isReminder }) => !isReminder),
   };
 }
@@ -119,10 +121,13 @@ export function asReported(finding: Ordered): ReportedFinding[] {
   ];
 }
 
-/** The members have different releases after an upgrade that stopped halfway. */
-function notesAbout({ members }: DeclaredCluster): string[] {
+function notesAbout({ members, isProtected }: DeclaredCluster, { bucket }: Evidence): string[] {
+  // The members have different releases after an upgrade that stopped halfway.
   const releases = new Set(members.map(({ version }) => version));
-  return [...releases].flatMap((release) => releaseAdvice(release, members.length) ?? []);
+  return [
+    ...[...releases].flatMap((release) => releaseAdvice(release, members.length) ?? []),
+    ...(isProtected && !bucket ? [NO_BACKUPS] : []),
+  ];
 }
 
 /** A controller that gave no status is left out, because the health model has already said why. */

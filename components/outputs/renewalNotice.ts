@@ -1,6 +1,14 @@
 import * as pulumi from "@pulumi/pulumi";
 import { caName } from "../../core/etcd/ownCa";
-import { isSignedByAny, whoUses } from "../../core/etcd/renewalDeadline";
+import {
+  BEFORE_STEP_3,
+  type CaGenerations,
+  endsWithCa,
+  isOldCaStillTrusted,
+  isSignedByAny,
+  ROTATE_INSTEAD,
+  whoUses,
+} from "../../core/etcd/renewalDeadline";
 import { record } from "../../core/json";
 import type { Plan } from "../../core/plan/plan";
 import { settled } from "../engine/settled";
@@ -12,11 +20,19 @@ import type { Pki } from "../resources/pki";
  *
  * @returns the output `replacedCertificateExpiry`, from which the tool and the workflows repeat the deadline.
  */
-export async function noteRenewals(pki: Pki, plan: Promise<Plan>): Promise<Record<string, string>> {
+export async function noteRenewals(
+  pki: Pki,
+  plan: Promise<Plan>,
+  cas: CaGenerations,
+): Promise<Record<string, string>> {
   const { lastOutputs } = await plan;
-  const deadlines = { ...record(lastOutputs?.replacedCertificateExpiry) } as Record<string, string>;
+  const { caActive: lastActive, caTrusted: lastTrusted } = record(lastOutputs?.settings);
+  // Once a CA has been removed, the certificates that it had signed are no longer worth a reminder.
+  const dropsCa = Array.isArray(lastTrusted) && lastTrusted.some((each) => !cas.caTrusted.includes(each));
+  const earlier = dropsCa ? {} : record(lastOutputs?.replacedCertificateExpiry);
+  const deadlines = { ...earlier } as Record<string, string>;
   const oldExpiries = record(lastOutputs?.certificateExpiry);
-  const oldCaExpiry = oldExpiries[caName(Number(record(lastOutputs?.settings).caActive))];
+  const oldCaExpiry = oldExpiries[caName(Number(lastActive))] as string | undefined;
   const now = new Date().toISOString().replace(/\.\d+/, "");
   for (const [name, leaf, oldPem] of [
     ["kubernetes", pki.kubernetes, lastOutputs?.kubernetesCertPem],
@@ -39,18 +55,20 @@ export async function noteRenewals(pki: Pki, plan: Promise<Plan>): Promise<Recor
     }
     // After two replacements in a row, the API servers may still have the first certificate.
     const pending = [deadlines[name] ?? ""].filter((time) => Date.parse(time) > Date.now());
-    const ends = [oldExpiry, ...pending, ...(typeof oldCaExpiry === "string" ? [oldCaExpiry] : [])];
+    const ends = [oldExpiry, ...pending, ...(oldCaExpiry ? [oldCaExpiry] : [])];
     const end = ends.sort((a, b) => Date.parse(a) - Date.parse(b))[0] ?? oldExpiry;
     const hasPassed = Date.parse(end) <= Date.now();
     // The reminders end a day after the deadline, so one that is long past would never be shown.
     deadlines[name] = hasPassed ? now : end;
-    const when = hasPassed
-      ? `right away, because the old one expired at ${end}`
-      : `before the old one expires at ${end}`;
-    void pulumi.log.warn(
-      `${replaced}. ${whoUses(name)} Give them the new one ${when}: docs/operate/certificates.md`,
-      pki,
-    );
+    const give = (when: string) =>
+      `${whoUses(name)} Give them the new one ${when}: docs/operate/certificates.md`;
+    // A preview that replaces a certificate knows none of the dates.
+    const caExpiry = (await settled(pki.expiry)).value?.[caName(cas.caActive)] ?? oldCaExpiry;
+    let advice = give(`before the old one expires at ${end}`);
+    if (hasPassed) advice = give(`right away, because the old one expired at ${end}`);
+    else if (isOldCaStillTrusted(cas)) advice = give(BEFORE_STEP_3);
+    else if (endsWithCa(end, caExpiry)) advice = `The old one works until ${end}. ${ROTATE_INSTEAD}`;
+    void pulumi.log.warn(`${replaced}. ${advice}`, pki);
   }
   return deadlines;
 }

@@ -17,6 +17,30 @@ export function isRenewalPending(deadline: string, now: Date): boolean {
   return Date.parse(deadline) > now.getTime() - DAY_MS;
 }
 
+/** The generations of the CAs, as the settings of the same names have them. */
+export interface CaGenerations {
+  readonly caActive: number;
+  readonly caTrusted: readonly number[];
+}
+
+/**
+ * Whether a rotation is between its steps 2 and 3. The next step then locks out the old certificates, however long they
+ * would last. .github/scripts/renewal-issue.sh has the same rule.
+ */
+export function isOldCaStillTrusted({ caActive, caTrusted }: CaGenerations): boolean {
+  return caTrusted.some((generation) => generation < caActive);
+}
+
+export const BEFORE_STEP_3 = "before step 3 of the CA rotation, which locks out the old one";
+
+/** Whether the CA that has signed a new certificate expires no later than the old certificate stops working. */
+export function endsWithCa(deadline: string, activeCaExpiry: string | undefined): boolean {
+  return activeCaExpiry !== undefined && Date.parse(activeCaExpiry) <= Date.parse(deadline);
+}
+
+export const ROTATE_INSTEAD =
+  "The new one stops working then too, because its CA expires. Rotate the CA before then: docs/operate/certificates.md#rotate-the-ca";
+
 /** Says whom the replacement of one of the API servers' certificates concerns. Most control planes use only one of them. */
 export function whoUses(name: string): string {
   return name === "kubernetes"

@@ -3,10 +3,23 @@ import { BOT, type Issue, runSteps } from "./fakeGitHub";
 
 const { test } = needs("Linux", "jq");
 
-const TITLE = "prod: give the API servers their new certificates before 2099-01-20T00:00:00Z";
+const TITLE =
+  "prod: give the API servers their new certificates (valid until 2100-01-01T00:00:00Z) before 2099-01-20T00:00:00Z";
 const OWN: Issue = { number: 1, title: TITLE, state: "open", author: BOT };
 const STRANGERS: Issue = { ...OWN, author: { login: "mallory" } };
-const replaced = (time: string) => ({ replacedCertificateExpiry: { "etcd-client": time } });
+const replaced = (time: string, newExpiry = "2100-01-01T00:00:00Z", caTrusted = [2]) => ({
+  replacedCertificateExpiry: { "etcd-client": time },
+  certificateExpiry: { "etcd-client": newExpiry, "ca-2": "2101-01-01T00:00:00Z" },
+  settings: { caActive: 2, caTrusted },
+});
+
+function issuesOpenedFor(outputs: object, issues: Issue[]) {
+  const pulumi = `pulumi() { echo '${JSON.stringify(outputs)}'; }`;
+  const run = `${pulumi}\nsource .github/scripts/renewal-issue.sh prod`;
+  const { status, changes } = runSteps([{ run, env: { GH_TOKEN: "token", GH_REPO: "us/etcd" } }], { issues });
+  expect(status).toBe(0);
+  return changes;
+}
 
 const MINUTE_AGO = new Date(Date.now() - 60_000).toISOString().replace(/\.\d+/, "");
 
@@ -25,10 +38,24 @@ test.each<[string, object, Issue[], boolean]>([
   ["a deadline that passed long ago", replaced("2001-01-20T00:00:00Z"), [], false],
   ["no renewal", { endpoints: ["x"] }, [], false],
 ])("the renewal issue, with %s", (_what, outputs, issues, isOpened) => {
-  const pulumi = `pulumi() { echo '${JSON.stringify(outputs)}'; }`;
   const title = TITLE.replace(/\S+$/, /\d{4}-[^"]+/.exec(JSON.stringify(outputs))?.[0] ?? "");
-  const run = `${pulumi}\nsource .github/scripts/renewal-issue.sh prod`;
-  const { status, changes } = runSteps([{ run, env: { GH_TOKEN: "token", GH_REPO: "us/etcd" } }], { issues });
-  expect(status).toBe(0);
-  expect(changes).toEqual(isOpened ? [expect.stringContaining(`issue create --title ${title}`)] : []);
+  expect(issuesOpenedFor(outputs, issues)).toEqual(
+    isOpened ? [expect.stringContaining(`issue create --title ${title}`)] : [],
+  );
+});
+
+test("a second replacement opens its own issue, although the first one's deadline still stands", () => {
+  const second = replaced("2099-01-20T00:00:00Z", "2100-06-01T00:00:00Z");
+  expect(issuesOpenedFor(second, [{ ...OWN, state: "closed" }])).toHaveLength(1);
+});
+
+test("during a CA rotation, the deadline is step 3", () => {
+  const [issue] = issuesOpenedFor(replaced("2099-01-20T00:00:00Z", undefined, [1, 2]), []);
+  expect([issue?.includes("before step 3"), issue?.includes("2099")]).toEqual([true, false]);
+});
+
+test("if the new certificates end with their CA, the issue asks for a rotation", () => {
+  expect(issuesOpenedFor(replaced("2101-01-01T00:00:00Z"), [])).toEqual([
+    expect.stringContaining("--title prod: rotate the CA before 2101-01-01T00:00:00Z"),
+  ]);
 });

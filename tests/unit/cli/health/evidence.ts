@@ -22,7 +22,10 @@ export function backupAt(hoursAgo: number, source = "controller-0", folder = "gs
 /** How a cluster differs from three healthy members without backups. */
 export interface Situation
   extends Partial<
-    Pick<Evidence, "now" | "target" | "recordedExpiry" | "replacedExpiry" | "pendingPhases" | "unchecked">
+    Pick<
+      Evidence,
+      "now" | "target" | "recordedExpiry" | "replacedExpiry" | "cas" | "pendingPhases" | "unchecked"
+    >
   > {
   readonly members?: readonly FakeMember[];
   /** What Google says, by the member's index. */
@@ -78,6 +81,7 @@ export function evidenceOf(situation: Situation = {}): Evidence {
     },
     recordedExpiry: situation.recordedExpiry ?? {},
     replacedExpiry: situation.replacedExpiry ?? {},
+    cas: situation.cas ?? { caActive: 1, caTrusted: [1] },
     clockAheadMs: 0,
     joins,
     pendingPhases: situation.pendingPhases ?? [],

@@ -15,6 +15,12 @@ test("a cluster without drift, of which everything could be checked, gets a clea
   expect(verified({ state: WITHOUT_DEFECTS }).text).toMatch(/ok\n\nEverything is as declared\.\n$/);
 });
 
+test("a protected cluster without backups gets a note, and does not fail", () => {
+  const { text, hasDrift } = verified({ state: WITHOUT_DEFECTS, isProtected: true });
+  expect([hasDrift, text]).toEqual([false, expect.stringMatching(/^Note: .* has no backups/m)]);
+  expect(verified({ isProtected: true, bucket: [backupAt(1)] }).text).not.toContain("has no backups");
+});
+
 test("a difference is in its member's column, with both values and the fix", () => {
   const disabled = differing("unit", "unit-state", "unit UnitFileState", "enabled", "disabled");
   const { text } = verified({ state: WITHOUT_DEFECTS, reports: [report(), disabled, report()] });
@@ -159,6 +165,21 @@ describe("certificates", () => {
       /stopped working at .*\n.* caCertPem now/,
     );
     expect(verified({ replacedExpiry, now: new Date("2030-02-01") }).findings).toEqual([]);
+  });
+
+  test("during a CA rotation it is due before step 3, however long the old one lasts", () => {
+    const recordedExpiry = { "ca-1": "2039-06-01T00:00:00Z", "ca-2": "2040-01-01T00:00:00Z" };
+    const rotating = { recordedExpiry, replacedExpiry: { "etcd-client": "2039-06-01T00:00:00Z" } };
+    const { text } = verified({ ...rotating, cas: { caActive: 2, caTrusted: [1, 2] } });
+    expect(text).toMatch(/^API servers +due.*the new one before step 3/ms);
+    expect(text).not.toContain("2039");
+    expect(verified({ ...rotating, cas: { caActive: 1, caTrusted: [1, 2] } }).text).not.toContain("due");
+  });
+
+  test("if the new one ends with the same CA, the advice is a rotation", () => {
+    const end = "2030-03-01T00:00:00Z";
+    const { text } = verified({ recordedExpiry: { "ca-1": end }, replacedExpiry: { "etcd-client": end } });
+    expect(text).toMatch(/fix: +The new one stops working then too, .*Rotate the CA/);
   });
 
   test("a replaced client certificate is due only in the old one's last year", () => {

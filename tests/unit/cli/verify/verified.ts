@@ -14,6 +14,7 @@ interface Verified extends Situation {
   readonly state?: object;
   readonly cloud?: CloudResult;
   readonly expiryDays?: number;
+  readonly isProtected?: boolean;
 }
 
 const declaredIn = (state: object) => declaredCluster(readStackExport(JSON.stringify(state)));
@@ -21,13 +22,13 @@ const DEFAULT_CLUSTER = declaredIn(stackExport());
 
 /** What `verify` reports in a situation, and the text that it prints. */
 export function verified(situation: Verified = {}) {
-  const { reports = [report(), report(), report()], state, expiryDays } = situation;
+  const { reports = [report(), report(), report()], state, expiryDays, isProtected = false } = situation;
   const live = {
     evidence: evidenceOf({ recordedExpiry: EXPIRY, ...situation }),
     answers: reports.map((each) => (typeof each === "string" ? { error: each } : { report: each })),
     cloud: situation.cloud ?? { differences: [], unchecked: {} },
   };
-  const result = compare(state ? declaredIn(state) : DEFAULT_CLUSTER, live, expiryDays);
+  const result = compare({ ...(state ? declaredIn(state) : DEFAULT_CLUSTER), isProtected }, live, expiryDays);
   return { ...result, text: renderText(result) };
 }
 

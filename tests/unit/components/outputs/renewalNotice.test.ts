@@ -16,6 +16,7 @@ async function replaceClientCertificate(
   trusted: string,
   oldCaEnd = "2099-01-01T00:00:00Z",
   replacedCertificateExpiry: Record<string, string> = {},
+  cas = { caActive: 1, caTrusted: [1] },
 ) {
   const warn = jest.spyOn(pulumi.log, "warn").mockClear().mockResolvedValue();
   const leaf = { validityEndTime: pulumi.output("2100-01-01T00:00:00Z") };
@@ -26,7 +27,7 @@ async function replaceClientCertificate(
     etcdClientCertPem: OLD_LEAF.cert,
     replacedCertificateExpiry,
   };
-  const deadlines = await noteRenewals(pki, Promise.resolve({ lastOutputs } as Plan));
+  const deadlines = await noteRenewals(pki, Promise.resolve({ lastOutputs } as Plan), cas);
   return { deadline: deadlines["etcd-client"] ?? "", warning: warn.mock.calls.join("\n") };
 }
 
@@ -40,6 +41,29 @@ test("the API servers have until the old certificate expires, as long as its CA 
 test("the API servers have only until the old CA expires, if that is earlier", async () => {
   const { deadline } = await replaceClientCertificate(OLD_CA.cert + NEW_CA.cert, "2097-01-01T00:00:00Z");
   expect(deadline).toBe("2097-01-01T00:00:00Z");
+});
+
+test("in step 2 of a rotation, the API servers have until step 3", async () => {
+  const cas = { caActive: 2, caTrusted: [1, 2] };
+  const { warning } = await replaceClientCertificate(OLD_CA.cert + NEW_CA.cert, undefined, {}, cas);
+  expect([warning.includes("before step 3"), warning.includes(LEAF_END)]).toEqual([true, false]);
+});
+
+test("step 3 ends the reminders of step 2", async () => {
+  const leaf = { validityEndTime: pulumi.output(LEAF_END) };
+  const lastOutputs = {
+    settings: { caActive: 2, caTrusted: [1, 2] },
+    replacedCertificateExpiry: { "etcd-client": LEAF_END },
+  };
+  const pki = { kubernetes: leaf, etcdClient: leaf } as Pki;
+  const deadlinesWith = (caTrusted: number[]) =>
+    noteRenewals(pki, Promise.resolve({ lastOutputs } as Plan), { caActive: 2, caTrusted });
+  expect([await deadlinesWith([1, 2]), await deadlinesWith([2])]).toEqual([{ "etcd-client": LEAF_END }, {}]);
+});
+
+test("a new certificate that ends with the same CA calls for a rotation", async () => {
+  const { warning } = await replaceClientCertificate(OLD_CA.cert, "2097-01-01T00:00:00Z");
+  expect(warning).toMatch(/stops working then too.*Rotate the CA/);
 });
 
 test("the API servers need the new certificate at once if the old one's CA is no longer trusted", async () => {
