@@ -56,6 +56,7 @@ test("in the rehearsal, status leads from a stopped VM to a healthy cluster, and
   expect(output).toContain("The cluster accepts writes. 2 of 3 members are healthy.");
   await type(`${/^Next:\s+(.*)/m.exec(output)?.[1]}\n`);
   await type(`for _ in {1..30}; do npx --no etcd-on-gce status --stack prod && exit; sleep 2; done; false\n`);
+  lab.allowsOverlappingStops("a restore stops every member");
   expect(await type(manualBlock("rehearse-restore"))).toMatch(/^Restored/m);
 });
 
