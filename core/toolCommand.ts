@@ -13,6 +13,8 @@ export interface Target {
   readonly cluster?: string | undefined;
   /** Pulumi's `--config-file`, which replaces the stack's file. */
   readonly configFile?: string | undefined;
+  /** The command that sources the stack's env file, if the user's shell lacks what `pulumi` needs from it. */
+  readonly sourceCommand?: string | undefined;
 }
 
 /** The suggested commands that take `--config-file`. Without it, they would use another file's settings and key. */
@@ -47,7 +49,8 @@ export function toolCommand(words: string, target: Target & Route = {}): string 
 export function pulumiCommand(words: string, target: Target = {}): string {
   const [name = ""] = words.split(" ");
   const file = TAKES_CONFIG_FILE.pulumi.includes(name) ? configFileFlag(target) : [];
-  return ["pulumi", words, ...flagsOf(target, ["cwd", "stack"]), ...file].join(" ");
+  const source = target.sourceCommand ? [target.sourceCommand, "&&"] : [];
+  return [...source, "pulumi", words, ...flagsOf(target, ["cwd", "stack"]), ...file].join(" ");
 }
 
 function configFileFlag({ configFile }: Target): string[] {

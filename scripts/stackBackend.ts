@@ -4,7 +4,7 @@
 // usage: stackBackend.ts STACK
 
 import { existsSync } from "node:fs";
-import { recordedBackend } from "../cli/init/envFile";
+import { recordedBackend } from "../cli/stack/envFile";
 import { configuredProject, findProject } from "../cli/stack/projectFiles";
 import { readText } from "../cli/stack/textFile";
 
@@ -17,12 +17,11 @@ function backendOf(stack: string): string {
   // Anyone could own the bucket that the file's template names.
   const backend = recordedBackend(readText(files.envFile(stack)), project);
   if (backend === undefined)
-    throw new Error(`${envFile} must export PULUMI_BACKEND_URL, and PROJECT=${project} as in gcp:project`);
-  // The value is not shown, because another backend's URL can contain a password.
-  if (!/^gs:\/\/[^$]+$/.test(backend))
     throw new Error(
-      `PULUMI_BACKEND_URL in ${envFile} must be a gs:// URL, with no variable other than $PROJECT`,
+      `${envFile} must export PULUMI_BACKEND_URL, and PROJECT=${project} as in gcp:project, each on a plain line of its own`,
     );
+  // The value is not shown, because another backend's URL can contain a password.
+  if (!/^gs:\/\/\S+$/.test(backend)) throw new Error(`PULUMI_BACKEND_URL in ${envFile} must be a gs:// URL`);
   return backend;
 }
 

@@ -15,6 +15,7 @@ First it checks your tools, billing, permissions, quotas and organisation polici
 With --github, it also uses gh to set up the stack for the workflows, and lets a job log in only once GitHub shows that it is protected. With --dry-run as well, it audits that setup.
 
 Exit code: 0 ready, 1 a check found a problem, 2 it failed or was cancelled.`,
+  choosesBackend: true,
   flags(line) {
     for (const option of line.options) {
       if (option.name() === "cluster") option.hideHelp();

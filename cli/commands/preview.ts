@@ -18,6 +18,7 @@ import { controllersIn, type StackController } from "../members/stackController"
 import { reached } from "../members/survey";
 import { pulumiFlags, pulumiInTerminal } from "../pulumi";
 import { exportEncrypted, openStack } from "../stack";
+import { withStackEnvironment } from "../stack/environment";
 import { warnOfOlderCheckout } from "../stack/olderCheckout";
 import { describeMismatch, keyMismatch } from "../stack/secretsKey";
 import { err, hasColour, out, paint } from "../terminal";
@@ -48,7 +49,7 @@ Exit code: 0 safe, 1 unsafe, 2 if the preview failed or is incomplete.`,
       .allowUnknownOption(),
   async run(options, [pulumiOptions]) {
     // This comes first, because `pulumi preview` writes a new key into a stack file that has none.
-    const target = { ...options, ...previewedTarget(options, pulumiOptions) };
+    const target = withStackEnvironment({ ...options, ...previewedTarget(options, pulumiOptions) });
     const mismatch = keyMismatch(exportEncrypted(target), target);
     if (mismatch) {
       out(`${paint("red", "✗ Unsafe:")} ${describeMismatch(mismatch)}\n`);

@@ -11,6 +11,7 @@ export const selftest = defineCommand({
 It says what it will create and asks first. It uses none of your stacks, and keeps its files in a new folder, etcd-selftest-PREFIX.
 
 Exit code: 0 passed, 1 a step failed, 2 not started, 3 the clean-up did not finish, 130 interrupted.`,
+  choosesBackend: true,
   flags(line) {
     for (const option of line.options) if (["stack", "cluster"].includes(option.name())) option.hideHelp();
     return line

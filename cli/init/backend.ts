@@ -1,5 +1,5 @@
 import { bucketName } from "../../core/etcd/backup";
-import { recordedBackend } from "./envFile";
+import { recordedBackend } from "../stack/envFile";
 import type { LocalProject } from "./localProject";
 import { findStack, type ListedStack } from "./stacks";
 

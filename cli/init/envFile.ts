@@ -1,3 +1,5 @@
+import { NO_PASSPHRASE_FILE } from "../stack/environment";
+
 const HEADER = "# Where this stack is. Source this file in each new shell, before you run Pulumi.\n";
 const SSH_AGENT = `# Pulumi fails on an SSH agent that does not answer, and needs none.
 ssh-add -l >/dev/null 2>&1 || [ $? = 1 ] || unset SSH_AUTH_SOCK
@@ -9,28 +11,17 @@ ssh-add -l >/dev/null 2>&1 || [ $? = 1 ] || unset SSH_AUTH_SOCK
  */
 const BLOCK_PASSPHRASE = `# This stack has a KMS key. These lines keep Pulumi from replacing it with an empty passphrase, or prompting for one.
 [ -n "\${PULUMI_CONFIG_PASSPHRASE-}" ] || unset PULUMI_CONFIG_PASSPHRASE
-[ -s "\${PULUMI_CONFIG_PASSPHRASE_FILE-}" ] || export PULUMI_CONFIG_PASSPHRASE_FILE=/dev/null/no-passphrase--see-troubleshooting.md
+[ -s "\${PULUMI_CONFIG_PASSPHRASE_FILE-}" ] || export PULUMI_CONFIG_PASSPHRASE_FILE=${NO_PASSPHRASE_FILE}
 `;
 const ALLOW_PASSPHRASE = `# The env file of a stack with a KMS key turns off Pulumi's prompt for a passphrase. This turns it on again.
 case \${PULUMI_CONFIG_PASSPHRASE_FILE-} in /dev/null/*) unset PULUMI_CONFIG_PASSPHRASE_FILE ;; esac
 `;
 
-/** The value that an env file exports, without quotes. */
-export function exported(text: string, name: string): string | undefined {
-  return new RegExp(`^export ${name}=["']?([^"'\\s]*)`, "m").exec(text)?.[1];
-}
-
-/** The backend in an env file, unless that file is the template or was written for another project. */
-export function recordedBackend(text: string, project: string): string | undefined {
-  if (exported(text, "PROJECT") !== project) return undefined;
-  return exported(text, "PULUMI_BACKEND_URL")?.replace(/\$PROJECT\b|\$\{PROJECT\}/g, project);
-}
-
 /** Sets variables in the text of `Pulumi.STACK.env`, and keeps every other line. The values are shell words. */
 export function withExports(text: string, values: Readonly<Record<string, string>>): string {
   let result = text ? text.replace(/\n?$/, "\n") : HEADER;
   for (const [name, value] of Object.entries(values)) {
-    const [pattern, line] = [new RegExp(`^export ${name}=.*$`, "m"), `export ${name}=${value}`];
+    const [pattern, line] = [new RegExp(`^export ${name}=.*$`, "gm"), `export ${name}=${value}`];
     result = pattern.test(result) ? result.replace(pattern, () => line) : `${result}${line}\n`;
   }
   return text ? result : result + SSH_AGENT;

@@ -3,6 +3,7 @@ import { shellQuote } from "../../core/controller/shell";
 import { releaseAdvice } from "../../core/etcd/defects";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import type { RawSettings } from "../preflight/stackFile";
+import { changesFor, envFileOf } from "../stack/environment";
 import type { Goal } from "./goal";
 import type { Inventory } from "./inventory";
 import { hasLine, isSetInFile } from "./localProject";
@@ -24,7 +25,7 @@ function forNewStack(goal: Goal, { newSettings = {}, earlierBackups, afterUp = [
   const target = { stack: stackName(goal) };
   const hasBackups = !!newSettings.backupBucket || isSetInFile(local, "backupBucket");
   return [
-    sourceLine(goal),
+    ...sourceLines(goal),
     // Without a value, Pulumi asks for one.
     asksForRanges(goal) && configSet(goal, "apiServerSourceRanges"),
     earlierBackups ? toolCommand("restore latest", target) : pulumiCommand("up", target),
@@ -42,7 +43,9 @@ function forRunningStack(goal: Goal, { newSettings = {}, afterUp = [] }: Invento
     .filter(([name, value]) => value !== local.settings[name])
     .map(([name, value]) => `${configSet(goal, name)} ${shellQuote(String(value))}`);
   const deploy =
-    Object.keys(newSettings).length > 0 ? [sourceLine(goal), ...changes, pulumiCommand("up", target)] : [];
+    Object.keys(newSettings).length > 0
+      ? [...sourceLines(goal), ...changes, pulumiCommand("up", target)]
+      : [];
   const commands = [...deploy, ...afterUp];
   return commands.length > 0 ? commands : [toolCommand("verify", target)];
 }
@@ -88,8 +91,9 @@ function asksForRanges({ local, settings }: Goal): boolean {
   return local.readsStackFile && settings.deletionProtection && !hasLine(local, "apiServerSourceRanges");
 }
 
-function sourceLine({ local }: Goal): string {
-  return `source ./Pulumi.${local.stack}.env`;
+function sourceLines({ local: { dir, stack } }: Goal): string[] {
+  const file = envFileOf({ cwd: dir, stack });
+  return file && changesFor(file).length === 0 ? [] : [`source ./Pulumi.${stack}.env`];
 }
 
 function configSet(goal: Goal, name: string): string {

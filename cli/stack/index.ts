@@ -4,11 +4,12 @@ import { deploymentIn, readStackExport, type StateResource, withOneCluster } fro
 import type { Target } from "../../core/toolCommand";
 import { NO_PULUMI, pulumi } from "../pulumi";
 import { progress } from "../terminal";
+import { envFileOf } from "./environment";
 import { checkRelease } from "./olderCheckout";
 import { configuredProject, findProject } from "./projectFiles";
 import { keyWarning } from "./secretsKey";
 import { identifyStack } from "./stackName";
-import { CANNOT_DECRYPT, explainFailure, otherStacksBackend } from "./wrongStack";
+import { CANNOT_DECRYPT, explainFailure } from "./wrongStack";
 
 // Every command reads the stack through this file, so this is where the tool decides whether it has the right one.
 
@@ -76,12 +77,19 @@ function exportState(target: Target, ...flags: string[]): string {
   return exported;
 }
 
-/** In a shell with the wrong env file, Pulumi offers to create the stack. That empty namesake opens without an error. */
+/**
+ * In a shell with the wrong env file, Pulumi offers to create the stack, and then selects it. Without `--stack`, that empty
+ * namesake opens without an error.
+ */
 function requireOwnBackend(exported: string, target: Target): void {
   const { resources, stackUrn } = deploymentIn(exported);
-  if (resources.some(isInGoogleCloud)) return;
-  const advice = otherStacksBackend(target, identifyStack(stackUrn, target).stack);
-  if (advice) throw new Error(`${advice}\nThis backend has a stack of that name too, but it has no cluster.`);
+  if (target.stack || resources.some(isInGoogleCloud)) return;
+  const { stack } = identifyStack(stackUrn, target);
+  const own = envFileOf({ ...target, stack })?.backend;
+  if (own !== undefined && own !== (process.env.PULUMI_BACKEND_URL ?? ""))
+    throw new Error(
+      `the selected stack ${stack} has no cluster, and is in another backend than Pulumi.${stack}.env names. Add --stack ${stack}`,
+    );
 }
 
 function isInGoogleCloud(resource: unknown): boolean {

@@ -42,7 +42,6 @@ To check a cluster that has been deployed:
 
 \`\`\`sh
 npm ci &&
-  source Pulumi.prod.env &&
   npx --no etcd-on-gce status --stack prod
 \`\`\`
 

@@ -1,6 +1,6 @@
+import { recordedBackend } from "../../stack/envFile";
 import { findProject } from "../../stack/projectFiles";
 import { type Backend, type BucketBackend, secretsProviderOf } from "../backend";
-import { recordedBackend } from "../envFile";
 import { type LocalProject, readLocalProject, STACK_NAME } from "../localProject";
 import { findWorkflow, JOBS, type Job, stacksNamedFor } from "./jobs";
 

@@ -5,6 +5,7 @@ import { goalOf } from "../../../cli/init/goal";
 import { readLocalProject } from "../../../cli/init/localProject";
 import { stackActions } from "../../../cli/init/stackActions";
 import type { ListedStack } from "../../../cli/init/stacks";
+import { exportsOf } from "../../../cli/stack/envFile";
 import { needs } from "../../needs";
 import { SHIPPED_STACKS } from "../../stacks";
 import { ROOT } from "../repository";
@@ -72,6 +73,41 @@ for (const [shell, test] of SHELLS) {
     },
   );
 }
+
+describe("the reader", () => {
+  const backendAfter = (lines: string) => exportsOf(`export PROJECT=acme\n${lines}\n`).PULUMI_BACKEND_URL;
+
+  test.each([
+    'export PULUMI_BACKEND_URL="gs://$PROJECT"-pulumi',
+    `export PULUMI_BACKEND_URL=gs://\${PROJECT}-pulumi/etcd  # A comment.`,
+    "  export PULUMI_BACKEND_URL='gs://$PROJECT'",
+    "export PULUMI_BACKEND_URL=gs://first\nexport PULUMI_BACKEND_URL=gs://second",
+    "export PULUMI_BACKEND_URL=gs://first\nPULUMI_BACKEND_URL=gs://second",
+    'export PULUMI_BACKEND_URL="gs://$PROJECT"\nexport PROJECT=other',
+    'BUCKET=$PROJECT-state\nexport PULUMI_BACKEND_URL="gs://$BUCKET"\n# export PULUMI_BACKEND_URL=gs://old',
+    "export PULUMI_BACKEND_URL=''",
+    `${shipped("prod")}export PULUMI_BACKEND_URL=gs://appended`,
+    `${afterInit("", WITH_PASSPHRASE)}export PULUMI_BACKEND_URL=file:///appended`,
+    "export PULUMI_BACKEND_URL=gs://kept\nif true; then\n  export OTHER=1\nfi",
+  ])("agrees with bash about %j", (lines) => {
+    const script = `export PROJECT=acme\n${lines}\nprintenv PULUMI_BACKEND_URL`;
+    expect(`${backendAfter(lines)}\n`).toBe(execFileSync("bash", ["-c", script], { encoding: "utf8" }));
+  });
+
+  test.each([
+    "PULUMI_BACKEND_URL=gs://not-exported",
+    "export PULUMI_BACKEND_URL=gs://$USER-state",
+    "export PULUMI_BACKEND_URL=file://~/state",
+    "export PULUMI_BACKEND_URL=gs://first\nexport PULUMI_BACKEND_URL=$(cat url)",
+    "export PULUMI_BACKEND_URL=gs://first\nunset PULUMI_BACKEND_URL",
+    "export PULUMI_BACKEND_URL=gs://first\nsource ./local.env",
+    "export PULUMI_BACKEND_URL=gs://first\nif false; then\nexport PULUMI_BACKEND_URL=gs://second\nfi",
+    "false &&\nexport PULUMI_BACKEND_URL=gs://skipped",
+    ": <<END\nexport PULUMI_BACKEND_URL=gs://text\nEND",
+  ])("gives no backend for %j", (lines) => {
+    expect(backendAfter(lines)).toBeUndefined();
+  });
+});
 
 test("init keeps the user's lines, and does not add its own twice", () => {
   expect(afterInit(shipped("dev"))).toBe(shipped("dev"));

@@ -2,9 +2,10 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { main } from "../../../cli/main";
+import { COMMANDS, main } from "../../../cli/main";
 import { keyMismatch } from "../../../cli/stack/secretsKey";
 import { captureOutput } from "../../captureOutput";
+import { SHIPPED_STACKS } from "../../stacks";
 import { stackExport } from "./verify/cluster";
 
 // Which stack the commands open, and under which key. tests/soak/stateInBucket.test.ts does this with the real Pulumi.
@@ -80,14 +81,10 @@ test("status warns about a --config-file that does not exist in the project's di
 describe("a stack that cannot be opened", () => {
   const NO_LOGIN = "PULUMI_ACCESS_TOKEN must be set for login during non-interactive CLI sessions";
   const NO_STACK = "no stack named 'prod' found";
-  const SOURCE_PROD = /^error: .*`source .*Pulumi\.prod\.env/;
 
   test.each([
-    ["", "status --stack prod", NO_LOGIN, SOURCE_PROD],
-    ["", "logs", NO_LOGIN, /^error: .*Pulumi\.STACK\.env.*dev, prod/],
-    ["gs://acme-dev-pulumi", "recover --stack prod", NO_STACK, SOURCE_PROD],
-    ["gs://acme-dev-pulumi", "preview --stack prod", "Error 403", SOURCE_PROD],
-    ["gs://acme-prod-pulumi", "verify", "no stack selected", /^error: .*Add --stack prod/],
+    ["", "logs", NO_LOGIN, /^error: .*Add --stack\..*dev, prod/],
+    ["gs://acme-prod-pulumi", "verify", "no stack selected", /^error: .*Add --stack\..*dev, prod/],
     [
       "gs://acme-prod-pulumi",
       "reboot --stack prdo",
@@ -127,11 +124,92 @@ describe("a stack that cannot be opened", () => {
     expect(stderr).not.toMatch(/\.env|env file/);
   });
 
-  test("a stack in another stack's bucket is refused only if it has no cluster", async () => {
+  test("the selected stack in another stack's bucket is refused only if it has no cluster", async () => {
     process.env.PULUMI_BACKEND_URL = "gs://acme-dev-pulumi";
     expect((await run("recover")).result).toBe(0);
     write("state", exported(PASSPHRASE_STATE, [STACK]));
-    expect(await run("recover")).toMatchObject({ result: 1, stderr: expect.stringMatching(SOURCE_PROD) });
+    expect(await run("recover")).toMatchObject({
+      result: 1,
+      stderr: expect.stringMatching(/Add --stack prod$/m),
+    });
+  });
+});
+
+describe("with --stack", () => {
+  const BLOCKED = "/dev/null/no-passphrase--see-troubleshooting.md";
+  const SOURCED_DEV = {
+    PULUMI_BACKEND_URL: "gs://acme-dev-pulumi",
+    PULUMI_DIY_BACKEND_GZIP: "true",
+    PULUMI_CONFIG_PASSPHRASE_FILE: BLOCKED,
+  };
+  const SHIPPED = readFileSync(join(SHIPPED_STACKS, "Pulumi.prod.env"), "utf8");
+  const OWN_ENVIRONMENT = `gs://acme-prod-pulumi true ${BLOCKED} unset unset`;
+  /** `init` and `selftest` choose their backends themselves. */
+  const ARGUMENTS: Record<string, string> = {
+    credentials: " --output keys",
+    ssh: " controller-0",
+    etcdctl: " get x",
+    guard: " --key-only",
+    restore: " latest",
+  };
+  const commands = COMMANDS.map(({ name }) => name).filter((name) => !["init", "selftest"].includes(name));
+
+  /** What Pulumi sees when the command starts it from a shell with these variables. */
+  async function seenByPulumi(name: string, shell: NodeJS.ProcessEnv): Promise<string[]> {
+    process.env = { PATH: dir, ...shell };
+    const variables = `$PULUMI_BACKEND_URL $PULUMI_DIY_BACKEND_GZIP $PULUMI_CONFIG_PASSPHRASE_FILE \${PULUMI_CONFIG_PASSPHRASE-unset} \${SSH_AUTH_SOCK-unset}`;
+    write("calls", "");
+    write("pulumi", `#!/bin/sh\necho ${variables} >>'${dir}/calls'\nexit 255\n`);
+    await run(`${name} --stack prod${ARGUMENTS[name] ?? ""}`);
+    return [...new Set(readFileSync(join(dir, "calls"), "utf8").trim().split("\n"))];
+  }
+
+  beforeEach(() => write("Pulumi.prod.env", SHIPPED.replace("my-prod-project", "acme-prod")));
+
+  test.each(commands)("%s uses the stack's backend and safeguards in any shell", async (name) => {
+    const careless = { PULUMI_CONFIG_PASSPHRASE: "", SSH_AUTH_SOCK: join(dir, "dead") };
+    for (const shell of [{}, SOURCED_DEV, careless])
+      expect(await seenByPulumi(name, shell)).toEqual([OWN_ENVIRONMENT]);
+  });
+
+  test.each([
+    ["is the template", SHIPPED],
+    ["computes the backend", "export PROJECT=acme-prod\nexport PULUMI_BACKEND_URL=$(cat url)\n"],
+  ])("the shell's backend stays if the env file %s", async (_, text) => {
+    write("Pulumi.prod.env", text);
+    expect(await seenByPulumi("status", { PULUMI_BACKEND_URL: "file://~" })).toEqual([
+      "file://~ unset unset",
+    ]);
+  });
+
+  test("a stack in Pulumi Cloud, or with a passphrase, gets rid of another stack's backend and safeguard", async () => {
+    write("Pulumi.prod.env", "export PROJECT=acme-prod\nexport PULUMI_BACKEND_URL=''\n");
+    const shell = { ...SOURCED_DEV, PULUMI_CONFIG_PASSPHRASE: "mine" };
+    expect(await seenByPulumi("status", shell)).toEqual(["true mine unset"]);
+  });
+
+  test("a file that Windows has saved gives the same backend, and a warning that a shell cannot source it", async () => {
+    const text = SHIPPED.replace("my-prod-project", "acme-prod").replaceAll("\n", "\r\n");
+    write("Pulumi.prod.env", `\ufeff${text}`);
+    expect(await seenByPulumi("status", {})).toEqual([OWN_ENVIRONMENT]);
+    process.env = { PATH: dir };
+    expect((await run("status --stack prod")).stderr).toMatch(/^warning: a shell cannot source .*prod.env/);
+  });
+
+  test("a pulumi command in the advice sources the env file only if this shell lacks it", async () => {
+    write("Pulumi.prod.yaml", stringify({ ...PASSPHRASE_FILE, config: { "gcp:project": "acme-prod" } }));
+    process.env = { PATH: dir, ...SOURCED_DEV };
+    expect((await run("preview --stack prod")).stdout).toMatch(/`source \S+\/Pulumi.prod.env && pulumi /);
+    process.env = { PATH: dir, ...SOURCED_DEV, PULUMI_BACKEND_URL: "gs://acme-prod-pulumi" };
+    expect((await run("preview --stack prod")).stdout).toMatch(/`pulumi (?!up`|refresh`)/);
+  });
+
+  test("an env file that cannot be read with certainty is named if the stack is not found", async () => {
+    write("Pulumi.prod.env", "export PROJECT=acme-prod\nexport PULUMI_BACKEND_URL=$(cat url)\n");
+    pulumiFails("no stack named 'prod' found");
+    expect((await run("status --stack prod")).stderr).toMatch(
+      /^error: .*plain line.*`source .*prod.env` first/,
+    );
   });
 });
 

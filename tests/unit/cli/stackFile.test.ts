@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readLocalProject } from "../../../cli/init/localProject";
+import { envFileOf } from "../../../cli/stack/environment";
 import { keyMismatch, keyWarning } from "../../../cli/stack/secretsKey";
-import { explainFailure } from "../../../cli/stack/wrongStack";
 
 const KEY_URL = "gcpkms://projects/acme/locations/us-west1/keyRings/pulumi/cryptoKeys/etcd";
 const KEY = `secretsprovider: ${KEY_URL}\nencryptedkey: Zmlyc3Q=\n`;
@@ -129,13 +129,10 @@ describe.each(ENCODINGS)("in %s with a byte order mark", (_, encode) => {
     expect(keyMismatch(JSON.stringify({ deployment }), { cwd: dir })?.inFile).toContain(KEY_URL);
   });
 
-  test("the advice to source an env file says that it must be converted first", () => {
-    const advice = () => explainFailure({ cwd: dir, stack: "prod" }, "no stack named 'prod' found");
+  test("an env file names the same backend", () => {
     write(CLEAN);
-    write(ENV, "Pulumi.prod.env");
-    expect(advice()).toMatch(/env file of stack prod\. Run `source \S+`\.\n/);
     write(encode(ENV), "Pulumi.prod.env");
-    expect(advice()).toMatch(/env file of stack prod\. .*save it as UTF-8.*`source \S+`/);
+    expect(envFileOf({ cwd: dir, stack: "prod" })?.backend).toMatch(/^gs:\/\/acme/);
   });
 });
 

@@ -72,7 +72,6 @@ for (const { shell, test, route, block } of PASTES) {
 
   test.each([
     ["the login has expired", () => writeProgram("pulumi", "echo 'error: invalid_grant' >&2; exit 255")],
-    ["the stack's env file is missing", () => rmSync(join(dir, "Pulumi.prod.env"))],
     ["the node cannot be reached", () => writeProgram("ssh", "exit 255")],
   ])(`in ${shell}, the block for ${route} fails and copies nothing if %s`, async (_, breakIt) => {
     breakIt();
