@@ -30,7 +30,7 @@ Exit code: 0 if all members are healthy and reach each other, none stays behind,
       gatherEvidence(options, state, controllers, googleFor(state), configuredBackup(options)),
     );
     const report = statusReport(evidence);
-    printReport(options.format, report, () => renderStatus(report, evidence.now, options.wide));
+    printReport(options.format, report, () => renderStatus(report, evidence.now, options));
     return report.isHealthy ? 0 : 1;
   },
 });

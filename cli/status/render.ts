@@ -1,4 +1,5 @@
 import { printable } from "../../core/printable";
+import { type Route, type Target, toolCommand } from "../../core/toolCommand";
 import { formatRelative, formatSize } from "../format";
 import { CATALOGUE } from "../health/catalogue";
 import { describeHold, FROM_DEPLOYED_COMMIT } from "../health/finding";
@@ -8,14 +9,21 @@ import { memberTable, tableFootnote } from "./table";
 
 const WIDTH = 100;
 
+interface Options extends Target, Route {
+  readonly wide?: boolean | undefined;
+}
+
 /** The verdict, the members, the cluster's own facts, whatever needs attention, and the next command. */
-export function renderStatus(report: StatusReport, now: Date, isWide = false): string {
+export function renderStatus(report: StatusReport, now: Date, options: Options = {}): string {
   const unchecked = Object.entries(report.unchecked).map(([what, why]) =>
     wrap(printable(`Not checked: ${what}: ${why}`), "", "  "),
   );
+  if (report.acceptsWrites) unchecked.push(wrap(clientsCaveat(options), "", "  "));
   const paragraphs = [
     paint(report.acceptsWrites ? "green" : "red", wrap(verdictOf(report))),
-    (memberTable(report.members, now, isWide ? undefined : WIDTH) + tableFootnote(report.members)).trimEnd(),
+    (
+      memberTable(report.members, now, options.wide ? undefined : WIDTH) + tableFootnote(report.members)
+    ).trimEnd(),
     [...clusterFacts(report, now), ...unchecked].join("\n"),
     ...groupedByFix(report.notices.filter(({ isConsequence }) => !isConsequence)).map((group) =>
       renderNotices(group, report.nextCommand),
@@ -23,6 +31,11 @@ export function renderStatus(report: StatusReport, now: Date, isWide = false): s
     ...lastParagraph(report),
   ];
   return `${paragraphs.join("\n\n")}\n`;
+}
+
+/** Only the controllers are asked, so a deleted firewall rule or an old client certificate does not show. */
+function clientsCaveat(target: Target & Route): string {
+  return `Not checked: the clients' access, so if the API servers fail, run \`${toolCommand("verify", target)}\` and see docs/operate/control-plane.md#let-the-api-servers-connect`;
 }
 
 function verdictOf({ acceptsWrites, hasQuorum, alarms, members, notices }: StatusReport): string {
@@ -126,7 +139,7 @@ function renderNotices(group: readonly Notice[], nextCommand: string | null): st
 
 function lastParagraph({ notices, nextCommand }: StatusReport): string[] {
   if (nextCommand) return [paint("bold", wrapCommand(nextCommand, "Next: "))];
-  return notices.length === 0 ? ["Nothing needs attention."] : [];
+  return notices.length === 0 ? ["Nothing that was checked needs attention."] : [];
 }
 
 /** Breaks text between words. A word that is longer than a line, such as a URL, stays whole. */

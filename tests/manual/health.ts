@@ -12,7 +12,7 @@ const WITH_BACKUPS = { bucket: BACKUPS, bucketName: BUCKET };
 const LEADER = { ...MEMBER, role: "leader" } as const;
 
 const status = (situation: Situation) =>
-  renderStatus(statusReport(evidenceOf({ ...WITH_BACKUPS, ...situation })), NOW);
+  renderStatus(statusReport(evidenceOf({ ...WITH_BACKUPS, ...situation })), NOW, { stack: "prod" });
 
 /** The first and last lines for the tutorial's cluster, which has no backup bucket. */
 export function newDevStatus(): string {

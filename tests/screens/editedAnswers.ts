@@ -102,7 +102,12 @@ export class EditedAnswers {
     await runVerify({ ...TARGET, format: "json", expiryDays: 0 }, state, controllers, google, history);
     const verify: VerifyReport = JSON.parse(printed().slice(before));
     expect(unrecorded).toEqual([]);
-    return { status, verify, statusText: renderStatus(status, evidence.now), verifyText: renderText(verify) };
+    return {
+      status,
+      verify,
+      statusText: renderStatus(status, evidence.now, TARGET),
+      verifyText: renderText(verify),
+    };
   }
 
   /** Every controller gives the same answer when it is asked again, except for the values from {@link atFirst}. */

@@ -129,7 +129,7 @@ test.each(CASES)("%s", async (_, faults) => {
 
   for (const fault of faults.filter((each) => !isHidden(each, faults))) {
     const { gives, causes = [], member, onlyVerifySees } = fault;
-    if (!onlyVerifySees) expect(statusText).not.toContain("Nothing needs attention");
+    if (!onlyVerifySees) expect(statusText).not.toContain("needs attention");
     for (const places of onlyVerifySees ? [ofVerify] : [ofStatus, ofVerify]) {
       // A finding about the paths or the data of two members can name either of them.
       const [position = -1] =

@@ -35,7 +35,12 @@ async function runBoth(name: string) {
   const verifyExitCode = await runVerify(options, state, controllers, google, history);
 
   expect(unrecorded).toEqual([]);
-  return { status, statusText: renderStatus(status, evidence.now), verifyText: printed(), verifyExitCode };
+  return {
+    status,
+    statusText: renderStatus(status, evidence.now, TARGET),
+    verifyText: printed(),
+    verifyExitCode,
+  };
 }
 
 test.each(STATES)("%s has the screens in its file", async (name) => {

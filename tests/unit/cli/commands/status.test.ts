@@ -13,8 +13,8 @@ import {
   STOPPED,
 } from "../health/evidence";
 
-const screen = (situation: Situation, isWide = false) =>
-  renderStatus(statusReport(evidenceOf(situation)), NOW, isWide);
+const screen = (situation: Situation, wide = false) =>
+  renderStatus(statusReport(evidenceOf(situation)), NOW, { stack: "prod", wide });
 
 const MAJORITY_LOST: Situation = {
   members: ["lost", "lost", { ...NO_QUORUM, revision: 42 }],
@@ -55,7 +55,24 @@ test("after the loss of a majority, it shows what exists, the lost members' IDs,
 
 test("an fsync time from too few writes is marked, to explain why it has no notice", () => {
   const text = screen({ members: [{ walFsync: { p99Ms: 103, samples: 20 } }] });
-  expect(text).toMatch(/ ~103 ms\n~ Fewer than 1000 writes .*Nothing needs attention/s);
+  expect(text).toMatch(/ ~103 ms\n~ Fewer than 1000 writes .*needs attention/s);
+});
+
+test.each<[string, Situation]>([
+  ["all is well", {}],
+  ["a reboot is due", { members: [{ rebootReasons: ["a new kernel"] }, {}, {}] }],
+  ["a member is stopped", { members: [{}, {}, STOPPED] }],
+])("when %s, it does not claim that the clients can reach the cluster", (_, situation) => {
+  const text = screen(situation).replace(/\s+/g, " ");
+  expect(text).toMatch(/^The cluster accepts writes\./);
+  expect(text).toContain(
+    "Not checked: the clients' access, so if the API servers fail, run `npx --no etcd-on-gce verify --stack prod` and see docs/operate/control-plane.md#let-the-api-servers-connect",
+  );
+  expect(text).not.toContain("Nothing needs attention");
+});
+
+test("in an outage of etcd itself, it does not point to the clients' access", () => {
+  expect(screen(MAJORITY_LOST)).not.toContain("the clients' access");
 });
 
 test("it shows who holds the stop lock", () => {
