@@ -9,9 +9,9 @@ export const policies: Policies = [
     name: "open-to-world",
     description: "Firewall rules must not open SSH, etcd's ports or the API server's port to the Internet.",
     enforcementLevel: "mandatory",
-    validateResource: ({ type, props }, report) => {
+    validateResource: ({ type, props, urn }, report) => {
       if (type !== "gcp:compute/firewall:Firewall") return;
-      for (const { reason, safeWay } of exposuresOf(plainProps(props))) report(`${reason}; ${safeWay}`);
+      for (const { reason, safeWay } of exposuresOf(plainProps(props), urn)) report(`${reason}; ${safeWay}`);
     },
   },
   {

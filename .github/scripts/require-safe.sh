@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Limits a job that no reviewer has approved. It fails unless the change is safe, or only takes something away by a
-# setting and a person has started this run to approve that. The guard's exit code is not enough, because it is also 0
+# Limits a job that no reviewer has approved. It fails unless the change is safe, or a person has started this run to
+# approve a loss by a setting or a change outside the cluster. The guard's exit code is not enough, because it is also 0
 # for a run that removes members or discards data.
 #
 # usage: require-safe.sh REPORT
@@ -13,9 +13,10 @@ set -euo pipefail
 report=$1
 wanted=$STACK@$GITHUB_SHA
 approval=${APPROVAL:-}
+approvable='["loss-by-setting", "loss-outside-cluster", "etcd-port-opened"]'
 
-passes_with_cautions() {
-  jq -es --argjson cautions "$1" '.[0] | .verdict == "safe" and .cautions == $cautions' "$report" >/dev/null
+has_no_cautions_but() {
+  jq -es --argjson cautions "$1" '.[0] | .verdict == "safe" and .cautions - $cautions == []' "$report" >/dev/null
 }
 
 refuse() {
@@ -26,15 +27,15 @@ refuse() {
   exit 1
 }
 
-if passes_with_cautions '[]'; then exit 0; fi
+if has_no_cautions_but '[]'; then exit 0; fi
 
 # GitHub rejects an input that the workflow does not declare, and up.yml is the user's own file.
-if passes_with_cautions '["loss-by-setting"]' && grep -qE '^ +approve:' .github/workflows/up.yml; then
+if has_no_cautions_but "$approvable" && grep -qE '^ +approve:' .github/workflows/up.yml; then
   if [[ ${approval//[[:space:]]/} == "$wanted" ]]; then
     printf '\n%s\n' "$GITHUB_ACTOR has approved this change by starting the workflow." | tee -a "$GITHUB_STEP_SUMMARY"
     exit 0
   fi
-  reason="This change takes something away, so a person has to approve it."
+  reason="This change asks for a second look, so a person has to approve it."
   [[ -z $approval ]] || reason+=" This run's approval is not for $STACK and the tip of main."
   command="gh workflow run up.yml --repo $GITHUB_REPOSITORY --raw-field approve=$wanted"
   refuse "$reason Read the guard's report, and either revert the change or run \`$command\`." workflows.md#approve-a-change-on-pro-or-team

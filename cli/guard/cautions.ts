@@ -3,16 +3,18 @@ import { MAY_STAY_DOWN } from "../../core/plan/messages";
 import { WRITES_LOST } from "../../core/plan/restore";
 import { memberOf, TYPES } from "./changes";
 import type { GuardReport } from "./judge";
+import type { OutsideChange } from "./outsideCluster";
 
 /** A reason why a run that passes the guard is still not `Safe`. */
 export type Caution =
   | "loss-of-disk-or-member"
   | "loss-by-setting"
+  | OutsideChange["caution"]
   | "restore"
   | "member-may-stay-down"
   | "override";
 
-type Findings = Pick<GuardReport, "program" | "resources" | "allowed">;
+type Findings = Pick<GuardReport, "program" | "resources" | "allowed" | "outsideCluster">;
 
 /** Lists each kind of caution that applies, once. */
 export function cautionsOf(findings: Findings): Caution[] {
@@ -21,6 +23,7 @@ export function cautionsOf(findings: Findings): Caution[] {
   const cautions: (Caution | false)[] = [
     losses.some(isDataLoss) && "loss-of-disk-or-member",
     !losses.every(isDataLoss) && "loss-by-setting",
+    ...new Set(findings.outsideCluster.map(({ caution }) => caution)),
     changes.some((line) => line.endsWith(WRITES_LOST)) && "restore",
     warnings.some((line) => line.includes(MAY_STAY_DOWN)) && "member-may-stay-down",
     findings.allowed.length > 0 && "override",

@@ -1,3 +1,4 @@
+import { exportedClusters } from "../../core/contract/findOutputs";
 import { isObject } from "../../core/json";
 import { parseUrn } from "../../core/urn";
 import type { PreviewStep, ResourceState } from "./preview";
@@ -16,6 +17,8 @@ export interface Change {
   readonly member: string | undefined;
   readonly old: ResourceState | undefined;
   readonly new: ResourceState | undefined;
+  /** The inputs for which the provider asks for a replacement. */
+  readonly replaceReasons: readonly string[];
 }
 
 export const TYPES = {
@@ -51,6 +54,7 @@ export function changesIn(steps: readonly PreviewStep[]): Change[] {
       member: belongsToMember ? memberOf(name) : undefined,
       old: own.find(({ oldState }) => oldState)?.oldState,
       new: own.findLast(({ newState }) => newState)?.newState,
+      replaceReasons: own.flatMap(({ replaceReasons }) => replaceReasons ?? []),
     };
   });
 }
@@ -75,6 +79,17 @@ export function memberOf(name: string): string | undefined {
 export function clusterProtectedBy(urn: string): string | undefined {
   if (!urn.includes(`${TYPES.cluster}$${TYPES.stash}::`)) return undefined;
   return /^(.*)-protection$/.exec(parseUrn(urn).name)?.[1];
+}
+
+/** Whether a team has added this resource to the program, beside its clusters. */
+export function isOutsideCluster(urn: string): boolean {
+  return !urn.includes(`${TYPES.cluster}$`);
+}
+
+/** What the last successful run has exported: the stack's outputs, and those of each cluster that is nested in them. */
+export function recordedOutputs(changes: readonly Change[]): Readonly<Record<string, unknown>>[] {
+  const stack = changes.find(({ type }) => type === TYPES.stack)?.old?.outputs ?? {};
+  return [stack, ...exportedClusters(stack).map(({ outputs }) => outputs)];
 }
 
 /** The names of the members in a cluster's outputs. */

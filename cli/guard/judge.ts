@@ -1,8 +1,8 @@
-import { exportedClusters } from "../../core/contract/findOutputs";
 import { parseUrn } from "../../core/urn";
 import { type Caution, cautionsOf } from "./cautions";
-import { type Change, changesIn, membersIn, TYPES } from "./changes";
+import { type Change, changesIn, membersIn, recordedOutputs, TYPES } from "./changes";
 import { requireAtMost } from "./input";
+import { changesOutsideCluster, type OutsideChange } from "./outsideCluster";
 import { applyOverrides, type OverrideResult, overridesFor } from "./overrides";
 import { readPreview } from "./preview";
 import { messagesIn, type ProgramMessages } from "./program";
@@ -37,6 +37,7 @@ export interface GuardReport extends OverrideResult {
   readonly protectedResources: readonly string[];
   /** The URNs of the resources that the state marks as tainted, which makes Pulumi replace them. */
   readonly taintedResources: readonly string[];
+  readonly outsideCluster: readonly OutsideChange[];
   readonly resources: readonly Pick<Change, "op" | "type" | "name">[];
 }
 
@@ -80,6 +81,7 @@ export function judgePreview(json: unknown, inputs: GuardInputs = {}): GuardRepo
     previewErrors: errors.length,
     protectedResources,
     taintedResources: taintedResourcesIn(steps),
+    outsideCluster: changesOutsideCluster(changes),
     resources: changes
       .filter(({ op, old, new: now }) => op !== "same" && (now ?? old)?.custom !== false)
       .map(({ op, type, name }) => ({ op, type, name })),
@@ -90,10 +92,7 @@ export function judgePreview(json: unknown, inputs: GuardInputs = {}): GuardRepo
 
 /** Lists the existing members. A preview has no step for an unchanged VM, so those come from the outputs. */
 function membersBefore(changes: readonly Change[]): Pick<RuleInput, "members" | "recordedMembers"> {
-  const stack = changes.find(({ type }) => type === TYPES.stack)?.old?.outputs ?? {};
-  const recordedMembers = [stack, ...exportedClusters(stack).map(({ outputs }) => outputs)].flatMap(
-    membersIn,
-  );
+  const recordedMembers = recordedOutputs(changes).flatMap(membersIn);
   const vms = changes.flatMap(({ type, op, member }) =>
     type === TYPES.vm && op !== "create" && member ? [member] : [],
   );

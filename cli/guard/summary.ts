@@ -23,7 +23,8 @@ const items = (texts: readonly string[]): Line[] => texts.map((one) => ({ kind: 
 
 /** Orders the report for a reader: the verdict, the program's messages, the guard's violations, then warnings. */
 export function summaryOf(report: GuardReport, wording: Wording): Line[] {
-  const { program, refused, allowed, withoutEffect, overrideProblems, previewErrors } = report;
+  const { program, refused, allowed, withoutEffect, overrideProblems, previewErrors, outsideCluster } =
+    report;
   const overrides = refused.map((violation) => ({
     kind: "code" as const,
     text: wording.allow(overrideOf(violation)),
@@ -33,6 +34,7 @@ export function summaryOf(report: GuardReport, wording: Wording): Line[] {
     { kind: "verdict", text: verdictOf(report) },
     ...asPrinted([...program.refusals, ...program.settingsProblems]),
     ...text(...explainProtection(report.protectedResources, report.taintedResources)),
+    ...items(outsideCluster.map(({ detail }) => detail)),
     ...(program.changes.length > 0 ? [...text(CHANGES_TITLE), ...asPrinted(program.changes)] : []),
     ...items(refused.map(({ rule, reason, safeWay }) => `\`${rule}\`: ${reason}. Fix: ${safeWay}.`)),
     ...(overrides.length > 0 ? [...text(wording.toAllow), ...overrides] : []),
@@ -61,7 +63,15 @@ export function toneOf({ verdict, cautions }: GuardReport): GuardReport["verdict
 function cautionSentences(report: GuardReport): string[] {
   const { cautions } = report;
   const losses = lossesOf(report);
-  const others = new Intl.ListFormat("en").format(losses.filter((loss) => loss !== DELETES_ALL_DATA));
+  const others = new Intl.ListFormat("en").format([
+    ...losses.filter((loss) => loss !== DELETES_ALL_DATA),
+    ...(cautions.includes("loss-outside-cluster")
+      ? ["deletes or replaces resources outside the cluster"]
+      : []),
+    ...(cautions.includes("etcd-port-opened")
+      ? ["opens etcd's ports with a firewall rule outside the cluster"]
+      : []),
+  ]);
   return [
     losses.includes(DELETES_ALL_DATA) ? `This run ${DELETES_ALL_DATA}.` : "",
     cautions.includes("restore") ? "This run discards data: it restores a backup." : "",

@@ -11,9 +11,9 @@ import { PROTECTION_GUIDE } from "../../core/plan/protection";
 import { restoreLine } from "../../core/plan/restore";
 import { printableLines } from "../../core/printable";
 import { parseUrn } from "../../core/urn";
-import { type Change, changesIn, TYPES } from "../guard/changes";
+import { type Change, changesIn, isOutsideCluster, TYPES } from "../guard/changes";
 import { judgePreview } from "../guard/judge";
-import { UNKNOWN_VALUE } from "../guard/preview";
+import { isLoss } from "../guard/outsideCluster";
 import { withProgress } from "../terminal";
 import { addedControllersAdvice, addedOwnerOf } from "./addedControllers";
 import { commandTo } from "./advice";
@@ -125,18 +125,14 @@ function isRoutine(change: Change, context: RestoreContext): boolean {
 
 function isDeletion(change: Change, context: RestoreContext): boolean {
   const { op, type } = change;
-  if (op !== "delete" && op !== "replace") return false;
-  if (type === TYPES.disk) return true;
+  if (!isInCluster(change, context) || type === TYPES.disk) return isLoss(change, true);
   // A controller's VM keeps its data disk when it is replaced.
-  if (isInCluster(change, context)) return type === TYPES.vm && op === "delete";
-  // A preview shows a replacement if an input is not known yet, such as a member's new ID or a recreated VM's address.
-  const followsCluster = op === "replace" && JSON.stringify(change.new?.inputs ?? {}).includes(UNKNOWN_VALUE);
-  return type === TYPES.vm || !followsCluster;
+  return type === TYPES.vm && op === "delete";
 }
 
 /** The facts leave out the resources of the stack's other clusters. */
 function isInCluster({ urn, old }: Change, { facts }: RestoreContext): boolean {
-  return urn.includes(`${TYPES.cluster}$`) && (!old || facts.resources.some((each) => each.urn === urn));
+  return !isOutsideCluster(urn) && (!old || facts.resources.some((each) => each.urn === urn));
 }
 
 /** A program of the user's own may not read the key at all, or may pass it to several clusters. */

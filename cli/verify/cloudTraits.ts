@@ -1,7 +1,7 @@
 // What a change in Google Cloud touches. The catalogue says which findings that may cause.
 
-import { record } from "../../core/json";
 import type { StateResource } from "../../core/stackExport";
+import { allowsPort } from "../firewallRules";
 import type { Trait } from "../health/finding";
 
 /** A firewall rule matters only for the ports that it is declared to admit. */
@@ -19,22 +19,8 @@ const BY_PROPERTY: Readonly<Record<string, readonly Trait[]>> = {
 /** @param path the property that differs, unless the whole resource is gone. */
 export function traitsOf({ type, inputs }: StateResource, path = ""): readonly Trait[] {
   if (type === "gcp:compute:Firewall")
-    return BY_PORT.flatMap(([port, trait]) => (admits(inputs.allows, port) ? trait : []));
+    return BY_PORT.flatMap(([port, trait]) => (allowsPort(inputs, port) ? trait : []));
   if (type === "gcp:compute:Instance" && path === "") return ["whole-vm"];
   const [property = ""] = path.split(/\W/);
   return BY_PROPERTY[property] ?? [];
-}
-
-function admits(allows: unknown, port: number): boolean {
-  const covers = (range: unknown) => {
-    const [from, to = from] = String(range).split("-");
-    return Number(from) <= port && port <= Number(to);
-  };
-  return (Array.isArray(allows) ? allows : [])
-    .map(record)
-    .some(
-      ({ protocol, ports }) =>
-        ["tcp", "all"].includes(String(protocol)) &&
-        (!Array.isArray(ports) || ports.length === 0 || ports.some(covers)),
-    );
 }

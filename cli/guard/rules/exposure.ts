@@ -1,8 +1,6 @@
-import { isObject } from "../../../core/json";
-import { TYPES } from "../changes";
+import { allowsPort, type FirewallRule } from "../../firewallRules";
+import { isOutsideCluster, TYPES } from "../changes";
 import { type RuleInput, subjectOf, type Violation } from "../violation";
-
-type Inputs = Readonly<Record<string, unknown>>;
 
 /** The ports that must never be open to the world: SSH, etcd, kube-apiserver. */
 const GUARDED_PORTS = [22, 2379, 2380, 6443];
@@ -13,8 +11,8 @@ const SHORTEST_PREFIX = { ipv4: 8, ipv6: 32 };
 /** Finds rules that open SSH, etcd or the API servers to the Internet, or to a range almost as wide. */
 export function exposureRules({ changes }: RuleInput): Violation[] {
   const rules = changes.filter(({ type, op }) => type === TYPES.firewall && op !== "same" && op !== "delete");
-  return rules.flatMap(({ name, new: now }) =>
-    exposuresOf(now?.inputs ?? {}).map(({ ports, range, ...violation }) => ({
+  return rules.flatMap(({ urn, name, new: now }) =>
+    exposuresOf(now?.inputs ?? {}, urn).map(({ ports, range, ...violation }) => ({
       rule: "open-to-world",
       subject: subjectOf(`${name}:${ports.join("-")}@${range.replace(/[()]/g, "")}`),
       ...violation,
@@ -23,28 +21,23 @@ export function exposureRules({ changes }: RuleInput): Violation[] {
 }
 
 /** Lists the source ranges of a firewall rule that are too wide for a guarded port. */
-export function exposuresOf(inputs: Inputs) {
-  const ports = openPorts(inputs);
+export function exposuresOf(inputs: FirewallRule, urn: string) {
+  const ports = GUARDED_PORTS.filter((port) => allowsPort(inputs, port));
   if (ports.length === 0) return [];
-  const setting = ports.includes(22) ? "sshSourceRanges" : "apiServerSourceRanges or podCidr";
   return wideRanges(inputs).map((range) => ({
     ports,
     range,
     reason: `port ${ports.join(", ")} is open to ${range}`,
-    safeWay: `list only the ranges that need access, each /8 or smaller, in ${setting}`,
+    safeWay: `list only the ranges that need access, each /8 or smaller, in ${whereRangesAre(ports, urn)}`,
   }));
 }
 
-/**
- * The guarded ports to which a GCE firewall rule allows incoming traffic.
- * https://cloud.google.com/compute/docs/reference/rest/v1/firewalls
- */
-function openPorts({ direction, disabled, allows }: Inputs): number[] {
-  if (direction === "EGRESS" || disabled === true || allows === undefined) return [];
-  return GUARDED_PORTS.filter((port) => includesPort(allows, port));
+function whereRangesAre(ports: readonly number[], urn: string): string {
+  if (isOutsideCluster(urn)) return "this rule's sourceRanges, unless the port is meant to be public";
+  return ports.includes(22) ? "sshSourceRanges" : ports.includes(2379) ? "apiServerSourceRanges" : "podCidr";
 }
 
-function wideRanges({ sourceRanges, sourceTags, sourceServiceAccounts }: Inputs): string[] {
+function wideRanges({ sourceRanges, sourceTags, sourceServiceAccounts }: FirewallRule): string[] {
   const isEmpty = (list: unknown) => list === undefined || (Array.isArray(list) && list.length === 0);
   // Compute Engine treats a rule without a source as open to everyone.
   if (isEmpty(sourceRanges))
@@ -56,19 +49,5 @@ function wideRanges({ sourceRanges, sourceTags, sourceServiceAccounts }: Inputs)
     if (address === undefined) return ["(not a range)"];
     const shortest = address.includes(":") ? SHORTEST_PREFIX.ipv6 : SHORTEST_PREFIX.ipv4;
     return Number(prefix ?? 128) < shortest ? [String(range)] : [];
-  });
-}
-
-/** Whether a rule's `allows` include a TCP port. Anything unreadable is assumed to include it. */
-function includesPort(rules: unknown, port: number): boolean {
-  if (!Array.isArray(rules)) return true;
-  return rules.some((rule) => {
-    if (!isObject(rule)) return true;
-    if (/^(udp|icmp|esp|ah|sctp|ipip|(?!6$)\d+)$/i.test(String(rule.protocol))) return false;
-    if (!Array.isArray(rule.ports) || rule.ports.length === 0) return true;
-    return rule.ports.some((ports) => {
-      const [from = 0, to = from] = String(ports).split("-").map(Number);
-      return !(port < from || port > to);
-    });
   });
 }

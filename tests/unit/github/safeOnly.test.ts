@@ -1,9 +1,10 @@
 import { parse } from "yaml";
+import { TYPES } from "../../../cli/guard/changes";
 import { DELETES_ALL_DATA, REMOVES_MEMBERS } from "../../../core/plan/losses";
 import { MAY_STAY_DOWN } from "../../../core/plan/messages";
 import { WRITES_LOST } from "../../../core/plan/restore";
 import { needs } from "../../needs";
-import { changes, type Diagnostic, preview, refusal, stack, step } from "../cli/guard/steps";
+import { changes, type Diagnostic, ownStep, preview, refusal, stack, step } from "../cli/guard/steps";
 import { read } from "../repository";
 import { type Ran, Runner, type Trigger } from "./runner";
 
@@ -86,6 +87,24 @@ describe("the deployment", () => {
       login: undefined,
       log: expect.stringMatching(/Run init --github for lab.*instead of setting it yourself/),
     });
+  });
+});
+
+describe("a change outside the cluster", () => {
+  const deletesVm = ownStep("delete", TYPES.vm, "cp-0");
+  const allowsInternal = ownStep("create", TYPES.firewall, "allow-internal", {
+    allows: [{ protocol: "tcp" }],
+    sourceRanges: ["10.240.0.0/24"],
+  });
+
+  test.each([
+    ["that deletes a VM", preview([stack(), deletesVm])],
+    ["that opens etcd's ports", preview([stack(), allowsInternal])],
+    ["together with a loss by a setting", preview([stack(), deletesVm, allowsInternal], changes(LOSS))],
+  ])("%s is deployed only with an approval", (_, json) => {
+    const job = deploy(SAFE_ONLY, JSON.stringify(json));
+    expect(job).toMatchObject({ ...REFUSED, log: expect.stringContaining("approve=lab@ours") });
+    expect(deploy(SAFE_ONLY, JSON.stringify(json), APPROVED)).toMatchObject(DEPLOYED);
   });
 });
 

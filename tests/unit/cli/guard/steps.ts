@@ -43,6 +43,11 @@ export function step(
   };
 }
 
+/** The step of a resource that a team has added to the program. */
+export function ownStep(op: string, type: string, name: string, inputs: Inputs = {}): PreviewStep {
+  return { ...step(op, "vm", name, { new: inputs }), urn: `urn:pulumi:dev::etcd-on-gce::${type}::${name}` };
+}
+
 /** What a preview of a stack with `count` members starts with: the stack's step and its old outputs. */
 export function stack(count = 3): PreviewStep {
   const members = declareControllers(count, ["us-west1-a"]).map(({ name }) => ({ name }));

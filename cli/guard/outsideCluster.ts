@@ -1,0 +1,82 @@
+// The resources that a team has added to the program. The plan knows nothing about them.
+
+import { controllerTags } from "../../core/etcd/topology";
+import { record } from "../../core/json";
+import { ownAccountId } from "../../core/plan/vmShape";
+import { type Controllers, extraAccess, isHidden, networkName } from "../firewallRules";
+import { type Change, isOutsideCluster, recordedOutputs, TYPES } from "./changes";
+import { UNKNOWN_VALUE } from "./preview";
+
+/** A change outside the cluster that asks for a second look. */
+export interface OutsideChange {
+  readonly caution: "loss-outside-cluster" | "etcd-port-opened";
+  readonly detail: string;
+}
+
+export function changesOutsideCluster(changes: readonly Change[]): OutsideChange[] {
+  // A routine run only reruns Commands. What depends on them is unknown in its preview, but stays as it is.
+  const mayInputsChange = changes.some(
+    (change) =>
+      /^(gcp|tls|random):/.test(change.type) &&
+      (change.op === "create" || (change.op === "replace" && !isDueToUnknowns(change))),
+  );
+  const outside = changes.filter(({ urn }) => isOutsideCluster(urn));
+  const losses = outside
+    .filter(
+      ({ type, old, new: now }) => !/^(pulumi|command|tls):/.test(type) && (now ?? old)?.custom !== false,
+    )
+    .filter((change) => isLoss(change, mayInputsChange));
+  return [
+    ...losses.map(({ op, name, type }): OutsideChange => {
+      return { caution: "loss-outside-cluster", detail: `${name} (${type.split(":").at(-1)}) is ${op}d` };
+    }),
+    ...openedPorts(outside, recordedOutputs(changes)),
+  ];
+}
+
+/**
+ * Whether a resource outside the cluster is lost. `restore` goes by this too.
+ *
+ * @param mayInputsChange whether an unknown input may get a new value, which would cost a VM its boot disk.
+ */
+export function isLoss(change: Change, mayInputsChange: boolean): boolean {
+  const { op, type, old } = change;
+  if (op !== "replace") return op === "delete" && !old?.retainOnDelete;
+  return type === TYPES.disk || (type === TYPES.vm && mayInputsChange) || !isDueToUnknowns(change);
+}
+
+/** A preview shows a replacement if an input is not known yet, such as a member's new ID or a recreated VM's address. */
+function isDueToUnknowns({ new: now, replaceReasons }: Change): boolean {
+  const inputs = now?.inputs ?? {};
+  const causes = replaceReasons.length > 0 ? replaceReasons.map((name) => inputs[name]) : [inputs];
+  return causes.every((value) => JSON.stringify(value ?? null).includes(UNKNOWN_VALUE));
+}
+
+function openedPorts(
+  outside: readonly Change[],
+  outputs: readonly Readonly<Record<string, unknown>>[],
+): OutsideChange[] {
+  const networks = outputs.flatMap(({ networkSelfLink: link }) => (link ? networkName(link) : []));
+  const mayBeInNetwork = ({ network }: Readonly<Record<string, unknown>>) =>
+    networks.length === 0 || [network, ...networks].some(isHidden) || networks.includes(networkName(network));
+  const controllers = controllersIn(outputs);
+  return outside.flatMap(({ type, op, name, old, new: now }) => {
+    if (type !== TYPES.firewall || op === "same" || !now?.inputs || !mayBeInNetwork(now.inputs)) return [];
+    const access = extraAccess(now.inputs, [old?.inputs ?? {}].filter(mayBeInNetwork), controllers);
+    const detail = `${name} ${access}. Unless you intend that, give it target tags that only your own VMs have`;
+    return access ? [{ caution: "etcd-port-opened", detail }] : [];
+  });
+}
+
+function controllersIn(outputs: readonly Readonly<Record<string, unknown>>[]): Controllers {
+  const all = outputs.map(({ settings }) => record(settings));
+  return {
+    tags: all.flatMap(({ namePrefix = "", networkTags = [] }) => [
+      ...controllerTags(String(namePrefix)),
+      ...[networkTags].flat().map(String),
+    ]),
+    accounts: all.map(({ namePrefix = "", serviceAccountEmail }) =>
+      String(serviceAccountEmail || ownAccountId(String(namePrefix))),
+    ),
+  };
+}
