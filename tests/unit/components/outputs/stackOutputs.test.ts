@@ -1,7 +1,9 @@
+import { ProjectMetadata } from "@pulumi/gcp/compute";
 import { settled } from "../../../../components/engine/settled";
 import { EtcdCluster, type EtcdClusterArgs } from "../../../../components/etcdCluster";
 import { REQUIRED } from "../../core/settings/parsed";
 import { CLOUD, graphOf } from "../mocks";
+import { previewOf } from "../preview";
 
 const ON_REQUEST = ["caKeyPem", "sshAccess", "metricsTargets"];
 
@@ -35,5 +37,30 @@ describe("a first run in which --target or --exclude leaves out", () => {
       step: ({ type, name }) => (leftOut.test(`${type}::${name}`) ? "left-out" : undefined),
     });
     expect(exported).toMatchObject({ isKnown: true, value: { members: [] } });
+  });
+});
+
+describe("in a preview, a team's resource gets the clients' certificates", () => {
+  const KNOWN = expect.stringMatching(/^CERT\(etcd-pki/);
+  const previewWithNew = (names: RegExp) =>
+    previewOf(
+      () => {
+        const etcd = new EtcdCluster("etcd", REQUIRED).outputs();
+        new ProjectMetadata("mine", { metadata: { ca: etcd.caCertPem, client: etcd.etcdClientCertPem } });
+        return etcd;
+      },
+      (name) => names.test(name),
+    );
+
+  test("as they are if only the phases run, and still depends on the last phase", async () => {
+    const graph = await previewWithNew(/etcd-membership/);
+    expect(graph.one("mine").inputs.metadata).toEqual({ ca: KNOWN, client: KNOWN });
+    expect(graph.optionsOf("mine").dependencies).toContainEqual(expect.stringMatching(/etcd-membership$/));
+  });
+
+  test("as unknown if they are renewed", async () => {
+    const { metadata } = (await previewWithNew(/etcd-membership|etcd-client$/)).one("mine").inputs;
+    expect(metadata).toMatchObject({ ca: KNOWN });
+    expect(metadata).not.toMatchObject({ client: KNOWN });
   });
 });
