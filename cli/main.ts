@@ -16,6 +16,7 @@ import { selftest } from "./commands/selftest";
 import { ssh } from "./commands/ssh";
 import { status } from "./commands/status";
 import { verify } from "./commands/verify";
+import { workflows } from "./commands/workflows";
 import { surviveLostOutput } from "./lostOutput";
 import { packageVersion } from "./ownPackage";
 import { err } from "./terminal";
@@ -35,6 +36,7 @@ export const COMMANDS: readonly ToolCommand[] = [
   // Review a change.
   preview,
   guard,
+  workflows,
   // Maintain and repair.
   backup,
   restore,

@@ -10,12 +10,8 @@
 set -euo pipefail
 
 stack=$1 result=$2
-workflow=.github/workflows/up.yml
 
 [[ $GITHUB_REF == refs/heads/main ]] || exit 0
-stacks=$(sed -nE "s/^ *stack: *[\"']?(\w+).*/\1/p" "$workflow")
-# A stack that the workflow does not deploy would never have a run that closes its issue.
-[[ $GITHUB_JOB != supersede ]] || grep -qxF "$stack" <<<"$stacks" || exit 0
 # GitHub queues only one job per stack, so while one waits for its reviewer, each weekly or manual run cancels the one
 # before it. All of them have the same commit, which may well be deployed already.
 if [[ $result == cancelled && ${WAS_TIP:-} != true && $GITHUB_EVENT_NAME != push ]]; then exit 0; fi
@@ -26,9 +22,7 @@ if [[ $result != success && ${WAS_TIP:-} != true ]]; then
 fi
 
 details="The workflow up could not deploy and verify commit $GITHUB_SHA on $stack."
-if grep -qE "^ *needs:.*\b$stack\b" "$workflow"; then
-  later=$(sed "0,/^$stack\$/d" <<<"$stacks")
-  for other in $later; do details+=" $other is waiting for $stack, and gets no changes until this is fixed."; done
-fi
+later=$(jq -r --arg stack "$stack" 'map(select(.deploy).stack) | .[(index($stack) // length) + 1:][]' .github/stacks.json) || later=''
+for other in $later; do details+=" $other is waiting for $stack, and gets no changes until this is fixed."; done
 details+=" The next run that succeeds closes this issue."
-"$(dirname "$0")/status-issue.sh" "$result" "main is not deployed to $stack" "$details"
+bash "$(dirname "$0")/status-issue.sh" "$result" "main is not deployed to $stack" "$details"

@@ -29,8 +29,7 @@ refuse() {
 
 if has_no_cautions_but '[]'; then exit 0; fi
 
-# GitHub rejects an input that the workflow does not declare, and up.yml is the user's own file.
-if has_no_cautions_but "$approvable" && grep -qE '^ +approve:' .github/workflows/up.yml; then
+if has_no_cautions_but "$approvable"; then
   if [[ ${approval//[[:space:]]/} == "$wanted" ]]; then
     printf '\n%s\n' "$GITHUB_ACTOR has approved this change by starting the workflow." | tee -a "$GITHUB_STEP_SUMMARY"
     exit 0

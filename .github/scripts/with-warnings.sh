@@ -16,7 +16,7 @@ mkfifo "$events"
   cat | node --import tsx scripts/upWarnings.ts || echo "The warnings could not be collected. See the job's log."
   # Pulumi would hang in the middle of a deployment if nothing emptied the pipe.
   cat >/dev/null
-} <"$events" | .github/scripts/add-to-summary.sh "Warnings from pulumi up" >/dev/null &
+} <"$events" | bash .github/scripts/add-to-summary.sh "Warnings from pulumi up" >/dev/null &
 
 # Opening and closing the pipe here ends the reader even if Pulumi fails before it has opened it.
 exec 3>"$events"

@@ -42,6 +42,8 @@ export interface Part {
   readonly notes?: readonly string[];
   /** Commands to print at the end, after `pulumi up`. */
   readonly afterUp?: readonly string[];
+  /** The commands that open a pull request with the stack's files, and the step that merges it. */
+  readonly pullRequest?: { readonly commands: readonly string[]; readonly last: string } | undefined;
   /** The bucket in which a stack without resources has the backups of its earlier cluster. */
   readonly earlierBackups?: string | undefined;
 }

@@ -29,6 +29,7 @@ export interface Inventory {
   readonly newSettings?: RawSettings;
   readonly notes?: readonly string[];
   readonly afterUp?: readonly string[];
+  readonly pullRequest?: Part["pullRequest"];
   readonly earlierBackups?: string | undefined;
 }
 
@@ -123,7 +124,17 @@ export async function takeInventory(goal: Goal, access: Access): Promise<Invento
   const notes = parts.flatMap((part) => part.notes ?? []);
   const afterUp = parts.flatMap((part) => part.afterUp ?? []);
   const { earlierBackups } = backups;
-  return { results, actions, zones, hasResources, newSettings, notes, afterUp, earlierBackups };
+  return {
+    results,
+    actions,
+    zones,
+    hasResources,
+    newSettings,
+    notes,
+    afterUp,
+    earlierBackups,
+    pullRequest: github?.pullRequest,
+  };
 }
 
 async function inspectState(

@@ -15,9 +15,11 @@ export function nextSteps(goal: Goal, found: Inventory): string {
   const commands = [
     ...(relative(".", dir) === "" ? [] : [`cd ${shellQuote(dir)}`]),
     ...(found.hasResources ? forRunningStack(goal, found) : forNewStack(goal, found)),
+    ...(found.pullRequest?.commands ?? []),
   ];
   const lines = [`\nThe stack ${stack} is ready.`, ...notesOf(goal, found), "Next:"];
-  return `${lines.join("\n")}\n  ${commands.join(" &&\n  ")}\n`;
+  const last = found.pullRequest ? `${found.pullRequest.last}\n` : "";
+  return `${lines.join("\n")}\n  ${commands.join(" &&\n  ")}\n${last}`;
 }
 
 function forNewStack(goal: Goal, { newSettings = {}, earlierBackups, afterUp = [] }: Inventory): string[] {
@@ -36,7 +38,7 @@ function forNewStack(goal: Goal, { newSettings = {}, earlierBackups, afterUp = [
 }
 
 /** `init` changes no setting of a running stack, so it prints the commands that do. */
-function forRunningStack(goal: Goal, { newSettings = {}, afterUp = [] }: Inventory): string[] {
+function forRunningStack(goal: Goal, { newSettings = {}, afterUp = [], pullRequest }: Inventory): string[] {
   const { local } = goal;
   const target = { stack: stackName(goal) };
   const changes = Object.entries(local.readsStackFile ? newSettings : {})
@@ -47,7 +49,7 @@ function forRunningStack(goal: Goal, { newSettings = {}, afterUp = [] }: Invento
       ? [...sourceLines(goal), ...changes, pulumiCommand("up", target)]
       : [];
   const commands = [...deploy, ...afterUp];
-  return commands.length > 0 ? commands : [toolCommand("verify", target)];
+  return commands.length > 0 || pullRequest ? commands : [toolCommand("verify", target)];
 }
 
 function notesOf(goal: Goal, found: Inventory): string[] {

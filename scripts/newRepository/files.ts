@@ -3,6 +3,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
+import { LIST_FILE, renderStackList, type StackList } from "../../cli/workflows/stackList";
+import { renderUpWorkflow, UP_WORKFLOW } from "../../cli/workflows/upWorkflow";
 import { withoutDeadLinks } from "./manual";
 
 export const ROOT = join(__dirname, "../..");
@@ -10,13 +12,13 @@ export const ROOT = join(__dirname, "../..");
 /** The contents of files, by their paths in the team's repository. */
 export type Files = Readonly<Record<string, string>>;
 
-const USERS_WORKFLOW = ".github/workflows/up.yml";
 const OUR_WORKFLOWS = [
   ".github/actions/pulumi/action.yml",
   ".github/workflows/nightly.yml",
   ".github/workflows/preview.yml",
   ".github/workflows/up-stack.yml",
 ];
+const PLACEHOLDER_URL = "https://github.com/OWNER/etcd-on-gce";
 /** In .gitignore and .gitattributes, this line ends the part that a team needs too. */
 const ONLY_HERE = "\n# `npm run new` leaves out the rest.\n";
 
@@ -32,9 +34,9 @@ const { policies } = require("etcd-on-gce/dist/policy/policies");
 new PolicyPack("etcd-on-gce", { policies });
 `;
 
-const README = `# etcd
+const readme = (url: string): string => `# etcd
 
-This repository deploys etcd clusters on Google Compute Engine, with Pulumi and etcd-on-gce. Each \`Pulumi.STACK.yaml\` has the settings of one cluster.
+This repository deploys etcd clusters on Google Compute Engine, with Pulumi and ${url ? `[etcd-on-gce](${url})` : "etcd-on-gce"}. Each \`Pulumi.STACK.yaml\` has the settings of one cluster.
 
 **If a cluster is down, full or has lost data, go to the [incident guide](docs/operate/incidents.md).**
 
@@ -53,32 +55,43 @@ npm ci &&
 | Do anything else | [The manual](docs/README.md) |
 `;
 
+/** What a team's files depend on, besides this version. */
+export interface Team {
+  readonly stacks: StackList;
+  /** The web address of the project that the repository was first generated from, or an empty string. */
+  readonly url: string;
+}
+
+const NEW_TEAM: Team = { stacks: [], url: "" };
+
 /** The files that belong to the team once they have been written. An upgrade never changes them. */
-export function usersFiles(): Files {
+export function usersFiles({ stacks, url }: Team = NEW_TEAM): Files {
   const stackFiles = ["dev", "prod"].flatMap((stack) => [`Pulumi.${stack}.yaml`, `Pulumi.${stack}.env`]);
   return {
     // In a fork, the stack files at the root name real projects. The tests keep copies of the shipped ones.
     ...copies(stackFiles, (name) => read(`tests/stacks/${name}`)),
-    [USERS_WORKFLOW]: withInstalledPackage(USERS_WORKFLOW),
+    [LIST_FILE]: renderStackList(stacks),
     ".gitignore": teamsPartOf(".gitignore"),
     "Pulumi.yaml": asJavaScriptProject("Pulumi.yaml"),
-    "README.md": README,
+    "README.md": readme(url),
     "index.js": PROGRAM,
   };
 }
 
 /** The files that every upgrade rewrites. */
-export function ourFiles(): Files {
+export function ourFiles({ stacks, url }: Team = NEW_TEAM): Files {
   const tools = {
-    ...copies([...OUR_WORKFLOWS, ...scriptsUsedBy([USERS_WORKFLOW, ...OUR_WORKFLOWS])], withInstalledPackage),
+    ...copies([...OUR_WORKFLOWS, ...scriptsUsedBy(OUR_WORKFLOWS)], withInstalledPackage),
+    [UP_WORKFLOW]: renderUpWorkflow(stacks),
     ".gitattributes": teamsPartOf(".gitattributes"),
     "policy/PulumiPolicy.yaml": asJavaScriptProject("policy/PulumiPolicy.yaml"),
     "policy/index.js": POLICY_PACK,
     "policy/package.json": read("policy/package.json").replace("index.ts", "index.js"),
   };
   const pages = ["UPGRADING.md", "docs/README.md", ...filesIn("docs/operate", ".md")];
-  const copied = [...pages, ...Object.keys(tools), USERS_WORKFLOW];
-  return { ...tools, ...copies(pages, (page) => withoutDeadLinks(page, read(page), copied)) };
+  const copied = [...pages, ...Object.keys(tools), LIST_FILE];
+  const withUrl = (text: string) => (url ? text.replaceAll(PLACEHOLDER_URL, url) : text);
+  return { ...tools, ...copies(pages, (page) => withoutDeadLinks(page, withUrl(read(page)), copied, url)) };
 }
 
 export function read(path: string): string {
@@ -102,11 +115,9 @@ function scriptsUsedBy(callers: readonly string[], left = filesIn(".github/scrip
   return used.length === 0 ? [] : [...used, ...scriptsUsedBy(used, unused)];
 }
 
-/** Here the workflows run the sources. A team has only the compiled package, and none of our npm scripts. */
+/** Here the workflows run two programs from their sources. A team has only the compiled package. */
 function withInstalledPackage(path: string): string {
-  return read(path)
-    .replace(/npm run --silent (\w+) --/g, "npx --no etcd-on-gce $1")
-    .replace(/node --import tsx (\S+)\.ts/g, `node node_modules/etcd-on-gce/dist/$1.js`);
+  return read(path).replace(/node --import tsx (\S+)\.ts/g, "node node_modules/etcd-on-gce/dist/$1.js");
 }
 
 function teamsPartOf(path: string): string {

@@ -7,6 +7,7 @@ import { z } from "zod";
 import { readText } from "../../cli/stack/textFile";
 import { PROGRAM_RELEASE } from "../../core/programRelease";
 import { ROOT } from "./files";
+import { PROJECT_URL } from "./origin";
 import { isNewer } from "./versions";
 
 export const RECORD_FILE = ".etcd-on-gce.json";
@@ -18,6 +19,8 @@ const RECORD = z.object({
   version: z.string().regex(/^\d+\.\d+\.\d+$/),
   /** The commit that the files were generated from, so that a reviewer can generate them again. */
   commit: z.string().optional(),
+  /** The project's web address, which is empty if the first run could not tell. 0.14.0 recorded none. */
+  url: z.literal("").or(z.string().regex(PROJECT_URL)).optional(),
   /** The files that an upgrade rewrites, with the fingerprints by which it finds edits. */
   ourFiles: z.record(PATH, z.string()),
   /** The team's files that have been written once. If one is missing, the team has deleted it. */

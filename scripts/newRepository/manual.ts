@@ -4,12 +4,18 @@ import { isNewer } from "./versions";
 /** Matches code too, so that text in it is never taken for a link. */
 const CODE_OR_LINK = /^ *```[\s\S]*?^ *```|`[^`\n]*`|\[((?:`[^`\n]*`|[^[\]`\n])*)\]\(([^)\s]+)\)/gm;
 
-/** Turns each link to a file or folder that is not among the `copied` paths into plain text. */
-export function withoutDeadLinks(page: string, markdown: string, copied: readonly string[]): string {
+/** Points each link to a file or folder that is not among the `copied` paths at the project. Without its URL, only the text stays. */
+export function withoutDeadLinks(
+  page: string,
+  markdown: string,
+  copied: readonly string[],
+  url: string,
+): string {
   return markdown.replace(CODE_OR_LINK, (whole, text?: string, target?: string) => {
     if (text === undefined || target === undefined || /^(#|\w+:)/.test(target)) return whole;
     const linked = posix.join(posix.dirname(page), target.replace(/\/?(#.*)?$/, ""));
-    return copied.some((path) => path === linked || path.startsWith(`${linked}/`)) ? whole : text;
+    if (copied.some((path) => path === linked || path.startsWith(`${linked}/`))) return whole;
+    return url ? `[${text}](${url}/blob/main/${linked}${/#.*/.exec(target)?.[0] ?? ""})` : text;
   });
 }
 

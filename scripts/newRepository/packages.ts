@@ -89,7 +89,7 @@ function manifestFor(dir: string, tarball: Tarball, lockedVersion: (name: string
   const sorted = Object.fromEntries(
     Object.entries(dependencies).sort(([a], [b]) => a.localeCompare(b, "en")),
   );
-  return `${JSON.stringify({ name: "etcd", private: true, ...theirs, engines, dependencies: sorted }, undefined, 2)}\n`;
+  return `${JSON.stringify({ name: "etcd", private: true, engines, ...theirs, dependencies: sorted }, undefined, 2)}\n`;
 }
 
 /** npm drops what only this repository needs, and keeps every other locked version that fits. */

@@ -10,6 +10,8 @@ const REVIEW_PARAMETERS = [
   "required_review_thread_resolution",
 ];
 
+const CHECK_PARAMETERS = ["required_status_checks", "strict_required_status_checks_policy"];
+
 const idOf = ({ github }: Request, ruleset: Json) => 7000 + github.rulesets.indexOf(ruleset);
 
 function activeRules(request: Request): Json[] {
@@ -33,8 +35,10 @@ function getRuleset(request: Request, id: string): Json {
 function addRuleset(request: Request): Json {
   const { github, body } = request;
   request.requireFields(["name", "enforcement"], ["target", "bypass_actors", "conditions", "rules"]);
-  for (const { type, parameters } of body.rules ?? [])
+  for (const { type, parameters } of body.rules ?? []) {
     if (type === "pull_request") request.requireFields(REVIEW_PARAMETERS, [], parameters);
+    if (type === "required_status_checks") request.requireFields(CHECK_PARAMETERS, [], parameters);
+  }
   if (github.rulesets.some(({ name }) => name === body.name)) throw new Failure(422, "Name must be unique");
   github.rulesets.push(body);
   return body;

@@ -38,7 +38,7 @@ function stateOf({ google, github }: Workplace): Json {
 export function testGitHubSetUp(tools: Gcloud): void {
   const world = new Workplace(tools);
   // The repository is public, and the manual says to leave this flag out if there are required reviewers.
-  const setUp = manualBlock("set-up-github").replace(" --safe-only", "");
+  const setUp = (manualBlock("set-up-github") + manualBlock("add-dev-to-github")).replace(" --safe-only", "");
   const audit = manualBlock("audit-github").replace(" --safe-only", "");
   let byHand: Json | undefined;
 
@@ -101,7 +101,7 @@ export function testGitHubSetUp(tools: Gcloud): void {
       expect(byHand).toBeDefined();
       expect(stateOf(world)).toEqual(byHand);
       expect([world.grants().length, world.exposedGrants()]).toEqual([3, []]);
-      expect(output).toMatch(/CODEOWNERS.*\n.*checks for main: test, preview \(dev\), preview \(prod\)/);
+      expect(output).toMatch(/CODEOWNERS.*gh pr create.*"test".*"preview \(dev\)".*"preview \(prod\)"/s);
 
       const { exitCode, stdout, stderr } = await world.laptop.type(audit);
       expect([exitCode, stdout]).toEqual([0, ""]);

@@ -1,6 +1,9 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { parse, stringify } from "yaml";
+import { stringify } from "yaml";
+import { LIST_FILE, renderStackList } from "../../cli/workflows/stackList";
+import { renderUpWorkflow, UP_WORKFLOW } from "../../cli/workflows/upWorkflow";
+import { writeFiles } from "../../scripts/newRepository/write";
 import { accountName, type Json, memberOf } from "../cannedGoogle/cloud";
 import type { Gcloud } from "../cannedGoogle/laptop";
 import { type Ended, installPrograms, type Program } from "../cannedGoogle/programs";
@@ -26,9 +29,6 @@ export const NO_BACKUPS = '  etcd-on-gce:backupBucket: ""\n';
 /** The relay of {@link installPrograms} passes no stdin, so this puts it in a variable. */
 const QUICK_GH = `#!/bin/sh\ncase "$*" in *--input*) GH_STDIN=$(cat) ;; esac\nGH_STDIN=$GH_STDIN exec quick-gh "$@"\n`;
 
-/** Every test starts with the same workflows, and YAML is slow to parse and print. */
-const editedWorkflows = new Map<string, string>();
-
 /** Adds a fork on the canned GitHub, and a project for prod. With `real`, it also uses the gh on the PATH. */
 export class Workplace extends World {
   github!: CannedGitHub;
@@ -40,7 +40,7 @@ export class Workplace extends World {
     beforeEach(async () => {
       this.github = new CannedGitHub();
       this.addProject(projectOf("prod"));
-      this.nameStacks({});
+      this.listStacks({ dev: true, prod: true });
       // Most of these tests compare the result with a setup by hand, which has no backups.
       this.editFile("Pulumi.prod.yaml", (text) => text + NO_BACKUPS);
       if (tools === "real") await this.configureGh();
@@ -66,31 +66,13 @@ export class Workplace extends World {
     this.enableApis(this.google.project(projectOf("prod")));
   }
 
-  /** Gives the fork this repository's workflows, with other lists of stacks. */
-  nameStacks({
-    preview = ["dev", "prod"],
-    up = preview,
-    nightly = ["dev", "prod"],
-  }: Record<string, string[]>): void {
-    const dir = join(this.laptop.fork, ".github/workflows");
-    mkdirSync(dir, { recursive: true });
-    writeFileSync(join(dir, "test.yml"), read(".github/workflows/test.yml"));
-    const edit = (file: string, change: (jobs: Json) => void) => {
-      const key = JSON.stringify([file, preview, up, nightly]);
-      if (!editedWorkflows.has(key)) {
-        const workflow = parse(read(`.github/workflows/${file}`));
-        change(workflow.jobs);
-        editedWorkflows.set(key, stringify(workflow));
-      }
-      writeFileSync(join(dir, file), editedWorkflows.get(key) ?? "");
-    };
-    edit("preview.yml", (jobs) => Object.assign(jobs.preview.strategy.matrix, { stack: preview }));
-    edit("nightly.yml", (jobs) => Object.assign(jobs.verify.strategy.matrix, { stack: nightly }));
-    edit("up.yml", (jobs) => {
-      const deployments = Object.keys(jobs).filter((name) => jobs[name].with?.stack);
-      const model = jobs[deployments[0] ?? ""];
-      for (const name of deployments) delete jobs[name];
-      for (const stack of up) jobs[stack] = { ...model, with: { stack } };
+  /** Gives the fork a list of stacks, each with whether it is deployed. */
+  listStacks(stacks: Readonly<Record<string, boolean>>): void {
+    const list = Object.entries(stacks).map(([stack, deploy]) => ({ stack, deploy }));
+    writeFiles(this.laptop.fork, {
+      ".github/workflows/test.yml": read(".github/workflows/test.yml"),
+      [LIST_FILE]: renderStackList(list),
+      [UP_WORKFLOW]: renderUpWorkflow(list),
     });
   }
 

@@ -31,6 +31,9 @@ export function compiled(entryPoint: string): string {
   return script;
 }
 
+/** Stands in for `npx --no etcd-on-gce` in a checkout. The real npx takes longer to start than the compiled tool. */
+export const QUICK_NPX = '#!/bin/sh\nshift 2\nexec node cli/bin.js "$@"\n';
+
 /**
  * Returns a directory of links to this checkout's files, in which `cli/bin.js`, and so every npm script that uses it,
  * starts the {@link compiled} tool. The real `cli/bin.js` is tested in cli/bin.test.ts and cli/main.test.ts.

@@ -18,7 +18,7 @@ runs:
         ACCOUNT_KIND: ${{ inputs.account_kind }}
         PROVIDER: ${{ inputs.workload_identity_provider }}
         SERVICE_ACCOUNT: ${{ inputs.service_account }}
-      run: .github/scripts/check-variables.sh
+      run: bash .github/scripts/check-variables.sh
       shell: bash
     - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
       with:
@@ -39,7 +39,12 @@ runs:
     # would overwrite each other's files.
     - run: gcloud auth print-access-token >/dev/null || true
       shell: bash
+    # The CLI has the version of the SDK in the lock file, which belongs to the team.
+    - id: sdk
+      run: >-
+        jq -r '"version=" + .packages["node_modules/@pulumi/pulumi"].version' package-lock.json |
+        grep -Ex 'version=[0-9]+\.[0-9]+\.[0-9]+' >>"$GITHUB_OUTPUT"
+      shell: bash
     - uses: pulumi/actions@8e5e406f4007fca908480587cb9893c07090f58d # v7.0.0
       with:
-        # Pinned to the version in package.json, so that it does not change from run to run.
-        pulumi-version: 3.248.0
+        pulumi-version: ${{ steps.sdk.outputs.version }}

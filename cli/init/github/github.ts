@@ -11,7 +11,8 @@ import type { GitHubGoal } from "./goal";
 import { inspectLoginAccount } from "./loginAccount";
 import { inspectPool, POOL_ADMIN_ROLE, poolName } from "./pool";
 import { inspectProtection } from "./protection";
-import { type Repository, readRepository, Unusable } from "./repository";
+import { inspectPullRequest } from "./pullRequest";
+import { readRepository, Unusable } from "./repository";
 import { findReviewer, readCaller } from "./reviewers";
 import { inspectRoles } from "./roles";
 import { goalOnPlan } from "./safeOnly";
@@ -103,8 +104,10 @@ async function inspect(asked: GitHubGoal, { settings, projectNumber, vmAccount }
     ...(doubtsReviewers && job !== "verify" ? [NO_LONGER_PUBLIC] : []),
   ];
   const exposed = granted.filter((account) => gapsOf(account).length > 0);
+  const files = inspectPullRequest(goal, repository, protection.missingChecks ?? []);
   return {
-    actions: protectFirst(goal, repository, people, protection, steps),
+    ...files,
+    actions: [...protectFirst(goal, repository, people, protection, steps), ...(files.actions ?? [])],
     results: [
       ok(CHECK, `logged in as ${caller.name}, an administrator of ${repository.name}`),
       ...protection.results,
@@ -117,7 +120,7 @@ async function inspect(asked: GitHubGoal, { settings, projectNumber, vmAccount }
       ...(workflows.results ?? []),
     ],
     cannotBeForced: goal.isReviewed && (!isTrusted || !exposed.every(isRepaired)),
-    notes: [...notesOf(settings), ...mergeNotes(goal, repository, caller.name)],
+    notes: [...notesOf(settings), ...(files.notes ?? [])],
   };
 }
 
@@ -143,16 +146,4 @@ function notesOf({ sshReach, subnetwork }: Settings): string[] {
     subnetwork !== "" &&
       "In a Shared VPC, the workflows' accounts need more roles: docs/operate/networks-and-ssh.md#using-an-existing-network",
   ].filter((note) => note !== false);
-}
-
-function mergeNotes({ stack, checks }: GitHubGoal, repository: Repository, login: string): string[] {
-  const merge = `Merge Pulumi.${stack}.yaml and Pulumi.${stack}.env into main of ${repository.name}.`;
-  // A plan without rules for branches can require neither code owners nor status checks.
-  if (!repository.hasBranchRules) return [merge];
-  const owners = repository.isInOrganisation ? `@${repository.owner}/TEAM` : `@${login} @OTHER_REVIEWER`;
-  return [
-    `${merge} Unless you have already:`,
-    `  - In the same pull request, name the owners of every file in .github/CODEOWNERS, as in: * ${owners}`,
-    `  - After the merge, require these status checks for main: ${checks.join(", ")}`,
-  ];
 }

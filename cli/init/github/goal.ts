@@ -1,8 +1,18 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { recordedBackend } from "../../stack/envFile";
 import { findProject } from "../../stack/projectFiles";
+import {
+  deployedIn,
+  findRepository,
+  LIST_FILE,
+  LISTED_NAME,
+  readStackList,
+  type StackList,
+} from "../../workflows/stackList";
 import { type Backend, type BucketBackend, secretsProviderOf } from "../backend";
 import { type LocalProject, readLocalProject, STACK_NAME } from "../localProject";
-import { findWorkflow, JOBS, type Job, stacksNamedFor } from "./jobs";
+import { JOBS, type Job } from "./jobs";
 
 export const REPOSITORY_NAME = /^\w[\w-]*\/(?!\.\.?$)[\w.-]+$/;
 const REVIEWER_NAME = /^\w[\w-]*(\/\w[\w.-]*)?$/;
@@ -31,7 +41,11 @@ export interface GitHubGoal {
   readonly isReviewed: boolean;
   /** Whether this run changes nothing, so that whatever is exposed stays exposed. */
   readonly isAudit: boolean;
-  /** The jobs whose workflows name the stack, and that log in. */
+  /** The list of stacks, with this one. */
+  readonly list: StackList;
+  /** Whether the list's file has this stack already. */
+  readonly isListed: boolean;
+  /** The jobs that serve the stack, and that log in. */
   readonly jobs: readonly Job[];
   /** Whether `up` deploys only safe changes, without a preview or an approval. The plan decides: see safeOnly.ts. */
   readonly isSafeOnly: boolean;
@@ -39,6 +53,8 @@ export interface GitHubGoal {
   readonly asksForSafeOnly: boolean;
   /** The directory of the Pulumi project. */
   readonly dir: string;
+  /** The directory that has the workflows. */
+  readonly root: string;
   /** The status checks that a pull request should have to pass. */
   readonly checks: readonly string[];
 }
@@ -69,18 +85,23 @@ export function gitHubGoalOf(
       `the workflows need the state in a bucket and its secrets under a KMS key, but stack ${stack} is in Pulumi Cloud or has a passphrase`,
       "Give --stack with a new name, or move the stack's state to a bucket and a KMS key first",
     );
-  if (!/^[a-z0-9_]+$/.test(stack))
+  if (!LISTED_NAME.test(stack))
     throw refusal(
       `the stack's name becomes part of the names of GitHub's variables and environments, and ${stack} cannot`,
       "Use a name of lower-case letters, digits and underscores",
     );
-  const jobs = JOBS.filter((job) => stacksNamedFor(job, dir).includes(stack));
-  if (jobs.length === 0)
+  const root = findRepository(dir);
+  if (!root || !existsSync(join(root, LIST_FILE)))
     throw refusal(
-      `none of preview.yml, up.yml and nightly.yml in .github/workflows names the stack ${stack}`,
-      "Add it to them first: docs/operate/production.md#add-a-stack",
+      `this repository has no ${LIST_FILE}, so it lacks this version's workflows`,
+      "Copy the folder .github from a repository that this version has generated: docs/operate/first-cluster.md#2-create-your-repository",
     );
-  refuseSharing(local, project, backend);
+  const listed = readStackList(root);
+  const isListed = listed.some((entry) => entry.stack === stack);
+  const entry = { stack, deploy: true };
+  // A change should fail in a stack that needs no review before it reaches one that does.
+  const list = isListed ? listed : flags.unreviewed ? [entry, ...listed] : [...listed, entry];
+  refuseSharing(local, project, backend, list);
   return {
     stack,
     project,
@@ -89,28 +110,36 @@ export function gitHubGoalOf(
     reviewers,
     isReviewed: !flags.unreviewed,
     isAudit: flags.dryRun === true,
-    jobs,
+    list,
+    isListed,
+    jobs: deployedIn(list).includes(stack) ? JOBS : ["verify"],
     isSafeOnly: false,
     asksForSafeOnly: flags.safeOnly === true,
     dir,
+    root,
     checks: [
       // Only a fork has this program's own tests.
-      ...(findWorkflow("test.yml", dir) ? ["test"] : []),
-      ...stacksNamedFor("preview", dir).map((name) => `preview (${name})`),
+      ...(existsSync(join(root, ".github/workflows/test.yml")) ? ["test"] : []),
+      ...deployedIn(list).map((name) => `preview (${name})`),
     ],
   };
 }
 
 /** The accounts have fixed names and roles on the whole project, bucket and key, so one stack's jobs could take over another. */
-function refuseSharing({ stack, dir }: LocalProject, project: string, backend: BucketBackend): void {
+function refuseSharing(
+  { stack, dir }: LocalProject,
+  project: string,
+  backend: BucketBackend,
+  list: StackList,
+): void {
   const { bucket } = backend;
-  const inWorkflows = JOBS.flatMap((job) => stacksNamedFor(job, dir));
+  const inWorkflows = list.map((entry) => entry.stack);
   // A stack that is run by hand has no accounts, but its state and its key must stay out of the jobs' reach too.
   const withFile = findProject(dir)?.stacks.filter((name) => STACK_NAME.test(name)) ?? [];
   for (const name of new Set([...inWorkflows, ...withFile])) {
     if (name === stack) continue;
     const { provider, envFile, secretsProvider } = readLocalProject(dir, name);
-    const fix = `${OWN_PROJECT}. If ${name} is gone, delete its files, and remove it from the workflows`;
+    const fix = `${OWN_PROJECT}. If ${name} is gone, delete its files, and remove it from ${LIST_FILE}`;
     if (inWorkflows.includes(name) && provider.project === project)
       throw refusal(`the stacks ${stack} and ${name} would share the accounts of ${project}`, fix);
     if (recordedBackend(envFile, String(provider.project))?.replace(/\/$/, "") === `gs://${bucket}`)

@@ -1,5 +1,4 @@
 import { ghCommand, ghFind, ghGet, ghList } from "../../gh";
-import { type CheckResult, warning } from "../../preflight/checkResult";
 import type { Action } from "../action";
 import type { Repository } from "./repository";
 import type { Safeguard } from "./safeguard";
@@ -128,8 +127,8 @@ async function inspectBotApproval(
 }
 
 /** Rulesets add up, so a new one cannot weaken a rule. Editing one could, even if an earlier run created it. */
-async function addRuleset({ path }: Repository, needsApproval: boolean): Promise<Action> {
-  const taken = (await ghList<{ name: string }>(`${path}/rulesets`)).map(({ name }) => name);
+async function addRuleset(repository: Repository, needsApproval: boolean): Promise<Action> {
+  const taken = (await ghList<{ name: string }>(`${repository.path}/rulesets`)).map(({ name }) => name);
   let name = RULESET;
   for (let number = 2; taken.includes(name); number++) name = `${RULESET} ${number}`;
   const parameters = {
@@ -141,23 +140,23 @@ async function addRuleset({ path }: Repository, needsApproval: boolean): Promise
   };
   return {
     title: `Add the ruleset "${name}": everyone needs a pull request${needsApproval ? " and someone else's approval" : ""} to change main`,
-    command: ghCommand("POST", `${path}/rulesets`, {
-      name,
-      target: "branch",
-      enforcement: "active",
-      bypass_actors: [],
-      conditions: { ref_name: { include: ["refs/heads/main"], exclude: [] } },
-      rules: [{ type: "pull_request", parameters }, { type: "deletion" }, { type: "non_fast_forward" }],
-    }),
+    command: rulesetCommand(repository, name, [
+      { type: "pull_request", parameters },
+      { type: "deletion" },
+      { type: "non_fast_forward" },
+    ]),
   };
 }
 
-/** `init` does not require the checks itself, because they cannot pass until the stacks' files have been merged. */
-export function checkStatusChecks({ checks }: MainRules, wanted: readonly string[]): CheckResult[] {
-  const missing = wanted.filter((check) => !checks.includes(check));
-  if (missing.length === 0) return [];
-  const detail = `a pull request can be merged without these checks: ${missing.join(", ")}`;
-  return [
-    warning("Branch main", detail, "after the first merge, require them in the repository's rules for main"),
-  ];
+/** Each check gets a ruleset of its own, which a team deletes when it drops the stack. */
+export function requireCheckCommand(repository: Repository, context: string): string {
+  const parameters = { required_status_checks: [{ context }], strict_required_status_checks_policy: false };
+  const rules = [{ type: "required_status_checks", parameters }];
+  return `${rulesetCommand(repository, `${RULESET}: ${context}`, rules)} --silent`;
+}
+
+function rulesetCommand({ path }: Repository, name: string, rules: readonly object[]): string {
+  const conditions = { ref_name: { include: ["refs/heads/main"], exclude: [] } };
+  const ruleset = { name, target: "branch", enforcement: "active", bypass_actors: [], conditions, rules };
+  return ghCommand("POST", `${path}/rulesets`, ruleset);
 }

@@ -4,7 +4,7 @@ import { type Environment, inspectEnvironment, readEnvironment } from "./environ
 import type { GitHubGoal } from "./goal";
 import type { Job } from "./jobs";
 import { checkJobLockout, checkMergeLockout, checkTeamLockout } from "./lockout";
-import { checkStatusChecks, inspectMain, readMainRules } from "./mainBranch";
+import { inspectMain, readMainRules, requireCheckCommand } from "./mainBranch";
 import type { Repository } from "./repository";
 import { isSameReviewer, type Reviewer } from "./reviewers";
 import { IF_ON_TEAM, NO_REVIEWERS_ON_PLAN, type Safeguard } from "./safeguard";
@@ -23,6 +23,8 @@ export interface People {
 export interface Protection {
   readonly actions: readonly Action[];
   readonly results: readonly CheckResult[];
+  /** `init` does not require these itself, because they cannot pass until the stacks' files have been pushed. */
+  readonly missingChecks?: readonly string[];
   /** Why each job must not get its account yet. An unreviewed stack has no gaps. */
   readonly gaps: Readonly<Record<Job, readonly string[]>>;
   /**
@@ -62,9 +64,14 @@ export async function inspectProtection(
   const up = inspectEnvironment(upEnvironment, upRules);
   const main = isReviewed ? await inspectMain(repository, rules, !isAlone) : undefined;
   const safeguards: Safeguard[] = [...used(preview, up), ...(main ? [main] : [])];
+  const missingChecks = goal.checks.filter((check) => !rules.checks.includes(check));
   const common = {
+    missingChecks,
     actions: safeguards.flatMap(({ actions }) => actions),
-    results: [...safeguards.flatMap(({ results }) => results), ...checkStatusChecks(rules, goal.checks)],
+    results: [
+      ...safeguards.flatMap(({ results }) => results),
+      ...(goal.isAudit ? warnOfMissingChecks(repository, missingChecks) : []),
+    ],
   };
   if (!main) return unreviewed(goal, common);
 
@@ -84,10 +91,10 @@ export async function inspectProtection(
     await checkJobLockout(repository, upEnvironment, upRules),
   );
   return {
-    actions: common.actions,
+    ...common,
     results: [
       ...common.results,
-      ...(isSafeOnly ? [describeSafeOnly(goal)] : checkReviewers(goal, repository, environments, people)),
+      ...(isSafeOnly ? [describeSafeOnly(goal)] : checkReviewers(repository, environments, people)),
       ...lockouts.flat(),
       ...(isSafeOnly ? await checkTeamLockout(repository, people.reviewers) : []),
       ...(isAlone ? [warnAlone(goal), ...checkMergeLockout(rules)] : []),
@@ -103,6 +110,14 @@ export async function inspectProtection(
         ? { preview: preview.confirmation, up: up.confirmation }
         : {},
   };
+}
+
+/** Outside an audit, these commands come after `Next:`. */
+function warnOfMissingChecks(repository: Repository, missing: readonly string[]): CheckResult[] {
+  if (missing.length === 0) return [];
+  const detail = `a pull request can be merged without these checks: ${missing.join(", ")}`;
+  const commands = missing.map((check) => requireCheckCommand(repository, check));
+  return [warning("Branch main", detail, `require them:\n${commands.join("\n")}`)];
 }
 
 function warnAlone({ stack, isSafeOnly }: GitHubGoal): CheckResult {
@@ -122,16 +137,11 @@ const MAYBE_ALONE = warning(
 );
 
 function checkReviewers(
-  { stack }: GitHubGoal,
   { hasReviewers }: Repository,
   environments: readonly Environment[],
   people: People,
 ): CheckResult[] {
   if (environments.length === 0) return [];
-  if (hasReviewers === false) {
-    const fix = `name ${stack} in up.yml too, or remove it from preview.yml, because ${NO_REVIEWERS_ON_PLAN}`;
-    return [problem(CHECK, "your plan has no required reviewers", `${fix}\n${OR_UNREVIEWED}`)];
-  }
   const assumed = notChecked(
     CHECK,
     "you cannot see the plan, so init assumes GitHub Enterprise, and requires reviewers",
@@ -169,8 +179,11 @@ function onFreePlan(goal: GitHubGoal): Protection {
   return { actions: [], results: [problem(CHECK, gap, fix)], gaps, confirmations: {} };
 }
 
-function unreviewed({ stack }: GitHubGoal, found: Pick<Protection, "actions" | "results">): Protection {
+function unreviewed(
+  { stack }: GitHubGoal,
+  found: Pick<Protection, "actions" | "results" | "missingChecks">,
+): Protection {
   const choice = ok(CHECK, `none required, so everyone who can push can read the keys of ${stack}`);
   const gaps = { preview: [], verify: [], up: [] };
-  return { actions: found.actions, results: [choice, ...found.results], gaps, confirmations: {} };
+  return { ...found, results: [choice, ...found.results], gaps, confirmations: {} };
 }

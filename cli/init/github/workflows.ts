@@ -1,9 +1,8 @@
 import { ghCommand, ghGet, ghList } from "../../gh";
-import { type CheckResult, notChecked, problem, warning } from "../../preflight/checkResult";
-import { readText } from "../../stack/textFile";
+import { type CheckResult, notChecked, warning } from "../../preflight/checkResult";
 import type { Action, Part } from "../action";
 import type { GitHubGoal } from "./goal";
-import { findWorkflow, WORKFLOW_OF } from "./jobs";
+import { WORKFLOW_OF } from "./jobs";
 import type { Repository } from "./repository";
 
 const CHECK = "Workflows";
@@ -20,7 +19,7 @@ interface Permissions {
 
 /** Finds out what keeps the stack's workflows from running, or from opening issues. */
 export async function inspectWorkflows(
-  { jobs, dir }: GitHubGoal,
+  { jobs }: GitHubGoal,
   { path, name, hasIssues }: Repository,
 ): Promise<Part> {
   const [{ enabled, allowed_actions, sha_pinning_required }, listed] = await Promise.all([
@@ -56,7 +55,6 @@ export async function inspectWorkflows(
   return {
     actions: actions.filter((action) => action !== false),
     results: [
-      ...checkUnreviewedInputs(dir),
       ...checkAllowedActions(allowed_actions),
       ...(unlisted.length > 0 ? [warning(CHECK, `GitHub does not list ${unlisted.join(", ")}`, click)] : []),
       // A person disables `up` during an incident, when a run could do harm.
@@ -67,17 +65,6 @@ export async function inspectWorkflows(
         ),
     ],
   };
-}
-
-/** Anyone with write access can set a variable, and whoever chooses a job's state or runner can use its login. */
-function checkUnreviewedInputs(dir: string): CheckResult[] {
-  const exposed = ["preview.yml", "nightly.yml", "up-stack.yml"].filter((name) => {
-    const file = findWorkflow(name, dir);
-    return file && /\bvars(\.|\[format\(')(PULUMI_BACKEND_URL|RUNNER)_/.test(readText(file));
-  });
-  if (exposed.length === 0) return [];
-  const detail = `a repository variable chooses the backend or the runner in ${exposed.join(", ")}, so anyone with write access can run code with those jobs' logins`;
-  return [problem(CHECK, detail, "copy this version's .github folder, and keep your lists of stacks")];
 }
 
 function checkAllowedActions(allowed: string | undefined): CheckResult[] {

@@ -1,4 +1,4 @@
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import execa from "execa";
 import { manualBlock } from "../../manual/blocks";
@@ -22,6 +22,13 @@ export function testControlPlaneStack(repository: Repository, key: string): void
       await execa("bash", ["--norc", "-c", install], { cwd: repository.dir });
       writeFileSync(join(project, "Pulumi.yaml"), manualBlock("reader-project-file"));
       writeFileSync(join(project, "index.ts"), manualBlock("reader-program"));
+    });
+
+    test("has the providers that the etcd repository has locked, and its ignore file", () => {
+      const inBoth = (path: string) =>
+        [project, repository.dir].map((dir) => readFileSync(join(dir, path), "utf8"));
+      for (const path of [".gitignore", "node_modules/@pulumi/gcp/package.json"])
+        expect(new Set(inBoth(path)).size).toBe(1);
     });
 
     test("cannot be created without a KMS key, and the error names the page that explains why", async () => {

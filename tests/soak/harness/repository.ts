@@ -152,7 +152,7 @@ export class Repository {
       `source Pulumi.${stack}.env`,
       `export STACK=${stack} RUNNER_TEMP=$HOME GITHUB_STEP_SUMMARY=$HOME/summary GITHUB_EVENT_NAME=schedule`,
       "gh() { if [[ $1 == api ]]; then echo '{}'; else echo 0; fi; }",
-      ...steps.filter((step) => /(^| )(pulumi|npm run|npx) /m.test(step)),
+      ...steps.filter((step) => /(^| )(pulumi|npx) /m.test(step)),
     ].join("\n");
   }
 

@@ -21,7 +21,11 @@ import { shippedSettings } from "../../stacks";
 
 const PRODUCTION = [manualBlock("prepare-prod"), manualBlock("create-prod"), manualBlock("commit-prod")];
 const DEV = [manualBlock("first-init"), manualBlock("first-up")];
-const PIPELINE = [manualBlock("push-repository"), manualBlock("set-up-github")];
+const PIPELINE = [
+  manualBlock("push-repository"),
+  manualBlock("set-up-github"),
+  manualBlock("add-dev-to-github"),
+];
 const [GROUP, ZOE] = ["group:oncall@example.com", "zoe@example.com"];
 const BUCKET = "my-prod-project-prod-etcd-backups";
 const RELEASE = releaseWithoutDefects();
@@ -135,8 +139,27 @@ describe("production.md", () => {
 describe("github-actions.md", () => {
   beforeEach(() => paste(...PRODUCTION, ...DEV));
 
-  test("the workflows can then deploy prod, and list its backups", async () => {
-    await paste(...PIPELINE);
+  /** Runs `init`, and then the commands that it prints. GitHub merges a pull request by moving main. */
+  async function follow(init: string): Promise<void> {
+    const output = await paste(init);
+    const gh = `gh() { case $2 in create) git -C ~/origin.git rev-parse "$8" ;; merge) git -C ~/origin.git branch --force main "$3" ;; *) command gh "$@" ;; esac; }\n`;
+    await paste(
+      gh,
+      `${nextCommands(output).join(" &&\n")}\n`,
+      `${/^ {2}gh pr merge .*/m.exec(output)?.[0]}\n`,
+    );
+  }
+
+  test("the commands after Next: merge each stack with its required check, and put dev first", async () => {
+    await paste(manualBlock("push-repository"));
+    await follow(manualBlock("set-up-github"));
+    await follow(manualBlock("add-dev-to-github"));
+    const inMain = (path: string) => world.laptop.must(`git -C ~/origin.git show main:${path}`);
+    const list = ["dev", "prod"].map((stack) => ({ stack, deploy: true }));
+    expect(JSON.parse(await inMain(".github/stacks.json"))).toEqual(list);
+    expect((await inMain(".github/CODEOWNERS")).trim()).toBe("* @my-org/etcd");
+    await paste('npx() { command npx "$@"; }\nnpx --no etcd-on-gce workflows --check\n');
+    expect(nextCommands(await paste(manualBlock("set-up-github"))).at(-1)).toMatch(/ verify --stack prod$/);
     expect([world.grants(), world.exposedGrants()]).toEqual([
       ["verify attribute.environment/verify-prod", "up attribute.environment/prod"],
       [],
@@ -144,10 +167,7 @@ describe("github-actions.md", () => {
     expect(rolesOf(memberOf(accountOf("verify")), `buckets/${BUCKET}`)).toEqual([
       "roles/storage.legacyBucketReader",
     ]);
-    expect(await warningsOfAudit()).toEqual([
-      expect.stringContaining("without these checks: preview (dev), preview (prod)"),
-      expect.stringContaining("no job waits for an approval"),
-    ]);
+    expect(await warningsOfAudit()).toEqual([expect.stringContaining("no job waits for an approval")]);
   });
 
   test("in a public repository, the same commands without --safe-only also let pull requests preview prod", async () => {
@@ -160,8 +180,8 @@ describe("github-actions.md", () => {
     ]);
   });
 
-  test("with prod taken out of two workflows, the same commands let only the nightly check into prod", async () => {
-    world.nameStacks({ preview: ["dev"] });
+  test("with prod listed as only checked, the same commands let only the nightly check into prod", async () => {
+    world.listStacks({ prod: false });
     await paste(...PIPELINE);
     expect([world.grants(), world.exposedGrants()]).toEqual([
       ["verify attribute.environment/verify-prod"],

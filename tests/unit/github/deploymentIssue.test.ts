@@ -1,7 +1,6 @@
-import { stringify } from "yaml";
 import { needs } from "../../needs";
 import { read } from "../repository";
-import { BOT, type GitHub, type Issue, runSteps, stepsOf } from "./fakeGitHub";
+import { BOT, type Issue, runSteps, stepsOf } from "./fakeGitHub";
 import { Runner, type Trigger } from "./runner";
 
 const { test } = needs("Linux", "jq");
@@ -33,7 +32,8 @@ test.each<[string, Partial<Trigger>]>([
   ["the job never gets a runner", { neverStarted: { up: "cancelled" } }],
   ["someone cancels the tip's run", { neverStarted: { up: "cancelled" }, isCancelled: true }],
   ["a manual run is rejected", { inputs: {}, neverStarted: { up: "failure" } }],
-  ["the runners' labels cannot be read", { neverStarted: { runners: "failure" } }],
+  ["the first job fails", { neverStarted: { supersede: "failure" } }],
+  ["someone has disabled the workflow", { github: { upState: "disabled_manually" } }],
   ["GitHub does not name the tip", { github: { tip: undefined } }],
 ])("an issue is opened if %s", (_, trigger) => {
   expect(deploy(trigger)).toEqual(CREATED);
@@ -78,40 +78,17 @@ test("a further failure adds a comment, and a success closes only that stack's i
   expect(deploy({ github })).toEqual([expect.stringMatching(/^issue close 7 /)]);
 });
 
-test("a repository that was never set up gets no issue, and closes none", () => {
-  for (const stack of ["dev", "prod"]) runner.commit(`Pulumi.${stack}.yaml`, "");
-  expect(deploy({ vars: {}, github: { issues: [OPEN] } })).toEqual([]);
-});
-
 test("an issue that cannot be written does not keep the next stack from being deployed", () => {
   const { tell } = runner.run("up-stack.yml", { stack: "dev", vars: {}, failsAt: "deployment-issue" }).jobs;
   expect(tell?.result).toBe("success");
 });
 
-test("dev's issue says that prod is waiting, but only if up.yml deploys prod after it", () => {
-  const bodyOf = (stack: string, ...jobs: string[]) => {
-    runner.commit(".github/workflows/up.yml", `jobs:\n${jobs.join("")}`);
-    return deploy({ neverStarted: { up: "failure" } }, stack).join();
-  };
-  const dev = "  dev:\n    with:\n      stack: dev\n";
-  const prod = "  prod:\n    needs: [dev, supersede]\n    with:\n      stack: prod\n";
-  expect(bodyOf("dev", dev, prod)).toContain("prod is waiting for dev");
-  for (const body of [bodyOf("prod", dev, prod), bodyOf("dev", dev), bodyOf("prod", prod)])
-    expect(body).toMatch(/^issue create (?!.*waiting)/);
+test("a stack's issue names the stacks that are deployed after it", () => {
+  const listed = ["dev", "staging", "old", "prod"].map((stack) => ({ stack, deploy: stack !== "old" }));
+  runner.list(listed);
+  const waitingFor = (stack: string) =>
+    deploy({ neverStarted: { up: "failure" } }, stack)
+      .join()
+      .match(/\w+(?= is waiting for)/g);
+  expect(["dev", "staging", "prod"].map(waitingFor)).toEqual([["staging", "prod"], ["prod"], null]);
 });
-
-// A fork without a prod stack may have removed this job.
-const SUPERSEDE = stepsOf("up.yml", "supersede");
-
-if (SUPERSEDE.length > 0)
-  test("a failure between dev and prod opens prod's issue, unless the run is outdated or prod is deployed by hand", () => {
-    const changesWith = (github: GitHub, stack = "prod") => {
-      const jobs = {
-        supersede: { "runs-on": "ubuntu-24.04", steps: SUPERSEDE },
-        [stack]: { if: "false", with: { stack } },
-      };
-      runner.commit(".github/workflows/up.yml", stringify({ on: {}, jobs }));
-      return runner.run("up.yml", { stack, vars: {}, github, failsAt: "check-enabled" }).changes;
-    };
-    expect([changesWith({}), changesWith(NEWER), changesWith({}, "dev")]).toEqual([CREATED, [], []]);
-  });

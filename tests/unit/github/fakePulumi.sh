@@ -14,6 +14,6 @@ fail() {
 case $call in
   "pulumi preview "*"--json "*) cat "$RUNNER_TEMP/recorded" ;;
   "pulumi up "*"--yes "*) echo "$call" >"$RUNNER_TEMP/deployed" ;;
-  "npm run "*" guard -- --key-only "* | "npm run "*" verify -- "*) ;;
+  "npx --no etcd-on-gce guard --key-only "* | "npx --no etcd-on-gce verify "*) ;;
   *) fail "unknown call" ;;
 esac

@@ -13,7 +13,10 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { checkoutWithCompiledTool } from "../compiled";
+import { LIST_FILE, renderStackList, type StackList } from "../../../cli/workflows/stackList";
+import { renderUpWorkflow, UP_WORKFLOW } from "../../../cli/workflows/upWorkflow";
+import { checkoutWithCompiledTool, compiled, QUICK_NPX } from "../compiled";
+import { ROOT } from "../repository";
 import { evaluate, type GitHub, installGh, LOGIN, type Step } from "./fakeGitHub";
 
 type Strings = Readonly<Record<string, string>>;
@@ -21,10 +24,10 @@ type Result = "success" | "failure" | "cancelled" | "skipped";
 
 interface Job {
   readonly if?: string;
-  readonly needs?: string;
+  readonly needs?: string | readonly string[];
   readonly "runs-on": string;
   readonly environment?: string;
-  readonly strategy?: object;
+  readonly strategy?: { readonly matrix: { readonly stack: string } };
   readonly env?: Strings;
   readonly outputs?: Strings;
   readonly steps: readonly Step[];
@@ -40,7 +43,7 @@ export interface Trigger {
   readonly ref?: string;
   /** The inputs of a run that a person has started. Without them, a push has started it. */
   readonly inputs?: Strings;
-  /** The jobs that end before their first step, as after a rejection, and their results. */
+  /** The jobs that end before their first step, as after a rejection, and their results. `success` saves running a first job. */
   readonly neverStarted?: Readonly<Record<string, Result>>;
   /** Whether someone cancels the run while those jobs wait. */
   readonly isCancelled?: boolean;
@@ -51,6 +54,8 @@ export interface Trigger {
 export interface Ran {
   readonly result: Result;
   readonly outputs: Strings;
+  /** The stacks of the job's matrix. It has run only for the trigger's. */
+  readonly matrix?: readonly string[];
   readonly runsOn?: string;
   readonly environment?: string;
   /** The service account and the backend with which the job has logged in. */
@@ -61,15 +66,26 @@ export interface Ran {
 
 /** These need a registry, Google Cloud or a stack's outputs. */
 const LEFT_OUT = /npm ci|gcloud|renewal-issue/;
-/** These need a stack's state or a cluster, so their scripts get the programs in `stand-ins` instead of npm and Node.js. */
+/** These need a stack's state or a cluster, so their scripts get the programs in `stand-ins` instead of npx and Node.js. */
 const NEEDS_STACK = /--key-only| verify --|pulumi up/;
+
+/** With tsx, starting this takes longer than the rest of a job. */
+const BACKEND_SOURCE = "scripts/stackBackend.ts";
+
+/** YAML is slow to parse, and most tests have the same workflows. */
+const parsed = new Map<string, ReturnType<typeof parse>>();
 
 /** Runs a workflow's jobs for one stack as run 100 of the commit `ours`, with the real guard and scripts. */
 export class Runner {
   private directory = "";
+  private readonly backendScript = compiled(join(ROOT, BACKEND_SOURCE));
 
-  /** Call this where `beforeEach` may be called. Each of these stacks gets a project and an env file. */
-  constructor(stacks: readonly string[], repository = checkoutWithCompiledTool()) {
+  /** Call this where `beforeEach` may be called. Each of these stacks is listed, and gets a project and an env file. */
+  constructor(
+    stacks: readonly string[],
+    private readonly installedIn?: string,
+  ) {
+    const repository = installedIn ?? checkoutWithCompiledTool();
     beforeEach(() => {
       this.directory = mkdtempSync(join(tmpdir(), "workflow-"));
       mkdirSync(this.path("checkout"));
@@ -79,6 +95,7 @@ export class Runner {
         recursive: true,
         dereference: true,
       });
+      this.list(stacks.map((stack) => ({ stack, deploy: true })));
       for (const stack of stacks) {
         this.commit(`Pulumi.${stack}.yaml`, `config:\n  gcp:project: ${stack}-project\n`);
         this.commit(
@@ -96,6 +113,31 @@ export class Runner {
     else writeFileSync(this.path(`checkout/${name}`), text);
   }
 
+  /** Commits a list of stacks, and the up.yml that follows from it. */
+  list(list: StackList): void {
+    this.commit(LIST_FILE, renderStackList(list));
+    this.commit(UP_WORKFLOW, renderUpWorkflow(list));
+  }
+
+  /** Runs up.yml's jobs in the order of their `needs`, and returns the stacks that were deployed. */
+  deployAll(
+    trigger: Omit<Trigger, "stack">,
+    failingStack?: string,
+  ): { deployed: string[]; isGreen: boolean } {
+    const { jobs } = this.parse(UP_WORKFLOW);
+    const succeeded: string[] = [];
+    const deployed: string[] = [];
+    for (const [id, job] of Object.entries<{ needs?: string; with?: Strings }>(jobs)) {
+      if (job.needs && !succeeded.includes(job.needs)) continue;
+      const stack = job.with?.stack ?? "";
+      const failsAt = stack === failingStack ? "pulumi up" : "";
+      const ran = this.run(stack ? "up-stack.yml" : "up.yml", { ...trigger, stack, failsAt }).jobs;
+      if (Object.values(ran).every(({ result }) => result === "success")) succeeded.push(id);
+      if (ran.up?.isDeployed) deployed.push(stack);
+    }
+    return { deployed, isGreen: succeeded.length === Object.keys(jobs).length };
+  }
+
   /** Reads a file that the last run has left in RUNNER_TEMP. The jobs' summaries are in `summary`. */
   read(name: string): string {
     const path = this.path(`temp/${name}`);
@@ -110,8 +152,9 @@ export class Runner {
     const readChanges = installGh(temp, { tip: "ours", ...trigger.github });
     writeFileSync(join(temp, "recorded"), trigger.preview ?? "");
     mkdirSync(join(temp, "stand-ins"));
-    for (const name of ["pulumi", "stand-ins/npm"])
+    for (const name of ["pulumi", "stand-ins/npx"])
       symlinkSync(join(__dirname, "fakePulumi.sh"), join(temp, name));
+    if (!this.installedIn) writeFileSync(join(temp, "npx"), QUICK_NPX, { mode: 0o755 });
     // with-warnings.sh starts Node.js to read Pulumi's events. summary.test.ts tests that.
     writeFileSync(join(temp, "stand-ins/node"), "#!/bin/sh\ncat >/dev/null\n", { mode: 0o755 });
 
@@ -123,22 +166,25 @@ export class Runner {
     };
     const ran: Record<string, Ran> = {};
     for (const [name, job] of Object.entries<Job>(jobs)) {
+      const needed = [job.needs ?? []].flat();
       // As on GitHub, a context is empty unless the job has a matrix, or the workflow has inputs.
       const context = {
         vars: trigger.vars,
         matrix: job.strategy ? { stack: trigger.stack } : {},
         inputs: on.workflow_call ? { stack: trigger.stack } : {},
-        needs: job.needs ? { [job.needs]: ran[job.needs] } : {},
-        github: { token: "token", repository: "us/etcd", event },
+        needs: Object.fromEntries(needed.map((one) => [one, ran[one]])),
+        github: { token: "token", repository: "us/etcd", event, event_name: eventName(trigger) },
         runner: { environment: "github-hosted" },
       };
       const isCancelled =
         !!trigger.isCancelled && Object.keys(trigger.neverStarted ?? {}).some((one) => one in ran);
-      const isGreen = !job.needs || ran[job.needs]?.result === "success";
+      const isGreen = needed.every((one) => ran[one]?.result === "success");
       const result = isDue(job.if, { ...context, cancelled: () => isCancelled }, isGreen)
         ? trigger.neverStarted?.[name]
         : "skipped";
-      ran[name] = result ? { result, outputs: {} } : this.runJob(name, job, context, trigger);
+      ran[name] = result
+        ? { result, outputs: result === "success" ? { labels: "{}" } : {} }
+        : this.runJob(name, job, context, trigger);
     }
     return { jobs: ran, changes: readChanges() };
   }
@@ -186,6 +232,7 @@ export class Runner {
     return {
       result,
       outputs: filledIn(job.outputs, now),
+      matrix: job.strategy && evaluate(job.strategy.matrix.stack, context),
       runsOn,
       environment,
       login,
@@ -195,10 +242,11 @@ export class Runner {
   }
 
   private runScript(script: string, env: Strings, trigger: Trigger) {
-    const { stack, inputs, ref = "refs/heads/main", failsAt = "" } = trigger;
+    const { stack, ref = "refs/heads/main", failsAt = "" } = trigger;
     const temp = this.path("temp");
     const standIns = NEEDS_STACK.test(script) ? `${temp}/stand-ins:` : "";
-    return spawnSync("bash", ["--noprofile", "--norc", "-eo", "pipefail", "-c", script], {
+    const quick = script.replace(`--import tsx ${BACKEND_SOURCE}`, this.backendScript);
+    return spawnSync("bash", ["--noprofile", "--norc", "-eo", "pipefail", "-c", quick], {
       cwd: this.path("checkout"),
       encoding: "utf8",
       env: {
@@ -213,7 +261,7 @@ export class Runner {
         GITHUB_OUTPUT: join(temp, "output"),
         GITHUB_STEP_SUMMARY: join(temp, "summary"),
         GITHUB_ACTOR: "alice",
-        GITHUB_EVENT_NAME: inputs ? "workflow_dispatch" : "push",
+        GITHUB_EVENT_NAME: eventName(trigger),
         GITHUB_SERVER_URL: "https://github.com",
         GITHUB_REPOSITORY: "us/etcd",
         GITHUB_REF: ref,
@@ -233,12 +281,18 @@ export class Runner {
   }
 
   private parse(name: string) {
-    return parse(readFileSync(this.path(`checkout/${name}`), "utf8"));
+    const text = readFileSync(this.path(`checkout/${name}`), "utf8");
+    if (!parsed.has(text)) parsed.set(text, parse(text));
+    return parsed.get(text);
   }
 
   private path(name: string): string {
     return join(this.directory, name);
   }
+}
+
+function eventName({ inputs }: Trigger): string {
+  return inputs ? "workflow_dispatch" : "push";
 }
 
 /** A condition without a status function also requires that nothing before it has failed. */

@@ -35,7 +35,7 @@ test("a cache in the login action is found in the jobs that use it", () => {
     expect.arrayContaining([
       "nightly.yml verify",
       "preview.yml preview",
-      expect.stringMatching(/^up\.yml \w+: up-stack\.yml up$/),
+      expect.stringMatching(/\bup-stack\.yml up$/),
     ]),
   );
 });

@@ -31,9 +31,9 @@ const REVIEWED_ACTIONS: Readonly<Record<string, (inputs: Inputs) => boolean>> = 
   "actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38": (inputs) =>
     !("cache" in inputs) && String(inputs["package-manager-cache"]) === "false",
   "google-github-actions/auth@7c6bc770dae815cd3e89ee6cdf493a5fab2cc093": () => true,
-  // A version such as `pr#123` is downloaded from an artifact.
+  // A version such as `pr#123` is downloaded from an artifact. The step `sdk` lets only a plain version through.
   "pulumi/actions@8e5e406f4007fca908480587cb9893c07090f58d": (inputs) =>
-    /^\d+\.\d+\.\d+$/.test(String(inputs["pulumi-version"])),
+    /^(\d+\.\d+\.\d+|\$\{\{ steps\.sdk\.outputs\.version \}\})$/.test(String(inputs["pulumi-version"])),
 };
 
 /** How a script reaches an artifact or the cache: with gh, the REST API, the runner's own services, or Docker. */

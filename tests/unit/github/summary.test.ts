@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { needs } from "../../needs";
 import { changes, preview, stack, step } from "../cli/guard/steps";
-import { checkoutWithCompiledTool } from "../compiled";
+import { checkoutWithCompiledTool, QUICK_NPX } from "../compiled";
 import { ROOT, read } from "../repository";
 
 const { test } = needs("Linux", "jq");
@@ -53,6 +53,7 @@ case "$*" in
 esac\n`;
   for (const [name, script] of [
     ["gh", gh],
+    ["npx", QUICK_NPX],
     ["pulumi", `#!/bin/sh\ncat "${directory}/recorded"\n`],
   ] as const) {
     writeFileSync(file(name), script);
@@ -86,7 +87,7 @@ function run(script: string) {
 
 test("in a job, the guard links the manual's pages", () => {
   writeFileSync(file("preview.json"), JSON.stringify(preview([stack()], changes("docs/operate/backup.md"))));
-  run(stepOf("preview.yml", "guard -- --stack"));
+  run(stepOf("preview.yml", "guard --stack"));
   expect(text("comment.md")).toContain("(https://github.com/us/etcd/blob/c/docs/operate/backup.md)");
 });
 
@@ -102,7 +103,7 @@ test.each([
     else writeFileSync(file("preview.json"), "");
     copyFileSync(file("preview.json"), file("recorded"));
 
-    expect(run(stepOf("preview.yml", "guard -- --stack"))).toMatchObject({ status: code });
+    expect(run(stepOf("preview.yml", "guard --stack"))).toMatchObject({ status: code });
     const summary = text("summary");
     expect(summary).toContain("### etcd preview guard: `lab`");
     expect(summary).toContain(part);
@@ -110,7 +111,7 @@ test.each([
     expect(text("posted")).toBe(summary.replace("`lab`\n", `$&\n${CHECKED}\n`));
 
     rmSync(file("summary"));
-    const up = run(stepOf("up-stack.yml", "guard -- --stack"));
+    const up = run(stepOf("up-stack.yml", "guard --stack"));
     expect([up.status, up.stdout]).toEqual([code, summary]);
     expect(text("summary")).toBe(summary);
   },
@@ -193,9 +194,9 @@ describe("the deployment's summary", () => {
     ["nightly.yml", 1],
   ])("in %s has the report of a `verify` that exits with code %i", (workflow, status) => {
     const report = "✓ members\r```\n<h1>backups</h1>";
-    fake("npm", `echo '${report}'; exit ${status}`);
+    fake("npx", `echo '${report}'; exit ${status}`);
     fake("gh", "echo 0");
-    expect(run(stepOf(workflow, "--silent verify"))).toMatchObject({ status, stdout: `${report}\n` });
+    expect(run(stepOf(workflow, "etcd-on-gce verify"))).toMatchObject({ status, stdout: `${report}\n` });
     expect(text("summary")).toContain(["````text", report, "````"].join("\n"));
   });
 });

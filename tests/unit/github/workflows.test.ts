@@ -13,6 +13,7 @@ const WORKFLOWS = join(ROOT, ".github/workflows");
 const ACTION = readFileSync(join(ROOT, ".github/actions/pulumi/action.yml"), "utf8");
 
 interface Step {
+  readonly id?: string;
   readonly if?: string;
   readonly uses?: string;
   readonly run?: string;
@@ -56,13 +57,20 @@ test.each(jobs)("%s declares its permissions, and may write only what it needs",
   expect(job.permissions).toBeDefined();
   // These jobs do not log in to Google Cloud.
   const others: Readonly<Record<string, string[]>> = {
-    "up.yml supersede": ["actions", "issues"],
     "nightly.yml tell": ["issues"],
-    "nightly.yml runners": [],
+    "nightly.yml stacks": [],
+    "preview.yml stacks": [],
+    "up.yml stacks": [],
     "up-stack.yml tell": ["issues"],
-    "up-stack.yml runners": [],
+    "up-stack.yml supersede": ["actions"],
   };
-  const allowed = others[name] ?? ["id-token", name.startsWith("preview") ? "pull-requests" : "issues"];
+  // A job that calls up-stack.yml has to allow what the jobs there need.
+  const called = job.uses ? ["actions"] : [];
+  const allowed = others[name] ?? [
+    ...called,
+    "id-token",
+    name.startsWith("preview") ? "pull-requests" : "issues",
+  ];
   const writes = Object.entries(job.permissions ?? {}).filter(([, value]) => value === "write");
   expect(writes.map(([scope]) => scope).filter((scope) => !allowed.includes(scope))).toEqual([]);
 });
@@ -79,9 +87,10 @@ test("editing a pull request's description runs the preview again, so that overr
 
 test("no job runs a fork's code with a token", () => {
   for (const text of texts.values()) expect(text).not.toContain("pull_request_target");
-  expect(workflow("preview.yml").jobs.preview?.if).toBe(
-    "github.event.pull_request.head.repo.full_name == github.repository",
-  );
+  expect(workflow("preview.yml").jobs).toMatchObject({
+    stacks: { if: "github.event.pull_request.head.repo.full_name == github.repository" },
+    preview: { needs: "stacks", if: expect.not.stringContaining("(") },
+  });
 });
 
 test("the job that tests pull requests is read-only and keeps no credentials", () => {
@@ -191,14 +200,14 @@ test("an environment runs one up at a time, never cancels it, and runs the guard
   expect(up.concurrency).toEqual({ group: `up-${expression("inputs.stack")}`, "cancel-in-progress": false });
   const order = runs(up).join("\n");
   const at = (part: string) => order.indexOf(part);
-  expect(at("npm run --silent guard -- --stack")).toBeGreaterThan(-1);
-  expect(at("pulumi up")).toBeGreaterThan(at("npm run --silent guard -- --stack"));
-  expect(at("npm run --silent verify")).toBeGreaterThan(at("pulumi up"));
+  expect(at("etcd-on-gce guard --stack")).toBeGreaterThan(-1);
+  expect(at("pulumi up")).toBeGreaterThan(at("etcd-on-gce guard --stack"));
+  expect(at("etcd-on-gce verify")).toBeGreaterThan(at("pulumi up"));
 });
 
 test.each(["preview.yml", "up-stack.yml"])("%s compares the keys before it runs Pulumi", (file) => {
   const steps = Object.values(workflow(file).jobs).flatMap(runs);
-  expect(steps.find((step) => /^(pulumi|npm run) /m.test(step))).toMatch(/^npm run .*guard -- --key-only /);
+  expect(steps.find((step) => /^(pulumi|npx) .*--stack/m.test(step))).toMatch(/^npx .*guard --key-only /);
 });
 
 test("only up uses its concurrency group, because GitHub drops a queued job when another arrives", () => {
@@ -214,7 +223,7 @@ needs("Linux").test.each([
   [1, "skipped, because up is running and will run verify when it finishes\nskipped=true"],
 ])("with %i up running, nightly prints `%s`", (running, said) => {
   const [script = ""] = runs(workflow("nightly.yml").jobs.verify as Job).filter((run) => run.includes("gh"));
-  const stand = `gh() { [[ "$*" == "run list --workflow up.yml --status in_progress "* ]] && echo ${running}; }; npm() { echo verified; }`;
+  const stand = `gh() { [[ "$*" == "run list --workflow up.yml --status in_progress "* ]] && echo ${running}; }; npx() { echo verified; }`;
   // Use a pipe, which can be opened by name.
   const ran = spawnSync("bash", ["--norc", "-eo", "pipefail", "-c", `${stand}\n{\n${script}\n} | cat`], {
     encoding: "utf8",
@@ -223,15 +232,16 @@ needs("Linux").test.each([
   expect(ran).toMatchObject({ status: 0, stdout: `${said}\n`, stderr: "" });
 });
 
-// A fork may have no prod stack.
-if (workflow("up.yml").jobs.prod)
-  test("prod waits until earlier runs have been cancelled", () => {
-    const { supersede, prod } = workflow("up.yml").jobs;
-    // A fork may have no dev stack, and then nothing runs before `supersede`.
-    const earlier = [supersede?.needs ?? [], "supersede"].flat();
-    expect([prod?.needs].flat()).toEqual(expect.arrayContaining(earlier));
-    expect(supersede?.permissions).toMatchObject({ actions: "write" });
-  });
+test("the job that can cancel runs starts none of the repository's packages", () => {
+  const { supersede, up } = workflow("up-stack.yml").jobs;
+  const steps = (supersede?.steps ?? []).map(({ uses, run }) => uses?.split("@")[0] ?? run?.split("/")[0]);
+  expect([...new Set(steps)]).toEqual(["actions/checkout", "bash .github"]);
+  for (const [script] of runs(supersede as Job)
+    .join(" ")
+    .matchAll(/\.github\S+/g))
+    expect(readFileSync(join(ROOT, script), "utf8")).not.toMatch(/^[^#"]*\b(node|npm|npx)\b/m);
+  expect([up?.needs, up?.permissions?.actions]).toEqual(["supersede", undefined]);
+});
 
 test("a job that runs one of the repository's scripts checks it out first, and may read it", () => {
   const scripted = jobs.filter(([, job]) => runs(job).some((run) => run.includes(".github/scripts/")));
@@ -266,18 +276,21 @@ describe("third-party code in a job", () => {
     }
   });
 
-  // A fork may upgrade the SDK or the CLI alone: docs/develop/release.md lists such combinations as tested.
-  test("the Pulumi CLI is pinned to one supported version", () => {
-    const installs = steps.filter(({ uses }) => uses?.startsWith("pulumi/actions@"));
-    const version = String(installs[0]?.with?.["pulumi-version"]);
-    expect(version).toMatch(/^3\.\d+\.\d+$/);
-    expect(isOlderThan(parseVersion(version) as Version, OLDEST_PULUMI)).toBe(false);
-    for (const { with: inputs } of installs) expect(inputs).toEqual({ "pulumi-version": version });
+  needs("Linux", "jq").test("the Pulumi CLI has the version of the SDK in the lock file", () => {
+    const installs = actionSteps.filter(({ uses }) => uses?.startsWith("pulumi/actions@"));
+    expect(installs.map((step) => step.with)).toEqual([
+      { "pulumi-version": expression("steps.sdk.outputs.version") },
+    ]);
+    const { run } = steps.find(({ id }) => id === "sdk") ?? {};
+    const env = { ...process.env, GITHUB_OUTPUT: "/dev/stdout" };
+    const { stdout } = spawnSync("bash", ["-ec", `{ ${run}; } | cat`], { cwd: ROOT, env, encoding: "utf8" });
+    const version = parseVersion(/^version=(.*)$/m.exec(stdout)?.[1] ?? "") as Version;
+    expect(isOlderThan(version, OLDEST_PULUMI)).toBe(false);
   });
 
   test("npm runs no install scripts, since every step can request the job's token", () => {
     const installs = steps.flatMap(({ run }) => [...(run ?? "").matchAll(/npm (?:ci|i|install)\b.*/g)]);
-    expect(installs.map(([command]) => command)).toEqual(["npm ci --ignore-scripts"]);
+    expect([...new Set(installs.map(([command]) => command))]).toEqual(["npm ci --ignore-scripts"]);
   });
 });
 
@@ -290,7 +303,7 @@ test("code from a pull request never runs on a self-hosted runner", () => {
 });
 
 test.each(mayBeSelfHosted)("%s checks a self-hosted runner before it logs in", (_name, { steps = [] }) => {
-  const at = steps.findIndex(({ run }) => run === ".github/scripts/check-runner.sh");
+  const at = steps.findIndex(({ run }) => run === "bash .github/scripts/check-runner.sh");
   expect(steps[at]?.if).toBe("runner.environment == 'self-hosted'");
   expect(at).toBeLessThan(steps.findIndex(({ uses }) => uses === "./.github/actions/pulumi"));
 });

@@ -2,6 +2,7 @@ import { posix } from "node:path";
 import { parse } from "yaml";
 import { ourFiles, usersFiles } from "../../../scripts/newRepository/files";
 import { stepsSince, withoutDeadLinks } from "../../../scripts/newRepository/manual";
+import { webAddressOf } from "../../../scripts/newRepository/origin";
 import { FILES, read } from "../repository";
 
 const GENERATED = { ...usersFiles(), ...ourFiles() };
@@ -59,15 +60,38 @@ test("the program exports the same cluster as index.ts", () => {
   expect(GENERATED["index.js"]).toContain(`module.exports = ${expression}`);
 });
 
-test("only a link to a file that is not copied becomes plain text", () => {
+test("only a link to a file that is not copied leads to the project, or becomes plain text", () => {
   const markdown = [
     "[a](a.md#part), [`b[0]`](../develop/b.md#part), [policy](../../policy), [here](#here), [web](https://example.com)",
     "`list[0](x)`",
     "```js\nlist[0](x);\n```",
   ].join("\n");
-  expect(withoutDeadLinks("manual/x/page.md", markdown, ["manual/x/a.md", "policy/index.js"])).toBe(
+  const withUrl = (url: string) =>
+    withoutDeadLinks("manual/x/page.md", markdown, ["manual/x/a.md", "policy/index.js"], url);
+  expect([withUrl(""), withUrl("https://example.com/etcd")]).toEqual([
     markdown.replace("[`b[0]`](../develop/b.md#part)", "`b[0]`"),
+    markdown.replace("../develop/b.md", "https://example.com/etcd/blob/main/manual/develop/b.md"),
+  ]);
+});
+
+test.each([
+  ["https://you:token@github.com/us/etcd-on-gce.git", "https://github.com/us/etcd-on-gce"],
+  ["https://token@git.example.com:8443/us/etcd/?token=1", "https://git.example.com:8443/us/etcd"],
+  ["git@github.com:us/etcd.git", "https://github.com/us/etcd"],
+  ["ssh://git@example.com:2222/us/etcd", "https://example.com/us/etcd"],
+  ["/home/you/etcd-on-gce", ""],
+  ["file:///home/you/etcd-on-gce", ""],
+  ["https://example.com/a)b", ""],
+  ["", ""],
+])("the remote %j is recorded as %j", (remote, address) => {
+  expect(webAddressOf(remote)).toBe(address);
+});
+
+test("no job needs an executable bit, which Git drops under WSL", () => {
+  const calls = generated(/^\.github\//).flatMap(([, text]) =>
+    matches(text, /^(?! *#).*?(\S+) (?:\.github\/scripts|"\$\(dirname "\$0"\))\/\S+\.sh/gm),
   );
+  expect(new Set(calls)).toEqual(new Set(["bash"]));
 });
 
 test("the upgrade steps are those of later versions, the oldest first", () => {

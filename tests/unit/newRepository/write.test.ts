@@ -12,15 +12,18 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
+import type { StackList } from "../../../cli/workflows/stackList";
+import { renderUpWorkflow } from "../../../cli/workflows/upWorkflow";
 import { PROGRAM_RELEASE } from "../../../core/programRelease";
 import ours from "../../../package.json";
+import { usersFiles } from "../../../scripts/newRepository/files";
 import { writeFiles, writeRepository } from "../../../scripts/newRepository/write";
 import { ROOT, read } from "../repository";
 
 // These tests run the real npm and git. The package has our package.json, but no code, so that nothing is built.
 
 const RECORD = ".etcd-on-gce.json";
-const PREVIEW = ".github/workflows/preview.yml";
+const [LIST, UP] = [".github/stacks.json", ".github/workflows/up.yml"];
 
 let home: string;
 let dir: string;
@@ -103,6 +106,21 @@ describe("a new repository", () => {
     expect(locked.filter((one) => /^(jest|tsx|@swc\/core|etcd-lab)@/.test(one))).toEqual([]);
   });
 
+  test("lists no stack", () => {
+    expect(json(LIST)).toEqual([]);
+  });
+
+  test("is committed whole, whatever the user's own ignore file has", () => {
+    dir = join(home, "ignored");
+    mkdirSync(dir);
+    git("init", "--quiet");
+    writeFiles(home, { ignore: "vendor/\n*.tgz\n*.env\npackage-lock.json\n" });
+    git("config", "core.excludesFile", join(home, "ignore"));
+    run();
+    commit({ "Pulumi.staging.env": "" });
+    expect(git("status", "--porcelain", "--ignored")).toBe("");
+  });
+
   test("can be the clone of an empty repository", () => {
     dir = join(home, "clone");
     mkdirSync(dir);
@@ -125,21 +143,17 @@ describe("an upgrade", () => {
     const kept = {
       "index.js": "// Ours.\n",
       "Pulumi.prod.yaml": "config: {}\n",
-      ".github/workflows/up.yml": "name: ours\n",
       "docs/operate/our-runbook.txt": "# Ours\n",
-      [PREVIEW]: text(PREVIEW).replace("[dev, prod]", "[staging, prod]"),
+      [LIST]: '[{"stack":"prod","deploy":true}]',
+      [UP]: renderUpWorkflow([{ stack: "prod", deploy: true }]),
     };
-    const nightly = ".github/workflows/nightly.yml";
-    const edited = {
-      [nightly]: text(nightly).replace("stack: [dev, prod]", "stack:\n          - 'prod' # Only this one."),
-      "package.json": `\uFEFF${JSON.stringify({ ...manifest, name: "ours", scripts: { hello: "echo" } })}\r\n`,
-    };
+    const own = { name: "ours", scripts: { hello: "echo" }, engines: { node: ">=24" } };
+    const edited = { "package.json": `\uFEFF${JSON.stringify({ ...manifest, ...own })}\r\n` };
     commit({ ...kept, ...edited }, "Pulumi.dev.yaml", "Pulumi.dev.env");
 
-    expect(run()).not.toContain("preview.yml");
+    expect(run()).not.toContain("had been changed");
     for (const [path, content] of Object.entries(kept)) expect(text(path)).toBe(content);
-    expect(text(nightly)).toContain("stack: [prod]\n");
-    expect(json("package.json")).toEqual({ ...manifest, name: "ours", scripts: { hello: "echo" } });
+    expect(json("package.json")).toEqual({ ...manifest, ...own });
     expect(readdirSync(dir).filter((name) => name.startsWith("Pulumi.dev"))).toEqual([]);
   });
 
@@ -191,10 +205,60 @@ describe("an upgrade", () => {
     expect(report.match(/^- /gm)).toHaveLength(1);
   });
 
-  test("names a workflow whose list of stacks loses a comment", () => {
-    commit({ [PREVIEW]: text(PREVIEW).replace("[dev, prod]", "[dev] # We deploy prod by hand.") });
-    expect(run()).toContain(`${PREVIEW} (overwritten)`);
-    expect(text(PREVIEW)).toContain("stack: [dev]\n");
+  test("keeps the project's URL of the first run, and links to it", () => {
+    const url = "https://example.com/first/etcd-on-gce";
+    commit(recordWith({ url }), "README.md");
+    run();
+    expect(json(RECORD).url).toBe(url);
+    expect(text("docs/README.md")).toContain(`(${url}/blob/main/CONTRIBUTING.md)`);
+    expect(usersFiles({ stacks: [], url })["README.md"]).toContain(`[etcd-on-gce](${url})`);
+  });
+
+  describe("from 0.14.0", () => {
+    const released = (name: string) => read(`tests/unit/newRepository/0.14.0/${name}`);
+    /** Makes the repository's workflows, its record and these stacks look as they did in 0.14.0. */
+    function upgrade(stacks: readonly string[], files: Record<string, string> = {}): string {
+      const { ourFiles, usersFiles } = json(RECORD);
+      const record = {
+        version: "0.14.0",
+        url: undefined,
+        ourFiles: { ...ourFiles, [UP]: undefined },
+        usersFiles: [...usersFiles.filter((path: string) => path !== LIST), UP],
+      };
+      const settings = stacks.map((stack) => [`Pulumi.${stack}.yaml`, "config:\n  gcp:project: p\n"]);
+      const nightly = "jobs:\n  verify:\n    strategy:\n      matrix:\n        stack: [dev, prod]\n";
+      const workflows = { [UP]: released("up.yml"), ".github/workflows/nightly.yml": nightly };
+      commit({ ...recordWith(record), ...Object.fromEntries(settings), ...workflows, ...files }, LIST);
+      const report = run();
+      expect([text(UP), json(RECORD).usersFiles.includes(UP)]).toEqual([renderUpWorkflow(json(LIST)), false]);
+      return report;
+    }
+    const listed = () => json(LIST).map(({ stack, deploy }: StackList[number]) => `${stack} ${deploy}`);
+
+    test("takes the list from the workflows, and does not call an unedited up.yml changed", () => {
+      const report = upgrade(["dev", "prod"]);
+      expect(listed()).toEqual(["dev true", "prod true"]);
+      expect(report).toMatch(/now in .github\/stacks.json:\n.*"dev".*"prod"/s);
+      expect(report).not.toContain(`${UP} (`);
+    });
+
+    test("lists no stack that was never set up", () => {
+      upgrade([]);
+      expect(listed()).toEqual([]);
+    });
+
+    test("keeps the order of the jobs' needs, and names the edited up.yml", () => {
+      const staging =
+        "  staging:\n    needs: dev\n    with:\n      stack: staging\n  page:\n    needs: prod\n";
+      const edited = released("up.yml").replace("    needs: dev\n", "    needs: staging\n") + staging;
+      expect(upgrade(["dev", "staging", "prod"], { [UP]: edited })).toContain(`${UP} (overwritten)`);
+      expect(listed()).toEqual(["dev true", "staging true", "prod true"]);
+    });
+
+    test("a stack that was deployed only by hand stays so", () => {
+      upgrade(["dev", "prod"], { [UP]: released("up.yml").replace(/^ {2}prod:.*/ms, "") });
+      expect(listed()).toEqual(["dev true", "prod false"]);
+    });
   });
 
   test("raises an older version of a package, and never lowers one that the team has raised", () => {

@@ -385,7 +385,7 @@ describe("main", () => {
 
 describe("a private repository", () => {
   const makePrivate = (fields: Json) => Object.assign(world.github, { visibility: "private", ...fields });
-  const onlyNightly = () => world.nameStacks({ preview: ["dev"] });
+  const onlyNightly = () => world.listStacks({ dev: true, prod: false });
   beforeEach(() => void makePrivate({ plan: "enterprise" }));
 
   test("without reviewers gets only etcd-verify for a stack that only nightly.yml names", async () => {
@@ -433,7 +433,7 @@ describe("a private repository", () => {
   ])("with %j serves an unreviewed stack, if environments are hidden: %s", async (fields, isHidden) => {
     makePrivate(fields).doubts.hidesEnvironmentsOnFree = isHidden;
     const output = await world.mustInit("dev", "--unreviewed");
-    expect(/status checks|CODEOWNERS/.test(output)).toBe(fields.plan !== "free");
+    expect(/required_status_checks/.test(output)).toBe(fields.plan !== "free");
     expect([world.grants("dev").length, /warning .*Free plan/.test(output)]).toEqual([
       3,
       fields.plan === "free",

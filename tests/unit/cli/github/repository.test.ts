@@ -31,7 +31,6 @@ describe("init refuses", () => {
     ["--unreviewed", "need --github"],
     ["--safe-only", "need --github"],
     ["--github a/b --safe-only --unreviewed", "cannot be used with"],
-    ["--github a/b --stack staging", "names the stack staging"],
     ["--github a/b --stack my-stack", "lower-case letters"],
     ["--github a/b --stack Staging", "lower-case letters"],
   ])("%s", (flags, reason) => expectRefused(`${INIT} ${flags}`, 2, reason));
@@ -57,7 +56,7 @@ describe("init refuses", () => {
   });
 
   test("the state bucket of a stack that no workflow names", async () => {
-    world.nameStacks({ preview: ["dev"], nightly: ["dev"] });
+    world.listStacks({ dev: true });
     world.editFile("Pulumi.prod.yaml", (text) => `${text}  gcp:project: my-dev-project\n`);
     world.editFile("Pulumi.prod.env", (text) => text.replace("my-prod-project", "my-dev-project"));
     await expectRefused(DEV, 2, "could read the state of prod");
@@ -65,7 +64,7 @@ describe("init refuses", () => {
   });
 
   test("the state bucket of such a stack, if the stack files have a directory of their own", async () => {
-    world.nameStacks({ preview: ["dev"], nightly: ["dev"] });
+    world.listStacks({ dev: true });
     world.editFile("Pulumi.prod.yaml", (text) => `${text}  gcp:project: my-dev-project\n`);
     world.editFile("Pulumi.prod.env", (text) => text.replace("my-prod-project", "my-dev-project"));
     world.editFile("Pulumi.yaml", (text) => `stackConfigDir: stacks\n${text}`);
@@ -207,7 +206,21 @@ test.each([
   expect(problems).toEqual([expect.stringMatching(`\n.*${fix}.*run init again`)]);
 });
 
-test("a personal account, which has no teams, is told to name users as code owners", async () => {
-  world.github.ownerType = "User";
-  expect(await world.laptop.must(DEV)).toMatch(/CODEOWNERS, as in: \* @you /);
+test("the reviewers become the code owners, unless the repository has some", async () => {
+  const init = () => world.mustInit("prod", "--reviewer alice --reviewer you");
+  expect(await init()).toContain("echo '* @alice @you' >.github/CODEOWNERS");
+  await world.laptop.must("touch CODEOWNERS");
+  expect(await init()).not.toContain("CODEOWNERS &&");
+});
+
+test("a stack is added to the list once, before the reviewed ones, and an entry is never widened", async () => {
+  world.listStacks({ prod: false });
+  await world.laptop.must(`${DEV}\n${DEV}`);
+  await world.mustInit("prod");
+  expect(JSON.parse(world.laptop.read(".github/stacks.json"))).toEqual([
+    { stack: "dev", deploy: true },
+    { stack: "prod", deploy: false },
+  ]);
+  expect(world.laptop.read(".github/workflows/up.yml").match(/stack: .*/g)).toEqual(['stack: "dev"']);
+  expect(world.grants()).toEqual(["verify attribute.environment/verify-prod"]);
 });

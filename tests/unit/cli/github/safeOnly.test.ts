@@ -107,12 +107,6 @@ describe("the plan decides", () => {
     expect(world.grants("dev")).toHaveLength(3);
     expect(Object.keys(world.github.variables).join()).not.toContain("SAFE_UP");
   });
-
-  test("a stack that preview.yml names and up.yml does not is refused", async () => {
-    makePrivate({ plan: "team" });
-    world.nameStacks({ up: ["dev"] });
-    await expectStopped("", "name prod in up.yml too, or remove it from preview.yml");
-  });
 });
 
 describe("on the Team plan", () => {

@@ -1,4 +1,4 @@
-import { writeFileSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { setUpAsOf050, setUpByHand } from "../../../cannedGitHub/byHand";
 import { TEAM } from "../../../cannedGitHub/state";
@@ -50,16 +50,10 @@ describe("a setup of 0.13.0", () => {
     expect(world.grants("dev")).toContain(ALL_OF_MAIN);
   });
 
-  test.each([
-    ["up-stack.yml", "vars[format('PULUMI_BACKEND_URL_{0}', inputs.stack)]"],
-    ["up-stack.yml", "vars.RUNNER_PROD"],
-  ])("has a problem if %s reads %s", async (file, expression) => {
-    await setUpByHand(world, ["prod"]);
-    writeFileSync(
-      join(world.laptop.fork, ".github/workflows", file),
-      `env:\n  NAME: \${{ ${expression} }}\n`,
-    );
-    expect((await world.audit("prod")).problems).toEqual(containing(`the backend or the runner in ${file}`));
+  test("is refused until the repository has this version's workflows", async () => {
+    rmSync(join(world.laptop.fork, ".github/stacks.json"));
+    const { exitCode, all } = await world.init("prod", "--force");
+    expect([exitCode, all]).toEqual([2, expect.stringContaining("lacks this version's workflows")]);
   });
 });
 

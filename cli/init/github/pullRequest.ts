@@ -1,0 +1,86 @@
+// The changes to the repository's files that make the workflows serve a stack, and the way to get them into main.
+
+import { spawnSync } from "node:child_process";
+import { existsSync } from "node:fs";
+import { join, relative } from "node:path";
+import { shellQuote } from "../../../core/controller/shell";
+import { findProject } from "../../stack/projectFiles";
+import { LIST_FILE, renderStackList } from "../../workflows/stackList";
+import { isUpWorkflowCurrent, renderUpWorkflow, UP_WORKFLOW } from "../../workflows/upWorkflow";
+import type { Action, Part } from "../action";
+import type { GitHubGoal } from "./goal";
+import { requireCheckCommand } from "./mainBranch";
+import type { Repository } from "./repository";
+
+const CODEOWNERS = ".github/CODEOWNERS";
+
+/** @param missingChecks the status checks that main does not require yet. */
+export function inspectPullRequest(
+  goal: GitHubGoal,
+  repository: Repository,
+  missingChecks: readonly string[],
+): Part {
+  const { stack, dir, root, reviewers } = goal;
+  const actions = listActions(goal);
+  const inProject = (path: string) => shellQuote(relative(dir, join(root, path)));
+  const lacksOwners =
+    goal.isReviewed &&
+    !["", ".github", "docs"].some((folder) => existsSync(join(root, folder, "CODEOWNERS")));
+  const namesOwners = lacksOwners && reviewers.length > 0;
+  const project = findProject(dir);
+  const files = [
+    ...(project
+      ? [project.stackFile(stack), project.envFile(stack)].map((path) => relative(root, path))
+      : []),
+    ...[LIST_FILE, UP_WORKFLOW, ...(namesOwners ? [CODEOWNERS] : [])],
+  ];
+  const requireChecks = missingChecks.map((check) => requireCheckCommand(repository, check));
+  const notes =
+    lacksOwners && !namesOwners
+      ? [`Name the reviewers in ${CODEOWNERS}, with a line such as: * @${repository.owner}/TEAM`]
+      : [];
+  if (actions.length === 0 && !namesOwners && areInMain(root, files))
+    return { notes, afterUp: requireChecks };
+
+  const [branch, title] = [`workflows-${stack}`, shellQuote(`Set up the workflows for ${stack}`)];
+  const owners = shellQuote(`* ${reviewers.map((name) => `@${name}`).join(" ")}`);
+  const repo = `--repo ${repository.name}`;
+  const commands = [
+    `git switch --force-create ${branch}`,
+    ...(namesOwners ? [`echo ${owners} >${inProject(CODEOWNERS)}`] : []),
+    // The user's own ignore file may have `*.env`.
+    `git add --force ${files.map(inProject).join(" ")}`,
+    `git commit --allow-empty --message ${title}`,
+    `git push --set-upstream origin ${branch}`,
+    `gh pr create ${repo} --base main --head ${branch} --title ${title} --body ''`,
+    ...requireChecks,
+  ];
+  const merge = `gh pr merge ${branch} ${repo} && git switch main && git pull --ff-only`;
+  const last = `Once the pull request's checks have passed, and it has any approval that it needs:\n  ${merge}`;
+  return { actions, notes, pullRequest: { commands, last } };
+}
+
+function listActions({ stack, root, list, isListed }: GitHubGoal): Action[] {
+  const write = (path: string, text: string) =>
+    `printf '%s' ${shellQuote(text)} >${shellQuote(join(root, path))}`;
+  const actions: (Action | false)[] = [
+    !isListed && {
+      title: `Add ${stack} to ${LIST_FILE}, so that the workflows deploy it`,
+      command: write(LIST_FILE, renderStackList(list)),
+    },
+    !isUpWorkflowCurrent(root, list) && {
+      title: `Generate ${UP_WORKFLOW} from that list of stacks`,
+      command: write(UP_WORKFLOW, renderUpWorkflow(list)),
+    },
+  ];
+  return actions.filter((action) => action !== false);
+}
+
+/** As far as this clone knows. */
+function areInMain(root: string, files: readonly string[]): boolean {
+  const succeeds = (...args: string[]) => spawnSync("git", args, { cwd: root }).status === 0;
+  return (
+    succeeds("ls-files", "--error-unmatch", "--", ...files) &&
+    succeeds("diff", "--quiet", "origin/main", "--", ...files)
+  );
+}

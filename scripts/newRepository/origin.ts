@@ -1,0 +1,33 @@
+// Where a team's repository has come from.
+
+import { spawnSync } from "node:child_process";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { ROOT } from "./files";
+
+/** It goes into Markdown and into a shell block, so it has no other characters. */
+export const PROJECT_URL = /^https:\/\/[\w.-]+(:\d+)?(\/[\w.~-]+)+$/;
+
+/** Undefined in an unpacked archive. */
+export function ownCommit(): string | undefined {
+  return askGit("describe", "--always", "--dirty", "--abbrev=40", "--exclude=*") || undefined;
+}
+
+/** The web address of this clone's origin, or an empty string if it has none. */
+export function ownUrl(): string {
+  return webAddressOf(askGit("config", "--get", "remote.origin.url"));
+}
+
+/** Leaves out the user and the password, which can be a token. A folder on this machine has no address. */
+export function webAddressOf(remote: string): string {
+  const withScheme = remote.includes("://") ? remote : remote.replace(/^([^/:]+):\/?/, "ssh://$1/");
+  if (!URL.canParse(withScheme)) return "";
+  const { protocol, host, hostname, pathname } = new URL(withScheme);
+  const address = `https://${protocol === "https:" ? host : hostname}${pathname.replace(/(\.git)?\/?$/, "")}`;
+  return PROJECT_URL.test(address) ? address : "";
+}
+
+function askGit(...args: string[]): string {
+  if (!existsSync(join(ROOT, ".git"))) return "";
+  return spawnSync("git", args, { cwd: ROOT, encoding: "utf8" }).stdout?.trim() ?? "";
+}
