@@ -29,6 +29,12 @@ export function stepsSince(version: string, upgrading: string): string[] {
 /** A repository that was generated between two releases has only the steps that its version had at that time. */
 export function stepsAddedTo(version: string, upgrading: string, earlierCopy: string): string[] {
   const section = upgrading.split(/^(?=## )/m).find((one) => one.startsWith(`## ${version}\n`)) ?? "";
-  const added = section.split("\n").filter((line) => line.startsWith("- ") && !earlierCopy.includes(line));
+  // The earlier copy may have had other links.
+  const withoutLinks = (text: string) =>
+    text.replace(CODE_OR_LINK, (whole, label?: string) => label ?? whole);
+  const known = withoutLinks(earlierCopy);
+  const added = section
+    .split("\n")
+    .filter((line) => line.startsWith("- ") && !known.includes(withoutLinks(line)));
   return added.length > 0 ? [`## ${version}\n\n${added.join("\n")}`] : [];
 }

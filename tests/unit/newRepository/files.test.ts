@@ -1,7 +1,7 @@
 import { posix } from "node:path";
 import { parse } from "yaml";
 import { ourFiles, usersFiles } from "../../../scripts/newRepository/files";
-import { stepsSince, withoutDeadLinks } from "../../../scripts/newRepository/manual";
+import { stepsAddedTo, stepsSince, withoutDeadLinks } from "../../../scripts/newRepository/manual";
 import { webAddressOf } from "../../../scripts/newRepository/origin";
 import { FILES, read } from "../repository";
 
@@ -92,6 +92,11 @@ test("no job needs an executable bit, which Git drops under WSL", () => {
     matches(text, /^(?! *#).*?(\S+) (?:\.github\/scripts|"\$\(dirname "\$0"\))\/\S+\.sh/gm),
   );
   expect(new Set(calls)).toEqual(new Set(["bash"]));
+});
+
+test("a step is not new because it has gained a link", () => {
+  const page = "## 0.9.0\n\n- See [the example](https://example.com).\n- New.\n";
+  expect(stepsAddedTo("0.9.0", page, "- See the example.\n")).toEqual(["## 0.9.0\n\n- New."]);
 });
 
 test("the upgrade steps are those of later versions, the oldest first", () => {
