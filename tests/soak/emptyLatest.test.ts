@@ -1,6 +1,6 @@
 import { Backups } from "../e2e/harness/backups";
 import { Lab } from "../e2e/harness/lab";
-import { runBlock } from "../e2e/harness/page";
+import { mustType } from "../e2e/harness/typePage";
 
 // Someone creates a lost cluster again with `pulumi up`, and only then thinks of its backups.
 
@@ -22,6 +22,6 @@ test("restore latest refuses the empty cluster's backup, and the command that it
   expect([status, output]).toEqual([1, expect.stringContaining("has no keys")]);
   const [command = ""] = /(?<=run: )npx .*/.exec(output) ?? [];
   expect(command).toContain(lost);
-  await runBlock(lab, `${command} --yes`);
+  await mustType(lab.dir, [command]);
   expect(await backups.valueOf("key")).toBe("before the loss");
 });
