@@ -58,6 +58,8 @@ const MemberStatus = z.object({
   sizeBytes: Count,
   inUseBytes: Count,
   quotaBytes: Count,
+  /** The revision of its last compaction. */
+  compactedRevision: Count.optional(),
   alarms: z.array(z.string()).nullable(),
   /** Who holds the stop lock, or an empty string if it is free. */
   lockHolder: z.string().nullable(),

@@ -186,6 +186,7 @@ class MemberStatus(TypedDict):
     sizeBytes: Optional[int]
     inUseBytes: Optional[int]
     quotaBytes: Optional[int]
+    compactedRevision: Optional[int]
     alarms: Optional[list[str]]
     lockHolder: Optional[str]
     isAccessDenied: bool

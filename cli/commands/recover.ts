@@ -1,5 +1,5 @@
 import { isObject } from "../../core/json";
-import type { Target } from "../../core/toolCommand";
+import { pulumiCommand, type Target } from "../../core/toolCommand";
 import { parseUrn } from "../../core/urn";
 import { IF_A_RESOURCE_EXISTS } from "../clusterState";
 import { defineCommand } from "../command";
@@ -151,9 +151,11 @@ export function runRecover(target: Target): string {
   // The repair covers all of the stack's clusters.
   announceStack(exported, { ...target, cluster: undefined });
   const found = recovered(exported);
-  if (!found) return `The state has no pending operations; run \`pulumi up\`.\n${IF_A_RESOURCE_EXISTS}\n`;
+  // A killed restore also ends here, and a plain `pulumi up` would leave it unfinished.
+  const next = `Repeat the command that was killed, such as a restore. If that was \`pulumi up\`, or nothing was killed, run \`${pulumiCommand("up --refresh", target)}\`.`;
+  if (!found) return `The state has no pending operations.\n${next}\n${IF_A_RESOURCE_EXISTS}\n`;
   // `stack import` fails while another run holds the stack's lock.
   pulumi(target, ["stack", "import"], found.state);
   const list = found.urns.map((urn) => `  ${parseUrn(urn).name}\n`).join("");
-  return `Repaired in the state:\n${list || "  nothing\n"}Run \`pulumi up --refresh\`.\n`;
+  return `Repaired in the state:\n${list || "  nothing\n"}${next}\n`;
 }

@@ -8,6 +8,7 @@ import { announceStack, exportStack } from "../stack";
 import { printReport } from "../terminal";
 import { type CloudResult, checkCloud } from "../verify/cloud";
 import { declaredCluster } from "../verify/declared";
+import { checkOtherRules } from "../verify/otherRules";
 import { type ReadHistory, stackHistory, withRefreshes } from "../verify/refreshes";
 import { renderText } from "../verify/render";
 import { compare } from "../verify/report";
@@ -55,16 +56,18 @@ export async function runVerify(
   stackKey: CloudResult = { differences: [], unchecked: {} },
 ): Promise<0 | 1> {
   const cluster = declaredCluster(state);
-  const [evidence, answers, resources] = await Promise.all([
+  const [evidence, answers, resources, otherRules] = await Promise.all([
     gatherEvidence(options, state, controllers, google).then(withHashes),
     Promise.all(cluster.members.map((member) => runChecks(member, controllers))),
     checkCloud(state, google.read, options).then((compared) =>
       withRefreshes(compared, history, state, options),
     ),
+    checkOtherRules(state, google.read),
   ]);
   const cloud = {
     differences: [...stackKey.differences, ...resources.differences],
-    unchecked: { ...stackKey.unchecked, ...resources.unchecked },
+    unchecked: { ...stackKey.unchecked, ...resources.unchecked, ...otherRules.unchecked },
+    notes: otherRules.notes ?? [],
   };
   const report = compare(cluster, { evidence, answers, cloud }, options.expiryDays);
   printReport(options.format, report, renderText);

@@ -5,7 +5,7 @@ import { toolCommand } from "../../core/toolCommand";
 import { formatSize } from "../format";
 import { type Reached, reached, type Surveyed, serving } from "../members/survey";
 import type { Evidence } from "./evidence";
-import type { Finding } from "./finding";
+import type { Finding, Fix } from "./finding";
 import {
   DEFRAG_SIZE_BYTES,
   DEFRAG_UNUSED_PERCENT,
@@ -16,6 +16,11 @@ import {
 import { alarmsOf } from "./service";
 
 type Usage = Pick<MemberStatus, "sizeBytes" | "inUseBytes" | "quotaBytes">;
+
+/** etcd's default for `max-request-bytes`. */
+const MAX_WRITE_BYTES = 1.5 * 2 ** 20;
+/** Above this share of the quota, remote/cluster/quota.py leaves the NOSPACE alarm raised. */
+const STAYS_FULL_PERCENT = 95;
 
 /** Rounded down. Null if either value is unknown. */
 export function percentOf(bytes: number | null, total: number | null): number | null {
@@ -45,14 +50,28 @@ export function isDefragDue({ sizeBytes, inUseBytes, quotaBytes }: Usage): boole
   return isWasteful || (isNearlyFull(sizeBytes, quotaBytes) && !isNearlyFull(inUseBytes, quotaBytes));
 }
 
+/** Old revisions count as in use, so only a recent compaction shows that the data itself takes this share of the quota. */
+function isFilledByData(status: MemberStatus, percent: number): boolean {
+  const { revision, compactedRevision, inUseBytes, quotaBytes } = status;
+  if (revision === null || !compactedRevision || inUseBytes === null) return false;
+  const mayBeFreed = (revision - compactedRevision) * MAX_WRITE_BYTES;
+  return (percentOf(inUseBytes - mayBeFreed, quotaBytes) ?? 0) >= percent;
+}
+
 /** The alarms, and each database that is full or due for a defragmentation. */
 export function databaseFindings({ members, target }: Pick<Evidence, "members" | "target">): Finding[] {
   const alarms = alarmsOf(members);
-  const makeRoom = {
-    advice:
-      "Compacting and defragmenting usually makes room. If that has just finished without making room, raise the quota instead: docs/operate/full-database.md",
-    command: toolCommand("defrag --compact", target),
-  };
+  const compact = toolCommand("defrag --compact", target);
+  const makeRoom = (percent: number): Fix =>
+    reached(members).some(({ status }) => isFilledByData(status, percent))
+      ? {
+          advice: `It has been compacted, so the data itself fills it. Raise quotaBackendBytes, or delete keys and only then run \`${compact}\`: docs/operate/full-database.md#3-raise-the-quota-if-necessary`,
+        }
+      : {
+          advice:
+            "Compacting and defragmenting usually makes room. If that has just finished without making room, raise the quota instead: docs/operate/full-database.md",
+          command: compact,
+        };
   const findings = (alarms ?? []).map(
     (alarm): Finding =>
       alarm === "NOSPACE"
@@ -61,7 +80,7 @@ export function databaseFindings({ members, target }: Pick<Evidence, "members" |
             severity: "critical",
             problem:
               "The NOSPACE alarm is raised, because a database has reached its quota. Reads still work.",
-            ...makeRoom,
+            ...makeRoom(STAYS_FULL_PERCENT),
           }
         : {
             id: "alarm-raised",
@@ -94,9 +113,15 @@ export function databaseFindings({ members, target }: Pick<Evidence, "members" |
     };
     if (isOverQuota(status) && status.state === "serving") {
       const problem = `${share}, so the next write fails.`;
-      findings.push({ id: "database-over-quota", severity: "critical", member, problem, ...makeRoom });
+      findings.push({
+        id: "database-over-quota",
+        severity: "critical",
+        member,
+        problem,
+        ...makeRoom(STAYS_FULL_PERCENT),
+      });
     } else if (isNearlyFull(sizeBytes, quotaBytes)) {
-      const fix = isNearlyFull(inUseBytes, quotaBytes) ? makeRoom : defragment;
+      const fix = isNearlyFull(inUseBytes, quotaBytes) ? makeRoom(NEARLY_FULL_PERCENT) : defragment;
       findings.push({
         id: "database-nearly-full",
         member,

@@ -1,5 +1,6 @@
 import type { DataHash } from "../../client/requests";
 import type { CaGenerations } from "../../core/etcd/renewalDeadline";
+import type { Settings } from "../../core/settings";
 import type { Route, Target } from "../../core/toolCommand";
 import type { StoredBackup } from "../backups/storage";
 import type { Machines } from "../members/machines";
@@ -25,6 +26,10 @@ export interface Evidence {
   readonly clockAheadMs: number;
   /** The stack that the suggested commands work on, and the route that was chosen to its controllers. */
   readonly target: Target & Route;
+  /** How this command connects to the controllers. */
+  readonly reach: Settings["sshReach"];
+  /** Set by `verify`, which must not advise running itself. */
+  readonly isCloudCompared?: true;
   readonly members: readonly Surveyed[];
   readonly joins: JoinRecords;
   /** Google Cloud is only asked about controllers that did not answer, or have not mounted their data disk. */

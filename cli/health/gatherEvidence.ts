@@ -7,6 +7,7 @@ import type { StackController } from "../members/stackController";
 import { reached, type Surveyed, surveyWithProbes } from "../members/survey";
 import { hasKnownRecords, restoreProgress } from "../restore/stage";
 import { stateRecordsIn } from "../restore/stateRecords";
+import { reachOf } from "../ssh/access";
 import { computeApi, type ReadResource } from "../verify/computeApi";
 import { clockAheadOf } from "./clock";
 import { hasMemberBehind } from "./consistency";
@@ -56,11 +57,13 @@ export async function gatherEvidence(
   const { machines, error } = await lookUpMachines(names, state, google.read);
   if (error !== undefined) unchecked["whether the VMs and disks exist"] = error;
   const contents = await listing;
+  const vm = cluster.controllers.find((controller) => controller.vm)?.vm;
 
   return {
     now: new Date(Date.now() - clockAheadMs),
     clockAheadMs,
     target,
+    reach: vm ? reachOf(vm, cluster.controllers, target) : "internal",
     members,
     joins: facts.joins,
     machines,

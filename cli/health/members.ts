@@ -4,7 +4,7 @@ import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { formatRelative, formatTime } from "../format";
 import { type Machine, stepFor, vmsInTheWay } from "../members/machines";
 import { isMajority } from "../members/membership";
-import { namesOf, type Reached, reached, type Surveyed } from "../members/survey";
+import { namesOf, type Reached, reached, type Surveyed, serving } from "../members/survey";
 import { IF_NO_CAPACITY } from "../members/vmAdvice";
 import { expiredOn } from "./certificates";
 import { diagnoseCrashLoop, isInCrashLoop, readLog } from "./crashes";
@@ -18,6 +18,7 @@ import {
   rejoinTogether,
   startEtcd,
 } from "./memberData";
+import { checkFirewall } from "./paths";
 import { hasQuorum, isMajorityDataLost, isNeverStarted, lockHolderOf } from "./service";
 import { diagnoseSsh } from "./silence";
 import { isStopLockHeldByUp, KILLED_RUN_GUIDE, waitForRun } from "./unfinishedRun";
@@ -90,6 +91,16 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Finding | undefined 
   if (ofData) return ofData;
   const traits = expiredOn(status, evidence.now);
   const crashLoop = diagnoseCrashLoop(member, evidence);
+  if (status.data === "readable" && isUnlisted(name, evidence))
+    return {
+      id: crashLoop?.id ?? (status.state === "stopped" ? "member-stopped" : "member-unhealthy"),
+      problem: `${name} has data, but the healthy members do not list it, so starting its etcd does not help.`,
+      // A rejoin sets this member's data aside, and in a split cluster that may be the only copy of some writes.
+      advice:
+        "If a `pulumi up` is removing it, wait for that run, or finish it. If someone has used --force-new-cluster, the cluster is split (docs/operate/repairs.md#a-split-cluster). " +
+        "If it was removed with `etcdctl member remove`, let it rejoin: docs/operate/member-down.md#the-member-has-no-data",
+      traits,
+    };
   if (crashLoop) return { ...crashLoop, traits };
   // A controller only probes the client ports, so it reports a blocked peer port as `unhealthy`.
   const lacksLeader = status.state === "no-quorum" || status.hasLeader === false;
@@ -105,8 +116,8 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Finding | undefined 
       id: "member-isolated",
       problem: `etcd on ${name} is running, but is cut off from the other members.`,
       advice:
-        "Its log shows which connections fail. Check the firewalls and routes between the controllers: docs/operate/repairs.md#a-blocked-path",
-      ...readLog(name, target),
+        "Check the firewalls and routes between the controllers. Its log shows which connections fail: docs/operate/repairs.md#a-blocked-path",
+      ...(checkFirewall(evidence) ?? readLog(name, target)),
       traits,
     };
   // A learner fails every health check, because it answers no reads that need a quorum.
@@ -142,6 +153,11 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Finding | undefined 
     advice: `Read its log. ${isStopped ? "If that shows no error, start etcd" : "If it logs nothing new, etcd is hung"}: ${guide}`,
     ...readLog(name, target),
   };
+}
+
+function isUnlisted(name: string, { members }: Evidence): boolean {
+  const lists = serving(members).map(({ status }) => status.memberIds);
+  return lists.some(Boolean) && !lists.some((ids) => ids?.[name]);
 }
 
 function startAgain({ controller: { name }, status }: Reached, guide: string, evidence: Evidence): Fix {

@@ -1,8 +1,9 @@
 // Whether the members can reach each other. A member's own health check uses loopback, and cannot tell.
 
+import { toolCommand } from "../../core/toolCommand";
 import { namesOf, type Reached, type Surveyed, serving } from "../members/survey";
 import { checkOf, type Evidence } from "./evidence";
-import type { Finding } from "./finding";
+import type { Finding, Fix } from "./finding";
 import { lockHolderOf } from "./service";
 
 /** The check's name, in `verify`'s table and in what was not checked. */
@@ -90,15 +91,24 @@ export function uncheckedPaths(members: readonly Surveyed[]): Evidence["unchecke
   );
 }
 
+/** Only `verify` looks at the firewall rules, so it comes next when connections fail. Undefined in `verify` itself. */
+export function checkFirewall({
+  target,
+  isCloudCompared,
+}: Partial<Pick<Evidence, "target" | "isCloudCompared">>): Omit<Fix, "advice"> | undefined {
+  return isCloudCompared ? undefined : { command: toolCommand("verify", target), onlyLooks: true };
+}
+
 /** One finding for the ports that are blocked everywhere, and one for each member that other blocked paths share. */
-export function pathFindings({ members }: Pick<Evidence, "members">): Finding[] {
-  const paths = pathsBetween(members);
+export function pathFindings(evidence: Pick<Evidence, "members"> & Partial<Evidence>): Finding[] {
+  const paths = pathsBetween(evidence.members);
   const blocked = paths.filter(({ isOpen }) => isOpen === false);
   const everywhere = blocked.filter(({ port }) =>
     paths.every((path) => path.port !== port || path.isOpen === false),
   );
   const finding = {
     id: "path-blocked",
+    ...checkFirewall(evidence),
     advice:
       "Check the controllers' own firewalls, and the VPC's firewall rules and routes. Do not restart any member until the path is open: docs/operate/repairs.md#a-blocked-path",
     instead:

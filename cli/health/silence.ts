@@ -1,6 +1,7 @@
 // Why a controller does not answer over SSH, although its VM may be running.
 
 import type { FailureKind } from "../../client/errors";
+import { IAP_SOURCE_RANGE } from "../../core/etcd/topology";
 import { pulumiCommand, toolCommand } from "../../core/toolCommand";
 import { VM_NOT_IN_STATE_GUIDE } from "../clusterState";
 import { instanceCommand, type Machine } from "../members/machines";
@@ -9,6 +10,7 @@ import { IF_ACCESS_WORKS, ifMemberIsDown } from "../members/vmAdvice";
 import type { Evidence } from "./evidence";
 import type { Finding, Fix } from "./finding";
 import { orNotJoined } from "./notJoined";
+import { checkFirewall } from "./paths";
 
 type Silent = Exclude<Surveyed, Reached>;
 
@@ -46,16 +48,7 @@ export function diagnoseSsh(member: Silent, machine: Machine | undefined, eviden
         `run \`${toolCommand("recover", target)}\`. Otherwise put the earlier state back, or delete the VM while all other members are healthy. ` +
         `Then run \`${pulumiCommand("up --refresh", target)}\`: ${VM_NOT_IN_STATE_GUIDE}`,
     };
-  if (reached(evidence.members).length === 0)
-    return {
-      ...finding,
-      advice:
-        "No controller answered, so this machine probably has no SSH access to them. " +
-        `From outside the VPC, add --outside (docs/operate/command-line.md#log-in-to-a-controller). ${IF_ACCESS_WORKS}`,
-      // If a route was chosen already, `verify` shows whether a firewall rule has changed.
-      command: toolCommand(target.inside || target.outside ? "verify" : "status --outside", target),
-      onlyLooks: true,
-    };
+  if (reached(evidence.members).length === 0) return { ...finding, ...checkAccess(evidence) };
   const recreate = evidence.restore.explainsOutage
     ? "continue the restore"
     : `run \`${pulumiCommand("up --refresh", target)}\``;
@@ -64,6 +57,35 @@ export function diagnoseSsh(member: Silent, machine: Machine | undefined, eviden
     advice: `It may be starting, or hung. ${ifMemberIsDown(recreate)}`,
     command: readConsole,
     onlyLooks: true,
+  };
+}
+
+/** What the firewall rule for SSH has to admit on each route. */
+const SSH_SOURCES: Record<Evidence["reach"], string> = {
+  internal: "This machine needs a route into the VPC, and an address in subnetCidr or sshSourceRanges.",
+  external: "If this machine's public address has changed, add it to sshSourceRanges.",
+  bastion: "The bastion's address has to be in subnetCidr or sshSourceRanges.",
+  iap: `A firewall rule has to admit IAP's range, ${IAP_SOURCE_RANGE}.`,
+};
+
+function checkAccess(evidence: Evidence): Fix {
+  const { reach, target } = evidence;
+  const sentences = [
+    "No controller answered, so this machine probably has no SSH access to them.",
+    SSH_SOURCES[reach],
+  ];
+  // Only `sshReach: iap` guarantees that the setting has IAP's range.
+  if (reach === "iap" && target.outside) sentences.push("Check that sshSourceRanges has it.");
+  const canGoOutside = reach === "internal" && !target.inside;
+  if (canGoOutside)
+    sentences.push(
+      "From outside the VPC, add --outside (docs/operate/command-line.md#log-in-to-a-controller).",
+    );
+  return {
+    advice: [...sentences, IF_ACCESS_WORKS].join(" "),
+    ...(canGoOutside
+      ? { command: toolCommand("status --outside", target), onlyLooks: true }
+      : checkFirewall(evidence)),
   };
 }
 

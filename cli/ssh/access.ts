@@ -2,6 +2,7 @@ import { ControllerError } from "../../client/errors";
 import { type Access, accessTo } from "../../client/ssh/access";
 import { loginUserOf } from "../../core/controller/login";
 import { at, record } from "../../core/json";
+import type { Settings } from "../../core/settings";
 import type { StateResource } from "../../core/stackExport";
 import type { Route } from "../../core/toolCommand";
 import { type ControllerState, clusterIn, NO_CONTROLLERS } from "../clusterState";
@@ -31,15 +32,9 @@ export function accessOf(state: readonly StateResource[], controller: string, ro
       throw new ControllerError("no-vm", `${name} is not in the stack's state; run \`pulumi up\` first`);
     return value.trim();
   };
-  const nic = at(instance.outputs, "networkInterfaces", "0");
-  const external = at(nic, "accessConfigs", "0", "natIp");
-  const connections = connectionsOf(controllers);
-  const proxy = proxyOf(connections);
-  const ip = at(nic, "networkIp");
-  const usesInternalIp =
-    route.inside ||
-    (!route.outside && !proxy && connections.some((connection) => at(connection, "host") === ip));
-  const isDirect = usesInternalIp || external;
+  const { internal, external } = addressesOf(instance);
+  const proxy = proxyOf(connectionsOf(controllers));
+  const reach = reachOf(instance, controllers, route);
   const [name = "", zone = "", project = ""] = ["name", "zone", "project"].map((property) =>
     String(instance.outputs[property]),
   );
@@ -47,13 +42,13 @@ export function accessOf(state: readonly StateResource[], controller: string, ro
   const usedByPhase = at(phases?.install?.inputs.connection, "hostKey");
   return accessTo({
     controller,
-    host: String((usesInternalIp ? undefined : external) ?? ip),
+    host: String(reach === "external" ? external : internal),
     user: loginUserOf(instance.outputs.metadata),
     privateKey: key("-deploy-key", "privateKeyOpenssh"),
     hostKey: key(`${controller}-host-key`, "publicKeyOpenssh"),
     formerHostKey: typeof usedByPhase === "string" ? usedByPhase : undefined,
     bastion:
-      proxy && !isDirect
+      proxy && reach === "bastion"
         ? {
             host: String(proxy.host),
             port: Number(proxy.port ?? 22),
@@ -61,8 +56,27 @@ export function accessOf(state: readonly StateResource[], controller: string, ro
             hostKey: String(proxy.hostKey),
           }
         : undefined,
-    iap: proxy || isDirect ? undefined : { name, zone, project },
+    iap: reach === "iap" ? { name, zone, project } : undefined,
   });
+}
+
+/** How a command connects to this VM, in the terms of the setting `sshReach`. */
+export function reachOf(
+  vm: StateResource,
+  controllers: readonly ControllerState[],
+  route: Route,
+): Settings["sshReach"] {
+  const { internal, external } = addressesOf(vm);
+  const connections = connectionsOf(controllers);
+  const proxy = proxyOf(connections);
+  const isPulumiInside = !proxy && connections.some((connection) => at(connection, "host") === internal);
+  if (route.inside || (isPulumiInside && !route.outside)) return "internal";
+  return external ? "external" : proxy ? "bastion" : "iap";
+}
+
+function addressesOf({ outputs }: StateResource) {
+  const nic = at(outputs, "networkInterfaces", "0");
+  return { internal: at(nic, "networkIp"), external: at(nic, "accessConfigs", "0", "natIp") };
 }
 
 /** Whether Pulumi connects straight to the internal addresses, which it can only do from inside the VPC. */

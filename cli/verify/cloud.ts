@@ -9,7 +9,7 @@ import type { ReadResource } from "./computeApi";
 import { apiPathOf, COMPUTE_KINDS, type ComputeKind } from "./computeKinds";
 import { consoleFindings } from "./console";
 import { compareInputs, describeValue } from "./differences";
-import { imageReminders, imagesOf } from "./image";
+import { imageFindings, imagesOf } from "./image";
 import { metadataDifferences } from "./metadata";
 
 /** The changes that were made in Google Cloud outside Pulumi. */
@@ -17,6 +17,8 @@ export interface CloudResult {
   readonly differences: readonly Finding[];
   /** The checks that could not run, each with the reason. */
   readonly unchecked: Readonly<Record<string, string>>;
+  /** What is worth knowing, but is not drift. */
+  readonly notes?: readonly string[];
 }
 
 const VM_TYPE = "gcp:compute:Instance";
@@ -39,7 +41,7 @@ export async function checkCloud(
         .filter((one) => one.type === type)
         .map((resource) => checkResource(resource, kind, read, refresh)),
     ),
-    ...imagesOf(vms).map((image) => resultOf("whether the image exists", imageReminders(image, read))),
+    ...imagesOf(vms).map((image) => resultOf("whether the image exists", imageFindings(image, read))),
     resultOf("whether the VMs' consoles can be read", consoleFindings(vms, read)),
   ]);
   return {

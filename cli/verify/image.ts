@@ -13,8 +13,12 @@ export function imagesOf(vms: readonly StateResource[]): string[] {
   return [...new Set(declared.flatMap((image) => IMAGE_PATH.exec(image) ?? []))];
 }
 
-/** Running VMs do not need their image, so its removal is a reminder and not drift. @throws Error if Google does not say. */
-export async function imageReminders(image: string, read: ReadResource): Promise<Finding[]> {
+/**
+ * Running VMs do not need their image. But as a mere reminder, its removal would go unnoticed until a VM is lost.
+ *
+ * @throws Error if Google does not say.
+ */
+export async function imageFindings(image: string, read: ReadResource): Promise<Finding[]> {
   if ((await read(image)) !== undefined) return [];
   return [
     {
@@ -22,7 +26,6 @@ export async function imageReminders(image: string, read: ReadResource): Promise
       row: ["VM properties", `image ${image}`, "exists"],
       problem: "deleted, so a VM that is lost cannot be recreated",
       advice: MISSING_IMAGE_ADVICE,
-      severity: "reminder",
     },
   ];
 }

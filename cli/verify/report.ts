@@ -64,7 +64,7 @@ export type Cell = "ok" | "DRIFT" | "due" | "-";
 export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 0): VerifyReport {
   const { evidence, cloud } = live;
   const { nodes, failures } = reportsIn(cluster, live);
-  const shared = findingsIn(evidence, expiryDays);
+  const shared = findingsIn({ ...evidence, isCloudCompared: true }, expiryDays);
   const findings = inOrder([
     ...shared,
     ...cloud.differences.map((difference) => withOpenRun(difference, evidence)),
@@ -80,7 +80,7 @@ export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 
     rows: rowsOf(cluster, nodes, findings, live),
     findings,
     unchecked: { ...cloud.unchecked, ...evidence.unchecked },
-    notes: notesAbout(cluster, evidence),
+    notes: [...notesAbout(cluster, evidence), ...(cloud.notes ?? [])],
     hasDrift: findings.some(({ isReminder }) => !isReminder),
   };
 }

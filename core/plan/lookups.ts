@@ -3,6 +3,7 @@
 import { type Controller, controllersOf } from "../etcd/topology";
 import type { Settings } from "../settings";
 import { seriesOf } from "../settings/machineSeries";
+import { pulumiCommand } from "../toolCommand";
 import type { ControllerPlan } from "./controllerPlan";
 import { isReplaced } from "./dataDisks";
 import { mayBeSameImage } from "./image";
@@ -10,6 +11,8 @@ import { hasLocalSsds } from "./localSsd";
 import { listed } from "./messages";
 import type { Observed } from "./observed";
 import { DELETED_ACCOUNT_GUIDE } from "./ownAccount";
+import { unprotectCommands } from "./protection";
+import { pendingBackup } from "./restore";
 import { declaredDisk } from "./vmShape";
 
 /** What to do once Google has removed the image. `verify` gives the same advice. */
@@ -26,10 +29,37 @@ export function lookupProblem(
   const affected = controllersOf(settings).filter(({ index }) => !plans[index]?.vm || plans[index].isChanged);
   if (affected.length === 0) return "";
   const keepsAllVms = affected.every((controller) => keepsVm(observed, settings, controller));
-  return listed("Google Cloud does not have what the settings ask for; no VM was touched:", [
-    ...(missingImage && !keepsAllVms ? [missingImage] : []),
-    ...lookupProblems,
-  ]);
+  return listed(
+    "Google Cloud does not have what the settings ask for; no VM was touched:",
+    [...(missingImage && !keepsAllVms ? [missingImage] : []), ...lookupProblems],
+    ...lostVmSteps(observed, settings),
+  );
+}
+
+/**
+ * The usual way to a new image begins with a run that turns the protection off. With a VM lost, that run needs the image
+ * too, so the protection has to be removed by hand.
+ */
+function lostVmSteps(observed: Observed, settings: Settings): string[] {
+  const { missingImage, last, controllers } = observed;
+  if (!missingImage || last?.settings.image !== settings.image) return [];
+  const deployed = controllersOf(settings)
+    .slice(0, last.addresses.length)
+    .map(({ name }) => name);
+  const lost = deployed.filter((name) => !controllers[name]?.vm);
+  // A restore has steps of its own, which the refusal of the new image prints.
+  if (lost.length === 0 || pendingBackup(observed, settings)) return [];
+  const unprotect = unprotectCommands(
+    deployed.filter((name) => controllers[name]?.vm?.isProtected),
+    observed,
+  );
+  const isProtected = unprotect.length > 0;
+  return [
+    `To recreate ${lost.join(", ")}, set image to one that exists${isProtected ? " and deletionProtection to false" : ""}, and run:`,
+    ...unprotect,
+    `  ${pulumiCommand("up --refresh", observed)}`,
+    `That also replaces the other VMs, and keeps their data disks.${isProtected ? " Turn the protection back on afterwards." : ""}`,
+  ];
 }
 
 /** Refuses a replacement that the settings do not call for, which only a preview can find. */

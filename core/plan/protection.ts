@@ -73,7 +73,8 @@ function adviceFor(
   ];
 }
 
-function unprotectCommands(names: readonly string[], { controllers }: Observed): string[] {
+/** The indented commands that unprotect those of these VMs that exist. */
+export function unprotectCommands(names: readonly string[], { controllers }: Observed): string[] {
   return names.flatMap((name) => {
     const vm = controllers[name]?.vm;
     return vm ? [`  ${unprotectCommand(name, vm)}`] : [];

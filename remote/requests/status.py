@@ -15,7 +15,7 @@ from backups.status import LAST_FAILURE, backup_after_restore, is_timer_on, last
 from cluster import stop_lock
 from cluster.connections import drops_connections, probe_others
 from cluster.consistency import members_ahead
-from cluster.etcd import LOCAL, ask_all, etcdctl, member_ids, status, versions
+from cluster.etcd import LOCAL, ask_all, etcdctl, member_ids, metrics, status, versions
 from cluster.exit_reasons import exited_on_unreadable_data, is_retrying
 from cluster.fsync import wal_fsync_times
 from cluster.live_member import own_status
@@ -84,6 +84,7 @@ def report_status(declared: Declared) -> answers.MemberStatus:
         "sizeBytes": own.usage.size if own else None,
         "inUseBytes": own.usage.in_use if own else None,
         "quotaBytes": or_null(quota_in_use),
+        "compactedRevision": or_null(compacted_revision) if own else None,
         "alarms": or_null(alarms) if can_list_alarms else None,
         "lockHolder": lock_holder,
         "isAccessDenied": is_denied,
@@ -136,6 +137,10 @@ def ids_by_name(declared: Declared) -> dict[str, str]:
     """Includes the other members, because one that is down cannot report its own ID."""
     ids = member_ids(declared.own_peer_url)
     return {name: f"{ids[url]:x}" for name, url in declared.peer_urls.items() if url in ids}
+
+
+def compacted_revision() -> int:
+    return int(float(re.findall(r"^etcd_debugging_mvcc_compact_revision (\S+)$", metrics(), re.M)[0]))
 
 
 def wal_fsync() -> answers.WalFsync:

@@ -138,7 +138,7 @@ describe("the installed command-line tool", () => {
 
   test("finds nothing to do with reboot and recover", async () => {
     expect(await tool(0, "reboot")).toContain("No controller");
-    expect((await lab.must("tool", "recover", "-C", program)).output).toContain("run `pulumi up`");
+    expect((await lab.must("tool", "recover", "-C", program)).output).toContain("no pending operations");
   });
 
   test("checks a preview with preview and guard", async () => {

@@ -88,6 +88,8 @@ def metrics_of(server):
         # Go prints a million or more with an exponent.
         text = f"{count:e}" if count >= 10**6 else str(count)
         lines.append(f'etcd_disk_wal_fsync_duration_seconds_bucket{{le="{bound}"}} {text}')
+    revision = server.compacted_revision
+    lines.append(f"etcd_debugging_mvcc_compact_revision {f'{revision:e}' if revision >= 10**6 else revision}")
     for peer in server.cluster.etcds:
         if peer.member and peer is not server and peer.index not in server.unseen_peers:
             labels = f'Local="{server.member_id:x}",Remote="{peer.member_id:x}"'

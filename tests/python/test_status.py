@@ -85,6 +85,12 @@ def test_the_99th_percentile_of_fsync_times_comes_from_etcds_histogram(node, fsy
     assert node.status()["walFsync"] == {"p99Ms": p99_ms, "samples": sum(fsyncs.values())}
 
 
+@pytest.mark.parametrize("revision", [0, 42, 1_234_567])
+def test_a_member_reports_the_revision_of_its_last_compaction(node, revision):
+    node.etcd.compacted_revision = revision
+    assert node.status()["compactedRevision"] == revision
+
+
 def test_there_is_no_percentile_before_the_first_fsync(node):
     node.etcd.fsyncs = {}
     assert node.status()["walFsync"] is None

@@ -141,7 +141,7 @@ test("once the image is gone, only a change that replaces the VM is refused", as
   await lab.api("DELETE", "global/images/own");
   await lab.mustUp({ machineType: "c3-standard-8" });
   expect(await lab.run("verify")).toMatchObject({
-    status: 0,
+    status: 1,
     output: expect.stringContaining("a VM that is lost cannot be recreated"),
   });
   expect(await lab.upRefused({ bootDiskSizeGb: "30" })).toContain("no VM was touched");

@@ -149,9 +149,9 @@ test.each(CASES)("%s", async (_, faults) => {
   const unseen = faults.find(({ gives, onlyVerifySees }) => onlyVerifySees && gives === firstOfVerify?.id);
   const canWait = !first || first.severity === "reminder" || first.id === "member-crashed";
   const mayComeFirst = unseen && (canWait || unseen.causes?.includes(first.id));
-  // Only `verify` has the hashes that show which member's data to keep, so the first step of `status` is to run it.
-  if (first?.command?.includes("etcd-on-gce verify")) expect(firstOfVerify?.id).toBe(first.id);
-  else if (!mayComeFirst) expect(firstOfVerify?.fix).toBe(first?.fix);
+  // Only `verify` sees the firewall rules and the data's hashes, so the first step of `status` can be to run it.
+  const field = first?.command?.includes("etcd-on-gce verify") ? "id" : "fix";
+  if (!mayComeFirst) expect(firstOfVerify?.[field]).toBe(first?.[field]);
 
   expectSafeNextCommand(status, faults);
   expectFirstRepairIsNext(status, faults);

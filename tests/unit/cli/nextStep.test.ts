@@ -1,5 +1,8 @@
+import type { MemberStatus } from "../../../client/requests";
+import { at } from "../../../core/json";
 import { EditedAnswers, NAMES } from "../../screens/editedAnswers";
 import { crashEvery, FAULTS } from "../../screens/faults";
+import { firstCommand } from "../../screens/firstCommand";
 import { capturedOutput } from "./commands/fakeControllers";
 
 // States in which the obvious advice would lead nowhere, or do harm.
@@ -9,6 +12,7 @@ beforeEach(() => jest.useFakeTimers());
 afterEach(() => jest.useRealTimers());
 
 const TOOL = "npx --no etcd-on-gce";
+const VERIFY = `${TOOL} verify --stack prod`;
 const onController = (name: string, words: string) => `${TOOL} ssh --stack prod ${name} sudo ${words}`;
 
 function having(...faults: (readonly [keyof typeof FAULTS, ...string[]])[]): EditedAnswers {
@@ -160,7 +164,7 @@ test.each(["the host key is wrong", "the data is damaged"] as const)(
   async (fault) => {
     const answers = having([fault, "controller-0"], ["new connections are blocked", "controller-2"]);
     const { status, statusText, verifyText } = await answers.runBoth(printed);
-    expect(status.nextCommand).toBeNull();
+    expect(status.nextCommand).toBe(VERIFY);
     expect(status.notices.find(({ member }) => member === "controller-0")).toMatchObject({
       isOnHold: true,
       command: undefined,
@@ -218,4 +222,119 @@ describe("a run that was killed during a resize", () => {
       }
     },
   );
+});
+
+const flat = (text: string) => text.replace(/\s+/g, " ");
+
+describe("once the members' firewall rule is deleted, status leads to verify, and verify to the repair,", () => {
+  const ruleDeleted = ["the members' firewall rule is deleted", "controller-0"] as const;
+  const inOutage = () => {
+    const answers = having(ruleDeleted);
+    for (const name of NAMES) answers.cutOff(name, "no-quorum");
+    return answers;
+  };
+
+  test.each([
+    ["in the outage", inOutage],
+    ["while the old connections last", () => having(ruleDeleted, ["new connections are blocked", ...NAMES])],
+  ])("%s", async (_, answers) => {
+    const { statusText, verify, verifyText } = await answers().runBoth(printed);
+    expect(statusText.endsWith(`\nNext: ${VERIFY}\n`)).toBe(true);
+    expect(firstCommand(verify.findings.map(({ fix }) => fix))).toBe("pulumi up --refresh --stack prod");
+    expect(verifyText).not.toContain(VERIFY);
+  });
+});
+
+describe("if no controller answers over SSH", () => {
+  const INTERNAL = { host: "10.240.0.10" };
+
+  /** @param connection the one that Pulumi has used. */
+  function shutOut(connection: object, nic: object = {}): EditedAnswers {
+    const answers = new EditedAnswers();
+    Object.assign(answers.inStack("member-0-install").inputs, { connection });
+    for (const name of NAMES) {
+      answers.silence(name, "timeout", "Connection timed out");
+      Object.assign(at(answers.inStack(`Instance ${name}`).outputs, "networkInterfaces", "0") as object, nic);
+    }
+    return answers;
+  }
+
+  test.each([
+    ["IAP", shutOut({ host: "127.0.0.1" }), /^(?!.*sshSourceRanges)/],
+    [
+      "public addresses",
+      shutOut({ host: "203.0.113.1" }, { accessConfigs: [{ natIp: "203.0.113.1" }] }),
+      /public address has changed, add it to sshSourceRanges/,
+    ],
+    ["a bastion", shutOut({ ...INTERNAL, proxy: { host: "b" } }), /bastion's address .* sshSourceRanges/],
+  ])("through %s, verify is next, and --outside is not offered", async (_, answers, advice) => {
+    const { statusText, verifyText } = await answers.runBoth(printed);
+    expect(statusText.endsWith(`\nNext: ${VERIFY}\n`)).toBe(true);
+    expect(statusText + verifyText).not.toContain("--outside");
+    expect(verifyText).not.toContain(VERIFY);
+    for (const text of [statusText, verifyText]) expect(flat(text)).toMatch(advice);
+  });
+
+  test("on the internal addresses, --outside is next", async () => {
+    const { statusText } = await shutOut(INTERNAL).runBoth(printed);
+    expect(flat(statusText)).toMatch(/sshSourceRanges.* Next: .* status --stack prod --outside $/);
+  });
+});
+
+test.each(["etcd was stopped", "etcd has exited", "etcd is killed at every start"] as const)(
+  "a member that was removed by hand gets the link to the rejoin, and no command, if %s",
+  async (fault) => {
+    const answers = having([fault, "controller-2"]);
+    for (const name of NAMES) delete answers.status(name).memberIds?.["controller-2"];
+    const { statusText, verifyText } = await answers.runBoth(printed);
+    expect(statusText).toMatch(/^The cluster accepts writes.* controller-2 is not a member\./);
+    expect(statusText).not.toMatch(/Next:|Run:/);
+    for (const text of [statusText, verifyText]) {
+      expect(flat(text)).toMatch(/repairs\.md#a-split-cluster.*member-down\.md#the-member-has-no-data/);
+      expect(text).not.toMatch(/systemctl start|start etcd|keeps crashing/);
+    }
+  },
+);
+
+describe("a database that", () => {
+  const QUOTA = 2 ** 31;
+  const DEFRAG = `\nNext: ${TOOL} defrag --stack prod --compact\n`;
+
+  function screensOf(share: number, more: Partial<MemberStatus>) {
+    const answers = new EditedAnswers();
+    const bytes = Math.round(share * QUOTA);
+    const usage = { sizeBytes: bytes, inUseBytes: bytes, revision: 9000, compactedRevision: 8997 };
+    for (const name of NAMES) Object.assign(answers.status(name), usage, more);
+    return answers.runBoth(printed);
+  }
+  const NOSPACE = { alarms: ["NOSPACE"] };
+
+  test.each([
+    ["has raised the alarm", 0.99, NOSPACE],
+    ["is over its quota", 1.01, {}],
+    ["is nearly full", 0.85, {}],
+  ])("%s needs a larger quota once it has been compacted", async (_, share, more) => {
+    const { statusText, verifyText } = await screensOf(share, more);
+    expect(statusText).not.toMatch(/Next:|Run:/);
+    expect(verifyText).not.toContain("Run `");
+    for (const text of [statusText, verifyText])
+      expect(flat(text)).toMatch(/Raise quotaBackendBytes.*full-database\.md#3-raise-the-quota/);
+  });
+
+  test.each<[string, number, Partial<MemberStatus>]>([
+    ["has old revisions", 0.99, { compactedRevision: 4000 }],
+    ["does not say when it was compacted", 0.99, { compactedRevision: null }],
+    ["has unused space", 1, { inUseBytes: 0.875 * QUOTA }],
+    ["has enough room for the alarm to be cleared", 0.9, {}],
+  ])("has raised the alarm, but %s, is defragmented next", async (_, share, more) => {
+    expect((await screensOf(share, { ...NOSPACE, ...more })).statusText).toContain(DEFRAG);
+  });
+});
+
+test("verify fails once the image is gone", async () => {
+  const answers = new EditedAnswers();
+  answers.inGoogle("images/family/debian-12").answer = null;
+  const { verify, verifyText } = await answers.runBoth(printed);
+  expect(verify.hasDrift).toBe(true);
+  expect(verifyText).toMatch(/^VM properties +DRIFT .*cannot be recreated.*\n1 difference .*\n$/ms);
 });

@@ -54,7 +54,8 @@ test.each(STATES)("%s has the screens in its file", async (name) => {
   expect(screens).toBe(readFileSync(file, "utf8"));
 
   const fixes = [...verifyText.matchAll(/^ {2}fix: +(.*)/gm)].map(([, fix = ""]) => fix);
-  if (status.nextCommand && !ONLY_VERIFY_SEES_THE_CAUSE.includes(name))
+  if (status.nextCommand?.includes(" verify ")) expect(firstCommand(fixes)).not.toBe(status.nextCommand);
+  else if (status.nextCommand && !ONLY_VERIFY_SEES_THE_CAUSE.includes(name))
     expect(firstCommand(fixes)).toBe(status.nextCommand);
 });
 

@@ -172,11 +172,12 @@ describe("the command", () => {
     chmodSync(join(directory, "pulumi"), 0o755);
   }
 
+  const REPEAT =
+    "Repeat the command that was killed, such as a restore. If that was `pulumi up`, or nothing was killed, run `pulumi up --refresh --stack dev`.";
+
   test("imports the state and prints the next step", () => {
     standIn(`echo "$@" >${directory}/words; cat >${directory}/imported.json`);
-    expect(runRecover({ stack: "dev" })).toBe(
-      "Repaired in the state:\n  controller-0-data\nRun `pulumi up --refresh`.\n",
-    );
+    expect(runRecover({ stack: "dev" })).toBe(`Repaired in the state:\n  controller-0-data\n${REPEAT}\n`);
     expect(readFileSync(join(directory, "words"), "utf8")).toBe(
       "stack import --non-interactive --stack dev\n",
     );
@@ -186,6 +187,7 @@ describe("the command", () => {
   test("with nothing to repair, names the way out for any resource that the state has lost", () => {
     standIn("exit 1");
     writeFileSync(join(directory, "export.json"), JSON.stringify({ deployment: { resources: [] } }));
+    expect(runRecover({ stack: "dev" })).toContain(REPEAT);
     expect(runRecover({})).toMatch(
       /no pending operations.*409 because a disk, a VM or another resource already exists.*#a-resource-is-missing-from-the-state/s,
     );

@@ -120,7 +120,10 @@ test("it says when the newest backup is only what the members remember", () => {
 
 describe("with a long namePrefix and many problems", () => {
   const member = {
-    memberIds: { "payments-europe-controller-0": "f98dc20bce6225a0" },
+    memberIds: {
+      "payments-europe-controller-0": "f98dc20bce6225a0",
+      "payments-europe-controller-1": "ffed16798470cab5",
+    },
     revision: 1_893_499_200_000_000,
     sizeBytes: 0.9 * 2 ** 31,
     walFsync: { p99Ms: 1024.5, samples: 9000 },

@@ -114,7 +114,7 @@ describe("one member that is down", () => {
     ],
     ["member-stopped", LOG, { members: [{}, STOPPED, {}] }],
     ["member-unhealthy", LOG, { members: [{}, { state: "unhealthy" }, {}] }],
-    ["member-isolated", LOG, { members: [{}, NO_QUORUM, {}] }],
+    ["member-isolated", `${TOOL} verify --stack prod`, { members: [{}, NO_QUORUM, {}] }],
     [
       "member-no-data",
       "pulumi up --replace '**::member-1-converge' --stack prod",
@@ -215,7 +215,7 @@ describe("without a quorum", () => {
   test("members that all run, but cannot reach each other, are reported as isolated", () => {
     const { ids, next } = judged({ members: [NO_QUORUM, NO_QUORUM, NO_QUORUM], bucket: [] });
     expect(ids).toEqual(["no-quorum", ...Array(3).fill("member-isolated"), "backup-missing"]);
-    expect(next).toContain("journalctl -u etcd ");
+    expect(next).toBe(`${TOOL} verify --stack prod`);
   });
 
   test("so are members that were restarted meanwhile, and do not answer until they have a quorum", () => {

@@ -54,7 +54,7 @@ test.each<[string, FakeMember[], string[]]>([
 test("a blocked path fails status and verify, and no reboot is suggested as the next step", () => {
   const members = [probing(PEER, 1), { rebootReasons: ["a new kernel"] }, {}];
   const report = statusReport(evidenceOf({ members }));
-  expect(report).toMatchObject({ isHealthy: false, nextCommand: null });
+  expect(report).toMatchObject({ isHealthy: false, nextCommand: expect.stringContaining(" verify ") });
   expect(renderStatus(report, NOW)).toContain(
     "accepts writes, but some connections to its members are blocked.",
   );

@@ -193,10 +193,10 @@ describe("the image", () => {
   const checkWith = (answer: () => Promise<unknown>) =>
     checkCloud(state, (path) => (path === FAMILY ? answer() : readerOf()(path)));
 
-  test("gets a reminder only once it is gone", async () => {
+  test("is drift once it is gone", async () => {
     expect(await checkWith(async () => ({}))).toEqual({ differences: [], unchecked: {} });
     expect(reported(await checkWith(async () => undefined)).differences).toMatchObject([
-      { id: "image-missing", what: `image ${FAMILY}`, isReminder: true },
+      { id: "image-missing", what: `image ${FAMILY}`, isReminder: false },
     ]);
   });
 

@@ -80,3 +80,42 @@ test("another failed lookup still refuses a change that keeps the VMs", () => {
     expect.stringMatching(/touched:\n {2}- machineType: no such type$/),
   ]);
 });
+
+describe("once a VM is lost too, the first refusal names the steps that work", () => {
+  function withLostVm(isProtected: boolean): Observed {
+    const running = [0, 2].reduce((all, index) => withVm(all, index, { isProtected }), withoutImage());
+    return withControllers(running, { "controller-1": { vm: undefined } });
+  }
+  const NEW_IMAGE = { image: "projects/debian-cloud/global/images/family/debian-13" };
+
+  test("for protected VMs", () => {
+    const [refusal, ...others] = refusals(withLostVm(true), {});
+    expect([refusal?.split("\n").slice(1), others]).toEqual([
+      [
+        `  - ${MISSING}`,
+        expect.stringMatching(/^To recreate controller-1, set image to one .* deletionProtection to false/),
+        expect.stringMatching(
+          /^ {2}gcloud compute instances update controller-0 .* --no-deletion-protection$/,
+        ),
+        expect.stringMatching(
+          /^ {2}gcloud compute instances update controller-2 .* --no-deletion-protection$/,
+        ),
+        expect.stringMatching(/^ {2}pulumi up --refresh/),
+        expect.stringMatching(/keeps their data disks\. Turn the protection back on afterwards\.$/),
+      ],
+      [],
+    ]);
+    const followed = { ...withLostVm(false), missingImage: undefined };
+    expect(refusals(followed, { ...NEW_IMAGE, deletionProtection: "false" })).toEqual([]);
+  });
+
+  test("for VMs without protection", () => {
+    const text = refusals(withLostVm(false), { deletionProtection: "false" }).join();
+    expect(text).toMatch(/set image to one that exists, and run:\n {2}pulumi up --refresh/);
+    expect(text).not.toMatch(/protection/i);
+  });
+
+  test("but not for a new image that is misspelt", () => {
+    expect(refusals(withLostVm(false), NEW_IMAGE).join()).not.toContain("To recreate");
+  });
+});
