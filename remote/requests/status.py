@@ -140,7 +140,8 @@ def ids_by_name(declared: Declared) -> dict[str, str]:
 
 
 def compacted_revision() -> int:
-    return int(float(re.findall(r"^etcd_debugging_mvcc_compact_revision (\S+)$", metrics(), re.M)[0]))
+    """Returns 0 before the first compaction, for which etcd reports -1."""
+    return max(0, int(float(re.findall(r"^etcd_debugging_mvcc_compact_revision (\S+)$", metrics(), re.M)[0])))
 
 
 def wal_fsync() -> answers.WalFsync:

@@ -120,7 +120,7 @@ class Etcd:
         self.database_size = 20480
         # How many syncs of the write-ahead log took each number of seconds.
         self.fsyncs = {0.0005: 10}
-        self.compacted_revision = 0
+        self.compacted_revision = -1
         # How many committed entries it has not applied.
         self.lag = 0
         # The member list that it reports instead of the cluster's.

@@ -85,10 +85,10 @@ def test_the_99th_percentile_of_fsync_times_comes_from_etcds_histogram(node, fsy
     assert node.status()["walFsync"] == {"p99Ms": p99_ms, "samples": sum(fsyncs.values())}
 
 
-@pytest.mark.parametrize("revision", [0, 42, 1_234_567])
-def test_a_member_reports_the_revision_of_its_last_compaction(node, revision):
+@pytest.mark.parametrize("revision, reported", [(-1, 0), (42, 42), (1_234_567, 1_234_567)])
+def test_a_member_reports_the_revision_of_its_last_compaction(node, revision, reported):
     node.etcd.compacted_revision = revision
-    assert node.status()["compactedRevision"] == revision
+    assert node.status()["compactedRevision"] == reported
 
 
 def test_there_is_no_percentile_before_the_first_fsync(node):
