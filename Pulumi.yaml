@@ -97,6 +97,9 @@ config:
   restoreFrom:
     default: ""
     description: gs:// URL of a backup to restore. It replaces the data of all members, once. etcd must be stopped and disabled on all of them.
+  alerts:
+    default: false
+    description: Have the controllers report their health to Cloud Monitoring every minute, for the alert policies that `init` creates.
   certKeyAlgorithm:
     default: ECDSA
     description: "Key algorithm for leaf certificates and for CAs created from now on: ECDSA (P-256) or RSA (2048 bits)."

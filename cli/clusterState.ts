@@ -1,3 +1,4 @@
+import { type ClusterLabels, labelsIn } from "../core/alerts/reports";
 import type { Outputs } from "../core/contract/findOutputs";
 import {
   COMMAND_TYPE,
@@ -48,6 +49,8 @@ export interface ClusterState {
   readonly backupBucket: string;
   /** How often it is backed up. If an `up` has changed this on only some controllers, it is the longer interval. */
   readonly backupIntervalMinutes: number;
+  /** The labels of its reports to Cloud Monitoring. Undefined unless an `up` has turned them on for every member. */
+  readonly reportsAs: ClusterLabels | undefined;
   /** The service accounts of the VMs. */
   readonly serviceAccounts: readonly string[];
 }
@@ -91,6 +94,7 @@ export function clusterIn(state: readonly StateResource[]): ClusterState {
       converged.find(({ bucket }) => bucket)?.bucket ??
       (converged.length === 0 ? lastSetting("backupBucket") : ""),
     backupIntervalMinutes: intervals.length > 0 ? Math.max(...intervals) : DEFAULT_BACKUP_INTERVAL_MINUTES,
+    reportsAs: converged.every(({ reports }) => reports) ? labelsIn(converged[0]?.reports) : undefined,
     serviceAccounts: serviceAccountsIn(state, vms),
   };
 }

@@ -99,6 +99,13 @@ const MemberStatus = z.object({
       afterRestore: z.string().optional(),
     })
     .nullable(),
+  /** Its reports to Cloud Monitoring, if alerts are on. A failure that is not a refusal may be an outage at Google. */
+  reports: z
+    .object({
+      isTimerOn: z.boolean(),
+      failure: z.object({ reason: z.string(), isRefused: z.boolean(), since: Time }).nullable(),
+    })
+    .nullish(),
   /** Why its VM needs a reboot. Empty if it needs none. */
   rebootReasons: z.array(z.string()).max(10),
   /** A reboot has been ordered, and the VM has not gone down yet. */

@@ -99,10 +99,22 @@ export function clusterOutputs(state: readonly StateResource[]): Outputs {
   return findOutputs(stack, ofType("etcd-on-gce:index:EtcdCluster")?.name) ?? {};
 }
 
+/** The names of the `EtcdCluster` components among an export's resources. */
+export function clusterNamesIn(resources: readonly unknown[]): string[] {
+  return resources.filter(isCluster).map(nameOf);
+}
+
+function isCluster(resource: unknown): boolean {
+  return at(resource, "type") === "etcd-on-gce:index:EtcdCluster";
+}
+
+function nameOf(resource: unknown): string {
+  return parseUrn(String(at(resource, "urn"))).name;
+}
+
 /** Drops the other clusters and everything below them, so that their members are not taken for this cluster's. */
 export function withOneCluster(resources: readonly unknown[], wanted: string | undefined): unknown[] {
-  const nameOf = (resource: unknown) => parseUrn(String(at(resource, "urn"))).name;
-  const clusters = resources.filter((resource) => at(resource, "type") === "etcd-on-gce:index:EtcdCluster");
+  const clusters = resources.filter(isCluster);
   const names = clusters.map(nameOf);
   if (wanted === undefined && clusters.length > 1)
     throw new Error(

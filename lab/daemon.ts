@@ -50,7 +50,7 @@ async function main(): Promise<void> {
   await mirror.listen({ host: "0.0.0.0", port: MIRROR_PORT });
   // Built by `lab build storage`.
   const storage = join(cacheDir, "storage/fake-gcs-server");
-  if (existsSync(storage)) createStorage(labDir, storage).listen(STORAGE_PORT, GATEWAY);
+  if (existsSync(storage)) createStorage(labDir, storage, API_PORT).listen(STORAGE_PORT, GATEWAY);
   await enforceFirewall(context);
   // Start the hosts that should be running: this machine may have rebooted, or they were killed while the daemon was
   // down.

@@ -170,6 +170,17 @@ class Backups(TypedDict):
     afterRestore: str
 
 
+class ReportFailure(TypedDict):
+    reason: str
+    isRefused: bool
+    since: int
+
+
+class Reports(TypedDict):
+    isTimerOn: bool
+    failure: Optional[ReportFailure]
+
+
 class MemberStatus(TypedDict):
     time: int
     state: State
@@ -200,6 +211,7 @@ class MemberStatus(TypedDict):
     certificateExpiry: Optional[float]
     caExpiry: Optional[float]
     backups: Optional[Backups]
+    reports: Optional[Reports]
     rebootReasons: list[str]
     isRebooting: bool
     data: DataState

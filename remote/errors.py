@@ -1,6 +1,6 @@
 """The two ways in which a phase fails: it refuses to continue, or it cannot find out something that it needs to know."""
 
-from typing import Callable, TypeVar
+from typing import Callable, Optional, TypeVar
 
 Answer = TypeVar("Answer")
 
@@ -54,3 +54,11 @@ def or_default(question: Callable[[], Answer], default: Answer) -> Answer:
         return question()
     except Unanswered:
         return default
+
+
+def or_null(read: Callable[[], Answer]) -> Optional[Answer]:
+    """Returns None for a fact that cannot be read, so that a broken controller still reports the others."""
+    try:
+        return read()
+    except (Unknown, OSError, ValueError, LookupError):
+        return None

@@ -131,11 +131,29 @@ class Bootstrap(Restore):
 
 @dataclass(frozen=True)
 class Converge(Declared):
-    """Without a `bucket` there are no backups. `interval` is the number of minutes between two of them."""
+    """
+    Without a `bucket` there are no backups. `interval` is the number of minutes between two of them. Without `reports`
+    there are no alerts.
+    """
 
     config: str
     bucket: str
     interval: str
+    reports: str
+
+
+@dataclass(frozen=True)
+class Report(Declared):
+    """
+    `reports` has the cluster's labels and the checks' limits: name=value,…. During an upgrade, the new program gets the
+    document of the old unit, so it must not require a new field.
+    """
+
+    reports: str
+
+    @property
+    def options(self) -> dict[str, str]:
+        return dict(entry.split("=", 1) for entry in self.reports.split(","))
 
 
 @dataclass(frozen=True)

@@ -7,6 +7,7 @@ import uuid
 from typing import Any, Callable, Mapping, Optional
 
 import inputs
+from alerts.report import report
 from answers import Failure, reason_for
 from backups.backup import backup
 from backups.restore_records import refuse_during_restore
@@ -82,8 +83,9 @@ ENTRY_POINTS: EntryPoints = {
     **REQUESTS,
     # This writes a database to stdout instead of an answer.
     "send-data": (inputs.Declared, send_data),
-    # The backup timer's unit runs this.
+    # The timers' units run these.
     "backup": (inputs.Backup, backup),
+    "report": (inputs.Report, report),
 }
 
 

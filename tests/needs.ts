@@ -5,6 +5,7 @@ import { delimiter, join, relative, resolve } from "node:path";
 const PACKAGES = {
   curl: "curl",
   jq: "jq",
+  promtool: "prometheus",
   python3: "python3",
   ssh: "openssh-client",
   "/usr/sbin/sshd": "openssh-server",

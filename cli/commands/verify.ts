@@ -1,11 +1,16 @@
+import { at } from "../../core/json";
 import { readStackExport, type StateResource } from "../../core/stackExport";
 import type { Target } from "../../core/toolCommand";
+import { parseUrn } from "../../core/urn";
+import type { Watched } from "../alerts/policies";
+import { clusterIn } from "../clusterState";
 import { configFileOption, defineCommand, formatOption, withRouteOptions } from "../command";
 import { type Google, gatherEvidence, googleFor } from "../health/gatherEvidence";
 import { withHashes } from "../health/gatherHashes";
 import { controllersIn, type StackController } from "../members/stackController";
 import { announceStack, exportStack } from "../stack";
 import { printReport } from "../terminal";
+import { checkAlertPolicies } from "../verify/alertPolicies";
 import { type CloudResult, checkCloud } from "../verify/cloud";
 import { declaredCluster } from "../verify/declared";
 import { checkOtherRules } from "../verify/otherRules";
@@ -56,22 +61,37 @@ export async function runVerify(
   stackKey: CloudResult = { differences: [], unchecked: {} },
 ): Promise<0 | 1> {
   const cluster = declaredCluster(state);
-  const [evidence, answers, resources, otherRules] = await Promise.all([
+  const [evidence, answers, ...inCloud] = await Promise.all([
     gatherEvidence(options, state, controllers, google).then(withHashes),
     Promise.all(cluster.members.map((member) => runChecks(member, controllers))),
     checkCloud(state, google.read, options).then((compared) =>
       withRefreshes(compared, history, state, options),
     ),
     checkOtherRules(state, google.read),
+    checkAlertPolicies(watchedIn(state, options)),
   ]);
+  const parts: Partial<CloudResult>[] = [stackKey, ...inCloud];
   const cloud = {
-    differences: [...stackKey.differences, ...resources.differences],
-    unchecked: { ...stackKey.unchecked, ...resources.unchecked, ...otherRules.unchecked },
-    notes: otherRules.notes ?? [],
+    differences: parts.flatMap((part) => part.differences ?? []),
+    unchecked: Object.assign({}, ...parts.map((part) => part.unchecked)),
+    notes: parts.flatMap((part) => part.notes ?? []),
   };
   const report = compare(cluster, { evidence, answers, cloud }, options.expiryDays);
   printReport(options.format, report, renderText);
   return report.hasDrift ? 1 : 0;
+}
+
+/** Undefined if the cluster has no alerts. */
+function watchedIn(state: readonly StateResource[], { stack, cluster }: Target): Watched | undefined {
+  const { reportsAs: labels, controllers } = clusterIn(state);
+  const vm = controllers.find((controller) => controller.vm)?.vm;
+  if (!labels || !vm) return undefined;
+  return {
+    project: String(at(vm.outputs, "project")),
+    labels,
+    stack: stack ?? parseUrn(vm.urn).stack,
+    cluster,
+  };
 }
 
 function days(text: string): number {

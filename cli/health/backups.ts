@@ -3,13 +3,13 @@
 import { isDeepStrictEqual } from "node:util";
 import { shellQuote } from "../../core/controller/shell";
 import { backupSource, backupTime, WRITER_ROLE } from "../../core/etcd/backup";
+import { backupAgeLimitMs, CLOCK_SKEW_MS, memberBackupAgeLimitMs } from "../../core/limits";
 import { toolCommand } from "../../core/toolCommand";
 import { UNDELETE_DOCS } from "../backups/storage";
 import { formatRelative, formatTime } from "../format";
 import { namesOf, type Reached, reached } from "../members/survey";
 import type { Bucket, Evidence } from "./evidence";
 import type { Finding } from "./finding";
-import { backupAgeLimitMs, CLOCK_SKEW_MS, memberBackupAgeLimitMs } from "./limits";
 import { convergeAgain } from "./memberData";
 
 const DOCS = "docs/operate/backup.md#when-a-backup-fails";

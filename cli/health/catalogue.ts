@@ -1,8 +1,8 @@
 // What each kind of finding means, and how it relates to the others. order.ts applies these relations.
 // Scripts match on the IDs, so they never change. docs/operate/findings.md#finding-ids lists them.
 
+import { BOOT_DISK_MIN_FREE_PERCENT, DATA_DISK_MIN_FREE_PERCENT } from "../../core/limits";
 import type { Row, Trait } from "./finding";
-import { BOOT_DISK_MIN_FREE_PERCENT, DATA_DISK_MIN_FREE_PERCENT } from "./limits";
 
 /** Another finding's ID. With a trait, the relation holds only if one of the two findings has that trait. */
 export type Link<Id> = Id | { readonly id: Id; readonly trait: Trait };
@@ -263,6 +263,7 @@ const SHARED = {
   },
   "backup-timer-off": BACKUP_TIMER,
   "backup-not-scheduled": BACKUP_TIMER,
+  "reports-stopped": upkeep("reports", "reports to Cloud Monitoring", "accepted"),
   "certificate-expiring": { ...CERTIFICATE, followsFrom: when("ca-expired", "ca-expiring") },
   "ca-expiring": CERTIFICATE,
   "client-certificate-replaced": {},
@@ -302,6 +303,8 @@ export const ONLY_VERIFY = {
   "cloud-property-differs": { followsFrom: LEFT_BY_RUN, ...NOT_IN_SPLIT },
   "metadata-differs": { followsFrom: LEFT_BY_RUN, ...NOT_IN_SPLIT },
   "image-missing": {},
+  "alert-policy-broken": upkeep("alert policies", "alert policy", "notifies someone about this cluster"),
+  "alert-channel-broken": upkeep("alert policies", "notification channel", "enabled and verified"),
   "console-forbidden": { row: ["VM properties", "reading the VMs' consoles", "allowed"] },
   "state-refreshed": {
     row: ["brought up", "Pulumi's state", "as the last `pulumi up` left it"],

@@ -10,12 +10,12 @@ import {
   ROTATE_INSTEAD,
   whoUses,
 } from "../../core/etcd/renewalDeadline";
+import { DAY_MS, EXPIRY_NOTICE_DAYS, REPLACED_NOTICE_DAYS } from "../../core/limits";
 import { pulumiCommand } from "../../core/toolCommand";
 import { formatRelative, formatTime } from "../format";
 import { reached, serving } from "../members/survey";
 import type { Evidence } from "./evidence";
 import type { Finding, Trait } from "./finding";
-import { DAY_MS, EXPIRY_NOTICE_DAYS, REPLACED_NOTICE_DAYS } from "./limits";
 import { installAgain } from "./pendingPhases";
 
 const LIST = new Intl.ListFormat("en-GB");

@@ -2,12 +2,12 @@
 // stopped, unhealthy or healthy, depending on the moment.
 
 import type { MemberStatus } from "../../client/requests";
+import { CRASH_LOOP_FAILURES, CRASH_LOOP_MAX_INTERVAL_S, REPEATED_CRASHES } from "../../core/limits";
 import { toolCommand } from "../../core/toolCommand";
 import { formatTime } from "../format";
 import { namesOf, type Reached, reached } from "../members/survey";
 import type { Evidence } from "./evidence";
 import type { Finding, Fix } from "./finding";
-import { CRASH_LOOP_FAILURES, CRASH_LOOP_MAX_INTERVAL_S, REPEATED_CRASHES } from "./limits";
 import { diagnoseData } from "./memberData";
 
 const LOOP_GUIDE = "docs/operate/member-down.md#etcd-keeps-crashing";

@@ -1,18 +1,18 @@
 // The members' databases and disks, and etcd's alarms.
 
 import type { MemberStatus } from "../../client/requests";
-import { toolCommand } from "../../core/toolCommand";
-import { formatSize } from "../format";
-import { type Reached, reached, type Surveyed, serving } from "../members/survey";
-import type { Evidence } from "./evidence";
-import type { Finding, Fix } from "./finding";
 import {
   DEFRAG_SIZE_BYTES,
   DEFRAG_UNUSED_PERCENT,
   MIN_FSYNC_SAMPLES,
   NEARLY_FULL_PERCENT,
   SLOW_FSYNC_MS,
-} from "./limits";
+} from "../../core/limits";
+import { toolCommand } from "../../core/toolCommand";
+import { formatSize } from "../format";
+import { type Reached, reached, type Surveyed, serving } from "../members/survey";
+import type { Evidence } from "./evidence";
+import type { Finding, Fix } from "./finding";
 import { alarmsOf } from "./service";
 
 type Usage = Pick<MemberStatus, "sizeBytes" | "inUseBytes" | "quotaBytes">;

@@ -1,11 +1,11 @@
 // Disks that are running out of space or inodes.
 
 import type { MemberStatus } from "../../client/requests";
+import { BOOT_DISK_MIN_FREE_PERCENT, DATA_DISK_MIN_FREE_PERCENT } from "../../core/limits";
 import { toolCommand } from "../../core/toolCommand";
 import type { Reached } from "../members/survey";
 import type { Evidence } from "./evidence";
 import type { Finding } from "./finding";
-import { BOOT_DISK_MIN_FREE_PERCENT, DATA_DISK_MIN_FREE_PERCENT } from "./limits";
 
 const DATA_DISK = {
   id: "data-disk-full",

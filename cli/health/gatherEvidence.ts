@@ -14,6 +14,7 @@ import { hasMemberBehind } from "./consistency";
 import { type Bucket, checkOf, type Evidence } from "./evidence";
 import { areAllPathsOpen, uncheckedPaths, withConfirmedPaths } from "./paths";
 import { pendingPhases } from "./pendingPhases";
+import { uncheckedReports } from "./reports";
 import { isSplit } from "./split";
 
 /** The APIs of Google Cloud that are asked. Tests use fakes. */
@@ -79,7 +80,12 @@ export async function gatherEvidence(
     pendingPhases: pendingPhases(cluster),
     beingChanged: state.filter(({ isBeingChanged }) => isBeingChanged).map(({ name }) => name),
     restore: restoreProgress({ members, facts, machines, configured }),
-    unchecked: { ...unchecked, ...unreadFacts(members), ...uncheckedPaths(members) },
+    unchecked: {
+      ...unchecked,
+      ...unreadFacts(members),
+      ...uncheckedPaths(members),
+      ...uncheckedReports(members),
+    },
   };
 }
 

@@ -1,12 +1,12 @@
 // Adds the hashes of the members' data to the evidence. Only `verify` does this, because it reads every database.
 
 import type { AnswerTo } from "../../client/requests";
+import { MAX_HASHED_BYTES } from "../../core/limits";
 import { type Clock, systemClock } from "../clock";
 import { formatSize } from "../format";
 import { type Reached, serving } from "../members/survey";
 import { compareHashes, isBehind, SAME_DATA } from "./consistency";
 import { checkOf, type Evidence } from "./evidence";
-import { MAX_HASHED_BYTES } from "./limits";
 import { isSplit } from "./split";
 import { PAUSE_S } from "./wait";
 

@@ -15,6 +15,7 @@ import type { Finding } from "./finding";
 import { memberFindings } from "./members";
 import { inOrder, nextCommandOf, type Ordered } from "./order";
 import { pathFindings } from "./paths";
+import { reportFindings } from "./reports";
 import { alarmsOf, hasQuorum, quorumFindings, restoreFindings } from "./service";
 import { isSplit, splitFindings } from "./split";
 import { holdIfUnsafe } from "./takeDown";
@@ -60,6 +61,7 @@ export function findingsIn(evidence: Evidence, expiryDays = 0): Finding[] {
     ...authenticationFindings(evidence),
     ...databaseFindings(evidence),
     ...backupFindings(evidence),
+    ...reportFindings(evidence),
     ...certificateFindings(evidence, expiryDays),
     ...renewalFindings(evidence),
     ...clockFindings(evidence),

@@ -10,7 +10,9 @@ import type { Login } from "../preflight/tools";
 /** One change. `init` runs exactly the shell command that `--dry-run` prints. */
 export interface Action {
   readonly title: string;
-  readonly command: string;
+  readonly command?: string;
+  /** Calls an API for which gcloud has no command. `--dry-run` only names such a change. */
+  readonly perform?: () => Promise<unknown>;
   readonly needs?: Need;
   /** A role that `pulumi up` needs, and that this gives to the login. */
   readonly grants?: string;
@@ -18,6 +20,8 @@ export interface Action {
   readonly uses?: readonly Use[];
   /** An error that only means that an earlier change has not propagated yet. */
   readonly retryOn?: RegExp | undefined;
+  /** How long that may take, if it is more than an IAM change needs. */
+  readonly retryLimitS?: number;
   /** The way out of each error that does not name one. */
   readonly fixes?: readonly (readonly [error: RegExp, fix: string])[];
   /** Runs before each attempt, and throws if the command would not be safe now. */
@@ -31,6 +35,8 @@ export interface Action {
 /** The result of looking at one part of the setup, such as the state bucket. */
 export interface Part {
   readonly actions?: readonly Action[];
+  /** Changes that must wait until everything else is set up. */
+  readonly lastActions?: readonly Action[];
   readonly results?: readonly CheckResult[];
   /** Whether a problem among the results stops `init` even with `--force`. */
   readonly cannotBeForced?: boolean;
@@ -53,14 +59,12 @@ export function withAlternative<T extends Part>(part: T, alternative: string): T
   const results = part.results?.map((result) =>
     result.status === "problem" ? { ...result, fix: `${result.fix}\n${alternative}` } : result,
   );
-  const actions = part.actions?.map(
-    (action): Action => ({
-      ...action,
-      ...(action.needs && { needs: { ...action.needs, alternative } }),
-      fixes: [...(action.fixes ?? []), [/./, alternative]],
-    }),
-  );
-  return { ...part, results, actions };
+  const offer = (action: Action): Action => ({
+    ...action,
+    ...(action.needs && { needs: { ...action.needs, alternative } }),
+    fixes: [...(action.fixes ?? []), [/./, alternative]],
+  });
+  return { ...part, results, actions: part.actions?.map(offer), lastActions: part.lastActions?.map(offer) };
 }
 
 /** Wraps a command that reads JSON from `"$FILE"`, because gcloud cannot read its files from a pipe. */

@@ -33,6 +33,7 @@ interface Known {
   readonly isNewStack: boolean;
   /** The people on call, who have to be able to restore from a bucket that this run sets up. */
   readonly onCall: readonly string[];
+  readonly hasAlerts: boolean;
 }
 
 /**
@@ -44,7 +45,7 @@ export async function inspectBackupSetup(goal: Goal, known: Known): Promise<Back
   const { login, hasResources, isNewStack, onCall } = known;
   const inspect = async (bucket: BackupGoal | undefined): Promise<BackupSetup> => {
     const chosen = { ...goal, backups: bucket };
-    const vmAccount = await inspectVmAccount(chosen, hasResources);
+    const vmAccount = await inspectVmAccount(chosen, hasResources, known.hasAlerts);
     const backups = await inspectBackups(chosen, login, hasResources, vmAccount, onCall);
     return { bucket, vmAccount, backups };
   };

@@ -1,7 +1,8 @@
 import { type Binding, hasBinding } from "../iamPolicy";
-import { notChecked } from "../preflight/checkResult";
+import { notChecked, warning } from "../preflight/checkResult";
 import { ACCOUNT_NOT_PROPAGATED } from "../preflight/googleErrors";
-import { grantCommand, type IamResource, onProject, readPolicy } from "../preflight/iam";
+import { grantCommand, grantedOf, type IamResource, onProject, readPolicy } from "../preflight/iam";
+import type { Login } from "../preflight/tools";
 import type { Action, Part } from "./action";
 
 /** A role that a member should have on a resource. */
@@ -33,4 +34,20 @@ export async function inspectGrant(check: string, grant: WantedGrant): Promise<P
   }
   // An administrator may have added a condition, and `init` must not widen the grant.
   return hasBinding(policy, grant, { countConditional: true }) ? {} : { actions: [action] };
+}
+
+/** Like {@link inspectGrant}, but also only prints the command if this login may not make the grant. */
+export async function inspectOptionalGrant(check: string, login: Login, grant: WantedGrant): Promise<Part> {
+  const { on, member, role, createdIn } = grant;
+  const part = await inspectGrant(check, grant);
+  if (!part.actions) return part;
+  const { needs: _, retryOn, ...action } = grantAction(grant);
+  // Whoever creates a resource here may also set its policy. If Google cannot be asked, the command itself will tell.
+  if (createdIn) return { actions: [{ ...action, retryOn }] };
+  const granted = await grantedOf(login, on, on.toGrant.permissions).catch(() => on.toGrant.permissions);
+  // Waiting does not help with a person or a group that does not exist, because the user has typed its name.
+  if (granted.length > 0)
+    return { actions: [{ ...action, retryOn: ACCOUNT_NOT_PROPAGATED.amongOtherMembers }] };
+  const detail = `${member} needs ${role} on ${on.label}, and you may not grant it`;
+  return { results: [warning(check, detail, `ask an administrator to run:\n${action.command}`)] };
 }

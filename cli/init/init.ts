@@ -37,7 +37,7 @@ export async function runInit(options: InitOptions): Promise<0 | 1> {
   err(`${renderCheckResults(found.results)}\n`);
 
   const report = (actions: readonly Action[], text: string) => {
-    const commands = actions.map(({ title, command }) => ({ title, command }));
+    const commands = actions.flatMap(({ title, command }) => (command ? { title, command } : []));
     printReport(options.format, { findings: found.results, commands }, () => text);
   };
   if (options.dryRun) {
@@ -73,12 +73,20 @@ export async function runInit(options: InitOptions): Promise<0 | 1> {
 
 /** The actions that a dry run prints, and their script. */
 function dryRun({ actions: all = [] }: Inventory, dir: string): [actions: Action[], script: string] {
-  const actions = all.filter(({ isEarly }) => !isEarly);
-  const early = all.filter(({ isEarly }) => isEarly);
-  if (early.length > 0)
+  const leaveOut = (steps: readonly Action[], reason: string) =>
+    steps.length > 0 &&
     err(
-      `These steps are left out, because init has not seen their protection yet. Run init without --dry-run for them:\n${listOf(early)}\n`,
+      `These steps are left out, because ${reason}. Run init without --dry-run for them:\n${listOf(steps)}\n`,
     );
+  leaveOut(
+    all.filter(({ isEarly }) => isEarly),
+    "init has not seen their protection yet",
+  );
+  leaveOut(
+    all.filter(({ perform }) => perform),
+    "gcloud has no command for them",
+  );
+  const actions = all.filter(({ isEarly, command }) => command && !isEarly);
   // These commands replace policies and make grants, which is only safe if every command before them has succeeded.
   const script = [`cd ${shellQuote(dir)}`, ...actions.map(({ command }) => command)].join(" &&\n");
   return [actions, actions.length > 0 ? `${script}\n` : ""];
@@ -113,22 +121,27 @@ function isPropagating(disabled: DisabledApi | undefined, { project }: Goal, acc
 
 /** @throws Error if the action fails. */
 async function run(action: Action, goal: Goal, access: Access): Promise<void> {
-  const { title, command, retryOn, fixes = [] } = action;
+  const { title, command, perform, retryOn, retryLimitS: limitS = PROPAGATION.limitS, fixes = [] } = action;
   progress(title);
-  const env = { ...process.env, ...GCLOUD_ENV, ...GH_ENV, ...PULUMI_ENV };
+  // Cloud Monitoring is not among the first checks' APIs, but an earlier action may have enabled it.
   const when = ({ message }: Error) =>
-    isPropagating(disabledApiIn(message), goal, access) || !!retryOn?.test(message);
-  await retry({ ...PROPAGATION, when }, async () => {
+    isPropagating(disabledApiIn(message), goal, access) ||
+    (!!perform && !!disabledApiIn(message)) ||
+    !!retryOn?.test(message);
+  const fail = (cause: string, output = cause): never => {
+    const fix = fixes.map(([error, text]) => (error.test(output) ? `${text}\n` : "")).join("");
+    throw new Error(`${cause}\n${fix}Fix the cause, and run init again. It keeps what it has created.`);
+  };
+  await retry({ ...PROPAGATION, limitS, when }, async () => {
     await action.before?.();
+    await perform?.().catch((error: Error) => fail(error.message));
+    if (!command) return;
+    const env = { ...process.env, ...GCLOUD_ENV, ...GH_ENV, ...PULUMI_ENV };
     const { exitCode, stderr } = await runProgram(["/bin/sh", "-c", command], { cwd: goal.local.dir, env });
     // Another user's stack was not visible until the role on the bucket was granted.
     if (/stack '.*' already exists/.test(stderr))
       throw new Error("the bucket already has this stack; run init again");
-    if (exitCode === 0) return;
-    const fix = fixes.map(([error, text]) => (error.test(stderr) ? `${text}\n` : "")).join("");
-    throw new Error(
-      `${errorIn(stderr)}\nThe command was: ${command}\n${fix}Fix the cause, and run init again. It keeps what it has created.`,
-    );
+    if (exitCode !== 0) fail(`${errorIn(stderr)}\nThe command was: ${command}`, stderr);
   });
   await action.after?.();
 }

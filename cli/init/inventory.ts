@@ -6,6 +6,7 @@ import type { RawSettings } from "../preflight/stackFile";
 import type { Login } from "../preflight/tools";
 import { clusterUses } from "../preflight/uses";
 import { type Action, enableApis, type Part } from "./action";
+import { inspectAlerts, wantsAlerts } from "./alerts";
 import { USE_ANOTHER_STACK } from "./backend";
 import { inspectBackupListing } from "./backupListing";
 import { inspectBackupSetup } from "./defaultBackups";
@@ -67,16 +68,18 @@ export async function takeInventory(goal: Goal, access: Access): Promise<Invento
     hasResources,
     isNewStack,
     onCall: people,
+    hasAlerts: wantsAlerts(goal, isNewStack),
   });
-  const [capacity, release, github, listing, onCall] = await Promise.all([
+  const [capacity, release, github, listing, onCall, alerts] = await Promise.all([
     inspectCapacity(goal, hasResources),
     inspectRelease(goal, hasResources),
     goal.github && inspectGitHub(goal.github, { settings, projectNumber, vmAccount }),
     inspectBackupListing({ ...goal, backups: bucket }, login),
     inspectOnCall(goal, people, { login, vmAccount, setsUpBucket: !!bucket }),
+    inspectAlerts(goal, { login, hasResources, isNewStack, vmAccount }),
   ]);
   const beforeStack: Part[] = [release, state, key ?? {}];
-  const afterStack: Part[] = [osLogin, vmAccount, onCall, github ?? {}, backups, listing];
+  const afterStack: Part[] = [osLogin, vmAccount, onCall, github ?? {}, backups, listing, alerts];
   const parts = [...beforeStack, ...afterStack];
   const newSettings: RawSettings = Object.assign(
     {},
@@ -92,6 +95,7 @@ export async function takeInventory(goal: Goal, access: Access): Promise<Invento
     ...stackActions({ ...goal, newSettings }, state.resources, zones, mayExist),
     ...afterStack.flatMap((part) => part.actions ?? []),
     ...turnOnBackups({ ...goal, newSettings }, state.resources),
+    ...parts.flatMap((part) => part.lastActions ?? []),
   ];
   // An account that is yet to be created is checked as if the program created it, which takes the same roles.
   const cluster = { ...settings, serviceAccountEmail: vmAccount.isNew ? "" : vmAccount.email };

@@ -42,7 +42,7 @@ function forRunningStack(goal: Goal, { newSettings = {}, afterUp = [], pullReque
   const { local } = goal;
   const target = { stack: stackName(goal) };
   const changes = Object.entries(local.readsStackFile ? newSettings : {})
-    .filter(([name, value]) => value !== local.settings[name])
+    .filter(([name, value]) => value !== String(local.settings[name]))
     .map(([name, value]) => `${configSet(goal, name)} ${shellQuote(String(value))}`);
   const deploy =
     Object.keys(newSettings).length > 0
@@ -80,9 +80,18 @@ function notesOf(goal: Goal, found: Inventory): string[] {
 
 function programArguments({ settings }: Goal, { zones, hasResources, newSettings = {} }: Inventory): string {
   const { etcdVersion, etcdSha256, image, backupBucket } = newSettings;
+  const alerts = newSettings.alerts ? true : undefined;
   const place = hasResources ? {} : { region: settings.region, zones, sshReach: "iap" };
   const osLoginServiceAccount = settings.osLoginServiceAccount || undefined;
-  return Object.entries({ etcdVersion, etcdSha256, image, ...place, osLoginServiceAccount, backupBucket })
+  return Object.entries({
+    etcdVersion,
+    etcdSha256,
+    image,
+    ...place,
+    osLoginServiceAccount,
+    backupBucket,
+    alerts,
+  })
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}: ${JSON.stringify(value)}`)
     .join(", ");

@@ -1,9 +1,8 @@
 import { bindingsIn, type Policy } from "../iamPolicy";
-import { type CheckResult, notChecked, ok, warning } from "../preflight/checkResult";
+import { type CheckResult, notChecked, ok } from "../preflight/checkResult";
 import { isNotFound } from "../preflight/googleErrors";
 import {
   grantCommand,
-  grantedOf,
   type IamResource,
   onBucket,
   onKey,
@@ -16,7 +15,7 @@ import type { Login } from "../preflight/tools";
 import type { Part } from "./action";
 import { ADMIN_ROLE } from "./backupPolicy";
 import type { Goal } from "./goal";
-import { inspectGrant, type WantedGrant } from "./grant";
+import { inspectOptionalGrant, type WantedGrant } from "./grant";
 import { ACT_AS_ROLE, accountExists } from "./serviceAccounts";
 import { STATE_ROLE } from "./stateBucket";
 import { KEY_ROLE } from "./stateKey";
@@ -122,19 +121,9 @@ async function rolesOf(goal: Goal, { vmAccount, setsUpBucket }: Known): Promise<
   return [...new Map(all.map((one) => [`${one.role} ${one.on.label}`, one])).values()];
 }
 
-async function inspectRole(login: Login, member: string, { on, role, createdIn }: Role): Promise<Part> {
+function inspectRole(login: Login, member: string, { on, role, createdIn }: Role): Promise<Part> {
   const purpose = `${member} use ${role} on ${on.label}`;
-  const part = await inspectGrant(CHECK, { on, role, createdIn, member, purpose });
-  const [grant] = part.actions ?? [];
-  if (!grant) return part;
-  const { title, command, retryOn } = grant;
-  // Whoever creates a resource here may also set its policy. If Google cannot be asked, the command itself will tell.
-  if (createdIn) return { actions: [{ title, command, retryOn }] };
-  const granted = await grantedOf(login, on, on.toGrant.permissions).catch(() => on.toGrant.permissions);
-  // Waiting for a member that does not exist would not help, because the user has typed its name.
-  if (granted.length > 0) return { actions: [{ title, command }] };
-  const detail = `${member} needs ${role} on ${on.label}, and you may not grant it`;
-  return { results: [warning(CHECK, detail, `ask an administrator to run:\n${command}`)] };
+  return inspectOptionalGrant(CHECK, login, { on, role, createdIn, member, purpose });
 }
 
 /** The roles on things that `init` cannot find, because they are in a program's code, encrypted, or in another backend. */

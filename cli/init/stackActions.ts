@@ -32,7 +32,7 @@ export function stackActions(
   const located = withExports(local.envFile, {
     PROJECT: project,
     REGION: settings.region,
-    ...variables,
+    ...Object.fromEntries(Object.entries(variables).map(([name, value]) => [name, shellQuote(value)])),
     ...(isDefaultBucket ? { PULUMI_BACKEND_URL: '"gs://$PROJECT-pulumi"' } : {}),
   });
   const env = withPassphraseLines(located, "bucket" in backend);
@@ -78,7 +78,7 @@ export function turnOnBackups(goal: Goal, resources: number | undefined): Action
 /** The `KEY=VALUE` pairs that the stack's file does not have yet. */
 function changed(namespace: string, now: Readonly<Record<string, unknown>>, wanted: object): string[] {
   return Object.entries(wanted).flatMap(([name, value]) =>
-    now[name] === value ? [] : `${namespace}:${name}=${value}`,
+    String(now[name]) === value ? [] : `${namespace}:${name}=${value}`,
   );
 }
 
@@ -92,15 +92,19 @@ function setConfig(goal: Goal, config: readonly string[]): Action[] {
   return config.length > 0 ? [action] : [];
 }
 
-function backendVariables({ backend }: Goal): Record<string, string> {
+/** The environment variables that point Pulumi at the stack's backend. */
+export function backendVariables({ backend }: Goal): Record<string, string> {
   return "bucket" in backend
     ? // Pulumi uploads the whole state after every step.
       { PULUMI_BACKEND_URL: `gs://${backend.bucket}`, PULUMI_DIY_BACKEND_GZIP: "true" }
     : // An empty URL overrides that of another stack's env file, and selects the backend of `pulumi login`.
-      { PULUMI_BACKEND_URL: shellQuote(backend.backendUrl) };
+      { PULUMI_BACKEND_URL: backend.backendUrl };
 }
 
 /** The start of a command that runs Pulumi on the stack's backend. */
 function pulumiFor(goal: Goal): string {
-  return [...Object.entries(backendVariables(goal)).map((pair) => pair.join("=")), "pulumi"].join(" ");
+  return [
+    ...Object.entries(backendVariables(goal)).map(([name, value]) => `${name}=${shellQuote(value)}`),
+    "pulumi",
+  ].join(" ");
 }

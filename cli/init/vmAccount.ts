@@ -42,13 +42,17 @@ export function knownAccountOf(goal: Goal): string | undefined {
 }
 
 /**
- * A new stack with backups or people on call gets its controllers' account from `init`. If the first `pulumi up` created
+ * A new stack with backups, alerts or people on call gets its controllers' account from `init`. If the first `pulumi up` created
  * it, no role could be granted to it, or on it, before that run.
  */
-export async function inspectVmAccount(goal: Goal, hasResources: boolean): Promise<VmAccount> {
+export async function inspectVmAccount(
+  goal: Goal,
+  hasResources: boolean,
+  hasAlerts: boolean,
+): Promise<VmAccount> {
   const { project, local, backups, onCall } = goal;
   const [own, inFile] = [ownAccountOf(goal), goal.settings.serviceAccountEmail];
-  const isNeededEarly = !!(backups || onCall) && !hasResources && !!knownAccountOf(goal);
+  const isNeededEarly = !!(backups || onCall || hasAlerts) && !hasResources && !!knownAccountOf(goal);
   const mayProvide = isNeededEarly && !isSetInFile(local, "serviceAccountEmail");
   const email = mayProvide ? own : inFile;
   const unchanged = { email: inFile, isNew: false };

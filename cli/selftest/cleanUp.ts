@@ -1,5 +1,6 @@
 import { at, jsonOf } from "../../core/json";
 import { retry } from "../wait";
+import { revokeReporterRole } from "./alerts";
 import { buckets, findLeftovers, loginKeys } from "./leftovers";
 import type { Step } from "./steps";
 import type { Workspace } from "./workspace";
@@ -10,6 +11,7 @@ const SETTLING = { limitS: 40, pauseS: 20, what: "Google to finish its pending o
 /** The steps that delete what a run has created. They work after any failure, and can be run again. */
 export function cleanUpSteps(workspace: Workspace, signal: AbortSignal): Step[] {
   return [
+    { title: "Revoke the role for the alerts", run: () => revokeReporterRole(workspace, signal) },
     { title: "Destroy the cluster", run: () => destroy(workspace, signal) },
     { title: "Delete the bucket", run: () => deleteBucket(workspace, signal) },
     { title: "Check that nothing is left", run: () => expectNothingLeft(workspace, signal) },

@@ -22,6 +22,8 @@ const IGNORED = [
   // These would protect the throwaway cluster from its clean-up, or belong to one change of the real one.
   "deletionProtection",
   "acceptDataLoss",
+  // `verify` would miss the alert policies, which the selftest never creates.
+  "alerts",
   // These would give it access to the real backups.
   "backupBucket",
   "restoreFrom",
@@ -217,7 +219,9 @@ export function describeScenario({ project, prefix, bucket, settings, upgrade, r
     subnetwork
       ? `firewall rules in the network of ${subnetwork}`
       : `a network with a subnet, firewall rules and ${nat}`,
-    ...(settings.serviceAccountEmail ? [] : ["a service account without roles in the project"]),
+    ...(settings.serviceAccountEmail
+      ? []
+      : ["a service account, whose only role in the project is to write metrics for one of the steps"]),
     `the bucket gs://${bucket}, for backups`,
   ];
   const mirror =

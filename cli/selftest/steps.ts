@@ -4,6 +4,7 @@ import { readStackExport } from "../../core/stackExport";
 import { baseName, gcloudJson } from "../gcloud";
 import { accessOf } from "../ssh/access";
 import type { StatusReport } from "../status/report";
+import { checkAlerts } from "./alerts";
 import { Backups } from "./backups";
 import { etcdctl, expectAcknowledged, expectData, KEY_PREFIX, randomData, readPrefix } from "./keys";
 import { type DiskLatency, diskLatencies } from "./report";
@@ -23,7 +24,7 @@ export interface Step {
   readonly run: () => Promise<Remark>;
 }
 
-/** What the selftest does to its cluster, from creating it to reading the keys back. */
+/** What the selftest does to its cluster, from creating it to testing its alerts. */
 export class ScenarioRun {
   /** From the last `status` of the healthy cluster. */
   disks: readonly DiskLatency[] = [];
@@ -61,6 +62,8 @@ export class ScenarioRun {
       { title: "Check every acknowledged write", run: () => this.checkData(this.acknowledged()) },
       { title: "Back up, damage the data, and restore", hasDowntime: true, run: () => this.restore() },
       { title: "Read the keys back", run: () => this.checkData(this.backedUp) },
+      // This comes last, because `verify` would miss the policies from then on.
+      { title: "Turn on alerts, and run their queries", run: () => this.checkAlerts() },
     ];
   }
 
@@ -139,6 +142,13 @@ export class ScenarioRun {
     ]);
     await this.backups.restore(backup);
     return this.verify();
+  }
+
+  private checkAlerts(): Promise<string> {
+    return checkAlerts(this.scenario, this.workspace, this.signal, async () => {
+      await this.set({ alerts: "true" });
+      await this.up();
+    });
   }
 
   private async checkData(acknowledged: readonly string[]): Promise<string> {

@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from "node:util";
+import { MIN_FSYNC_SAMPLES } from "../../core/limits";
 import { formatRelative, formatSize, formatTable } from "../format";
 import { percentOf } from "../health/database";
-import { MIN_FSYNC_SAMPLES } from "../health/limits";
 import { paint } from "../terminal";
 import type { MemberReport } from "./report";
 

@@ -26,8 +26,8 @@ export interface CheckRules {
   readonly needs?: Need;
   /** If only a part of the check has that need: the one difference that means nothing without it. */
   readonly neededFor?: "certificate-not-served" | "check-failed";
-  /** The row is left out unless the cluster has backups, or unless the check has found something. */
-  readonly onlyWith?: "backups" | "findings";
+  /** The row is left out unless the cluster has backups or alerts, or unless the check has found something. */
+  readonly onlyWith?: "backups" | "alerts" | "findings";
 }
 
 /** In the order of the rows. The names are part of the JSON output, so they never change. */
@@ -49,6 +49,7 @@ export const CHECKS = {
   crashes: { by: "tool", needs: "etcd" },
   "boot disk": { by: "tool" },
   backups: { by: "tool", onlyWith: "backups" },
+  reports: { by: "tool", onlyWith: "alerts" },
   reboot: { by: "tool" },
   // Some versions of etcd list the members without a quorum, and a list that differs may be why it is missing.
   "member list": { by: "tool", needs: "quorum", neededFor: "check-failed" },
@@ -63,6 +64,7 @@ export const CHECKS = {
   disks: { by: "cloud" },
   "VM properties": { by: "cloud" },
   metadata: { by: "cloud", needs: "VM" },
+  "alert policies": { by: "cloud", onlyWith: "alerts" },
   "API servers": { by: "tool", onlyWith: "findings" },
 } as const satisfies Record<string, CheckRules>;
 

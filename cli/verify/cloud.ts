@@ -53,7 +53,9 @@ export async function checkCloud(
 /** The rows for which the stack has no resource, and the resources for which there is no row. */
 function notCompared(resources: readonly StateResource[]): Record<string, string> {
   const compared = resources.flatMap(({ type }) => checksOf(type));
-  const empty = checksWhere(({ by }, check) => by === "cloud" && !compared.includes(check));
+  const empty = checksWhere(
+    ({ by, onlyWith }, check) => by === "cloud" && !onlyWith && !compared.includes(check),
+  );
   const others = resources.filter(({ type }) => !COMPUTE_KINDS[type]).map(({ name }) => name);
   return {
     ...Object.fromEntries(empty.map((check) => [check, "the stack manages no such resources"])),

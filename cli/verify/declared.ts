@@ -42,6 +42,7 @@ export interface DeclaredCluster {
   readonly membership: string;
   /** Whether it has `deletionProtection`, and so has data that matters. */
   readonly isProtected: boolean;
+  readonly hasAlerts: boolean;
 }
 
 /**
@@ -50,7 +51,7 @@ export interface DeclaredCluster {
  * @throws Error if no `up` has finished creating the cluster.
  */
 export function declaredCluster(state: readonly StateResource[]): DeclaredCluster {
-  const { controllers, membership, outputs } = clusterIn(state);
+  const { controllers, membership, outputs, reportsAs } = clusterIn(state);
   if (controllers.length === 0) throw new Error(NO_CONTROLLERS);
   const list = membership?.outputs.stdout;
   if (!membership || typeof list !== "string")
@@ -63,6 +64,7 @@ export function declaredCluster(state: readonly StateResource[]): DeclaredCluste
     memberList: parseMemberList(memberListIn(list)),
     membership: membership.name,
     isProtected: at(outputs, "settings", "deletionProtection") === true,
+    hasAlerts: reportsAs !== undefined,
   };
 }
 

@@ -18,6 +18,8 @@ import type { Answer } from "./runChecks";
 const CLUSTER = "cluster";
 const NO_BACKUPS =
   "This cluster is protected, but has no backups, so a bad deletion or the loss of its disks cannot be undone: docs/operate/backup.md#set-it-up";
+const NO_ALERTS =
+  "This cluster is protected, but has no alerts of its own. Unless you monitor it in another way, nobody is told when it breaks: docs/operate/monitoring.md#alerts-by-email";
 
 /** What was found out about the running cluster. */
 export interface LiveState {
@@ -121,12 +123,13 @@ export function asReported(finding: Ordered): ReportedFinding[] {
   ];
 }
 
-function notesAbout({ members, isProtected }: DeclaredCluster, { bucket }: Evidence): string[] {
+function notesAbout({ members, isProtected, hasAlerts }: DeclaredCluster, { bucket }: Evidence): string[] {
   // The members have different releases after an upgrade that stopped halfway.
   const releases = new Set(members.map(({ version }) => version));
   return [
     ...[...releases].flatMap((release) => releaseAdvice(release, members.length) ?? []),
     ...(isProtected && !bucket ? [NO_BACKUPS] : []),
+    ...(isProtected && !hasAlerts ? [NO_ALERTS] : []),
   ];
 }
 
@@ -192,6 +195,7 @@ function rowsOf(
   };
   const checks = checksWhere(({ by, onlyWith }, check) => {
     if (onlyWith === "backups") return evidence.bucket !== undefined;
+    if (onlyWith === "alerts") return cluster.hasAlerts;
     if (onlyWith === "findings") return findings.some((finding) => finding.check === check);
     return by !== "members" || cluster.members.length > 1;
   });

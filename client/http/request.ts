@@ -6,7 +6,9 @@ export interface HttpOptions {
   /** The time limit for the whole request, including redirects, retries and the answer's body. */
   readonly limitMs: number;
   readonly accessToken?: string;
-  /** A value to post as JSON. Without it, the method is GET. Either way the request must only read, as it may be repeated. */
+  /** The method of a request that changes something, and so is never repeated. Any other request must only read. */
+  readonly method?: "POST" | "PATCH" | "DELETE";
+  /** A value to send as JSON. Without a method, it is posted. */
   readonly json?: unknown;
   /** Set under Pulumi's mocks, where a unit test may have replaced the global `fetch` and must get every request. */
   readonly ignoresProxy?: boolean;
@@ -55,7 +57,7 @@ export async function httpRequest(url: URL, options: HttpOptions): Promise<HttpA
   const signal = AbortSignal.timeout(options.limitMs);
   const deadline = performance.now() + options.limitMs;
   let attempt = followRedirects(url, options, signal);
-  for (const pauseMs of RETRY_PAUSES_MS) {
+  for (const pauseMs of options.method ? [] : RETRY_PAUSES_MS) {
     const isTransient = await attempt.then(
       ({ status }) => TRANSIENT_STATUSES.includes(status),
       ({ code }: RequestError) => DROPPED.test(code),
@@ -69,7 +71,7 @@ export async function httpRequest(url: URL, options: HttpOptions): Promise<HttpA
 
 /** `fetch` could follow them, but each host needs its own choice of proxy, and an error has to name the one that failed. */
 async function followRedirects(first: URL, options: HttpOptions, signal: AbortSignal): Promise<HttpAnswer> {
-  const { limitMs, json, ignoresProxy } = options;
+  const { limitMs, method, json, ignoresProxy } = options;
   let { accessToken } = options;
   let url = first;
   let proxy: HttpsProxy | undefined;
@@ -77,6 +79,7 @@ async function followRedirects(first: URL, options: HttpOptions, signal: AbortSi
     for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
       const init = {
         ...(json === undefined ? {} : { method: "POST", body: JSON.stringify(json) }),
+        ...(method && { method }),
         headers: {
           ...(accessToken ? { Authorization: `Bearer ${accessToken}` } : {}),
           ...(json === undefined ? {} : { "Content-Type": "application/json" }),
@@ -88,7 +91,7 @@ async function followRedirects(first: URL, options: HttpOptions, signal: AbortSi
       const { location, ...answer } = await (proxy
         ? tunnel().fetchThrough(proxy.url, url.href, init, readResponse)
         : fetch(url.href, init).then(readResponse));
-      if (!location || json !== undefined) return { host: url.host, ...answer };
+      if (!location || method || json !== undefined) return { host: url.host, ...answer };
       const next = new URL(location, url);
       // `fetch` would also read a `data:` URL.
       if (!/^https?:$/.test(next.protocol)) throw new Error("the redirect is not to an HTTP URL");

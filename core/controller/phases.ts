@@ -30,7 +30,7 @@ export const PHASES = {
     // Transferring a large database over a slow link takes a long time. The phase itself gives up if it stops making
     // progress.
     limitS: 3600,
-    options: ["name", "version", "members", "config", "bucket", "interval"],
+    options: ["name", "version", "members", "config", "bucket", "interval", "reports"],
     triggers: ["pki", "instance", "vm"],
   },
   membership: { limitS: 600, options: ["name", "version", "members"], triggers: ["instances"] },

@@ -24,6 +24,7 @@ export const EFFECTS = {
   backups:
     "turning backups on or off stops and starts the VMs one at a time; switching buckets does not: [backup.md](backup.md)",
   schedule: "the backup schedule changes, without a restart: [backup.md](backup.md#how-often)",
+  reports: "the reports start or stop, without a restart: [monitoring.md](monitoring.md#alerts-by-email)",
   download:
     "no restart, except that switching to or from `gs://` stops and starts the VMs one at a time if there is no backup bucket: [networks-and-ssh.md](networks-and-ssh.md#run-without-internet-access)",
   restore:

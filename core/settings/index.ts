@@ -2,6 +2,7 @@ import { defectsOf, neededUpgrade } from "../etcd/defects";
 import type { Architecture } from "../etcd/releases";
 import { parseVersion } from "../etcd/version";
 import { ACCESS } from "./access";
+import { MONITORING } from "./alerts";
 import { BACKUPS } from "./backups";
 import type { BastionSetting } from "./bastion";
 import { CERTIFICATES } from "./certificates";
@@ -16,7 +17,15 @@ export { SettingsError } from "./problems";
 export type { BastionSetting };
 
 /** The single source of each setting's type, default, validation, description, effect and possible losses. */
-export const SETTINGS = { ...PLACEMENT, ...MACHINES, ...RELEASE, ...BACKUPS, ...CERTIFICATES, ...ACCESS };
+export const SETTINGS = {
+  ...PLACEMENT,
+  ...MACHINES,
+  ...RELEASE,
+  ...BACKUPS,
+  ...MONITORING,
+  ...CERTIFICATES,
+  ...ACCESS,
+};
 
 /** The same settings, under the headings that docs/operate/settings.md gives them. */
 export const SETTING_GROUPS: Readonly<Record<string, Readonly<Record<string, Setting>>>> = {
@@ -24,6 +33,7 @@ export const SETTING_GROUPS: Readonly<Record<string, Readonly<Record<string, Set
   "VMs and disks": MACHINES,
   etcd: RELEASE,
   "Backup and restore": BACKUPS,
+  Alerts: MONITORING,
   Certificates: CERTIFICATES,
   "Firewall and SSH": ACCESS,
 };

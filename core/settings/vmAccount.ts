@@ -1,3 +1,4 @@
+import { REPORTER_ROLE } from "../alerts/reports";
 import { WRITER_ROLE } from "../etcd/backup";
 import { isInBucket } from "../etcd/releases";
 import { ownAccountId } from "../plan/vmShape";
@@ -21,10 +22,12 @@ export const VM_ACCOUNT = text({
 /** Grants stay with the old account, and the program cannot see whether the new one has those that the settings need. */
 function lostGrants(was: string, now: string, all: Settings): Loss | undefined {
   if (was === now) return undefined;
-  const { backupBucket, etcdDownloadBaseUrl, osLoginServiceAccount, namePrefix } = all;
+  const { backupBucket, alerts, etcdDownloadBaseUrl, osLoginServiceAccount, namePrefix } = all;
   const account = now || `the account ${ownAccountId(namePrefix)}, which this run creates,`;
   const grants = [
     backupBucket && `${account} needs ${WRITER_ROLE} on gs://${backupBucket}, or every backup fails`,
+    alerts &&
+      `${account} needs ${REPORTER_ROLE} on the project, which init grants, or the alerts report the cluster as down`,
     isInBucket(etcdDownloadBaseUrl) &&
       `${account} needs roles/storage.objectViewer on gs://${new URL(etcdDownloadBaseUrl).host}, or the VMs cannot download etcd`,
     // The program grants this role itself on the account that it creates.

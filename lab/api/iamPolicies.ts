@@ -15,7 +15,7 @@ export function grants({ bindings = [] }: Policy, member: string, ...roles: stri
   return bindings.some(({ role, members = [] }) => roles.includes(role) && members.includes(member));
 }
 
-/** A project's IAM policy. Only OS Login reads it. */
+/** A project's IAM policy. Only OS Login and Cloud Monitoring read it. */
 export function projectPolicy(project: string, store: Store): Policy {
   return store.get(`policies/${project}`) ?? {};
 }

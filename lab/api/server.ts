@@ -1,5 +1,6 @@
 import fastify, { type FastifyInstance } from "fastify";
 import { MissingImageError } from "../hosts/baseImage";
+import { registerMonitoring } from "../monitoring/routes";
 import { registerAccounts } from "./accounts";
 import { Compute } from "./compute";
 import { registerConditions } from "./conditions/conditions";
@@ -11,7 +12,7 @@ import type { Resource } from "./store";
 
 const COMPUTE = "/compute/v1/";
 
-/** The Compute Engine, IAM and OS Login REST APIs over HTTP. */
+/** The Compute Engine, IAM, OS Login and Cloud Monitoring REST APIs over HTTP. */
 export function createApi(context: Context): FastifyInstance {
   // Google's provider ends the URL of an OS Login key with a slash.
   const routerOptions = { ignoreTrailingSlash: true };
@@ -58,6 +59,7 @@ export function createApi(context: Context): FastifyInstance {
   registerAccounts(app, context.store);
   registerProjectPolicy(app, context.store);
   registerOsLogin(app, context.store);
+  registerMonitoring(app, context.store);
   return app;
 }
 

@@ -9,6 +9,7 @@ import {
 } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { at } from "../../core/json";
+import { grants, type Policy } from "../api/iamPolicies";
 import { labPath } from "../commands/shared/paths";
 import { tokenOf } from "../storage/token";
 
@@ -17,6 +18,7 @@ import { tokenOf } from "../storage/token";
 
 const API = "http://127.0.0.1:8700";
 const COMPUTE = `${API}/compute/v1/projects`;
+const PROJECTS = `${API}/cloudresourcemanager/v1/projects`;
 
 /** Where the API lists each of gcloud's groups. */
 const LISTS: Readonly<Record<string, string>> = {
@@ -37,7 +39,12 @@ const COMMANDS: readonly (readonly [RegExp, (...groups: string[]) => unknown])[]
     /^config list --format=json$/,
     () => ({
       core: { account: "lab@example.com" },
-      api_endpoint_overrides: { cloudresourcemanager: `${API}/`, compute: `${API}/`, iam: `${API}/` },
+      api_endpoint_overrides: {
+        cloudresourcemanager: `${API}/`,
+        compute: `${API}/`,
+        iam: `${API}/`,
+        monitoring: `${API}/monitoring/`,
+      },
     }),
   ],
   [
@@ -54,6 +61,14 @@ const COMMANDS: readonly (readonly [RegExp, (...groups: string[]) => unknown])[]
     async (project) =>
       at(await call("GET", `${API}/iam/v1/projects/${project}/serviceAccounts`), "accounts") ?? [],
   ],
+  [
+    /^projects get-iam-policy (\S+) --format=json$/,
+    (project) => call("POST", `${PROJECTS}/${project}:getIamPolicy`),
+  ],
+  [
+    /^projects (add|remove)-iam-policy-binding (\S+) --member=serviceAccount:(\S+) --role=(\S+) --format=none (?:--condition=None|--all) --project=\S+$/,
+    changeProjectPolicy,
+  ],
   [/^storage buckets list --project=\S+ --format=json$/, () => bucketNames().map((name) => ({ name }))],
   [
     /^storage buckets create gs:\/\/([a-z0-9-]+) --location=\S+ --uniform-bucket-level-access --public-access-prevention --soft-delete-duration=0 --project=\S+$/,
@@ -67,8 +82,13 @@ const COMMANDS: readonly (readonly [RegExp, (...groups: string[]) => unknown])[]
   [/^storage rm --recursive gs:\/\/([\w.-]+) --project=\S+$/, deleteBucket],
 ];
 
-async function call(method: string, url: string, token = "lab"): Promise<unknown> {
-  const response = await fetch(url, { method, headers: { Authorization: `Bearer ${token}` } });
+async function call(method: string, url: string, token = "lab", json: object = {}): Promise<unknown> {
+  const headers = { Authorization: `Bearer ${token}`, "Content-Type": "application/json" };
+  const response = await fetch(url, {
+    method,
+    headers,
+    body: method === "POST" ? JSON.stringify(json) : null,
+  });
   const body: unknown = await response.json();
   if (!response.ok) throw new Error(String(at(body, "error", "message")));
   return body;
@@ -86,6 +106,27 @@ async function deleteInstance(name: string, zone: string, project: string): Prom
     await sleep(500);
     operation = await call("GET", `${place}/operations/${at(operation, "name")}`);
   }
+}
+
+async function changeProjectPolicy(
+  verb: string,
+  project: string,
+  account: string,
+  role: string,
+): Promise<void> {
+  await call("GET", `${API}/iam/v1/projects/-/serviceAccounts/${account}`);
+  const member = `serviceAccount:${account}`;
+  const policy = (await call("POST", `${PROJECTS}/${project}:getIamPolicy`)) as Policy;
+  if (verb === "remove" && !grants(policy, member, role))
+    throw new Error("Policy bindings with the specified principal and role not found!");
+  const others = (policy.bindings ?? [])
+    .map((one) => ({
+      ...one,
+      members: (one.members ?? []).filter((each) => one.role !== role || each !== member),
+    }))
+    .filter(({ members }) => members.length > 0);
+  const bindings = verb === "add" ? [...others, { role, members: [member] }] : others;
+  await call("POST", `${PROJECTS}/${project}:setIamPolicy`, "lab", { policy: { bindings } });
 }
 
 // A bucket is a folder, and its roles are lines in a file: see lab/storage/server.ts.

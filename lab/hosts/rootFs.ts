@@ -52,7 +52,7 @@ export class RootFs {
       "127.0.0.1 localhost",
       `${METADATA_IP} metadata.google.internal metadata`,
       `${ip} ${name}`,
-      `${GATEWAY} gateway storage.googleapis.com`,
+      `${GATEWAY} gateway storage.googleapis.com monitoring.googleapis.com`,
     ];
     writeFileSync(etc("hosts"), `${lines.join("\n")}\n`);
     this.trustStorage(join(this.root, "etc/ssl/certs/ca-certificates.crt"));
@@ -61,7 +61,7 @@ export class RootFs {
     writeFileSync(etc("resolv.conf"), "nameserver 127.0.0.1\noptions attempts:1 timeout:1\n");
   }
 
-  /** Makes the host trust the lab's certificate for storage.googleapis.com. */
+  /** Makes the host trust the lab's certificate for Google's APIs. */
   private trustStorage(bundle: string): void {
     const certificate = readFileSync(certificateFile(dirname(dirname(this.hostDir))), "utf8");
     const trusted = readFileSync(bundle, "utf8");

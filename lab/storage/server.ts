@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { request as ask, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer, type Server } from "node:https";
 import { join } from "node:path";
+import { MONITORING_HOST } from "../monitoring/routes";
 import { accountOf } from "./token";
 
 const HOST = "storage.googleapis.com";
@@ -18,27 +19,38 @@ const PORT = 8702;
 /** The certificate that the hosts trust. It is created when the lab first starts. */
 export const certificateFile = (labDir: string) => join(labDir, "storage.pem");
 
-/** Creates the key and certificate for the lab's Cloud Storage. */
+/** Creates the key and certificate for the lab's Cloud Storage and Cloud Monitoring. */
 export function makeCertificate(labDir: string): void {
   if (existsSync(certificateFile(labDir))) return;
   const key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"];
-  const names = ["-subj", `/CN=${HOST}`, "-addext", `subjectAltName=DNS:${HOST}`, "-days", "3650"];
+  const names = [
+    "-subj",
+    `/CN=${HOST}`,
+    "-addext",
+    `subjectAltName=DNS:${HOST},DNS:${MONITORING_HOST}`,
+    "-days",
+    "3650",
+  ];
   const files = ["-keyout", join(labDir, "storage.key"), "-out", certificateFile(labDir)];
   execFileSync("openssl", ["req", "-x509", ...key, ...names, ...files], { stdio: "pipe" });
 }
 
 /**
  * Cloud Storage: fake-gcs-server, with one folder in `buckets` for each bucket. This proxy adds Google's host name, TLS
- * and token checks.
+ * and token checks. Cloud Monitoring shares its address, so it passes those requests on to the API.
  */
-export function createStorage(labDir: string, program: string): Server {
+export function createStorage(labDir: string, program: string, apiPort: number): Server {
   const buckets = join(labDir, "buckets");
   mkdirSync(buckets, { recursive: true });
   const flags = ["-scheme=http", "-host=127.0.0.1", `-port=${PORT}`, `-filesystem-root=${buckets}`];
   const fake = spawn(program, flags, { stdio: "ignore" });
   process.once("exit", () => fake.kill());
   const pem = { cert: readFileSync(certificateFile(labDir)), key: readFileSync(join(labDir, "storage.key")) };
-  return createServer(pem, (request, response) => answer(labDir, request, response));
+  return createServer(pem, (request, response) => {
+    if (request.headers.host !== MONITORING_HOST) return answer(labDir, request, response);
+    request.url = `/monitoring${request.url}`;
+    forward(request, response, apiPort);
+  });
 }
 
 function answer(labDir: string, request: IncomingMessage, response: ServerResponse): void {
@@ -77,7 +89,7 @@ function overwrites(labDir: string, bucket: string, { method, url }: IncomingMes
   return existsSync(join(labDir, "buckets", bucket, name));
 }
 
-/** Passes a request on to the fake-gcs-server on this port. */
+/** Passes a request on to the server on this port. */
 export function forward(request: IncomingMessage, response: ServerResponse, port = PORT): void {
   const { method, url: path, headers } = request;
   const forwarded = ask({ port, host: "127.0.0.1", method, path, headers }, (answered) => {

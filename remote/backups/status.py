@@ -6,10 +6,11 @@ from contextlib import suppress
 
 from cluster.disk_space import SPARE_MIB
 from errors import Refusal
+from host import clock
 from host.files import clear, free_mib, write_file
 from host.paths import BUCKET_RECORD, SCRATCH
-from host.process import output_of, run
-from host.systemd import variables
+from host.process import run
+from host.systemd import unit_state
 
 SERVICE_NAME = "etcd-backup.service"
 TIMER_NAME = "etcd-backup.timer"
@@ -92,9 +93,9 @@ def has_good_backup(bucket: str) -> bool:
     return last_good_backup(bucket) != ""
 
 
-def is_timer_on() -> bool:
-    timer = unit_state(TIMER_NAME)
-    return timer.get("ActiveState") == "active" and timer.get("UnitFileState") == "enabled"
+def seconds_since_backup() -> int:
+    """Without abs(), a timestamp from a clock that was ahead would make the backup look recent forever."""
+    return int(abs(clock.now() - BUCKET_RECORD.stat().st_mtime))
 
 
 def is_running() -> bool:
@@ -120,9 +121,3 @@ def unrecorded_failure() -> str:
         what = "the boot disk is out of space or inodes"
         return str(Refusal("BOOT_DISK_FULL", what, "free some space or raise bootDiskSizeGb"))
     return f"systemd reports {result}"
-
-
-def unit_state(unit: str) -> dict[str, str]:
-    return dict(
-        variables(output_of("systemctl", "show", unit, "--property", "ActiveState,SubState,UnitFileState,Result"))
-    )

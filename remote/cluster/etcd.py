@@ -156,6 +156,11 @@ def is_healthy(at: str = LOCAL) -> bool:
     return status == 0 or re.search(r'Active Alarm\(s\): (NOSPACE *)+($|")', output, re.M) is not None
 
 
+def raised_alarms() -> list[str]:
+    """Returns their names. Listing them needs a leader."""
+    return sorted(set(re.findall(r"alarm:([A-Z]+)", etcdctl("alarm", "list"))))
+
+
 def accepts_tcp(endpoint: str) -> bool:
     """Fails at once on a closed port, where etcdctl would retry until it times out."""
     host, _, port = endpoint.rpartition("//")[2].rpartition(":")

@@ -105,3 +105,14 @@ def schedule_reboot() -> None:
         # systemd accepts no new timer once another run's reboot has begun.
         if run("systemctl", "is-system-running").output.strip() != "stopping":
             raise
+
+
+def unit_state(unit: str) -> dict[str, str]:
+    return dict(
+        variables(output_of("systemctl", "show", unit, "--property", "ActiveState,SubState,UnitFileState,Result"))
+    )
+
+
+def is_timer_on(name: str) -> bool:
+    timer = unit_state(name)
+    return timer.get("ActiveState") == "active" and timer.get("UnitFileState") == "enabled"

@@ -3,6 +3,7 @@ Phase 3, on one controller at a time. It is the same for the first run and every
 does the least that is needed. That is nothing, a reload of the certificate, a restart or a join.
 """
 
+from alerts.report import schedule_reports
 from backups.backup import schedule_backups
 from cluster.archives import archive_command
 from cluster.blockers import MEMBER_DOWN_ADVICE, majority_is_down, peer_url_blockers, reachable, refuse_on
@@ -40,6 +41,8 @@ WAITING = "this member is waiting for a quorum"
 def converge(declared: Converge) -> None:
     require_data_disk()
     require_declared(declared.version, declared.config)
+    # If a later step fails on a new VM, its member must not count as down for lack of reports.
+    schedule_reports(declared)
     bring_up_to_date(declared)
     clear_old_certificates()
     schedule_backups(declared)

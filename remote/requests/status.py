@@ -6,23 +6,25 @@ reports the rest.
 
 import re
 from pathlib import Path
-from typing import Callable, Optional, TypeVar
+from typing import Optional
 
 import answers
+from alerts.report import reports_status
 from backups.restore_records import RESTORED_FOR, restore_state
 from backups.revision import stored_revision
-from backups.status import LAST_FAILURE, backup_after_restore, is_timer_on, last_failure, last_good_backup
+from backups.status import LAST_FAILURE, TIMER_NAME, backup_after_restore, last_failure, last_good_backup
+from backups.status import seconds_since_backup
 from cluster import stop_lock
 from cluster.connections import drops_connections, probe_others
 from cluster.consistency import members_ahead
-from cluster.etcd import LOCAL, ask_all, etcdctl, member_ids, metrics, status, versions
+from cluster.etcd import LOCAL, ask_all, member_ids, metrics, raised_alarms, status, versions
 from cluster.exit_reasons import exited_on_unreadable_data, is_retrying
 from cluster.fsync import wal_fsync_times
 from cluster.live_member import own_status
 from cluster.quota import quota_in_use
 from cluster.rolled_back import is_rolled_back
 from cluster.stop_rule import LockUnavailable
-from errors import Unknown, or_default
+from errors import or_default, or_null
 from host import clock
 from host.config import linked_version
 from host.crashes import WINDOW_HOURS, are_crashes_acknowledged, clean_stop_time, latest_failures, recent_crashes
@@ -31,20 +33,11 @@ from host.disk import is_mounted
 from host.files import disk_use, is_read_only
 from host.openssl import expiry_of, issuer_expiry
 from host.paths import BOOT_MOUNT, BUCKET_RECORD, DATA_DIR, ETC
-from host.systemd import is_awaiting_restart, is_defragmenting, is_down
+from host.systemd import is_awaiting_restart, is_defragmenting, is_down, is_timer_on
 from inputs import Declared
 from requests.reboot import BEGUN, reasons_to_reboot
 from requests.rollout import member_state
 from urls import client_url
-
-Value = TypeVar("Value")
-
-
-def or_null(read: Callable[[], Value]) -> Optional[Value]:
-    try:
-        return read()
-    except (Unknown, OSError, ValueError, LookupError):
-        return None
 
 
 def report_status_with_probes(declared: Declared) -> answers.MemberStatus:
@@ -85,7 +78,7 @@ def report_status(declared: Declared) -> answers.MemberStatus:
         "inUseBytes": own.usage.in_use if own else None,
         "quotaBytes": or_null(quota_in_use),
         "compactedRevision": or_null(compacted_revision) if own else None,
-        "alarms": or_null(alarms) if can_list_alarms else None,
+        "alarms": or_null(raised_alarms) if can_list_alarms else None,
         "lockHolder": lock_holder,
         "isAccessDenied": is_denied,
         "walFsync": or_null(wal_fsync) if running else None,
@@ -98,6 +91,7 @@ def report_status(declared: Declared) -> answers.MemberStatus:
         "certificateExpiry": or_null(lambda: expiry_of(ETC / "kubernetes.pem")),
         "caExpiry": or_null(lambda: issuer_expiry(ETC)),
         "backups": or_null(backups),
+        "reports": or_null(reports_status),
         "rebootReasons": reasons_to_reboot(),
         "isRebooting": BEGUN.exists(),
         "data": or_null(data_state) or "unknown",
@@ -168,21 +162,16 @@ def disk(path: Path) -> answers.DiskUse:
     return {"spacePercent": used.space_percent, "inodesPercent": used.inodes_percent}
 
 
-def alarms() -> list[str]:
-    return sorted(set(re.findall(r"alarm:([A-Z]+)", etcdctl("alarm", "list"))))
-
-
 def backups() -> answers.Backups:
     """Raises FileNotFoundError if this controller has no bucket."""
     bucket = BUCKET_RECORD.read_text()
     return {
         "last": last_good_backup(bucket),
-        # Without abs(), a timestamp from a clock that was ahead would make the backup look recent forever.
-        "ageSeconds": int(abs(clock.now() - BUCKET_RECORD.stat().st_mtime)),
+        "ageSeconds": seconds_since_backup(),
         "failure": last_failure(),
         "failureTime": or_null(lambda: int(LAST_FAILURE.stat().st_mtime)),
         "afterRestore": backup_after_restore(),
-        "isTimerOn": is_timer_on(),
+        "isTimerOn": is_timer_on(TIMER_NAME),
     }
 
 

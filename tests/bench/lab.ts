@@ -25,3 +25,7 @@ export async function timed(work: () => PromiseLike<unknown>): Promise<number> {
 export function compared(what: string, ms: number, other: string, otherMs: number): string {
   return `${what}: ${seconds(ms)}; ${other}: ${seconds(otherMs)}, ratio ${(ms / otherMs).toFixed(2)}`;
 }
+
+export function p99(values: number[]): number {
+  return values.sort((a, b) => a - b)[Math.floor(values.length * 0.99)] ?? Number.NaN;
+}

@@ -21,6 +21,7 @@ async function main(): Promise<void> {
     restore: async () => (await import("./restore")).benchRestore(),
     backup: async () => (await import("./restore")).benchBackup(),
     outage: async () => (await import("./restore")).benchOutage(),
+    reports: async () => (await import("./reports")).benchReports(),
   };
   const { describePlugins } = await import("../../lab/commands/plugins");
   // The terminal signals the running lab command too. Stay alive until it has failed, so that the lab is removed.

@@ -11,6 +11,7 @@ const PARTS: Readonly<Record<Benchmark, readonly string[]>> = {
   restore: ["workload", "storage"],
   backup: ["workload", "storage"],
   outage: ["workload", "storage"],
+  reports: ["workload", "storage"],
 };
 
 /** Installs and builds whatever a benchmark still lacks, and shows the progress on stderr. */

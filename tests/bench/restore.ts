@@ -6,7 +6,7 @@ import { Lab } from "../e2e/harness/lab";
 import { RESTORE_DB, restoreCopies } from "../e2e/harness/restorePage";
 import { Workload } from "../e2e/harness/workload";
 import { type Ssh, withPlainSsh } from "./byHand";
-import { compared, seconds, timed } from "./lab";
+import { compared, p99, seconds, timed } from "./lab";
 import { compareOutages } from "./restoreOutage";
 import { ETCD_VERSION, SETTINGS } from "./settings";
 
@@ -90,10 +90,6 @@ async function costOfSteps(host: string, clients: Workload, [from, to]: [number,
     step("test restore", tested, uploaded),
     step("upload", uploaded, to),
   ].join("; ");
-}
-
-function p99(values: number[]): number {
-  return values.sort((a, b) => a - b)[Math.floor(values.length * 0.99)] ?? Number.NaN;
 }
 
 async function timeToRestore(): Promise<string> {

@@ -67,6 +67,7 @@ export class Cloud {
   readonly groups = new Map<string, string[]>();
   /** Whether some location cannot be reached. */
   hasOutage = false;
+  isMonitoringDown = false;
   /** Whether `testIamPermissions` takes `iam.googleapis.com/…`, as the roles have it. Error messages use `iam.…`. */
   acceptsLongPermissionNames = true;
 

@@ -5,6 +5,7 @@ import { Call } from "./apis/call";
 import { COMPUTE_ROUTES } from "./apis/compute";
 import { IDENTITY_POOL_ROUTES } from "./apis/identityPools";
 import { KMS_ROUTES } from "./apis/kms";
+import { MONITORING_ROUTES } from "./apis/monitoring";
 import { PROJECT_ROUTES } from "./apis/projects";
 import { STORAGE_ROUTES } from "./apis/storage";
 import { Cloud, type Json, Refusal } from "./cloud";
@@ -16,6 +17,7 @@ const ROUTES = [
   ...KMS_ROUTES,
   ...COMPUTE_ROUTES,
   ...IDENTITY_POOL_ROUTES,
+  ...MONITORING_ROUTES,
 ];
 const READS = /^GET |:(get|test|encrypt)\w*$|\/testIamPermissions$/;
 
@@ -56,6 +58,7 @@ export class CannedGoogle extends Cloud {
       "cloudresourcemanager",
       "compute",
       "iam",
+      "monitoring",
       "serviceusage",
       "storage",
     ];

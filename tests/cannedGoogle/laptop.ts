@@ -123,7 +123,7 @@ export class Laptop {
     writeFileSync(join(this.fork, "Pulumi.dev.yaml"), stringify({ ...file, ...fields }));
   }
 
-  private environment(account: string): NodeJS.ProcessEnv {
+  environment(account = this.account): NodeJS.ProcessEnv {
     const { url, endpoints } = this.google;
     const overrides = Object.entries(endpoints).map(([api, endpoint]) => [
       `CLOUDSDK_API_ENDPOINT_OVERRIDES_${api.toUpperCase()}`,

@@ -1,8 +1,17 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parse, stringify } from "yaml";
+import {
+  clusterLabels,
+  MEMBERS_METRIC,
+  OK_METRIC,
+  RESOURCE_TYPE,
+  reportsOption,
+} from "../../core/alerts/reports";
+import { type PhaseValues, renderPhase } from "../../core/controller/phases";
 import { backupName } from "../../core/etcd/backup";
 import { prefixed } from "../../core/etcd/topology";
+import { defaultSettings } from "../../core/settings";
 import { accountName, type Json, Refusal } from "./cloud";
 import type { CannedGoogle } from "./google";
 import type { Invocation } from "./programs";
@@ -13,7 +22,11 @@ export const PULUMI_CLOUD = "https://api.pulumi.com";
 export class QuickPulumi {
   /** The backend of `pulumi login`. */
   login: string | undefined;
-  readonly stacks: { backend: string; name: string; resourceCount: number }[] = [];
+  private reports = 0;
+  readonly stacks: { backend: string; name: string; resourceCount: number; deployed?: Json }[] = [];
+
+  /** The settings that a program passes in its code, with the keys of a stack file. */
+  programArguments: Json = {};
 
   constructor(private readonly google: CannedGoogle) {}
 
@@ -60,9 +73,15 @@ export class QuickPulumi {
       // Without a value, Pulumi asks for one, or reads stdin. The relay passes none, so that is like pressing Enter.
       const [key = "", value = ""] = args.slice(args.indexOf("--stack") + 2);
       file.config[key] = value;
+    } else if (command === "config rm") {
+      delete file.config[args.at(-1) ?? ""];
     } else if (args[0] === "up") {
       this.up(file.config, api, stack.resourceCount === 0);
       stack.resourceCount = 64;
+      stack.deployed = { ...file.config, ...this.programArguments };
+      this.report(stack.deployed as Json);
+    } else if (command === "stack export") {
+      return exportOf(stack.deployed ?? file.config);
     } else {
       throw new Error(`error: unknown command ${command}`);
     }
@@ -70,23 +89,79 @@ export class QuickPulumi {
     return "";
   }
 
+  /** Posts a report for a cluster with this configuration, if it has alerts and its account may. */
+  report(config: Json): void {
+    if (String(config["etcd-on-gce:alerts"]) !== "true") return;
+    const project = config["gcp:project"];
+    const labels = {
+      project_id: project,
+      ...clusterLabels(placeOf(config)),
+      node_id: `controller-${this.reports++}`,
+    };
+    const points = [{ interval: { endTime: new Date().toISOString() }, value: { int64Value: "1" } }];
+    const timeSeries = [OK_METRIC, MEMBERS_METRIC].map((type) => ({
+      metric: { type },
+      resource: { type: RESOURCE_TYPE, labels },
+      points,
+    }));
+    this.callAs(accountIn(config), `POST /monitoring/v3/projects/${project}/timeSeries`, { timeSeries });
+  }
+
+  /** The real run also succeeds if a report or the first backup is refused. */
+  private callAs(account: string, request: string, body?: Json): void {
+    try {
+      this.google.call(account, request, body);
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+    }
+  }
+
   /** Does only what the later steps depend on: it creates the controllers' account, and makes the first backup. */
   private up(config: Json, api: (request: string, body?: Json) => Json, isFirstRun: boolean): void {
     const [project, bucket] = [config["gcp:project"], config["etcd-on-gce:backupBucket"]];
     const named = config["etcd-on-gce:serviceAccountEmail"];
     const accountId = prefixed(config["etcd-on-gce:namePrefix"] ?? "", "etcd-controller");
-    const account = named ?? `${accountId}@${project}.iam.gserviceaccount.com`;
+    const account = accountIn(config);
     // The program cannot use a named account that is missing, or adopt an existing one as its own.
     if (named) this.google.get(accountName(named));
     else if (isFirstRun) api(`POST /iam/v1/projects/${project}/serviceAccounts`, { accountId });
     // A run takes long enough for IAM to learn of the account.
     this.google.unpropagated.delete(account);
     const name = backupName(new Date(), "controller-0", "3.5.33");
-    try {
-      if (bucket) this.google.call(account, `POST /upload/storage/v1/b/${bucket}/o?name=${name}`);
-    } catch (error) {
-      // The real run also succeeds if the first backup fails.
-      if (!(error instanceof Refusal)) throw error;
-    }
+    if (bucket) this.callAs(account, `POST /upload/storage/v1/b/${bucket}/o?name=${name}`);
   }
+}
+
+function placeOf(config: Json) {
+  return {
+    region: config["etcd-on-gce:region"] ?? config["gcp:region"],
+    namePrefix: config["etcd-on-gce:namePrefix"] ?? "",
+  };
+}
+
+function accountIn(config: Json): string {
+  const id = prefixed(placeOf(config).namePrefix, "etcd-controller");
+  return (
+    config["etcd-on-gce:serviceAccountEmail"] ?? `${id}@${config["gcp:project"]}.iam.gserviceaccount.com`
+  );
+}
+
+/** A state with one controller: its VM, and its converge phase. */
+function exportOf(config: Json): string {
+  const alerts = String(config["etcd-on-gce:alerts"]) === "true";
+  const reports = reportsOption({ ...defaultSettings(), ...placeOf(config), alerts });
+  const create = renderPhase("converge", { reports } as PhaseValues<"converge">);
+  const resource = (type: string, name: string, fields = {}) => ({
+    urn: `urn:pulumi:dev::etcd-on-gce::${type}::${name}`,
+    type,
+    ...fields,
+  });
+  const resources = [
+    resource("etcd-on-gce:index:EtcdCluster", "etcd"),
+    resource("gcp:compute/instance:Instance", "controller-0", {
+      outputs: { serviceAccount: { email: accountIn(config) } },
+    }),
+    resource("command:remote:Command", "member-0-converge", { inputs: { create } }),
+  ];
+  return JSON.stringify({ deployment: { resources } });
 }

@@ -20,6 +20,10 @@ roles:
   - iam.workloadIdentityPoolAdmin
   - iam.workloadIdentityUser
   - iap.tunnelResourceAccessor
+  - monitoring.editor
+  - monitoring.metricWriter
+  - monitoring.snoozeEditor
+  - monitoring.viewer
   - resourcemanager.projectIamAdmin
   - serviceusage.serviceUsageAdmin
   - storage.admin
@@ -172,6 +176,15 @@ permissions:
     ]
   iam.serviceAccounts.setIamPolicy: [owner, iam.serviceAccountAdmin]
   iap.tunnelInstances.accessViaIAP: [owner, iap.tunnelResourceAccessor]
+  monitoring.alertPolicies.create: [owner, editor, monitoring.editor]
+  monitoring.alertPolicies.delete: [owner, editor, monitoring.editor]
+  monitoring.alertPolicies.list: [owner, editor, viewer, monitoring.editor, monitoring.viewer]
+  monitoring.alertPolicies.update: [owner, editor, monitoring.editor]
+  monitoring.notificationChannels.create: [owner, editor, monitoring.editor]
+  monitoring.notificationChannels.list: [owner, editor, viewer, monitoring.editor, monitoring.viewer]
+  monitoring.snoozes.create: [owner, editor, monitoring.editor, monitoring.snoozeEditor]
+  monitoring.timeSeries.create: [owner, editor, monitoring.editor, monitoring.metricWriter]
+  monitoring.timeSeries.list: [owner, editor, viewer, monitoring.editor, monitoring.viewer]
   orgpolicy.policy.get: [owner, editor, viewer, storage.admin, storage.objectAdmin, storage.objectCreator]
   resourcemanager.projects.get:
     [
@@ -191,6 +204,8 @@ permissions:
       iam.serviceAccountUser,
       iam.serviceAccountViewer,
       iam.workloadIdentityPoolAdmin,
+      monitoring.editor,
+      monitoring.viewer,
       resourcemanager.projectIamAdmin,
       storage.admin,
       storage.objectAdmin,
@@ -199,7 +214,7 @@ permissions:
     ]
   resourcemanager.projects.getIamPolicy: [owner, editor, viewer, resourcemanager.projectIamAdmin]
   resourcemanager.projects.setIamPolicy: [owner, resourcemanager.projectIamAdmin]
-  serviceusage.services.enable: [owner, editor, serviceusage.serviceUsageAdmin]
+  serviceusage.services.enable: [owner, editor, monitoring.editor, serviceusage.serviceUsageAdmin]
   serviceusage.services.list:
     [
       owner,

@@ -2,8 +2,9 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { installInto } from "../installed";
 import { testCertificates } from "./cases/certificates";
+import { LabMonitoring } from "./harness/monitoring";
 import { bootAsProduction } from "./harness/production";
-import { Takeover } from "./harness/takeover";
+import { HOSTS, Takeover } from "./harness/takeover";
 
 // The latest release stands for the newest format, 35132126. The soak suites take over the other formats.
 
@@ -28,6 +29,21 @@ test("0.14.0 has recorded no creation time for the disks of its members", async 
 takeover.testStatus();
 takeover.testUp({ hasTenYearCertificates: true });
 takeover.testRestoreAgain();
+
+test("verify notes that it has no alerts, and turning them on starts the reports without a restart", async () => {
+  expect((await lab.run("verify")).output).toMatch(/^Note: This cluster is protected, but has no alerts/m);
+  const [monitoring, startMs, pids] = [
+    new LabMonitoring(lab),
+    Date.now(),
+    await takeover.cluster.pids(HOSTS),
+  ];
+  await monitoring.letControllersReport();
+  await lab.mustUp({ alerts: "true" });
+  await monitoring.untilReported(startMs);
+  expect(await takeover.cluster.pids(HOSTS)).toEqual(pids);
+  // The later tests run `verify`, which would miss the policies.
+  await lab.mustUp({ alerts: "false" });
+});
 
 // tests/soak/cases/destroy.ts tries the other forms of the command.
 test("deletion protection keeps destroy from deleting anything, and the next up changes nothing", async () => {

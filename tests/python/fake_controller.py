@@ -23,9 +23,11 @@ import inputs
 import main
 import pki
 import pytest
+from alerts import report
 from cluster import etcd as etcd_client
 from fake_cluster import RAFT_INDEX, FakeCluster, initial_cluster, minor, peer_url, wal_of
 from fake_etcdctl import server_at
+from fake_monitoring import FakeMonitoring
 from fake_programs import BLANK_DISK, DEVICE, PID, FakeProcess, Programs
 from fake_storage import TOKEN, FakeStorage
 from host import clock, config, files, harden, paths, storage
@@ -98,7 +100,7 @@ class Deployment:
     def __init__(self, monkeypatch, version, size, stage, certificates=None, env=ETCD_ENV):
         self.version, self.size, self.stage, self.env = version, size, stage, env
         self.certificates = certificates or pki.issue()
-        self.cluster, self.storage = FakeCluster(), FakeStorage()
+        self.cluster, self.storage, self.monitoring = FakeCluster(), FakeStorage(), FakeMonitoring()
         self.controllers, self.current = {}, None
         # Owners by inode. The files stay open, so that no other file gets the same inode.
         self.owners, self.open_files = {}, []
@@ -117,6 +119,7 @@ class Deployment:
         patch(socket, "create_connection", self.connect)
         patch(socket, "gethostname", lambda: self.current.name)
         patch(storage, "HTTPSConnection", self.storage.connection)
+        patch(report, "HTTPSConnection", self.monitoring.connection)
         patch(etcd_client, "ThreadPoolExecutor", InOrder)
         patch(shutil, "chown", self.chown)
         patch(shutil, "which", lambda tool: None if tool in self.current.missing_tools else tool)
@@ -168,6 +171,7 @@ class Controller:
         self.etcd, self.clock = self.cluster[index], self.cluster.clock
         self.name, self.ip = self.etcd.name, self.etcd.ip
         self.metadata = {"name": self.name, "ip": self.ip, "id": "100", "email": "etcd@p.iam.gserviceaccount.com"}
+        self.metadata["project-id"] = "p"
         self.metadata["token"] = json.dumps({"access_token": TOKEN})
         self.set_scopes("logging.write", "devstorage.read_write")
         self.mirror, self.missing_tools, self.is_arm = {}, set(), False
@@ -433,7 +437,7 @@ class Controller:
         """Installs the release first, as `install` would have."""
         if version:
             self.install_release(version)
-        defaults = {"config": self.config_hash(), "bucket": "", "interval": "60"}
+        defaults = {"config": self.config_hash(), "bucket": "", "interval": "60", "reports": ""}
         return self.run("converge", self.document(version, **{**defaults, **changes}), stdin)
 
     def membership(self, **changes):

@@ -13,6 +13,7 @@ export const RELEASE_SET: readonly string[] = [
   "faultsDuring",
   "walk",
   "hostKeys",
+  "alerts",
   // The safety of the data, and getting it back.
   "lastCopy",
   "unpredicted",

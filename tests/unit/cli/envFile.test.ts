@@ -24,7 +24,7 @@ const WITH_PASSPHRASE: ListedStack = {
 /** The text of the env file after `init`. The stack has a KMS key unless `ownStack` is given. */
 function afterInit(envFile: string, ownStack?: ListedStack): string {
   const actions = stackActions(goalOf({ ...local, envFile }, { project: PROJECT }, ownStack), 1, undefined);
-  const write = actions[0]?.command.replace(/>Pulumi\.new\.env$/, "");
+  const write = actions[0]?.command?.replace(/>Pulumi\.new\.env$/, "");
   return write ? execFileSync("sh", ["-c", write], { encoding: "utf8" }) : envFile;
 }
 

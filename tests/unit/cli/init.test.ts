@@ -13,7 +13,7 @@ const project = "my-project";
 const fork = { ...readLocalProject(ROOT, "new"), settings: { machineType: "e2-medium" } };
 const keyIn = (id: string, name = "etcd") =>
   `projects/${id}/locations/us-west1/keyRings/pulumi/cryptoKeys/${name}`;
-const commands = (actions: { command: string }[]) => actions.map(({ command }) => command).join("\n");
+const commands = (actions: { command?: string }[]) => actions.map(({ command }) => command).join("\n");
 
 test("a new stack gets compressed state and its zones, and a stack with resources keeps its settings", () => {
   const actions = (resources?: number) =>

@@ -3,6 +3,7 @@ import { restore } from "../../../cli/commands/restore";
 import { inNamespace, requireValidSettings } from "../../../cli/preflight/stackFile";
 import { parseBackup } from "../../../core/etcd/backup";
 import { CONTROLLER_TAG, controllersOf } from "../../../core/etcd/topology";
+import { monitoringOf } from "../../cannedGoogle/apis/monitoring";
 import { BACKUP_FLAGS, CONTROLLERS } from "../../cannedGoogle/backupBucket";
 import { nextCommands } from "../../cannedGoogle/backups";
 import { memberOf } from "../../cannedGoogle/cloud";
@@ -39,7 +40,7 @@ test("the fence denies both of etcd's ports on the old controllers, ahead of eve
   );
 });
 
-test("an Owner gets to a new stack and its backup without anything in the lost region, and then turns backups on", async () => {
+test("an Owner gets to a new stack and its backup without anything in the lost region, and then turns backups and alerts on", async () => {
   const { google, laptop } = world;
   world.logIn(["roles/owner"]);
   google.grant(world.addProject("my-backup-project").name, memberOf(YOU), "roles/owner");
@@ -91,4 +92,17 @@ test("an Owner gets to a new stack and its backup without anything in the lost r
     "pulumi up --stack prod2",
     "npx --no etcd-on-gce backup --stack prod2",
   ]);
+
+  const policies = () =>
+    monitoringOf(google, world.project.id).alertPolicies.filter(({ displayName }) =>
+      displayName.startsWith("prod2"),
+    );
+  const alert = filledIn(manualBlock("alert-on-new-stack"), { ON_CALL: memberOf(YOU) }).replace(
+    " init ",
+    " init --yes ",
+  );
+  const next = nextCommands(await laptop.must(`STACK=prod2\nsource Pulumi.prod2.env\n${alert}`));
+  expect(policies()).toEqual([]);
+  await laptop.must(`source Pulumi.prod2.env\n${next.join("\n")} --yes`);
+  expect([policies().length, monitoringOf(google, world.project.id).alertPolicies.length]).toEqual([3, 6]);
 });

@@ -1,8 +1,8 @@
 import { withHashes } from "../../../../cli/health/gatherHashes";
 import { assess } from "../../../../cli/health/health";
-import { MAX_HASHED_BYTES } from "../../../../cli/health/limits";
 import { ControllerError } from "../../../../client/errors";
 import type { DataHash } from "../../../../client/requests";
+import { MAX_HASHED_BYTES } from "../../../../core/limits";
 import { FakeClock } from "../../../fakeClock";
 import { type FakeMember, HEALTHY } from "../commands/fakeControllers";
 import { verified } from "../verify/verified";

@@ -1,11 +1,11 @@
 import { consistencyFindings, hasMemberBehind } from "../../../../cli/health/consistency";
 import { withHashes } from "../../../../cli/health/gatherHashes";
 import { assess } from "../../../../cli/health/health";
-import { MAX_HASHED_BYTES } from "../../../../cli/health/limits";
 import { convergeAgain } from "../../../../cli/health/memberData";
 import { requireQuorumWithout } from "../../../../cli/health/paths";
 import { hasQuorum, isNeverStarted } from "../../../../cli/health/service";
 import { countMembers } from "../../../../cli/members/membership";
+import { MAX_HASHED_BYTES } from "../../../../core/limits";
 import { type FakeMember, forEachController, HEALTHY } from "../commands/fakeControllers";
 import { evidenceOf, NO_QUORUM, STOPPED } from "./evidence";
 

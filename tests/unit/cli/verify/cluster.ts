@@ -54,6 +54,7 @@ function commandsOf(index: number, bucket: string, version: string) {
     config: "1",
     bucket,
     interval: "60",
+    reports: "",
     pki: "1",
     instance: `${index}00`,
     vm: "1",

@@ -143,6 +143,7 @@ export const VARIANTS: Readonly<Record<string, Variant>> = {
     namePrefix: "dev",
     backupBucket: "backups",
     backupIntervalMinutes: "15",
+    alerts: "true",
     restoreFrom: "gs://backups/20260131T120000Z-controller-0-3.5.33.db",
   }),
 

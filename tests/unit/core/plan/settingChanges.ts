@@ -67,6 +67,7 @@ export const CHANGES: Readonly<Record<keyof SettingValues, Case>> = {
   etcdFlags: { to: { etcdFlags: "log-level=warn" }, says: restart },
   backupIntervalMinutes: { to: { backupIntervalMinutes: "15" }, says: "the backup schedule changes" },
   backupBucket: { to: { backupBucket: "my-backups" }, says: "turning backups on or off" },
+  alerts: { to: { alerts: "true" }, says: "the reports start or stop, without a restart" },
   restoreFrom: {
     to: { restoreFrom: "gs://b/20260131T120000Z-controller-0-3.4.10.db" },
     says: "a new backup replaces all data",

@@ -36,6 +36,7 @@ test("an empty stack gets the cluster of Kubernetes The Hard Way", () => {
     backupBucket: "",
     backupIntervalMinutes: 60,
     restoreFrom: "",
+    alerts: false,
     certKeyAlgorithm: "ECDSA",
     certValidityHours: 87600,
     certEarlyRenewalHours: 720,

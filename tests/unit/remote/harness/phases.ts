@@ -58,6 +58,7 @@ export function converge(
     config: node.configHash(),
     bucket: "",
     interval: "60",
+    reports: "",
     pki: "1",
     instance: "1",
     vm: "this",

@@ -1,4 +1,4 @@
-// Every limit by which the commands judge a cluster.
+// Every limit by which the commands and the alerts judge a cluster.
 
 const MINUTE_MS = 60_000;
 export const DAY_MS = 24 * 60 * MINUTE_MS;
@@ -27,6 +27,9 @@ export const REPEATED_CRASHES = 2;
 export const CRASH_LOOP_FAILURES = 3;
 /** Less than the ten minutes after which systemd ends a start that is only waiting for a quorum. */
 export const CRASH_LOOP_MAX_INTERVAL_S = 300;
+
+/** A new grant takes up to 7 minutes to propagate, so a shorter refusal of a member's reports may pass by itself. */
+export const REPORTS_REFUSED_MS = 15 * MINUTE_MS;
 
 /** etcd's own advice for the 99th percentile of WAL fsync times: https://etcd.io/docs/v3.5/faq/ */
 export const SLOW_FSYNC_MS = 10;

@@ -1,0 +1,116 @@
+// The alert policies of a cluster. They are not Pulumi resources, because a refresh that Cloud Monitoring refuses would
+// then block a repair or a restore.
+
+import { type Alert, PENDING_SECONDS, queriesOf, selectorOf } from "../../core/alerts/queries";
+import type { ClusterLabels } from "../../core/alerts/reports";
+import { toolCommand } from "../../core/toolCommand";
+import type { AlertPolicy, Channel } from "./monitoringApi";
+
+/** A cluster, and what its emails call it. */
+export interface Watched {
+  readonly project: string;
+  readonly labels: ClusterLabels;
+  readonly stack: string;
+  /** Only in a stack with several clusters. */
+  readonly cluster?: string | undefined;
+}
+
+// biome-ignore lint/suspicious/noTemplateCurlyInString: Google replaces this variable in each email.
+const FAILED_CHECK = "${metric.label.check}";
+
+const TEXTS: Record<Alert, { severity: string; title: string; meaning: string }> = {
+  down: {
+    severity: "CRITICAL",
+    title: "etcd is down or silent",
+    meaning:
+      "For five minutes, no member has reported that it accepts writes. This also fires while the cluster does not exist.",
+  },
+  member: {
+    severity: "ERROR",
+    title: "an etcd member is down",
+    meaning: "A member has been down or silent for 15 minutes, so another fault may cause an outage.",
+  },
+  upkeep: {
+    severity: "WARNING",
+    title: "etcd needs attention",
+    meaning: `A member reports ${FAILED_CHECK}.`,
+  },
+};
+
+export function titleOf(alert: Alert, { stack, cluster }: Watched): string {
+  return `${stack}${cluster ? `/${cluster}` : ""}: ${TEXTS[alert].title}`;
+}
+
+/** The fields of a policy that tie it to a cluster. */
+export function definitionOf(alert: Alert, watched: Watched): object {
+  const { project, labels, stack, cluster } = watched;
+  const { severity, title, meaning } = TEXTS[alert];
+  const displayName = titleOf(alert, watched);
+  const query = queriesOf(project, labels)[alert];
+  return {
+    displayName,
+    severity,
+    userLabels: { etcd_alert: alert, etcd_stack: asLabel(stack) },
+    combiner: "OR",
+    conditions: [
+      {
+        displayName: title,
+        conditionPrometheusQueryLanguage: {
+          query,
+          duration: `${PENDING_SECONDS}s`,
+          evaluationInterval: "60s",
+        },
+      },
+    ],
+    documentation: {
+      subject: alert === "upkeep" ? `${displayName}: ${FAILED_CHECK}` : displayName,
+      mimeType: "text/markdown",
+      content: [
+        meaning,
+        "To see the cause and the next step, run this in the cluster's repository:",
+        `\`${toolCommand("status", { stack, cluster })}\``,
+        "The guide is docs/operate/incidents.md#find-your-alert",
+      ].join("\n\n"),
+    },
+  };
+}
+
+/** The fields that make a policy notify these channels, and remind them once a day. */
+export function deliveryTo(channels: readonly string[]): object {
+  const reminders = { notificationChannelNames: channels, renotifyInterval: "86400s" };
+  return { notificationChannels: channels, alertStrategy: { notificationChannelStrategy: [reminders] } };
+}
+
+/** Whether the policy's query selects this cluster's reports. A team may have edited the rest of it. */
+export function watches({ conditions }: AlertPolicy, project: string, labels: ClusterLabels): boolean {
+  return conditions.some((one) =>
+    one.conditionPrometheusQueryLanguage?.query.includes(selectorOf(project, labels)),
+  );
+}
+
+/** Finds the policy for an alert, or else one that has the stack's name and watches another cluster. */
+export function findPolicy(
+  policies: readonly AlertPolicy[],
+  alert: Alert,
+  { project, labels, stack }: Watched,
+): AlertPolicy | undefined {
+  const ofAlert = policies.filter(({ userLabels }) => userLabels.etcd_alert === alert);
+  return (
+    ofAlert.find((policy) => watches(policy, project, labels)) ??
+    ofAlert.find(({ userLabels }) => userLabels.etcd_stack === asLabel(stack))
+  );
+}
+
+/** Why a channel delivers nothing. Undefined if it works. */
+export function faultOf(channel: Channel | undefined): string | undefined {
+  if (!channel) return "missing";
+  if (!channel.enabled) return "disabled";
+  return channel.verificationStatus === "UNVERIFIED" ? "unverified" : undefined;
+}
+
+function asLabel(stack: string): string {
+  return stack
+    .toLowerCase()
+    .replace(/[^\w-]/g, "-")
+    .slice(0, 63);
+}

@@ -1,0 +1,87 @@
+import { ALERTS, promqlName, queriesOf, selectorOf } from "../../core/alerts/queries";
+import { clusterLabels, MEMBERS_METRIC, REPORTER_ROLE } from "../../core/alerts/reports";
+import { ownAccountId } from "../../core/plan/vmShape";
+import { Monitoring } from "../alerts/monitoringApi";
+import { hasBinding } from "../iamPolicy";
+import { isDenied } from "../preflight/googleErrors";
+import { onProject, readPolicy } from "../preflight/iam";
+import { checkLogin } from "../preflight/tools";
+import { retry } from "../wait";
+import type { CommandError } from "./runChild";
+import type { Footprint, Scenario } from "./scenario";
+import type { Workspace } from "./workspace";
+
+/** The role can take 7 minutes to propagate, and a new metric 10 to appear. */
+const FIRST_REPORTS = { limitS: 1020, pauseS: 20, what: "the controllers' reports to arrive" };
+
+/**
+ * Has Google evaluate the alerts' queries on the controllers' reports. It creates no policy, so nobody gets an email.
+ *
+ * @param turnOn deploys the setting `alerts`.
+ */
+export async function checkAlerts(
+  scenario: Scenario,
+  workspace: Pick<Workspace, "gcloud">,
+  signal: AbortSignal,
+  turnOn: () => Promise<void>,
+): Promise<string> {
+  const { project, settings } = scenario;
+  if (settings.serviceAccountEmail)
+    return "skipped, because it would change the roles of an existing account";
+  const { login, result } = await checkLogin();
+  if (!login) throw new Error(result.detail);
+  const monitoring = new Monitoring(project, login);
+  const refusal = await monitoring.reportingClusters(1).catch((error: Error) => error);
+  if (refusal instanceof Error)
+    return `skipped, because Cloud Monitoring could not be read: ${refusal.message}`;
+  try {
+    await workspace.gcloud([...bindingArgs("add", scenario), "--condition=None"], { signal });
+  } catch (error) {
+    if (!isDenied(new Error((error as CommandError).output))) throw error;
+    return `skipped, because your login may not grant ${REPORTER_ROLE}`;
+  }
+  await turnOn();
+
+  const labels = clusterLabels(settings);
+  const allReport = `count(${promqlName(MEMBERS_METRIC)}{${selectorOf(project, labels)}}) == ${settings.controllerCount}`;
+  await retry({ ...FIRST_REPORTS, signal }, async () => {
+    if ((await monitoring.evaluate(allReport)).length === 0)
+      throw new Error("Cloud Monitoring does not have reports from every controller");
+    for (const alert of ALERTS) {
+      const results = await monitoring.evaluate(queriesOf(project, labels)[alert]);
+      if (results.length > 0)
+        throw new Error(`the alert ${alert} would fire for a healthy cluster: ${JSON.stringify(results)}`);
+    }
+  });
+  const silent = queriesOf(project, { ...labels, namespace: `${labels.namespace}-silent` });
+  if ((await monitoring.evaluate(silent.down)).length === 0)
+    throw new Error("the alert down would not fire for a cluster that has never reported");
+  return "they are quiet for this cluster, and fire for a silent one";
+}
+
+/** Must run while the account exists, or its binding would stay in the project's policy. */
+export async function revokeReporterRole(
+  workspace: Pick<Workspace, "gcloud" | "footprint">,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { footprint } = workspace;
+  const policy = await readPolicy(onProject(footprint.project)).catch((error: Error) => {
+    // A login that cannot read the policy cannot have changed it either.
+    if (isDenied(error)) return {};
+    throw error;
+  });
+  if (!hasBinding(policy, { role: REPORTER_ROLE, member: reporterOf(footprint) }, { countConditional: true }))
+    return "it was never granted";
+  await workspace.gcloud([...bindingArgs("remove", footprint), "--all"], { signal });
+  return undefined;
+}
+
+function reporterOf({ prefix, project }: Footprint): string {
+  return `serviceAccount:${ownAccountId(prefix)}@${project}.iam.gserviceaccount.com`;
+}
+
+/** The format keeps gcloud from printing the project's whole policy, which would end up in the report. */
+function bindingArgs(verb: "add" | "remove", footprint: Footprint): string[] {
+  const binding = [`--member=${reporterOf(footprint)}`, `--role=${REPORTER_ROLE}`];
+  return ["projects", `${verb}-iam-policy-binding`, footprint.project, ...binding, "--format=none"];
+}

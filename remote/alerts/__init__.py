@@ -1,0 +1,1 @@
+"""The reports to Cloud Monitoring, on which the alerts depend."""

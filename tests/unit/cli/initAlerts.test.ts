@@ -1,0 +1,289 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { checkAlertPolicies } from "../../../cli/verify/alertPolicies";
+import { monitoringOf } from "../../cannedGoogle/apis/monitoring";
+import { BackupWorld, CONTROLLERS, NIGHTLY } from "../../cannedGoogle/backupBucket";
+import { nextCommands } from "../../cannedGoogle/backups";
+import { memberOf } from "../../cannedGoogle/cloud";
+import { INIT, PROJECT, YOU } from "../../cannedGoogle/world";
+
+const world = new BackupWorld("quick");
+const [GROUP, ZOE] = ["group:oncall@example.com", "zoe@example.com"];
+const ON_CALL = `--on-call ${GROUP}`;
+const UP = "source Pulumi.dev.env\npulumi up --stack dev";
+const WAY_OUT = "write `etcd-on-gce:alerts: false` in Pulumi.dev.yaml";
+const WITHOUT_MONITORING = [
+  "serviceusage.serviceUsageAdmin",
+  "storage.admin",
+  "cloudkms.admin",
+  "iam.serviceAccountAdmin",
+].map((role) => `roles/${role}`);
+
+const monitoring = () => monitoringOf(world.google, PROJECT);
+const setting = () => world.laptop.stackFile.config["etcd-on-gce:alerts"];
+const may = (account: string, permission: string) =>
+  world.google.allows(memberOf(account), `monitoring.${permission}`, world.project);
+const queries = () =>
+  monitoring().alertPolicies.map(({ conditions }) => conditions[0].conditionPrometheusQueryLanguage.query);
+/** The addresses that each policy emails. */
+const recipients = () =>
+  monitoring().alertPolicies.map(({ notificationChannels }) =>
+    monitoring()
+      .notificationChannels.flatMap(({ name, labels }) =>
+        notificationChannels.includes(name) ? labels.email_address : [],
+      )
+      .join(),
+  );
+const all = (addresses: string) => [addresses, addresses, addresses];
+const follow = (output: string) => world.laptop.must(`${nextCommands(output).join(" &&\n")} --yes`);
+
+beforeEach(() => {
+  world.google.groups.set(GROUP, [memberOf(ZOE)]);
+  world.laptop.editStackFile({ deletionProtection: true });
+});
+
+describe("a new protected stack", () => {
+  test("gets the API, the grants, a channel and three policies, which come last, and a rerun changes nothing", async () => {
+    const output = await world.laptop.must(`${INIT} ${ON_CALL}`);
+    expect(output).toMatch(
+      /to oncall@example.com.*under \$3.*\$1 a month.*It will:.*an email will say that dev is down.*proves/s,
+    );
+    expect(world.google.changes.slice(-3)).toEqual(
+      all(`POST /monitoring/v3/projects/${PROJECT}/alertPolicies`),
+    );
+    expect([setting(), recipients()]).toEqual(["true", all("oncall@example.com")]);
+    expect(monitoring().alertPolicies.map(({ severity }) => severity)).toEqual([
+      "CRITICAL",
+      "ERROR",
+      "WARNING",
+    ]);
+    for (const { documentation } of monitoring().alertPolicies)
+      expect(documentation).toMatchObject({
+        subject: expect.stringMatching(/^dev: /),
+        content: expect.stringContaining("`npx --no etcd-on-gce status --stack dev`"),
+      });
+    expect([may(CONTROLLERS, "timeSeries.create"), may(CONTROLLERS, "timeSeries.list")]).toEqual([
+      true,
+      false,
+    ]);
+    expect(
+      ["alertPolicies.list", "snoozes.create", "alertPolicies.update"].map((each) => may(ZOE, each)),
+    ).toEqual([true, true, false]);
+    expect(await world.laptop.must(`${INIT} ${ON_CALL}`)).not.toMatch(/It will|an email will/);
+  });
+
+  test("emails whoever runs init if nobody is on call, also without backups", async () => {
+    world.laptop.editStackFile({ backupBucket: "" });
+    await world.laptop.must(INIT);
+    expect([recipients(), world.account, may(CONTROLLERS, "timeSeries.create")]).toEqual([
+      all(YOU),
+      CONTROLLERS,
+      true,
+    ]);
+  });
+
+  test.each([{ alerts: false }, { deletionProtection: false }])("gets nothing with %j", async (settings) => {
+    world.laptop.editStackFile(settings);
+    expect(await world.laptop.must(INIT)).not.toMatch(/alert|monitoring/i);
+    expect(world.project.apis.has("monitoring")).toBe(false);
+  });
+
+  test("a dry run names the steps that it has no command for", async () => {
+    const { stdout, stderr } = await world.laptop.type(`${INIT} --dry-run`);
+    expect(stdout).toContain("roles/monitoring.metricWriter");
+    expect(stderr).toMatch(
+      /left out, because gcloud has no command.*Create the alert policy "dev: etcd is down/s,
+    );
+    expect(world.google.changes).toEqual([]);
+  });
+
+  test.each<[string, RegExp, () => unknown]>([
+    [
+      "the role to edit policies",
+      /roles\/monitoring.editor/,
+      () => world.logIn([...WITHOUT_MONITORING, "roles/resourcemanager.projectIamAdmin"], ZOE),
+    ],
+    [
+      "the right to grant roles",
+      /projectIamAdmin/,
+      () => world.logIn([...WITHOUT_MONITORING, "roles/monitoring.editor"], ZOE),
+    ],
+    [
+      "a mailbox",
+      /no mailbox.*\n.*--on-call/,
+      () => {
+        for (const api of ["cloudbilling", "cloudresourcemanager"]) world.project.apis.add(api);
+        world.addAccount(`robot@${PROJECT}.iam.gserviceaccount.com`);
+        world.logIn(["roles/owner"], `robot@${PROJECT}.iam.gserviceaccount.com`);
+      },
+    ],
+    [
+      "an answer from Cloud Monitoring",
+      /unavailable/,
+      () => Object.assign(world.google, { isMonitoringDown: true }),
+    ],
+  ])("stops without %s, and the way out that it names works", async (_, reason, prepare) => {
+    world.project.apis.add("monitoring");
+    prepare();
+    const { exitCode, all } = await world.laptop.type(INIT);
+    expect([exitCode, world.google.changes]).toEqual([1, []]);
+    expect(all).toMatch(reason);
+    expect(all).toContain(WAY_OUT);
+    world.laptop.editStackFile({ alerts: false });
+    expect(await world.laptop.must(INIT)).toContain("The stack dev is ready");
+  });
+
+  test("whose region changes before the first up keeps its policies, which then watch the new one", async () => {
+    world.laptop.editStackFile({ backupBucket: "" });
+    await world.laptop.must(INIT);
+    await world.laptop.must(`${INIT} --region europe-west1`);
+    expect(queries()).toEqual(all(expect.stringContaining('location="europe-west1"')));
+  });
+
+  test("leaves the policies of a running namesake alone", async () => {
+    world.laptop.editStackFile({ backupBucket: "" });
+    await world.laptop.must(`${INIT}\n${UP}`);
+    // The namesake has its state elsewhere.
+    world.laptop.pulumi.stacks.length = 0;
+    world.google.resources.delete(`buckets/${PROJECT}-pulumi/objects/dev.json.gz`);
+    world.laptop.editStackFile({ namePrefix: "other", serviceAccountEmail: undefined });
+    await world.laptop.must(`${INIT} --bucket ${PROJECT}-pulumi`);
+    expect(queries()).toEqual([
+      ...all(expect.stringContaining('"etcd"')),
+      ...all(expect.stringContaining('"other-etcd"')),
+    ]);
+  });
+});
+
+describe("a running stack without alerts", () => {
+  beforeEach(async () => {
+    world.laptop.editStackFile({ alerts: false });
+    await world.deploy();
+    world.laptop.editStackFile({ alerts: undefined });
+  });
+
+  test("is left alone without --on-call", async () => {
+    expect(await world.laptop.must(INIT)).not.toMatch(/It will|alert/i);
+  });
+
+  test("gets the grants, and its policies only after the commands that follow Next:", async () => {
+    world.addAccount(NIGHTLY);
+    const output = await world.laptop.must(`${INIT} ${ON_CALL}`);
+    expect([
+      setting(),
+      queries(),
+      may(CONTROLLERS, "timeSeries.create"),
+      may(NIGHTLY, "alertPolicies.list"),
+    ]).toEqual([undefined, [], true, true]);
+    expect(nextCommands(output).slice(-3)).toEqual([
+      "pulumi config set --stack dev etcd-on-gce:alerts true",
+      "pulumi up --stack dev",
+      `npx --no etcd-on-gce init --stack dev --project ${PROJECT} ${ON_CALL}`,
+    ]);
+    expect(await follow(output)).not.toContain("an email will");
+    expect(recipients()).toEqual(all("oncall@example.com"));
+  });
+
+  test("gets no policy before a report has arrived, if the setting was deployed first", async () => {
+    world.laptop.editStackFile({ alerts: true });
+    await world.laptop.must(UP);
+    const output = await world.laptop.must(INIT);
+    expect([output, queries()]).toEqual([expect.stringContaining("No report has arrived"), []]);
+    world.laptop.pulumi.report(world.laptop.stackFile.config);
+    await follow(output);
+    expect(recipients()).toEqual(all(YOU));
+  });
+});
+
+test("a program of the user's own gets its policies after its first up, with the labels from the state", async () => {
+  writeFileSync(join(world.laptop.fork, "index.ts"), "new EtcdCluster('etcd', {})");
+  const output = await world.laptop.must(`${INIT} ${ON_CALL}`);
+  expect([output, queries()]).toEqual([expect.stringContaining("alerts: true"), []]);
+  const inCode = { "etcd-on-gce:alerts": true, "etcd-on-gce:namePrefix": "mine" };
+  world.laptop.pulumi.programArguments = inCode;
+  world.addAccount(`mine-${CONTROLLERS}`);
+  const next = await follow(output);
+  world.laptop.pulumi.report({ ...world.laptop.stackFile.config, ...inCode });
+  await follow(next);
+  expect(queries()).toEqual(all(expect.stringContaining('namespace="mine-etcd"')));
+});
+
+describe("a running stack with alerts", () => {
+  beforeEach(() => world.deploy());
+
+  async function verify() {
+    const ownEnv = process.env;
+    process.env = world.laptop.environment();
+    const labels = { location: "us-west1", namespace: "etcd" };
+    const { differences, unchecked } = await checkAlertPolicies({
+      project: PROJECT,
+      labels,
+      stack: "dev",
+    }).finally(() => {
+      process.env = ownEnv;
+    });
+    return [
+      ...differences.map(({ severity = "warning", problem }) => `${severity}: ${problem}`),
+      ...Object.values(unchecked),
+    ];
+  }
+  const policy = () => monitoring().alertPolicies[1] as object;
+  const channel = () => monitoring().notificationChannels[0] as object;
+
+  test("keeps its channels when a colleague runs init, and adds that of --on-call", async () => {
+    world.logIn(["roles/owner"], ZOE);
+    await world.laptop.must(INIT);
+    expect(recipients()).toEqual(all(YOU));
+    await world.laptop.must(`${INIT} ${ON_CALL}`);
+    expect([recipients(), await verify()]).toEqual([all(`${YOU},oncall@example.com`), []]);
+  });
+
+  test.each<[string, () => unknown]>([
+    ["missing", () => monitoring().alertPolicies.splice(1, 1)],
+    ["disabled", () => Object.assign(policy(), { enabled: false })],
+    ["its notification channel is missing", () => Object.assign(policy(), { notificationChannels: [] })],
+    [
+      "it watches another cluster",
+      () => Object.assign(policy(), JSON.parse(JSON.stringify(policy()).replaceAll("us-west1", "us-east1"))),
+    ],
+  ])("verify reports a policy as %s, and init repairs it with the others' channel", async (fault, damage) => {
+    damage();
+    expect(await verify()).toEqual([`warning: ${fault}, so nobody gets this alert`]);
+    world.logIn(["roles/owner"], ZOE);
+    await world.laptop.must(INIT);
+    expect([recipients(), await verify()]).toEqual([all(YOU), []]);
+  });
+
+  test.each([
+    ["disabled", { enabled: false }],
+    ["unverified", { verificationStatus: "UNVERIFIED" }],
+  ])("verify reports a channel that is %s, and fails only if no other works", async (fault, fields) => {
+    Object.assign(channel(), fields);
+    expect(await verify()).toEqual([`warning: ${fault}, so it gets no alerts`]);
+    await world.laptop.must(`${INIT} ${ON_CALL}`);
+    expect(await verify()).toEqual([`reminder: ${fault}, so it gets no alerts`]);
+  });
+
+  test("neither verify nor init fails without the role, or while Cloud Monitoring is down", async () => {
+    world.google.isMonitoringDown = true;
+    expect(await verify()).toEqual(["The service is currently unavailable."]);
+    expect(await world.laptop.must(INIT)).toMatch(/warning .*policies could not be read/);
+    world.google.isMonitoringDown = false;
+    world.logIn(["roles/compute.viewer"], ZOE);
+    expect(await verify()).toEqual([expect.stringContaining("needs roles/monitoring.viewer")]);
+  });
+
+  test("the next account of the VMs may report before it is deployed", async () => {
+    const next = `vms@${PROJECT}.iam.gserviceaccount.com`;
+    world.addAccount(next);
+    world.laptop.editStackFile({ serviceAccountEmail: next });
+    await world.laptop.must(INIT);
+    expect([may(next, "timeSeries.create"), may(CONTROLLERS, "timeSeries.create")]).toEqual([true, true]);
+  });
+
+  test("init deletes the policies once the setting is false", async () => {
+    world.laptop.editStackFile({ alerts: false });
+    expect(await world.laptop.must(INIT)).toContain('Delete the alert policy "dev: etcd is down or silent"');
+    expect(queries()).toEqual([]);
+  });
+});
