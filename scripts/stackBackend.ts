@@ -4,7 +4,7 @@
 // usage: stackBackend.ts STACK
 
 import { existsSync } from "node:fs";
-import { recordedBackend } from "../cli/stack/envFile";
+import { PLAIN_EXPORTS, recordedBackend } from "../cli/stack/envFile";
 import { configuredProject, findProject } from "../cli/stack/projectFiles";
 import { readText } from "../cli/stack/textFile";
 
@@ -18,7 +18,7 @@ function backendOf(stack: string): string {
   const backend = recordedBackend(readText(files.envFile(stack)), project);
   if (backend === undefined)
     throw new Error(
-      `${envFile} must export PULUMI_BACKEND_URL, and PROJECT=${project} as in gcp:project, each on a plain line of its own`,
+      `${envFile} must export PULUMI_BACKEND_URL, and PROJECT=${project} as in gcp:project`,
     );
   // The value is not shown, because another backend's URL can contain a password.
   if (!/^gs:\/\/\S+$/.test(backend)) throw new Error(`PULUMI_BACKEND_URL in ${envFile} must be a gs:// URL`);
@@ -29,7 +29,9 @@ const [stack = ""] = process.argv.slice(2);
 try {
   console.log(`PULUMI_BACKEND_URL=${backendOf(stack)}`);
 } catch (error) {
-  const fix = `Run init --github for ${stack}, and merge the stack's files. See docs/operate/github-actions.md#set-it-up-once`;
-  console.error(`::error::${(error as Error).message}, so this job did not log in. ${fix}`);
+  const { message } = error as Error;
+  const layout = message.includes("must export") ? `${PLAIN_EXPORTS}. ` : "";
+  const fix = `${layout}Run init --github for ${stack}, and merge the stack's files. See docs/operate/github-actions.md#set-it-up-once`;
+  console.error(`::error::${message}, so this job did not log in. ${fix}`);
   process.exitCode = 1;
 }

@@ -28,7 +28,7 @@ give="$stack: give the API servers their new certificates (valid until $new_expi
 case $kind in
   rotation)
     title="$give before step 3 of the CA rotation"
-    body="Step 3 locks out every API server that still uses the old certificates. $deliver"
+    body="Step 3 locks out every API server that still uses the old certificates. Even without that step, they stop working at $deadline. $deliver"
     ;;
   ca-ends)
     title="$stack: rotate the CA before $deadline"

@@ -1,5 +1,5 @@
 import { bucketName } from "../../core/etcd/backup";
-import { recordedBackend } from "../stack/envFile";
+import { exportsOf, PLAIN_EXPORTS, recordedBackend } from "../stack/envFile";
 import type { LocalProject } from "./localProject";
 import { findStack, type ListedStack } from "./stacks";
 
@@ -66,6 +66,12 @@ export function bucketBackend(local: LocalProject, flags: BackendFlags, region: 
   if (local.secretsProvider !== undefined && url && url !== `gs://${bucket}`)
     throw new Error(
       `--bucket: got ${bucket}, but the state of stack ${local.stack} is in ${url}. ${USE_ANOTHER_STACK}`,
+    );
+  const { PROJECT, PULUMI_BACKEND_URL } = exportsOf(local.envFile);
+  const isUnreadable = local.envFile.includes("PULUMI_BACKEND_URL=") && [PROJECT, PULUMI_BACKEND_URL].includes(undefined);
+  if (local.secretsProvider !== undefined && flags.bucket !== undefined && isUnreadable)
+    throw new Error(
+      `--bucket: init cannot tell from Pulumi.${local.stack}.env whether the state of stack ${local.stack} is in ${bucket}. Nothing was changed. ${PLAIN_EXPORTS}`,
     );
   return {
     bucket,

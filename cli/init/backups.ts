@@ -16,7 +16,7 @@ import {
   hasWriterFrom,
   policyActions,
 } from "./backupPolicy";
-import { checkOtherWriters, earlierBackupsIn } from "./bucketOwner";
+import { checkOtherStacks, checkOtherWriters, earlierBackupsIn } from "./bucketOwner";
 import { accountOf } from "./github/jobs";
 import type { Goal } from "./goal";
 import { accountExists } from "./serviceAccounts";
@@ -48,7 +48,7 @@ export async function inspectBackups(
   const { policy, location, firstObject = "", actions = [], results = [] } = found;
   if (problemsIn(results).length > 0 && actions.length === 0) return refused(results);
   // A running stack has two accounts for a while when it changes from one to the other.
-  const shared = policy && !hasResources && checkOtherWriters(goal, backups.bucket, policy);
+  const shared = !hasResources && (checkOtherStacks(goal, backups.bucket) ?? (policy && checkOtherWriters(goal, backups.bucket, policy)));
   if (shared) return refused([shared]);
 
   const write: Grant = { role: WRITER_ROLE, member: `serviceAccount:${controllers}`, purpose: "add backups" };
@@ -130,7 +130,7 @@ export async function inspectBackups(
     results: [...results, ...caveats.filter((caveat) => caveat !== false)],
     ...(isRunning ? {} : { settings: { backupBucket: backups.bucket } }),
     ...(hasResources && !isRunning ? { afterUp: [toolCommand("backup", { stack: stackName(goal) })] } : {}),
-    ...(firstObject && !hasResources ? await earlierBackupsIn(backups.bucket) : {}),
+    ...(firstObject && !hasResources ? await earlierBackupsIn(goal, backups.bucket) : {}),
     ...(isAccountLate && {
       notes: [
         `The controllers' account ${controllers} does not exist yet. Backups fail until you run init again, after \`pulumi up\`.`,

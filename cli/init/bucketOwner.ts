@@ -1,13 +1,16 @@
-import { WRITER_ROLE } from "../../core/etcd/backup";
+import { backupSource, bucketName, WRITER_ROLE } from "../../core/etcd/backup";
+import { prefixed } from "../../core/etcd/topology";
 import { gcloudStorage, LOOKUP_LIMIT_MS } from "../backups/storage";
 import { bindingsIn, hasBinding, type Policy } from "../iamPolicy";
 import { type CheckResult, notChecked, problem, warning } from "../preflight/checkResult";
 import { isNotFound } from "../preflight/googleErrors";
 import { onBucket, readPolicy, revokeCommand } from "../preflight/iam";
+import { findProject } from "../stack/projectFiles";
 import type { Part } from "./action";
 import { CHECK } from "./backupBucket";
 import { BUCKET_FLAGS } from "./backupFlags";
 import type { Goal } from "./goal";
+import { readLocalProject } from "./localProject";
 import { knownAccountOf } from "./vmAccount";
 
 // A backup bucket belongs to one cluster, or `restore latest` could pick another cluster's data. That a stack's file names
@@ -31,6 +34,8 @@ export async function inspectNamedBucket(goal: Goal): Promise<NamedBucket> {
   const { local, settings } = goal;
   const name = settings.backupBucket;
   if (!name) return {};
+  const copied = checkOtherStacks(goal, name);
+  if (copied) return { results: [copied], cannotBeForced: true };
   const policy = await readPolicy(onBucket(name)).catch((error: Error) => error);
   if (policy instanceof Error && isNotFound(policy)) {
     const fix = `create it with ${BUCKET_FLAGS}, or remove backupBucket from Pulumi.${local.stack}.yaml`;
@@ -50,12 +55,31 @@ export async function inspectNamedBucket(goal: Goal): Promise<NamedBucket> {
     !!account &&
     !WRITER_ROLES.some((role) => hasBinding(policy, { role, member }, { countConditional: true }));
   const detail = `the policy of gs://${name} does not let the controllers' account ${account} add backups`;
-  const fix = `unless it has that role on the bucket's project, name the bucket with ${BUCKET_FLAGS}`;
+  const fix = `unless it has ${WRITER_ROLE} on the bucket's project, name the bucket with ${BUCKET_FLAGS}`;
   return {
-    ...(await earlierBackupsIn(name)),
+    ...(await earlierBackupsIn(goal, name)),
     lacksGrant,
     results: lacksGrant ? [warning(CHECK, detail, fix)] : [],
   };
+}
+
+/** Returns a problem if another stack's file names the bucket. The policy cannot tell two stacks with one account apart. */
+export function checkOtherStacks({ local: { dir, stack } }: Goal, bucket: string): CheckResult | undefined {
+  const namesBucket = (other: string): boolean => {
+    try {
+      return bucketName(String(readLocalProject(dir, other).settings.backupBucket)) === bucket;
+    } catch {
+      // A mistake in another stack's file must not stop this one.
+      return false;
+    }
+  };
+  const other = findProject(dir)?.stacks.find((each) => each !== stack && namesBucket(each));
+  if (!other) return undefined;
+  return problem(
+    CHECK,
+    `gs://${bucket} belongs to another cluster: it is the backupBucket of the stack ${other}`,
+    `choose another bucket, and remove backupBucket and serviceAccountEmail from Pulumi.${stack}.yaml if you copied them. If ${other} is the copy, or no longer exists, remove backupBucket from Pulumi.${other}.yaml instead`,
+  );
 }
 
 /** Returns a problem if an account other than that of this stack's controllers may add backups. */
@@ -84,8 +108,9 @@ export function checkOtherWriters(goal: Goal, bucket: string, policy: Policy): C
   );
 }
 
-/** For a stack without resources, notices the backups of its earlier cluster. */
-export async function earlierBackupsIn(bucket: string): Promise<Part> {
+/** For a stack without resources, notices the backups of its earlier cluster, among which `restore latest` would choose. */
+export async function earlierBackupsIn({ settings }: Goal, bucket: string): Promise<Part> {
   const backups = await gcloudStorage.list(bucket, LOOKUP_LIMIT_MS).catch(() => []);
-  return backups.length > 0 ? { earlierBackups: bucket } : {};
+  const controllers = prefixed(settings.namePrefix, "controller-");
+  return backups.some(({ address }) => backupSource(address)?.startsWith(controllers)) ? { earlierBackups: bucket } : {};
 }

@@ -71,7 +71,8 @@ function notesOf(goal: Goal, found: Inventory): string[] {
     advice && `Note: ${advice}`,
     earlierBackups &&
       `gs://${earlierBackups} has backups of this stack's earlier cluster, so the commands below create the new one from the newest of them. ` +
-        `To start with an empty cluster, run \`${pulumiCommand("up", { stack: stackName(goal) })}\` instead of the restore.`,
+        `To start with an empty cluster, run \`${pulumiCommand("up", { stack: stackName(goal) })}\` instead of the restore. ` +
+        "If the earlier cluster still runs, and only its state is gone, stop here: docs/operate/disasters.md#recover-the-state",
     !hasResources &&
       asksForRanges(goal) &&
       `\`pulumi config set\` asks for the address ranges from which your API servers will connect. Separate several with commas. The cluster's subnet is ${settings.subnetCidr}. If you don't know them yet, press Enter: you can set them later without a restart.`,

@@ -16,6 +16,7 @@ import type { Part } from "./action";
 import { ADMIN_ROLE } from "./backupPolicy";
 import type { Goal } from "./goal";
 import { inspectOptionalGrant, type WantedGrant } from "./grant";
+import { hasLine } from "./localProject";
 import { ACT_AS_ROLE, accountExists } from "./serviceAccounts";
 import { STATE_ROLE } from "./stateBucket";
 import { KEY_ROLE } from "./stateKey";
@@ -42,25 +43,26 @@ interface Known {
  * are on call already, or they would lose the means to restore or to log in.
  */
 export async function peopleOnCall(goal: Goal): Promise<string[]> {
-  const { onCall, backups, setsUpOsLogin } = goal;
-  const earlier = backups || setsUpOsLogin ? await alreadyOnCall(goal) : [];
+  const { local, settings, onCall, backups, setsUpOsLogin } = goal;
+  const mayGetDefaultBucket = settings.deletionProtection && !hasLine(local, "backupBucket");
+  const earlier = backups || mayGetDefaultBucket || setsUpOsLogin ? await alreadyOnCall(goal) : [];
   return [...new Set([...(onCall ? [onCall] : []), ...earlier])];
 }
 
-/** Their roles are the only record of who is on call. Someone who has not been trusted with the backups does not count. */
+/** Their roles are the only record of who is on call. Someone counts only if the bucket's policy trusts them too. */
 async function alreadyOnCall(goal: Goal): Promise<string[]> {
   const { project, settings } = goal;
   const account = knownAccountOf(goal);
   if (!account) return [];
   const holders = (on: IamResource, wanted: string) =>
     readPolicy(on).then(
-      (policy: Policy) =>
+      (policy: Policy): string[] =>
         bindingsIn(policy, { countConditional: false }).flatMap(({ role, member }) =>
           role === wanted && PEOPLE.test(member) ? member : [],
         ),
-      () => undefined,
+      (): string[] => [],
     );
-  const [mayActAs = [], mayDeploy = [], mayRestore] = await Promise.all([
+  const [mayActAs, mayDeploy, mayRestore] = await Promise.all([
     holders(onServiceAccount(account, project), ACT_AS_ROLE),
     holders(onProject(project), COMPUTE_ADMIN_ROLE),
     settings.backupBucket ? holders(onBucket(settings.backupBucket), ADMIN_ROLE) : undefined,

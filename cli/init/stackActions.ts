@@ -59,7 +59,7 @@ export function stackActions(
         after: async () => {
           if (mayExist)
             throw new Error(
-              `init could not tell earlier that ${stack} is a new stack, so it has not finished; run init again`,
+              `the stack ${stack} was created, but its backups and alerts were not set up; run init again`,
             );
         },
       },

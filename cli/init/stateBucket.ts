@@ -1,4 +1,4 @@
-import { type CheckResult, notChecked, problem, warning } from "../preflight/checkResult";
+import { asWarning, type CheckResult, notChecked, problem, warning } from "../preflight/checkResult";
 import { grantCommand, onBucket, onProject } from "../preflight/iam";
 import type { Login } from "../preflight/tools";
 import { bucketUses } from "../preflight/uses";
@@ -46,8 +46,13 @@ export async function inspectBucket(
     }
     const locked =
       (found.owner === "this project" || isBucketChosen) && checkOverwritable(bucket, found.description);
-    if (locked)
-      return { ...(await existingBucket(goal, bucket, login)), results: [locked], cannotBeForced: true };
+    if (locked) {
+      const existing = await existingBucket(goal, bucket, login);
+      // A stack with resources shows that Pulumi can write there, and a versioned bucket may allow it.
+      const mayWork = !!existing.resources || !!found.description?.versioning?.enabled;
+      const results = [mayWork ? asWarning(locked) : locked, ...(existing.results ?? [])];
+      return { ...existing, results, cannotBeForced: !mayWork };
+    }
     if (found.owner === "this project") return await existingBucket(goal, bucket, login, found.description);
 
     const detail = `gs://${bucket} ${found.owner === "unknown" ? "may be" : "is"} in another project`;
@@ -78,8 +83,8 @@ function checkOverwritable(
   const refuse = (what: string, flag: string) =>
     problem(
       CHECK,
-      `gs://${bucket} has ${what}, so Pulumi could neither overwrite the state nor delete its lock`,
-      `give --bucket with another bucket. Or, if nothing in this one needs that protection, remove it:\ngcloud storage buckets update gs://${bucket} ${flag}`,
+      `gs://${bucket} has ${what}, which can keep Pulumi from overwriting the state and deleting its lock`,
+      `for a new stack, give --bucket with another bucket. Or, if nothing in this one needs that protection, remove it:\ngcloud storage buckets update gs://${bucket} ${flag}`,
     );
   if (description?.retentionPolicy) return refuse("a retention policy", "--clear-retention-period");
   if (description?.defaultEventBasedHold)

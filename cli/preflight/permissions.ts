@@ -47,7 +47,7 @@ async function checkResource(login: Login, needs: readonly [Need, ...Need[]]): P
     const certain = group.filter(({ isCertain, permissions }) => isCertain && permissions.some(isMissing));
     if (certain.length === 0)
       return warning(CHECK, detail, `unless you have a narrower or conditional grant, ${fix}`);
-    // It is no way out if something else needs the same role.
+    // Offer the alternative only if nothing else needs this role.
     const alternative = certain.every((need) => need.alternative) ? `\n${certain[0]?.alternative}` : "";
     return problem(CHECK, detail, fix + alternative);
   });

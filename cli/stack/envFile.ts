@@ -9,6 +9,10 @@ const ASSIGNMENT = new RegExp(`^\\s*(export\\s+)?(${NAME})=((?:${PART.source})*)
 const OPENS_BLOCK = /\b(then|do|in|return|exit)\s*(;|#|$)|[{(\\&|]\s*$|<<|^[^"']*("[^"]*|'[^']*)$/;
 const RUNS_OTHER_CODE = /(^|[;&|])\s*(source|\.|eval)\s/;
 
+/** What makes the two variables readable, for a message. */
+export const PLAIN_EXPORTS =
+  "Export PROJECT and PULUMI_BACKEND_URL on plain lines, above any `if`, function or computed value, and below any `source` or `eval`. No later line may name them without a `$`";
+
 /** The variables that the file exports. One is left out if a shell might give it another value. */
 export function exportsOf(text: string): Readonly<Record<string, string>> {
   const values = new Map<string, string>();

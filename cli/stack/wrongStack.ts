@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { basename, relative, resolve } from "node:path";
 import type { Target } from "../../core/toolCommand";
 import { IF_THE_CLUSTER_EXISTS } from "../clusterState";
-import { exportsOf } from "./envFile";
+import { exportsOf, PLAIN_EXPORTS } from "./envFile";
 import { envFileOf, sourceCommand } from "./environment";
 import { findProject } from "./projectFiles";
 import { readText } from "./textFile";
@@ -45,7 +45,7 @@ function likeliestCause(target: Target, message: string): string | undefined {
   const choices = `The Pulumi project in ${project.dir} has ${project.stacks.length > 0 ? `files for these stacks: ${project.stacks.join(", ")}` : "no stack files"}.`;
   const envFile = stack && project.envFile(stack);
   if (envFile && existsSync(envFile) && exportsOf(readText(envFile)).PULUMI_BACKEND_URL === undefined)
-    return `${relative(".", envFile)} does not export PULUMI_BACKEND_URL on a plain line of its own, so this command has used the shell's backend. Run \`${sourceCommand(envFile)}\` first.`;
+    return `${relative(".", envFile)} does not export PULUMI_BACKEND_URL on a plain line of its own, so this command has used the shell's backend. Run \`${sourceCommand(envFile)}\` first, or change the file. ${PLAIN_EXPORTS}.`;
   const isUnknown = !stack || !project.stacks.includes(stack);
   if (NO_LOGIN.test(message) && !(isUnknown && hasEnvFiles))
     return "Pulumi is not logged in to a backend. Run `pulumi login` for the one that has the stack. For a new stack, see docs/operate/first-cluster.md";

@@ -10,6 +10,7 @@ import {
   whoUses,
 } from "../../core/etcd/renewalDeadline";
 import { record } from "../../core/json";
+import { DAY_MS, REPLACED_NOTICE_DAYS } from "../../core/limits";
 import type { Plan } from "../../core/plan/plan";
 import { settled } from "../engine/settled";
 import type { Pki } from "../resources/pki";
@@ -27,8 +28,8 @@ export async function noteRenewals(
 ): Promise<Record<string, string>> {
   const { lastOutputs } = await plan;
   const { caActive: lastActive, caTrusted: lastTrusted } = record(lastOutputs?.settings);
-  // Once a CA has been removed, the certificates that it had signed are no longer worth a reminder.
-  const dropsCa = Array.isArray(lastTrusted) && lastTrusted.some((each) => !cas.caTrusted.includes(each));
+  // Once a CA that has been active is removed, the certificates that it had signed are no longer worth a reminder.
+  const dropsCa = Array.isArray(lastTrusted) && lastTrusted.some((each) => each <= Number(lastActive) && !cas.caTrusted.includes(each));
   const earlier = dropsCa ? {} : record(lastOutputs?.replacedCertificateExpiry);
   const deadlines = { ...earlier } as Record<string, string>;
   const oldExpiries = record(lastOutputs?.certificateExpiry);
@@ -64,9 +65,10 @@ export async function noteRenewals(
       `${whoUses(name)} Give them the new one ${when}: docs/operate/certificates.md`;
     // A preview that replaces a certificate knows none of the dates.
     const caExpiry = (await settled(pki.expiry)).value?.[caName(cas.caActive)] ?? oldCaExpiry;
+    const isNear = Date.parse(end) - Date.now() <= REPLACED_NOTICE_DAYS * DAY_MS;
     let advice = give(`before the old one expires at ${end}`);
     if (hasPassed) advice = give(`right away, because the old one expired at ${end}`);
-    else if (isOldCaStillTrusted(cas)) advice = give(BEFORE_STEP_3);
+    else if (isOldCaStillTrusted(cas)) advice = give(`${BEFORE_STEP_3}${isNear ? `, and in any case before ${end}` : ""}`);
     else if (endsWithCa(end, caExpiry)) advice = `The old one works until ${end}. ${ROTATE_INSTEAD}`;
     void pulumi.log.warn(`${replaced}. ${advice}`, pki);
   }

@@ -1,6 +1,5 @@
 import { X509Certificate } from "node:crypto";
-
-const DAY_MS = 86_400_000;
+import { DAY_MS } from "../limits";
 
 /** Whether one of the CAs in a PEM bundle has signed the certificate. Validity periods are not checked. */
 export function isSignedByAny(certificatePem: string, bundlePem: string): boolean {
@@ -31,7 +30,7 @@ export function isOldCaStillTrusted({ caActive, caTrusted }: CaGenerations): boo
   return caTrusted.some((generation) => generation < caActive);
 }
 
-export const BEFORE_STEP_3 = "before step 3 of the CA rotation, which locks out the old one";
+export const BEFORE_STEP_3 = "before step 3 of the CA rotation, which locks out the old certificate";
 
 /** Whether the CA that has signed a new certificate expires no later than the old certificate stops working. */
 export function endsWithCa(deadline: string, activeCaExpiry: string | undefined): boolean {
@@ -39,7 +38,7 @@ export function endsWithCa(deadline: string, activeCaExpiry: string | undefined)
 }
 
 export const ROTATE_INSTEAD =
-  "The new one stops working then too, because its CA expires. Rotate the CA before then: docs/operate/certificates.md#rotate-the-ca";
+  "The new certificate stops working at the same time, because its CA expires. Rotate the CA before then: docs/operate/certificates.md#rotate-the-ca";
 
 /** Says whom the replacement of one of the API servers' certificates concerns. Most control planes use only one of them. */
 export function whoUses(name: string): string {
