@@ -17,9 +17,7 @@ function backendOf(stack: string): string {
   // Anyone could own the bucket that the file's template names.
   const backend = recordedBackend(readText(files.envFile(stack)), project);
   if (backend === undefined)
-    throw new Error(
-      `${envFile} must export PULUMI_BACKEND_URL, and PROJECT=${project} as in gcp:project`,
-    );
+    throw new Error(`${envFile} must export PULUMI_BACKEND_URL, and PROJECT=${project} as in gcp:project`);
   // The value is not shown, because another backend's URL can contain a password.
   if (!/^gs:\/\/\S+$/.test(backend)) throw new Error(`PULUMI_BACKEND_URL in ${envFile} must be a gs:// URL`);
   return backend;

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Reads the list of stacks and their runners' labels, which a job cannot read for itself before it starts. Both come from
+# Reads the list of stacks and their runners' labels, because `runs-on` and a matrix cannot read files. Both come from
 # reviewed files. With a repository variable, anyone with write access could choose the machine that gets a login.
 #
 # usage: read-stacks.sh [STACK]
@@ -21,7 +21,7 @@ all=$(jq -c 'map(.stack)' "$list")
 deployed=$(jq -c 'map(select(.deploy).stack)' "$list")
 
 [[ $all != '[]' || ${HAS_VARIABLES:-} != true ]] ||
-  fail "This repository is set up for Google Cloud, but $list is empty, so nothing is deployed or checked."
+  fail "This repository is set up for Google Cloud, but $list is empty, so nothing is deployed or checked. List your stacks. If you have none left, delete the variables GCP_WORKLOAD_IDENTITY_PROVIDER_*."
 [[ $# == 0 || $deployed == *"\"$1\""* ]] ||
   fail "$list does not let the workflows deploy $1. Run 'npx --no etcd-on-gce workflows', and merge the result."
 

@@ -48,7 +48,9 @@ export async function inspectBackups(
   const { policy, location, firstObject = "", actions = [], results = [] } = found;
   if (problemsIn(results).length > 0 && actions.length === 0) return refused(results);
   // A running stack has two accounts for a while when it changes from one to the other.
-  const shared = !hasResources && (checkOtherStacks(goal, backups.bucket) ?? (policy && checkOtherWriters(goal, backups.bucket, policy)));
+  const shared =
+    !hasResources &&
+    (checkOtherStacks(goal, backups.bucket) ?? (policy && checkOtherWriters(goal, backups.bucket, policy)));
   if (shared) return refused([shared]);
 
   const write: Grant = { role: WRITER_ROLE, member: `serviceAccount:${controllers}`, purpose: "add backups" };

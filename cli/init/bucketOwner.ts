@@ -112,5 +112,7 @@ export function checkOtherWriters(goal: Goal, bucket: string, policy: Policy): C
 export async function earlierBackupsIn({ settings }: Goal, bucket: string): Promise<Part> {
   const backups = await gcloudStorage.list(bucket, LOOKUP_LIMIT_MS).catch(() => []);
   const controllers = prefixed(settings.namePrefix, "controller-");
-  return backups.some(({ address }) => backupSource(address)?.startsWith(controllers)) ? { earlierBackups: bucket } : {};
+  return backups.some(({ address }) => backupSource(address)?.startsWith(controllers))
+    ? { earlierBackups: bucket }
+    : {};
 }

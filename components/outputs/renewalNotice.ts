@@ -29,7 +29,9 @@ export async function noteRenewals(
   const { lastOutputs } = await plan;
   const { caActive: lastActive, caTrusted: lastTrusted } = record(lastOutputs?.settings);
   // Once a CA that has been active is removed, the certificates that it had signed are no longer worth a reminder.
-  const dropsCa = Array.isArray(lastTrusted) && lastTrusted.some((each) => each <= Number(lastActive) && !cas.caTrusted.includes(each));
+  const dropsCa =
+    Array.isArray(lastTrusted) &&
+    lastTrusted.some((each) => each <= Number(lastActive) && !cas.caTrusted.includes(each));
   const earlier = dropsCa ? {} : record(lastOutputs?.replacedCertificateExpiry);
   const deadlines = { ...earlier } as Record<string, string>;
   const oldExpiries = record(lastOutputs?.certificateExpiry);
@@ -68,7 +70,8 @@ export async function noteRenewals(
     const isNear = Date.parse(end) - Date.now() <= REPLACED_NOTICE_DAYS * DAY_MS;
     let advice = give(`before the old one expires at ${end}`);
     if (hasPassed) advice = give(`right away, because the old one expired at ${end}`);
-    else if (isOldCaStillTrusted(cas)) advice = give(`${BEFORE_STEP_3}${isNear ? `, and in any case before ${end}` : ""}`);
+    else if (isOldCaStillTrusted(cas))
+      advice = give(`${BEFORE_STEP_3}${isNear ? `, and in any case before ${end}` : ""}`);
     else if (endsWithCa(end, caExpiry)) advice = `The old one works until ${end}. ${ROTATE_INSTEAD}`;
     void pulumi.log.warn(`${replaced}. ${advice}`, pki);
   }

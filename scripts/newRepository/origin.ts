@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "./files";
 
-/** It goes into Markdown and into a shell block, so it has no other characters. */
+/** Allows only characters that are safe in Markdown and in a shell command. */
 export const PROJECT_URL = /^https:\/\/[\w.-]+(:\d+)?(\/[\w.~-]+)+$/;
 
 /** Undefined in an unpacked archive. */
@@ -23,8 +23,9 @@ export function webAddressOf(remote: string): string {
   const withScheme = remote.includes("://") ? remote : remote.replace(/^([^/:]+):\/?/, "ssh://$1/");
   if (!URL.canParse(withScheme)) return "";
   const { protocol, host, hostname, pathname } = new URL(withScheme);
-  const address = `https://${protocol === "https:" ? host : hostname}${pathname.replace(/(\.git)?\/?$/, "")}`;
-  return PROJECT_URL.test(address) ? address : "";
+  const address = `https://${protocol === "https:" ? host : hostname.replace(/^(alt)?ssh\./, "")}${pathname.replace(/(\.git)?\/?$/, "")}`;
+  // A host without a dot is an alias from the configuration of SSH or Git.
+  return hostname.includes(".") && PROJECT_URL.test(address) ? address : "";
 }
 
 function askGit(...args: string[]): string {

@@ -6,6 +6,7 @@ import { parse } from "yaml";
 import { readYaml } from "../../cli/preflight/stackFile";
 import { configuredProject, findProject } from "../../cli/stack/projectFiles";
 import { LIST_FILE, LISTED_NAME, readStackList, type StackList } from "../../cli/workflows/stackList";
+import { renderUpWorkflow } from "../../cli/workflows/upWorkflow";
 import { at, record } from "../../core/json";
 
 /** The fingerprint of the up.yml that 0.14.0 wrote. Its record has none, because no upgrade was to replace that file. */
@@ -24,15 +25,32 @@ export function stackListOf(dir: string): StackList {
     .sort((a, b) => depthOf(a) - depthOf(b))
     .flatMap((id) => at(jobs, id, "with", "stack") ?? [])
     .map(String);
-  const checked = Object.values(jobsIn(dir, "nightly.yml"))
-    .flatMap((job) => at(job, "strategy", "matrix", "stack") ?? [])
-    .map(String);
+  const checked = matrixIn(dir, "nightly.yml");
   // The workflows named dev and prod whether or not a team had set them up.
   const project = findProject(dir);
   const isSetUp = (stack: string) => LISTED_NAME.test(stack) && project && configuredProject(project, stack);
   return [...new Set([...deployed, ...checked])]
     .filter(isSetUp)
     .map((stack) => ({ stack, deploy: deployed.includes(stack) }));
+}
+
+/** The stacks that the old workflows deployed without a preview, or previewed without deploying them. */
+export function stacksWithOtherPreview(dir: string, list: StackList): string[] {
+  const previewed = matrixIn(dir, "preview.yml");
+  return list.flatMap(({ stack, deploy }) => (previewed.includes(stack) === deploy ? [] : stack));
+}
+
+/** Whether up.yml has a job that regenerating it would delete. */
+export function hasOwnJob(dir: string, list: StackList): boolean {
+  const generated = parse(renderUpWorkflow(list)).jobs;
+  const isOwn = ([id, job]: [string, unknown]) => !(id in generated) && !at(job, "with", "stack");
+  return Object.entries(jobsIn(dir, "up.yml")).some(isOwn);
+}
+
+function matrixIn(dir: string, workflow: string): string[] {
+  return Object.values(jobsIn(dir, workflow))
+    .flatMap((job) => at(job, "strategy", "matrix", "stack") ?? [])
+    .map(String);
 }
 
 function jobsIn(dir: string, workflow: string): Readonly<Record<string, unknown>> {

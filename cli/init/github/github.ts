@@ -104,7 +104,9 @@ async function inspect(asked: GitHubGoal, { settings, projectNumber, vmAccount }
     ...(doubtsReviewers && job !== "verify" ? [NO_LONGER_PUBLIC] : []),
   ];
   const exposed = granted.filter((account) => gapsOf(account).length > 0);
-  const files = inspectPullRequest(goal, repository, protection.missingChecks ?? []);
+  // Requiring a check that cannot pass would block every merge.
+  const canPass = (check: string) => !variables.notSetUp.some((other) => check === `preview (${other})`);
+  const files = inspectPullRequest(goal, repository, protection.missingChecks?.filter(canPass) ?? []);
   return {
     ...files,
     actions: [...protectFirst(goal, repository, people, protection, steps), ...(files.actions ?? [])],

@@ -1,4 +1,4 @@
-// The changes to the repository's files that make the workflows serve a stack, and the way to get them into main.
+// The changes to the repository's files that make the workflows deploy or check a stack, and the way to get them into main.
 
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
@@ -35,10 +35,13 @@ export function inspectPullRequest(
     ...[LIST_FILE, UP_WORKFLOW, ...(namesOwners ? [CODEOWNERS] : [])],
   ];
   const requireChecks = missingChecks.map((check) => requireCheckCommand(repository, check));
-  const notes =
-    lacksOwners && !namesOwners
-      ? [`Name the reviewers in ${CODEOWNERS}, with a line such as: * @${repository.owner}/TEAM`]
-      : [];
+  const notes = [
+    lacksOwners &&
+      !namesOwners &&
+      `Name the reviewers in ${CODEOWNERS}, with a line such as: * @${repository.owner}/TEAM`,
+    missingChecks.length > 0 &&
+      `The \`gh api\` commands below require ${missingChecks.join(" and ")} on main, which then takes no direct pushes.`,
+  ].filter((note) => note !== false);
   if (actions.length === 0 && !namesOwners && areInMain(root, files))
     return { notes, afterUp: requireChecks };
 
@@ -51,12 +54,13 @@ export function inspectPullRequest(
     // The user's own ignore file may have `*.env`.
     `git add --force ${files.map(inProject).join(" ")}`,
     `git commit --allow-empty --message ${title}`,
-    `git push --set-upstream origin ${branch}`,
-    `gh pr create ${repo} --base main --head ${branch} --title ${title} --body ''`,
+    // The branch of an earlier pull request may still exist.
+    `git push --force-with-lease --set-upstream origin ${branch}`,
     ...requireChecks,
+    `gh pr create ${repo} --base main --head ${branch} --title ${title} --body ''`,
   ];
   const merge = `gh pr merge ${branch} ${repo} && git switch main && git pull --ff-only`;
-  const last = `Once the pull request's checks have passed, and it has any approval that it needs:\n  ${merge}`;
+  const last = `After the checks have passed, and the pull request has been approved if that is required:\n  ${merge}`;
   return { actions, notes, pullRequest: { commands, last } };
 }
 
@@ -65,7 +69,7 @@ function listActions({ stack, root, list, isListed }: GitHubGoal): Action[] {
     `printf '%s' ${shellQuote(text)} >${shellQuote(join(root, path))}`;
   const actions: (Action | false)[] = [
     !isListed && {
-      title: `Add ${stack} to ${LIST_FILE}, so that the workflows deploy it`,
+      title: `Add ${stack} to ${LIST_FILE}, which then has the stacks in this order: ${list.map((entry) => entry.stack).join(", ")}`,
       command: write(LIST_FILE, renderStackList(list)),
     },
     !isUpWorkflowCurrent(root, list) && {
@@ -76,7 +80,7 @@ function listActions({ stack, root, list, isListed }: GitHubGoal): Action[] {
   return actions.filter((action) => action !== false);
 }
 
-/** As far as this clone knows. */
+/** Compares with this clone's `origin/main`, which may be outdated. */
 function areInMain(root: string, files: readonly string[]): boolean {
   const succeeds = (...args: string[]) => spawnSync("git", args, { cwd: root }).status === 0;
   return (

@@ -37,6 +37,6 @@ export function describeSafeOnly({ stack, project, asksForSafeOnly }: GitHubGoal
       "The review of a pull request is the only protection, and anyone with write access can approve one until .github/CODEOWNERS names the reviewers.",
       `Code on main can log in as etcd-up, which controls every VM in ${project} and can write the state`,
     ].join("\n"),
-    `nothing, if you accept that. Otherwise upgrade the plan, or take ${stack} out of two workflows: docs/operate/github-actions.md#deploy-only-by-hand`,
+    `nothing, if you accept that. Otherwise upgrade the plan, or set "deploy": false for ${stack} in .github/stacks.json: docs/operate/github-actions.md#deploy-only-by-hand`,
   );
 }

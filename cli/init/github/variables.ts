@@ -1,11 +1,13 @@
 import { type GhError, ghAdvice, ghCommand, ghList } from "../../gh";
-import { asWarning, type CheckResult, notChecked, problem } from "../../preflight/checkResult";
+import { asWarning, type CheckResult, notChecked, problem, warning } from "../../preflight/checkResult";
+import { LIST_FILE } from "../../workflows/stackList";
 import type { Action, Part } from "../action";
 import { type GitHubGoal, OWN_PROJECT } from "./goal";
 import { accountOf, environmentOf, JOBS, type Job } from "./jobs";
 import { type Repository, Unusable } from "./repository";
 
 const CHECK = "Variables";
+const PROVIDER = "GCP_WORKLOAD_IDENTITY_PROVIDER";
 
 interface Variable {
   readonly name: string;
@@ -30,6 +32,8 @@ const UP = "GCP_UP_SERVICE_ACCOUNT";
 interface VariablesPart extends Part {
   /** Deletes the variable of the mode that no longer applies, which can lift the limit on `up`. */
   readonly removal: Action | undefined;
+  /** The other listed stacks whose jobs cannot log in, because they have no variables. */
+  readonly notSetUp: readonly string[];
 }
 
 /** Finds the variables that the stack's jobs lack. @throws Unusable if another stack's variables name its accounts. */
@@ -44,7 +48,7 @@ export async function inspectVariables(
   const accountVariable = (job: Job) =>
     named(job === "up" && isSafeOnly ? SAFE_UP : `GCP_${job}_SERVICE_ACCOUNT`);
   const wanted: Variable[] = [
-    { name: named("GCP_WORKLOAD_IDENTITY_PROVIDER"), value: `${pool}/providers/github` },
+    { name: named(PROVIDER), value: `${pool}/providers/github` },
     ...jobs.map((job) => ({ name: accountVariable(job), value: accountOf(job, project) })),
   ];
   const environments = jobs.map((job) => environmentOf(job, stack));
@@ -77,7 +81,14 @@ export async function inspectVariables(
     `let init replace it with ${named(SAFE_UP)}`,
   );
   const isUnlimited = isSafeOnly && isSet(effective, UP) && !isSet(effective, SAFE_UP);
+  const notSetUp = goal.list
+    .map((entry) => entry.stack)
+    .filter(
+      (other) =>
+        other !== stack && !effective.some(({ name }) => name === `${PROVIDER}_${other.toUpperCase()}`),
+    );
   return {
+    notSetUp,
     removal:
       jobs.includes("up") && isSet(own, outdated)
         ? {
@@ -100,6 +111,13 @@ export async function inspectVariables(
     results: [
       // A run that is about to replace the variable only warns, because a problem would keep it from doing so.
       ...(isUnlimited ? [goal.isAudit ? unlimited : asWarning(unlimited)] : []),
+      ...notSetUp.map((other) =>
+        warning(
+          CHECK,
+          `${LIST_FILE} lists ${other}, which has no variables, so its jobs fail, and no stack after it is deployed`,
+          `run init --github for ${other} too, or remove it from that list`,
+        ),
+      ),
       ...[inherited, ...overrides].flatMap(({ unread }) => unread ?? []),
       ...environments.flatMap((environment, index) =>
         (overrides[index]?.variables ?? [])
