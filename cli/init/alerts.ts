@@ -151,7 +151,7 @@ async function inspectGrants(
   const nightly = accountOf("verify", project);
   const [nextExists, nightlyExists] = await Promise.all([
     !!next && (vmAccount.isNew || ((await accountExists(next, project)) ?? !!vmAccount.email)),
-    github?.jobs.includes("verify") || accountExists(nightly, project),
+    accountExists(nightly, project),
   ]);
   const reporters = new Set([
     ...deployed.flatMap(({ accounts }) => accounts),
@@ -166,8 +166,9 @@ async function inspectGrants(
   const toReport = [...reporters].map((email) =>
     forAccount(email, REPORTER_ROLE, `${email} report to Cloud Monitoring`),
   );
+  const toVerify = forAccount(nightly, VIEWER_ROLE, "etcd-verify check the alert policies");
   const toRead = [
-    ...(nightlyExists ? [forAccount(nightly, VIEWER_ROLE, "etcd-verify check the alert policies")] : []),
+    ...(nightlyExists ? [toVerify] : []),
     ...(onCall ? ON_CALL_ROLES : []).map((role) => ({
       on,
       role,
@@ -186,7 +187,11 @@ async function inspectGrants(
   const offer = (grant: WantedGrant) => inspectOptionalGrant(CHECK, login, grant);
   const parts = await Promise.all([...toReport.map(isNewStack ? require : offer), ...toRead.map(offer)]);
   return {
-    actions: parts.flatMap((part) => part.actions ?? []),
+    // With --github, this run creates etcd-verify.
+    actions: [
+      ...parts.flatMap((part) => part.actions ?? []),
+      ...(github && !nightlyExists ? [grantAction(toVerify)] : []),
+    ],
     results: parts.flatMap((part) => part.results ?? []),
   };
 }

@@ -68,7 +68,7 @@ export async function takeInventory(goal: Goal, access: Access): Promise<Invento
     hasResources,
     isNewStack,
     onCall: people,
-    hasAlerts: wantsAlerts(goal, isNewStack),
+    hasAlerts: isNewStack && wantsAlerts(goal, isNewStack),
   });
   const [capacity, release, github, listing, onCall, alerts] = await Promise.all([
     inspectCapacity(goal, hasResources),

@@ -24,7 +24,7 @@ export const accountOf = (job: string, stack: Stack = "prod"): string =>
   `etcd-${job}@${projectOf(stack)}.iam.gserviceaccount.com`;
 
 /** The line of prod's file that keeps `init` from giving it the default backups. */
-export const NO_BACKUPS = '  etcd-on-gce:backupBucket: ""\n';
+export const NO_BACKUPS = '  etcd-on-gce:backupBucket: ""\n  etcd-on-gce:alerts: false\n';
 
 /** The relay of {@link installPrograms} passes no stdin, so this puts it in a variable. */
 const QUICK_GH = `#!/bin/sh\ncase "$*" in *--input*) GH_STDIN=$(cat) ;; esac\nGH_STDIN=$GH_STDIN exec quick-gh "$@"\n`;

@@ -85,3 +85,9 @@ test.each([
 test("the check asks for the Pulumi version that the program requires", () => {
   expect(read("Pulumi.yaml")).toContain(`">=${OLDEST_PULUMI}"`);
 });
+
+test("--bucket cannot hide a state that the env file names in a way that init cannot read", () => {
+  const envFile = `export PROJECT=${project}\nexport PULUMI_BACKEND_URL=gs://state\nsource ~/.secrets\n`;
+  const local = { ...fork, envFile, secretsProvider: `gcpkms://${keyIn(project)}` };
+  expect(() => goalOf(local, { project, bucket: "typo" })).toThrow(/cannot tell.*below any `source`/);
+});

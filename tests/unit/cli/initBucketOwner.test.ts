@@ -31,12 +31,21 @@ describe.each([
       world.google.changes.length = 0;
     });
 
-    test("may not keep it, even with --force, and gets its own once the line is gone", async () => {
+    test("may not keep it if it also keeps the account", async () => {
+      await world.laptop.must("grep serviceAccountEmail Pulumi.dev.yaml >>Pulumi.staging.yaml");
+      const { exitCode, all } = await world.laptop.type(`${STAGING} --force`);
+      expect([exitCode, world.google.changes, all]).toEqual([
+        1,
+        [],
+        expect.stringContaining("the backupBucket of the stack dev"),
+      ]);
+    });
+
+    test("may not keep it in another repository, even with --force, and gets its own once the line is gone", async () => {
+      world.laptop.editStackFile({ backupBucket: undefined });
       const { exitCode, all } = await world.laptop.type(`${STAGING} --force`);
       expect([exitCode, world.google.changes]).toEqual([1, []]);
-      expect(all).toContain(
-        `gs://${world.setting} belongs to another cluster: ${CONTROLLERS} may add backups`,
-      );
+      expect(all).toContain(`belongs to another cluster: ${CONTROLLERS} may add backups`);
       expect(all).toContain("Fix: remove backupBucket from Pulumi.staging.yaml");
 
       await world.laptop.must(
@@ -72,7 +81,8 @@ describe.each([
     test("a deleted account of the earlier cluster does not count", async () => {
       world.google.deleteAccount(CONTROLLERS);
       world.laptop.editStackFile({ namePrefix: "blue", serviceAccountEmail: undefined });
-      expect(nextCommands(await world.laptop.must(`${INIT} ${flags}`))).toContain(RESTORE);
+      // `restore latest` would not take the backups of controllers with other names.
+      expect(nextCommands(await world.laptop.must(`${INIT} ${flags}`))).toContain("pulumi up --stack dev");
       expect(world.grants(`buckets/${world.setting}`)).toContain(
         `roles/storage.objectCreator ${memberOf(`blue-${CONTROLLERS}`)}`,
       );

@@ -17,7 +17,7 @@ const YOU_ADMINISTER = `roles/storage.admin ${memberOf(YOU)}`;
 const writes = (email: string) => `roles/storage.objectCreator ${memberOf(email)}`;
 const exists = (name: string) => world.google.resources.has(name);
 
-beforeEach(() => world.laptop.editStackFile({ deletionProtection: undefined }));
+beforeEach(() => world.laptop.editStackFile({ deletionProtection: undefined, alerts: false }));
 
 async function planned(flags = ""): Promise<string[]> {
   const { stdout } = await world.laptop.type(`${INIT} --dry-run --format json ${flags}`);

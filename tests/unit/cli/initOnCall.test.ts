@@ -61,13 +61,24 @@ test.each([
   expect(may("iam.serviceAccounts.getAccessToken", accountName(LOGIN_ACCOUNT))).toBe(true);
 });
 
-test("someone who only deploys does not get the next bucket", async () => {
+test("the group gets a default bucket that comes later", async () => {
+  world.laptop.editStackFile({ backupBucket: "" });
+  await world.laptop.must(`${INIT} ${ON_CALL}`);
+  world.laptop.editStackFile({ backupBucket: undefined });
   await world.laptop.must(INIT);
-  world.google.grant(world.project.name, memberOf(ZOE), "roles/compute.admin");
-  world.google.grant(accountName(CONTROLLERS), memberOf(ZOE), "roles/iam.serviceAccountUser");
-  await world.mustInit();
-  expect(may("storage.objects.get", "buckets/my-etcd-backups")).toBe(false);
+  expect(may("storage.objects.get", `buckets/${world.setting}`)).toBe(true);
 });
+
+test.each(["", "--backup-admin user:ann@example.com"])(
+  "someone who only deploys does not get the next bucket: %s",
+  async (flags) => {
+    await world.laptop.must(`${INIT} ${flags}`);
+    world.google.grant(world.project.name, memberOf(ZOE), "roles/compute.admin");
+    world.google.grant(accountName(CONTROLLERS), memberOf(ZOE), "roles/iam.serviceAccountUser");
+    await world.mustInit();
+    expect(may("storage.objects.get", "buckets/my-etcd-backups")).toBe(false);
+  },
+);
 
 test("a new stack without backups gets its account from init, so that the group can act as it", async () => {
   world.laptop.editStackFile({ backupBucket: "" });
@@ -77,7 +88,7 @@ test("a new stack without backups gets its account from init, so that the group 
 });
 
 test("on a running stack it only grants, and leaves the account and the backups as they are", async () => {
-  world.laptop.editStackFile({ backupBucket: "" });
+  world.laptop.editStackFile({ backupBucket: "", alerts: false });
   await world.deploy();
   world.laptop.editStackFile({ backupBucket: undefined });
   const file = world.laptop.read("Pulumi.dev.yaml");

@@ -117,11 +117,22 @@ describe("as an Owner", () => {
       await asAdmin("storage buckets create gs://ours --location=us-west1 --uniform-bucket-level-access");
       Object.assign(world.google.get("buckets/ours").json, protection);
       const report = await refused("--bucket ours --force");
-      expect(report).toMatch(/PROBLEM +State bucket: gs:..ours has .*, so Pulumi could neither overwrite/);
+      expect(report).toMatch(
+        /PROBLEM +State bucket: gs:..ours has .*, which can keep Pulumi from overwriting/,
+      );
       await world.askAdmin(report);
       await ready("--bucket ours");
     },
   );
+
+  test("a retention policy only gets a warning on a bucket with versions", async () => {
+    await asAdmin("storage buckets create gs://ours --location=us-west1 --uniform-bucket-level-access");
+    const fields = { retentionPolicy: { retentionPeriod: "86400" }, versioning: { enabled: true } };
+    Object.assign(world.google.get("buckets/ours").json, fields);
+    expect(await world.laptop.must(`${INIT} --bucket ours`)).toMatch(
+      /warning +State bucket: gs:..ours has a retention/,
+    );
+  });
 
   test.each([
     [{}, "debian-13"],

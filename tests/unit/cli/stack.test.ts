@@ -152,7 +152,9 @@ describe("with --stack", () => {
     guard: " --key-only",
     restore: " latest",
   };
-  const commands = COMMANDS.map(({ name }) => name).filter((name) => !["init", "selftest"].includes(name));
+  const commands = COMMANDS.map(({ name }) => name).filter(
+    (name) => !["init", "selftest", "workflows"].includes(name),
+  );
 
   /** What Pulumi sees when the command starts it from a shell with these variables. */
   async function seenByPulumi(name: string, shell: NodeJS.ProcessEnv): Promise<string[]> {

@@ -35,6 +35,7 @@ const SETTINGS = {
   etcdSha256: knownSha256(RELEASE, "amd64") ? undefined : checksumLine(RELEASE),
   image: "projects/debian-cloud/global/images/family/debian-13",
   backupBucket: BUCKET,
+  alerts: "true",
   serviceAccountEmail: accountOf("controller"),
   apiServerSourceRanges: "",
 };
@@ -110,7 +111,7 @@ describe("production.md", () => {
   });
 
   test("the rehearsal names a VM in its own zone", () => {
-    const [, index, zone] = /controller-(\d) --zone=(\S+)/.exec(manualBlock("rehearse-outage")) ?? [];
+    const [, index, zone] = /controller-(\d)" --zone=(\S+)/.exec(manualBlock("rehearse-outage")) ?? [];
     expect(requireValidSettings(shippedSettings("prod")).zones[Number(index)]).toBe(zone);
   });
 
@@ -167,7 +168,28 @@ describe("github-actions.md", () => {
     expect(rolesOf(memberOf(accountOf("verify")), `buckets/${BUCKET}`)).toEqual([
       "roles/storage.legacyBucketReader",
     ]);
+    expect(rolesOf(memberOf(accountOf("verify")), "projects/my-prod-project")).toContain(
+      "roles/monitoring.viewer",
+    );
     expect(await warningsOfAudit()).toEqual([expect.stringContaining("no job waits for an approval")]);
+  });
+
+  test("a listed stack that was never set up gets a warning, and its check is not required", async () => {
+    world.listStacks({ dev: true });
+    const output = await paste(manualBlock("push-repository"), manualBlock("set-up-github"));
+    expect(output).toMatch(/warning .*lists dev, which has no variables/);
+    expect(
+      nextCommands(output)
+        .join()
+        .match(/preview \(\w+\)/g),
+    ).not.toContain("preview (dev)");
+  });
+
+  test("Next: works again while the branch of a squashed pull request still exists", async () => {
+    await paste(manualBlock("push-repository"), "git commit --allow-empty --message Old\n");
+    await paste("git push origin HEAD:workflows-prod && git reset --quiet HEAD^\n");
+    await follow(manualBlock("set-up-github"));
+    expect(await world.laptop.must("git -C ~/origin.git show main:.github/stacks.json")).toContain("prod");
   });
 
   test("in a public repository, the same commands without --safe-only also let pull requests preview prod", async () => {

@@ -79,6 +79,8 @@ test.each([
   ["https://token@git.example.com:8443/us/etcd/?token=1", "https://git.example.com:8443/us/etcd"],
   ["git@github.com:us/etcd.git", "https://github.com/us/etcd"],
   ["ssh://git@example.com:2222/us/etcd", "https://example.com/us/etcd"],
+  ["ssh://git@ssh.github.com:443/us/etcd.git", "https://github.com/us/etcd"],
+  ["git@github-work:us/etcd.git", ""],
   ["/home/you/etcd-on-gce", ""],
   ["file:///home/you/etcd-on-gce", ""],
   ["https://example.com/a)b", ""],

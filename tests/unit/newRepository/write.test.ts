@@ -214,6 +214,14 @@ describe("an upgrade", () => {
     expect(usersFiles({ stacks: [], url })["README.md"]).toContain(`[etcd-on-gce](${url})`);
   });
 
+  test("names up.yml if it loses a job of the team's, and recreates a deleted list", () => {
+    commit({ [UP]: `${text(UP)}  page:\n    runs-on: ubuntu-24.04\n` });
+    expect(run()).toContain(`${UP} (overwritten)`);
+    commit({}, LIST);
+    run();
+    expect(json(LIST)).toEqual([]);
+  });
+
   describe("from 0.14.0", () => {
     const released = (name: string) => read(`tests/unit/newRepository/0.14.0/${name}`);
     /** Makes the repository's workflows, its record and these stacks look as they did in 0.14.0. */
@@ -227,7 +235,11 @@ describe("an upgrade", () => {
       };
       const settings = stacks.map((stack) => [`Pulumi.${stack}.yaml`, "config:\n  gcp:project: p\n"]);
       const nightly = "jobs:\n  verify:\n    strategy:\n      matrix:\n        stack: [dev, prod]\n";
-      const workflows = { [UP]: released("up.yml"), ".github/workflows/nightly.yml": nightly };
+      const workflows = {
+        [UP]: released("up.yml"),
+        ".github/workflows/nightly.yml": nightly,
+        ".github/workflows/preview.yml": nightly,
+      };
       commit({ ...recordWith(record), ...Object.fromEntries(settings), ...workflows, ...files }, LIST);
       const report = run();
       expect([text(UP), json(RECORD).usersFiles.includes(UP)]).toEqual([renderUpWorkflow(json(LIST)), false]);
@@ -239,7 +251,14 @@ describe("an upgrade", () => {
       const report = upgrade(["dev", "prod"]);
       expect(listed()).toEqual(["dev true", "prod true"]);
       expect(report).toMatch(/now in .github\/stacks.json:\n.*"dev".*"prod"/s);
-      expect(report).not.toContain(`${UP} (`);
+      expect(report).not.toMatch(/up\.yml \(|disagreed/);
+    });
+
+    test("names a stack that was deployed without a preview", () => {
+      const preview = "jobs:\n  preview:\n    strategy:\n      matrix:\n        stack: [dev]\n";
+      expect(
+        upgrade(["dev", "prod"], { ".github/workflows/preview.yml": preview }).match(/disagreed about \w+/g),
+      ).toEqual(["disagreed about prod"]);
     });
 
     test("lists no stack that was never set up", () => {

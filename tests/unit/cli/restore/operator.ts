@@ -87,9 +87,9 @@ export class Operator {
         list: async () =>
           backupsIn(world.objects.map((address) => `${world.backupBytes}  time  ${address}`).join("\n")),
         bucketsOf: async () => ["bucket"],
-        copy: async (_from, to) => {
+        copy: async (from, to) => {
           if (to.startsWith("gs://")) await step("copy", () => world.objects.push(to));
-          else writeFileSync(to, world.content);
+          else writeFileSync(to, world.contentOf[from] ?? world.content);
         },
         readersOf: async () => {
           if (world.policyFailures-- > 0) throw new Error("the policy could not be read");

@@ -28,6 +28,7 @@ describe("after `pulumi up` has created an empty cluster in place of a lost one"
   const recreated = (overrides: Partial<World> = {}) =>
     Object.assign(new World({}, {}, {}), {
       content: databaseWithRoot(2),
+      contentOf: { [OLD]: databaseWithRoot(3) },
       disksCreatedAt: new Date("2026-01-31T11:30:00Z"),
       objects: [OLD, NEW.replace("T1200", "T1140"), NEW],
       ...overrides,
@@ -43,8 +44,10 @@ describe("after `pulumi up` has created an empty cluster in place of a lost one"
     expect(world.last).toBe(NEW);
   });
 
-  test("`latest` is also refused once that cluster's disks are gone", async () => {
-    await expect(recreated({ disksCreatedAt: undefined }).restore("latest")).rejects.toThrow("has no keys");
+  test("`latest` is also refused once that cluster's disks are gone, and does not name its other empty backup", async () => {
+    await expect(recreated({ disksCreatedAt: undefined }).restore("latest")).rejects.toThrow(
+      `restore ${OLD}\n`,
+    );
   });
 
   test("a dry run only warns", async () => {
@@ -55,6 +58,7 @@ describe("after `pulumi up` has created an empty cluster in place of a lost one"
 
   test.each<[string, Partial<World>]>([
     ["the newest backup has keys", { content: databaseWithRoot(3) }],
+    ["no backup has keys", { contentOf: {} }],
     ["every backup is this cluster's own", { disksCreatedAt: new Date("2026-01-01") }],
   ])("`latest` works if %s", async (_, overrides) => {
     const world = recreated(overrides);

@@ -80,6 +80,8 @@ export class World {
   doesGoogleAnswer = true;
   objects = [OLD, NEW];
   content = SNAPSHOT;
+  /** The backups that have another content, by address. */
+  contentOf: Record<string, Buffer> = {};
   backupBytes = 1;
   /** What a controller finds when it restores the backup. */
   backupContents = { revision: 4, sizeBytes: 2 ** 20, keys: 7 };

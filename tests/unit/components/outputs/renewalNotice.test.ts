@@ -49,6 +49,24 @@ test("in step 2 of a rotation, the API servers have until step 3", async () => {
   expect([warning.includes("before step 3"), warning.includes(LEAF_END)]).toEqual([true, false]);
 });
 
+test("in step 2, they have less if the old CA ends within a year", async () => {
+  const [cas, end] = [{ caActive: 2, caTrusted: [1, 2] }, new Date(Date.now() + 864_000_000).toISOString()];
+  const { warning } = await replaceClientCertificate(OLD_CA.cert + NEW_CA.cert, end, {}, cas);
+  expect(warning).toContain(`in any case before ${end}`);
+});
+
+test("a rotation that is abandoned after step 1 keeps an earlier reminder", async () => {
+  const leaf = { validityEndTime: pulumi.output(LEAF_END) };
+  const replacedCertificateExpiry = { "etcd-client": LEAF_END };
+  const plan = {
+    lastOutputs: { settings: { caActive: 1, caTrusted: [1, 2] }, replacedCertificateExpiry },
+  } as Plan;
+  const pki = { kubernetes: leaf, etcdClient: leaf } as Pki;
+  expect(await noteRenewals(pki, Promise.resolve(plan), { caActive: 1, caTrusted: [1] })).toEqual(
+    replacedCertificateExpiry,
+  );
+});
+
 test("step 3 ends the reminders of step 2", async () => {
   const leaf = { validityEndTime: pulumi.output(LEAF_END) };
   const lastOutputs = {
