@@ -2,7 +2,7 @@
 // https://cloud.google.com/compute/docs/reference/rest/v1/firewalls
 
 import { uncoveredRanges } from "../core/cidr";
-import { isObject } from "../core/json";
+import { at, isObject } from "../core/json";
 import { UNKNOWN_VALUE } from "./guard/preview";
 
 export type FirewallRule = Readonly<Record<string, unknown>>;
@@ -12,6 +12,16 @@ export interface Controllers {
   readonly tags: readonly string[];
   /** Each is an email address, or only the part before the `@`. */
   readonly accounts: readonly string[];
+  readonly addresses: readonly string[];
+}
+
+/** @param vms the inputs of the controllers' VMs. */
+export function controllersAmong(vms: readonly Readonly<Record<string, unknown>>[]): Controllers {
+  return {
+    tags: vms.flatMap(({ tags }) => listOf(tags)),
+    accounts: vms.flatMap((vm) => listOf(at(vm, "serviceAccount", "email"))),
+    addresses: vms.flatMap((vm) => listOf(at(vm, "networkInterfaces", "0", "networkIp"))),
+  };
 }
 
 /** The ports for clients, peers and metrics. */
@@ -42,7 +52,8 @@ export function extraAccess(
   controllers: Controllers,
 ): string {
   const ports = ETCD_PORTS.filter((port) => {
-    const applies = (one: FirewallRule) => allowsPort(one, port) && selects(one, controllers);
+    const applies = (one: FirewallRule) =>
+      allowsPort(one, port) && selects(one, controllers) && leadsTo(one, controllers);
     const admitted = accepted.filter(applies).flatMap(sourcesOf);
     const others = sourcesOf(rule).filter((source) => !admitted.includes(source));
     return applies(rule) && uncoveredRanges(others, admitted).length > 0;
@@ -72,9 +83,20 @@ function selects({ targetTags, targetServiceAccounts }: FirewallRule, controller
   );
 }
 
+/** A rule can be limited to some destinations. Anything unreadable is assumed to include a controller. */
+function leadsTo({ destinationRanges }: FirewallRule, { addresses }: Controllers): boolean {
+  const ranges = listOf(destinationRanges).map(asRange);
+  if (ranges.length === 0 || addresses.length === 0 || [...ranges, ...addresses].some(isHidden)) return true;
+  return addresses.some((address) => uncoveredRanges([asRange(address)], ranges).length === 0);
+}
+
+function asRange(range: string): string {
+  return /^[\d.]+$/.test(range) ? `${range}/32` : range;
+}
+
 /** Compute Engine treats a rule without a source as open to everyone. */
 function sourcesOf({ sourceRanges, sourceTags, sourceServiceAccounts }: FirewallRule): string[] {
-  const ranges = listOf(sourceRanges).map((range) => (/^[\d.]+$/.test(range) ? `${range}/32` : range));
+  const ranges = listOf(sourceRanges).map(asRange);
   const sources = [...ranges, ...listOf(sourceTags), ...listOf(sourceServiceAccounts)];
   return sources.length > 0 ? sources : ["0.0.0.0/0"];
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Limits a job that no reviewer has approved. It fails unless the change is safe, or a person has started this run to
-# approve a loss by a setting or a change outside the cluster. The guard's exit code is not enough, because it is also 0
-# for a run that removes members or discards data.
+# approve a loss that a setting causes, or a change outside the cluster. The guard's exit code is not enough, because it
+# is also 0 for a run that removes members or discards data.
 #
 # usage: require-safe.sh REPORT
 #   REPORT    a file with the output of `guard --format json`. It is empty if the guard could not read the preview.

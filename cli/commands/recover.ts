@@ -152,7 +152,7 @@ export function runRecover(target: Target): string {
   announceStack(exported, { ...target, cluster: undefined });
   const found = recovered(exported);
   // A killed restore also ends here, and a plain `pulumi up` would leave it unfinished.
-  const next = `Repeat the command that was killed, such as a restore. If that was \`pulumi up\`, or nothing was killed, run \`${pulumiCommand("up --refresh", target)}\`.`;
+  const next = `If a restore was killed, repeat that command. Otherwise run \`${pulumiCommand("up --refresh", target)}\`, with any other flags that the killed run had.`;
   if (!found) return `The state has no pending operations.\n${next}\n${IF_A_RESOURCE_EXISTS}\n`;
   // `stack import` fails while another run holds the stack's lock.
   pulumi(target, ["stack", "import"], found.state);

@@ -45,7 +45,8 @@ export function changesIn(steps: readonly PreviewStep[]): Change[] {
   );
   return [...byUrn].map(([urn, own]) => {
     const { type, name } = parseUrn(urn);
-    const belongsToMember = [TYPES.vm, TYPES.disk, TYPES.address].some((one) => one === type);
+    const belongsToMember =
+      [TYPES.vm, TYPES.disk, TYPES.address].some((one) => one === type) && !isOutsideCluster(urn);
     return {
       op: overallOp(own.map(({ op }) => op)),
       urn,
@@ -81,9 +82,11 @@ export function clusterProtectedBy(urn: string): string | undefined {
   return /^(.*)-protection$/.exec(parseUrn(urn).name)?.[1];
 }
 
-/** Whether a team has added this resource to the program, beside its clusters. */
+/** Whether a team has added this resource to the program, beside its clusters or with one as its parent. */
 export function isOutsideCluster(urn: string): boolean {
-  return !urn.includes(`${TYPES.cluster}$`);
+  const [, child] = urn.split(`${TYPES.cluster}$`);
+  // The account is the cluster's only resource in Google Cloud that is not inside one of its components.
+  return child === undefined || !/^(etcd-on-gce:|pulumi:|tls:|command:|gcp:serviceaccount\/)/.test(child);
 }
 
 /** What the last successful run has exported: the stack's outputs, and those of each cluster that is nested in them. */

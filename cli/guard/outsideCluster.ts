@@ -3,7 +3,7 @@
 import { controllerTags } from "../../core/etcd/topology";
 import { record } from "../../core/json";
 import { ownAccountId } from "../../core/plan/vmShape";
-import { type Controllers, extraAccess, isHidden, networkName } from "../firewallRules";
+import { type Controllers, controllersAmong, extraAccess, isHidden, networkName } from "../firewallRules";
 import { type Change, isOutsideCluster, recordedOutputs, TYPES } from "./changes";
 import { UNKNOWN_VALUE } from "./preview";
 
@@ -14,52 +14,60 @@ export interface OutsideChange {
 }
 
 export function changesOutsideCluster(changes: readonly Change[]): OutsideChange[] {
-  // A routine run only reruns Commands. What depends on them is unknown in its preview, but stays as it is.
-  const mayInputsChange = changes.some(
-    (change) =>
-      /^(gcp|tls|random):/.test(change.type) &&
-      (change.op === "create" || (change.op === "replace" && !isDueToUnknowns(change))),
-  );
+  // A routine run only reruns Commands. Their outputs are unknown in its preview, but do not change.
+  const hasNewValues = (among: readonly Change[]) =>
+    among.some(
+      (change) =>
+        /^(gcp|tls|random):/.test(change.type) &&
+        (change.op === "create" || (change.op === "replace" && !isDueToUnknowns(change))),
+    );
   const outside = changes.filter(({ urn }) => isOutsideCluster(urn));
+  // A copy of a renewed certificate may be replaced, but not a database whose new key this run creates.
+  const isReplacedForOwn = (change: Change) =>
+    change.op === "replace" &&
+    !change.old?.retainOnDelete &&
+    hasNewValues(outside.filter(({ type }) => !type.startsWith("tls:")));
   const losses = outside
     .filter(
       ({ type, old, new: now }) => !/^(pulumi|command|tls):/.test(type) && (now ?? old)?.custom !== false,
     )
-    .filter((change) => isLoss(change, mayInputsChange));
+    .filter((change) => isLoss(change, hasNewValues(changes)) || isReplacedForOwn(change));
   return [
     ...losses.map(({ op, name, type }): OutsideChange => {
       return { caution: "loss-outside-cluster", detail: `${name} (${type.split(":").at(-1)}) is ${op}d` };
     }),
-    ...openedPorts(outside, recordedOutputs(changes)),
+    ...openedPorts(outside, changes),
   ];
 }
 
 /**
- * Whether a resource outside the cluster is lost. `restore` goes by this too.
+ * Whether a resource outside the cluster is lost. `restore` uses the same rule.
  *
  * @param mayInputsChange whether an unknown input may get a new value, which would cost a VM its boot disk.
  */
 export function isLoss(change: Change, mayInputsChange: boolean): boolean {
   const { op, type, old } = change;
-  if (op !== "replace") return op === "delete" && !old?.retainOnDelete;
-  return type === TYPES.disk || (type === TYPES.vm && mayInputsChange) || !isDueToUnknowns(change);
+  if (old?.retainOnDelete) return false;
+  if (op !== "replace") return op === "delete";
+  const isDisk = /^gcp:compute\/(disk|regionDisk):/.test(type);
+  const isVm = /^gcp:compute\/instance(From\w+)?:/.test(type);
+  return isDisk || (isVm && mayInputsChange) || !isDueToUnknowns(change);
 }
 
 /** A preview shows a replacement if an input is not known yet, such as a member's new ID or a recreated VM's address. */
-function isDueToUnknowns({ new: now, replaceReasons }: Change): boolean {
+function isDueToUnknowns({ old, new: now, replaceReasons }: Change): boolean {
+  if (old?.taint) return false;
   const inputs = now?.inputs ?? {};
   const causes = replaceReasons.length > 0 ? replaceReasons.map((name) => inputs[name]) : [inputs];
   return causes.every((value) => JSON.stringify(value ?? null).includes(UNKNOWN_VALUE));
 }
 
-function openedPorts(
-  outside: readonly Change[],
-  outputs: readonly Readonly<Record<string, unknown>>[],
-): OutsideChange[] {
+function openedPorts(outside: readonly Change[], changes: readonly Change[]): OutsideChange[] {
+  const outputs = recordedOutputs(changes);
   const networks = outputs.flatMap(({ networkSelfLink: link }) => (link ? networkName(link) : []));
   const mayBeInNetwork = ({ network }: Readonly<Record<string, unknown>>) =>
     networks.length === 0 || [network, ...networks].some(isHidden) || networks.includes(networkName(network));
-  const controllers = controllersIn(outputs);
+  const controllers = controllersIn(outputs, changes);
   return outside.flatMap(({ type, op, name, old, new: now }) => {
     if (type !== TYPES.firewall || op === "same" || !now?.inputs || !mayBeInNetwork(now.inputs)) return [];
     const access = extraAccess(now.inputs, [old?.inputs ?? {}].filter(mayBeInNetwork), controllers);
@@ -68,15 +76,28 @@ function openedPorts(
   });
 }
 
-function controllersIn(outputs: readonly Readonly<Record<string, unknown>>[]): Controllers {
+/** The controllers as the last run left them, and as this run declares them. */
+function controllersIn(
+  outputs: readonly Readonly<Record<string, unknown>>[],
+  changes: readonly Change[],
+): Controllers {
   const all = outputs.map(({ settings }) => record(settings));
-  return {
-    tags: all.flatMap(({ namePrefix = "", networkTags = [] }) => [
-      ...controllerTags(String(namePrefix)),
-      ...[networkTags].flat().map(String),
-    ]),
-    accounts: all.map(({ namePrefix = "", serviceAccountEmail }) =>
-      String(serviceAccountEmail || ownAccountId(String(namePrefix))),
+  const declared = controllersAmong(
+    changes.flatMap(({ type, urn, new: now }) =>
+      type === TYPES.vm && !isOutsideCluster(urn) ? (now?.inputs ?? []) : [],
     ),
+  );
+  const tags = all.flatMap(({ namePrefix = "", networkTags = [] }) => [
+    ...controllerTags(String(namePrefix)),
+    ...[networkTags].flat().map(String),
+  ]);
+  const accounts = all.map(({ namePrefix = "", serviceAccountEmail }) =>
+    String(serviceAccountEmail || ownAccountId(String(namePrefix))),
+  );
+  const addresses = outputs.flatMap(({ endpoints = [] }) => String(endpoints).match(/\d+(\.\d+){3}/g) ?? []);
+  return {
+    tags: [...tags, ...declared.tags],
+    accounts: [...accounts, ...declared.accounts],
+    addresses: [...addresses, ...declared.addresses],
   };
 }

@@ -19,6 +19,8 @@ type Usage = Pick<MemberStatus, "sizeBytes" | "inUseBytes" | "quotaBytes">;
 
 /** etcd's default for `max-request-bytes`. */
 const MAX_WRITE_BYTES = 1.5 * 2 ** 20;
+/** More than most Kubernetes objects take. */
+const USUAL_WRITE_BYTES = 16 * 2 ** 10;
 /** Above this share of the quota, remote/cluster/quota.py leaves the NOSPACE alarm raised. */
 const STAYS_FULL_PERCENT = 95;
 
@@ -54,7 +56,9 @@ export function isDefragDue({ sizeBytes, inUseBytes, quotaBytes }: Usage): boole
 function isFilledByData(status: MemberStatus, percent: number): boolean {
   const { revision, compactedRevision, inUseBytes, quotaBytes } = status;
   if (revision === null || !compactedRevision || inUseBytes === null) return false;
-  const mayBeFreed = (revision - compactedRevision) * MAX_WRITE_BYTES;
+  // In an outage, a compaction is worth a try if it could possibly help. Until then, writes go on after each one.
+  const writeBytes = percent < STAYS_FULL_PERCENT ? USUAL_WRITE_BYTES : MAX_WRITE_BYTES;
+  const mayBeFreed = (revision - compactedRevision) * writeBytes;
   return (percentOf(inUseBytes - mayBeFreed, quotaBytes) ?? 0) >= percent;
 }
 
@@ -65,7 +69,7 @@ export function databaseFindings({ members, target }: Pick<Evidence, "members" |
   const makeRoom = (percent: number): Fix =>
     reached(members).some(({ status }) => isFilledByData(status, percent))
       ? {
-          advice: `It has been compacted, so the data itself fills it. Raise quotaBackendBytes, or delete keys and only then run \`${compact}\`: docs/operate/full-database.md#3-raise-the-quota-if-necessary`,
+          advice: `The database has been compacted, so live data fills it. Raise quotaBackendBytes, or delete keys and only then run \`${compact}\`: docs/operate/full-database.md#3-raise-the-quota-if-necessary`,
         }
       : {
           advice:

@@ -75,7 +75,7 @@ function checkAccess(evidence: Evidence): Fix {
     SSH_SOURCES[reach],
   ];
   // Only `sshReach: iap` guarantees that the setting has IAP's range.
-  if (reach === "iap" && target.outside) sentences.push("Check that sshSourceRanges has it.");
+  if (reach === "iap" && target.outside) sentences.push("Check that sshSourceRanges includes that range.");
   const canGoOutside = reach === "internal" && !target.inside;
   if (canGoOutside)
     sentences.push(

@@ -14,7 +14,7 @@ export function imagesOf(vms: readonly StateResource[]): string[] {
 }
 
 /**
- * Running VMs do not need their image. But as a mere reminder, its removal would go unnoticed until a VM is lost.
+ * Running VMs do not need their image. A missing one still fails `verify`, or nobody would notice until a VM is lost.
  *
  * @throws Error if Google does not say.
  */

@@ -1,6 +1,6 @@
 import { at, record } from "../../core/json";
 import type { StateResource } from "../../core/stackExport";
-import { extraAccess, networkName } from "../firewallRules";
+import { controllersAmong, extraAccess, networkName } from "../firewallRules";
 import { isOutsideCluster } from "../guard/changes";
 import type { CloudResult } from "./cloud";
 import type { ReadResource } from "./computeApi";
@@ -21,10 +21,7 @@ export async function checkOtherRules(
   const [first] = rules;
   if (!first) return { unchecked: {} };
   const declared = rules.map(({ inputs }) => inputs);
-  const controllers = {
-    tags: vms.flatMap(({ inputs }) => [inputs.tags ?? []].flat().map(String)),
-    accounts: vms.map(({ inputs }) => String(at(inputs, "serviceAccount", "email"))),
-  };
+  const controllers = controllersAmong(vms.map(({ inputs }) => inputs));
   try {
     const notes = (await listAll(apiPathOf(first).replace(/\/[^/]*$/, ""), read))
       .filter(({ network }) => networkName(network) === networkName(first.inputs.network))
@@ -33,7 +30,7 @@ export async function checkOtherRules(
         const access = extraAccess({ ...rule, allows: allowsOf(rule) }, declared, controllers);
         const advice = "Unless you intend that, give it target tags that only other VMs have";
         return access
-          ? `The firewall rule ${rule.name} ${access}. ${advice}: docs/operate/control-plane.md#let-the-api-servers-connect`
+          ? `The firewall rule ${rule.name} ${access} than the cluster's own rules do. ${advice}: docs/operate/control-plane.md#let-the-api-servers-connect`
           : [];
       });
     return { notes, unchecked: {} };

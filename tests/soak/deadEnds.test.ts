@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { StatusReport } from "../../cli/status/report";
 import type { VerifyReport } from "../../cli/verify/report";
-import { addressOf, CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
+import { addressOf, CLIENTS_MAY_REACH, Cluster, controllers, etcdctlFor } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { allowSshOnlyThroughIap } from "../e2e/harness/outsideVpc";
 import { RECOMMENDED } from "../e2e/harness/recommended";
@@ -85,8 +85,8 @@ test("the firewall rule for SSH is deleted", async () => {
 });
 
 test("a member is removed with etcdctl", async () => {
-  const ids = await cluster.memberIds();
-  await lab.must("etcdctl", "@controller-0", "member", "remove", String(ids["controller-2"]));
+  const { members } = await status();
+  await lab.onHost("controller-0", "sh", "-c", `${etcdctlFor()} member remove ${members[2]?.id}`);
   await sleep(10_000);
   expect(await screen()).toMatch(/controller-2 is not a member.*member-down\.md#the-member-has-no-data/);
   expect((await status()).nextCommand).toBeNull();
@@ -97,8 +97,10 @@ test("a member is removed with etcdctl", async () => {
 test("live data fills the database", async () => {
   await cluster.fillDatabase("key-$i");
   const { output } = await typeBlocks(lab.dir, [String((await status()).nextCommand)]);
-  expect(output).toContain("no alarm was cleared");
-  expect(await screen()).toMatch(/its database is full.*Raise quotaBackendBytes.*#3-raise-the-quota\S+ ?$/);
+  // Whether that clears the alarm depends on how much of the file was unused.
+  expect(output).toContain("Compacting");
+  expect(await screen()).toMatch(/Raise quotaBackendBytes/);
+  expect((await status()).nextCommand).toBeNull();
   await mustType(lab.dir, [manualBlock("select-quota"), manualBlock("raise-quota")], { QUOTA: "1GiB" });
   await expectHealthy();
 }, 900_000);
@@ -117,5 +119,7 @@ test("the image is retired, and then a VM is lost", async () => {
   await mustType(lab.dir, [[...commands].join(" &&\n")]);
   await lab.mustUp({ deletionProtection: "true" });
   await expectHealthy();
-  expect((await lab.must("etcdctl", "get", "key-1", "--keys-only")).stdout).toContain("key-1");
+  expect(await lab.onHost("controller-0", "sh", "-c", `${etcdctlFor()} get key-1 --keys-only`)).toContain(
+    "key-1",
+  );
 }, 900_000);

@@ -312,7 +312,7 @@ describe("a database that", () => {
   test.each([
     ["has raised the alarm", 0.99, NOSPACE],
     ["is over its quota", 1.01, {}],
-    ["is nearly full", 0.85, {}],
+    ["is nearly full, and has taken writes since", 0.85, { compactedRevision: 8000 }],
   ])("%s needs a larger quota once it has been compacted", async (_, share, more) => {
     const { statusText, verifyText } = await screensOf(share, more);
     expect(statusText).not.toMatch(/Next:|Run:/);

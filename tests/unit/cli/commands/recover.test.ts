@@ -173,7 +173,7 @@ describe("the command", () => {
   }
 
   const REPEAT =
-    "Repeat the command that was killed, such as a restore. If that was `pulumi up`, or nothing was killed, run `pulumi up --refresh --stack dev`.";
+    "If a restore was killed, repeat that command. Otherwise run `pulumi up --refresh --stack dev`, with any other flags that the killed run had.";
 
   test("imports the state and prints the next step", () => {
     standIn(`echo "$@" >${directory}/words; cat >${directory}/imported.json`);

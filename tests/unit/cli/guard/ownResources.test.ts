@@ -14,6 +14,7 @@ function screen(...steps: PreviewStep[]): string {
   const first = stack();
   Object.assign(first.oldState?.outputs ?? {}, {
     networkSelfLink: `https://www.googleapis.com/compute/v1/${NETWORK}`,
+    endpoints: ["https://10.240.0.10:2379"],
     settings: { networkTags: ["monitored"] },
   });
   return renderTerminal(judgePreview(preview([first, ...steps])), { isColoured: false });
@@ -36,6 +37,16 @@ describe("a loss", () => {
     );
   });
 
+  test.each([
+    ["has the cluster as its parent", `${TYPES.cluster}$${TYPES.vm}::mine`],
+    ["is named like a controller", `${TYPES.vm}::k8s-controller-0`],
+  ])("of a VM that %s does too", (_, end) => {
+    const deletion = { ...ownStep("delete", TYPES.vm, "mine"), urn: `urn:pulumi:dev::etcd-on-gce::${end}` };
+    expect(screen(deletion)).toContain(
+      "! Take a second look: this run deletes or replaces resources outside",
+    );
+  });
+
   const SCRIPT = { metadataStartupScript: UNKNOWN_VALUE };
   const RENEWAL = step("replace", "ca", "etcd-pki-etcd-client");
 
@@ -45,6 +56,18 @@ describe("a loss", () => {
     ["a flag asks for it", [replaced(BUCKET, { name: "same" }, [])]],
     ["a VM moves, and its script is unknown", [replaced(TYPES.vm, { ...SCRIPT, zone: "us-west1-b" })]],
     ["a VM's script has a certificate that is renewed", [RENEWAL, replaced(TYPES.vm, SCRIPT)]],
+    [
+      "a database gets a key that this run creates",
+      [
+        ownStep("create", "gcp:kms/cryptoKey:CryptoKey", "key"),
+        replaced("gcp:sql/databaseInstance:DatabaseInstance", { encryptionKeyName: UNKNOWN_VALUE }),
+      ],
+    ],
+    [
+      "a regional disk's key is unknown",
+      [replaced("gcp:compute/regionDisk:RegionDisk", { key: UNKNOWN_VALUE })],
+    ],
+    ["a tainted VM has an unknown input", [{ ...replaced(TYPES.vm, SCRIPT, []), oldState: { taint: true } }]],
     ["a disk's size is unknown", [replaced(TYPES.disk, { size: UNKNOWN_VALUE })]],
   ])("is a replacement where %s", (_, steps) => {
     expect(screen(...steps)).toMatch(/\n! Take a second look: .*\n {2}- mine \(\w+\) is replaced\n/);
@@ -97,6 +120,7 @@ describe("a firewall rule", () => {
     ["has their account", rule({ targetServiceAccounts: ["etcd-controller@p.iam.gserviceaccount.com"] })],
     ["is in a network that is not known yet", rule({ network: UNKNOWN_VALUE })],
     ["admits only the metrics port", rule({ allows: [{ protocol: "tcp", ports: ["2381"] }] })],
+    ["leads to a controller", rule({ destinationRanges: ["10.240.0.8/29"] })],
     ["admits a tag", rule({ sourceRanges: undefined, sourceTags: ["worker"] })],
     ["is widened", edited({ sourceRanges: ["10.240.0.0/16"] })],
   ])("that %s does too", (_, change) => {
@@ -108,12 +132,18 @@ describe("a firewall rule", () => {
     ["has another account", rule({ targetServiceAccounts: ["nodes@p.iam.gserviceaccount.com"] })],
     ["is in another network", rule({ network: "projects/p/global/networks/other" })],
     ["admits other ports", rule({ allows: [{ protocol: "tcp", ports: ["22", "10250"] }] })],
+    ["leads only to another VM", rule({ destinationRanges: ["10.240.0.20"] })],
     ["only denies", rule({ allows: undefined, denies: [{ protocol: "tcp" }] })],
     ["is for outgoing traffic", rule({ direction: "EGRESS" })],
     ["only gets a description", edited({ description: "for the nodes" })],
     ["is narrowed", edited({ sourceRanges: ["10.240.0.0/25"] })],
   ])("that %s is safe", (_, change) => {
     expect(screen(change)).toMatch(SAFE);
+  });
+
+  test("for a tag that the controllers get in the same run does too", () => {
+    const tagged = { ...step("update", "vm", "controller-0"), newState: { inputs: { tags: ["scraped"] } } };
+    expect(screen(tagged, rule({ targetTags: ["scraped"] }))).toContain("this run opens etcd's ports");
   });
 
   test("that opens the team's own port 6443 to the world gets advice about that rule", () => {

@@ -24,8 +24,14 @@ export type Inputs = Record<string, unknown>;
 
 function urn(kind: Kind, name: string): string {
   const cluster = kind === "stack" ? "" : "etcd-on-gce:index:EtcdCluster$";
-  const controller = kind === "vm" || kind === "disk" ? "etcd-on-gce:index:ControllerVm$" : "";
-  return `urn:pulumi:dev::etcd-on-gce::${cluster}${controller}${TYPES[kind]}::${name}`;
+  const isOfController = ["vm", "disk", "address"].includes(kind);
+  const isOfNetwork = ["vpc", "subnet", "firewall"].includes(kind);
+  const component = isOfController
+    ? "etcd-on-gce:index:ControllerVm$"
+    : isOfNetwork
+      ? "etcd-on-gce:index:Network$"
+      : "";
+  return `urn:pulumi:dev::etcd-on-gce::${cluster}${component}${TYPES[kind]}::${name}`;
 }
 
 /** One step in the shape of the engine's PreviewStep. */

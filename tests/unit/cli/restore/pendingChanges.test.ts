@@ -11,7 +11,10 @@ import { NEW, OLD, urnOf, World } from "./world";
 const printed = capturedOutput();
 const BUCKET = "gcp:storage/bucket:Bucket";
 
-const inside = (op: string, type: string, name: string) => ({ op, urn: urnOf(type, name), oldState: {} });
+const inside = (op: string, type: string, name: string) => {
+  const component = `etcd-on-gce:index:${name.startsWith("controller") ? "ControllerVm" : "Network"}$`;
+  return { op, urn: urnOf(type.startsWith("gcp:compute") ? component + type : type, name), oldState: {} };
+};
 const outside = (op: string, type: string, inputs = {}) => ({
   op,
   urn: `urn:pulumi:prod::project::${type}::mine`,
