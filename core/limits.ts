@@ -28,7 +28,7 @@ export const CRASH_LOOP_FAILURES = 3;
 /** Less than the ten minutes after which systemd ends a start that is only waiting for a quorum. */
 export const CRASH_LOOP_MAX_INTERVAL_S = 300;
 
-/** A new grant takes up to 7 minutes to propagate, so a shorter refusal of a member's reports may pass by itself. */
+/** A new grant takes up to 7 minutes to propagate, so a shorter refusal of a member's reports may clear without intervention. */
 export const REPORTS_REFUSED_MS = 15 * MINUTE_MS;
 
 /** etcd's own advice for the 99th percentile of WAL fsync times: https://etcd.io/docs/v3.5/faq/ */

@@ -97,8 +97,12 @@ export function findPolicy(
   const ofAlert = policies.filter(({ userLabels }) => userLabels.etcd_alert === alert);
   return (
     ofAlert.find((policy) => watches(policy, project, labels)) ??
-    ofAlert.find(({ userLabels }) => userLabels.etcd_stack === asLabel(stack))
+    ofAlert.find((policy) => hasStackName(policy, stack))
   );
+}
+
+export function hasStackName({ userLabels }: AlertPolicy, stack: string): boolean {
+  return userLabels.etcd_stack === asLabel(stack);
 }
 
 /** Why a channel delivers nothing. Undefined if it works. */

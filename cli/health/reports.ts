@@ -30,7 +30,7 @@ export function reportFindings({ members, target }: Pick<Evidence, "members" | "
         id: "reports-stopped",
         member: name,
         problem: `The reports of ${namesOf(refused)} to Cloud Monitoring have been refused since ${formatTime(new Date(since * 1000))}: ${reason}`,
-        advice: `The alerts count such a member as down. The VMs' account needs ${REPORTER_ROLE}, and the API must be enabled. Run \`init\` again, which sees to both: docs/operate/monitoring.md#alerts-by-email`,
+        advice: `The alerts count such a member as down. The VMs' account needs ${REPORTER_ROLE}, and the API must be enabled. Run \`init\` again, which grants the role and enables the API: docs/operate/monitoring.md#alerts-by-email`,
       },
     ];
   });

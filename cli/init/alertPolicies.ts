@@ -1,7 +1,16 @@
 import { ALERTS, type Alert } from "../../core/alerts/queries";
 import type { ClusterLabels } from "../../core/alerts/reports";
 import type { AlertPolicy, Channel, Monitoring } from "../alerts/monitoringApi";
-import { definitionOf, deliveryTo, findPolicy, titleOf, type Watched, watches } from "../alerts/policies";
+import {
+  definitionOf,
+  deliveryTo,
+  faultOf,
+  findPolicy,
+  hasStackName,
+  titleOf,
+  type Watched,
+  watches,
+} from "../alerts/policies";
 import { onProject } from "../preflight/iam";
 import type { Action } from "./action";
 
@@ -16,6 +25,7 @@ const METRIC_IS_NEW = { retryOn: /PromQL metric\(s\) are invalid|Cannot find met
 export interface Found {
   readonly policies: readonly AlertPolicy[];
   readonly channels: readonly Channel[];
+  /** The clusters that are known to exist. */
   readonly reporting: readonly ClusterLabels[];
 }
 
@@ -49,7 +59,7 @@ export function policyChanges(
     ({ labels }) => address && labels.email_address?.toLowerCase() === address.toLowerCase(),
   );
   // A new channel has no name until its action has run.
-  let mailbox = mailboxes[0]?.name;
+  let mailbox = mailboxes.find((channel) => !faultOf(channel))?.name;
   let needsAddress = false;
   const changes = slots.flatMap(({ alert, watched, policy }): Action[] => {
     const kept = channelsOf(policy).length > 0 ? channelsOf(policy) : inUse;
@@ -69,7 +79,7 @@ export function policyChanges(
       },
       !policy.enabled && { what: "be enabled", fields: () => ({ enabled: true }) },
       (addsAddress || channelsOf(policy).length === 0) && {
-        what: addsAddress ? `notify ${address}` : "notify the others' channels",
+        what: addsAddress ? `notify ${address}` : "notify the same channels as the cluster's other policies",
         fields: delivery,
       },
     ].filter((repair) => repair !== false);
@@ -107,16 +117,22 @@ export function createMetrics(monitoring: Monitoring, location: string): Action 
   return { ...action, retryOn: /TimeSeries could not be written/ };
 }
 
-/** The channels stay, because other policies may use them. */
-export function deletePolicies(monitoring: Monitoring, watched: Watched, found: Found): Action[] {
-  return ALERTS.flatMap((alert) => ownPolicy(found, alert, watched) ?? []).map(({ name, displayName }) =>
-    change(monitoring, `Delete the alert policy "${displayName}"`, "alertPolicies.delete", () =>
-      monitoring.delete(name),
-    ),
-  );
+/** Another stack's file may imply the same labels, so the name has to match too. Other policies may use the channels. */
+export function deletePolicies(
+  monitoring: Monitoring,
+  { project, labels, stack }: Watched,
+  found: Found,
+): Action[] {
+  return found.policies
+    .filter((policy) => hasStackName(policy, stack) && watches(policy, project, labels))
+    .map(({ name, displayName }) =>
+      change(monitoring, `Delete the alert policy "${displayName}"`, "alertPolicies.delete", () =>
+        monitoring.delete(name),
+      ),
+    );
 }
 
-/** A policy with the stack's name is left over from another region or prefix, unless the cluster that it watches is alive. */
+/** A policy with the stack's name is left over from another region or prefix, unless the cluster that it watches exists. */
 function ownPolicy({ policies, reporting }: Found, alert: Alert, watched: Watched): AlertPolicy | undefined {
   const { project, labels } = watched;
   const isFree = (policy: AlertPolicy) =>

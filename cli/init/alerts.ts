@@ -17,8 +17,8 @@ import { accountExists } from "./serviceAccounts";
 import { stackName } from "./stackActions";
 import { knownAccountOf, type VmAccount } from "./vmAccount";
 
-// Alerts by email: the API, the grants, the channel and the policies. A policy fires while its cluster is silent, so one for
-// a running cluster is created only once its reports have arrived.
+// Alerts by email: the API, the grants, the channel and the policies. A policy fires while its cluster is silent, so a
+// running cluster's policies are created only once its reports have arrived.
 
 const CHECK = "Alerts";
 const VIEWER_ROLE = "roles/monitoring.viewer";
@@ -48,7 +48,10 @@ export function wantsAlerts({ local, settings, onCall }: Goal, isNewStack: boole
 export async function inspectAlerts(goal: Goal, known: Known): Promise<Part> {
   const { local, project, settings } = goal;
   const monitoring = new Monitoring(project, known.login);
-  if ("alerts" in local.settings && !settings.alerts) return inspectLeftovers(goal, monitoring);
+  if ("alerts" in local.settings && !settings.alerts) {
+    const note = `Nobody gets alerts while Pulumi.${local.stack}.yaml has \`alerts: false\`. To turn them on, remove that line, and run init again.`;
+    return { ...(await inspectLeftovers(goal, monitoring)), notes: goal.onCall ? [note] : [] };
+  }
   const isWanted = wantsAlerts(goal, known.isNewStack);
   // Only the state can tell whether a program of the user's own has turned alerts on.
   const isHidden = !local.readsStackFile || local.encryptedSettings.includes("alerts");
@@ -71,13 +74,12 @@ async function inspectSetup(
 ): Promise<Part> {
   const { local, project, settings, onCall } = goal;
   const { login, isNewStack } = known;
-  const [found, grants] = await Promise.all([lookUp(monitoring), inspectGrants(goal, known, deployed)]);
-  if (found instanceof Error)
-    return {
-      ...grants,
-      results: [...grants.results, lookUpResult(goal, isNewStack, found)],
-      cannotBeForced: isNewStack && !settings.alerts,
-    };
+  const found = await lookUp(monitoring);
+  if (found instanceof Error) {
+    const grants = await inspectGrants(goal, known, deployed, false);
+    const results = [...grants.results, lookUpResult(goal, isNewStack, found)];
+    return { ...grants, results, cannotBeForced: isNewStack && !settings.alerts };
+  }
 
   const planned = isNewStack ? plannedCluster(goal, known.vmAccount) : undefined;
   const turnedOn = deployed.flatMap(({ watched }) => watched ?? []);
@@ -87,10 +89,15 @@ async function inspectSetup(
     ),
   );
   const address = /^(?:group|user):(.*)/.exec(onCall ?? login.member ?? "")?.[1];
-  const policies = policyChanges(monitoring, planned ? [planned] : reporting, found, {
-    address,
-    isOnCall: !!onCall,
-  });
+  const policies = policyChanges(
+    monitoring,
+    planned ? [planned] : reporting,
+    { ...found, reporting: [...found.reporting, ...turnedOn.map(({ labels }) => labels)] },
+    {
+      address,
+      isOnCall: !!onCall,
+    },
+  );
   const isLate = !planned && turnedOn.length === 0;
   if (!address && (policies.needsAddress || (isLate && isNewStack))) {
     const detail = "you are not logged in as a person, so there is no mailbox for the alerts";
@@ -100,6 +107,7 @@ async function inspectSetup(
     };
   }
   const isFirst = !!planned && policies.actions.length > 0;
+  const grants = await inspectGrants(goal, known, deployed, isFirst);
   const isSilent = reporting.length < turnedOn.length;
   const again = toolCommand(`init --project ${project}${onCall ? ` --on-call ${onCall}` : ""}`, {
     stack: local.stack,
@@ -138,14 +146,19 @@ function plannedCluster(goal: Goal, vmAccount: VmAccount): Watched | undefined {
   return { project, labels: clusterLabels(settings), stack: stackName(goal) };
 }
 
-/** The VMs get the role under their present account and their next one, so that a change of account stops no report. */
+/**
+ * The VMs get the role under their present account and their next one, so that a change of account stops no report.
+ *
+ * @param isRequired whether the policies are created before the first report, and would fire for good without the role.
+ */
 async function inspectGrants(
   goal: Goal,
   known: Known,
   deployed: readonly Deployed[],
+  isRequired: boolean,
 ): Promise<Required<Pick<Part, "actions" | "results">>> {
   const { project, onCall, github } = goal;
-  const { login, isNewStack, vmAccount } = known;
+  const { login, vmAccount } = known;
   const on = onProject(project);
   const next = vmAccount.email || knownAccountOf(goal);
   const nightly = accountOf("verify", project);
@@ -176,16 +189,14 @@ async function inspectGrants(
       purpose: `${onCall} use ${role} on ${on.label}`,
     })),
   ];
-  // A new cluster must not come up without the role, because it would be reported as down.
   const require = async (grant: WantedGrant): Promise<Part> => {
-    const part = await inspectGrant(CHECK, grant);
-    const isDone = part.results ? goal.settings.alerts : !part.actions;
-    return isDone
-      ? part
-      : { actions: [{ ...grantAction(grant), needs: { on, ...on.toGrant, isCertain: true } }] };
+    const { actions, results } = await inspectGrant(CHECK, grant);
+    return actions || results
+      ? { actions: [{ ...grantAction(grant), needs: { on, ...on.toGrant, isCertain: true } }] }
+      : {};
   };
   const offer = (grant: WantedGrant) => inspectOptionalGrant(CHECK, login, grant);
-  const parts = await Promise.all([...toReport.map(isNewStack ? require : offer), ...toRead.map(offer)]);
+  const parts = await Promise.all([...toReport.map(isRequired ? require : offer), ...toRead.map(offer)]);
   return {
     // With --github, this run creates etcd-verify.
     actions: [
@@ -219,10 +230,10 @@ async function lookUp(monitoring: Monitoring): Promise<(Found & { isApiDisabled?
   }
 }
 
-/** Only the user may decide that a new stack goes without alerts. A colleague without the role can still rerun `init`. */
-function lookUpResult({ project, settings }: Goal, isNewStack: boolean, error: Error): CheckResult {
+/** Only the user may decide that a new stack goes without alerts. A colleague without the role can rerun `init` with `--force`. */
+function lookUpResult({ project }: Goal, isNewStack: boolean, error: Error): CheckResult {
   const role = `${EDITOR_ROLE} on the project ${project}`;
-  if (isNewStack && !settings.alerts) return lookUpFailed(CHECK, error, role);
+  if (isNewStack) return lookUpFailed(CHECK, error, role);
   return warning(
     CHECK,
     `the alert policies could not be read: ${error.message}`,

@@ -1,3 +1,5 @@
+import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { ALERTS, promqlName, queriesOf, selectorOf } from "../../core/alerts/queries";
 import { clusterLabels, MEMBERS_METRIC, REPORTER_ROLE } from "../../core/alerts/reports";
 import { ownAccountId } from "../../core/plan/vmShape";
@@ -11,6 +13,8 @@ import type { CommandError } from "./runChild";
 import type { Footprint, Scenario } from "./scenario";
 import type { Workspace } from "./workspace";
 
+/** Tells the clean-up, also after a kill, that the role may have been granted. */
+const GRANT_RECORD = "may-have-granted-role";
 /** The role can take 7 minutes to propagate, and a new metric 10 to appear. */
 const FIRST_REPORTS = { limitS: 1020, pauseS: 20, what: "the controllers' reports to arrive" };
 
@@ -21,7 +25,7 @@ const FIRST_REPORTS = { limitS: 1020, pauseS: 20, what: "the controllers' report
  */
 export async function checkAlerts(
   scenario: Scenario,
-  workspace: Pick<Workspace, "gcloud">,
+  workspace: Pick<Workspace, "gcloud" | "dir">,
   signal: AbortSignal,
   turnOn: () => Promise<void>,
 ): Promise<string> {
@@ -34,10 +38,13 @@ export async function checkAlerts(
   const refusal = await monitoring.reportingClusters(1).catch((error: Error) => error);
   if (refusal instanceof Error)
     return `skipped, because Cloud Monitoring could not be read: ${refusal.message}`;
+  const record = join(workspace.dir, GRANT_RECORD);
+  writeFileSync(record, "");
   try {
     await workspace.gcloud([...bindingArgs("add", scenario), "--condition=None"], { signal });
   } catch (error) {
     if (!isDenied(new Error((error as CommandError).output))) throw error;
+    rmSync(record);
     return `skipped, because your login may not grant ${REPORTER_ROLE}`;
   }
   await turnOn();
@@ -50,28 +57,28 @@ export async function checkAlerts(
     for (const alert of ALERTS) {
       const results = await monitoring.evaluate(queriesOf(project, labels)[alert]);
       if (results.length > 0)
-        throw new Error(`the alert ${alert} would fire for a healthy cluster: ${JSON.stringify(results)}`);
+        throw new Error(
+          `the \`${alert}\` alert would fire for a healthy cluster: ${JSON.stringify(results)}`,
+        );
     }
   });
   const silent = queriesOf(project, { ...labels, namespace: `${labels.namespace}-silent` });
   if ((await monitoring.evaluate(silent.down)).length === 0)
-    throw new Error("the alert down would not fire for a cluster that has never reported");
+    throw new Error("the `down` alert would not fire for a cluster that has never reported");
   return "they are quiet for this cluster, and fire for a silent one";
 }
 
 /** Must run while the account exists, or its binding would stay in the project's policy. */
 export async function revokeReporterRole(
-  workspace: Pick<Workspace, "gcloud" | "footprint">,
+  workspace: Pick<Workspace, "gcloud" | "footprint" | "dir">,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { footprint } = workspace;
-  const policy = await readPolicy(onProject(footprint.project)).catch((error: Error) => {
-    // A login that cannot read the policy cannot have changed it either.
-    if (isDenied(error)) return {};
-    throw error;
-  });
+  const policy = existsSync(join(workspace.dir, GRANT_RECORD))
+    ? await readPolicy(onProject(footprint.project))
+    : {};
   if (!hasBinding(policy, { role: REPORTER_ROLE, member: reporterOf(footprint) }, { countConditional: true }))
-    return "it was never granted";
+    return "there is none to revoke";
   await workspace.gcloud([...bindingArgs("remove", footprint), "--all"], { signal });
   return undefined;
 }

@@ -22,7 +22,7 @@ const IGNORED = [
   // These would protect the throwaway cluster from its clean-up, or belong to one change of the real one.
   "deletionProtection",
   "acceptDataLoss",
-  // `verify` would miss the alert policies, which the selftest never creates.
+  // `verify` would report the alert policies as missing, because the selftest creates none.
   "alerts",
   // These would give it access to the real backups.
   "backupBucket",

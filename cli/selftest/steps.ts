@@ -62,7 +62,7 @@ export class ScenarioRun {
       { title: "Check every acknowledged write", run: () => this.checkData(this.acknowledged()) },
       { title: "Back up, damage the data, and restore", hasDowntime: true, run: () => this.restore() },
       { title: "Read the keys back", run: () => this.checkData(this.backedUp) },
-      // This comes last, because `verify` would miss the policies from then on.
+      // This comes last, because `verify` would report the policies as missing from then on.
       { title: "Turn on alerts, and run their queries", run: () => this.checkAlerts() },
     ];
   }

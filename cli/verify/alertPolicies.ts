@@ -37,7 +37,7 @@ function policyFindings(
       id: "alert-policy-broken",
       subject: `"${titleOf(alert, watched)}"`,
       problem: `${fault}, so nobody gets this alert`,
-      advice: `\`init\` sets the policies up. To choose who gets the emails, add --on-call: ${DOCS}`,
+      advice: `\`init\` sets the policies up. To choose who gets the emails, add --on-call. If you are turning alerts off, run \`pulumi up\` instead: ${DOCS}`,
       command: toolCommand(`init --project ${project}`, { stack }),
     },
   ];

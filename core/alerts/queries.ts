@@ -22,15 +22,18 @@ export function selectorOf(project: string, { location, namespace }: ClusterLabe
  */
 export function queriesOf(project: string, labels: ClusterLabels): Record<Alert, string> {
   const cluster = selectorOf(project, labels);
-  const wasOk = (check: string, window: string) =>
-    `max_over_time(${promqlName(OK_METRIC)}{${cluster},${check}}[${window}])`;
-  const declared = `min(min_over_time(${promqlName(MEMBERS_METRIC)}{${cluster}}[15m]))`;
-  // A restart can interrupt a backup, whose retry may be 40 minutes away.
-  const backups = wasOk('check="backup-failed"', "1h");
+  const ok = (check: string) => `${promqlName(OK_METRIC)}{${cluster},${check}}`;
+  const members = `${promqlName(MEMBERS_METRIC)}{${cluster}}[15m]`;
+  const serving = (window: string) => `sum(max_over_time(${ok('check="serving"')}[${window}]))`;
+  // A series that has just begun, or has nearly left the window, has too few points to show a lasting fault.
+  const hasFailed = (check: string, minutes: number) =>
+    `(max_over_time(${ok(check)}[${minutes}m]) == 0 and count_over_time(${ok(check)}[${minutes}m]) > ${(2 * minutes) / 3})`;
   return {
     // Without any report, the sum has no value.
-    down: `(sum(${wasOk('check="serving"', "5m")}) or vector(0)) < 1`,
-    member: `sum(${wasOk('check="serving"', "15m")}) < ${declared}`,
-    upkeep: `min by (check) (${wasOk('check!="serving",check!="backup-failed"', "15m")} or ${backups}) == 0`,
+    down: `(${serving("5m")} or vector(0)) < 1`,
+    // The members of a new cluster begin to report one at a time.
+    member: `${serving("15m")} < min(min_over_time(${members})) and max(count_over_time(${members})) > 10`,
+    // A restart can interrupt a backup, whose retry may be 40 minutes away.
+    upkeep: `min by (check) (${hasFailed('check!="serving",check!="backup-failed"', 15)} or ${hasFailed('check="backup-failed"', 75)})`,
   };
 }

@@ -33,7 +33,10 @@ export function clusterLabels(settings: Pick<Settings, "region" | "namePrefix">)
 
 /** The option `reports` of the converge phase: NAME=VALUE,…. It is empty if alerts are off. */
 export function reportsOption(
-  settings: Pick<Settings, "alerts" | "region" | "namePrefix" | "backupIntervalMinutes" | "controllerCount">,
+  settings: Pick<
+    Settings,
+    "alerts" | "region" | "namePrefix" | "backupIntervalMinutes" | "controllerCount" | "certEarlyRenewalHours"
+  >,
 ): string {
   const values = {
     ...clusterLabels(settings),
@@ -41,7 +44,9 @@ export function reportsOption(
     dataDiskFreePercent: DATA_DISK_MIN_FREE_PERCENT,
     bootDiskFreePercent: BOOT_DISK_MIN_FREE_PERCENT,
     repeatedCrashes: REPEATED_CRASHES,
-    expiryDays: EXPIRY_NOTICE_DAYS,
+    caHours: 24 * EXPIRY_NOTICE_DAYS,
+    // Any earlier, `pulumi up` would not renew the certificate yet.
+    certificateHours: Math.min(24 * EXPIRY_NOTICE_DAYS, settings.certEarlyRenewalHours),
     backupAgeSeconds: memberBackupAgeLimitMs(settings.backupIntervalMinutes, settings.controllerCount) / 1000,
   };
   const pairs = Object.entries(values).map((pair) => pair.join("="));

@@ -1,7 +1,7 @@
 import { flag } from "./kinds";
 import { whenTurnedOff } from "./losses";
 
-/** The setting that `init` needs for alerts by email. */
+/** The setting that makes the controllers report their health. */
 export const MONITORING = {
   alerts: flag({
     default: false,

@@ -20,7 +20,7 @@ from host.metadata import required_metadata
 from host.paths import LIB, RUN_DIR, UNITS
 from host.process import run_or_refuse
 from host.storage import error_message, token
-from host.systemd import is_timer_on
+from host.systemd import is_timer_on, unit_state
 from inputs import Converge, Report
 
 HOST = "monitoring.googleapis.com"
@@ -42,7 +42,7 @@ WantedBy=timers.target
 
 
 class Rejected(Exception):
-    """Google has refused a report for a reason that does not pass by itself."""
+    """Google has refused a report for a reason that someone has to fix."""
 
 
 def schedule_reports(declared: Converge) -> None:
@@ -59,13 +59,17 @@ def schedule_reports(declared: Converge) -> None:
 
 
 def service(declared: Converge) -> str:
-    """The log levels keep the journal free of two lines for each run that succeeds."""
+    """
+    The temporary files are in memory, because the boot disk may be full. The log levels keep two lines for each run out of
+    the journal.
+    """
     document = json.dumps({name: getattr(declared, name) for name in ("name", "version", "members", "reports")})
     return f"""[Unit]
 Description=Report etcd's health to Cloud Monitoring
 [Service]
 Type=oneshot
 ExecStart={sys.executable} -B {LIB} report '{document}'
+Environment=TMPDIR=/run
 TimeoutStartSec=3min
 ProtectSystem=full
 ProtectHome=yes
@@ -122,4 +126,11 @@ def read_failure() -> Optional[answers.ReportFailure]:
 
 def reports_status() -> Optional[answers.Reports]:
     """Returns None if alerts are off."""
-    return {"isTimerOn": is_timer_on(TIMER.name), "failure": read_failure()} if TIMER.exists() else None
+    if not TIMER.exists():
+        return None
+    failure, result = read_failure(), unit_state(SERVICE.name).get("Result", "success")
+    if result != "success":
+        # A run that was killed, or has crashed, has recorded nothing.
+        reason = f"systemd reports {result}; see 'journalctl -u {SERVICE.stem}'"
+        failure = {"reason": reason, "isRefused": False, "since": int(clock.now())}
+    return {"isTimerOn": is_timer_on(TIMER.name), "failure": failure}

@@ -41,7 +41,7 @@ test("verify notes that it has no alerts, and turning them on starts the reports
   await lab.mustUp({ alerts: "true" });
   await monitoring.untilReported(startMs);
   expect(await takeover.cluster.pids(HOSTS)).toEqual(pids);
-  // The later tests run `verify`, which would miss the policies.
+  // The later tests run `verify`, which would report the policies as missing.
   await lab.mustUp({ alerts: "false" });
 });
 

@@ -12,7 +12,7 @@ UNITS = "/etc/systemd/system"
 MIB = 1 << 20
 # The tests' certificates last a day, so the notice is shorter here.
 LIMITS = "nearlyFullPercent=80,dataDiskFreePercent=5,bootDiskFreePercent=10,repeatedCrashes=2,backupAgeSeconds=3600"
-REPORTS = f"location=us-west1,namespace=etcd,{LIMITS},expiryDays=0"
+REPORTS = f"location=us-west1,namespace=etcd,{LIMITS},certificateHours=0,caHours=0"
 
 
 @pytest.fixture
@@ -112,7 +112,7 @@ def test_repeated_crashes_fail_until_they_are_acknowledged(node):
 
 
 def test_a_certificate_and_a_ca_fail_once_they_end_within_the_notice(node):
-    assert failing(node, REPORTS.replace("expiryDays=0", "expiryDays=2")) == ["certificate-expiring", "ca-expiring"]
+    assert failing(node, REPORTS.replace("Hours=0", "Hours=48")) == ["certificate-expiring", "ca-expiring"]
 
 
 def test_backups_fail_when_the_last_has_failed_or_none_is_coming(node):
@@ -153,8 +153,14 @@ def test_a_refusal_after_an_outage_counts_from_its_own_start(node):
     node.clock.sleep(3600)
     node.deployment.monitoring.fail(403)
     report(node)
+    now = int(node.clock.time())
     assert node.status()["reports"]["failure"] == {
         "reason": "403 Google's reason",
         "isRefused": True,
-        "since": int(node.clock.time()),
+        "since": now,
     }
+
+
+def test_a_run_that_was_killed_counts_as_a_failure(node):
+    node.unit_properties["etcd-report.service"] = {"Result": "timeout"}
+    assert "timeout" in node.status()["reports"]["failure"]["reason"]

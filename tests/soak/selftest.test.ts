@@ -95,7 +95,8 @@ test(
     if (process.env.SELFTEST_REPORT) writeFileSync(process.env.SELFTEST_REPORT, `${stdout}\n`);
 
     expectExit({ exitCode, all }, 0);
-    expect(stdout.match(/^\| \d+ \| .* \| passed/gm)).toHaveLength(14);
+    expect(stdout.match(/^\| \d+ \| .* \| passed/gm)).toHaveLength(16);
+    expect(stdout).toMatch(/quiet for this cluster, and fire for a silent one/);
     expect(stdout.match(/^\| \S+-controller-\d \| [\d.]+ ms \| \d+ \|$/gm)).toHaveLength(3);
     expect(readFileSync(join(folder(), "report.md"), "utf8")).toBe(`${stdout}\n`);
     expect(stdout).not.toContain("etcd-lab");
@@ -123,7 +124,7 @@ test(
     expect(stdout).toContain("| 1 | Create the cluster | **failed**");
     expect(stdout).toContain("| 2 | Run `status` and `verify` | not run");
     expect(stdout).toContain("'projects/PROJECT/zones/us-west1-c' does not have enough resources");
-    expect(stdout).toContain("| 14 | Check that nothing is left | **failed**");
+    expect(stdout).toContain("| 16 | Check that nothing is left | **failed**");
     expect(stdout).not.toMatch(new RegExp(`etcd-lab|${home}`));
     expect(everything()).toContain("projects/etcd-lab/global/firewalls/not-ours");
     expect(existsSync(join(folder(), "stack/state"))).toBe(true);
@@ -152,7 +153,7 @@ test(
 
     expectExit({ exitCode, all }, 130);
     expect(stdout).toContain("| 1 | Create the cluster | interrupted");
-    expect(stdout).toContain("| 14 | Check that nothing is left | passed");
+    expect(stdout).toContain("| 16 | Check that nothing is left | passed");
     expectCleanedUp(folder());
   },
   HOUR_MS,

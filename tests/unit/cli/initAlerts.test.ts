@@ -133,6 +133,28 @@ describe("a new protected stack", () => {
     expect(await world.laptop.must(INIT)).toContain("The stack dev is ready");
   });
 
+  test("whose file has the setting already also stops without the role", async () => {
+    world.project.apis.add("monitoring");
+    world.laptop.editStackFile({ alerts: true });
+    world.logIn([...WITHOUT_MONITORING, "roles/resourcemanager.projectIamAdmin"], ZOE);
+    expect([(await world.laptop.type(INIT)).exitCode, world.google.changes]).toEqual([1, []]);
+  });
+
+  test("does not rely on an old channel that is disabled", async () => {
+    const labels = { email_address: YOU };
+    monitoring().notificationChannels.push({
+      name: "old",
+      type: "email",
+      displayName: YOU,
+      labels,
+      enabled: false,
+    });
+    await world.laptop.must(INIT);
+    expect(monitoring().alertPolicies.flatMap(({ notificationChannels }) => notificationChannels)).toEqual(
+      all(expect.stringContaining("/notificationChannels/")),
+    );
+  });
+
   test("whose region changes before the first up keeps its policies, which then watch the new one", async () => {
     world.laptop.editStackFile({ backupBucket: "" });
     await world.laptop.must(INIT);
@@ -279,6 +301,15 @@ describe("a running stack with alerts", () => {
     world.laptop.editStackFile({ serviceAccountEmail: next });
     await world.laptop.must(INIT);
     expect([may(next, "timeSeries.create"), may(CONTROLLERS, "timeSeries.create")]).toEqual([true, true]);
+  });
+
+  test("init for another stack without alerts leaves its policies alone, and says why --on-call turns none on", async () => {
+    writeFileSync(
+      join(world.laptop.fork, "Pulumi.staging.yaml"),
+      "config:\n  etcd-on-gce:alerts: false\n  etcd-on-gce:backupBucket: ''\n",
+    );
+    expect(await world.laptop.must(`${INIT} --stack staging ${ON_CALL}`)).toContain("remove that line");
+    expect(recipients()).toEqual(all(YOU));
   });
 
   test("init deletes the policies once the setting is false", async () => {

@@ -61,6 +61,21 @@ test.each<[string, Reports]>([
     "a backup that is retried after 40 minutes",
     (_, minute) => ({ "backup-failed": Number(!during(minute, FAULT, 45)) }),
   ],
+  [
+    "a first up whose members begin two minutes apart",
+    (member, minute) => (minute < 1 + 2 * member ? undefined : { members: 5 }),
+  ],
+  [
+    "a first backup that is retried after 40 minutes",
+    (_, minute) => ({ "backup-failed": Number(minute >= 45) }),
+  ],
+  [
+    "a member whose backup has failed just before it is removed",
+    (member, minute) => ({
+      members: minute < FAULT ? 5 : 3,
+      "backup-failed": Number(member < 4 || minute < FAULT - 4),
+    }),
+  ],
 ])("nothing fires for %s", (_, reports) => {
   expect(firing(seriesOf(reports))).toEqual({});
 });
@@ -71,7 +86,7 @@ test.each<[string, string, number, Reports]>([
   ["member", "one VM is dead", 20, (member) => (member === 1 ? undefined : {})],
   ["member", "one etcd is stopped", 20, (member) => ({ serving: Number(member !== 1) })],
   ["boot-disk-full", "one disk is full", 20, (member) => ({ "boot-disk-full": Number(member !== 1) })],
-  ["backup-failed", "one member's backups fail", 65, (member) => ({ "backup-failed": Number(member !== 1) })],
+  ["backup-failed", "one member's backups fail", 80, (member) => ({ "backup-failed": Number(member !== 1) })],
 ])("%s fires if %s, within %i minutes and for as long as that lasts", (alert, _, limit, fault) => {
   const healthyNeighbour = seriesOf(() => ({}), "staging-etcd");
   const { [alert]: minutes = [], ...others } = firing(
@@ -84,7 +99,7 @@ test.each<[string, string, number, Reports]>([
   expect(Object.keys(others).filter((name) => alert !== "down" || name !== "member")).toEqual([]);
 });
 
-test("a member that dies after the cluster has grown to five is missed", () => {
+test("a member that dies after the cluster has grown to five is reported", () => {
   const reports: Reports = (member, minute) =>
     member === 4 && minute >= 60 ? undefined : { members: minute < FAULT ? 3 : 5 };
   expect(firing(seriesOf(reports)).member?.[0]).toBeLessThan(80);
