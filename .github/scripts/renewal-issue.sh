@@ -28,7 +28,8 @@ give="$stack: give the API servers their new certificates (valid until $new_expi
 case $kind in
   rotation)
     title="$give before step 3 of the CA rotation"
-    body="Step 3 locks out every API server that still uses the old certificates. Even without that step, they stop working at $deadline. $deliver"
+    body="Step 3 locks out every API server that still uses the old certificates. $deliver"
+    [[ $deadline > $(jq -nr 'now + 365 * 86400 | todate') ]] || body="The old certificates stop working at $deadline even without step 3. $body"
     ;;
   ca-ends)
     title="$stack: rotate the CA before $deadline"

@@ -67,9 +67,8 @@ export function bucketBackend(local: LocalProject, flags: BackendFlags, region: 
     throw new Error(
       `--bucket: got ${bucket}, but the state of stack ${local.stack} is in ${url}. ${USE_ANOTHER_STACK}`,
     );
-  const { PROJECT, PULUMI_BACKEND_URL } = exportsOf(local.envFile);
   const isUnreadable =
-    local.envFile.includes("PULUMI_BACKEND_URL=") && [PROJECT, PULUMI_BACKEND_URL].includes(undefined);
+    local.envFile.includes("PULUMI_BACKEND_URL=") && !("PULUMI_BACKEND_URL" in exportsOf(local.envFile));
   if (local.secretsProvider !== undefined && flags.bucket !== undefined && isUnreadable)
     throw new Error(
       `--bucket: init cannot tell from Pulumi.${local.stack}.env whether the state of stack ${local.stack} is in ${bucket}. Nothing was changed. ${PLAIN_EXPORTS}`,

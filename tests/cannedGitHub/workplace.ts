@@ -101,7 +101,8 @@ export class Workplace extends World {
       exitCode,
       commands: commands.map(({ command }): string => command),
       problems: withStatus("problem"),
-      warnings: withStatus("warning"),
+      // Most tests set up only one of the two listed stacks.
+      warnings: withStatus("warning").filter((text) => !text.includes("which has no variables")),
       notChecked: withStatus("not checked"),
     };
   }

@@ -13,6 +13,8 @@ export async function setUpBackups(laptop: Laptop, stack: string): Promise<strin
   const check = manualBlock("read-first-backup");
   const next = nextCommands(await laptop.must(`${init.trim()} --yes`));
   // `backup` logs in to a controller, and the canned Google has none.
-  await laptop.must(next.filter((command) => !command.includes("etcd-on-gce backup ")).join("\n"));
+  const commands = next.filter((command) => !command.includes("etcd-on-gce backup "));
+  // The reader is still in the shell of the first block.
+  await laptop.must([`source Pulumi.${stack}.env`, ...commands].join("\n"));
   return laptop.must(check);
 }

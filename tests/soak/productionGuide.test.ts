@@ -52,7 +52,7 @@ test("the commands after Next: create the cluster, verify it and test its first 
 });
 
 test("in the rehearsal, status leads from a stopped VM to a healthy cluster, and the restore works", async () => {
-  const { output } = await typeBlocks(lab.dir, [manualBlock("rehearse-outage")]);
+  const { output } = await typeBlocks(lab.dir, [manualBlock("rehearse-outage")], { ZONE: "us-west1-b" });
   expect(output).toContain("The cluster accepts writes. 2 of 3 members are healthy.");
   await type(`${/^Next:\s+(.*)/m.exec(output)?.[1]}\n`);
   await type(`for _ in {1..30}; do npx --no etcd-on-gce status --stack prod && exit; sleep 2; done; false\n`);

@@ -110,11 +110,6 @@ describe("production.md", () => {
     expect(world.github.changes).toEqual([]);
   });
 
-  test("the rehearsal names a VM in its own zone", () => {
-    const [, index, zone] = /controller-(\d)" --zone=(\S+)/.exec(manualBlock("rehearse-outage")) ?? [];
-    expect(requireValidSettings(shippedSettings("prod")).zones[Number(index)]).toBe(zone);
-  });
-
   test("the people on call get the state's key in another region, and the account for OS Login", async () => {
     const prod = "npx --no etcd-on-gce init --stack prod --project my-prod-project --os-login";
     await paste(`${prod} --region europe-west1\n`, ...PRODUCTION);

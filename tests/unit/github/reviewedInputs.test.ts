@@ -51,7 +51,7 @@ test.each([
   ["Pulumi.prod.env", PROJECT, "must export PULUMI_BACKEND_URL"],
   ["Pulumi.prod.env", `${PROJECT}export PULUMI_BACKEND_URL=''\n`, "must be a gs:// URL"],
   ["Pulumi.prod.env", `${PROJECT}export PULUMI_BACKEND_URL=postgres://u:hunter2@db\n`, "must be a gs:// URL"],
-  ["Pulumi.prod.env", `${PROJECT}export PULUMI_BACKEND_URL=gs://$BUCKET\n`, "on a plain line"],
+  ["Pulumi.prod.env", `${PROJECT}export PULUMI_BACKEND_URL=gs://$BUCKET\n`, "on plain lines"],
   ["Pulumi.prod.env", undefined, "Pulumi.prod.env is missing"],
   ["Pulumi.prod.yaml", "config: {}\n", "has no gcp:project"],
 ])("a job does not log in with a faulty %s (case %#)", (file, text, reason) => {

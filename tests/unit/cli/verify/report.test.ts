@@ -179,7 +179,7 @@ describe("certificates", () => {
   test("if the new one ends with the same CA, the advice is a rotation", () => {
     const end = "2030-03-01T00:00:00Z";
     const { text } = verified({ recordedExpiry: { "ca-1": end }, replacedExpiry: { "etcd-client": end } });
-    expect(text).toMatch(/fix: +The new one stops working then too, .*Rotate the CA/);
+    expect(text).toMatch(/fix: +The new certificate stops working at the same time, .*Rotate the CA/);
   });
 
   test("a replaced client certificate is due only in the old one's last year", () => {

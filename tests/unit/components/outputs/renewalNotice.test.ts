@@ -81,7 +81,7 @@ test("step 3 ends the reminders of step 2", async () => {
 
 test("a new certificate that ends with the same CA calls for a rotation", async () => {
   const { warning } = await replaceClientCertificate(OLD_CA.cert, "2097-01-01T00:00:00Z");
-  expect(warning).toMatch(/stops working then too.*Rotate the CA/);
+  expect(warning).toMatch(/stops working at the same time.*Rotate the CA/);
 });
 
 test("the API servers need the new certificate at once if the old one's CA is no longer trusted", async () => {
