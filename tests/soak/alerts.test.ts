@@ -3,7 +3,7 @@ import { definitionOf, deliveryTo } from "../../cli/alerts/policies";
 import { ALERTS } from "../../core/alerts/queries";
 import { firingMinutes, WATCHED } from "../alertRules";
 import { Backups } from "../e2e/harness/backups";
-import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
+import { CLIENTS_MAY_REACH, Cluster, controllers, zoneOf } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { LabMonitoring } from "../e2e/harness/monitoring";
 import { RECOMMENDED } from "../e2e/harness/recommended";
@@ -113,7 +113,7 @@ test("a rolling restart alerts nobody", async () => {
 });
 
 test("a dead member alerts within 20 minutes, and reports again once its VM has started", async () => {
-  const vm = "zones/us-west1-a/instances/controller-2";
+  const vm = `zones/${zoneOf("controller-2")}/instances/controller-2`;
   const { member, ...others } = await alertsAfter(20, () => lab.api("POST", `${vm}/stop`));
   expect([Number(member) <= 20, others]).toEqual([true, {}]);
   await lab.api("POST", `${vm}/start`);
