@@ -84,7 +84,7 @@ function controllersIn(
   const all = outputs.map(({ settings }) => record(settings));
   const declared = controllersAmong(
     changes.flatMap(({ type, urn, new: now }) =>
-      type === TYPES.vm && !isOutsideCluster(urn) ? (now?.inputs ?? []) : [],
+      type === TYPES.vm && !isOutsideCluster(urn) ? [record(now?.inputs)] : [],
     ),
   );
   const tags = all.flatMap(({ namePrefix = "", networkTags = [] }) => [
