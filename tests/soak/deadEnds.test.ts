@@ -95,11 +95,13 @@ test("a member is removed with etcdctl", async () => {
 });
 
 test("live data fills the database", async () => {
-  await cluster.fillDatabase("key-$i");
-  const { output } = await typeBlocks(lab.dir, [String((await status()).nextCommand)]);
-  // Whether that clears the alarm depends on how much of the file was unused.
-  expect(output).toContain("Compacting");
-  expect(await screen()).toMatch(/Raise quotaBackendBytes/);
+  // Part of the file is unused when it first reaches the quota, so one defragmentation may still make room.
+  for (let round = 0; !/Raise quotaBackendBytes/.test(await screen()); round++) {
+    expect(round).toBeLessThan(4);
+    await cluster.fillDatabase(`${"more-".repeat(round)}key-$i`);
+    const { nextCommand } = await status();
+    if (nextCommand) expect((await typeBlocks(lab.dir, [nextCommand])).output).toContain("Compacting");
+  }
   expect((await status()).nextCommand).toBeNull();
   await mustType(lab.dir, [manualBlock("select-quota"), manualBlock("raise-quota")], { QUOTA: "1GiB" });
   await expectHealthy();
