@@ -16,7 +16,7 @@ export const IF_THE_CLUSTER_EXISTS =
   "If the cluster exists, do not run `pulumi stack init` or `pulumi up`. Check that you are logged in to the right backend, " +
   "or recover the state: docs/operate/disasters.md#recover-the-state";
 
-export const VM_NOT_IN_STATE_GUIDE = "docs/operate/failed-runs.md#a-resource-is-missing-from-the-state";
+export const VM_NOT_IN_STATE_GUIDE = "docs/operate/troubleshooting.md#a-resource-is-missing-from-the-state";
 
 /** Follows the advice to run `pulumi up`, which cannot adopt a VM, or any other resource, that the state lacks. */
 export const IF_A_RESOURCE_EXISTS = `If that fails with error 409 because a disk, a VM or another resource already exists, see ${VM_NOT_IN_STATE_GUIDE}`;

@@ -21,6 +21,6 @@ export function olderCheckoutWarning(recorded: unknown): string {
   return (
     `${OLDER_CHECKOUT} it has etcd-on-gce ${PROGRAM_RELEASE}, but the last \`pulumi up\` used ${recorded}. ` +
     "It may lack safety checks, and fail on what the newer release has added. Unless you are rolling back on purpose, " +
-    "update the checkout and run `npm ci`: docs/operate/upgrade-program.md#an-outdated-checkout"
+    "update the checkout and run `npm ci`: docs/operate/upgrade.md#an-outdated-checkout"
   );
 }

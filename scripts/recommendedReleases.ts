@@ -10,7 +10,7 @@ export const RECOMMENDED_RELEASES: readonly GeneratedPart[] = [
   releaseAfter("docs/operate/library.md", /etcdVersion: "/),
   releaseAfter("docs/operate/upgrade.md", /The one for 3\.6 is /),
   releaseAfter("docs/operate/upgrade.md", /The one for 3\.5 is /, recommendedRelease(5)),
-  releaseAfter("docs/operate/selftest.md", /starts on etcd /, recommendedRelease(5)),
+  releaseAfter("docs/operate/first-cluster.md", /starts on etcd /, recommendedRelease(5)),
   releaseAfter("examples/own-program/index.ts", /"etcdVersion"\) \?\? "/),
   releaseAfter("tests/stacks/Pulumi.dev.yaml", /etcdVersion: /),
   releaseAfter("tests/stacks/Pulumi.prod.yaml", /etcdVersion: /),

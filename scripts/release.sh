@@ -27,7 +27,7 @@ last=$(git describe --tags --abbrev=0 --match 'v*' 2>/dev/null || true)
 npm version --no-git-tag-version --allow-same-version "$1" >/dev/null
 version=v$(node -p 'require("./package.json").version')
 {
-  printf 'etcd-on-gce %s\n\nBegin with docs/operate/upgrade-program.md#every-upgrade.\n\nUpgrade steps:\n\n' "$version"
+  printf 'etcd-on-gce %s\n\nBegin with docs/operate/upgrade.md#every-upgrade.\n\nUpgrade steps:\n\n' "$version"
   steps=$(upgrade_steps_after "${last#v}")
   printf '%s\n\nChanges:\n\n' "${steps:-none}"
   git log --reverse --format='- %s' "${last:+$last..}HEAD"

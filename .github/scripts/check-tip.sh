@@ -10,7 +10,7 @@ set -euo pipefail
 refuse() {
   echo "::error::$1 This job changed nothing. Use the newest run of up, or start one with" \
     "'gh workflow run up.yml --repo $GITHUB_REPOSITORY'." \
-    "If the workflow is disabled, someone may have stopped merges. See docs/operate/workflows.md#outdated-runs"
+    "If the workflow is disabled, someone may have stopped merges. See docs/operate/github-actions.md#outdated-runs"
   exit 1
 }
 

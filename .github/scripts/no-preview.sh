@@ -15,5 +15,5 @@ cat <<EOF
 
 ⚠️ **Not previewed.** This repository's plan has no required reviewers, so no branch may read the keys of \`$STACK\`.
 
-After the merge, the workflow \`up\` deploys \`$STACK\` only if the guard finds the change \`Safe\`, and takes no overrides. Otherwise it fails without changing anything, and says whether you can [approve the change]($manual/workflows.md#approve-a-change-on-pro-or-team) or have to [deploy by hand]($manual/workflows.md#deploy-prod-by-hand).
+After the merge, the workflow \`up\` deploys \`$STACK\` only if the guard finds the change \`Safe\`, and takes no overrides. Otherwise it fails without changing anything, and says whether you can [approve the change]($manual/github-actions.md#approve-a-change-on-pro-or-team) or have to [deploy by hand]($manual/github-actions.md#deploy-prod-by-hand).
 EOF

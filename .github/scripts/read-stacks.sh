@@ -10,7 +10,7 @@ set -euo pipefail
 
 list=.github/stacks.json
 fail() {
-  echo "::error::$1 See docs/operate/workflows.md#the-list-of-stacks"
+  echo "::error::$1 See docs/operate/github-actions.md#the-list-of-stacks"
   exit 1
 }
 

@@ -37,9 +37,9 @@ if has_no_cautions_but "$approvable"; then
   reason="This change asks for a second look, so a person has to approve it."
   [[ -z $approval ]] || reason+=" This run's approval is not for $STACK and the tip of main."
   command="gh workflow run up.yml --repo $GITHUB_REPOSITORY --raw-field approve=$wanted"
-  refuse "$reason Read the guard's report, and either revert the change or run \`$command\`." workflows.md#approve-a-change-on-pro-or-team
+  refuse "$reason Read the guard's report, and either revert the change or run \`$command\`." github-actions.md#approve-a-change-on-pro-or-team
 fi
 
 reason="Nobody has approved a preview of $STACK, so this job takes no overrides, and cannot deploy this change."
 next="If the preview itself failed, fix the cause and rerun this job. Otherwise revert the change, or deploy it by hand."
-refuse "$reason $next" workflows.md#deploy-prod-by-hand
+refuse "$reason $next" github-actions.md#deploy-prod-by-hand

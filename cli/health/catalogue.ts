@@ -1,5 +1,5 @@
 // What each kind of finding means, and how it relates to the others. order.ts applies these relations.
-// Scripts match on the IDs, so they never change. docs/operate/findings.md#finding-ids lists them.
+// Scripts match on the IDs, so they never change. docs/operate/command-line.md#finding-ids lists them.
 
 import { BOOT_DISK_MIN_FREE_PERCENT, DATA_DISK_MIN_FREE_PERCENT } from "../../core/limits";
 import type { Row, Trait } from "./finding";

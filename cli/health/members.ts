@@ -134,7 +134,7 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Finding | undefined 
   const step = isStopped ? "5-start-etcd-where-it-is-stopped" : "6-repair-any-member-that-is-still-down";
   const guide =
     hasQuorum(evidence) === false
-      ? `docs/operate/majority-down.md#${step}`
+      ? `docs/operate/member-down.md#${step}`
       : "docs/operate/member-down.md#etcd-is-stopped-or-unhealthy";
   if (isStopped && status.stoppedAt && status.data === "readable") {
     const time = new Date(status.stoppedAt * 1000);

@@ -124,7 +124,7 @@ export function quorumFindings(evidence: Evidence): Finding[] {
       id: "no-quorum",
       severity: "critical",
       problem: `A quorum needs ${needed} of the ${voters} members. The cluster has no quorum, and accepts no writes. ${whereTheDataIs(evidence)}`,
-      advice: "Bring the members back, and delete no data disk: docs/operate/majority-down.md",
+      advice: "Bring the members back, and delete no data disk: docs/operate/member-down.md#a-majority-is-down",
     },
   ];
 }
@@ -142,13 +142,13 @@ function majorityLost(evidence: Evidence): Finding {
   if (unexamined.length > 0)
     return {
       ...finding,
-      advice: `Bring ${namesOf(unexamined)} back first, then restore from the newest data: docs/operate/lost-disks.md`,
+      advice: `Bring ${namesOf(unexamined)} back first, then restore from the newest data: docs/operate/restore.md#a-majority-of-the-disks-is-lost`,
     };
   const inTheWay = vmsInTheWay(evidence.machines).map(([name]) => name);
   if (inTheWay.length > 0)
     return {
       ...finding,
-      advice: `A restore cannot begin while a VM lacks its data disk. Delete the VM of ${inTheWay.join(", ")}, and check again: docs/operate/lost-disks.md`,
+      advice: `A restore cannot begin while a VM lacks its data disk. Delete the VM of ${inTheWay.join(", ")}, and check again: docs/operate/restore.md#a-majority-of-the-disks-is-lost`,
     };
   if (newest?.status.isRolledBack && bucket)
     return {
@@ -161,7 +161,7 @@ function majorityLost(evidence: Evidence): Finding {
   if (newest)
     return {
       ...finding,
-      advice: `Stop the API servers, then restore the cluster from ${newest.controller.name}. Writes that it has not received are lost: docs/operate/lost-disks.md`,
+      advice: `Stop the API servers, then restore the cluster from ${newest.controller.name}. Writes that it has not received are lost: docs/operate/restore.md#a-majority-of-the-disks-is-lost`,
       command: toolCommand(`restore ${newest.controller.name}`, target),
     };
   const damaged = evidence.members.find(({ status }) => status?.data === "unreadable")?.controller.name;
@@ -170,13 +170,13 @@ function majorityLost(evidence: Evidence): Finding {
       ...finding,
       advice:
         `Stop the API servers, then try to restore from ${damaged}, which works if only its write-ahead log is damaged. ` +
-        "Otherwise restore a backup with --ignore-survivors: docs/operate/lost-disks.md",
+        "Otherwise restore a backup with --ignore-survivors: docs/operate/restore.md#a-majority-of-the-disks-is-lost",
       command: toolCommand(`restore ${damaged}`, target),
     };
   return {
     ...finding,
     advice:
-      "Stop the API servers, then restore the cluster from a backup. Every write since that backup is lost: docs/operate/lost-disks.md",
+      "Stop the API servers, then restore the cluster from a backup. Every write since that backup is lost: docs/operate/restore.md#a-majority-of-the-disks-is-lost",
     command: toolCommand(bucket ? "restore latest" : "restore --help", target),
     onlyLooks: !bucket,
   };

@@ -5,7 +5,7 @@ import type { Evidence } from "./evidence";
 import type { Finding, Fix } from "./finding";
 import { lockHolderOf } from "./service";
 
-export const KILLED_RUN_GUIDE = "docs/operate/failed-runs.md#recover-from-a-killed-run";
+export const KILLED_RUN_GUIDE = "docs/operate/troubleshooting.md#recover-from-a-killed-run";
 
 export function isStopLockHeldByUp({ members }: Evidence): boolean {
   return lockHolderOf(members)?.startsWith("pulumi-up/") === true;

@@ -116,7 +116,7 @@ function firstStep(name: string, machine: Machine, { options, restore }: Restore
   if (machine.vmStatus === null)
     return (
       `The VM of ${name} is gone, but its data disk still exists. Recreate the VM with \`${pulumiCommand("up --refresh", options)}\`, ` +
-      "which may then fail for lack of a quorum: docs/operate/majority-down.md"
+      "which may then fail for lack of a quorum: docs/operate/member-down.md#a-majority-is-down"
     );
   // The cause may be on this machine, so the first step must not touch the VM. `status` can tell the causes apart.
   if (machine.vmStatus === "RUNNING" && machine.hasDisk)

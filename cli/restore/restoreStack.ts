@@ -121,7 +121,7 @@ export function pulumiStack(
       if (exitCode === 0) return;
       throw new Error(
         `Pulumi cannot update the stack now: ${withoutPrefix(stderr) || diagnosticsIn(stdout)}\n` +
-          "If a run was killed and has left its lock, see docs/operate/failed-runs.md#recover-from-a-killed-run",
+          "If a run was killed and has left its lock, see docs/operate/troubleshooting.md#recover-from-a-killed-run",
       );
     },
     async up(confirmedBackup, replaced) {
@@ -139,7 +139,7 @@ export function pulumiStack(
       }
       if (exitCode !== 0)
         throw new Error(
-          `\`pulumi up\` failed:\n${`${diagnostics}\n${stderr}`.trim()}\nIf it was killed, see docs/operate/failed-runs.md#recover-from-a-killed-run`,
+          `\`pulumi up\` failed:\n${`${diagnostics}\n${stderr}`.trim()}\nIf it was killed, see docs/operate/troubleshooting.md#recover-from-a-killed-run`,
         );
     },
   };

@@ -80,7 +80,7 @@ export function requireNoSurvivor(context: RestoreContext): void {
         `Compare their times. To keep that data, run: ${restoreBest}\nIf this source is newer, add --ignore-survivors.`,
     );
   const instead = canRegainQuorum(context)
-    ? "That is a majority, so start those members instead, which loses nothing: docs/operate/majority-down.md"
+    ? "That is a majority, so start those members instead, which loses nothing: docs/operate/member-down.md#a-majority-is-down"
     : `To keep it, run: ${restoreBest}`;
   throw new Error(
     `nothing was changed: the cluster's data still exists on ${namesOf(survivors)}, and is probably newer than this source.\n` +

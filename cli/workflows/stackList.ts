@@ -40,7 +40,7 @@ export function readStackList(repository: string): StackList {
     const reason = error instanceof z.ZodError ? `\n${z.prettifyError(error)}` : (error as Error).message;
     throw new Error(
       `cannot read ${relative(".", path)}: ${reason}\n` +
-        'Write a list such as [{ "stack": "prod", "deploy": true }]: docs/operate/workflows.md#the-list-of-stacks',
+        'Write a list such as [{ "stack": "prod", "deploy": true }]: docs/operate/github-actions.md#the-list-of-stacks',
     );
   }
 }

@@ -45,6 +45,6 @@ export function consoleRefusal({ description }: ConsoleReading): string {
     "A VM gets a host key only if Pulumi can read its console. That needs the permission " +
     "compute.instances.getSerialPortOutput, which roles/compute.admin has, and the organisation policy " +
     "compute.disableInstanceDataAccessApis must not be enforced. " +
-    "If you cannot change that, and want to delete a new cluster, see docs/operate/failed-runs.md#the-first-run-cannot-succeed"
+    "If you cannot change that, and want to delete a new cluster, see docs/operate/troubleshooting.md#the-first-run-cannot-succeed"
   );
 }

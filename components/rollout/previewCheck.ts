@@ -40,7 +40,7 @@ export async function checkUnpredictedReplacement(
     `Pulumi would replace the VM of ${first.name}, which takes its member down while another is not serving:`,
     down.map(({ name, member: { state } }) => `${name}: ${DESCRIPTIONS[state] ?? `etcd is ${state}`}`),
     `First bring that member back: \`${toolCommand("status", { stack: pulumi.getStack() })}\` prints the fix. ` +
-      "If this run is the repair, see docs/operate/failed-runs.md#a-member-is-down-before-an-unpredicted-change",
+      "If this run is the repair, see docs/operate/troubleshooting.md#a-member-is-down-before-an-unpredicted-change",
   );
   await endRun(`${REFUSED_TITLE}\n${refusal}`);
 }

@@ -92,7 +92,7 @@ export function consentRefusal(
 export function leftoverSettingRefusal(backup: string, target: Target): string {
   return [
     `restoreFrom: ${backup} is left over from an earlier restore, and there is probably a newer backup, so no VM was touched.`,
-    `To restore the newest backup, run \`${toolCommand("restore latest", target)}\`: docs/operate/lost-disks.md`,
+    `To restore the newest backup, run \`${toolCommand("restore latest", target)}\`: docs/operate/restore.md#a-majority-of-the-disks-is-lost`,
     `To restore this one again, which discards every write that is not in it, run \`${toolCommand(`restore ${backup} --again`, target)}\`.`,
   ].join("\n");
 }

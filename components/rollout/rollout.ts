@@ -5,7 +5,7 @@ import { byUrgency, compareUrgency, isDown, type MemberState, needsRecovery } fr
 /**
  * The order in which a run changes controllers. Together with remote/cluster/stop_rule.py, it keeps this promise: the
  * program never takes a member down while another is down, and never deletes the last copy of the data without consent.
- * docs/operate/limits.md lists the limits, and docs/adr/0006-one-vm-at-a-time.md has the reasons.
+ * docs/operate/security.md#limits-of-the-safety-checks lists the limits, and docs/adr/0006-one-vm-at-a-time.md has the reasons.
  *
  * The plan compares Google Cloud with the settings, but Pulumi compares its state with the final inputs and also obeys
  * flags. So the order does not trust the plan. Pulumi gets the running controllers one at a time in every run, and after

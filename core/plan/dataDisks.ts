@@ -96,6 +96,6 @@ export function lastCopyProblem(controller: string): string {
   return (
     `${controller}: Pulumi would replace its data disk, which may hold the last copy of the data, although the settings keep it. ` +
     "Leave out --replace, undo the transform, or run `pulumi state untaint` if the disk is tainted. To give this member an empty disk, follow docs/operate/replace-member.md#replace-one-data-disk. " +
-    "If the state is out of date, run `pulumi up --refresh`; after a killed run, see docs/operate/failed-runs.md#recover-from-a-killed-run"
+    "If the state is out of date, run `pulumi up --refresh`; after a killed run, see docs/operate/troubleshooting.md#recover-from-a-killed-run"
   );
 }

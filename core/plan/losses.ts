@@ -30,7 +30,7 @@ interface DataLoss extends Loss {
   readonly summary: (typeof DATA_LOSSES)[number];
 }
 
-const LOST_DISKS_GUIDE = "docs/operate/lost-disks.md";
+const LOST_DISKS_GUIDE = "docs/operate/restore.md#a-majority-of-the-disks-is-lost";
 
 /** Returns one line for each thing that this run takes away. */
 export function lossLines(

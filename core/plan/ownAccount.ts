@@ -8,7 +8,7 @@ import { isFingerprintOf, ownAccountId } from "./vmShape";
 
 const ACCOUNT_SETTINGS = ["serviceAccountEmail", "osLoginServiceAccount"] as const;
 
-export const DELETED_ACCOUNT_GUIDE = "docs/operate/failed-runs.md#the-vms-account-was-deleted";
+export const DELETED_ACCOUNT_GUIDE = "docs/operate/troubleshooting.md#the-vms-account-was-deleted";
 
 /** The refusal for an account that is in Pulumi's state, but no longer in Google Cloud. */
 export function deletedAccountProblem(email: string, uniqueId: string): string {

@@ -50,8 +50,8 @@ npm ci &&
 | To | Read |
 |---|---|
 | Create a cluster | [For production](docs/operate/production.md#2-prepare-the-stack), or [for development](docs/operate/first-cluster.md#3-log-in-to-google-cloud) |
-| Change a cluster | [Settings](docs/operate/settings.md), and [the workflows](docs/operate/workflows.md) |
-| Move to a newer etcd-on-gce | [Upgrade this program](docs/operate/upgrade-program.md), which also says which files an upgrade overwrites |
+| Change a cluster | [Settings](docs/operate/settings.md), and [the workflows](docs/operate/github-actions.md#review-and-deploy-with-github-actions) |
+| Move to a newer etcd-on-gce | [Upgrade this program](docs/operate/upgrade.md#upgrade-this-program), which also says which files an upgrade overwrites |
 | Do anything else | [The manual](docs/README.md) |
 `;
 

@@ -44,7 +44,7 @@ export function inspectFolder(dir: string): RunRecord | undefined {
     if (readdirSync(dir).every((name) => [".git", ".DS_Store"].includes(name))) return undefined;
     throw refusal(
       `is not empty, and has no ${RECORD_FILE}, so this command did not write it`,
-      "Give a new or empty folder. To leave a fork, see docs/operate/upgrade-program.md#leave-a-fork",
+      "Give a new or empty folder. To leave a fork, see docs/operate/upgrade.md#leave-a-fork",
     );
   }
   const record = RECORD.safeParse(found).data;

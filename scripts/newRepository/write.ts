@@ -153,6 +153,6 @@ function upgradeReport(
           ),
         ]),
     ...(steps.length > 0 ? ["Follow these upgrade steps:", ...steps] : ["There are no upgrade steps."]),
-    "Then run `npm ci` there, commit all changes, and open a pull request: docs/operate/upgrade-program.md",
+    "Then run `npm ci` there, commit all changes, and open a pull request: docs/operate/upgrade.md#upgrade-this-program",
   ].join("\n\n");
 }

@@ -11,8 +11,8 @@ const TIME_LIMIT_MS = 40 * 60_000;
 
 const rolesIn = (text = "") => text.match(/roles\/[\w.]+\w/g) ?? [];
 const DOCUMENTED_ROLES = [
-  ...rolesIn(/^\| `init`, once .*/m.exec(read("docs/operate/permissions.md"))?.[0]),
-  ...rolesIn(/^\| every `pulumi up` \|[^|]*/m.exec(read("docs/operate/permissions.md"))?.[0]),
+  ...rolesIn(/^\| `init`, once .*/m.exec(read("docs/operate/security.md"))?.[0]),
+  ...rolesIn(/^\| every `pulumi up` \|[^|]*/m.exec(read("docs/operate/security.md"))?.[0]),
   ...rolesIn(/you must be an Owner.*/.exec(read("docs/operate/github-actions.md"))?.[0]),
 ];
 

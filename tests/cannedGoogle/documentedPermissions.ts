@@ -2,7 +2,7 @@ import { read } from "../unit/repository";
 import { accountName, memberOf } from "./cloud";
 import type { World } from "./world";
 
-const [FOR_UP = "", , ON_BACKUPS = ""] = read("docs/operate/permissions.md").split(
+const [FOR_UP = "", , ON_BACKUPS = ""] = read("docs/operate/security.md").split(
   /## What a preview calls|## On the backup bucket/,
 );
 
@@ -10,7 +10,7 @@ const permissionsIn = (text: string) =>
   [...text.matchAll(/`((?:compute|iam|iap|storage|cloudkms)\.\w+\.\w+)`/g)].map(([, name = ""]) => name);
 
 /**
- * Which of the permissions that permissions.md lists for `pulumi up` and `restore` someone lacks, according to Google's
+ * Which of the permissions that security.md lists for `pulumi up` and `restore` someone lacks, according to Google's
  * roles. The controllers' account exists, so nobody has to create or delete it.
  */
 export function permissionsMissingFor(

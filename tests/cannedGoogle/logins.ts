@@ -9,8 +9,8 @@ const inCode = (text: string, pattern: string) =>
   [...text.matchAll(new RegExp(`\`(${pattern})\``, "g"))].map(([, name = ""]) => name);
 const rowsOf = (text: string, start: RegExp) => text.split("\n").filter((line) => start.test(line));
 
-const PERMISSIONS = read("docs/operate/permissions.md");
-/** The roles on the project that permissions.md asks for. `init` itself grants those on the bucket and the key. */
+const PERMISSIONS = read("docs/operate/security.md");
+/** The roles on the project that security.md asks for. `init` itself grants those on the bucket and the key. */
 const DOCUMENTED_ROLES = rowsOf(PERMISSIONS, /^\| (`init`, once|every `pulumi up`) /).flatMap((row) =>
   inCode(row.split("|")[2] ?? "", "roles/[\\w.]+"),
 );
@@ -50,7 +50,7 @@ export function testLogins(gcloud: Gcloud): void {
     return all;
   }
 
-  /** Compares the login with permissions.md. @param elsewhere where to look for some of the permissions. */
+  /** Compares the login with security.md. @param elsewhere where to look for some of the permissions. */
   function expectMayDeploy(account: string, elsewhere: [RegExp, string | undefined][] = []): void {
     const places: [RegExp, string | undefined][] = [
       ...elsewhere,

@@ -13,9 +13,9 @@ export const EXAMPLES: readonly GeneratedPart[] = [
   { file: "docs/operate/command-line.md", marks: htmlMarks("status"), render: fenced(statusWithStoppedVm) },
   { file: "docs/operate/command-line.md", marks: htmlMarks("verify"), render: fenced(verifyWithDrift) },
   { file: "docs/operate/backup.md", marks: htmlMarks("backup-list"), render: fenced(backupList) },
-  { file: "docs/operate/wrong-data.md", marks: htmlMarks("restore"), render: fenced(restoreQuestion) },
+  { file: "docs/operate/restore.md", marks: htmlMarks("restore"), render: fenced(restoreQuestion) },
   { file: "docs/operate/restore.md", marks: htmlMarks("dry-run"), render: fenced(restoreDryRun) },
-  { file: "docs/operate/workflows.md", marks: htmlMarks("comment"), render: quoted(pullRequestComment) },
+  { file: "docs/operate/github-actions.md", marks: htmlMarks("comment"), render: quoted(pullRequestComment) },
 ];
 
 /** The colours are removed, because the renderers add them if `npm run generate` runs in a terminal. */

@@ -24,7 +24,7 @@ export interface Detour {
 
 const GO_BACK = /first go back to the settings that keep it, and run .pulumi up --refresh/;
 
-/** docs/operate/failed-runs.md describes each of them. */
+/** docs/operate/troubleshooting.md#finish-a-run-that-failed describes each of them. */
 export const DETOURS: readonly Detour[] = [
   {
     name: "a single member is to get a new data disk and more members",

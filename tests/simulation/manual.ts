@@ -43,7 +43,7 @@ function membersToRemove(world: World, goal: Command): Controller[] {
   return declared.filter(isLost).length > 1 ? [...voters(world).filter(isLost), ...learners] : learners;
 }
 
-/** Does what comes first: what the refusal advises for disks that may have data, and what limits.md says. */
+/** Does what comes first: what the refusal advises for disks that may have data, and what security.md says. */
 export async function takePrecautions(world: World, goal: Command): Promise<void> {
   const leftover =
     hasOnlyUnreadableDisks(world, goal) && world.controllers.find(({ hasServed }) => hasServed);

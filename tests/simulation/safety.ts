@@ -9,8 +9,8 @@ import {
   type World,
 } from "./world";
 
-// The first half of the promise (docs/operate/how-up-works.md#never-two-members-down), and its exceptions
-// (docs/operate/limits.md).
+// The first half of the promise (docs/operate/changes.md#never-two-members-down), and its exceptions
+// (docs/operate/security.md#limits-of-the-safety-checks).
 
 /** The product has broken its promise. */
 export class Violation extends Error {}

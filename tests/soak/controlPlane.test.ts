@@ -142,7 +142,7 @@ describe("the Kubernetes API", () => {
   });
 });
 
-/** Follows wrong-data.md from the dry run to the start of the API servers. */
+/** Follows restore.md from the dry run to the start of the API servers. */
 async function restoreBackup(address: string): Promise<void> {
   const onEachNode = (block: string) =>
     Promise.all(HOSTS.map((host) => lab.onHost(host, "bash", "-c", block)));
@@ -172,7 +172,7 @@ async function restoreBackup(address: string): Promise<void> {
   await onEachNode(manualBlock("start-api-server"));
 }
 
-test("following wrong-data.md brings back a deleted object that the newest backup lacks", async () => {
+test("following restore.md brings back a deleted object that the newest backup lacks", async () => {
   const path = "/api/v1/namespaces/default/configmaps";
   const object = { metadata: { name: "deleted" }, data: { colour: "green" } };
   const backUp = async () => {

@@ -7,7 +7,7 @@ import { runBlock } from "../e2e/harness/page";
 import { filledIn, manualBlock } from "../manual/blocks";
 import { enginesOwn, forgedBy, logIn, opensEtcd, type Pair } from "./harness/thief";
 
-/** Runs the commands in docs/operate/leaked-keys.md. After each rotation, a thief tries the keys stolen before it. */
+/** Runs the commands in docs/operate/certificates.md#replace-leaked-keys. After each rotation, a thief tries the keys stolen before it. */
 
 const HOSTS = controllers(3);
 const lab = new Lab();

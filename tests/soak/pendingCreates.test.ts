@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { Cluster, SEED_IDS } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 
-// Runs the commands in docs/operate/failed-runs.md, with the lab creating resources as slowly as Google Cloud.
+// Runs the commands in docs/operate/troubleshooting.md#finish-a-run-that-failed, with the lab creating resources as slowly as Google Cloud.
 
 const lab = new Lab();
 const cluster = new Cluster(lab);

@@ -56,7 +56,7 @@ test("the restored cluster has a new ID, the snapshot's data, and no later write
 });
 
 test.each(["runs", "is down"] as const)(
-  "with two members lost, following lost-disks.md keeps every write of a survivor whose etcd %s",
+  "with two members lost, following restore.md keeps every write of a survivor whose etcd %s",
   async (etcd) => {
     await backups.put("newest", etcd);
     const served = await backups.revision(HOSTS);

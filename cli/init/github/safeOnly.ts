@@ -33,7 +33,7 @@ export function describeSafeOnly({ stack, project, asksForSafeOnly }: GitHubGoal
       `Pull requests get no preview of ${stack}, because no branch may read its keys.`,
       "By itself, the job deploys only what the guard calls Safe, and it takes no overrides.",
       "Anyone with write access can approve a merged setting that takes something away, such as a range, by starting the workflow.",
-      "For any other change the job fails before it changes anything, and you deploy by hand: docs/operate/workflows.md#deploy-prod-by-hand",
+      "For any other change the job fails before it changes anything, and you deploy by hand: docs/operate/github-actions.md#deploy-prod-by-hand",
       "The review of a pull request is the only protection, and anyone with write access can approve one until .github/CODEOWNERS names the reviewers.",
       `Code on main can log in as etcd-up, which controls every VM in ${project} and can write the state`,
     ].join("\n"),

@@ -23,7 +23,7 @@ export interface KillPoint {
  * Applies one change while killing the engine at the start, middle or end of the Commands that its preview lists. Each
  * run is killed at the first chosen point it reaches where no earlier run was killed, and the next run resumes from
  * there. The last run is allowed to finish. If a Google Cloud operation was pending too, the steps in
- * docs/operate/failed-runs.md are run in between.
+ * docs/operate/troubleshooting.md#finish-a-run-that-failed are run in between.
  *
  * @throws Error if a run fails without being killed: the next run must be able to finish whatever a kill leaves.
  */

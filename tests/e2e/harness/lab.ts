@@ -358,7 +358,7 @@ export class Lab {
     this.cutNow();
   }
 
-  /** Removes the lock that a killed engine has left, as docs/operate/failed-runs.md says to. */
+  /** Removes the lock that a killed engine has left, as docs/operate/troubleshooting.md#finish-a-run-that-failed says to. */
   async unlock(): Promise<void> {
     await this.must("pulumi", "cancel", "--yes");
   }

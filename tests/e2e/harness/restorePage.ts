@@ -64,7 +64,7 @@ const as34 = (block: string) =>
   block.replaceAll("etcdutl", "etcdctl").replace(/ --bump-revision .* --mark-compacted/, "");
 
 /**
- * Saves the data of controller-2 and restores the cluster from it, with the commands in lost-disks.md.
+ * Saves the data of controller-2 and restores the cluster from it, with the commands in restore.md.
  *
  * @returns what they printed.
  */

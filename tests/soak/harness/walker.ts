@@ -165,7 +165,7 @@ export class Walker {
     await this.transcript.set("acceptDataLoss", consent);
   }
 
-  /** Runs `up`, and after a kill the commands of docs/operate/failed-runs.md. @throws Error if stops overlap. */
+  /** Runs `up`, and after a kill the commands of docs/operate/troubleshooting.md#finish-a-run-that-failed. @throws Error if stops overlap. */
   private async up(given: readonly string[], killAfterSeconds?: number): Promise<Ran> {
     const flags = this.needsRefresh && !given.includes("--refresh") ? [...given, "--refresh"] : given;
     const beganAt = Date.now();

@@ -19,7 +19,7 @@ beforeEach(() => {
   world.laptop.editStackFile({ deletionProtection: true });
 });
 
-/** Compares a member of the group, who has no other role, with permissions.md. */
+/** Compares a member of the group, who has no other role, with security.md. */
 function expectMayRepairAndRestore(): void {
   expect(permissionsMissingFor(world, ZOE, { account: CONTROLLERS, backupBucket: world.setting })).toEqual(
     [],

@@ -217,7 +217,7 @@ describe("a run that was killed during a resize", () => {
       const { status, statusText, verifyText } = await answers.runBoth(printed);
       expect(status.nextCommand ?? "").not.toContain("pulumi up");
       for (const text of [statusText, verifyText]) {
-        expect(text).toContain("docs/operate/failed-runs.md#recover-from-a-killed-run");
+        expect(text).toContain("docs/operate/troubleshooting.md#recover-from-a-killed-run");
         expect(text).not.toContain("up --refresh");
       }
     },

@@ -3,8 +3,8 @@ import { read } from "../repository";
 
 const idsIn = (text: string, pattern: RegExp) => [...text.matchAll(pattern)].map(([, id]) => id);
 
-test("findings.md lists each finding ID once, and no other", () => {
+test("command-line.md lists each finding ID once, and no other", () => {
   const tables =
-    read("docs/operate/findings.md").split("## Finding IDs")[1]?.match(/^\|.*/gm)?.join("\n") ?? "";
+    read("docs/operate/command-line.md").split("## Finding IDs")[1]?.match(/^\|.*/gm)?.join("\n") ?? "";
   expect(idsIn(tables, /`([a-z]+(?:-[a-z]+)+)`/g).sort()).toEqual(Object.keys(CATALOGUE).sort());
 });

@@ -33,8 +33,8 @@ test("the page lists the roles and the variables that init sets up", () => {
   expect(page.match(/\b[A-Z_]+_DEV\b/g)).toEqual(Object.keys(world.github.variables));
 });
 
-test("by Google's roles, each account has what permissions.md asks for, and only etcd-up can write", () => {
-  const [up = [], preview = []] = read("docs/operate/permissions.md")
+test("by Google's roles, each account has what security.md asks for, and only etcd-up can write", () => {
+  const [up = [], preview = []] = read("docs/operate/security.md")
     .split(/## What a preview calls|## On the backup bucket/)
     .map((text) =>
       inCode(text).filter((name) => /^(compute|iam|iap|storage|cloudkms)\.\w+\.\w+$/.test(name)),

@@ -36,7 +36,7 @@ const RIGHT_FOR_EVERYONE: Readonly<Record<string, readonly string[]>> = {
   // These describe a new stack, which has nothing to lose.
   "disasters.md": ["STACK=prod2", "NEW_REGION=us-central1", "etcd-on-gce:subnetCidr 10.241.0.0/24"],
   // The block replaces the keys of all members.
-  "leaked-keys.md": ["controller-0", "controller-1", "controller-2"],
+  "certificates.md": ["controller-0", "controller-1", "controller-2"],
   // The purpose of each of these blocks is to set this value.
   "replace-member.md": ["etcd-on-gce:deletionProtection false"],
   "networks-and-ssh.md": ["etcd-on-gce:sshReach bastion"],

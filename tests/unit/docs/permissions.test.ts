@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { read } from "../repository";
 
-const page = read("docs/operate/permissions.md");
+const page = read("docs/operate/security.md");
 const [up = "", preview = ""] = page.split(/## What a preview calls|## On the backup bucket/);
 const permissionsIn = (text: string) =>
   new Set(

@@ -1,7 +1,7 @@
 import { RULES } from "../../../cli/guard/violation";
 import { read } from "../repository";
 
-const page = read("docs/operate/preview-guard.md");
+const page = read("docs/operate/changes.md");
 const namedIn = (text = "") => [...text.matchAll(/`([a-z]+(?:-[a-z]+)+)`/g)].map(([, name]) => name);
 
 test("the page has a row for each rule, and for no other", () => {

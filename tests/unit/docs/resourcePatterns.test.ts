@@ -65,19 +65,19 @@ const EXPECTATIONS: readonly Expectation[] = [
     intended: phase("install", [1]),
   })),
   ...["pki-kubernetes", "pki-etcd-client", "deploy"].map((key) => ({
-    page: "leaked-keys.md",
+    page: "certificates.md",
     pattern: `"**:PrivateKey::$CLUSTER-${key}-key"`,
     intended: (cluster: string) => [`PrivateKey ${cluster}-${key}-key`],
   })),
   ...ALL.map((index) => ({
-    page: "leaked-keys.md",
+    page: "certificates.md",
     pattern: `"**:PrivateKey::$CLUSTER-pki-\${NAME_PREFIX}controller-${index}-key"`,
     intended: (cluster: string, prefix: string) => [
       `PrivateKey ${cluster}-pki-${prefix}controller-${index}-key`,
     ],
   })),
   {
-    page: "leaked-keys.md",
+    page: "certificates.md",
     pattern: '"**:PrivateKey::$CONTROLLER-host-key"',
     intended: (_, prefix) => [`PrivateKey ${prefix}controller-1-host-key`],
   },

@@ -21,7 +21,7 @@ const COMMON = { GCP_WORKLOAD_IDENTITY_PROVIDER_lab: "pool" };
 const SAFE_ONLY = { ...COMMON, GCP_SAFE_UP_SERVICE_ACCOUNT_lab: "etcd-up" };
 const REVIEWED = { ...COMMON, GCP_UP_SERVICE_ACCOUNT_lab: "etcd-up" };
 const OVERRIDE = "etcd-guard-allow: lab open-to-world:etcd-network-ssh:22@0.0.0.0/0";
-const BY_HAND = "https://github.com/us/etcd/blob/ours/docs/operate/workflows.md#deploy-prod-by-hand";
+const BY_HAND = "https://github.com/us/etcd/blob/ours/docs/operate/github-actions.md#deploy-prod-by-hand";
 const DEPLOYED = { result: "success", isDeployed: true };
 const REFUSED = { result: "failure", isDeployed: false };
 

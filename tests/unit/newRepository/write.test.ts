@@ -161,7 +161,7 @@ describe("an upgrade", () => {
     const { ourFiles } = json(RECORD);
     const [dropped, added, script] = [
       "docs/operate/old.txt",
-      "docs/operate/glossary.md",
+      "docs/operate/command-line.md",
       ".github/scripts/comment.sh",
     ];
     const [oldTarball] = readdirSync(join(dir, "vendor"));

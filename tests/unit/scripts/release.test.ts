@@ -41,7 +41,7 @@ test("the tag has the version, the new upgrade steps and the commits since the l
   git("commit", "--quiet", "--all", "--message", "Add a wheel");
   const { stdout } = release("minor");
   expect(stdout.trim()).toBe(
-    "etcd-on-gce v1.10.0\n\nBegin with docs/operate/upgrade-program.md#every-upgrade.\n\nUpgrade steps:\n\n- Turn the wheel.\n\nChanges:\n\n- Add a wheel",
+    "etcd-on-gce v1.10.0\n\nBegin with docs/operate/upgrade.md#every-upgrade.\n\nUpgrade steps:\n\n- Turn the wheel.\n\nChanges:\n\n- Add a wheel",
   );
   expect(git("describe", "--tags")).toBe("v1.10.0\n");
   expect(git("log", "-1", "--format=%s", "--", "package.json")).toBe("Release v1.10.0\n");

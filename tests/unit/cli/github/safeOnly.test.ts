@@ -119,7 +119,7 @@ describe("on the Team plan", () => {
       "no preview of prod",
       "only what the guard calls Safe",
       "takes no overrides",
-      "workflows.md#deploy-prod-by-hand",
+      "github-actions.md#deploy-prod-by-hand",
       "controls every VM in my-prod-project and can write the state",
       "anyone with write access can approve one until .github/CODEOWNERS names the reviewers",
       "everyone who can merge deploys prod",

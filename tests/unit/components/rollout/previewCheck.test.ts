@@ -47,7 +47,7 @@ test.each<[string, number[], Member[], string]>([
   const { error } = await preview(replaced, members);
   expect(error).toContain(`Pulumi would replace the VM of controller-${replaced[0]}`);
   expect(error).toContain(`- ${reason}`);
-  expect(error).toMatch(/etcd-on-gce status.*failed-runs\.md#a-member-is-down/s);
+  expect(error).toMatch(/etcd-on-gce status.*troubleshooting\.md#a-member-is-down/s);
 });
 
 test.each<[string, number[], Member[]]>([
