@@ -4,7 +4,8 @@ import { LocallySignedCert } from "@pulumi/tls/locallySignedCert";
 import { PrivateKey } from "@pulumi/tls/privateKey";
 import { SelfSignedCert } from "@pulumi/tls/selfSignedCert";
 
-const YEAR_H = 8760;
+/** Ten years, like etcd's certificates by default. Only `pulumi up` renews one, and only a person can hand it out. */
+const LIFETIME_H = 87600;
 
 /** A certificate and its private key, in PEM format. */
 export interface KeyPair {
@@ -35,7 +36,7 @@ export class Credentials extends pulumi.ComponentResource {
         isCaCertificate: true,
         subject: { commonName: "kubernetes-clients" },
         allowedUses: ["cert_signing", "crl_signing"],
-        validityPeriodHours: 10 * YEAR_H,
+        validityPeriodHours: LIFETIME_H,
         setSubjectKeyId: true,
       },
       { parent: this },
@@ -70,7 +71,7 @@ export class Credentials extends pulumi.ComponentResource {
         caCertPem,
         caPrivateKeyPem: caKeyPem,
         allowedUses: ["digital_signature", "client_auth"],
-        validityPeriodHours: YEAR_H,
+        validityPeriodHours: LIFETIME_H,
         earlyRenewalHours: 720,
       },
       { parent: this },

@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { ClusterOutputs, OtherOutputs } from "../../../core/contract/outputs";
+import { SETTINGS } from "../../../core/settings";
 import { renderEncryption } from "../../../examples/control-plane/encryption";
 import { renderKubeconfig } from "../../../examples/control-plane/kubeconfig";
 import { renderUnit } from "../../../examples/control-plane/unit";
@@ -122,6 +123,12 @@ describe("the control plane", () => {
   test("protects only the encryption key, without which the secrets in etcd cannot be read", () => {
     const names = [...graph.options].filter(([, { protect }]) => protect).map(([name]) => name);
     expect(names).toEqual(["credentials-encryption-key"]);
+  });
+
+  test("gives the administrator's certificate the default lifetime of etcd's certificates", () => {
+    expect(graph.one("credentials-admin").inputs.validityPeriodHours).toBe(
+      SETTINGS.certValidityHours.default,
+    );
   });
 
   test("starts nothing that the stack's outputs do not name", () => {
