@@ -111,7 +111,9 @@ async function accountProblem(email: string, parent: pulumi.Resource): Promise<s
   if (disabled) return "it is disabled";
   // Skip the permission check in a preview, whose own account does not need to act as the VMs' account.
   if (pulumi.runtime.isDryRun() || !(await isDenied(email, parent))) return "";
-  return `you do not have permission to use it; its owner can grant access with \`gcloud iam service-accounts add-iam-policy-binding ${email} --role=roles/iam.serviceAccountUser --member=YOU\``;
+  // The address of a default account, such as Compute Engine's, does not have its project's ID.
+  const accountProject = project ?? (await getClientConfig({ parent })).project;
+  return `you do not have permission to use it; its owner can grant access with \`gcloud iam service-accounts add-iam-policy-binding ${email} --role=roles/iam.serviceAccountUser --member=YOU --project=${accountProject}\``;
 }
 
 /** Whether IAM says that the provider may not run VMs as the account. The provider has no function for this. */

@@ -18,6 +18,7 @@ const NEW_VM =
 /** What the advice depends on, besides the failure. */
 interface Circumstances {
   readonly controller: Controller;
+  readonly project: string;
   readonly user: string;
   readonly osLoginAccount: string | undefined;
   /** Whether the next run looks for the key on this VM, even if it does not have to start it. */
@@ -43,7 +44,10 @@ export function loginProblem({ error, console }: LoginFailure, circumstances: Ci
   return `VM_NOT_REACHED: it did not answer over SSH: ${error?.message}\n${RUN_AGAIN}: docs/operate/error-codes.md`;
 }
 
-function hostKeyProblem(console: ConsoleReading, { controller, isCheckedAgain }: Circumstances): string {
+function hostKeyProblem(
+  console: ConsoleReading,
+  { controller, project, isCheckedAgain }: Circumstances,
+): string {
   const retry = `${isCheckedAgain ? RUN_AGAIN : STOP_AGAIN}: ${CONSOLE_GUIDE}`;
   if (console.isRefused) return `${consoleRefusal(console)}\n${retry}`;
   if (!console.isRead)
@@ -59,7 +63,7 @@ function hostKeyProblem(console: ConsoleReading, { controller, isCheckedAgain }:
   const afterBoot = console.lines.some(Boolean) ? NEW_VM : retry;
   return [
     `HOST_KEY_NOT_INSTALLED: it lacks its pinned host key, ${found}. No secret was sent to it.`,
-    `Its startup script prints that key at each boot. Look for the script's errors with \`gcloud compute instances get-serial-port-output ${controller.name} --zone=${controller.zone}\`.`,
+    `Its startup script prints that key at each boot. Look for the script's errors with \`gcloud compute instances get-serial-port-output ${controller.name} --project=${project} --zone=${controller.zone}\`.`,
     isCheckedAgain ? `${RESET}: ${CONSOLE_GUIDE}` : afterBoot,
   ].join("\n");
 }

@@ -175,9 +175,19 @@ export class VmAccess {
       );
   }
 
-  private explain(failure: LoginFailure, { loginUser: user }: ObservedVm, isCheckedAgain: boolean): string {
+  private explain(
+    failure: LoginFailure,
+    { project, loginUser: user }: ObservedVm,
+    isCheckedAgain: boolean,
+  ): string {
     const { controller, osLogin } = this.args;
-    return loginProblem(failure, { controller, user, osLoginAccount: osLogin?.email, isCheckedAgain });
+    return loginProblem(failure, {
+      controller,
+      project,
+      user,
+      osLoginAccount: osLogin?.email,
+      isCheckedAgain,
+    });
   }
 
   private fail(problem: string): Promise<never> {

@@ -7,15 +7,15 @@ const ACCOUNT = "vms@p.iam.gserviceaccount.com";
 const ACT_AS = "iam.serviceAccounts.actAs";
 
 const cloud: Cloud = (token, asked) =>
-  token.endsWith(":getClientConfig") ? { accessToken: "token" } : CLOUD(token, asked);
+  token.endsWith(":getClientConfig") ? { accessToken: "token", project: "acme-prod" } : CLOUD(token, asked);
 
 afterEach(() => jest.restoreAllMocks());
 
 /** Checks the settings of a running cluster, while IAM gives this answer about the VMs' service account. */
-async function lookUpWith(answer: () => Response, isPreview = false) {
+async function lookUpWith(answer: () => Response, isPreview = false, serviceAccountEmail = ACCOUNT) {
   const iam = jest.spyOn(globalThis, "fetch").mockImplementation(async () => answer());
   const program = async () => {
-    const settings = settingsOf({ serviceAccountEmail: ACCOUNT });
+    const settings = settingsOf({ serviceAccountEmail });
     const parent = new pulumi.ComponentResource("a:b:Cluster", "etcd");
     return (await lookUpSettings(settings, { isFirstRun: false, dependenciesExist: true }, parent))
       .lookupProblems;
@@ -46,6 +46,15 @@ describe("the permission to run VMs as serviceAccountEmail", () => {
   test("is required, and the refusal names the role to grant", async () => {
     expect((await lookUpWith(denied)).problems).toEqual([
       expect.stringMatching(`^serviceAccountEmail: .*${ACCOUNT} --role=roles/iam.serviceAccountUser`),
+    ]);
+  });
+
+  test.each([
+    ["vms@acme-accounts.iam.gserviceaccount.com", "acme-accounts"],
+    ["123456789012-compute@developer.gserviceaccount.com", "acme-prod"],
+  ])("is granted on %s with a command that names the project %s", async (account, project) => {
+    expect((await lookUpWith(denied, false, account)).problems).toEqual([
+      expect.stringContaining(` --member=YOU --project=${project}\``),
     ]);
   });
 

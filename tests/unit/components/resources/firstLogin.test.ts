@@ -24,6 +24,7 @@ const ANNOUNCED = `booting\r\netcd-on-gce temporary host key: ${TEMPORARY}\r\n`;
 const ZONE = "us-west1-a";
 const VM = {
   instanceId: "1",
+  project: "acme-prod",
   zone: ZONE,
   loginUser: "sa_123",
   hostKey: "PINNED",
@@ -186,6 +187,13 @@ describe("the host key", () => {
     serialPort.mockRejectedValue(new Error("googleapi: Error 403: Required 'x' permission, forbidden"));
     await expect(wait(undefined)).rejects.toThrow(/CONSOLE_REFUSED: .*Required 'x'.*getSerialPortOutput/s);
     expect(serialPort).toHaveBeenCalledTimes(1);
+  });
+
+  test("the command that shows the console names the VM's project, because gcloud may default to another", async () => {
+    presents(TEMPORARY);
+    await expect(wait(undefined)).rejects.toThrow(
+      `\`gcloud compute instances get-serial-port-output controller-0 --project=acme-prod --zone=${ZONE}\``,
+    );
   });
 
   test("without a key on the console, the error says what was read, and nothing is sent", async () => {
