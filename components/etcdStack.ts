@@ -23,11 +23,18 @@ export interface EtcdStack {
   readonly addresses: readonly string[];
   /** The stack's outputs. The whole object is secret, because it contains private keys. */
   readonly outputs: pulumi.Output<ClusterOutputs>;
-  /** The outputs that hold no private key. They are not secret, so a preview shows the inputs that use them. */
+  /**
+   * The outputs that hold no private key. They are not secret, so a preview shows the inputs that use them. A Command
+   * that switches to them from `outputs` reruns, because Pulumi treats an input that is no longer secret as changed.
+   */
   readonly publicOutputs: pulumi.Output<PublicOutputs>;
   /**
    * Returns a controller's SSH connection as a secret. The etcd stack must set `exportSshAccess`. Any number of Commands
    * may use the connection in parallel.
+   *
+   * An IAP tunnel exists only while the program runs and asks for this connection. So a Command's `delete` script cannot
+   * connect once the controller's last Command has been removed, or during `pulumi destroy` without `--run-program`.
+   * With the Automation API, use a local program, because a tunnel keeps its port until the process exits.
    */
   connection(index: number): pulumi.Output<Connection>;
 }

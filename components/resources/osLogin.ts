@@ -23,7 +23,13 @@ export interface OsLoginArgs {
   readonly plan: Promise<Plan>;
 }
 
-/** Registers the deploy key in a service account's OS Login profile, instead of in the VMs' metadata. */
+/**
+ * Registers the deploy key in a service account's OS Login profile, instead of in the VMs' metadata.
+ *
+ * Only root can reach the metadata server from a controller, so other users rely on a cache of user names that is
+ * refreshed every 6 hours. Until then a new user's prompt says `I have no name!`, which `sudo google_oslogin_nss_cache`
+ * fixes.
+ */
 export class OsLogin extends pulumi.ComponentResource {
   readonly email: string;
   /** The service account's POSIX user name. */
@@ -105,6 +111,7 @@ function hasExternalCredentialsOfAnotherAccount(email: string): boolean {
  * token when it calls the API, so a preview needs no permission to impersonate.
  *
  * An explicit provider does not read the stack's `gcp:` settings, so those that say how to authenticate are passed on.
+ * The credentials of a provider that the program has given the cluster are not used.
  */
 function impersonating(
   name: string,

@@ -43,6 +43,11 @@ export interface MockedStack {
  * - Networks, subnets, disks, images and KMS keys get an ID in Google's format, unless your `newResource` returns one
  *   that starts with `projects/`.
  * - Keys and certificates are placeholders.
+ * - Pulumi's mocks apply `transformations`, but not `transforms`.
+ * - A change to a running cluster cannot be tested this way. Use the command `preview` for that.
+ *
+ * With Jest, raise `testTimeout`, because Pulumi's SDK can take more than five seconds there. With ts-jest, also set
+ * `esModuleInterop` in `tsconfig.json`.
  *
  * @param program creates the resources and returns the stack's outputs, or imports a module that does.
  * @returns a promise that rejects if a cluster refuses the run, or if `program` throws.
@@ -51,6 +56,22 @@ export interface MockedStack {
  * ```ts
  * const { vms } = await runWithMocks(() => new EtcdCluster("etcd", { etcdVersion: "3.6.17" }).outputs());
  * assert.equal(vms.length, 3);
+ * ```
+ *
+ * @example
+ * For a program that calls `readEtcdStack`, run a cluster first, and return its outputs as those of the stack reference:
+ * ```ts
+ * const etcd = await runWithMocks(() =>
+ *   new EtcdCluster("etcd", { etcdVersion: "3.6.17", exportSshAccess: true }).outputs(),
+ * );
+ * const { resources } = await runWithMocks(() => import("./index"), {
+ *   mocks: {
+ *     newResource: ({ type, name, inputs }) => ({
+ *       id: name,
+ *       state: type === "pulumi:pulumi:StackReference" ? { outputs: etcd.outputs } : inputs,
+ *     }),
+ *   },
+ * });
  * ```
  */
 export function runWithMocks(program: () => unknown, options: MockOptions = {}): Promise<MockedStack> {
