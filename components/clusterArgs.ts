@@ -43,7 +43,9 @@ type Arguments = {
  * Most settings are plain values, because a run uses them to plan what happens to the members before it changes
  * anything. Those that naturally come from another resource may be outputs.
  */
-export interface EtcdClusterArgs extends Arguments {}
+export interface EtcdClusterArgs extends Arguments {
+  readonly etcdVersion: string;
+}
 
 /** The settings as the cluster's resources take them. Those that the program passed as outputs are outputs here too. */
 export type SettingInputs = {
@@ -78,7 +80,7 @@ type Values = Readonly<Record<string, unknown>>;
  *
  * @throws RunError if a plain value is invalid, or if a setting that must be a plain value is an output.
  */
-export function splitArgs(args: EtcdClusterArgs): SplitArgs {
+export function splitArgs(args: Partial<EtcdClusterArgs>): SplitArgs {
   const entries = Object.entries(args);
   // An unknown name stays with the plain values, whose validation suggests the right one.
   const outputs = Object.fromEntries(

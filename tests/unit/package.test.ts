@@ -81,19 +81,24 @@ describe("in a TypeScript program", () => {
     file = join(project, "index.ts");
     writeFileSync(
       file,
-      `import { EtcdCluster, type EtcdClusterArgs, type EtcdClusterOutputs, readEtcdStack } from "etcd-on-gce";
-const args: EtcdClusterArgs = { controllerCount: 1, labels: { team: "platform" }, extraSans: ["api"] };
+      `import { EtcdCluster, type EtcdClusterArgs, type EtcdClusterOutputs, readEtcdStack, stackSettings } from "etcd-on-gce";
+const args: EtcdClusterArgs = { etcdVersion: "3.6.17", controllerCount: 1, labels: { team: "platform" }, extraSans: ["api"] };
 const later = Promise.resolve("value");
-new EtcdCluster("etcd", { subnetwork: later, networkTags: [later], sshSourceRanges: [later] });
+new EtcdCluster("etcd", { ...args, subnetwork: later, networkTags: [later], sshSourceRanges: [later] });
 // @ts-expect-error
-new EtcdCluster("etcd", { region: later });
+new EtcdCluster("etcd", { ...args, region: later });
 // @ts-expect-error
-new EtcdCluster("etcd", { sshSourceRanges: Promise.resolve(["10.0.0.0/8"]) });
+new EtcdCluster("etcd", { ...args, sshSourceRanges: Promise.resolve(["10.0.0.0/8"]) });
 new EtcdCluster("etcd", args).outputs().endpoints;
 readEtcdStack("organization/etcd-on-gce/dev").then(({ addresses }) => addresses[0]?.length);
-export const outputs: EtcdClusterOutputs = new EtcdCluster("etcd").outputs();
+export const outputs: EtcdClusterOutputs = new EtcdCluster("etcd", stackSettings()).outputs();
+new EtcdCluster("etcd", { ...stackSettings(), etcdVersion: "3.6.17" });
 // @ts-expect-error
-new EtcdCluster("etcd", { controllerCount: "1" });
+new EtcdCluster("etcd");
+// @ts-expect-error
+new EtcdCluster("etcd", { controllerCount: 1 });
+// @ts-expect-error
+new EtcdCluster("etcd", { ...args, controllerCount: "1" });
 `,
     );
     const flags = "--noEmit --strict --skipLibCheck --module nodenext --types node".split(" ");
@@ -113,6 +118,8 @@ new EtcdCluster("etcd", { controllerCount: "1" });
     const type = checker.getTypeAtLocation(args?.declarationList.declarations[0] as ts.Node);
     const shown = type.getProperty("region")?.getDocumentationComment(checker);
     expect(ts.displayPartsToString(shown)).toBe(SETTINGS.region.description);
+    const version = type.getProperty("etcdVersion")?.getDocumentationComment(checker);
+    expect(ts.displayPartsToString(version)).toBe(SETTINGS.etcdVersion.description);
     const image = type.getProperty("image")?.getDocumentationComment(checker);
     expect(ts.displayPartsToString(image)).toContain("May be an output");
   });

@@ -1,4 +1,4 @@
-import { EtcdCluster } from "../../../components/etcdCluster";
+import { EtcdCluster, type EtcdClusterArgs } from "../../../components/etcdCluster";
 import { HOST_KEY_METADATA } from "../../../core/controller/startupScript";
 import { controllersOf } from "../../../core/etcd/topology";
 import { declaredSettings } from "../../../core/plan/changes";
@@ -89,7 +89,7 @@ export function build(
   scenario: Scenario = {},
 ): Promise<Graph> {
   return graphOf(
-    () => new EtcdCluster("etcd", settingsArgs({ ...REQUIRED, ...raw })),
+    () => new EtcdCluster("etcd", settingsArgs({ ...REQUIRED, ...raw }) as EtcdClusterArgs),
     last ? outputsOf(last) : {},
     cloud,
     scenario,

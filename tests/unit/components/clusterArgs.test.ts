@@ -112,7 +112,7 @@ test("a default is not checked against other settings while an output replaces i
   return expect(resolved).resolves.toMatchObject({ settings: { sshSourceRanges: ["203.0.113.9/32"] } });
 });
 
-test.each<[string, EtcdClusterArgs]>([
+test.each<[string, Partial<EtcdClusterArgs>]>([
   ["subnetwork: got an output that is empty", { subnetwork: output("") }],
   ["backupBucket: got an output that is empty", { backupBucket: output(undefined) as never }],
   ["networkTags: got an output that is empty", { networkTags: output([]) }],
@@ -137,7 +137,7 @@ test("other settings, and the lists of ranges themselves, must be plain values",
 
 describe("in a preview, with a resource that does not exist yet", () => {
   const unknown = () => new Image("new").id;
-  const onRunningCluster = (args: () => EtcdClusterArgs) =>
+  const onRunningCluster = (args: () => Partial<EtcdClusterArgs>) =>
     previewOf(
       () => new EtcdCluster("etcd", { ...REQUIRED, ...args() }).outputs(),
       (name) => name === "new",
@@ -178,7 +178,7 @@ describe("in a preview, with a resource that does not exist yet", () => {
     expect(graph.error).toBeUndefined();
   });
 
-  test.each<[string, () => EtcdClusterArgs]>([
+  test.each<[string, () => Partial<EtcdClusterArgs>]>([
     [
       'apiServerSourceRanges [] → ["not known yet","172.16.0.0/12","10.3.0.0/24"]',
       () => ({ apiServerSourceRanges: [unknown(), "172.16.0.0/12", output("10.3.0.0/24")] }),
@@ -200,7 +200,7 @@ describe("in a preview, with a resource that does not exist yet", () => {
 });
 
 test("a misspelled argument that is a secret gets a suggestion, and no advice to pass a plain value", () => {
-  const args = { caPrivateKey: pulumi.secret("key") } as EtcdClusterArgs;
+  const args = { caPrivateKey: pulumi.secret("key") } as Partial<EtcdClusterArgs>;
   expect(() => new EtcdCluster("etcd", { ...REQUIRED, ...args })).toThrow(
     "there is no such setting; did you mean caPrivateKeys?",
   );

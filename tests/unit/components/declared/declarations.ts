@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { settled } from "../../../../components/engine/settled";
-import { EtcdCluster } from "../../../../components/etcdCluster";
+import { EtcdCluster, type EtcdClusterArgs } from "../../../../components/etcdCluster";
 import { settingsArgs } from "../../../../core/settings";
 import { REQUIRED } from "../../core/settings/parsed";
 import { type Registered, type Step, stackGraphOf } from "../mocks";
@@ -46,7 +46,10 @@ export async function declarationsOf(stack: Stack): Promise<{ resources: Fields;
       if (args.type !== OUTPUTS) declared.push(args);
       return undefined;
     });
-    const outputs = new EtcdCluster("etcd", settingsArgs({ ...REQUIRED, ...stack.settings })).outputs();
+    const outputs = new EtcdCluster(
+      "etcd",
+      settingsArgs({ ...REQUIRED, ...stack.settings }) as EtcdClusterArgs,
+    ).outputs();
     new Outputs(OUTPUTS, "outputs", outputs);
     return outputs;
   };

@@ -9,7 +9,7 @@ import { type Cloud, type Graph, graphOf } from "../mocks";
 
 const HOST_KEY = `ssh-ed25519 ${"A".repeat(68)}`;
 
-const exportsOf = (args?: EtcdClusterArgs, previous: Record<string, unknown> = {}) =>
+const exportsOf = (args?: Partial<EtcdClusterArgs>, previous: Record<string, unknown> = {}) =>
   graphOf(() => new EtcdCluster("etcd", { ...REQUIRED, ...args }).outputs(), previous);
 
 const known = (output: unknown) =>

@@ -1,6 +1,6 @@
 import { specialSecretSig, specialSigKey } from "@pulumi/pulumi/runtime";
 import { settled } from "../../../../components/engine/settled";
-import { EtcdCluster } from "../../../../components/etcdCluster";
+import { EtcdCluster, type EtcdClusterArgs } from "../../../../components/etcdCluster";
 import { PROGRAM_RELEASE } from "../../../../core/programRelease";
 import { settingsArgs } from "../../../../core/settings";
 import type { Raw } from "../../core/plan/cases";
@@ -32,7 +32,7 @@ const SKIPPED = { update: "the last run's script" };
 /** Runs an `up` with the changed settings, in which Pulumi does this with some of the Commands. */
 function up(steps: Record<string, Step>, lastOutputs = LAST_OUTPUTS, settings: Raw = CHANGED) {
   return graphOf(
-    () => new EtcdCluster("etcd", settingsArgs({ ...REQUIRED, ...settings })).outputs(),
+    () => new EtcdCluster("etcd", settingsArgs({ ...REQUIRED, ...settings }) as EtcdClusterArgs).outputs(),
     lastOutputs,
     cloudOf(LAST),
     {

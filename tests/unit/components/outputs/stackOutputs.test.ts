@@ -7,7 +7,7 @@ import { previewOf } from "../preview";
 
 const ON_REQUEST = ["caKeyPem", "sshAccess", "metricsTargets"];
 
-test.each<[EtcdClusterArgs, string]>([
+test.each<[Partial<EtcdClusterArgs>, string]>([
   [{ exportCaKey: true }, "caKeyPem"],
   [{ exportSshAccess: true }, "sshAccess"],
 ])("%j adds %s, and none of the other optional outputs", async (args, output) => {
@@ -18,7 +18,7 @@ test.each<[EtcdClusterArgs, string]>([
 });
 
 describe("a first run in which --target or --exclude leaves out", () => {
-  const args: EtcdClusterArgs = {
+  const args: Partial<EtcdClusterArgs> = {
     controllerCount: 1,
     etcdVersion: "3.5.33",
     sshReach: "external",

@@ -1,5 +1,5 @@
 import { settled } from "../../../../components/engine/settled";
-import { EtcdCluster } from "../../../../components/etcdCluster";
+import { EtcdCluster, type EtcdClusterArgs } from "../../../../components/etcdCluster";
 import { parsePhase } from "../../../../core/controller/phases";
 import { GENERATION_LABEL } from "../../../../core/plan/generation";
 import { CONFIRMED_BACKUP_VARIABLE } from "../../../../core/plan/restore";
@@ -30,7 +30,10 @@ async function up({ lastOutputs, diskLabels, hasVm = false }: Before) {
     return (token.endsWith(":getInstance") && vmExists ? cloudOf(SETTINGS) : CLOUD)(token, asked);
   };
   const program = () =>
-    settled(new EtcdCluster("etcd", settingsArgs({ ...REQUIRED, ...SETTINGS })).outputs().generation);
+    settled(
+      new EtcdCluster("etcd", settingsArgs({ ...REQUIRED, ...SETTINGS }) as EtcdClusterArgs).outputs()
+        .generation,
+    );
   const graph = await graphOf(program, lastOutputs, cloud, {
     step({ type, inputs }) {
       vmExists ||= type.endsWith(":Instance");

@@ -20,7 +20,7 @@ const addToEverything: pulumi.ResourceTransformation = ({ type, props, opts }) =
   return { props, opts };
 };
 
-function graphWith(transformation: pulumi.ResourceTransformation, args: EtcdClusterArgs) {
+function graphWith(transformation: pulumi.ResourceTransformation, args: Partial<EtcdClusterArgs>) {
   return stackGraphOf(() => {
     pulumi.runtime.registerStackTransformation(transformation);
     return new EtcdCluster("etcd", { ...REQUIRED, ...args }).outputs();

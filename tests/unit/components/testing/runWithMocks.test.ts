@@ -16,9 +16,9 @@ import { validateOutputs } from "../../../../core/contract/outputs";
 import { recommendedRelease } from "../../../../core/etcd/upgrades";
 import { turnOffStackTraces } from "../stackTraces";
 
-const SMALL = { etcdVersion: recommendedRelease(), controllerCount: 1, sshReach: "iap" } as const;
+const SMALL = { etcdVersion: `${recommendedRelease()}`, controllerCount: 1, sshReach: "iap" } as const;
 const SUBNET = "projects/host-project/regions/us-west1/subnetworks/shared";
-const cluster = (args: EtcdClusterArgs = {}, opts: pulumi.ComponentResourceOptions = {}) =>
+const cluster = (args: Partial<EtcdClusterArgs> = {}, opts: pulumi.ComponentResourceOptions = {}) =>
   new EtcdCluster("etcd", { ...SMALL, ...args }, opts).outputs();
 
 /** The mocks of Pulumi's guide to unit testing. */
@@ -71,7 +71,7 @@ test("a test can read the VMs, the firewall rules and the outputs", async () => 
   expect(validateOutputs(outputs).members.map(({ name }) => name)).toEqual(vms.map(({ name }) => name));
 });
 
-test.each<[string, EtcdClusterArgs]>([
+test.each<[string, Partial<EtcdClusterArgs>]>([
   [
     "OS Login",
     { osLoginServiceAccount: "etcd-ssh@my-project.iam.gserviceaccount.com", exportSshAccess: true },
