@@ -169,7 +169,7 @@ describe("an upgrade", () => {
     const oldFiles = { ...ourFiles, [added]: undefined, [dropped]: ourFiles[added] };
     commit(
       {
-        ...recordWith({ version: "0.12.0", ourFiles: oldFiles }),
+        ...recordWith({ version: "0.14.0", ourFiles: oldFiles }),
         [dropped]: text(added),
         [added]: "Ours.",
         [script]: "Edited.",
@@ -183,7 +183,7 @@ describe("an upgrade", () => {
       "  UPGRADING.md (restored)",
       `  ${added} (overwritten)`,
     ]);
-    expect(report.match(/^## .*/gm)?.slice(0, 2)).toEqual(["## 0.13.0", "## 0.14.0"]);
+    expect(report.match(/^## .*/gm)).toEqual(["## 0.15.0"]);
     for (const [path, content] of Object.entries(before)) expect(text(path)).toBe(content);
     expect([existsSync(join(dir, dropped)), statSync(join(dir, script)).mode & 0o100]).toEqual([
       false,
