@@ -78,6 +78,9 @@ function kubeadmBlock(endpoints: readonly string[]): string {
   return stringify({ etcd: { external } });
 }
 
+/** A new cluster's CA has the same lifetime as its certificates, and is seconds older. Such a gap is not worth a note. */
+const NEGLIGIBLE_GAP_MS = 10 * 60_000;
+
 /** A certificate stops working when its CA expires, so this names that date too if it comes first. */
 function describeExpiry({ etcdClientCertPem, caCertPem }: ClusterOutputs, now: Date): string {
   const endOf = (pem: string) => new Date(new X509Certificate(pem).validTo);
@@ -85,6 +88,8 @@ function describeExpiry({ etcdClientCertPem, caCertPem }: ClusterOutputs, now: D
     `${end > now ? "expires" : "expired"} at ${formatTime(end)} (${formatRelative(end, now)})`;
   const end = endOf(etcdClientCertPem);
   const issuer = caCertPem.split(/(?=-----BEGIN )/).find((pem) => isSignedByAny(etcdClientCertPem, pem));
-  const issuerNote = issuer && endOf(issuer) < end ? `, but its CA ${expires(endOf(issuer))}` : "";
+  const caEnd = issuer ? endOf(issuer) : end;
+  const issuerNote =
+    end.getTime() - caEnd.getTime() > NEGLIGIBLE_GAP_MS ? `, but its CA ${expires(caEnd)}` : "";
   return `The client certificate ${expires(end)}${issuerNote}.`;
 }

@@ -113,6 +113,13 @@ describe("the expiry", () => {
   const expiredCa = issue(undefined, { expired: true });
   const expiredClient = outputsSignedBy(CA, { expired: true });
   const ofExpiredCa = outputsSignedBy(expiredCa);
+  const olderCa = issue(undefined, { validity: ["250101120000Z", "490101120000Z"] });
+  const client = issue(olderCa, { name: "client", validity: ["250101120002Z", "490101120002Z"] });
+  const issuedTogether = {
+    ...outputsSignedBy(olderCa),
+    etcdClientCertPem: client.cert,
+    etcdClientKeyPem: client.key,
+  };
   const printedFor = async (outputs: object) => {
     setState(exportOf(outputs));
     return (await run()).stdout.split("\n")[0];
@@ -129,6 +136,12 @@ describe("the expiry", () => {
     const days = [ofExpiredCa.etcdClientCertPem, expiredCa.cert].map(lastDayOf);
     expect(await printedFor({ ...ofExpiredCa, caCertPem: CA.cert + expiredCa.cert })).toMatch(
       new RegExp(`expires at ${days[0]} .*, but its CA expired at ${days[1]} `),
+    );
+  });
+
+  test("leaves out that of a CA that was only created a moment before the certificate", async () => {
+    expect(await printedFor(issuedTogether)).toMatch(
+      /^# The client certificate expires at [^(]*\([^)]*\)\.$/,
     );
   });
 
