@@ -1,3 +1,4 @@
+import { SSHD_CONFIG_INVALID } from "../../../core/controller/startupScript";
 import { FILES, read } from "../repository";
 
 /** A refusal's first argument is its code; the start guard and the bundle log theirs themselves. */
@@ -23,7 +24,9 @@ const codesIn = (page: string) =>
 
 test("error-codes.md has each code of the phases and the program once, and no other", () => {
   expect(codes.length).toBeGreaterThan(80);
-  expect(codesIn("docs/operate/error-codes.md")).toEqual([...new Set([...codes, ...programCodes])].sort());
+  // This code is printed through a constant, which the searches above cannot find.
+  const all = new Set([...codes, ...programCodes, SSHD_CONFIG_INVALID]);
+  expect(codesIn("docs/operate/error-codes.md")).toEqual([...all].sort());
 });
 
 test("each refusal and warning that troubleshooting.md names is one of the program's", () => {
