@@ -128,7 +128,7 @@ test("every page works in a new shell: it sets the state's bucket, and each vari
     const known = new Set(["HOME", "PATH"]);
     const lines = blocks.filter(({ where }) => where.startsWith(`${page}:`)).flatMap((block) => block.lines);
     return lines.flatMap((line) => {
-      if (/^ *source "?Pulumi\.\$?\w+\.env"?( &&|$)/.test(line))
+      if (/^ *source "?(\.\/)?Pulumi\.\$?\w+\.env"?( &&|$)/.test(line))
         for (const name of OF_A_STACK) known.add(name);
       for (const [, name = ""] of line.matchAll(/(?:^|[\s;(])(?:for )?(\w+)(?:=| in )/g)) known.add(name);
       for (const name of /read -r ([\w ]+)/.exec(line)?.[1]?.split(" ") ?? []) known.add(name);

@@ -27,10 +27,12 @@ const EXAMPLES = [
   /\bdestroy --stack \w+/,
 ];
 
-/** The fixed values that are right for every reader of their page. */
+/** The fixed values that are right for every reader of a page, or of the block with this name. */
 const RIGHT_FOR_EVERYONE: Readonly<Record<string, readonly string[]>> = {
-  // No data has survived, so the newest backup is the best source.
-  "lost-disks.md": ["latest"],
+  // No data has survived, so the newest backup is the best source. Elsewhere on its page, that backup may be the wrong one.
+  "restore-latest": ["latest"],
+  // The page has just created this cluster, and rehearses on it before it has clients.
+  "production.md": ["latest", "controller-1"],
   // The tutorial has just created this stack.
   "first-cluster.md": ["destroy --stack dev"],
   // These describe a new stack, which has nothing to lose.
@@ -65,7 +67,9 @@ test("no block that stops, moves, replaces or deletes something has a default fo
   expect(disruptive).not.toEqual([]);
   const defaults = disruptive.flatMap((block) => {
     const commands = block.text.replace(CONSTANT, "");
-    const allowed = RIGHT_FOR_EVERYONE[block.page.replace("docs/operate/", "")] ?? [];
+    const allowed = [block.page.replace("docs/operate/", ""), block.name ?? ""].flatMap(
+      (key) => RIGHT_FOR_EVERYONE[key] ?? [],
+    );
     return [
       ...assignmentsFor(block).filter((line) => !line.endsWith("=")),
       ...EXAMPLES.flatMap((example) => commands.match(new RegExp(example, "gm")) ?? []),
