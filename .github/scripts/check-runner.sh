@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Fails a job before it logs in if its self-hosted runner is reused between jobs or has its own service account. This
-# catches misconfiguration, not an attacker: see docs/operate/github-actions.md.
+# catches misconfiguration, not an attacker: see docs/operate/github-actions.md#runners.
 #
 # usage: check-runner.sh
 #   RUNNER_TEMP  as GitHub Actions sets it: ROOT/_work/_temp

@@ -6,8 +6,10 @@ interface Minor {
   readonly oldest?: string;
   readonly problem?: string;
   /**
-   * The release to upgrade to. 3.4 has none, because unauthenticated TLS handshakes can exhaust a member's memory in all
-   * of its releases. To change it, follow docs/develop/add-an-etcd-minor.md.
+   * The release that messages suggest and most tests run, whose checksum ships with the program. It may still have known
+   * defects, so the manual recommends `releaseWithoutDefects()` instead. 3.4 has none, because unauthenticated TLS
+   * handshakes can exhaust a member's memory in all of its releases. To change it, follow
+   * docs/develop/add-an-etcd-minor.md.
    */
   readonly recommended?: string;
   /**
