@@ -20,6 +20,7 @@ export function clusterUses(project: string, settings: Settings): Use[] {
       forbids: "SSH keys in a VM's metadata",
       fix: "set osLoginServiceAccount. `init --os-login` creates an account for it, and sets it: docs/operate/networks-and-ssh.md#os-login",
     },
+    // Assured Workloads can set this policy, and allows lifting it.
     {
       constraint: "compute.disableInstanceDataAccessApis",
       forbids: "reading a VM's console, without which a new VM cannot get its SSH host key",
