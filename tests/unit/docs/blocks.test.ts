@@ -134,10 +134,10 @@ test("every page works in a new shell: it sets the state's bucket, and each vari
       for (const name of /read -r ([\w ]+)/.exec(line)?.[1]?.split(" ") ?? []) known.add(name);
       const used = [...line.replace(/'[^']*'/g, "").matchAll(/\$\{?([A-Za-z]\w*\b)(?!:-)/g)];
       const names = used.map(([, name = ""]) => name);
-      // The lab has its own state, and `pulumi version` reads none.
+      // The lab has its own state, `pulumi version` reads none, and with `--stack` the tool reads the stack's `.env` file.
       if (
         !/^ *(npm run lab|lab\/bin\/lab) /.test(line) &&
-        /(^| )(pulumi(?! version )|(npm run (--silent )?|npx --no etcd-on-gce )(verify|preview|ssh|etcdctl|recover|credentials)) /.test(
+        /(^| )(pulumi(?! version )|(npm run (--silent )?|npx --no etcd-on-gce )(verify|preview|ssh|etcdctl|recover|credentials)(?![^&|;]* --stack[ =])) /.test(
           line,
         )
       )

@@ -123,8 +123,8 @@ const assignmentsIn = (block: string) =>
     .match(/^ *\w+=[\w.-]*$/gm)
     ?.map((line) => line.trim()) ?? [];
 
-/** A command in the text of a page, and every command of member-down.md, uses the variables of that page's step 2. */
-const STEP_2 = assignmentsIn(manualBlock("select-member"));
+/** A command in the text of a page, and every command of member-down.md, uses the variables from that page's "Find the member". */
+const OF_MEMBER = assignmentsIn(manualBlock("select-member"));
 
 /** The argument of a flag that takes URNs. In a sentence about the flag, the next word has none of these characters. */
 const FLAG = /--(?:replace|target|target-replace|exclude)[ =]+('[^']*'|"[^"]*"|[^\s`]*(?:[*$]|::)[^\s`]*)/g;
@@ -132,7 +132,7 @@ const FLAG = /--(?:replace|target|target-replace|exclude)[ =]+('[^']*'|"[^"]*"|[
 function usesIn(page: string, text: string): Use[] {
   return text.split(/^ *```.*$/m).flatMap((part, index) => {
     const isBlock = index % 2 === 1;
-    const assignments = isBlock && page !== "member-down.md" ? assignmentsIn(part) : STEP_2;
+    const assignments = isBlock && page !== "member-down.md" ? assignmentsIn(part) : OF_MEMBER;
     const matches = [...part.replace(/\\\n/g, " ").matchAll(FLAG)];
     return matches.map(([, pattern = ""]) => ({ page, pattern, assignments }));
   });
