@@ -7,7 +7,7 @@
 set -euo pipefail
 
 refuse() {
-  echo "error: $1; see docs/operate/github-actions.md, step 6" >&2
+  echo "error: $1; see docs/operate/github-actions.md#runners" >&2
   exit 1
 }
 

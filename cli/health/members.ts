@@ -131,10 +131,12 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Finding | undefined 
     };
   if (status.state === "no-quorum" || (lacksLeader && crashing.length > 0)) return undefined;
   const isStopped = status.state === "stopped";
-  const step = isStopped ? "5-start-etcd-where-it-is-stopped" : "6-repair-any-member-that-is-still-down";
+  const withoutQuorum = isStopped
+    ? "docs/operate/member-down.md#1-start-etcd-where-it-is-stopped"
+    : "docs/operate/member-down.md#4-repair-any-member-that-is-still-down";
   const guide =
     hasQuorum(evidence) === false
-      ? `docs/operate/member-down.md#${step}`
+      ? withoutQuorum
       : "docs/operate/member-down.md#etcd-is-stopped-or-unhealthy";
   if (isStopped && status.stoppedAt && status.data === "readable") {
     const time = new Date(status.stoppedAt * 1000);
