@@ -15,7 +15,7 @@ const CHECK = "The controllers' account";
 export const ACCOUNT_SETTINGS = ["serviceAccountEmail", "namePrefix", "osLoginServiceAccount"];
 /**
  * This description tells an account that `init` has created from one that a stack's state holds, which that stack's
- * `pulumi destroy` would delete. Existing accounts and docs/operate/replace-member.md#delete-a-cluster rely on its exact text.
+ * `pulumi destroy` would delete. Existing accounts and docs/operate/replace-member.md#delete-the-controllers-account rely on its exact text.
  */
 export const CREATED_BY_INIT = "Created by etcd-on-gce init";
 

@@ -146,6 +146,6 @@ function notesOf({ sshReach, subnetwork }: Settings): string[] {
     sshReach !== "iap" &&
       "Without sshReach iap, the jobs need your own runners: docs/operate/github-actions.md#runners",
     subnetwork !== "" &&
-      "In a Shared VPC, the workflows' accounts need more roles: docs/operate/networks-and-ssh.md#using-an-existing-network",
+      "In a Shared VPC, the workflows' accounts need more roles: docs/operate/networks-and-ssh.md#roles-in-a-shared-vpc",
   ].filter((note) => note !== false);
 }
