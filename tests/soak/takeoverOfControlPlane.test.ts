@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { z } from "zod";
 import { Backups } from "../e2e/harness/backups";
 import { BUILD_LIMIT_MS, ControlPlane } from "../e2e/harness/controlPlane";
 import { Lab, UP } from "../e2e/harness/lab";
@@ -11,8 +12,24 @@ import { filledIn, manualBlock } from "../manual/blocks";
 
 const lab = new Lab();
 const controlPlane = new ControlPlane(lab);
-const previewWithoutChanges = () =>
-  lab.run("pulumi", "preview", "-C", controlPlane.project, "--non-interactive", "--expect-no-changes");
+
+const Preview = z.object({ steps: z.array(z.object({ op: z.string(), urn: z.string() })) });
+/** The administrator's certificate lasted one year in 0.13.0, so UPGRADING.md announces its replacement. */
+const ANNOUNCED = ["credentials-admin"];
+
+/** Returns the names of the resources that the control plane's next `pulumi up` would change. */
+async function changedResources(): Promise<string[]> {
+  const { stdout } = await lab.must(
+    "pulumi",
+    "preview",
+    "-C",
+    controlPlane.project,
+    "--non-interactive",
+    "--json",
+  );
+  const changes = Preview.parse(JSON.parse(stdout)).steps.filter(({ op }) => !["same", "read"].includes(op));
+  return [...new Set(changes.map(({ urn }) => urn.replace(/.*::/, "")))];
+}
 
 beforeAll(async () => {
   await bootAsProduction(lab, new Backups(lab));
@@ -25,15 +42,15 @@ beforeAll(async () => {
 }, BUILD_LIMIT_MS);
 afterAll(() => lab.down());
 
-test("the control plane of 0.13.0 has nothing to change after an upgrade of its own program", async () => {
+test("the control plane of 0.13.0 changes only the admin's certificate after an upgrade of its own program", async () => {
   const state = await lab.quietly("pulumi", "-C", controlPlane.project, "stack", "export", "--show-secrets");
   expect(state.stdout).toMatch(/host\W+127\.0\.0\.1/);
-  expect(await previewWithoutChanges()).toMatchObject({ status: 0 });
+  expect(await changedResources()).toEqual(ANNOUNCED);
 });
 
-test("it has nothing to change after an upgrade of an etcd stack that keeps its certificates' lifetime", async () => {
+test("it has nothing else to change after an upgrade of an etcd stack that keeps its certificates' lifetime", async () => {
   await lab.mustUp({ certValidityHours: "8760" });
-  expect(await previewWithoutChanges()).toMatchObject({ status: 0 });
+  expect(await changedResources()).toEqual(ANNOUNCED);
 });
 
 describe("the key that encrypts Kubernetes secrets", () => {
