@@ -101,7 +101,7 @@ test("while a pulumi up holds the stop lock, it says to wait, and does not offer
   const members = [{ lockHolder: "pulumi-up/controller-1" }, {}, {}];
   const text = screen({ members, pendingPhases: ["membership"] });
   expect(text).toMatch(
-    /Wait for that run.*\n.*failed-runs.*\n\nNext: npx --no etcd-on-gce status --stack prod\n$/,
+    /Wait for that run.*\n.*#recover-from-a-killed-run\n\nNext: npx --no etcd-on-gce status --stack prod\n$/,
   );
 });
 
