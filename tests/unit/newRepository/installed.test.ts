@@ -20,6 +20,8 @@ const stack = "lab";
 beforeAll(() => {
   generateInto(DIR);
   installInto(DIR);
+  // The login action reads Pulumi's version from the lock file, which only npm would write.
+  writeFiles(DIR, { "package-lock.json": read("package-lock.json") });
 });
 afterAll(() => rmSync(DIR, { recursive: true }));
 const runner = new Runner([stack], DIR);
