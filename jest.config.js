@@ -1,18 +1,40 @@
 const transform = {
-  "^.+\\.ts$": [
+  "^.+\\.[jt]s$": [
     "@swc/jest",
     { jsc: { target: "es2022", parser: { syntax: "typescript" } }, module: { type: "commonjs" } },
   ],
 };
+
+// Jest can `require` an ES module only with an experimental flag of Node.js, so these packages are compiled like our
+// own code. They are the packages that we import and that have no CommonJS build, with their dependencies.
+const ES_MODULES = [
+  ...["@commander-js", "commander", "fast-check", "pure-rand"],
+  ...[
+    "execa",
+    "@sec-ant",
+    "@sindresorhus",
+    "figures",
+    "human-signals",
+    "is-plain-obj",
+    "is-unicode-supported",
+  ],
+  ...["parse-ms", "pretty-ms", "unicorn-magic", "which-command", "yoctocolors"],
+  ...["get-stream", "is-stream", "npm-run-path", "path-key", "strip-final-newline"],
+];
 
 const project = (name, folders, globalSetup) => ({
   displayName: name,
   rootDir: __dirname,
   testMatch: folders.map((folder) => `<rootDir>/${folder}/**/*.test.ts`),
   transform,
+  transformIgnorePatterns: [`/node_modules/(?!(${ES_MODULES.join("|")})/)(?!.*/node_modules/)`],
   modulePathIgnorePatterns: ["<rootDir>/.lab"],
-  // examples/own-program imports the package by its npm name.
-  moduleNameMapper: { "^etcd-on-gce$": "<rootDir>/components" },
+  moduleNameMapper: {
+    // examples/own-program imports the package by its npm name.
+    "^etcd-on-gce$": "<rootDir>/components",
+    // execa's dependency can only be imported, and not required, by its name.
+    "^unicorn-magic$": "<rootDir>/node_modules/unicorn-magic/node.js",
+  },
   ...(globalSetup ? { globalSetup: `<rootDir>/${globalSetup}` } : {}),
 });
 

@@ -27,7 +27,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
         with:
-          node-version: 24
+          node-version: 26
       # Decide here and not with a `paths` filter, because a required check whose workflow is skipped never reports.
       - id: changes
         env:

@@ -39,7 +39,7 @@ export function changesIn(steps: readonly PreviewStep[]): Change[] {
   // Deleting the leftover of an interrupted replacement is harmless, unless it is a disk.
   const isHarmless = ({ op, oldState, urn }: PreviewStep) =>
     op === "delete" && oldState?.delete === true && parseUrn(urn).type !== TYPES.disk;
-  const byUrn = groupedBy(
+  const byUrn = Map.groupBy(
     steps.filter((step) => !isHarmless(step)),
     ({ urn }) => urn,
   );
@@ -61,16 +61,6 @@ export function changesIn(steps: readonly PreviewStep[]): Change[] {
 }
 
 /** Groups items by a key, in their order. */
-export function groupedBy<T>(items: readonly T[], keyOf: (item: T) => string): Map<string, T[]> {
-  const groups = new Map<string, T[]>();
-  for (const item of items) {
-    const group = groups.get(keyOf(item)) ?? [];
-    group.push(item);
-    groups.set(keyOf(item), group);
-  }
-  return groups;
-}
-
 /** Returns the controller that a VM, data disk or address with this logical name belongs to, if any. */
 export function memberOf(name: string): string | undefined {
   return /^((?:.*-)?controller-\d+)(-data|-address)?$/.exec(name)?.[1];

@@ -12,7 +12,7 @@ export function readInput(name: string): string {
   const bytes = Buffer.allocUnsafe(MAX_MIB * 2 ** 20 + 1);
   const descriptor = name === "-" ? 0 : openSync(name, "r");
   try {
-    for (let size = 0; size < bytes.length; ) {
+    for (let size = 0; size < bytes.length;) {
       const read = readSync(descriptor, bytes, size, bytes.length - size, null);
       if (read === 0) return decodeText(bytes.subarray(0, size));
       size += read;

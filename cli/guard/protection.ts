@@ -3,7 +3,7 @@
 
 import { PROTECTION_ADVICE, PROTECTION_GUIDE } from "../../core/plan/protection";
 import { parseUrn } from "../../core/urn";
-import { type Change, clusterProtectedBy, groupedBy, memberOf, TYPES } from "./changes";
+import { type Change, clusterProtectedBy, memberOf, TYPES } from "./changes";
 import type { Preview, PreviewStep } from "./preview";
 
 /**
@@ -23,7 +23,7 @@ export function protectedResourcesIn(
   { steps = [], diagnostics }: Preview,
   changes: readonly Change[],
 ): string[] {
-  const stepsOf = groupedBy(
+  const stepsOf = Map.groupBy(
     steps.filter(({ oldState }) => oldState),
     ({ urn }) => urn,
   );

@@ -124,7 +124,8 @@ export function quorumFindings(evidence: Evidence): Finding[] {
       id: "no-quorum",
       severity: "critical",
       problem: `A quorum needs ${needed} of the ${voters} members. The cluster has no quorum, and accepts no writes. ${whereTheDataIs(evidence)}`,
-      advice: "Bring the members back, and delete no data disk: docs/operate/member-down.md#a-majority-is-down",
+      advice:
+        "Bring the members back, and delete no data disk: docs/operate/member-down.md#a-majority-is-down",
     },
   ];
 }

@@ -61,10 +61,5 @@ function permissionsIn(needs: readonly Need[]): string[] {
 }
 
 function groupedBy(needs: readonly Need[], keyOf: (need: Need) => string): [Need, ...Need[]][] {
-  const groups = new Map<string, [Need, ...Need[]]>();
-  for (const need of needs) {
-    const group = groups.get(keyOf(need));
-    groups.set(keyOf(need), group ? [...group, need] : [need]);
-  }
-  return [...groups.values()];
+  return [...Map.groupBy(needs, keyOf).values()] as [Need, ...Need[]][];
 }

@@ -114,8 +114,7 @@ function backupFact({ backups }: StatusReport, now: Date): string {
 
 /** Several members often have the same problem, and its fix is then shown once. */
 function groupedByFix(notices: readonly Notice[]): Notice[][] {
-  const fixes = [...new Set(notices.map(({ fix }) => fix))];
-  return fixes.map((fix) => notices.filter((notice) => notice.fix === fix));
+  return [...Map.groupBy(notices, ({ fix }) => fix).values()];
 }
 
 /** The next command is left out here, because the last line has it, unless another command has to follow it. */

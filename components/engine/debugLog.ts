@@ -3,7 +3,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { SUPPORTED_PULUMI_PACKAGES } from "../../core/pulumiPackages";
 
 // The SDK logs each of the engine's responses with its secrets in plaintext, and `--debug` and `--event-log` show those
-// messages. Version 3.279 no longer does, but needs Node.js 22. Importing this module removes the values. That cannot
+// messages. Version 3.279 no longer does, but older ones are supported. Importing this module removes the values. That cannot
 // wait for a constructor, because a program may create or read a key first, and pass it to the cluster later.
 
 const RESPONSE = /^([\w ]+ RPC finished: .*?), resp: .*/s;

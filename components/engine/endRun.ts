@@ -68,7 +68,7 @@ export function applyCheck<T, U>(output: pulumi.OutputInstance<T>, check: (value
 /** Like {@link endRun}, but returns an error to throw. Use it before any resource has been registered. */
 export function runError(message: string): pulumi.RunError {
   const error = new pulumi.RunError(message);
-  // The SDK prints only the message but still colours the stack trace, which can take minutes on Node.js 20.
+  // The SDK prints only the message but still colours the stack trace, which can be slow.
   error.stack = "";
   return error;
 }

@@ -56,7 +56,7 @@ at_least() {
 }
 
 check_node() {
-  local oldest=20 version
+  local oldest=26 version
   version=$(node -p 'process.versions.node' 2>/dev/null) || die "node is not on the PATH; install Node.js $oldest or later."
   ((${version%%.*} >= oldest)) || die "Node.js $version is too old; install $oldest or later."
 }

@@ -4,8 +4,8 @@
 # shellcheck source=apt.sh
 source "${TOOLCHAIN:?}/apt.sh"
 
-GO_WANTED=1.26
-GO_TOOLCHAIN=go1.26.8
+GO_WANTED=1.27
+GO_TOOLCHAIN=go1.27.5
 # From this version on, Go fetches a newer toolchain through the module proxy by itself.
 GO_OLDEST=1.21
 # All builds and tests start from the same flags, so that they share compiled packages in Go's cache. Generating debug

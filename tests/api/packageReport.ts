@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import execa from "execa";
+import { execaSync } from "execa";
 import { types } from "../../package.json";
 import { installInto } from "../installed";
 import { ROOT } from "../unit/repository";
@@ -42,7 +42,7 @@ export function packageReport(): string {
     const cwd = join(project, "package");
     renameSync(join(project, "node_modules/etcd-on-gce"), cwd);
     writeFileSync(join(cwd, "api-extractor.json"), JSON.stringify(CONFIG));
-    execa.sync(join(ROOT, "node_modules/.bin/api-extractor"), ["run", "--local"], { cwd });
+    execaSync(join(ROOT, "node_modules/.bin/api-extractor"), ["run", "--local"], { cwd });
     // Adding a comment does not change the API.
     return readFileSync(join(cwd, "package.api.md"), "utf8").replace(
       /^ *\/\/ \(undocumented\)\n| \(undocumented\)/gm,

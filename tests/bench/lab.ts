@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import execa, { type ExecaChildProcess } from "execa";
+import { execa, type ResultPromise } from "execa";
 import { ROOT } from "../../lab/commands/shared/paths";
 
 const TIMEOUT_MS = 900_000;
@@ -8,7 +8,7 @@ const TIMEOUT_MS = 900_000;
 export const UP = ["up", "--yes", "--skip-preview", "--non-interactive"] as const;
 
 /** Runs one of the lab's commands to its end. It rejects with what was printed when the command fails. */
-export function lab(...args: readonly string[]): ExecaChildProcess {
+export function lab(...args: readonly string[]): ResultPromise<{ encoding?: "utf8" }> {
   return execa(join(ROOT, "lab/bin/lab"), args, { cwd: ROOT, timeout: TIMEOUT_MS });
 }
 

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import execa from "execa";
+import { execa } from "execa";
 import type { Benchmark } from "./options";
 
 /** The parts of the lab that each benchmark needs, and that `npm start` does not build. */

@@ -1,7 +1,7 @@
 import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import execa from "execa";
+import { execa } from "execa";
 import { engineEnvironment } from "../../lab/commands/shared/engine";
 import { engineArguments, parseInvocation } from "../../lab/commands/shared/invocation";
 import { inNetns } from "../../lab/commands/shared/netns";

@@ -11,7 +11,7 @@ import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import tls from "node:tls";
 import { runInThisContext } from "node:vm";
-import execa from "execa";
+import { execa } from "execa";
 import { parse, stringify } from "yaml";
 import { main } from "../../cli/main";
 import { shellQuote } from "../../core/controller/shell";
@@ -97,7 +97,7 @@ export class Laptop {
       reject: false,
       stdin: "ignore",
     });
-    return { stdout, stderr, exitCode, all: `${stderr}\n${stdout}` };
+    return { stdout, stderr, exitCode: exitCode ?? 1, all: `${stderr}\n${stdout}` };
   }
 
   /** Like {@link type}, but returns all output, and throws it if a command fails. */

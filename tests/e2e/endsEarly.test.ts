@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import execa from "execa";
+import { execa } from "execa";
 import { ENDED_EARLY } from "../../core/plan/messages";
 import { ROOT } from "../../lab/commands/shared/paths";
 import { readToolchain } from "../../lab/commands/shared/toolchain";
@@ -84,7 +84,7 @@ describe("the language host", () => {
       pulumi.log.info("waiting with " + [process.execArgv, process.env.PULUMI_NODEJS_TYPESCRIPT ?? "no TypeScript"]);
       setTimeout(() => {}, 120000);`);
     running.stdout?.on("data", (chunk) => {
-      if (!running.killed && String(chunk).includes("waiting with")) running.kill("SIGINT");
+      if (!running.nodeChildProcess.killed && String(chunk).includes("waiting with")) running.kill("SIGINT");
     });
     const output = await failed(running);
     expect(output).toContain("waiting with --no-deprecation,no TypeScript");

@@ -2,7 +2,7 @@
 // See docs/develop/testing.md#the-screens-of-status-and-verify.
 
 import { join } from "node:path";
-import execa from "execa";
+import { execa } from "execa";
 import type { StatusReport } from "../../cli/status/report";
 import type { VerifyReport } from "../../cli/verify/report";
 import { Backups } from "../e2e/harness/backups";

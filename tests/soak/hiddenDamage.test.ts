@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from "node:fs";
-import execa from "execa";
+import { execa } from "execa";
 import { Backups } from "../e2e/harness/backups";
 import { addressOf, Cluster, controllers, etcdctlFor } from "../e2e/harness/cluster";
 import { untilWell } from "../e2e/harness/faults";

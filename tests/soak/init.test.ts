@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import execa from "execa";
+import { execa } from "execa";
 import { parse } from "yaml";
 import { readToolchain } from "../../lab/commands/shared/toolchain";
 import { memberOf } from "../cannedGoogle/cloud";

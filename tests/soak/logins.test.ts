@@ -1,4 +1,4 @@
-import execa from "execa";
+import { execaSync } from "execa";
 import { testGitHubSetUp } from "../cannedGitHub/setUp";
 import { BackupWorld, testBackupBucket } from "../cannedGoogle/backupBucket";
 import { testLogins } from "../cannedGoogle/logins";
@@ -11,7 +11,7 @@ import { testInOwnNetwork } from "./harness/ownNetwork";
 
 const real = (program: string) => ({
   what: `the real ${program} on the PATH`,
-  isMet: () => execa.sync("sh", ["-c", `command -v ${program}`], { reject: false }).exitCode === 0,
+  isMet: () => execaSync("sh", ["-c", `command -v ${program}`], { reject: false }).exitCode === 0,
 });
 
 needs("Linux", "root", real("gcloud")).describe("with the real gcloud", () => {

@@ -59,7 +59,8 @@ function start(project = ROOT, settings = settingsFile, moreFlags = "") {
   });
   const until = async (isThere: () => boolean | Promise<boolean>) => {
     while (!(await isThere())) {
-      if (child.exitCode !== null) throw new Error(`the selftest has already exited:\n${printed}`);
+      if (child.nodeChildProcess.exitCode !== null)
+        throw new Error(`the selftest has already exited:\n${printed}`);
       await sleep(300);
     }
   };

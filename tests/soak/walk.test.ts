@@ -25,7 +25,7 @@ test(
     try {
       await walker.begin();
       const clients = await startClients(lab, { rate: RATE_OF_A_MATRIX, seconds: LIMIT_SECONDS });
-      for (const [index, step] of stepsOf(SEED, STEPS).entries()) {
+      for (const [index, step] of (await stepsOf(SEED, STEPS)).entries()) {
         transcript.comment(`step ${index + 1}: ${step.change.kind}`);
         await walker.take(step);
       }

@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import execa from "execa";
+import { execa } from "execa";
 import { Lab } from "../e2e/harness/lab";
 import { sumOf } from "../e2e/harness/releasedProgram";
 import { manualBlock } from "../manual/blocks";

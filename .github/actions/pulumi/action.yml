@@ -22,7 +22,7 @@ runs:
       shell: bash
     - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
       with:
-        node-version: 24
+        node-version: 26
         # Any job on the branch can write its cache, including one that runs unreviewed packages. Unpacking that cache
         # here would let them run code with this job's login.
         package-manager-cache: false

@@ -1,4 +1,4 @@
-import execa from "execa";
+import { execa } from "execa";
 import { LabError } from "./labError";
 import { inNetnsSameMounts } from "./netns";
 

@@ -1,6 +1,6 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import execa from "execa";
+import { execa } from "execa";
 import { engineEnvironment, STATE_DIR } from "./engine";
 import { foreground } from "./foreground";
 import { engineArguments, type Invocation, parseInvocation, runsProgram } from "./invocation";

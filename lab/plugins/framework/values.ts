@@ -1,14 +1,6 @@
 /** A property's value as handlers see it. */
 export type Value =
-  | undefined
-  | null
-  | boolean
-  | number
-  | string
-  | Secret
-  | typeof UNKNOWN
-  | Value[]
-  | { [key: string]: Value };
+  undefined | null | boolean | number | string | Secret | typeof UNKNOWN | Value[] | { [key: string]: Value };
 
 export type PropertyMap = { [key: string]: Value };
 

@@ -105,11 +105,7 @@ function objectOf({ attributes, blocks }: Block = { attributes: [], blocks: [] }
 }
 
 type JsonType =
-  | "string"
-  | "number"
-  | "bool"
-  | ["list" | "set" | "map", JsonType]
-  | ["object", Record<string, JsonType>];
+  "string" | "number" | "bool" | ["list" | "set" | "map", JsonType] | ["object", Record<string, JsonType>];
 
 function typeOf(json: JsonType): Type {
   if (typeof json === "string") return { kind: json };

@@ -1,4 +1,4 @@
-import { createHash, generateKeyPairSync, type KeyPairKeyObjectResult } from "node:crypto";
+import { createHash, generateKeyPairSync, type KeyObject } from "node:crypto";
 import { parsePrivateKey } from "sshpk";
 import type { Kind } from "./kind";
 
@@ -10,7 +10,10 @@ interface Inputs {
 
 /** Each algorithm's key, and the form of its PEM, as Go's x509 writes it. */
 const ALGORITHMS: Readonly<
-  Record<string, { form: "pkcs1" | "pkcs8" | "sec1"; make(inputs: Inputs): KeyPairKeyObjectResult }>
+  Record<
+    string,
+    { form: "pkcs1" | "pkcs8" | "sec1"; make(inputs: Inputs): Record<"privateKey" | "publicKey", KeyObject> }
+  >
 > = {
   RSA: {
     form: "pkcs1",

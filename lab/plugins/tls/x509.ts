@@ -25,7 +25,7 @@ export async function signingKey(pem: string): Promise<SigningKey> {
   const algorithm = ALGORITHMS[key.asymmetricKeyDetails?.namedCurve ?? key.asymmetricKeyType ?? ""];
   if (!algorithm) throw new Error(`the lab cannot sign with a key of type ${key.asymmetricKeyType}`);
   const { name, signs } = algorithm;
-  const importKey = (form: "pkcs8" | "spki", der: Buffer, use: "sign" | "verify") =>
+  const importKey = (form: "pkcs8" | "spki", der: Buffer<ArrayBuffer>, use: "sign" | "verify") =>
     webcrypto.subtle.importKey(form, der, signs as EcKeyImportParams, true, [use]);
   const keys = {
     privateKey: await importKey("pkcs8", key.export({ type: "pkcs8", format: "der" }), "sign"),

@@ -1,6 +1,6 @@
 module lab/toolchain/etcd
 
-go 1.26
+go 1.27
 
 tool (
 	go.etcd.io/etcd

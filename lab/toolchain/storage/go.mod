@@ -1,6 +1,6 @@
 module lab/toolchain/storage
 
-go 1.26
+go 1.27
 
 tool github.com/fsouza/fake-gcs-server
 

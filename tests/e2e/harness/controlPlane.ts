@@ -1,8 +1,9 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import execa from "execa";
+import { execa } from "execa";
 import { z } from "zod";
 import { type Lab, type Ran, UP } from "./lab";
+import type { TextProcess } from "./textProcess";
 
 const ROOT = resolve(__dirname, "../../..");
 
@@ -76,7 +77,7 @@ export class ApiClient {
     private readonly controlPlane: ControlPlane,
     private readonly dir: string,
     private readonly server: string,
-    private readonly process: execa.ExecaChildProcess,
+    private readonly process: TextProcess,
   ) {}
 
   static async start(lab: Lab, controlPlane: ControlPlane): Promise<ApiClient> {

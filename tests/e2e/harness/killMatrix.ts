@@ -37,7 +37,7 @@ export async function applyWithKills(
     ...point,
     isKilled: false,
   }));
-  for (let recovery: readonly string[] = []; ; ) {
+  for (let recovery: readonly string[] = []; ;) {
     const running = lab.startUp(...flags, ...recovery);
     const point = await running.shows((output) => firstPoint(output, points));
     if (point) {

@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import execa from "execa";
+import { execa, type Options } from "execa";
 import { type Document, parseDocument } from "yaml";
 import { recovered } from "../../../cli/commands/recover";
 import type { Conditions } from "../../../lab/api/conditions/conditions";
@@ -13,6 +13,7 @@ import { inNetwork } from "../../../lab/hosts/namespaces";
 import type { Stop } from "../../../lab/watch/stops";
 import { type SecretWatcher, watchSecrets } from "./secretWatcher";
 import { type StopWatcher, watchStops } from "./stopWatcher";
+import { startProcess, type TextProcess } from "./textProcess";
 
 const ROOT = resolve(__dirname, "../../..");
 const LAB = join(ROOT, "lab/bin/lab");
@@ -313,9 +314,9 @@ export class Lab {
   }
 
   /** Runs a program in the lab's network, where Pulumi runs. */
-  inNetwork(argv: readonly string[], options: execa.Options = {}): execa.ExecaChildProcess {
+  inNetwork(argv: readonly string[], options: Options = {}): TextProcess {
     const [program = "", ...args] = inNetwork(this.netns, argv);
-    return execa(program, args, options);
+    return startProcess(program, args, options);
   }
 
   /** Returns the lab's processes: its daemon, everything on its hosts, and Pulumi's programs and plugins. */

@@ -2,10 +2,10 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type execa from "execa";
 import { manualBlock } from "../../manual/blocks";
 import type { Lab } from "./lab";
 import { commandsOf } from "./page";
+import type { TextProcess } from "./textProcess";
 
 const ROOT = resolve(__dirname, "../../..");
 const ADDRESS = "127.0.0.1:9090";
@@ -30,7 +30,7 @@ export class Prometheus {
   private constructor(
     private readonly lab: Lab,
     private readonly dir: string,
-    private readonly process: execa.ExecaChildProcess,
+    private readonly process: TextProcess,
   ) {}
 
   static async start(lab: Lab): Promise<Prometheus> {

@@ -1,5 +1,5 @@
 import { join, resolve } from "node:path";
-import execa from "execa";
+import { execa } from "execa";
 import { netnsOf } from "../../../lab/hosts/names";
 import { filledIn } from "../../manual/blocks";
 import type { Ran } from "./lab";
@@ -25,7 +25,7 @@ export async function typeBlocks(
     ...shellOptions(labDir, labCommand),
     stdin: "ignore",
   });
-  return { status: exitCode, output: all ?? "", stdout };
+  return { status: exitCode ?? 1, output: all ?? "", stdout };
 }
 
 /** Like {@link typeBlocks}, but throws with the output if the last command fails. */
@@ -72,7 +72,10 @@ function scriptOf(blocks: readonly string[], values: Values): string {
   return `. "${__dirname}/pageShell.sh"\n${filledIn(blocks.join(""), values)}`;
 }
 
-function shellOptions(labDir: string, labCommand: string): execa.Options {
+function shellOptions(
+  labDir: string,
+  labCommand: string,
+): { cwd: string; env: NodeJS.ProcessEnv; all: true; reject: false } {
   return {
     cwd: ROOT,
     env: { LAB: labCommand, ETCD_LAB_DIR: labDir, LAB_NETNS: netnsOf(labDir), TMPDIR: labDir },

@@ -1,8 +1,8 @@
 import { mkdtempSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type execa from "execa";
 import { readToolchain } from "../../../lab/commands/shared/toolchain";
 import type { Lab } from "./lab";
+import type { TextProcess } from "./textProcess";
 
 /** Options for a run; see `tests/workload/main.go`. */
 export interface WorkloadOptions {
@@ -73,7 +73,7 @@ export class Workload {
   private constructor(
     private readonly lab: Lab,
     private readonly dir: string,
-    private readonly process: execa.ExecaChildProcess,
+    private readonly process: TextProcess,
   ) {}
 
   /**

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import execa from "execa";
+import { execa } from "execa";
 import { manualBlock } from "../../manual/blocks";
 import type { Repository } from "../harness/repository";
 

@@ -1,8 +1,9 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import execa from "execa";
+import { execa } from "execa";
 import { parse, stringify } from "yaml";
 import type { Lab } from "../../e2e/harness/lab";
+import type { TextProcess } from "../../e2e/harness/textProcess";
 import { ROOT } from "./laptop";
 
 const STEP = join(ROOT, "lab/toolchain/steps/kubeadm.sh");
@@ -32,7 +33,7 @@ export class KubeadmNode {
   readonly root: string;
   /** The `nodeRegistration` of its configuration. Nothing listens on that socket, so kubeadm can reach no runtime. */
   readonly registration: object;
-  private apiServer: execa.ExecaChildProcess | undefined;
+  private apiServer: TextProcess | undefined;
 
   constructor(
     private readonly lab: Lab,
@@ -52,7 +53,7 @@ export class KubeadmNode {
   }
 
   /** Runs kubeadm, and returns its result even if it fails. */
-  async kubeadm(...args: string[]): Promise<execa.ExecaReturnValue> {
+  async kubeadm(...args: string[]): Promise<Awaited<TextProcess>> {
     const argv = [join(await binaries(), "kubeadm"), `--rootfs=${this.root}`, ...args];
     return this.lab.inNetwork(argv, { ...OWN_ENVIRONMENT, all: true, reject: false });
   }

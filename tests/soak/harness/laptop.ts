@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import execa from "execa";
+import { execa } from "execa";
 import { readToolchain } from "../../../lab/commands/shared/toolchain";
 import { netnsOf } from "../../../lab/hosts/names";
 import type { Lab } from "../../e2e/harness/lab";
@@ -40,7 +40,7 @@ export function onLaptop(lab: Lab, cwd: string, command: string, env: NodeJS.Pro
 
 /** Fails with everything that the command printed, unless it exited with this code. */
 export function expectExit(
-  { exitCode, all }: { exitCode: number; all?: string | undefined },
+  { exitCode, all }: { exitCode?: number | undefined; all?: string | undefined },
   code: number,
 ): void {
   if (exitCode !== code) throw new Error(`expected exit code ${code}, got ${exitCode}:\n${all}`);

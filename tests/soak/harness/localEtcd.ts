@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { SecureContextOptions } from "node:tls";
-import execa from "execa";
+import { execa } from "execa";
 import { renderAdvisedFlags } from "../../../core/controller/advisedFlags";
 import { renderEtcdEnv } from "../../../core/controller/etcdEnv";
 import { resolveSettings, type SettingsArgs } from "../../../core/settings";
@@ -65,7 +65,7 @@ export async function withLocalEtcd(
     call: (path, body, tls) => send(clientUrl + path, body, { ...leaf, ca: [root.cert, ca.cert], ...tls }),
   };
   try {
-    await untilHealthy(etcd, () => child.exitCode !== null);
+    await untilHealthy(etcd, () => child.nodeChildProcess.exitCode !== null);
     await use(etcd);
   } finally {
     child.kill("SIGKILL");

@@ -1,6 +1,7 @@
 import { networkInterfaces } from "node:os";
-import execa from "execa";
+import type { Options } from "execa";
 import { ROOT } from "../../../lab/checkout";
+import { startProcess, type TextProcess } from "../../e2e/harness/textProcess";
 import { JEST, JEST_FLAGS } from "../runner/runSuite";
 
 /** Tells the Jest process inside the namespace which group of tests to run. */
@@ -8,9 +9,9 @@ const GROUP_VARIABLE = "SOAK_GROUP_IN_OWN_NETWORK";
 const GROUP_TIMEOUT_MS = 2 * 3_600_000;
 
 /** Runs a command in a new network namespace that has only a loopback interface. This needs root. */
-export function inOwnNetwork(argv: readonly string[], options: execa.Options): execa.ExecaChildProcess {
+export function inOwnNetwork(argv: readonly string[], options: Options): TextProcess {
   const isolated = ["--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"];
-  return execa("unshare", [...isolated, ...argv], { cwd: ROOT, ...options });
+  return startProcess("unshare", [...isolated, ...argv], { cwd: ROOT, ...options });
 }
 
 /**

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import execa from "execa";
+import { execa } from "execa";
 import { parse, stringify } from "yaml";
 import { goalOf } from "../../../cli/init/goal";
 import { readLocalProject } from "../../../cli/init/localProject";
@@ -12,6 +12,7 @@ import type { Backups } from "../../e2e/harness/backups";
 import type { Lab } from "../../e2e/harness/lab";
 import { RECOMMENDED } from "../../e2e/harness/recommended";
 import { sumOf } from "../../e2e/harness/releasedProgram";
+import type { TextProcess } from "../../e2e/harness/textProcess";
 import { SHIPPED_STACKS } from "../../stacks";
 import { expectExit, onLaptop, ROOT } from "./laptop";
 
@@ -46,7 +47,7 @@ export const keyOf = (project: string, name = "etcd") =>
 export class Repository {
   readonly dir: string;
   private readonly home: string;
-  private servers: execa.ExecaChildProcess | undefined;
+  private servers: TextProcess | undefined;
   private certificateFile = "";
   private readonly searched = new Set<string>();
 

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import execa from "execa";
+import { execa } from "execa";
 import { accessOf } from "../../../cli/ssh/access";
 import { withSsh } from "../../../client/ssh/client";
 import { readStackExport } from "../../../core/stackExport";

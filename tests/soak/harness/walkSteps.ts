@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 /** Two values of each setting that the walk changes. It switches to the one that is not set. */
 export const SETTINGS = {
@@ -90,6 +90,6 @@ const step: fc.Arbitrary<Step> = fc.record({
 });
 
 /** The steps of a seed. A longer walk begins with the steps of a shorter one. Nothing is shrunk: steps are slow. */
-export function stepsOf(seed: number, count: number): Step[] {
-  return fc.sample(step, { seed, numRuns: count, unbiased: true });
+export function stepsOf(seed: number, count: number): Promise<Step[]> {
+  return fc.sample(fc.noBias(step), { seed, numRuns: count });
 }

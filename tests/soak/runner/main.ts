@@ -2,7 +2,7 @@
 
 import { readdirSync } from "node:fs";
 import { Command } from "@commander-js/extra-typings";
-import execa from "execa";
+import { execa, execaSync } from "execa";
 import { asksForProviders } from "../../../lab/commands/shared/providers";
 import { pluginKinds } from "../../../lab/commands/shared/toolchain";
 import { RELEASE_SET } from "./releaseSet";
@@ -54,7 +54,7 @@ async function runPending(
   results: Results,
   stop: AbortSignal,
 ): Promise<void> {
-  const labs = Math.min(MAX_LABS, Number(execa.sync("lab/toolchain/machine.sh", ["labs"]).stdout));
+  const labs = Math.min(MAX_LABS, Number(execaSync("lab/toolchain/machine.sh", ["labs"]).stdout));
   await schedule(pending, labs, async (suite) => {
     if (stop.aborted) return;
     console.log(`${suite}: started, logging to ${results.logOf(suite)}`);

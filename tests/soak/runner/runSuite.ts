@@ -1,5 +1,5 @@
 import {
-  closeSync,
+  createWriteStream,
   existsSync,
   mkdtempSync,
   openSync,
@@ -10,7 +10,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import execa from "execa";
+import { execa, execaSync } from "execa";
 import { signal } from "../../../lab/hosts/signal";
 import type { Result } from "./results";
 import { sourceTree } from "./sourceTree";
@@ -28,11 +28,11 @@ export async function runSuite(
   logFile: string,
   stop: AbortSignal,
 ): Promise<Omit<Result, "plugins"> | undefined> {
-  const commit = execa.sync("git", ["describe", "--always", "--dirty", "--exclude=*"]).stdout;
+  const commit = execaSync("git", ["describe", "--always", "--dirty", "--exclude=*"]).stdout;
   const tree = sourceTree();
   const labsDir = mkdtempSync(join(tmpdir(), "soak-"));
   const report = join(labsDir, "jest.json");
-  const log = openSync(logFile, "w");
+  const log = createWriteStream("", { fd: openSync(logFile, "w") });
   const began = Date.now();
   const flags = ["--json", "--outputFile", report, "--runTestsByPath", `tests/soak/${suite}.test.ts`];
   const jest = execa(JEST, [...JEST_FLAGS, ...flags], {
@@ -46,7 +46,7 @@ export async function runSuite(
   stop.addEventListener("abort", kill);
   const { failed } = await jest;
   stop.removeEventListener("abort", kill);
-  closeSync(log);
+  log.close();
   const wasStopped = failed && stop.aborted;
   const minutes = (Date.now() - began) / 60_000;
   // Jest writes no report if it crashes.

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import execa from "execa";
+import { execaSync } from "execa";
 
 /** Git's hash of the checkout's files as they are now, committed or not. Ignored files do not count. */
 export function sourceTree(): string {
@@ -9,7 +9,7 @@ export function sourceTree(): string {
   // An index of its own leaves the user's staged changes alone. The objects go there too, because under sudo they would
   // belong to root.
   const env = { GIT_INDEX_FILE: join(directory, "index"), GIT_OBJECT_DIRECTORY: directory };
-  const git = (...args: string[]): string => execa.sync("git", args, { env }).stdout;
+  const git = (...args: string[]): string => execaSync("git", args, { env }).stdout;
   try {
     git("add", "--all");
     return git("write-tree");

@@ -1,7 +1,7 @@
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import execa from "execa";
+import { execa } from "execa";
 import { ROOT } from "../repository";
 
 // What cli/bin.js says where the tool cannot start.
@@ -21,7 +21,7 @@ test("an old Node.js is refused before anything is loaded", async () => {
     'Object.defineProperty(process.versions, "node", { value: "18.20.8" }); require("./cli/bin.js");';
   expect(await node("-e", script)).toMatchObject({
     exitCode: 2,
-    stderr: expect.stringContaining("needs Node.js 20 or later, but this is 18.20.8"),
+    stderr: expect.stringContaining("needs Node.js 26 or later, but this is 18.20.8"),
   });
 });
 

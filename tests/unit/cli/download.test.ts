@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import execa from "execa";
+import { execa } from "execa";
 import { withDownload } from "../../../cli/backups/download";
 import type { StackController } from "../../../cli/members/stackController";
 import { ROOT } from "../repository";

@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import execa from "execa";
+import { execa } from "execa";
 import { COMMANDS, main } from "../../../cli/main";
 import { confirm } from "../../../cli/terminal";
 import { version } from "../../../package.json";

@@ -11,7 +11,7 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import execa from "execa";
+import { execa } from "execa";
 import { needs } from "../../needs";
 import { ROOT } from "../repository";
 import { sshKeyPair } from "./keys";

@@ -1,7 +1,7 @@
 import { generateKeyPairSync } from "node:crypto";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import execa from "execa";
+import { execa } from "execa";
 import type { Access } from "../../../client/ssh/access";
 import { withSsh } from "../../../client/ssh/client";
 import { needs } from "../../needs";

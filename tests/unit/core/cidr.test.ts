@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { addressAt, overlaps, parseCidr, parseIpv4, uncoveredRanges } from "../../../core/cidr";
 
 test.each([
@@ -73,13 +73,13 @@ test("text that is not a range is covered by nothing", () => {
   expect(uncoveredRanges(["10.1.0.0/33"], ["0.0.0.0/0"])).toEqual(["10.1.0.0/33"]);
 });
 
-test("a range is uncovered exactly if one of its addresses is", () => {
+test("a range is uncovered exactly if one of its addresses is", async () => {
   const block = fc.tuple(fc.nat(31), fc.nat(4)).map(([at, bits]) => ({
     text: `10.0.0.${(at >> bits) << bits}/${32 - bits}`,
     addresses: Array.from({ length: 2 ** bits }, (_, n) => ((at >> bits) << bits) + n),
   }));
   const texts = (blocks: { text: string }[]) => blocks.map(({ text }) => text);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(block), fc.array(block), (ranges, covering) => {
       const admitted = covering.flatMap(({ addresses }) => addresses);
       const lost = ranges.filter(({ addresses }) => addresses.some((one) => !admitted.includes(one)));

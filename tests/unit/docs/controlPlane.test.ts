@@ -4,7 +4,7 @@ import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import execa from "execa";
+import { execa } from "execa";
 import { issue, makeRoot } from "../../companyPki";
 import { filledIn, manualBlock } from "../../manual/blocks";
 import { needs } from "../../needs";

@@ -161,13 +161,13 @@ test.each(["dev", "prod"])("every job stores the state as Pulumi.%s.env does on 
   expect(loggedIn.map(([, { env }]) => env)).toMatchObject([settings, settings, settings]);
 });
 
-test("every job runs Node.js 24 or later, because security fixes for 22 end in April 2027", () => {
+test("every job runs Node.js 26 or later, which the tool needs", () => {
   const steps = [...actionSteps, ...jobs.flatMap(([, job]) => job.steps ?? [])];
   const versions = steps
     .filter(({ uses }) => uses?.startsWith("actions/setup-node@"))
     .map((step) => Number(step.with?.["node-version"]));
   expect(versions).not.toEqual([]);
-  expect(Math.min(...versions)).toBeGreaterThanOrEqual(24);
+  expect(Math.min(...versions)).toBeGreaterThanOrEqual(26);
 });
 
 test("no script interpolates an expression, which could hold a pull request's text", () => {

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setImmediate, setTimeout } from "node:timers/promises";
-import execa from "execa";
+import { execa, execaSync } from "execa";
 import { needs } from "../../needs";
 import { RELEASE_SET } from "../../soak/runner/releaseSet";
 import { LONGEST, NEED_THE_MACHINE_ALONE, schedule } from "../../soak/runner/schedule";
@@ -44,7 +44,7 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
     script(`tests/soak/${name}.test.ts`, `echo ${name} >>ran; ${text}`);
 
   const git = (...args: string[]) =>
-    execa.sync("git", ["-c", "user.name=test", "-c", "user.email=test@example.com", ...args], { cwd: dir })
+    execaSync("git", ["-c", "user.name=test", "-c", "user.email=test@example.com", ...args], { cwd: dir })
       .stdout;
   function commit(): string {
     git("add", "--all");
@@ -72,7 +72,7 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
   beforeEach(() => {
     dir = mkdtempSync(join(tmpdir(), "soak-runner-"));
     plugins = "";
-    execa.sync(join(ROOT, "lab/toolchain/steps/plugins.sh"), ["make"], {
+    execaSync(join(ROOT, "lab/toolchain/steps/plugins.sh"), ["make"], {
       env: { ETCD_LAB_CACHE: `${dir}/cache`, ETCD_LAB_PLUGINS: "stand-in" },
     });
     script("lab/toolchain/machine.sh", "echo 1");
@@ -187,7 +187,8 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
       `[[ -e booted ]] || { mkdir -p "$ETCD_LAB_TESTS/lab/hosts"; touch booted; sleep 600; }; ${reports(2)}`,
     );
     const running = start(ALL);
-    while (!existsSync(join(dir, "booted")) && running.exitCode === null) await setTimeout(20);
+    while (!existsSync(join(dir, "booted")) && running.nodeChildProcess.exitCode === null)
+      await setTimeout(20);
     running.kill("SIGINT");
     expect(await running).toMatchObject({ exitCode: 130, stdout: expect.stringMatching(/^aa +not run$/m) });
     expect(existsSync(join(dir, "down"))).toBe(true);

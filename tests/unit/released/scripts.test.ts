@@ -3,7 +3,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import execa from "execa";
+import { execa } from "execa";
 import { RULES } from "../../../cli/guard/violation";
 import { checkoutWithCompiledTool } from "../compiled";
 import { ROOT } from "../repository";
@@ -19,7 +19,10 @@ const file = (name: string, text: string) => {
 afterAll(() => rmSync(dir, { recursive: true }));
 
 /** Runs a script from package.json, with a fake `pulumi` that records its arguments and prints nothing. */
-async function run(script: string, ...args: string[]): Promise<{ status: number; asked: string }> {
+async function run(
+  script: string,
+  ...args: string[]
+): Promise<{ status: number | undefined; asked: string }> {
   const bin = mkdtempSync(join(dir, "bin-"));
   writeFileSync(join(bin, "pulumi"), `#!/bin/sh\necho "$*" >>'${bin}/asked'\n`);
   chmodSync(join(bin, "pulumi"), 0o755);

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
-import execa from "execa";
+import { execa } from "execa";
 import { needs } from "../../../needs";
 import { compiled } from "../../compiled";
 import { ROOT } from "../../repository";
@@ -38,7 +38,7 @@ describe("when a pipe closes", () => {
     await once(pipe, "data");
     await once(pipe.destroy(), "close");
     tool.kill("SIGINT");
-    const [exitCode] = await once(tool, "exit");
+    const [exitCode] = await once(tool.nodeChildProcess, "exit");
     expect([lastStep(), exitCode]).toEqual(["done", 130]);
   });
 

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Duplex } from "node:stream";
-import execa from "execa";
+import { execa } from "execa";
 import { httpRequest } from "../../../../client/http/request";
 import { compiled } from "../../compiled";
 import { companyNetwork } from "./companyNetwork";

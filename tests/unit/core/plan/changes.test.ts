@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { declaredSettings, settingChanges } from "../../../../core/plan/changes";
 import { SETTINGS, type Settings } from "../../../../core/settings";
 import { effectText } from "../../../../core/settings/effects";
@@ -89,7 +89,7 @@ describe("a map", () => {
     expect(change("vmMetadata", script("old"), script("new"))).toContain("with more changes than are shown");
   });
 
-  test("never shows two different values in the same way, even where spaces collapse", () => {
+  test("never shows two different values in the same way, even where spaces collapse", async () => {
     const piece = fc.constantFrom("a", " ", "\u00a0", "\u200b", "?", "`", "\n", "😀", "😁", "x".repeat(199));
     const text = fc.array(piece, { maxLength: 4 }).map((pieces) => pieces.join(""));
     const rendered = (line = "") =>
@@ -97,7 +97,7 @@ describe("a map", () => {
         .replace(/\s+/g, " ")
         .replace(/\p{Cf}/gu, "?")
         .replaceAll("`", "");
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, text, text, (start, one, other, end) => {
         fc.pre(one !== other);
         const line = change("vmMetadata", { key: start + one + end }, { key: start + other + end });

@@ -105,9 +105,7 @@ describe("data disks that are already gone", () => {
 
   test("are named with the guide, and the run that gives the survivor a VM is not refused", () => {
     const observed = withControllers(without(runningCluster(), 0, 2), { "controller-1": { vm: undefined } });
-    expect(review(observed, settingsOf()).text).toMatch(
-      /of controller-0, controller-2 are gone.*restore.md/,
-    );
+    expect(review(observed, settingsOf()).text).toMatch(/of controller-0, controller-2 are gone.*restore.md/);
   });
 
   test("do not include the disks of VMs that are gone", () => {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { UNKNOWN, type Value } from "../../../../plugins/framework";
 import { pack, unpack } from "../../../../plugins/terraform/msgpack";
 
@@ -17,8 +17,8 @@ test.each<[string, Value]>([
   expect(unpack(Buffer.from(hex.replaceAll(" ", ""), "hex"))).toEqual(value);
 });
 
-test("decodes what it has encoded", () => {
-  fc.assert(
+test("decodes what it has encoded", async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), (json) => {
       const value = [JSON.parse(JSON.stringify(json)), UNKNOWN] as Value;
       expect(unpack(pack(value))).toEqual(value);
