@@ -29,12 +29,8 @@ const project = (name, folders, globalSetup) => ({
   transform,
   transformIgnorePatterns: [`/node_modules/(?!(${ES_MODULES.join("|")})/)(?!.*/node_modules/)`],
   modulePathIgnorePatterns: ["<rootDir>/.lab"],
-  moduleNameMapper: {
-    // examples/own-program imports the package by its npm name.
-    "^etcd-on-gce$": "<rootDir>/components",
-    // execa's dependency can only be imported, and not required, by its name.
-    "^unicorn-magic$": "<rootDir>/node_modules/unicorn-magic/node.js",
-  },
+  // examples/own-program imports the package by its npm name.
+  moduleNameMapper: { "^etcd-on-gce$": "<rootDir>/components" },
   ...(globalSetup ? { globalSetup: `<rootDir>/${globalSetup}` } : {}),
 });
 
