@@ -1,10 +1,11 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdirSync, readdirSync, readFileSync, symlinkSync } from "node:fs";
-import { join } from "node:path";
+import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import { mirrorSums } from "../../../lab/commands/shared/mirrorSums";
 import type { Lab } from "./lab";
 
 const ROOT = join(__dirname, "../../..");
+const PROVIDERS = ["@pulumi/gcp", "@pulumi/tls"];
 
 /** Looks up a release's commit in the one place that lists them. */
 export function commitOf(release: string): string {
@@ -34,10 +35,36 @@ export function programOf(commit: string, lab: Lab): string {
   symlinkSync(join(ROOT, "Pulumi.lab.yaml"), join(dir, "Pulumi.lab.yaml"));
   const modules = join(dir, "node_modules");
   mkdirSync(join(modules, ".bin"), { recursive: true });
-  for (const name of readdirSync(join(ROOT, "node_modules")).filter((each) => each !== ".bin"))
-    symlinkSync(join(ROOT, "node_modules", name), join(modules, name));
+  mkdirSync(join(modules, "@pulumi"));
+  const names = [
+    ...readdirSync(join(ROOT, "node_modules")).filter((name) => name !== ".bin" && name !== "@pulumi"),
+    ...readdirSync(join(ROOT, "node_modules/@pulumi")).map((name) => `@pulumi/${name}`),
+  ];
+  for (const name of names) {
+    if (PROVIDERS.includes(name)) copyWithReleasedVersion(name, dir);
+    else symlinkSync(join(ROOT, "node_modules", name), join(modules, name));
+  }
   symlinkSync(join(dir, "cli/bin.js"), join(modules, ".bin/etcd-on-gce"));
   return dir;
+}
+
+/**
+ * Gives a release the checkout's code for a provider's package, but with the release's own version. That selects the
+ * plugin, and is part of the provider's name in the state, so a takeover has to move every resource to a new provider.
+ */
+function copyWithReleasedVersion(name: string, project: string): void {
+  const manifestOf = (dir: string) => JSON.parse(readFileSync(join(dir, "package.json"), "utf8"));
+  const { dependencies, devDependencies } = manifestOf(project);
+  const version: string = { ...dependencies, ...devDependencies }[name];
+  const copy = join(project, "node_modules", name);
+  cpSync(join(ROOT, "node_modules", name), copy, {
+    recursive: true,
+    filter: (path) => !/\.(ts|map)$/.test(path),
+  });
+  writeFileSync(join(copy, "package.json"), JSON.stringify({ ...manifestOf(copy), version }));
+  execFileSync(join(ROOT, "lab/toolchain/steps/plugins.sh"), ["add", basename(name), version], {
+    stdio: "pipe",
+  });
 }
 
 /** Returns the checksum of the lab's etcd build. `lab pulumi` sets it automatically only for the checkout's program. */

@@ -282,7 +282,7 @@ describe("an upgrade", () => {
 
   test("raises an older version of a package, and never lowers one that the team has raised", () => {
     const [manifest, lock] = [json("package.json"), json("package-lock.json")];
-    const versions = { "@pulumi/gcp": "9.999.0", "@pulumi/tls": "5.0.1" };
+    const versions = { "@pulumi/gcp": "10.999.0", "@pulumi/tls": "5.0.1" };
     for (const [name, version] of Object.entries(versions)) {
       manifest.dependencies[name] = version;
       lock.packages[`node_modules/${name}`].version = version;

@@ -39,7 +39,7 @@ beforeEach(() => {
   for (const name of ["npm", "npx", "git", "openssl", "pytest", "renice"]) fake(`bin/${name}`);
   cpSync(join(ROOT, "lab/toolchain/common.sh"), join(checkout, "lab/toolchain/common.sh"));
   answer("uname", "[[ $1 == -s ]] && echo Linux || echo x86_64");
-  answer("node", "echo 20.0.0");
+  answer("node", "echo 26.0.0");
   for (const path of [
     "node_modules/.bin/jest",
     "lab/toolchain/steps/node.sh",

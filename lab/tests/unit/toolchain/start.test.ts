@@ -25,7 +25,7 @@ beforeEach(() => {
   fake("lab/bin/setup", 'echo setup "$@"');
   fake("lab/bin/lab", 'echo lab "$@"');
   fake("lab/toolchain/steps/node.sh", "[[ $1 == ready ]] || echo install");
-  fake("bin/node", "[[ $1 == -p ]] && echo 20.0.0 || echo resources");
+  fake("bin/node", "[[ $1 == -p ]] && echo 26.0.0 || echo resources");
   // With a full disk, not even root can run the lab.
   fake("bin/df", "printf 'head\\n/dev/x 1 1 0 1 /\\n'");
   fakeSystem("Darwin", "x86_64");
