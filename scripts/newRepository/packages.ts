@@ -37,7 +37,9 @@ export function packageFiles(dir: string, tarball: Tarball): Files {
   const packages: Record<string, LockEntry> = { ...theirs, [`node_modules/${NAME}`]: lockEntryOf(tarball) };
   for (const [path, ours] of Object.entries(lockedIn(ROOT))) {
     const isDownloaded = path.startsWith("node_modules/") && !ours.link;
-    if (isDownloaded && isNewer(ours.version ?? "", theirs[path]?.version ?? "")) packages[path] = ours;
+    const [ourVersion = "", theirVersion = ""] = [ours.version, theirs[path]?.version];
+    if (isDownloaded && isNewer(ourVersion, theirVersion) && !isLeftToTeam(path, ourVersion, theirVersion))
+      packages[path] = ours;
   }
   const manifest = manifestFor(dir, tarball, (name) => packages[`node_modules/${name}`]?.version ?? "");
 
@@ -75,6 +77,12 @@ function lockEntryOf({ path, content }: Tarball): LockEntry {
     engines,
     peerDependencies,
   };
+}
+
+/** A provider's next major version may replace resources, so the team takes it as a change of its own. */
+function isLeftToTeam(path: string, ours: string, theirs: string): boolean {
+  const isPeer = path.replace("node_modules/", "") in OUR_MANIFEST.peerDependencies;
+  return isPeer && Number.parseInt(theirs, 10) < Number.parseInt(ours, 10);
 }
 
 /** The versions are exact, because npm would otherwise choose providers that we have not tested. */

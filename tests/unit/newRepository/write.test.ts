@@ -280,9 +280,12 @@ describe("an upgrade", () => {
     });
   });
 
-  test("raises an older version of a package, and never lowers one that the team has raised", () => {
+  test.each([
+    ["never lowers one that the team has raised", "10.999.0"],
+    ["leaves a provider's next major version to the team", "9.35.0"],
+  ])("raises an older version of a package, and %s", (_, gcp) => {
     const [manifest, lock] = [json("package.json"), json("package-lock.json")];
-    const versions = { "@pulumi/gcp": "10.999.0", "@pulumi/tls": "5.0.1" };
+    const versions = { "@pulumi/gcp": gcp, "@pulumi/tls": "5.0.1" };
     for (const [name, version] of Object.entries(versions)) {
       manifest.dependencies[name] = version;
       lock.packages[`node_modules/${name}`].version = version;
