@@ -20,7 +20,7 @@ export function proxyFor(target: URL): HttpsProxy | undefined {
   if (!value || target.protocol !== "https:" || LOOPBACK.test(target.hostname)) return undefined;
   if (isListed(target, env.no_proxy || env.NO_PROXY || "")) return undefined;
   const url = value.includes("://") ? value : `http://${value}`;
-  // undici cannot use a SOCKS proxy, and a direct connection may work.
+  // Only HTTP proxies are supported, and a direct connection may work.
   if (!/^https?:/i.test(url)) return undefined;
   // With `/`, `?` or `#` in the password, the credentials would be taken for the host, and appear in an error.
   if (!URL.canParse(url) || /:\/\/.*[/?#\\].*@|%(?![\da-f]{2})/i.test(url))

@@ -39,8 +39,8 @@ const NO_ROUTE = /ENOTFOUND|EAI_AGAIN|UNREACH|ECONNREFUSED|ECONNRESET|ETIMEDOUT|
 
 /** What Google asks its clients to retry: a rate limit, and a failure on its own side. */
 const TRANSIENT_STATUSES = [429, 500, 502, 503, 504];
-/** The codes with which a request fails when the server has just closed the connection. */
-const DROPPED = /ECONNRESET|UND_ERR_SOCKET/;
+/** The codes with which a request fails when the server has just closed the connection, or an HTTP/2 stream. */
+const DROPPED = /ECONNRESET|UND_ERR_SOCKET|UND_ERR_INFO|ERR_HTTP2_(SESSION|STREAM)_ERROR/;
 const RETRY_PAUSES_MS = [250, 1000];
 
 const REDIRECT_STATUSES = [301, 302, 303, 307, 308];

@@ -11,7 +11,7 @@ import {
 
 /** The connections to a proxy. */
 class ProxyPool extends Pool {
-  /** If a proxy hangs up without an answer, undici reconnects without pause or limit, unless the error is of another type. */
+  /** If a proxy hangs up without an answer, undici's own message does not say that it was the proxy. */
   override connect(options: Dispatcher.ConnectOptions): Promise<Dispatcher.ConnectData> {
     return super.connect(options).catch((error: Error) => {
       throw error instanceof errors.SocketError ? new Error("the proxy closed the connection") : error;
@@ -20,8 +20,8 @@ class ProxyPool extends Pool {
 }
 
 /**
- * Like `fetch`, through a proxy, and for one request only. It uses undici's own `fetch`, because that of Node.js 26
- * rejects this version's agent.
+ * Like `fetch`, through a proxy, and for one request only. It uses undici's own `fetch`, because that of Node.js
+ * may reject the agent of another version.
  *
  * @param read gets the response while the connection is still open.
  */

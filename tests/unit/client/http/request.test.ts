@@ -183,8 +183,12 @@ describe("the error", () => {
 });
 
 describe("a failure that may pass", () => {
-  const reset = () =>
-    new TypeError("fetch failed", { cause: { code: "ECONNRESET", message: "read ECONNRESET" } });
+  const reset = (code = "ECONNRESET") =>
+    new TypeError("fetch failed", { cause: { code, message: `read ${code}` } });
+  // What `fetch` reports for a GOAWAY with an error, for a stream's reset with INTERNAL_ERROR, and for one with CANCEL.
+  const overHttp2 = ["ERR_HTTP2_SESSION_ERROR", "ERR_HTTP2_STREAM_ERROR", "UND_ERR_INFO"].map((code) =>
+    reset(code),
+  );
 
   /** Answers with each outcome in turn, and then with status 200. */
   function serverWith(...outcomes: (number | Error)[]) {
@@ -198,7 +202,7 @@ describe("a failure that may pass", () => {
   const statusOf = async (options = {}) =>
     (await httpRequest(new URL("https://api.test/"), { limitMs: 300_000, ...options })).status;
 
-  test.each([429, 500, 502, 503, 504, reset()])("is retried: %s", async (outcome) => {
+  test.each([429, 500, 502, 503, 504, reset(), ...overHttp2])("is retried: %s", async (outcome) => {
     serverWith(outcome);
     expect(await statusOf({ json: { permissions: [] } })).toBe(200);
   });
