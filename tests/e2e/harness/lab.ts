@@ -13,7 +13,7 @@ import { inNetwork } from "../../../lab/hosts/namespaces";
 import type { Stop } from "../../../lab/watch/stops";
 import { type SecretWatcher, watchSecrets } from "./secretWatcher";
 import { type StopWatcher, watchStops } from "./stopWatcher";
-import { startProcess, type TextProcess } from "./textProcess";
+import { startProcess, stopReadingAfter, type TextProcess } from "./textProcess";
 
 const ROOT = resolve(__dirname, "../../..");
 const LAB = join(ROOT, "lab/bin/lab");
@@ -122,6 +122,7 @@ export class Lab {
       timeout: this.runTimeoutMs,
       stdin: "ignore",
     });
+    stopReadingAfter(this.runTimeoutMs, child.nodeChildProcess);
     let text = "";
     child.all?.on("data", (chunk: Buffer) => {
       text += chunk.toString();
@@ -272,9 +273,10 @@ export class Lab {
   async onHost(host: string, ...argv: string[]): Promise<string> {
     const pid = await this.leaderOf(host);
     const noteEnd = this.watcher.hostCommand(host, argv);
-    const { stdout } = await execa("nsenter", ["-t", pid, "-m", "-u", "-i", "-n", "-p", "--", ...argv], {
-      timeout: 180_000,
-    }).finally(noteEnd);
+    const timeout = 180_000;
+    const child = execa("nsenter", ["-t", pid, "-m", "-u", "-i", "-n", "-p", "--", ...argv], { timeout });
+    stopReadingAfter(timeout, child.nodeChildProcess);
+    const { stdout } = await child.finally(noteEnd);
     return stdout;
   }
 
