@@ -204,7 +204,9 @@ def token() -> str:
     except Unanswered as error:
         # If the metadata server cannot be reached at all, asking it for the account fails with that reason.
         what = f"the metadata server did not return a token for the VM's service account {service_account()}"
-        fix = "Has that account been deleted or disabled? See docs/operate/troubleshooting.md#the-vms-account-was-deleted"
+        fix = (
+            "Has that account been deleted or disabled? See docs/operate/troubleshooting.md#the-vms-account-was-deleted"
+        )
         raise Refusal("NO_METADATA", what, fix) from error
 
 

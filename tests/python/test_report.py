@@ -154,11 +154,7 @@ def test_a_refusal_after_an_outage_counts_from_its_own_start(node):
     node.deployment.monitoring.fail(403)
     report(node)
     now = int(node.clock.time())
-    assert node.status()["reports"]["failure"] == {
-        "reason": "403 Google's reason",
-        "isRefused": True,
-        "since": now,
-    }
+    assert node.status()["reports"]["failure"] == {"reason": "403 Google's reason", "isRefused": True, "since": now}
 
 
 def test_a_run_that_was_killed_counts_as_a_failure(node):

@@ -136,7 +136,7 @@ test("a program can use the cluster's public members", async () => {
 
 test("a program finds each VM's connection", async () => {
   const { outputs } = await runWithMocks(() => {
-    const cluster = new EtcdCluster("etcd", { ...REQUIRED, sshReach: "iap" });
+    const cluster = new EtcdCluster("etcd", { etcdVersion: "3.6.17", sshReach: "iap" });
     return { etcd: cluster.outputs(), connections: cluster.vms.map(({ connection }) => connection) };
   });
   expect(outputs.connections).toMatchObject(
