@@ -32,7 +32,7 @@ jobs:
       # The lab would otherwise use whichever Pulumi the runner comes with.
       - uses: pulumi/actions@8e5e406f4007fca908480587cb9893c07090f58d # v7.0.0
         with:
-          pulumi-version: 3.248.0
+          pulumi-version: 3.281.0
       # The lab's hosts need root for mounts and namespaces.
       - name: Install the locked packages and their plugins
         run: sudo env "PATH=$PATH" "ETCD_LAB_PLUGINS=$ETCD_LAB_PLUGINS" lab/bin/setup --without-tests

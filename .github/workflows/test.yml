@@ -40,7 +40,7 @@ jobs:
       - if: steps.changes.outputs.needs-lab != 'false'
         uses: pulumi/actions@8e5e406f4007fca908480587cb9893c07090f58d # v7.0.0
         with:
-          pulumi-version: 3.248.0
+          pulumi-version: 3.281.0
       # The lab's hosts need root for mounts and namespaces.
       - if: steps.changes.outputs.needs-lab != 'false'
         run: sudo env "PATH=$PATH" .ci/run

@@ -60,7 +60,6 @@ export function changesIn(steps: readonly PreviewStep[]): Change[] {
   });
 }
 
-/** Groups items by a key, in their order. */
 /** Returns the controller that a VM, data disk or address with this logical name belongs to, if any. */
 export function memberOf(name: string): string | undefined {
   return /^((?:.*-)?controller-\d+)(-data|-address)?$/.exec(name)?.[1];

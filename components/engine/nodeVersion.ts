@@ -1,7 +1,7 @@
 import { runError } from "./endRun";
 
 /** The oldest major version that `engines` in package.json allows. */
-const OLDEST_NODE = 20;
+const OLDEST_NODE = 26;
 
 /**
  * npm only warns about `engines`, and an older Node.js would fail in the middle of a run, on a method that it lacks.

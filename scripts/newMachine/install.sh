@@ -9,7 +9,8 @@ install_debian() {
   mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
   apt-config dump | sed -nE '/^Acquire::(https?::|Check-)/Ip' >"$work/apt.conf"
   # shellcheck disable=SC2016 # mmdebstrap's shell expands it
-  unshare --mount --propagation private mmdebstrap --quiet --variant=minbase --include=sudo --aptopt="$work/apt.conf" \
+  unshare --mount --propagation private mmdebstrap --quiet --variant=minbase --include=sudo,libatomic1 \
+    --aptopt="$work/apt.conf" \
     --setup-hook='[ ! -d /usr/local/share/ca-certificates ] || cp -RL --parents /usr/local/share/ca-certificates "$1"' \
     "$suite" "$work/root" ${mirror:+"$mirror"} </dev/null
   cp --remove-destination /etc/hosts /etc/resolv.conf "$work/root/etc/"

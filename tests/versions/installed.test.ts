@@ -58,7 +58,7 @@ beforeAll(async () => {
   write("tsconfig.json", JSON.stringify({ compilerOptions, files: ["index.ts"] }));
   write("Pulumi.lab.yaml", read("examples/own-program/Pulumi.lab.yaml"));
   writeProgram();
-  const packages = [...VERSIONS_INSTALL.split("\n"), "typescript@5", "@types/node@20"];
+  const packages = [...VERSIONS_INSTALL.split("\n"), "typescript@5", "@types/node@26"];
   await execa("npm", ["install", "--save-exact", "--no-audit", "--no-fund", ...packages], { cwd: project });
 });
 afterAll(() => lab.down());
