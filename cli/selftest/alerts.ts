@@ -74,13 +74,16 @@ export async function revokeReporterRole(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { footprint } = workspace;
-  const policy = existsSync(join(workspace.dir, GRANT_RECORD))
-    ? await readPolicy(onProject(footprint.project))
-    : {};
-  if (!hasBinding(policy, { role: REPORTER_ROLE, member: reporterOf(footprint) }, { countConditional: true }))
-    return "there is none to revoke";
-  await workspace.gcloud([...bindingArgs("remove", footprint), "--all"], { signal });
-  return undefined;
+  const record = join(workspace.dir, GRANT_RECORD);
+  const policy = existsSync(record) ? await readPolicy(onProject(footprint.project)) : {};
+  const isGranted = hasBinding(
+    policy,
+    { role: REPORTER_ROLE, member: reporterOf(footprint) },
+    { countConditional: true },
+  );
+  if (isGranted) await workspace.gcloud([...bindingArgs("remove", footprint), "--all"], { signal });
+  rmSync(record, { force: true });
+  return isGranted ? undefined : "there is none to revoke";
 }
 
 function reporterOf({ prefix, project }: Footprint): string {
