@@ -8,6 +8,7 @@ export const NO_PULUMI = "pulumi is not on the PATH; install it: https://www.pul
 /** Keeps the notice about a newer Pulumi, and the user's display settings, out of the output that we parse. */
 export const PULUMI_ENV = {
   PULUMI_SKIP_UPDATE_CHECK: "true",
+  PULUMI_HIDE_NOTIFICATIONS: "true",
   PULUMI_OPTION_COLOR: "never",
   // These must be unset: Pulumi counts any value as a flag, and refuses `--json` together with `--output`.
   PULUMI_OPTION_JSON: undefined,

@@ -8,7 +8,7 @@ TOOLCHAIN=$ROOT/lab/toolchain
 CACHE=${ETCD_LAB_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/etcd-on-gce}
 MIRROR=$CACHE/mirror
 PULUMI_PLUGINS=$CACHE/pulumi-home/plugins
-export PULUMI_SKIP_UPDATE_CHECK=true
+export PULUMI_SKIP_UPDATE_CHECK=true PULUMI_HIDE_NOTIFICATIONS=true
 
 # `sudo env "PATH=$PATH"` gives root the user's PATH, which on Debian lacks the directories of losetup, nft and others.
 [[ :$PATH: == *:/usr/sbin:* ]] || PATH=$PATH:/usr/sbin

@@ -72,6 +72,7 @@ function pulumi(access: "read" | "write", ...args: string[]) {
       PULUMI_BACKEND_URL: `file://${directory}/state`,
       PULUMI_CONFIG_PASSPHRASE: "passphrase",
       PULUMI_SKIP_UPDATE_CHECK: "true",
+      PULUMI_HIDE_NOTIFICATIONS: "true",
     },
   });
 }

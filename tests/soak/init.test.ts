@@ -18,7 +18,7 @@ const inHome = (name: string) => join(world.laptop.home, name);
 function installPulumi(script: string): void {
   shortcuts.delete("pulumi");
   mkdirSync(inHome("state"));
-  const path = `export PATH=${readToolchain().engineDir}:$PATH PULUMI_SKIP_UPDATE_CHECK=true`;
+  const path = `export PATH=${readToolchain().engineDir}:$PATH PULUMI_SKIP_UPDATE_CHECK=true PULUMI_HIDE_NOTIFICATIONS=true`;
   writeFileSync(inHome("bin/pulumi"), `#!/bin/bash\n${path}\n${script}\n`);
 }
 

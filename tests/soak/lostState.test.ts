@@ -37,6 +37,7 @@ function shell(script: string, reject = true) {
     PULUMI_HOME: join(dir, "home"),
     PULUMI_CONFIG_PASSPHRASE: "test",
     PULUMI_SKIP_UPDATE_CHECK: "true",
+    PULUMI_HIDE_NOTIFICATIONS: "true",
   };
   const options = { cwd: dir, env, reject, all: true, stdin: "ignore" } as const;
   return execa("bash", ["-ec", `${GCLOUD}\nsource ./Pulumi.prod.env\n${script}`], options);

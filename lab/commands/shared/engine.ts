@@ -76,6 +76,7 @@ export function engineEnvironment(): NodeJS.ProcessEnv {
     [BACKEND]: backendUrl(LAB_DIR),
     PULUMI_CONFIG_PASSPHRASE_FILE: passphraseFile(),
     PULUMI_SKIP_UPDATE_CHECK: "true",
+    PULUMI_HIDE_NOTIFICATIONS: "true",
     PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true",
     PULUMI_IGNORE_AMBIENT_PLUGINS: "true",
     PULUMI_DISABLE_REGISTRY_RESOLVE: "true",

@@ -25,6 +25,7 @@ export function onLaptop(lab: Lab, cwd: string, command: string, env: NodeJS.Pro
       ETCD_LAB_PROVIDER_LINKS: existsSync(providers) ? providers : "",
       PULUMI_HOME: pulumiHome,
       PULUMI_SKIP_UPDATE_CHECK: "true",
+      PULUMI_HIDE_NOTIFICATIONS: "true",
       PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true",
       PULUMI_IGNORE_AMBIENT_PLUGINS: "true",
       PULUMI_DISABLE_REGISTRY_RESOLVE: "true",

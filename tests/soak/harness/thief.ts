@@ -67,6 +67,7 @@ export function enginesOwn(dir: string) {
         PULUMI_CONFIG_PASSPHRASE: passphrase,
         PULUMI_CONFIG_PASSPHRASE_FILE: "",
         PULUMI_SKIP_UPDATE_CHECK: "true",
+        PULUMI_HIDE_NOTIFICATIONS: "true",
       },
     });
 }
