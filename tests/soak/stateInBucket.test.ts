@@ -13,6 +13,7 @@ const TOOL = "npx --no etcd-on-gce";
 const UP = "pulumi up --yes --skip-preview --stack prod";
 const ANNOUNCEMENT = "Stack prod, Google Cloud project etcd-lab\n";
 const MISMATCH = `${FILE} does not have the key that encrypts the stack's state`;
+const NO_STACK = /^error: no stack is selected\. Add --stack\. .* these stacks: dev, prod\.$/;
 const EMPTY_PASSPHRASE = "export PULUMI_CONFIG_PASSPHRASE=";
 const NO_PASSPHRASE = "unable to read PULUMI_CONFIG_PASSPHRASE_FILE: open /dev/null/no-passphrase";
 
@@ -87,15 +88,20 @@ test("a refresh that also records a real change is still drift", async () => {
 });
 
 test.each([
-  ["no env file", "", "--stack prod", "`source Pulumi.prod.env`"],
-  ["no env file and no stack", "", "", "`source Pulumi.STACK.env`"],
-  ["dev's env file", "source Pulumi.dev.env", "--stack prod", "`source Pulumi.prod.env`"],
-  ["no selected stack", "source Pulumi.prod.env; pulumi stack unselect &>/dev/null", "", "--stack prod"],
+  ["no env file", ""],
+  ["dev's env file", "source Pulumi.dev.env"],
+])("with %s, --stack prod still reads prod's bucket", async (_, before) => {
+  expect(await fork.type(0, `${before}\n${TOOL} status --stack prod`)).toContain(ANNOUNCEMENT);
+});
+
+test.each([
+  ["no env file and no stack", "", "", NO_STACK],
+  ["no selected stack", "source Pulumi.prod.env; pulumi stack unselect &>/dev/null", "", NO_STACK],
   ["a misspelled stack", "source Pulumi.prod.env", "--stack prdo", "--stack: got prdo"],
   ["the wrong directory", "source Pulumi.prod.env", "--stack prod --cwd ..", "project's directory"],
 ])("with %s, the error's first line has the fix", async (_, before, flags, fix) => {
   const [firstLine] = (await fork.type(2, `${before}\n${TOOL} status ${flags}`)).split("\n");
-  expect(firstLine).toContain(fix);
+  expect(firstLine).toMatch(fix);
 });
 
 test("an expired login is named as the cause", async () => {
@@ -138,8 +144,12 @@ describe("after prod was created in dev's bucket, with an empty passphrase", () 
   });
 
   test("the empty stack is not taken for prod", async () => {
-    const output = await fork.type(2, `source Pulumi.dev.env\n${TOOL} status --stack prod`);
-    expect(output).toMatch(/^error: .*`source Pulumi.prod.env`/);
+    // `pulumi stack init` has selected the empty stack.
+    const status = `source Pulumi.dev.env\n${TOOL} status`;
+    expect(await fork.type(2, status)).toMatch(
+      /^error: the selected stack prod has no cluster.*Add --stack prod/,
+    );
+    expect(await fork.type(0, `${status} --stack prod`)).toContain(ANNOUNCEMENT);
   });
 
   test("prod's env file keeps Pulumi from re-encrypting the state", async () => {
