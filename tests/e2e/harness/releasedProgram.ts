@@ -6,6 +6,8 @@ import type { Lab } from "./lab";
 
 const ROOT = join(__dirname, "../../..");
 const PROVIDERS = ["@pulumi/gcp", "@pulumi/tls"];
+/** The tools of the releases before 0.13.0 cannot load the checkout's version of these packages. */
+const RELEASED_PACKAGES: Readonly<Record<string, string>> = { execa: "execa-5" };
 
 /** Looks up a release's commit in the one place that lists them. */
 export function commitOf(release: string): string {
@@ -42,7 +44,7 @@ export function programOf(commit: string, lab: Lab): string {
   ];
   for (const name of names) {
     if (PROVIDERS.includes(name)) copyWithReleasedVersion(name, dir);
-    else symlinkSync(join(ROOT, "node_modules", name), join(modules, name));
+    else symlinkSync(join(ROOT, "node_modules", RELEASED_PACKAGES[name] ?? name), join(modules, name));
   }
   symlinkSync(join(dir, "cli/bin.js"), join(modules, ".bin/etcd-on-gce"));
   return dir;
