@@ -147,6 +147,15 @@ export const STATES: States = {
     await requireNoFailedBackup(status);
   },
 
+  // This comes before the first crash, which `status` reports for a day.
+  async "metadata-key-added"({ lab, record, followVerify }) {
+    const { metadata } = (await lab.api("GET", VM)) as { metadata: { items: object[] } };
+    const items = [...metadata.items, { key: "enable-osconfig", value: "TRUE" }];
+    await lab.api("POST", `${VM}/setMetadata`, { ...metadata, items });
+    await record();
+    await followVerify();
+  },
+
   async "join-cut-off"({ lab, record, followStatus }) {
     await leaveAsLearner(lab, HOST);
     await record();
@@ -162,14 +171,6 @@ export const STATES: States = {
     await up.ended;
     await record();
     await type("pulumi cancel --yes && npx --no etcd-on-gce recover && pulumi up --refresh");
-  },
-
-  async "metadata-key-added"({ lab, record, followVerify }) {
-    const { metadata } = (await lab.api("GET", VM)) as { metadata: { items: object[] } };
-    const items = [...metadata.items, { key: "enable-osconfig", value: "TRUE" }];
-    await lab.api("POST", `${VM}/setMetadata`, { ...metadata, items });
-    await record();
-    await followVerify();
   },
 
   async "vm-stopped"({ lab, record, followVerify }) {
@@ -194,6 +195,18 @@ export const STATES: States = {
     await expireCertificates(lab, HOSTS);
     await record();
     await followVerify();
+  },
+
+  // Right after the states below, two more crashes would make a crash loop.
+  async "member-crashed-twice"({ lab, record, followVerify, type }) {
+    for (let crashes = 0; crashes < 2; crashes++) {
+      await lab.onHost(HOST, "systemctl", "kill", "--signal=KILL", "etcd");
+      await untilExited(lab);
+      await untilWell(lab, HOST);
+    }
+    await record();
+    await followVerify();
+    await type(`npx --no etcd-on-gce ssh ${HOST} sudo systemctl reset-failed etcd`);
   },
 
   async "write-ahead-logs-deleted"({ lab, record, followVerify, followStatus }) {
@@ -226,17 +239,6 @@ export const STATES: States = {
     await untilExited(lab);
     await record();
     await followVerify();
-  },
-
-  async "member-crashed-twice"({ lab, record, followVerify, type }) {
-    for (let crashes = 0; crashes < 2; crashes++) {
-      await lab.onHost(HOST, "systemctl", "kill", "--signal=KILL", "etcd");
-      await untilExited(lab);
-      await untilWell(lab, HOST);
-    }
-    await record();
-    await followVerify();
-    await type(`npx --no etcd-on-gce ssh ${HOST} sudo systemctl reset-failed etcd`);
   },
 
   async "data-disk-read-only"({ lab, record, followStatus }) {
