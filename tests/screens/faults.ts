@@ -25,7 +25,11 @@ const HOUR_S = 3600;
 const othersThan = (name: string) => NAMES.filter((other) => other !== name);
 
 function crash(answers: EditedAnswers, name: string): void {
-  const last = { time: Math.floor(answers.nowS) - 5, result: "exit-code" };
+  // A crash loop on the same member has already set the time of the last crash.
+  const last = answers.status(name).crashes?.last ?? {
+    time: Math.floor(answers.nowS) - 5,
+    result: "exit-code",
+  };
   answers.status(name).crashes = { windowHours: 24, count: 4, last, areAcknowledged: false };
 }
 
