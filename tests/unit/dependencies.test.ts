@@ -8,6 +8,7 @@ const UNIMPORTED = {
   "@swc/jest": "jest.config.js",
   "@types/jest": "types of tests",
   "@types/node": "types of Node.js",
+  "execa-5": "the earlier releases that tests/e2e/harness/releasedProgram.ts runs",
   jest: "npm test",
   "jest-environment-node": "tests/jest/environment.js",
   "ts-node": "Pulumi's Node.js host",
