@@ -196,10 +196,12 @@ class Scenario:
         assert etcd.downgrade_target_at(url) == ""
 
     def outage(self):
+        expected = {self.id_of(1): True, self.id_of(2): False}
         self.driver.stop(2)
         self.eventually(lambda: etcd.is_healthy(self.urls[0]))
         assert not etcd.accepts_tcp(self.urls[2]) and connections.can_connect(self.urls[2]) is False
-        self.eventually(lambda: sum(connections.active_peers(self.urls[0]).values()) == 1)
+        # etcd may still count the member that was removed earlier as active.
+        self.eventually(lambda: connections.active_peers(self.urls[0]).items() >= expected.items())
         self.driver.stop(1)
         self.eventually(lambda: etcd.status(self.urls[0])["Leader"] == 0)
         assert self.etcdctl("endpoint", "health").status != 0 and self.etcdctl("alarm", "list").status != 0
