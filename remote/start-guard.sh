@@ -47,7 +47,7 @@ main() {
   elif compgen -G "$DATA_DIR/member/wal/*.wal" >/dev/null; then
     rm -f "$PERMIT"
   elif [[ ! -f $PERMIT ]]; then
-    log "ERROR NO_DATA: no WAL in $DATA_DIR and no permit: the data is gone. To rejoin, run 'pulumi up --replace' on this member's converge command: docs/operate/replace-member.md"
+    log "ERROR NO_DATA: no WAL in $DATA_DIR and no permit: the data is gone. To rejoin, run 'pulumi up --replace' on this member's converge command: docs/operate/member-down.md#the-member-has-no-data"
     exit 1
   elif ! is_valid_permit "$(<"$PERMIT")"; then
     log "ERROR PERMIT_INVALID: the permit in $PERMIT is malformed; remove it and run 'pulumi up'"

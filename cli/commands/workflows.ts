@@ -9,7 +9,7 @@ import { isUpWorkflowCurrent, renderUpWorkflow, UP_WORKFLOW } from "../workflows
 export const workflows = defineCommand({
   name: "workflows",
   summary: "regenerate the workflow `up` from the list of stacks",
-  description: `Writes ${UP_WORKFLOW} from ${LIST_FILE}. Run it after you edit that list, and commit both files. See docs/operate/github-actions.md#review-and-deploy-with-github-actions.
+  description: `Writes ${UP_WORKFLOW} from ${LIST_FILE}. Run it after you edit that list, and commit both files. See docs/operate/github-actions.md#the-list-of-stacks.
 
 Exit code: 0 done, 1 if the list is not valid, or if --check finds a difference.`,
   failureCode: 1,

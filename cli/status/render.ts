@@ -117,9 +117,10 @@ function groupedByFix(notices: readonly Notice[]): Notice[][] {
   return [...Map.groupBy(notices, ({ fix }) => fix).values()];
 }
 
-/** The next command is left out here, because the last line has it, unless another command has to follow it. */
+/** The next command and its preparation end the screen, so they are left out here, unless another command follows. */
 function renderNotices(group: readonly Notice[], nextCommand: string | null): string {
   const { advice, command, finalCommand, deploys, holdReason } = group[0] as Notice;
+  const isShownLast = command === nextCommand && !finalCommand;
   const distinct = new Map(group.map((notice) => [notice.problem, notice]));
   const text = [
     ...[...distinct.values()].map(({ problem, severity }) =>
@@ -130,15 +131,18 @@ function renderNotices(group: readonly Notice[], nextCommand: string | null): st
   ];
   const steps = [
     ...(deploys ? [wrap(FROM_DEPLOYED_COMMIT, "  ", "  ")] : []),
-    ...(command && (command !== nextCommand || finalCommand) ? [wrapCommand(command, "  Run: ")] : []),
+    ...(command ? [wrapCommand(command, "  Run: ")] : []),
     ...(finalCommand ? [wrapCommand(finalCommand, "  Then: ")] : []),
   ];
-  return [...text, ...(holdReason ? [] : steps)].join("\n");
+  return [...text, ...(holdReason || isShownLast ? [] : steps)].join("\n");
 }
 
 function lastParagraph({ notices, nextCommand }: StatusReport): string[] {
-  if (nextCommand) return [paint("bold", wrapCommand(nextCommand, "Next: "))];
-  return notices.length === 0 ? ["Nothing that was checked needs attention."] : [];
+  if (!nextCommand) return notices.length === 0 ? ["Nothing that was checked needs attention."] : [];
+  const next = paint("bold", wrapCommand(nextCommand, "Next: "));
+  // People read only the end of a long screen, so the preparation stands right above the command that needs it.
+  const deploys = notices.some((notice) => notice.deploys && notice.command === nextCommand);
+  return [deploys ? `${FROM_DEPLOYED_COMMIT}\n${next}` : next];
 }
 
 /** Breaks text between words. A word that is longer than a line, such as a URL, stays whole. */
