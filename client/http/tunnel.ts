@@ -1,5 +1,5 @@
 import {
-  type buildConnector,
+  buildConnector,
   type Dispatcher,
   errors,
   fetch,
@@ -34,9 +34,7 @@ export async function fetchThrough<T>(
   const dispatcher = new ProxyAgent({
     uri: proxyUrl,
     ...credentialsIn(new URL(proxyUrl)),
-    clientFactory: (origin, options) => new ProxyPool(origin, options),
-    // Otherwise a connection to a proxy that never answers would keep the process alive.
-    proxyTls: { signal: init.signal } as buildConnector.BuildOptions,
+    clientFactory: (origin) => new ProxyPool(origin, { connect: connectorToProxy(init.signal) }),
   });
   try {
     return await read(await fetch(url, { ...init, dispatcher }));
@@ -46,7 +44,15 @@ export async function fetchThrough<T>(
   }
 }
 
-/** undici reads the URL's credentials only if they have both parts. Some proxies take a token as the user name. */
+function connectorToProxy(signal: AbortSignal): buildConnector.connector {
+  // Without the signal, a connection to a proxy that never answers would keep the process alive. And if an https:// proxy
+  // agrees to HTTP/2, undici reconnects again and again without asking for a tunnel.
+  const connect = buildConnector({ signal, allowH2: false } as buildConnector.BuildOptions);
+  // ProxyAgent passes even an IP address as the TLS server name, which Node.js refuses. The connector derives a valid one.
+  return ({ servername: _, ...options }, callback) => connect(options, callback);
+}
+
+/** undici ignores the URL's credentials if they have no user name, but some proxies take a token as the password. */
 function credentialsIn({ username, password }: URL): { readonly token?: string } {
   if (!username && !password) return {};
   return { token: `Basic ${Buffer.from(decodeURIComponent(`${username}:${password}`)).toString("base64")}` };

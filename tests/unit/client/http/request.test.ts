@@ -77,6 +77,14 @@ describe("with HTTPS_PROXY and NODE_EXTRA_CA_CERTS", () => {
     },
   );
 
+  test("an https:// proxy works although it has no host name, and also offers HTTP/2", async () => {
+    const { stdout } = await run(["https://api.test/"], {
+      HTTPS_PROXY: `https://${network.tlsProxyAddress()}`,
+    });
+    expect(stdout).toContain('"status":200');
+    expect(network.tunnels.map(({ url }) => url)).toEqual(["api.test:443"]);
+  });
+
   test("if the proxy blocks the host that a redirect leads to, the error names that host", async () => {
     const openTunnel = network.answerConnect;
     network.answerConnect = (socket) =>
