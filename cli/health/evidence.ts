@@ -26,6 +26,8 @@ export interface Evidence {
   readonly clockAheadMs: number;
   /** The stack that the suggested commands work on, and the route that was chosen to its controllers. */
   readonly target: Target & Route;
+  /** The controllers' Google Cloud project, unless the state has no VM. */
+  readonly project: string | undefined;
   /** How this command connects to the controllers. */
   readonly reach: Settings["sshReach"];
   /** Set by `verify`, which must not advise running itself. */

@@ -64,6 +64,7 @@ export async function gatherEvidence(
     now: new Date(Date.now() - clockAheadMs),
     clockAheadMs,
     target,
+    project: vm && String(vm.outputs.project),
     reach: vm ? reachOf(vm, cluster.controllers, target) : "internal",
     members,
     joins: facts.joins,

@@ -16,7 +16,7 @@ type Silent = Exclude<Surveyed, Reached>;
 
 export function diagnoseSsh(member: Silent, machine: Machine | undefined, evidence: Evidence): Finding {
   const { name } = member.controller;
-  const { target } = evidence;
+  const { project, target } = evidence;
   const readConsole = machine && instanceCommand("get-serial-port-output", name, machine);
   if (member.kind === "key-refused" || member.kind === "sudo-refused")
     return {
@@ -37,7 +37,7 @@ export function diagnoseSsh(member: Silent, machine: Machine | undefined, eviden
     return {
       ...finding,
       advice: "Check whether its VM is running: docs/operate/member-down.md",
-      command: "gcloud compute instances list",
+      command: project && `gcloud compute instances list --project=${project}`,
       onlyLooks: true,
     };
   if (member.kind === "no-vm")

@@ -66,6 +66,7 @@ export function evidenceOf(situation: Situation = {}): Evidence {
   return {
     now: situation.now ?? NOW,
     target: situation.target ?? { stack: "prod" },
+    project: "my-project",
     reach: "internal",
     members: surveyed,
     machines: new Map(

@@ -101,7 +101,7 @@ describe("one member that is down", () => {
     ["vm-not-running", gcloud("resume"), lost({ vmStatus: "SUSPENDED" })],
     ["vm-not-running", `${TOOL} status --stack prod`, lost({ vmStatus: "STAGING" })],
     ["member-unreachable", gcloud("get-serial-port-output"), lost({})],
-    ["member-unreachable", "gcloud compute instances list", failing("timeout")],
+    ["member-unreachable", "gcloud compute instances list --project=my-project", failing("timeout")],
     ["login-refused", REFRESH, failing("key-refused")],
     ["host-key-mismatch", `${gcloud("stop")} && ${REFRESH}`, { ...failing("host-key"), machines: { 1: {} } }],
     [
