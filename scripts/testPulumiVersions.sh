@@ -16,8 +16,7 @@ Without options, every combination of the first three runs. An option selects on
   --network own|subnetwork           the cluster's own network, or a subnet that the same program creates
   --from tarball|git                 how the package is installed; by default git with its own network, else a tarball
 
-Each engine takes about ten minutes of CPU time to build, once. The newest packages may need a newer Node.js than the
-one on the PATH. If micromamba is installed, that Node.js is taken from conda-forge.
+Each engine takes about ten minutes of CPU time to build, once.
 HELP
 }
 
@@ -37,22 +36,6 @@ packages_at() {
         printf '%s@%s\n' "$name" "$(npm view "$name@${range##* }" version --json | tr -d '[]", ' | sort -V | tail -n1)"
       fi
     done
-}
-
-# node_for PACKAGES: prints the directory of a Node.js that is new enough for the SDK among the packages.
-node_for() {
-  local wanted dir
-  wanted=$(npm view "$(grep '^@pulumi/pulumi@' <<<"$1")" engines.node | grep -oE '[0-9]+' | head -n1)
-  if at_least "$(node -p process.versions.node)" "$wanted"; then
-    dirname "$(command -v node)"
-    return
-  fi
-  dir=$CACHE/node/$wanted
-  if [[ ! -x $dir/bin/node ]]; then
-    command -v micromamba >/dev/null || die "these packages need Node.js $wanted; put it on the PATH, or install micromamba"
-    fetch micromamba create --yes --quiet --prefix "$dir" --override-channels --channel conda-forge "nodejs=$wanted" >&2
-  fi
-  printf '%s/bin\n' "$dir"
 }
 
 # engine_at oldest|newest|lab: builds that engine if it is missing, and prints its directory.
@@ -76,10 +59,8 @@ copy_checkout() {
 
 # test_with_mocks oldest|newest
 test_with_mocks() {
-  local packages package node_dir
+  local packages package
   packages=$(packages_at "$1")
-  node_dir=$(node_for "$packages")
-  PATH=$node_dir:$PATH
   copy_checkout "$work/copy"
   cd "$work/copy"
   for package in $packages; do npm pkg set "devDependencies.${package%@*}=${package##*@}"; done
@@ -107,17 +88,16 @@ package_from() {
 
 # test_in_lab PACKAGES_END ENGINE_END NETWORK FROM: runs one combination, and adds its row to the table.
 test_in_lab() {
-  local packages node_dir engine_dir package result=passed
+  local packages engine_dir package result=passed
   packages=$(packages_at "$1")
-  node_dir=$(node_for "$packages")
   engine_dir=$(engine_at "$2")
   package=$(package_from "$4")
-  PATH=$node_dir:$PATH ETCD_LAB_ENGINE_DIR=$engine_dir VERSIONS_INSTALL="$package"$'\n'"$packages" VERSIONS_NETWORK=$3 \
+  ETCD_LAB_ENGINE_DIR=$engine_dir VERSIONS_INSTALL="$package"$'\n'"$packages" VERSIONS_NETWORK=$3 \
     node_modules/.bin/jest --runInBand --verbose --selectProjects versions -- tests/versions/installed.test.ts ||
     result=failed
   # shellcheck disable=SC2046 # one cell for each package
   table+=$(printf '| %s ' "$("$engine_dir/pulumi" version | tr -d v)" $(cut -d@ -f3 <<<"$packages") \
-    "$("$node_dir/node" -p process.versions.node)" "$3" "$4" "$result")$'|\n'
+    "$(node -p process.versions.node)" "$3" "$4" "$result")$'|\n'
 }
 
 case $* in
