@@ -19,6 +19,9 @@ async function debugLogWith(module: string): Promise<string> {
   ];
   await Promise.all(resources.map(({ urn }) => new Promise((resolve) => urn.apply(resolve))));
   await pulumi.runtime.invoke("test:index:getPublicKey", { key: SECRET });
+  // The SDK has not logged values since 3.279, so these are two messages in the form that older versions use.
+  await pulumi.log.debug(`RegisterResource RPC finished: resource:older; err: null, resp: ${SECRET}`);
+  await pulumi.log.debug(`, obj={"key":"${SECRET}"}`);
   await pulumi.log.debug("the program's own message, resp: kept");
   return debug.mock.calls.map(([message]) => message).join("\n");
 }
