@@ -25,7 +25,7 @@ export const verify = defineCommand({
   summary: "compare the running cluster with the last `pulumi up`",
   description: `Compares the running cluster with what the last \`pulumi up\` declared. Changes nothing.
 
-Exit code: 0 no drift, 1 drift, 2 if nothing could be compared.`,
+Exit code: 0 no drift, 1 for drift or if a controller or check gave no answer, 2 if nothing could be compared.`,
   flags: (line) =>
     withRouteOptions(line)
       .addOption(formatOption())
