@@ -16,6 +16,12 @@ import { validateOutputs } from "../../../../core/contract/outputs";
 import { recommendedRelease } from "../../../../core/etcd/upgrades";
 import { turnOffStackTraces } from "../stackTraces";
 
+// These tests forbid warnings, and `npm run test:versions -- oldest` runs them with a provider that causes one.
+jest.mock("../../../../core/pulumiPackages", () => ({
+  ...jest.requireActual("../../../../core/pulumiPackages"),
+  packageWarnings: () => [],
+}));
+
 const SMALL = { etcdVersion: `${recommendedRelease()}`, controllerCount: 1, sshReach: "iap" } as const;
 const SUBNET = "projects/host-project/regions/us-west1/subnetworks/shared";
 const cluster = (args: Partial<EtcdClusterArgs> = {}, opts: pulumi.ComponentResourceOptions = {}) =>
