@@ -23,7 +23,7 @@ import { checkStackKey } from "../verify/stackKey";
 export const verify = defineCommand({
   name: "verify",
   summary: "compare the running cluster with the last `pulumi up`",
-  description: `Compares the running cluster with what the last \`pulumi up\` declared. Changes nothing.
+  description: `Compares the running cluster with what the last \`pulumi up\` declared. Changes nothing. Anything that it lists as \`Not checked\` does not affect the exit code.
 
 Exit code: 0 no drift, 1 for drift or if a controller or check gave no answer, 2 if nothing could be compared.`,
   flags: (line) =>
