@@ -16,7 +16,7 @@ const HELD_BACK = 'new pulumi.Stash("held-back", { input: 1 });';
 
 const PREAMBLE = `const pulumi = require("@pulumi/pulumi");
 const never = new Promise(() => {});
-const cluster = (args, opts) => new (require("etcd-on-gce").EtcdCluster)("etcd", { etcdVersion: "3.6.17", sshReach: "iap", ...args }, opts);
+const cluster = (args, opts) => new (require("etcd-on-gce").EtcdCluster)("etcd", { etcdVersion: "3.6.18", sshReach: "iap", ...args }, opts);
 // A component under the same rule that needs no provider, and creates its child after its constructor has returned.
 function part(name, input) {
   const registration = require("etcd-on-gce/dist/components/engine/failClosed").failUntilRegistered(name);

@@ -33,12 +33,12 @@ async function tool(exitCode: number, command: string, ...args: string[]): Promi
 /** The manual's smallest program, changed only to use the release in the lab's mirror. */
 function smallestProgram(): string {
   const snippet = manualBlock("smallest-program");
-  return snippet.replace(/etcdVersion: "[\d.]+"/, `...${JSON.stringify(fromMirror("3.6.17"))}`);
+  return snippet.replace(/etcdVersion: "[\d.]+"/, `...${JSON.stringify(fromMirror("3.6.18"))}`);
 }
 
 function writeProgram(accountId: string): void {
   const green = {
-    ...fromMirror("3.5.33"),
+    ...fromMirror("3.5.37"),
     controllerCount: 1,
     namePrefix: "green",
     subnetwork: SUBNET,
@@ -125,7 +125,7 @@ describe("the installed command-line tool", () => {
     expect([status, output]).toEqual([2, expect.stringMatching(/--cluster/)]);
     const fromReadme = await lab.must("tool", "status", "-C", program, "--cluster", "etcd");
     expect(fromReadme.stdout).toMatch(/^controller-2 /m);
-    expect(fromReadme.stdout).toMatch(/^etcd version: +3\.6\.17$/m);
+    expect(fromReadme.stdout).toMatch(/^etcd version: +3\.6\.18$/m);
     expect(await tool(0, "status")).toMatch(/^green-controller-0 .* leader /m);
   });
 

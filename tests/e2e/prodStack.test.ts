@@ -96,7 +96,7 @@ test("switching from IAP to internal addresses and back restarts no member", asy
 test("a rolling restart works, and the next up reruns a phase whose tunnel was cut", async () => {
   const pids = await cluster.pids(HOSTS);
   await lab.setTunnels({ startMs: 1_200 });
-  const refused = lab.upRefused({ quotaBackendBytes: "4294967296" });
+  const refused = lab.upRefused({ quotaBackendBytes: "3221225472" });
   // Hold the phase while its tunnel is cut, so that it cannot finish first.
   const hold = "until p=$(pgrep -nf 'etcd-node [c]onverge'); do sleep 0.05; done; kill -STOP $p; echo $p";
   const phase = await lab.onHost("controller-0", "sh", "-c", hold);

@@ -26,7 +26,7 @@ test("with authentication enabled, the upgrade from 3.4 is refused, even if the 
   await turnOn();
   await lab.must("etcdctl", "user", "grant-role", "etcd-member", "root");
   await lab.must("etcdctl", "auth", "enable");
-  const output = await lab.upRefused({ etcdVersion: "3.5.33" });
+  const output = await lab.upRefused({ etcdVersion: "3.5.37" });
   expect(output).toContain("authentication is enabled, which etcd does not support during an upgrade");
   await lab.must("etcdctl", "auth", "disable");
   await lab.mustUp();
@@ -51,6 +51,6 @@ test("status gives a reminder, and a join fails with permission denied, until th
 });
 
 test("the next minor upgrade works with authentication enabled", async () => {
-  await lab.mustUp({ etcdVersion: "3.6.17" });
+  await lab.mustUp({ etcdVersion: "3.6.18" });
   await cluster.expectMembers(3);
 });

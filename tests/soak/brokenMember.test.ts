@@ -34,7 +34,7 @@ async function crashesAfter(...words: string[]): Promise<Notice[]> {
 
 beforeAll(async () => {
   await backups.boot();
-  await lab.mustUp({ backupBucket: backups.bucket, etcdVersion: "3.6.17" });
+  await lab.mustUp({ backupBucket: backups.bucket, etcdVersion: "3.6.18" });
 });
 afterAll(() => lab.down());
 
@@ -59,10 +59,10 @@ test("a step of a CA rotation that keeps the member from starting is rolled back
 
 test("a downgrade that keeps the member from starting is rolled back", async () => {
   await breakStart(lab, VICTIM, "readlink /usr/local/bin/etcd | grep -q v3.5");
-  expect(await lab.upRefused({ etcdVersion: "3.5.33" })).toContain("SELF_UNHEALTHY");
-  await lab.mustUp({ etcdVersion: "3.6.17" });
+  expect(await lab.upRefused({ etcdVersion: "3.5.37" })).toContain("SELF_UNHEALTHY");
+  await lab.mustUp({ etcdVersion: "3.6.18" });
   await repairStart(lab, VICTIM);
-  expect(await cluster.versions(HOSTS)).toEqual(HOSTS.map(() => "3.6.17"));
+  expect(await cluster.versions(HOSTS)).toEqual(HOSTS.map(() => "3.6.18"));
   await backups.retryFailed(HOSTS);
   await cluster.expectAsDeclared();
 }, 1_200_000);

@@ -108,8 +108,8 @@ describe("the Kubernetes API", () => {
   });
 
   test("stays available during a rolling upgrade of etcd", async () => {
-    await lab.mustUp({ etcdVersion: "3.5.33" });
-    expect(await cluster.versions(HOSTS)).toEqual(["3.5.33", "3.5.33", "3.5.33"]);
+    await lab.mustUp({ etcdVersion: "3.5.37" });
+    expect(await cluster.versions(HOSTS)).toEqual(["3.5.37", "3.5.37", "3.5.37"]);
     expect(await controlPlane.mustUp()).toMatch(/Resources:\n +\d+ unchanged(\n|$)/);
   });
 

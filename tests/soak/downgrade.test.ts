@@ -4,6 +4,7 @@ import { breakStart, repairStart } from "../e2e/harness/brokenStart";
 import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { expectNobodyMarked } from "../e2e/harness/membership";
+import { needsRelease } from "../e2e/harness/recommended";
 import { expectNothingLost, startClients } from "../e2e/harness/watched";
 import type { Workload } from "../e2e/harness/workload";
 
@@ -19,10 +20,11 @@ const cluster = new Cluster(lab);
 let clients: Workload;
 let before: Record<string, string>;
 
+needsRelease("3.7.5");
 beforeAll(async () => {
   await lab.boot();
-  await lab.mustUp({ ...CLIENTS_MAY_REACH, etcdVersion: "3.5.33" });
-  await lab.mustUp({ etcdVersion: "3.6.17" });
+  await lab.mustUp({ ...CLIENTS_MAY_REACH, etcdVersion: "3.5.37" });
+  await lab.mustUp({ etcdVersion: "3.6.18" });
   before = await cluster.memberIds();
   clients = await startClients(lab);
 });
@@ -38,33 +40,33 @@ test("a downgrade by two minor versions is refused before anything restarts", as
 });
 
 test("the guard allows a downgrade by one minor version", async () => {
-  await lab.set({ etcdVersion: "3.5.33" });
+  await lab.set({ etcdVersion: "3.5.37" });
   const { stdout } = await lab.run("pulumi", "preview", "--json", "--non-interactive");
   const { verdict, program } = judgePreview(JSON.parse(stdout));
   expect([verdict, program.changes.join()]).toEqual([
     "safe",
-    expect.stringContaining('etcdVersion "3.6.17" → "3.5.33"'),
+    expect.stringContaining('etcdVersion "3.6.18" → "3.5.37"'),
   ]);
 });
 
 describe("a downgrade that fails at the second member", () => {
   test("stops there, while the other members keep serving", async () => {
     await breakStart(lab, "controller-1");
-    const output = await lab.upRefused({ etcdVersion: "3.5.33" });
+    const output = await lab.upRefused({ etcdVersion: "3.5.37" });
     expect(output).toContain("enabling the downgrade to 3.5");
     expect(output).toContain("the member is not healthy; the rollout stopped here");
-    expect(await cluster.versions(["controller-0", "controller-2"])).toEqual(["3.5.33", "3.6.17"]);
+    expect(await cluster.versions(["controller-0", "controller-2"])).toEqual(["3.5.37", "3.6.18"]);
     await lab.must("etcdctl", "put", "while-one-is-down", "yes");
     // The members are not all downgraded at once: the remaining one waits for the unhealthy one.
     expect(await lab.upRefused()).toContain("ERROR");
-    expect(await cluster.versions(["controller-0", "controller-2"])).toEqual(["3.5.33", "3.6.17"]);
+    expect(await cluster.versions(["controller-0", "controller-2"])).toEqual(["3.5.37", "3.6.18"]);
     await repairStart(lab, "controller-1");
     await lab.onHost("controller-1", "systemctl", "restart", "etcd");
   });
 
   test("is cancelled by setting the newer version again", async () => {
-    await lab.mustUp({ etcdVersion: "3.6.17" });
-    expect(await cluster.versions(HOSTS)).toEqual(all("3.6.17"));
+    await lab.mustUp({ etcdVersion: "3.6.18" });
+    expect(await cluster.versions(HOSTS)).toEqual(all("3.6.18"));
     // The first member cancels the downgrade, unless a leader on 3.5 has already ended it.
     const { stdout } = await lab.must("etcdctl", "endpoint", "status", "--cluster", "-w", "json");
     expect(stdout).toContain('"downgradeInfo"');
@@ -73,19 +75,19 @@ describe("a downgrade that fails at the second member", () => {
 });
 
 test.each([
-  [1, "3.5.33"],
-  [2, "3.6.17"],
-  [3, "3.7.3"],
-  [4, "3.6.17"],
+  [1, "3.5.37"],
+  [2, "3.6.18"],
+  [3, "3.7.5"],
+  [4, "3.6.18"],
 ])("step %i, to %s, keeps every member ID", async (_step, version) => {
   const output = await lab.mustUp({ etcdVersion: version });
   expect(await cluster.versions(HOSTS)).toEqual(all(version));
   expect(await cluster.memberIds()).toEqual(before);
   // The raft snapshot is forced only before the upgrade to 3.7, once for the whole cluster.
-  expect(output.includes("every member save a raft snapshot")).toBe(version === "3.7.3");
+  expect(output.includes("every member save a raft snapshot")).toBe(version === "3.7.5");
 });
 
 test("no acknowledged write is lost, and no member is marked as removed", async () => {
-  await expectNothingLost(clients, "3.6.17 to 3.5.33, up to 3.7.3, and back", { longestGapMs: "unlimited" });
+  await expectNothingLost(clients, "3.6.18 to 3.5.37, up to 3.7.5, and back", { longestGapMs: "unlimited" });
   await expectNobodyMarked(lab, HOSTS);
 });

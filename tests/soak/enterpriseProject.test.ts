@@ -13,7 +13,7 @@ import { expectNothingLost, startClients } from "../e2e/harness/watched";
 
 describeWithOsLogin("a locked-down project", () => {
   const HOSTS = controllers(3);
-  const [FROM, TO] = ["3.5.33", "3.6.17"];
+  const [FROM, TO] = ["3.5.37", "3.6.18"];
   const VM_ACCOUNT = "etcd-vms@etcd-lab.iam.gserviceaccount.com";
   const POLICIES = [
     "compute.requireOsLogin",

@@ -1,10 +1,11 @@
 import { ALLOWED_FLAGS, hasTlsMinVersion } from "../../core/settings/etcdFlags";
 import { issue, LEAF_EXTENSIONS, makeRoot } from "../companyPki";
+import { needsRelease } from "../e2e/harness/recommended";
 import { type LocalEtcd, withLocalEtcd } from "./harness/localEtcd";
 
 // Tests every allowed flag with a real etcd of each minor version. It needs the lab's mirror, but no running lab.
 
-const VERSIONS = ["3.4.10", "3.4.23", "3.5.33", "3.6.17", "3.7.3"];
+const VERSIONS = ["3.4.10", "3.4.23", "3.5.37", "3.6.18", "3.7.5"];
 const root = makeRoot();
 const pki = { root, ca: issue(root) };
 
@@ -36,6 +37,8 @@ const hasHistograms = async (etcd: LocalEtcd) =>
   (await etcd.call("/metrics")).text.includes("grpc_server_handling_seconds_bucket");
 const startupLine = (etcd: LocalEtcd) =>
   JSON.parse(/^.*"starting an etcd server".*$/m.exec(etcd.log())?.[0] ?? "{}");
+
+needsRelease("3.7.5");
 
 test("the cases below cover every allowed flag", () => {
   expect(Object.keys({ ...TUNED, ...QUIET, ...TLS_13 }).sort()).toEqual(ALLOWED_FLAGS.toSorted());
@@ -89,7 +92,7 @@ test.each(VERSIONS.filter(hasTlsMinVersion))("etcd %s with TLS 1.3 rejects a TLS
 );
 
 test("debug logging writes stored values to the log, as the preview warns", () =>
-  withLocalEtcd({ etcdVersion: "3.5.33", etcdFlags: { "log-level": "debug" } }, pki, async (etcd) => {
+  withLocalEtcd({ etcdVersion: "3.5.37", etcdFlags: { "log-level": "debug" } }, pki, async (etcd) => {
     await etcd.call("/v3/kv/put", put("key", "a-secret-value"));
     await etcd.call("/version");
     expect(etcd.log()).toContain("a-secret-value");

@@ -10,7 +10,7 @@ import type { Workload } from "../e2e/harness/workload";
 
 const FAULTS_PER_CHANGE = 3;
 const TIMEOUT_MS = 3_600_000;
-const LADDER = ["3.4.23", "3.5.33", "3.6.17"];
+const LADDER = ["3.4.23", "3.5.37", "3.6.18"];
 
 const sample = Sample.forSuite("faultsDuring");
 const lab = new Lab();

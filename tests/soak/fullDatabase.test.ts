@@ -1,6 +1,6 @@
 import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
-import { RECOMMENDED } from "../e2e/harness/recommended";
+import { needsRelease, RECOMMENDED } from "../e2e/harness/recommended";
 import { mustType, typeBlocks } from "../e2e/harness/typePage";
 import { manualBlock } from "../manual/blocks";
 
@@ -16,6 +16,7 @@ const lab = new Lab();
 const cluster = new Cluster(lab);
 let clusterId: string;
 
+needsRelease("3.7.5");
 beforeAll(async () => {
   await lab.boot();
   await lab.mustUp({ ...CLIENTS_MAY_REACH, etcdVersion: RECOMMENDED, quotaBackendBytes: SMALLEST });
@@ -50,7 +51,7 @@ test("the runbook's commands raise the quota when live data fills the database",
   await cluster.fillDatabase("key-$i");
   await lab.onHost("controller-1", "bash", "-c", `set -e\n${SHRINK}`);
   await cluster.fillDatabase("more-$i");
-  expect(await lab.upRefused({ etcdVersion: "3.7.3" })).toContain("alarm:NOSPACE");
+  expect(await lab.upRefused({ etcdVersion: "3.7.5" })).toContain("alarm:NOSPACE");
   await lab.set({ etcdVersion: RECOMMENDED });
   expect(await mustType(lab.dir, [RAISE], { QUOTA: "4GiB" })).toMatch(
     /warning: controller-\d: continuing without the lock/,

@@ -7,7 +7,7 @@ import { memberOf } from "../cannedGoogle/cloud";
 import { shortcuts } from "../cannedGoogle/shortcuts";
 import { INIT, PROJECT, World, YOU } from "../cannedGoogle/world";
 import { Lab } from "../e2e/harness/lab";
-import { CHOSEN_BY_INIT } from "../e2e/harness/recommended";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 import { expectExit, onLaptop, ROOT } from "./harness/laptop";
 
 // Tests `etcd-on-gce init` with the real Pulumi. logins.test.ts tests it with the real gcloud.
@@ -72,7 +72,7 @@ exec pulumi "\${@/#--secrets-provider=gcpkms:*/--secrets-provider=passphrase}"`)
     readFileSync(join(readToolchain().mirrorDir, `v${version}/SHA256SUMS`), "utf8");
   await laptop.must(`${INIT} --project etcd-lab --region europe-west1`);
   expect(laptop.read("Pulumi.dev.yaml")).toContain("europe-west1-b,europe-west1-c,europe-west1-d");
-  expect(laptop.stackFile.config["etcd-on-gce:etcdVersion"]).toBe(CHOSEN_BY_INIT);
+  expect(laptop.stackFile.config["etcd-on-gce:etcdVersion"]).toBe(RECOMMENDED);
   expect(existsSync(inHome("state/.pulumi/stacks/etcd-on-gce/dev.json.gz"))).toBe(true);
 
   const sources = ["components", "client", "core", "remote", "package.json", "tsconfig.json"];

@@ -48,7 +48,7 @@ test(
 );
 
 test.each<[string, number, () => Promise<void>]>([
-  ["an upgrade", 3, () => lab.set({ etcdVersion: "3.5.33" })],
+  ["an upgrade", 3, () => lab.set({ etcdVersion: "3.5.37" })],
   ["trusting a new CA", 3, () => lab.set({ "caTrusted[0]": "1", "caTrusted[1]": "2" })],
   ["signing with the new CA", 3, () => lab.set({ caActive: "2" })],
   [

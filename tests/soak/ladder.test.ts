@@ -2,6 +2,7 @@ import { renderAdvisedFlags } from "../../core/controller/advisedFlags";
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { expectNobodyMarked } from "../e2e/harness/membership";
+import { needsRelease } from "../e2e/harness/recommended";
 import { restore, takeSnapshot, upAfterRestore } from "../e2e/harness/restorePage";
 
 /**
@@ -10,7 +11,7 @@ import { restore, takeSnapshot, upAfterRestore } from "../e2e/harness/restorePag
  */
 
 /** Upgrades, followed by downgrades with etcd's downgrade API. */
-const LADDER = ["3.5.33", "3.6.17", "3.7.3", "3.6.17", "3.5.33"];
+const LADDER = ["3.5.37", "3.6.18", "3.7.3", "3.6.18", "3.5.37"];
 
 interface Before {
   readonly what: string;
@@ -47,6 +48,9 @@ const BEFORE: readonly Before[] = [
   { what: "a member replaced", from: "3.4.10", count: 3, change: rejoin },
   { what: "restored by 3.4", from: "3.4.23", count: 3, change: restored },
 ];
+
+// Later releases drop the v2 requests on which this one panics, so they would not notice if any were left.
+needsRelease("3.7.3");
 
 describe.each(BEFORE)("$what, from $from", ({ from, count, change }) => {
   const lab = new Lab();

@@ -9,7 +9,7 @@ const KEYS = 600;
 
 beforeAll(async () => {
   await lab.boot();
-  await lab.mustUp({ etcdVersion: "3.5.33" });
+  await lab.mustUp({ etcdVersion: "3.5.37" });
   await cluster.writeMegabytes(KEYS);
   for (const host of ["controller-0", "controller-2"])
     await lab.onHost(
@@ -33,8 +33,8 @@ test("a member joins, and the phase reports its progress", async () => {
 
 test("each member saves a snapshot before a minor upgrade", async () => {
   const hosts = controllers(3);
-  const output = await lab.mustUp({ etcdVersion: "3.6.17" });
-  expect(await cluster.versions(hosts)).toEqual(["3.6.17", "3.6.17", "3.6.17"]);
+  const output = await lab.mustUp({ etcdVersion: "3.6.18" });
+  expect(await cluster.versions(hosts)).toEqual(["3.6.18", "3.6.18", "3.6.18"]);
   for (const host of hosts) {
     expect(output).toContain(`${host}: converge: saved a snapshot to `);
     const size = await lab.onHost(host, "sh", "-c", "stat -c %s /mnt/disks/etcd/snapshots/*.db | tail -n 1");

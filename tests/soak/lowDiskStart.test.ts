@@ -1,7 +1,7 @@
 import { Cluster } from "../e2e/harness/cluster";
 import { untilWell } from "../e2e/harness/faults";
 import { Lab } from "../e2e/harness/lab";
-import { CHOSEN_BY_INIT } from "../e2e/harness/recommended";
+import { needsRelease, RECOMMENDED } from "../e2e/harness/recommended";
 
 // The start guard writes two things into etcd's environment. Every first `up` and join tests the permit. This tests the
 // other, which turns off defragmentation at startup when the disk has no room for a copy of the database.
@@ -10,10 +10,11 @@ const DISK = "/mnt/disks/etcd";
 const lab = new Lab();
 const cluster = new Cluster(lab);
 
+needsRelease("3.7.5");
 beforeAll(() => lab.boot());
 afterAll(() => lab.down());
 
-test.each(["3.4.23", "3.5.33", CHOSEN_BY_INIT, "3.7.3"])(
+test.each(["3.4.23", "3.5.37", RECOMMENDED, "3.7.5"])(
   "etcd %s starts on a nearly full data disk",
   async (etcdVersion) => {
     await lab.mustUp({ etcdVersion, controllerCount: "1" });

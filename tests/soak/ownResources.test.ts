@@ -2,7 +2,7 @@ import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Lab, UP } from "../e2e/harness/lab";
 import { commentOnPreview } from "../e2e/harness/pullRequest";
-import { CHOSEN_BY_INIT, RECOMMENDED } from "../e2e/harness/recommended";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 import { commitOf, programOf, sumOf } from "../e2e/harness/releasedProgram";
 import { installInto } from "../installed";
 import { manualBlock } from "../manual/blocks";
@@ -72,7 +72,8 @@ test("the takeover of 0.14.0 is safe, and can follow a saved plan", async () => 
 
 test("a patch release of etcd is safe", async () => {
   const deployed = lab.settings();
-  await lab.set({ etcdVersion: CHOSEN_BY_INIT, ...sumOf(CHOSEN_BY_INIT) });
+  // A preview downloads nothing, so the release does not have to exist.
+  await lab.set({ etcdVersion: RECOMMENDED.replace(/\d+$/, "9999"), etcdSha256: "a".repeat(64) });
   await expectRoutine().finally(() => lab.putSettings(deployed));
 });
 

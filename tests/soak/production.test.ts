@@ -3,7 +3,7 @@ import { Cluster, controllers, zoneOf } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { bootAsProduction, prepareLikeInit } from "../e2e/harness/production";
 import { commentOnChange, commentOnPreview } from "../e2e/harness/pullRequest";
-import { CHOSEN_BY_INIT, PREVIOUS_MINOR } from "../e2e/harness/recommended";
+import { PREVIOUS_MINOR, RECOMMENDED } from "../e2e/harness/recommended";
 import { mustType } from "../e2e/harness/typePage";
 import { expectNothingLost, RATE_OF_A_MATRIX, startClients } from "../e2e/harness/watched";
 import type { Workload } from "../e2e/harness/workload";
@@ -134,7 +134,7 @@ test("reboot restarts every controller that needs it", async () => {
 
 test.each([
   [PREVIOUS_MINOR, secondLook("downgrades etcd")],
-  [CHOSEN_BY_INIT, "✅ **Safe"],
+  [RECOMMENDED, "✅ **Safe"],
 ])("the cluster moves to etcd %s", async (etcdVersion, firstLine) => {
   await deploy({ etcdVersion }, firstLine);
   expect(await cluster.versions(HOSTS)).toEqual(HOSTS.map(() => etcdVersion));

@@ -2,7 +2,7 @@ import { Backups } from "../e2e/harness/backups";
 import { Cluster } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { bootAsProduction, prepareLikeInit } from "../e2e/harness/production";
-import { CHOSEN_BY_INIT } from "../e2e/harness/recommended";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 import { mustType, typeBlocks } from "../e2e/harness/typePage";
 import { manualBlock } from "../manual/blocks";
 
@@ -48,7 +48,7 @@ test("the commands after Next: create the cluster, verify it and test its first 
   const output = await type(`{\n${manualBlock("create-prod")}} <<<10.240.0.32/28\n`);
   expect(output).not.toMatch(/warning: .*backup/);
   expect(output).toMatch(/started, controller-2.*^Everything .*is as declared.*^Test restore: +succeeded$/ms);
-  expect(await new Cluster(lab).versions(["controller-0"])).toEqual([CHOSEN_BY_INIT]);
+  expect(await new Cluster(lab).versions(["controller-0"])).toEqual([RECOMMENDED]);
 });
 
 test("in the rehearsal, status leads from a stopped VM to a healthy cluster, and the restore works", async () => {

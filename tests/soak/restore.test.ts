@@ -14,7 +14,7 @@ let snapshot: string;
 beforeAll(async () => {
   await backups.boot();
   // The other restores run the recommended release. This one covers 3.5, which many clusters still run.
-  await lab.mustUp({ etcdVersion: "3.5.33", sshDialErrorLimit: "5" });
+  await lab.mustUp({ etcdVersion: "3.5.37", sshDialErrorLimit: "5" });
   clusterId = await cluster.clusterId();
 });
 afterAll(() => lab.down());

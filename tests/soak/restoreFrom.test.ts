@@ -2,6 +2,7 @@ import { Backups } from "../e2e/harness/backups";
 import { Cluster, controllers } from "../e2e/harness/cluster";
 import { applyWithKills } from "../e2e/harness/killMatrix";
 import { Lab } from "../e2e/harness/lab";
+import { needsRelease } from "../e2e/harness/recommended";
 import { Sample } from "../e2e/harness/sample";
 
 const lab = new Lab();
@@ -10,6 +11,7 @@ const backups = new Backups(lab);
 let of34: string;
 let of36: string;
 
+needsRelease("3.7.5");
 beforeAll(async () => {
   await backups.boot();
   await lab.mustUp({ backupBucket: backups.bucket, etcdVersion: "3.4.10", sshDialErrorLimit: "5" });
@@ -70,7 +72,7 @@ test("a VM that was stopped for a day catches up on its missed backup", async ()
 test("one up rolls back from 3.5 to 3.4, given the older version and a backup made with it", async () => {
   await backups.put("3.4", "kept");
   of34 = await backups.save("controller-1");
-  await lab.mustUp({ etcdVersion: "3.5.33" });
+  await lab.mustUp({ etcdVersion: "3.5.37" });
   // Each member uploaded its own backup before its minor upgrade.
   expect(backups.objects().length).toBeGreaterThanOrEqual(4);
   await backups.put("3.5", "lost");
@@ -80,11 +82,11 @@ test("one up rolls back from 3.5 to 3.4, given the older version and a backup ma
 });
 
 test("with restoreFrom still set, the cluster upgrades to 3.6 and grows to five members", async () => {
-  await lab.mustUp({ etcdVersion: "3.5.33" });
-  await lab.mustUp({ etcdVersion: "3.6.17" });
+  await lab.mustUp({ etcdVersion: "3.5.37" });
+  await lab.mustUp({ etcdVersion: "3.6.18" });
   await backups.put("3.6", "kept");
   await lab.mustUp({ controllerCount: "5" });
-  await expectData({ 3.4: "kept", 3.6: "kept" }, 5, "3.6.17");
+  await expectData({ 3.4: "kept", 3.6: "kept" }, 5, "3.6.18");
 });
 
 test("a later backup is restored on five members, one of whose VMs is stopped", async () => {
@@ -93,7 +95,7 @@ test("a later backup is restored on five members, one of whose VMs is stopped", 
   await backups.turnOff(controllers(5));
   await lab.api("POST", "zones/us-west1-b/instances/controller-4/stop");
   await lab.mustUp({ restoreFrom: of36 });
-  await expectData({ 3.6: "kept", later: "" }, 5, "3.6.17");
+  await expectData({ 3.6: "kept", later: "" }, 5, "3.6.18");
 });
 
 test("a single-member clone in another region fails without the bucket, and the next up finishes it", async () => {
@@ -105,11 +107,11 @@ test("a single-member clone in another region fails without the bucket, and the 
     expect(await lab.onHost("controller-0", "sh", "-c", "pidof etcd || echo none")).toBe("none");
   });
   await lab.mustUp();
-  await expectData({ 3.6: "kept", later: "" }, 1, "3.6.17");
+  await expectData({ 3.6: "kept", later: "" }, 1, "3.6.18");
 });
 
 test("on 3.7 with three members, none starts until all have the restored data", async () => {
-  await lab.mustUp({ etcdVersion: "3.7.3", backupBucket: backups.bucket });
+  await lab.mustUp({ etcdVersion: "3.7.5", backupBucket: backups.bucket });
   await lab.mustUp({ controllerCount: "3" });
   await backups.put("3.7", "kept");
   const restoreFrom = await backups.save("controller-1");
@@ -121,7 +123,7 @@ test("on 3.7 with three members, none starts until all have the restored data", 
     expect(await lab.onHost(host, "sh", "-c", "pidof etcd || echo none")).toBe("none");
   await lab.onHost("controller-2", "systemctl", "start", "ssh");
   await lab.mustUp();
-  await expectData({ 3.7: "kept", later: "" }, 3, "3.7.3");
+  await expectData({ 3.7: "kept", later: "" }, 3, "3.7.5");
 });
 
 test("a restore survives a kill in every phase", async () => {
@@ -131,5 +133,5 @@ test("a restore survives a kill in every phase", async () => {
   const points = await applyWithKills(lab, Sample.forSuite("restoreFrom"), "a restore");
   const killed = points.filter(({ isKilled }) => isKilled).map(({ command }) => command);
   for (const phase of ["restore", "bootstrap", "converge"]) expect(killed.join()).toContain(phase);
-  await expectData({ 3.7: "kept", later: "" }, 3, "3.7.3");
+  await expectData({ 3.7: "kept", later: "" }, 3, "3.7.5");
 }, 1_800_000);

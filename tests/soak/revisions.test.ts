@@ -18,8 +18,8 @@ beforeAll(async () => {
   await backups.boot();
   backups.grant("objectCreator", "objectViewer");
   const program = programOf(RELEASED, lab);
-  const settings = { etcdVersion: "3.5.33", backupBucket: backups.bucket, sshDialErrorLimit: "5" };
-  await lab.set({ ...sumOf("3.5.33"), ...settings });
+  const settings = { etcdVersion: "3.5.37", backupBucket: backups.bucket, sshDialErrorLimit: "5" };
+  await lab.set({ ...sumOf("3.5.37"), ...settings });
   await lab.must(...UP, "-C", program);
   await backups.put("before", "the backup");
   oldBackup = await backups.save("controller-1");

@@ -30,8 +30,8 @@ beforeAll(async () => {
   const { config } = parse(readFileSync(join(ROOT, "Pulumi.lab.yaml"), "utf8"));
   config["etcd-on-gce:sshReach"] = "iap";
   config["etcd-on-gce:zones"] = ["us-west1-a", "us-west1-b", "us-west1-c"];
-  config["etcd-on-gce:etcdVersion"] = "3.5.33";
-  config["etcd-on-gce:etcdSha256"] = mirrorSums().get("3.5.33");
+  config["etcd-on-gce:etcdVersion"] = "3.5.37";
+  config["etcd-on-gce:etcdSha256"] = mirrorSums().get("3.5.37");
   writeFileSync(settingsFile, stringify({ config }));
   // These belong to someone else, and must survive every clean-up.
   await lab.api("POST", "global/networks", { name: "st-production", autoCreateSubnetworks: false });
@@ -46,7 +46,7 @@ afterAll(async () => {
 /** Starts a selftest whose folder goes into a new directory. */
 function start(project = ROOT, settings = settingsFile, moreFlags = "") {
   const dir = mkdtempSync(join(home, "run-"));
-  const flags = `--project etcd-lab --settings ${settings} ${moreFlags} --upgrade-to 3.6.17 --upgrade-sha256 ${mirrorSums().get("3.6.17")}`;
+  const flags = `--project etcd-lab --settings ${settings} ${moreFlags} --upgrade-to 3.6.18 --upgrade-sha256 ${mirrorSums().get("3.6.18")}`;
   const bin = join(project, project === ROOT ? "cli/bin.js" : "node_modules/etcd-on-gce/cli/bin.js");
   const child = onLaptop(lab, project, `exec node ${bin} selftest ${flags} --cwd ${dir} --yes`);
   const folder = () => join(dir, readdirSync(dir)[0] ?? "");

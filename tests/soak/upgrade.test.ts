@@ -31,7 +31,7 @@ describe("refused before anything restarts:", () => {
   });
 
   test("skipping a minor version", async () => {
-    const output = await lab.upRefused({ etcdVersion: "3.6.17" });
+    const output = await lab.upRefused({ etcdVersion: "3.6.18" });
     expect(output).toContain(`minor versions cannot be skipped; set it to ${recommendedRelease(5)} first`);
   });
 
@@ -55,9 +55,9 @@ test("a patch upgrade from 3.4.10 to 3.4.23 takes no snapshot", async () => {
 describe("an upgrade that fails at the second member", () => {
   test("stops there, while the other members keep serving", async () => {
     await breakStart(lab, "controller-1");
-    const output = await lab.upRefused({ etcdVersion: "3.5.33" });
+    const output = await lab.upRefused({ etcdVersion: "3.5.37" });
     expect(output).toContain("the member is not healthy; the rollout stopped here");
-    expect(await cluster.versions(["controller-0", "controller-2"])).toEqual(["3.5.33", "3.4.23"]);
+    expect(await cluster.versions(["controller-0", "controller-2"])).toEqual(["3.5.37", "3.4.23"]);
     await lab.must("etcdctl", "put", "while-one-is-down", "yes");
     await repairStart(lab, "controller-1");
   });
@@ -68,8 +68,8 @@ describe("an upgrade that fails at the second member", () => {
   });
 
   test("finishes when it is run again, with a snapshot before each member is upgraded", async () => {
-    await lab.mustUp({ etcdVersion: "3.5.33" });
-    expect(await cluster.versions(HOSTS)).toEqual(["3.5.33", "3.5.33", "3.5.33"]);
+    await lab.mustUp({ etcdVersion: "3.5.37" });
+    expect(await cluster.versions(HOSTS)).toEqual(["3.5.37", "3.5.37", "3.5.37"]);
     for (const host of HOSTS) expect((await cluster.snapshots(host)).length).toBeGreaterThanOrEqual(1);
   });
 });
@@ -79,9 +79,9 @@ test("a downgrade to 3.4 is refused once every member runs 3.5", async () => {
   expect(output).toContain("etcd cannot be downgraded from 3.5");
 });
 
-test("the cluster upgrades from 3.5.33 to 3.6.17", async () => {
-  await lab.mustUp({ etcdVersion: "3.6.17" });
-  expect(await cluster.versions(HOSTS)).toEqual(["3.6.17", "3.6.17", "3.6.17"]);
+test("the cluster upgrades from 3.5.37 to 3.6.18", async () => {
+  await lab.mustUp({ etcdVersion: "3.6.18" });
+  expect(await cluster.versions(HOSTS)).toEqual(["3.6.18", "3.6.18", "3.6.18"]);
 });
 
 test("an etcd setting restarts each member once, and other settings restart none", async () => {
@@ -96,5 +96,5 @@ test("an etcd setting restarts each member once, and other settings restart none
 test("the cluster and member IDs never change, and no acknowledged write is lost", async () => {
   expect(await cluster.clusterId()).toBe(clusterId);
   expect(Object.values(await cluster.memberIds())).toEqual(SEED_IDS);
-  await expectNothingLost(clients, "3.4.10 to 3.6.17", { longestGapMs: "unlimited" });
+  await expectNothingLost(clients, "3.4.10 to 3.6.18", { longestGapMs: "unlimited" });
 });

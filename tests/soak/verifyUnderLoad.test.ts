@@ -3,6 +3,7 @@ import { execa } from "execa";
 import { readToolchain } from "../../lab/commands/shared/toolchain";
 import { Cluster, etcdctlFor } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
+import { needsRelease } from "../e2e/harness/recommended";
 import { Advice } from "./harness/advice";
 
 // Members that have the same data must never be reported as different.
@@ -20,9 +21,11 @@ const LOAD = `for round in $(seq 2000); do
   ${etcdctlFor()} compact $(${REVISION}) && echo >>/run/compactions
 done >/dev/null`;
 
+needsRelease("3.7.5");
+
 describe.each([
-  ["3.4.10", "3.5.33"],
-  ["3.6.17", "3.7.3"],
+  ["3.4.10", "3.5.37"],
+  ["3.6.18", "3.7.5"],
 ])("on etcd %s", (etcdVersion, nextVersion) => {
   const lab = new Lab();
   const cluster = new Cluster(lab);

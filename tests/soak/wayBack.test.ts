@@ -42,12 +42,12 @@ async function until(what: string, test: () => Promise<boolean>): Promise<void> 
 beforeAll(async () => {
   await lab.boot();
   await lab.mustUp({ etcdVersion: "3.4.10" });
-  await install("3.5.33");
+  await install("3.5.37");
   for (const host of HOSTS) {
-    await startOn(host, "3.5.33");
-    await until(`${host} is healthy on 3.5.33`, () => healthy(host));
+    await startOn(host, "3.5.37");
+    await until(`${host} is healthy on 3.5.37`, () => healthy(host));
   }
-  await lab.mustUp({ etcdVersion: "3.5.33" });
+  await lab.mustUp({ etcdVersion: "3.5.37" });
   await lab.must("etcdctl", "put", "kept", "value");
   const ids = await cluster.memberIds();
   const seen = new Set((await Promise.all(HOSTS.map((host) => marks(lab, host)))).flat());
@@ -59,17 +59,17 @@ test("the data marks current members as removed", () => expect(marked.length).to
 
 test("the upgrade to 3.6 is refused without touching any member, and the error names the marked ones", async () => {
   const pids = await cluster.pids(HOSTS);
-  const output = await lab.upRefused({ etcdVersion: "3.6.17" });
+  const output = await lab.upRefused({ etcdVersion: "3.6.18" });
   expect(output).toContain("current members as removed");
   for (const host of marked) expect(output).toContain(`${host} (`);
   expect(await cluster.pids(HOSTS)).toEqual(pids);
-  await lab.mustUp({ etcdVersion: "3.5.33" });
+  await lab.mustUp({ etcdVersion: "3.5.37" });
 });
 
 test("if 3.6 was started anyway and quorum is lost, an up with 3.5 recovers the cluster", async () => {
   lab.allowsOverlappingStops("a failed upgrade is rolled back while other members are down");
-  await install("3.6.17");
-  await startOn("controller-0", "3.6.17");
+  await install("3.6.18");
+  await startOn("controller-0", "3.6.18");
   const hasExited = async (host: string) =>
     (await lab.onHost(host, "sh", "-c", "systemctl is-active etcd || true")).trim() === "inactive";
   await until(
@@ -81,8 +81,8 @@ test("if 3.6 was started anyway and quorum is lost, an up with 3.5 recovers the 
   expect(verify.status).toBe(1);
   // The settings have not changed, so --replace forces the phases to run. This is the rollback in
   // docs/operate/upgrade.md.
-  await lab.mustUp({ etcdVersion: "3.5.33" }, "--replace", "**::member-*-install");
-  expect(await cluster.versions(HOSTS)).toEqual(["3.5.33", "3.5.33", "3.5.33"]);
+  await lab.mustUp({ etcdVersion: "3.5.37" }, "--replace", "**::member-*-install");
+  expect(await cluster.versions(HOSTS)).toEqual(["3.5.37", "3.5.37", "3.5.37"]);
   for (const host of HOSTS) expect(await healthy(host)).toBe(true);
   expect((await lab.must("etcdctl", "get", "kept", "--print-value-only")).stdout.trim()).toBe("value");
 });
@@ -94,8 +94,8 @@ test("rejoining clears the marks, and the upgrade to 3.6 then succeeds", async (
     await lab.onHost(host, "sh", "-c", aside);
     await lab.mustUp({}, "--replace", `**::member-${index}-converge`);
   }
-  await lab.mustUp({ etcdVersion: "3.6.17" });
-  expect(await cluster.versions(HOSTS)).toEqual(["3.6.17", "3.6.17", "3.6.17"]);
+  await lab.mustUp({ etcdVersion: "3.6.18" });
+  expect(await cluster.versions(HOSTS)).toEqual(["3.6.18", "3.6.18", "3.6.18"]);
   // Only the databases are checked, because the journals still contain errors from the earlier steps.
   const ids = Object.values(await cluster.memberIds());
   for (const host of HOSTS) expect((await marks(lab, host)).filter((id) => ids.includes(id))).toEqual([]);

@@ -25,7 +25,7 @@ const pulumi = (...args: string[]) => lab.must("pulumi", ...args, "-C", project,
 const OWN_NETWORK = `import { EtcdCluster } from "etcd-on-gce";
 
 const cluster = new EtcdCluster("etcd", {
-  etcdVersion: "3.5.33",
+  etcdVersion: "3.5.37",
   sshReach: "iap",
 });
 
@@ -37,12 +37,12 @@ function writeProgram(settings: object = {}): void {
   const documented = manualBlock("complete-program");
   const added = {
     etcdDownloadBaseUrl: "http://10.240.0.1:8701/etcd",
-    ...sumOf("3.5.33"),
+    ...sumOf("3.5.37"),
     deletionProtection: false,
     ...settings,
   };
   const [before, after] = (usesSubnetwork ? documented : OWN_NETWORK)
-    .replace(/etcdVersion: "[\d.]+"/, 'etcdVersion: "3.5.33"')
+    .replace(/etcdVersion: "[\d.]+"/, 'etcdVersion: "3.5.37"')
     .split('sshReach: "iap",');
   expect(after).toBeDefined();
   write("index.ts", `${before}sshReach: "iap", ...${JSON.stringify(added)},${after}`);

@@ -7,7 +7,7 @@ import { SHIPPED_STACKS } from "../../stacks";
 import type { Backups } from "./backups";
 import { CLIENTS_MAY_REACH } from "./cluster";
 import type { Lab } from "./lab";
-import { CHOSEN_BY_INIT } from "./recommended";
+import { RECOMMENDED } from "./recommended";
 import { sumOf } from "./releasedProgram";
 
 /**
@@ -16,6 +16,7 @@ import { sumOf } from "./releasedProgram";
  */
 export async function bootAsProduction(lab: Lab, backups: Backups): Promise<void> {
   const { config } = parse(readFileSync(join(SHIPPED_STACKS, "Pulumi.prod.yaml"), "utf8"));
+  config["etcd-on-gce:etcdVersion"] = RECOMMENDED;
   await backups.boot();
   // The real gcloud takes over a second to open each tunnel. tests/e2e/prodStack.test.ts has a test that keeps that delay.
   await lab.setTunnels({ startMs: 0 });
@@ -38,7 +39,7 @@ export async function prepareLikeInit(lab: Lab): Promise<void> {
   await lab.set({
     serviceAccountEmail: (account as { email: string }).email,
     image: NEW_IMAGE,
-    etcdVersion: CHOSEN_BY_INIT,
-    etcdSha256: `${sumOf(CHOSEN_BY_INIT).etcdSha256}  ${tarballName(CHOSEN_BY_INIT, "amd64")}`,
+    etcdVersion: RECOMMENDED,
+    etcdSha256: `${sumOf(RECOMMENDED).etcdSha256}  ${tarballName(RECOMMENDED, "amd64")}`,
   });
 }

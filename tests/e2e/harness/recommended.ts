@@ -1,11 +1,18 @@
+import { execFile } from "node:child_process";
+import { join } from "node:path";
+import { promisify } from "node:util";
 import { releaseWithoutDefects } from "../../../core/etcd/defects";
-import { recommendedRelease } from "../../../core/etcd/upgrades";
 
-/** The etcd release in the supplied stack files. A suite runs this one unless it has a reason of its own for another. */
-export const RECOMMENDED = recommendedRelease() as string;
+const LAB = join(__dirname, "../../../lab/bin/lab");
+const BUILD_LIMIT_MS = 30 * 60_000;
+
+/** The etcd release for new clusters. A suite runs this one unless it has a reason of its own for another. */
+export const RECOMMENDED = releaseWithoutDefects();
 
 /** The recommended release of the minor version before that, to which such a cluster can be downgraded. */
-export const PREVIOUS_MINOR = recommendedRelease(Number(RECOMMENDED.split(".")[1]) - 1) as string;
+export const PREVIOUS_MINOR = releaseWithoutDefects(Number(RECOMMENDED.split(".")[1]) - 1);
 
-/** The release that `init` chooses for a new cluster. Only the soak tests add it to the lab's mirror. */
-export const CHOSEN_BY_INIT = releaseWithoutDefects();
+/** Adds one more release to the lab's mirror before a suite starts, so that other suites do not wait for its build. */
+export function needsRelease(version: string): void {
+  beforeAll(() => promisify(execFile)(LAB, ["build", "etcd", version]), BUILD_LIMIT_MS);
+}

@@ -1,19 +1,18 @@
 const { execFileSync } = require("node:child_process");
 const { join } = require("node:path");
-const { CHOSEN_BY_INIT, PREVIOUS_MINOR, RECOMMENDED } = require("./recommended.ts");
+const { PREVIOUS_MINOR, RECOMMENDED } = require("./recommended.ts");
 
 const LAB = join(__dirname, "../../../lab/bin/lab");
 
 /**
- * Adds the etcd releases that the tests run, if the lab's mirror lacks them. For the soak tests, also builds the
+ * Adds the etcd releases that most suites run, if the lab's mirror lacks them. For the soak tests, also builds the
  * Debian 13 image.
  */
 module.exports = function getReleases(_globals, { displayName }) {
   // The harness runs programs such as losetup, which are not on the PATH that a Debian user passes through sudo.
   process.env.PATH += ":/usr/local/sbin:/usr/sbin:/sbin";
   const isSoak = displayName?.name === "soak";
-  const pinned = isSoak ? ["3.4.23", "3.5.33", "3.6.17", CHOSEN_BY_INIT, "3.7.3"] : ["3.5.33", "3.6.17"];
-  for (const version of new Set([...pinned, PREVIOUS_MINOR, RECOMMENDED])) {
+  for (const version of [...(isSoak ? ["3.4.23"] : []), PREVIOUS_MINOR, RECOMMENDED]) {
     process.stderr.write(`etcd ${version}: adding it to the mirror if it is missing\n`);
     execFileSync(LAB, ["build", "etcd", version], { stdio: ["ignore", "ignore", "inherit"] });
   }

@@ -43,7 +43,7 @@ export class Takeover {
     await this.backups.boot();
     // The lab's stack file turns the protection off. Without the setting, the takeover has to turn it on.
     await this.lab.unset("deletionProtection");
-    const etcdVersion = "3.5.33";
+    const etcdVersion = "3.5.37";
     await this.create({ etcdVersion, ...sumOf(etcdVersion), backupBucket: this.backups.bucket, ...settings });
   }
 
