@@ -10,7 +10,7 @@ import { HOSTS, Takeover } from "./harness/takeover";
 
 const DESTROY = ["pulumi", "destroy", "--yes", "--skip-preview", "--non-interactive"];
 
-const takeover = new Takeover("0.14.0");
+const takeover = new Takeover("0.15.0");
 const { lab, backups } = takeover;
 
 beforeAll(async () => {
@@ -21,7 +21,7 @@ afterAll(() => lab.down());
 
 takeover.testOldRestore();
 
-test("0.14.0 has recorded no creation time for the disks of its members", async () => {
+test("0.15.0 has recorded no creation time for the disks of its members", async () => {
   const members = Object.values((await lab.outputs()).convergedMembers as object);
   expect(members.map((member) => "diskCreatedAt" in member)).toEqual([false, false, false]);
 });
