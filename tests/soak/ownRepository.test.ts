@@ -42,9 +42,9 @@ test("an upgrade installs the new package, and the workflows' steps then deploy 
   // Make the repository look as if an older version, with another package, had written it.
   const record = JSON.parse(own.read(".etcd-on-gce.json"));
   const [tarball] = readdirSync(join(own.dir, "vendor"));
-  const [from, to] = [`vendor/${tarball}`, "vendor/etcd-on-gce-0.14.0-0.tgz"];
+  const [from, to] = [`vendor/${tarball}`, "vendor/etcd-on-gce-0.15.0-0.tgz"];
   const ourFiles = { ...record.ourFiles, [from]: undefined, [to]: record.ourFiles[from] };
-  own.write(".etcd-on-gce.json", JSON.stringify({ ...record, version: "0.14.0", ourFiles }));
+  own.write(".etcd-on-gce.json", JSON.stringify({ ...record, version: "0.15.0", ourFiles }));
   await own.type(0, `mv ${from} ${to} && sed -i 's#${from}#${to}#' package.json package-lock.json`);
   await own.type(
     0,
@@ -52,7 +52,7 @@ test("an upgrade installs the new package, and the workflows' steps then deploy 
   );
   const settings = own.read("Pulumi.prod.yaml");
 
-  expect(await own.generate()).toMatch(/from etcd-on-gce 0\.14\.0 .*^## 0\.15\.0$/ms);
+  expect(await own.generate()).toMatch(/from etcd-on-gce 0\.15\.0 .*^## 0\.16\.0$/ms);
   expect([readdirSync(join(own.dir, "vendor")), own.read("Pulumi.prod.yaml")]).toEqual([[tarball], settings]);
   expect(await own.type(0, own.workflow("preview.yml", "prod"), "reader")).toContain("Safe: nothing changes");
   expect(await own.type(0, own.workflow("up-stack.yml", "prod"))).toMatch(AS_DECLARED);

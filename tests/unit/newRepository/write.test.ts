@@ -183,7 +183,7 @@ describe("an upgrade", () => {
       "  UPGRADING.md (restored)",
       `  ${added} (overwritten)`,
     ]);
-    expect(report.match(/^## .*/gm)).toEqual(["## 0.15.0"]);
+    expect(report.match(/^## .*/gm)).toEqual(["## 0.15.0", "## 0.16.0"]);
     for (const [path, content] of Object.entries(before)) expect(text(path)).toBe(content);
     expect([existsSync(join(dir, dropped)), statSync(join(dir, script)).mode & 0o100]).toEqual([
       false,
