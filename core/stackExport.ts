@@ -14,6 +14,8 @@ export interface StateResource {
   readonly isExternal?: boolean;
   /** True if a run is updating or deleting it, or was killed while it did. */
   readonly isBeingChanged?: boolean;
+  /** When a run created it. */
+  readonly created?: string;
   /** When a run or a refresh last changed its entry. */
   readonly modified?: string;
 }
@@ -48,6 +50,7 @@ export function readStackExport(text: string, cluster?: string): StateResource[]
     // Skip resources that are pending deletion, because they are no longer declared.
     if (typeof urn !== "string" || at(resource, "delete") === true) return [];
     const { type, name } = parseUrn(urn);
+    const created = at(resource, "created");
     const modified = at(resource, "modified");
     return [
       {
@@ -58,6 +61,7 @@ export function readStackExport(text: string, cluster?: string): StateResource[]
         outputs: record(plain(at(resource, "outputs"))),
         ...(at(resource, "external") === true ? { isExternal: true } : {}),
         ...(beingChanged.includes(urn) ? { isBeingChanged: true } : {}),
+        ...(typeof created === "string" ? { created } : {}),
         ...(typeof modified === "string" ? { modified } : {}),
       },
     ];

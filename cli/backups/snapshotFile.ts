@@ -19,9 +19,7 @@ const PAGE_BYTES = 4096;
 const CHECKSUM_BYTES = 32;
 const BBOLT_MAGIC = 0xed0cdaed;
 /** Where the fields are in each of the two pages that hold bbolt's header. */
-const HEADER = { magic: 16, pageBytes: 24, rootPage: 32, pageCount: 56, transaction: 64, end: 72 } as const;
-/** etcd's bucket `key`, followed by the header and the inline leaf page that bbolt stores for a bucket without entries. */
-const EMPTY_KEY_BUCKET = Buffer.concat([Buffer.from("key"), Buffer.alloc(24), Buffer.from([2, 0, 0, 0])]);
+const HEADER = { magic: 16, pageBytes: 24, pageCount: 56, end: 64 } as const;
 /** bbolt stores a key and its value side by side. Freed pages can still hold the version from before an upgrade. */
 const CLUSTER_VERSION = /clusterVersion(3\.\d{1,2}\.0)/g;
 const OVERLAP_CHARS = 32;
@@ -102,15 +100,7 @@ async function sizeInHeader(path: string): Promise<number | undefined> {
   return sizes.length > 0 ? Math.min(...sizes) : undefined;
 }
 
-/** Whether a database has no keys. Only its current root page is searched, because a freed page can show an earlier state. */
-export async function hasNoKeys(path: string): Promise<boolean> {
-  const [newest] = (await headersOf(path)).sort((a, b) => b.transaction - a.transaction);
-  if (!newest) return false;
-  const start = newest.rootPage * newest.pageBytes;
-  return (await readRange(path, start, start + newest.pageBytes)).includes(EMPTY_KEY_BUCKET);
-}
-
-type Header = Readonly<Record<"pageBytes" | "rootPage" | "pageCount" | "transaction", number>>;
+type Header = Readonly<Record<"pageBytes" | "pageCount", number>>;
 
 async function headersOf(path: string): Promise<Header[]> {
   const first = await headerAt(path, 0);
@@ -123,9 +113,7 @@ async function headerAt(path: string, offset: number): Promise<Header | undefine
   if (page.length < HEADER.end || page.readUInt32LE(HEADER.magic) !== BBOLT_MAGIC) return undefined;
   return {
     pageBytes: page.readUInt32LE(HEADER.pageBytes),
-    rootPage: Number(page.readBigUInt64LE(HEADER.rootPage)),
     pageCount: Number(page.readBigUInt64LE(HEADER.pageCount)),
-    transaction: Number(page.readBigUInt64LE(HEADER.transaction)),
   };
 }
 

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { shellQuote } from "../../core/controller/shell";
-import { backupTime, parseBackup } from "../../core/etcd/backup";
+import { backupTime, type OriginMarker, parseBackup, parseOriginMarker } from "../../core/etcd/backup";
 import { formatVersion } from "../../core/etcd/version";
 import { jsonOf } from "../../core/json";
 import { type GcloudError, gcloudWith } from "../gcloud";
@@ -31,6 +31,8 @@ export class BucketNotFound extends Error {}
 export interface Storage {
   /** Every backup in the bucket and its folders, oldest first. @throws BucketNotFound */
   list(bucket: string, limitMs?: number): Promise<StoredBackup[]>;
+  /** The markers that say when a cluster started empty or was restored. */
+  markers(bucket: string): Promise<OriginMarker[]>;
   bucketsOf(project: string): Promise<string[]>;
   /** Each side is a local file or a gs:// address. */
   copy(from: string, to: string): Promise<void>;
@@ -44,7 +46,10 @@ export interface Storage {
 /** Uses the operator's own gcloud login, because the controllers may add backups but not read them. */
 export const gcloudStorage: Storage = {
   async list(bucket, limitMs) {
-    return backupsIn(await storage(["ls", "--long", `gs://${bucket}/**`], /matched no objects/, limitMs));
+    return backupsIn(await listObjects(bucket, limitMs));
+  },
+  async markers(bucket) {
+    return objectsIn(await listObjects(bucket)).flatMap(({ address }) => parseOriginMarker(address) ?? []);
   },
   async bucketsOf(project) {
     const listing = await storage(["ls", `--project=${project}`], /matched no objects/);
@@ -82,15 +87,23 @@ export function bucketOf(address: string): string {
   return address.split("/")[2] ?? "";
 }
 
+function listObjects(bucket: string, limitMs?: number): Promise<string> {
+  return storage(["ls", "--long", `gs://${bucket}/**`], /matched no objects/, limitMs);
+}
+
+function objectsIn(listing: string): { address: string; sizeBytes: number }[] {
+  const rows = [...listing.matchAll(/^ *(\d+) +\S+ +(gs:\/\/[\x20-\x7e]+)$/gm)];
+  return rows.map(([, size, address = ""]) => ({ address, sizeBytes: Number(size) }));
+}
+
 /** Reads the output of `gcloud storage ls --long`, and skips objects that are not named like a backup. */
 export function backupsIn(listing: string): StoredBackup[] {
-  const rows = [...listing.matchAll(/^ *(\d+) +\S+ +(gs:\/\/[\x20-\x7e]+)$/gm)];
-  return rows
-    .flatMap(([, size, address = ""]) => {
+  return objectsIn(listing)
+    .flatMap(({ address, sizeBytes }) => {
       const [time, version] = [backupTime(address), parseBackup(address)?.version];
       if (!time || !version) return [];
       const etcdVersion = formatVersion(version);
-      return [{ address, time, etcdVersion, sizeBytes: Number(size) }];
+      return [{ address, time, etcdVersion, sizeBytes }];
     })
     .sort((a, b) => a.time.getTime() - b.time.getTime());
 }

@@ -59,6 +59,10 @@ export function unrecordedBackupRefusal(
   );
 }
 
+export function areOfOneCluster(backup: string, other: string): boolean {
+  return prefixOf(backupSource(backup)) === prefixOf(backupSource(other));
+}
+
 /** Undefined if it is not known: a program that has no controllers yet may set `namePrefix` in its code. */
 function ownPrefix({ facts, stack }: RestoreContext): string | undefined {
   const [controller] = facts.controllers;

@@ -19,7 +19,6 @@ import { type Reached, type Surveyed, serving } from "../members/survey";
 import { withProgress } from "../terminal";
 import { abortFirstAdvice, bringBackAdvice, commandFor, commandTo, unmountedAdvice } from "./advice";
 import type { RestoreContext } from "./context";
-import { refuseEmptyLatest } from "./emptyBackup";
 import { ownBackups, unrecordedBackupRefusal } from "./latest";
 import {
   hasBegunOnNewDisks,
@@ -32,6 +31,7 @@ import {
   safestAction,
   withOwnData,
 } from "./stage";
+import { refuseIfStartedOver } from "./startedOver";
 import { requireKnownData, requireNoSurvivor } from "./survivors";
 
 /** The folder of a bucket to which local files are uploaded. `latest` looks only at the top level. */
@@ -163,7 +163,7 @@ async function latestSource(context: RestoreContext): Promise<Source> {
   const { address, sizeBytes } = backups.at(-1) as StoredBackup;
   const restored = context.options.again ? undefined : restoredInto(address, context);
   if (restored) return { address: restored };
-  await refuseEmptyLatest(backups, context);
+  await refuseIfStartedOver(backups, context);
   return { address, sizeBytes, latest: address };
 }
 

@@ -4,6 +4,7 @@ import { GENERATION_LABEL } from "../../core/plan/generation";
 import { restoredBackupsIn } from "../../core/plan/lastRun";
 import type { StateResource } from "../../core/stackExport";
 import { type ClusterState, clusterIn } from "../clusterState";
+import { TYPES } from "../guard/changes";
 import { type JoinRecords, joinRecordsOf } from "../members/membership";
 
 /** What Pulumi's state records about restores, and about the members that they concern. */
@@ -14,8 +15,8 @@ export interface StateRecords {
   readonly restoredBackups: readonly string[];
   /** Whether all data disks were created while the cluster had no other, and no run has started etcd on them. */
   readonly hasOnlyNewDisks: boolean;
-  /** When the oldest data disk was created. Undefined if the state has none. */
-  readonly disksCreatedAt: Date | undefined;
+  /** When the first `pulumi up` began to create the cluster. Undefined if the state has no cluster. */
+  readonly foundedAt: Date | undefined;
   readonly joins: JoinRecords;
   readonly resources: readonly Pick<StateResource, "name" | "urn">[];
 }
@@ -26,12 +27,15 @@ export function stateRecordsIn(state: readonly StateResource[]): StateRecords {
   const disks = state.filter(
     ({ type, name }) => type === "gcp:compute:Disk" && /controller-\d+-data$/.test(name),
   );
-  const creationTimes = disks.flatMap((disk) => Date.parse(String(disk.outputs.creationTimestamp)) || []);
+  const founders = state.find(
+    ({ type, name, urn }) =>
+      type === "pulumi:index:Stash" && name.endsWith("-founders") && urn.includes(`${TYPES.cluster}$`),
+  );
   return {
     lastRestoreFrom: String(at(outputs, "settings", "restoreFrom") ?? ""),
     restoredBackups: restoredBackupsIn(outputs),
     hasOnlyNewDisks: hasOnlyNewDisks(cluster, disks, state),
-    disksCreatedAt: creationTimes.length > 0 ? new Date(Math.min(...creationTimes)) : undefined,
+    foundedAt: founders?.created ? new Date(founders.created) : undefined,
     joins: joinRecordsOf(cluster),
     resources: state,
   };

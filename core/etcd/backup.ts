@@ -23,8 +23,12 @@ export function parseBackup(address: string): { time: string; version: Version }
 
 /** When a backup was taken, to the second, according to its URL. */
 export function backupTime(address: string): Date | undefined {
-  const [, ...parts] = /\/(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z-[^/]+$/.exec(address) ?? [];
-  const time = new Date(`${parts.slice(0, 3).join("-")}T${parts.slice(3).join(":")}Z`);
+  return parseStamp(/\/(\d{8}T\d{6}Z)-[^/]+$/.exec(address)?.[1] ?? "");
+}
+
+/** Parses a time such as `20260131T120000Z`. */
+function parseStamp(stamp: string): Date | undefined {
+  const time = new Date(stamp.replace(/^(....)(..)(..)T(..)(..)/, "$1-$2-$3T$4:$5:"));
   return Number.isNaN(time.getTime()) ? undefined : time;
 }
 
@@ -36,6 +40,31 @@ export function backupSource(address: string): string {
 /** The file name of a backup, which the functions above read. */
 export function backupName(time: Date, source: string, etcdVersion: string): string {
   return `${time.toISOString().replace(/[-:]|\.\d+/g, "")}-${source}-${etcdVersion}.db`;
+}
+
+/** The folder of a bucket in which the members put a marker for each backup. */
+export const ORIGINS_FOLDER = "origins";
+
+/** Where a cluster's data came from, and when. */
+export interface Origin {
+  readonly kind: "started-empty" | "restored";
+  readonly time: Date;
+}
+
+export interface OriginMarker extends Origin {
+  /** The file name of the backup that the marker was uploaded with. */
+  readonly backup: string;
+}
+
+const MARKER = new RegExp(
+  `^gs://[^/]+/${ORIGINS_FOLDER}/([^/]+)\\.(started-empty|restored)-(\\d{8}T\\d{6}Z)$`,
+);
+
+/** Parses a marker's URL, as remote/cluster/origin.py writes it. */
+export function parseOriginMarker(address: string): OriginMarker | undefined {
+  const [, name, kind, stamp = ""] = MARKER.exec(address) ?? [];
+  const time = parseStamp(stamp);
+  return time && { backup: `${name}.db`, kind: kind as Origin["kind"], time };
 }
 
 /** What a backup's name has instead of a controller, if `restore` has uploaded it from a local file. */

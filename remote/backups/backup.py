@@ -15,6 +15,7 @@ from backups.throttle import THROTTLE_FROM_MIB, continue_throttled
 from cluster.blockers import self_is_healthy
 from cluster.disk_space import require_scratch_space
 from cluster.etcd import LOCAL, running_version
+from cluster.origin import upload_with_marker
 from cluster.quota import MIB, database_size
 from cluster.snapshot import fetch_snapshot
 from cluster.snapshot_file import restore_snapshot
@@ -24,7 +25,7 @@ from host.files import clear, put_file
 from host.log import log
 from host.paths import BUCKET_RECORD, LIB, SCRATCH, UNITS
 from host.process import run_or_refuse
-from host.storage import service_account, upload
+from host.storage import service_account
 from inputs import Backup, Converge
 
 SERVICE = UNITS / SERVICE_NAME
@@ -157,5 +158,5 @@ def save_and_upload(node: Backup) -> str:
             raise Refusal("BACKUP_DAMAGED", "the snapshot cannot be restored, and was not uploaded", "see the journal")
         address = f"gs://{node.bucket}/{file.name}"
         log("uploading the snapshot")
-        upload(file, address)
+        upload_with_marker(file, address)
     return address

@@ -10,6 +10,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from cluster.etcd import command, running_version
+from cluster.origin import upload_with_marker
 from cluster.quota import MIB
 from cluster.snapshot_file import has_checksum
 from errors import Refusal, Unanswered, Unknown
@@ -18,7 +19,6 @@ from host.files import clear, free_mib
 from host.log import log, log_output
 from host.paths import BUCKET_RECORD, DISK_MOUNT, SNAPSHOTS
 from host.process import MAX_OUTPUT_BYTES, without_proxy
-from host.storage import upload
 from host.warn import warn
 
 KEEP_SNAPSHOTS = 2
@@ -86,7 +86,7 @@ def upload_copy(file: Path, endpoint: str) -> None:
     try:
         name = f"{file.stem}-{socket.gethostname().split('.')[0]}-{version_for_name(endpoint)}.db"
         address = f"gs://{BUCKET_RECORD.read_text()}/{name}"
-        upload(file, address, attempts=1)
+        upload_with_marker(file, address, attempts=1)
         log(f"uploaded the snapshot to {address}")
     except (Refusal, Unknown) as error:
         warn(f"the snapshot {file} was not uploaded, and exists only on this controller: {error}")

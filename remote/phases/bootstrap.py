@@ -15,6 +15,7 @@ from backups.restored_data import WORK
 from cluster.blockers import reachable
 from cluster.certificates import replace_unusable_certificate, wait_for_validity
 from cluster.etcd import ask_all, cluster_version, is_listed_as_unstarted_founder
+from cluster.origin import record_origin
 from cluster.rolled_back import is_rolled_back
 from cluster.undo_upgrade import has_to_undo_upgrade, undo_upgrade
 from cluster.versions import minor_of, series_of
@@ -160,6 +161,7 @@ def expects_to_start(declared: Declared, endpoint: str) -> bool:
 def create_cluster(declared: Bootstrap) -> None:
     """Creates the cluster together with the other founders."""
     names = declared.founders.split(",")
+    record_origin("started-empty")
     grant_permit("new", ",".join(f"{name}={url}" for name, url in declared.peer_urls.items() if name in names))
     start_declared()
     # Fail in this phase rather than a later one, so that the command stays in `create` mode and the next run can retry.

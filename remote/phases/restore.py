@@ -9,6 +9,7 @@ from backups.restore_records import record_restore_from, restore_history
 from backups.restored_data import BUILT_FROM, NEW_MEMBER, WORK, Built, build, built_in, settings_of
 from backups.revision import served_revision
 from cluster.blockers import refuse_on, restore_blockers
+from cluster.origin import record_origin
 from cluster.quota import declared_quota
 from errors import Refusal
 from host.config import apply_declared
@@ -65,6 +66,7 @@ def accept_restored_data(declared: Restore) -> None:
     apply_declared(declared)
     # From here on the restore cannot be aborted, so this has to be recorded before etcd can start.
     record_restore_from(declared.backup)
+    record_origin("restored")
     # Whoever has claimed this controller has not agreed to lose the writes that the member is about to take.
     clear(CLAIM)
     marker = read_marker()

@@ -260,11 +260,13 @@ const COMMANDS: readonly (readonly [RegExp, (context: Context, ...groups: string
         .join("\n"),
   ],
   [
-    /^storage cat gs:..([^/]+)\/\*\*$/,
+    /^storage cat gs:..([^/]+)\/\*\.db$/,
     (context, name) => {
       // gcloud 588 asks for the layout before it downloads.
       context.api(`GET ${bucket(name)}/storageLayout`);
-      return objects(context, name).map((one) => context.api(`GET ${bucket(name)}/o/${one.name}?alt=media`));
+      const matches = objects(context, name).filter((one) => /^[^/]*\.db$/.test(one.name));
+      if (matches.length === 0) throw new Error("The following URLs matched no objects or files");
+      return matches.map((one) => context.api(`GET ${bucket(name)}/o/${one.name}?alt=media`));
     },
   ],
 ];

@@ -382,7 +382,7 @@ def test_a_backup_follows_a_restore_and_no_other_run(serving):
     made = len(node.storage.objects)
     for _ in range(2):
         node.membership().ok()
-        assert len(node.storage.objects) == made + 1
+        assert [name.startswith("origins/") for name in list(node.storage.objects)[made:]] == [True, False]
     after_restore = f"gs://my-backups/{list(node.storage.objects)[-1]}"
     later = ask(node, "backup-now").answer()["address"]
     backups = ask(node, "status").answer()["backups"]
@@ -432,7 +432,7 @@ class TestKilledAtEveryStep:
         order(node, "end-restore").ok()
         assert (node.path(DATABASE).read_bytes(), node.etcd.serves, node.is_enabled) == (SNAPSHOT, True, True)
         assert [path.read_text() for path in node.path(DISK).glob("archive-*/member/snap/db")] == ["today's data"]
-        assert self.leftovers(node) == ["restore-history"]
+        assert self.leftovers(node) == ["origin", "restore-history"]
 
     def assert_aborts(self, node):
         order(node, "abort-restore").ok()

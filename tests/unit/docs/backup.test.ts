@@ -36,7 +36,7 @@ describe("the commands of backup.md, typed by an Owner", () => {
     await world.laptop.must(`${init.trim().replaceAll(/\bprod\b/g, "dev")} --yes`);
     await world.laptop.must("gcloud storage ls 'gs://my-etcd-backups/**'", nightly);
     const { all } = await world.laptop.type(
-      "gcloud storage cat 'gs://my-etcd-backups/**' --range=0-0",
+      "gcloud storage cat 'gs://my-etcd-backups/*.db' --range=0-0",
       nightly,
     );
     expect(all).toContain("storage.objects.get");

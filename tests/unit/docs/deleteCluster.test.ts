@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { CREATED_BY_INIT } from "../../../cli/init/vmAccount";
-import { backupName, COPIES_FOLDER, SURVIVORS_FOLDER } from "../../../core/etcd/backup";
+import { backupName, COPIES_FOLDER, ORIGINS_FOLDER, SURVIVORS_FOLDER } from "../../../core/etcd/backup";
 import { filledIn, manualBlock } from "../../manual/blocks";
 import { needs } from "../../needs";
 
@@ -25,6 +25,7 @@ const BACKUPS = [
   backupName(new Date(0), "controller-0", "3.4.10"),
   `${COPIES_FOLDER}/`,
   "imported/",
+  `${ORIGINS_FOLDER}/`,
   `${SURVIVORS_FOLDER}/`,
 ]
   .map((name) => `gs://backups/${name}\n`)

@@ -1,6 +1,6 @@
 import { statSync, utimesSync } from "node:fs";
 import { NODE_LIB_DIR } from "../../../core/controller/layout";
-import { parseBackup } from "../../../core/etcd/backup";
+import { parseBackup, parseOriginMarker } from "../../../core/etcd/backup";
 import { needs } from "../../needs";
 import { actions } from "./harness/actions";
 import { asTemplate, type RunOptions, type TestNode } from "./harness/node";
@@ -62,9 +62,14 @@ describe("a backup", () => {
     expect(node.calls(/^etcdctl .*snapshot \w+ \//).map((call) => / snapshot (\w+)/.exec(call)?.[1])).toEqual(
       ["save", "restore"],
     );
-    expect(node.read("/fake/requests")).toBe(
-      `POST /upload/storage/v1/b/my-backups/o?uploadType=multipart&ifGenerationMatch=0&name=${object} Bearer ${TOKEN}\n`,
-    );
+    const [marker = ""] = node.list("/fake/bucket/origins");
+    expect(parseOriginMarker(`gs://${bucket}/origins/${marker}`)).toMatchObject({
+      backup: object,
+      kind: "started-empty",
+    });
+    const upload = (name: string) =>
+      `POST /upload/storage/v1/b/my-backups/o?uploadType=multipart&ifGenerationMatch=0&name=${name} Bearer ${TOKEN}\n`;
+    expect(node.read("/fake/requests")).toBe(upload(`origins%2F${marker}`) + upload(object));
     expect(`${run.stdout}${run.stderr}${node.calls().join("\n")}`).not.toContain(TOKEN);
     expect(statSync(node.at(NEWEST)).mtimeMs).toBeGreaterThan(0);
     expect([node.list("/var/tmp"), actions(node)]).toEqual([[], []]);

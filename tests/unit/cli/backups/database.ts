@@ -7,19 +7,6 @@ interface Layout {
   readonly pageBytes?: number;
 }
 
-/** The entry of etcd's bucket `key` in the root page of a snapshot that etcd 3.5.33 saved before its first write. */
-const NO_KEYS = "6b65790000000000000000000000000000000000000000000000000200000000000000";
-
-/** A database whose page 2 lists no keys. Its current root is that page, or page 3. */
-export function databaseWithRoot(rootPage: 2 | 3): Buffer {
-  const file = database({ inHeaders: [4, 4], inFile: 4 });
-  file.write(NO_KEYS, 2 * 4096 + 500, "hex");
-  file.writeBigUInt64LE(2n, 32);
-  file.writeBigUInt64LE(BigInt(rootPage), 4096 + 32);
-  file.writeBigUInt64LE(1n, 4096 + 64);
-  return file;
-}
-
 /** A database file that has only bbolt's two headers. */
 export function database({ inHeaders, inFile, pageBytes = 4096 }: Layout): Buffer {
   const file = Buffer.alloc(inFile * pageBytes);

@@ -5,6 +5,7 @@ import { abortRestore } from "../../../../cli/restore/abort";
 import { type RestoreIo, type RestoreOptions, readContext } from "../../../../cli/restore/context";
 import { dryRunRestore } from "../../../../cli/restore/dryRun";
 import { argumentToContinue, runRestore } from "../../../../cli/restore/run";
+import { parseOriginMarker } from "../../../../core/etcd/backup";
 import { FakeClock } from "../../../fakeClock";
 import type { Member } from "./member";
 import type { World } from "./world";
@@ -86,10 +87,11 @@ export class Operator {
       storage: {
         list: async () =>
           backupsIn(world.objects.map((address) => `${world.backupBytes}  time  ${address}`).join("\n")),
+        markers: async () => world.objects.flatMap((address) => parseOriginMarker(address) ?? []),
         bucketsOf: async () => ["bucket"],
-        copy: async (from, to) => {
+        copy: async (_from, to) => {
           if (to.startsWith("gs://")) await step("copy", () => world.objects.push(to));
-          else writeFileSync(to, world.contentOf[from] ?? world.content);
+          else writeFileSync(to, world.content);
         },
         readersOf: async () => {
           if (world.policyFailures-- > 0) throw new Error("the policy could not be read");

@@ -3,7 +3,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { backupSource } from "../../../../core/etcd/backup";
-import { databaseWithRoot } from "../backups/database";
 import { capturedOutput } from "../commands/fakeControllers";
 import { NEW, OLD, snapshot, World } from "./world";
 
@@ -22,49 +21,6 @@ test("the latest backup is restored once, and again only with --again and a new 
   expect([world.last, world.objects.at(-1)]).toEqual(
     Array(2).fill(expect.stringContaining("/restored-again/")),
   );
-});
-
-describe("after `pulumi up` has created an empty cluster in place of a lost one", () => {
-  const recreated = (overrides: Partial<World> = {}) =>
-    Object.assign(new World({}, {}, {}), {
-      content: databaseWithRoot(2),
-      contentOf: { [OLD]: databaseWithRoot(3) },
-      disksCreatedAt: new Date("2026-01-31T11:30:00Z"),
-      objects: [OLD, NEW.replace("T1200", "T1140"), NEW],
-      ...overrides,
-    });
-
-  test("`latest` is refused and names the last backup of the lost cluster, but a URL is not refused", async () => {
-    const world = recreated();
-    await expect(world.restore("latest")).rejects.toThrow(
-      new RegExp(`^nothing was changed: .*${NEW}, has no keys.\n.* run: .* restore ${OLD}\n`),
-    );
-    expect(world.calls).toEqual([]);
-    await world.restore(NEW);
-    expect(world.last).toBe(NEW);
-  });
-
-  test("`latest` is also refused once that cluster's disks are gone, and does not name its other empty backup", async () => {
-    await expect(recreated({ disksCreatedAt: undefined }).restore("latest")).rejects.toThrow(
-      `restore ${OLD}\n`,
-    );
-  });
-
-  test("a dry run only warns", async () => {
-    await recreated().dryRun("latest");
-    expect(jest.mocked(process.stderr.write).mock.calls.join("")).toMatch(/^warning: .*has no keys/m);
-    expect(printed()).toContain("This was a dry run");
-  });
-
-  test.each<[string, Partial<World>]>([
-    ["the newest backup has keys", { content: databaseWithRoot(3) }],
-    ["no backup has keys", { contentOf: {} }],
-    ["every backup is this cluster's own", { disksCreatedAt: new Date("2026-01-01") }],
-  ])("`latest` works if %s", async (_, overrides) => {
-    const world = recreated(overrides);
-    await world.restore("latest");
-    expect(world.last).toBe(NEW);
-  });
 });
 
 test("repeating `latest` does not restore the backup that followed the restore, unless asked to", async () => {

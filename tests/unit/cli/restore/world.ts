@@ -73,15 +73,13 @@ export class World {
   isLocked = false;
   hasFinishedUp = true;
   hasOnlyNewDisks = false;
-  disksCreatedAt: Date | undefined = new Date("2026-01-01");
+  foundedAt: Date | undefined = new Date("2026-01-01");
   /** The controllers that the outputs list with a disk, although the state no longer has them. */
   diskOwners: string[] = [];
   joins: JoinRecords = { deployed: [], converged: [], untouched: [] };
   doesGoogleAnswer = true;
   objects = [OLD, NEW];
   content = SNAPSHOT;
-  /** The backups that have another content, by address. */
-  contentOf: Record<string, Buffer> = {};
   backupBytes = 1;
   /** What a controller finds when it restores the backup. */
   backupContents = { revision: 4, sizeBytes: 2 ** 20, keys: 7 };
@@ -139,7 +137,7 @@ export class World {
       lastRestoreFrom: this.last,
       restoredBackups: this.restoredBackups,
       hasOnlyNewDisks: this.hasOnlyNewDisks,
-      disksCreatedAt: this.disksCreatedAt,
+      foundedAt: this.foundedAt,
       limits: this.deployed,
       hasFinishedUp: this.hasFinishedUp,
       diskOwners: this.diskOwners,

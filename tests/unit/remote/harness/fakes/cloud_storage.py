@@ -51,6 +51,7 @@ class Storage(BaseHTTPRequestHandler):
         if metadata.get("md5Hash", md5) != md5:
             provided = metadata["md5Hash"]
             return self.refuse(400, f'Provided MD5 hash "{provided}" doesn\'t match calculated MD5 hash "{md5}".')
+        file.parent.mkdir(exist_ok=True)
         file.write_bytes(content)
         if "goes-quiet" not in self.faults:
             self.answer(200, json.dumps({"name": file.name, "md5Hash": md5}).encode())

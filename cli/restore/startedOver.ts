@@ -1,0 +1,81 @@
+// A `pulumi up` after the loss of a cluster creates an empty one, whose backups are then the newest. What they contain
+// proves nothing, because a rolling change or an API server writes keys at once. So this goes by where the data came from.
+
+import type { Origin } from "../../core/etcd/backup";
+import { toolCommand } from "../../core/toolCommand";
+import { bucketOf, type StoredBackup } from "../backups/storage";
+import { formatSize, formatTime } from "../format";
+import { reached } from "../members/survey";
+import { progress } from "../terminal";
+import { commandFor } from "./advice";
+import type { RestoreContext } from "./context";
+import { areOfOneCluster } from "./latest";
+import { hasStartedOn } from "./stage";
+
+/** A time at which the cluster started empty, and its last backup from before then. */
+interface StartOver {
+  readonly time: Date;
+  readonly before: StoredBackup;
+}
+
+/**
+ * Refuses `latest` if it means a cluster that has started over, and has not been restored since. A dry run only warns.
+ *
+ * @param backups this cluster's backups, oldest first.
+ */
+export async function refuseIfStartedOver(
+  backups: readonly StoredBackup[],
+  context: RestoreContext,
+): Promise<void> {
+  const { options, storage } = context;
+  const latest = backups.at(-1);
+  // Someone has already chosen a backup that has been restored.
+  if (!latest || hasStartedOn(latest.address, context)) return;
+  const bucket = bucketOf(latest.address);
+  const markers = (await storage.markers(bucket)).filter(({ backup }) =>
+    areOfOneCluster(backup, latest.address),
+  );
+  const origins = [...markers, ...originInState(bucket, context)].sort(
+    (a, b) => a.time.getTime() - b.time.getTime(),
+  );
+  const starts = startsBefore(latest, backups, origins);
+  const last = starts.at(-1);
+  if (!last) return;
+  const offer = (what: string, { address, sizeBytes }: StoredBackup) =>
+    `To restore ${what} (${formatSize(sizeBytes)}), run: ${commandFor(address, context)}`;
+  const problem = [
+    `the newest backup is of a cluster that started empty at ${formatTime(last.time)}, and the bucket has older backups.`,
+    ...starts.map(({ time, before }) =>
+      offer(`the last backup before the empty start at ${formatTime(time)}`, before),
+    ),
+    offer("the newest backup anyway", latest),
+    `\`${toolCommand(`backup list --bucket ${bucket}`, options)}\` shows all backups.`,
+  ].join("\n");
+  if (!options.dryRun) throw new Error(`nothing was changed: ${problem}`);
+  progress(`warning: ${problem}`);
+}
+
+/** Oldest first. There are several if the backup before an empty start is itself of a cluster that had started over. */
+function startsBefore(
+  backup: StoredBackup,
+  backups: readonly StoredBackup[],
+  origins: readonly Origin[],
+): StartOver[] {
+  const origin = origins.findLast(({ time }) => time <= backup.time);
+  if (origin?.kind !== "started-empty") return [];
+  const before = backups.findLast(({ time }) => time < origin.time);
+  return before ? [...startsBefore(before, backups, origins), { time: origin.time, before }] : [];
+}
+
+/**
+ * The bucket has no marker if format 35132126 or an older one has founded the cluster, or if every founder's disk was
+ * replaced before the first backup to this bucket. The state still dates that cluster, until it is destroyed.
+ */
+function originInState(bucket: string, { facts, members }: RestoreContext): Origin[] {
+  const { foundedAt, backupBucket, restoredBackups } = facts;
+  const isRestored =
+    restoredBackups.length > 0 || reached(members).some(({ status }) => status.restore.history.length > 0);
+  return foundedAt && bucket === backupBucket && !isRestored
+    ? [{ kind: "started-empty", time: foundedAt }]
+    : [];
+}
