@@ -1,5 +1,6 @@
 import { NO_PASSPHRASE_FILE } from "../stack/environment";
 
+/** After a byte order mark, a shell runs the first line as a command, so it must have no backticks or other shell syntax. */
 const HEADER = "# Where this stack is. Source this file in each new shell, before you run Pulumi.\n";
 const SSH_AGENT = `# Pulumi fails on an SSH agent that does not answer, and needs none.
 ssh-add -l >/dev/null 2>&1 || [ $? = 1 ] || unset SSH_AUTH_SOCK

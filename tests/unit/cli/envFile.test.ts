@@ -1,4 +1,4 @@
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { goalOf } from "../../../cli/init/goal";
@@ -38,6 +38,22 @@ fi`;
 const SHELLS = Object.entries({ bash: test, zsh: needs("zsh").test });
 
 for (const [shell, test] of SHELLS) {
+  test.each([
+    ["dev's supplied file", () => shipped("dev")],
+    ["prod's supplied file", () => shipped("prod")],
+    ["a file that init creates", () => afterInit("")],
+  ])(`in ${shell}, a byte order mark makes %s run no command`, (_, envFile) => {
+    const [firstLine] = envFile().split("\n");
+    // The shell reports each command that it tries to run, and finds none.
+    const script = `PATH=/nowhere\n\uFEFF${firstLine}\necho next line`;
+    const { stdout, stderr } = spawnSync(shell, ["-c", script], {
+      encoding: "utf8",
+      stdio: ["ignore", "pipe", "pipe"],
+      env: { PATH: process.env.PATH, HOME: "/nowhere" },
+    });
+    expect([stdout, stderr.trim().split("\n")]).toEqual(["next line\n", [expect.stringContaining("#")]]);
+  });
+
   const passphraseAfter = (envFiles: readonly string[], env: NodeJS.ProcessEnv = {}) =>
     execFileSync(shell, ["-euc", [...envFiles, READ_PASSPHRASE].join("\n")], {
       encoding: "utf8",
