@@ -22,7 +22,7 @@ renewal=$(pulumi stack output --json --stack "$stack" | jq -r '
 [[ $renewal ]] || exit 0
 read -r deadline new_expiry kind <<<"$renewal"
 
-deliver="'npx --no etcd-on-gce status --stack $stack' names the certificates, and says which API servers use them. Deliver the new ones as docs/operate/certificates.md describes, then close this issue."
+deliver="'npx --no etcd-on-gce status --stack $stack' names the certificates, and says which API servers use them. Deliver the new ones as docs/operate/certificates.md describes, then close this issue. If caActive has changed, each certificate has a new key, so the API servers need the key too. An ordinary renewal keeps the keys."
 # The new certificates' expiry tells one replacement from the next.
 give="$stack: give the API servers their new certificates (valid until $new_expiry)"
 case $kind in

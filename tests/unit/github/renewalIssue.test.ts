@@ -54,6 +54,13 @@ test("during a CA rotation, the deadline is step 3", () => {
   expect([issue?.includes("before step 3"), issue?.includes("2099")]).toEqual([true, false]);
 });
 
+test.each([
+  ["step 2 of a rotation", replaced("2099-01-20T00:00:00Z", undefined, [1, 2])],
+  ["its rollback", replaced("2099-01-20T00:00:00Z", undefined, [2, 3])],
+])("after %s, the issue says that the API servers need the keys too", (_, outputs) => {
+  expect(issuesOpenedFor(outputs, [])).toEqual([expect.stringContaining("API servers need the key too")]);
+});
+
 test("if the new certificates end with their CA, the issue asks for a rotation", () => {
   expect(issuesOpenedFor(replaced("2101-01-01T00:00:00Z"), [])).toEqual([
     expect.stringContaining("--title prod: rotate the CA before 2101-01-01T00:00:00Z"),
