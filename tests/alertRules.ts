@@ -1,6 +1,6 @@
 import { definitionOf } from "../cli/alerts/policies";
-import { ALERTS } from "../core/alerts/queries";
-import { firingAlerts, type Period } from "../lab/monitoring/promtool";
+import { ALERTS, type Alert } from "../core/alerts/queries";
+import { firingAlerts, type Period, type Rule } from "../lab/monitoring/promtool";
 import { AlertPolicy, type TimeSeries } from "../lab/monitoring/schemas";
 
 export const WATCHED = {
@@ -9,18 +9,35 @@ export const WATCHED = {
   stack: "lab",
 };
 
-/** The conditions of the policies that `init` creates, as Prometheus rules. */
-const RULES = ALERTS.map((alert) => {
-  const { conditions } = AlertPolicy.pick({ conditions: true }).loose().parse(definitionOf(alert, WATCHED));
-  const { query, duration } = conditions[0].conditionPrometheusQueryLanguage;
-  return { alert, expr: query, for: duration };
-});
+/** The minutes in which each alert fires. The alert for upkeep is listed by its check. */
+export type Firing = Record<string, number[]>;
 
-/** The minutes of the period in which each alert fires. The alert for upkeep is listed by its check. */
-export function firingMinutes(series: readonly TimeSeries[], period: Period): Record<string, number[]> {
-  const minutes: Record<string, number[]> = {};
-  for (const [minute, alerts] of firingAlerts(series, RULES, period).entries())
-    for (const { alertname = "", check = alertname } of alerts)
-      minutes[check] = [...(minutes[check] ?? []), minute];
-  return minutes;
+/** The condition of a policy that `init` creates, as a Prometheus rule. */
+function ruleOf(alert: Alert, namespace: string): Rule {
+  const definition = definitionOf(alert, { ...WATCHED, labels: { ...WATCHED.labels, namespace } });
+  const { conditions } = AlertPolicy.pick({ conditions: true }).loose().parse(definition);
+  const { query, duration } = conditions[0].conditionPrometheusQueryLanguage;
+  return { alert, expr: query, for: duration, labels: { namespace } };
+}
+
+/** Evaluates these alerts for each of several clusters, in one run of promtool. */
+export function firingByCluster(
+  series: readonly TimeSeries[],
+  period: Period,
+  namespaces: readonly string[],
+  alerts: readonly Alert[],
+): Firing[] {
+  const rules = namespaces.flatMap((namespace) => alerts.map((alert) => ruleOf(alert, namespace)));
+  const byMinute = firingAlerts(series, rules, period);
+  return namespaces.map((own) => {
+    const minutes: Firing = {};
+    for (const [minute, firing] of byMinute.entries())
+      for (const { namespace, alertname = "", check = alertname } of firing)
+        if (namespace === own) minutes[check] = [...(minutes[check] ?? []), minute];
+    return minutes;
+  });
+}
+
+export function firingMinutes(series: readonly TimeSeries[], period: Period): Firing {
+  return firingByCluster(series, period, [WATCHED.labels.namespace], ALERTS)[0] ?? {};
 }

@@ -8,6 +8,8 @@ import type { TimeSeries } from "./schemas";
 // result, and the failure lists the real one.
 
 const STEP_S = 10;
+/** A single query sees no older points, so this must cover the longest window of the alerts. */
+const LOOKBACK_MINUTES = 180;
 
 type Labels = Record<string, string>;
 
@@ -16,6 +18,7 @@ export interface Rule {
   readonly alert: string;
   readonly expr: string;
   readonly for: string;
+  readonly labels: Labels;
 }
 
 /** A span of real time. With `speed`, each of its seconds counts as that many. */
@@ -33,8 +36,9 @@ export function promqlNameOf(type: string): string {
 
 /** Returns the labels of each result that a query has now. */
 export function evaluate(series: readonly TimeSeries[], expr: string): Labels[] {
-  const period = { startMs: Date.now() - 7_200_000, endMs: Date.now() };
-  return run(series, period, [], expr, [120]).get(120) ?? [];
+  const endMs = Date.now();
+  const period = { startMs: endMs - LOOKBACK_MINUTES * 60_000, endMs };
+  return run(series, period, [], expr, [LOOKBACK_MINUTES]).get(LOOKBACK_MINUTES) ?? [];
 }
 
 /** Returns the labels of the alerts that fire, for each minute of the period. */

@@ -3,7 +3,8 @@ import type { TimeSeries } from "../../../../lab/monitoring/schemas";
 import { firingMinutes, WATCHED } from "../../../alertRules";
 import { needs } from "../../../needs";
 
-// The policies' queries in promtool, on made-up reports. tests/soak/alerts.test.ts uses those of a real cluster.
+// The policies' queries in promtool, on made-up reports. promises.test.ts generates further histories, and
+// tests/soak/alerts.test.ts uses the reports of a real cluster.
 
 const { test } = needs("promtool");
 const LENGTH = 120;
@@ -50,24 +51,8 @@ const during = (minute: number, start: number, length: number) => minute >= star
 test.each<[string, Reports]>([
   ["a healthy cluster", () => ({})],
   [
-    "three replacements of 12 minutes each",
-    (member, minute) => (during(minute, FAULT + 12 * member, 12) ? undefined : {}),
-  ],
-  ["a restore that takes five minutes", (_, minute) => ({ serving: Number(!during(minute, FAULT, 5)) })],
-  ["growing to five", (member, minute) => ({ members: minute < FAULT + 3 * member ? 3 : 5 })],
-  ["shrinking to three", (_, minute) => ({ members: minute < FAULT ? 5 : 3 })],
-  ["a single member's restart", (_, minute) => (during(minute, FAULT, 5) ? undefined : { members: 1 })],
-  [
     "a backup that is retried after 40 minutes",
     (_, minute) => ({ "backup-failed": Number(!during(minute, FAULT, 45)) }),
-  ],
-  [
-    "a first up whose members begin two minutes apart",
-    (member, minute) => (minute < 1 + 2 * member ? undefined : { members: 5 }),
-  ],
-  [
-    "a first backup that is retried after 40 minutes",
-    (_, minute) => ({ "backup-failed": Number(minute >= 45) }),
   ],
   [
     "a member whose backup has failed just before it is removed",
@@ -108,4 +93,11 @@ test("a member that dies after the cluster has grown to five is reported", () =>
 test("down fires before the first up, until a member reports", () => {
   const { down = [] } = firing(seriesOf((_, minute) => (minute < FAULT ? undefined : {})));
   expect([down[0], down.at(-1)]).toEqual([2, FAULT - 1]);
+});
+
+test("member stops about half an hour after a long outage has ended", () => {
+  const { member = [] } = firing(
+    seriesOf((one, minute) => ({ serving: Number(one !== 1 || !during(minute, FAULT, 50)) })),
+  );
+  expect([member.length, member.at(-1)]).toEqual([FAULT + 50 + 29 - Number(member[0]), FAULT + 50 + 28]);
 });
