@@ -161,15 +161,15 @@ export function renewalFindings({ replacedExpiry, recordedExpiry, cas, now }: Ev
     if (time <= now)
       return reminder(
         `stopped working at ${formatTime(time)} or earlier`,
-        give("the new one and caCertPem now"),
+        give("the new one, its key and caCertPem now"),
       );
     const expires = `expires ${describeTime(time, now)}`;
     if (isRotating)
       return reminder(
         isNear ? expires : "works only while its CA is trusted",
-        give(`the new one ${BEFORE_STEP_3}`),
+        give(`the new one and its key ${BEFORE_STEP_3}`),
       );
     const needsRotation = endsWithCa(deadline, recordedExpiry[caName(cas.caActive)]);
-    return reminder(expires, needsRotation ? ROTATE_INSTEAD : give("the new one before then"));
+    return reminder(expires, needsRotation ? ROTATE_INSTEAD : give("the new one and its key before then"));
   });
 }

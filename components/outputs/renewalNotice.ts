@@ -51,7 +51,7 @@ export async function noteRenewals(
       deadlines[name] = now;
       void pulumi.log.warn(
         `${replaced}, and has a new CA. Once this run has succeeded, the old one no longer works: give the API servers ` +
-          "the new certificate and caCertPem right away: docs/operate/certificates.md#if-the-ca-is-lost",
+          "the new certificate, its key and caCertPem right away: docs/operate/certificates.md#if-the-ca-is-lost",
         pki,
       );
       continue;
@@ -64,7 +64,7 @@ export async function noteRenewals(
     // The reminders end a day after the deadline, so one that is long past would never be shown.
     deadlines[name] = hasPassed ? now : end;
     const give = (when: string) =>
-      `${whoUses(name)} Give them the new one ${when}: docs/operate/certificates.md`;
+      `${whoUses(name)} Give them the new one and its key ${when}: docs/operate/certificates.md`;
     // A preview that replaces a certificate knows none of the dates.
     const caExpiry = (await settled(pki.expiry)).value?.[caName(cas.caActive)] ?? oldCaExpiry;
     const isNear = Date.parse(end) - Date.now() <= REPLACED_NOTICE_DAYS * DAY_MS;

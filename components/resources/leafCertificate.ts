@@ -4,19 +4,24 @@ import { type LeafRole, leafSubject, type Sans } from "../../core/etcd/certifica
 import type { Settings } from "../../core/settings";
 import { applyIfOutput } from "../engine/applyIfOutput";
 import { requireCreated } from "../engine/requireCreated";
-import { createKey } from "./privateKey";
+import { createLeafKey } from "./privateKey";
 
 /** The arguments of {@link LeafCertificate}. */
 export interface LeafCertificateArgs
-  extends Pick<Settings, "certKeyAlgorithm" | "certValidityHours" | "certEarlyRenewalHours"> {
+  extends Pick<Settings, "certKeyAlgorithm" | "certValidityHours" | "certEarlyRenewalHours" | "caActive"> {
   readonly role: LeafRole;
   readonly sans: pulumi.Input<Sans>;
   readonly caCertPem: pulumi.Input<string>;
   /** Secret. */
   readonly caKeyPem: pulumi.Input<string>;
+  /** Whether another CA signed in the last successful run. */
+  readonly isNewCa: Promise<boolean>;
 }
 
-/** A private key and its certificate. An `up` renews the certificate shortly before it expires. */
+/**
+ * A private key and its certificate. An `up` renews the certificate shortly before it expires, and replaces both when
+ * another CA starts to sign.
+ */
 export class LeafCertificate extends pulumi.ComponentResource {
   readonly certPem: pulumi.Output<string>;
   /** Secret. */
@@ -26,11 +31,13 @@ export class LeafCertificate extends pulumi.ComponentResource {
 
   constructor(name: string, args: LeafCertificateArgs, opts?: pulumi.ComponentResourceOptions) {
     super("etcd-on-gce:index:LeafCertificate", name, {}, opts);
-    const key = createKey(`${name}-key`, args.certKeyAlgorithm, { parent: this });
+    // The key's options depend on the plan, so the key is declared once that is known.
+    const key = args.isNewCa.then((isNewCa) => createLeafKey(`${name}-key`, args, isNewCa, this));
+    this.keyPem = pulumi.output(key.then(({ privateKeyPem }) => privateKeyPem));
     const request = new CertRequest(
       `${name}-request`,
       {
-        privateKeyPem: key.privateKeyPem,
+        privateKeyPem: this.keyPem,
         subject: leafSubject(args.role.commonName),
         dnsNames: applyIfOutput(args.sans, ({ dnsNames }) => [...dnsNames]),
         ipAddresses: applyIfOutput(args.sans, ({ ipAddresses }) => [...ipAddresses]),
@@ -51,7 +58,6 @@ export class LeafCertificate extends pulumi.ComponentResource {
       { parent: this },
     );
     this.certPem = requireCreated(cert, cert.certPem);
-    this.keyPem = key.privateKeyPem;
     this.validityEndTime = cert.validityEndTime;
     this.registerOutputs({ validityEndTime: this.validityEndTime });
   }

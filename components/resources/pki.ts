@@ -21,8 +21,8 @@ import { endRun } from "../engine/endRun";
 import { requireCreated } from "../engine/requireCreated";
 import { settled } from "../engine/settled";
 import { warnAbout } from "../engine/warnAbout";
-import { LeafCertificate } from "./leafCertificate";
-import { createKey } from "./privateKey";
+import { LeafCertificate, type LeafCertificateArgs } from "./leafCertificate";
+import { createCaKey } from "./privateKey";
 
 /** The settings that affect the CAs and certificates. */
 export type PkiArgs = Pick<
@@ -38,6 +38,7 @@ export type PkiArgs = Pick<
   | "serviceCidr"
 > &
   Partial<Pick<Settings, "deletionProtection">> &
+  Pick<LeafCertificateArgs, "isNewCa"> &
   Pick<SettingInputs, "extraSans" | "caPrivateKeys"> & { readonly controllers: readonly Controller[] };
 
 interface CaGeneration {
@@ -144,7 +145,7 @@ export class Pki extends pulumi.ComponentResource {
 
   private createCa(generation: number): CaGeneration {
     const { certKeyAlgorithm, deletionProtection, caActive } = this.args;
-    const key = createKey(`${this.name}-ca-${generation}-key`, certKeyAlgorithm, {
+    const key = createCaKey(`${this.name}-ca-${generation}-key`, certKeyAlgorithm, {
       parent: this,
       // A generation's key never changes. A new key under the same number would swap the CA in one step, skipping the
       // rotation.

@@ -3,9 +3,14 @@ import { DAY_MS } from "../limits";
 
 /** Whether one of the CAs in a PEM bundle has signed the certificate. Validity periods are not checked. */
 export function isSignedByAny(certificatePem: string, bundlePem: string): boolean {
+  return signerIndex(certificatePem, bundlePem) >= 0;
+}
+
+/** The position in a PEM bundle of the CA that has signed the certificate, or -1. */
+export function signerIndex(certificatePem: string, bundlePem: string): number {
   const certificate = new X509Certificate(certificatePem);
   const cas = bundlePem.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [];
-  return cas.some((pem) => certificate.verify(new X509Certificate(pem).publicKey));
+  return cas.findIndex((pem) => certificate.verify(new X509Certificate(pem).publicKey));
 }
 
 /**

@@ -42,6 +42,8 @@ export interface Plan {
    * members start afresh, in a new cluster or after a restore.
    */
   readonly signingCa?: number | undefined;
+  /** Another CA than `caActive` signed in the last successful run, so every certificate needs a new key. */
+  readonly isNewCa: boolean;
   /** What to do about a subnet that is wider than `subnetCidr`. Empty if it is not, or if that is unknown. */
   readonly widenedSubnet: string;
   /** Says that the image does not exist any more. The plan accepts that as long as it expects no new VM. */
@@ -115,6 +117,7 @@ export function planOf(observed: Observed, settings: Settings): Plan {
     generation: generationOf(observed),
     isFounded: isFounded(observed),
     signingCa: isFounded(observed) && !backupToRestore ? last?.settings.caActive : undefined,
+    isNewCa: (last?.settings.caActive ?? settings.caActive) !== settings.caActive,
     widenedSubnet,
     missingImage: observed.missingImage,
     missingAccount: observed.missingAccount,

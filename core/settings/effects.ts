@@ -9,7 +9,7 @@ export const EFFECTS = {
     "a new generation is added through a CA rotation; replacing one that is in use is refused: [certificates.md](certificates.md#use-your-own-ca)",
   ownCaKey: "no effect by itself",
   signer:
-    "this CA reissues every certificate, without a restart: [certificates.md](certificates.md#rotate-the-ca)",
+    "this CA reissues every certificate with a new key, without a restart. The API servers need their new certificates and keys: [certificates.md](certificates.md#rotate-the-ca)",
   leaves:
     "every certificate is replaced, [without a restart](certificates.md#renew-certificates); existing CAs do not change",
   memberNames: "the members' certificates are replaced, without a restart",

@@ -10,7 +10,8 @@ OLD, BOTH, SIGNED, NEW = (1, [1]), (1, [1, 2]), (2, [1, 2]), (2, [2])
 
 
 def certificates(step):
-    return pki.issue(active=step[0], trusted=step[1])
+    """A certificate from another CA has another key."""
+    return pki.issue("first" if step[0] == 1 else "second", active=step[0], trusted=step[1])
 
 
 @pytest.fixture
@@ -139,6 +140,23 @@ class TestInterrupted:
         take(node, BOTH).killed()
         assert node.converge().ok().actions == RESTARTED
         assert node.etcd.trusted == certificates(BOTH).ca
+
+    @pytest.mark.parametrize("then", [SIGNED, BOTH], ids=["run again", "reverted"])
+    def test_by_a_kill_the_second_step_never_leaves_a_certificate_with_another_key(self, at, then):
+        def installed(node):
+            return (node.read("/etc/etcd/kubernetes.pem"), node.read("/etc/etcd/kubernetes-key.pem"))
+
+        calls = [call for call in take(at(BOTH), SIGNED).ok().calls if not call.startswith(("fsync", "take the lock"))]
+        seen = set()
+        for position in range(len(calls)):
+            node = at(BOTH)
+            node.bootstrap(certificates(SIGNED)).ok()
+            node.kill_before("", skip=position)
+            node.converge().killed()
+            seen.add(installed(node))
+            assert take(node, then).ok().actions == []
+            assert installed(node) == certificates(then)[1:]
+        assert seen == {certificates(BOTH)[1:], certificates(SIGNED)[1:]}
 
     def test_by_a_stopped_member_it_continues_when_that_is_back(self, node, cluster):
         cluster[2].stop()

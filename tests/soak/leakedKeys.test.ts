@@ -1,9 +1,11 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readStackExport } from "../../core/stackExport";
-import { Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster";
+import { CLIENTS_MAY_REACH, Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { runBlock } from "../e2e/harness/page";
+import { expectNothingLost, startClients } from "../e2e/harness/watched";
+import type { Workload } from "../e2e/harness/workload";
 import { filledIn, manualBlock } from "../manual/blocks";
 import { enginesOwn, forgedBy, logIn, opensEtcd, type Pair } from "./harness/thief";
 
@@ -16,7 +18,7 @@ let stolen: Keys;
 
 beforeAll(async () => {
   await lab.boot();
-  await lab.mustUp();
+  await lab.mustUp(CLIENTS_MAY_REACH);
   stolen = await keysNow();
 });
 afterAll(() => lab.down());
@@ -83,7 +85,8 @@ describe("stolen certificate and CA keys", () => {
   const cas = filledIn(manualBlock("select-cas"), { OLD_CA: "1", NEW_CA: "2" });
   const both = cas + manualBlock("trust-both-cas");
   const alone = cas + manualBlock("drop-old-ca");
-  const sign = filledIn(manualBlock("replace-certificate-keys"), { NEW_CA: "2" });
+  const sign = cas + manualBlock("sign-with-new-ca");
+  let clients: Workload;
   const pairs = new Map<string, Pair>();
 
   const open = async () => {
@@ -99,9 +102,14 @@ describe("stolen certificate and CA keys", () => {
     expect(await open()).toEqual([...pairs.keys()]);
   });
 
-  test("do not match the certificates from the new CA", async () => {
+  test("do not work with the certificates from the new CA, for which no member restarts", async () => {
+    clients = await startClients(lab);
     await runBlock(lab, both);
+    await clients.refreshCredentials();
+    const pids = await cluster.pids(HOSTS);
     await runBlock(lab, sign);
+    expect(await cluster.pids(HOSTS)).toEqual(pids);
+    await clients.refreshCredentials();
     const now = await keysNow();
     for (const name of LEAVES)
       expect(await opensEtcd(lab, { ...pairOf(now, name), key: pairOf(stolen, name).key })).toBe(false);
@@ -113,7 +121,11 @@ describe("stolen certificate and CA keys", () => {
     await runBlock(lab, alone);
     expect(await open()).toEqual([]);
     const now = await keysNow();
-    for (const name of LEAVES) expect(await opensEtcd(lab, pairOf(now, name))).toBe(true);
+    for (const name of LEAVES) {
+      expect(await opensEtcd(lab, pairOf(now, name))).toBe(true);
+      expect(await opensEtcd(lab, { ...pairOf(now, name), key: pairOf(stolen, name).key })).toBe(false);
+    }
+    await expectNothingLost(clients, "CA rotation", { longestGapMs: "unlimited" });
     await expectClean();
   });
 });

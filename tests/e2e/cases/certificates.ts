@@ -75,9 +75,12 @@ export function testCertificates(lab: Lab): void {
       await clients.refreshCredentials();
     });
 
-    test("then signs the certificates, without a restart", async () => {
+    test("then signs the certificates, which get new keys, without a restart", async () => {
       const [pids, before] = [await cluster.pids(HOSTS), await served()];
+      const { etcdClientKeyPem } = await lab.outputs();
       await lab.mustUp({ caActive: "2" });
+      // A failure of `not.toBe` would print the key.
+      expect((await lab.outputs()).etcdClientKeyPem === etcdClientKeyPem).toBe(false);
       for (const [index, certificate] of (await served()).entries())
         expect(certificate).not.toBe(before[index]);
       expect(await cluster.pids(HOSTS)).toEqual(pids);

@@ -64,18 +64,11 @@ const EXPECTATIONS: readonly Expectation[] = [
     pattern: '"**::${NAME_PREFIX}member-$N-install"',
     intended: phase("install", [1]),
   })),
-  ...["pki-kubernetes", "pki-etcd-client", "deploy"].map((key) => ({
+  {
     page: "certificates.md",
-    pattern: `"**:PrivateKey::$CLUSTER-${key}-key"`,
-    intended: (cluster: string) => [`PrivateKey ${cluster}-${key}-key`],
-  })),
-  ...ALL.map((index) => ({
-    page: "certificates.md",
-    pattern: `"**:PrivateKey::$CLUSTER-pki-\${NAME_PREFIX}controller-${index}-key"`,
-    intended: (cluster: string, prefix: string) => [
-      `PrivateKey ${cluster}-pki-${prefix}controller-${index}-key`,
-    ],
-  })),
+    pattern: '"**:PrivateKey::$CLUSTER-deploy-key"',
+    intended: (cluster) => [`PrivateKey ${cluster}-deploy-key`],
+  },
   {
     page: "certificates.md",
     pattern: '"**:PrivateKey::$CONTROLLER-host-key"',
@@ -116,7 +109,7 @@ interface Use {
 }
 
 /** What a reader with the default cluster fills in. */
-const VALUES = { N: "1", FIRST_N: "1", SECOND_N: "3", CONTROLLER: "controller-1", NEW_CA: "2" };
+const VALUES = { N: "1", FIRST_N: "1", SECOND_N: "3", CONTROLLER: "controller-1" };
 
 const assignmentsIn = (block: string) =>
   filledIn(block, VALUES)
@@ -258,7 +251,6 @@ test("no command in the manual names a VM, a disk, a network or an account witho
 
 test("the lab's tests, which run a block without a shell, give its commands the same values as a shell does", () => {
   const blocks = [
-    manualBlock("replace-certificate-keys"),
     manualBlock("replace-deploy-key"),
     manualBlock("replace-host-key"),
     manualBlock("reinstall-certificates"),

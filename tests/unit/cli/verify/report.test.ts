@@ -171,7 +171,7 @@ describe("certificates", () => {
     const recordedExpiry = { "ca-1": "2039-06-01T00:00:00Z", "ca-2": "2040-01-01T00:00:00Z" };
     const rotating = { recordedExpiry, replacedExpiry: { "etcd-client": "2039-06-01T00:00:00Z" } };
     const { text } = verified({ ...rotating, cas: { caActive: 2, caTrusted: [1, 2] } });
-    expect(text).toMatch(/^API servers +due.*the new one before step 3/ms);
+    expect(text).toMatch(/^API servers +due.*the new one and its key before step 3/ms);
     expect(text).not.toContain("2039");
     expect(verified({ ...rotating, cas: { caActive: 1, caTrusted: [1, 2] } }).text).not.toContain("due");
   });

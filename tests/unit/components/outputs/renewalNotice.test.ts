@@ -43,10 +43,10 @@ test("the API servers have only until the old CA expires, if that is earlier", a
   expect(deadline).toBe("2097-01-01T00:00:00Z");
 });
 
-test("in step 2 of a rotation, the API servers have until step 3", async () => {
+test("in step 2 of a rotation, the API servers have until step 3, and need the key too", async () => {
   const cas = { caActive: 2, caTrusted: [1, 2] };
   const { warning } = await replaceClientCertificate(OLD_CA.cert + NEW_CA.cert, undefined, {}, cas);
-  expect([warning.includes("before step 3"), warning.includes(LEAF_END)]).toEqual([true, false]);
+  expect([warning.includes("and its key before step 3"), warning.includes(LEAF_END)]).toEqual([true, false]);
 });
 
 test("in step 2, they have less if the old CA ends within a year", async () => {

@@ -80,7 +80,7 @@ export const CHANGES: Readonly<Record<keyof SettingValues, Case>> = {
   caActive: {
     from: { caTrusted: "[1,2]" },
     to: { caTrusted: "[1,2]", caActive: "2" },
-    says: "this CA reissues every certificate",
+    says: "this CA reissues every certificate with a new key",
     loses: "changes the signing CA",
   },
   caCertificates: {
