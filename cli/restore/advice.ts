@@ -35,8 +35,10 @@ export function commandTo(action: "continue" | "abort", { options, members }: Re
   const key = options.configKey === "restoreFrom" ? "" : ` --config-key ${shellQuote(options.configKey)}`;
   // Where a marker records this flag, it must lapse if the cluster serves again.
   const ignores = action === "continue" && options.ignoreSurvivors && !members.some(hasKnownRecords);
+  // No marker records this one, because it is consent to the deletions of one checkout.
+  const deletes = action === "continue" && options.allowDeletions;
   const flags = `${key}${options.grant ? "" : " --no-grant"}${ignores ? " --ignore-survivors" : ""}`;
-  return toolCommand(`restore --${action}${flags}`, options);
+  return toolCommand(`restore --${action}${flags}${deletes ? " --allow-deletions" : ""}`, options);
 }
 
 /** The line that goes before any advice on reaching a member's data. It is empty unless the stack file requests a restore. */

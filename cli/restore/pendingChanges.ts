@@ -97,7 +97,13 @@ export function requireNoProtectionProblem({ protectionProblem }: PendingChanges
   if (protectionProblem) throw protectionRefusal(protectionProblem);
 }
 
-export function requireNoDeletions({ deletions }: PendingChanges, context: RestoreContext): void {
+/** @param unfinishedAdvice how to go on with the restore that this command has taken up, if any. */
+export function requireNoDeletions(
+  { deletions }: PendingChanges,
+  unfinishedAdvice: readonly string[],
+  context: RestoreContext,
+): void {
+  if (context.options.allowDeletions) return;
   const owners = deletions.map(({ op, urn }) => (op === "delete" ? addedOwnerOf(urn, context) : undefined));
   const refusal = listed(
     "nothing was changed: the restore's `pulumi up` would delete these resources:",
@@ -108,6 +114,7 @@ export function requireNoDeletions({ deletions }: PendingChanges, context: Resto
           "This checkout has undeployed changes. Revert them, or check out the deployed commit. If you want them, add --allow-deletions.",
         ]),
     ...addedControllersAdvice(owners, "add --allow-deletions."),
+    ...unfinishedAdvice,
   );
   if (refusal) throw new Error(printableLines(refusal));
 }

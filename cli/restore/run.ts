@@ -40,7 +40,7 @@ import { requireNewestSurvivor, SourceDeclined } from "./survivors";
 /** @throws Error saying what has been changed, and how to go on. */
 export async function runRestore(argument: string, context: RestoreContext): Promise<void> {
   const source = await resolveSource(argument, context);
-  if (needsOnlyFinishing(source.address, context.restore)) return runLastSteps(context);
+  if (needsOnlyFinishing(source.address, context.restore)) return runLastSteps(source, context);
   if (hasStartedOn(source.address, context)) return reportRestored(source.address, context);
   const prepared = await withLatestPinned(source, context, () => {
     requireReplaceable(context);
@@ -80,10 +80,9 @@ async function confirmAndPrepare(source: Source, context: RestoreContext): Promi
   const { address, file } = source;
   const pending = await previewRestore(address, context);
   if (file) requireFileFits(file, pending.limits);
-  const mayRefuse = !continuesAfterStop(source, context);
-  if (mayRefuse) requireNoProtectionProblem(pending);
+  if (!continuesAfterStop(source, context)) requireNoProtectionProblem(pending);
   out(describeRestore(source, pending, context));
-  if (mayRefuse && !options.allowDeletions) requireNoDeletions(pending, context);
+  requireNoDeletions(pending, adviceOnDeletions(source, context), context);
   await confirm("Restore?", options);
   context.beginChanges();
 
@@ -110,12 +109,31 @@ async function replaceData(
   await finishRestore(address, access, context);
 }
 
-/** If no old disk is left, an abort has nothing to bring back, and it is normal that no controller has answered. */
-function unfinishedAdvice(source: Source, context: RestoreContext): string {
+/** An abort then has nothing to bring back, and it is normal that no controller has answered. */
+function hasNoOldDisk(source: Source, context: RestoreContext): boolean {
   const { members, machines } = context;
-  const toContinue = `Continue it with \`${commandTo("continue", context)}\``;
   const areAllDisksGone = members.every(({ controller }) => isDiskGone(controller.name, machines));
-  if (areAllDisksGone || replacesOnlyNewDisks(source, context))
+  return areAllDisksGone || replacesOnlyNewDisks(source, context);
+}
+
+/** A refusal prolongs the outage of a restore that has stopped etcd, so it has to name the ways to end it. */
+function adviceOnDeletions(source: Source, context: RestoreContext): string[] {
+  const { options, restore } = context;
+  const { hasStoppedEtcd, onAbort } = STAGES[restore.stage];
+  const isStopped = hasStoppedEtcd !== "no";
+  const allowing = commandTo("continue", { ...context, options: { ...options, allowDeletions: true } });
+  const continues = options.continue || (isStopped && isResumed(source, context));
+  const canAbort = isStopped && onAbort === "undo" && !hasNoOldDisk(source, context);
+  return [
+    isStopped && `The restore of ${restore.source} has not finished, and etcd may be stopped.`,
+    continues && `To continue the restore with these deletions, run \`${allowing}\`.`,
+    canAbort && `To abort it instead, run \`${commandTo("abort", context)}\`.`,
+  ].filter((line) => line !== false);
+}
+
+function unfinishedAdvice(source: Source, context: RestoreContext): string {
+  const toContinue = `Continue it with \`${commandTo("continue", context)}\``;
+  if (hasNoOldDisk(source, context))
     return `The restore has not finished. Fix the cause, but do not run \`pulumi up\` yourself. ${toContinue}.`;
   return withWayOut(
     `The restore has not finished, and etcd may be stopped. ${toContinue}, or abort it with \`${commandTo("abort", context)}\`.`,
@@ -123,11 +141,15 @@ function unfinishedAdvice(source: Source, context: RestoreContext): string {
   );
 }
 
-async function runLastSteps(context: RestoreContext): Promise<void> {
+async function runLastSteps(source: Source, context: RestoreContext): Promise<void> {
   const { options, restore, stack } = context;
   const needsUp = !isApplied(restore.backup, context);
   out(`${describeProgress(restore)}\nOnly the last steps are left. No data will be replaced.\n`);
-  if (needsUp) out(`\n${(await previewRestore(restore.backup, context)).description}\n`);
+  if (needsUp) {
+    const pending = await previewRestore(restore.backup, context);
+    out(`\n${pending.description}\n`);
+    requireNoDeletions(pending, adviceOnDeletions(source, context), context);
+  }
   await confirm("Finish the restore?", options);
   context.beginChanges();
 
@@ -154,11 +176,11 @@ function continuesAfterStop(source: Source, context: RestoreContext): boolean {
 
 /** If only some members have started on a backup, aborting a second restore would put back the data of two clusters. */
 function requireReplaceable(context: RestoreContext): void {
-  const { restore, options } = context;
+  const { restore } = context;
   if (!mayBePartlyStarted(restore, context)) return;
   const message =
     `nothing was changed. ${describeProgress(restore)}\n` +
-    `Start the other members before you restore something else: ${toolCommand("restore --continue", options)}`;
+    `Start the other members before you restore something else: ${commandTo("continue", context)}`;
   throw new Error(withWayOut(message, context));
 }
 

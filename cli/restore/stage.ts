@@ -15,7 +15,7 @@ export interface StageRules {
   readonly onContinue: "restore" | "finish" | "refuse";
   /** `undo` puts back whatever the restore has changed so far. */
   readonly onAbort: "undo" | "nothing" | "refuse";
-  /** Whether the restore has stopped etcd. From then on, refusing its other changes would only prolong the outage. */
+  /** Whether the restore has stopped etcd. From then on, only a deletion is worth refusing and prolonging the outage for. */
   readonly hasStoppedEtcd: "no" | "maybe" | "yes";
   /** Where `--continue` still looks for data that may be newer than the source, and that nobody has agreed to lose. */
   readonly protects: "all data" | "unchecked disks" | "nothing";

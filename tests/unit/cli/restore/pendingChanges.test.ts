@@ -79,9 +79,36 @@ describe("a deletion in the checkout that takes up a restore", () => {
     await expect((await killedBefore("disable-etcd 0")).restore()).rejects.toThrow("--allow-deletions");
   });
 
-  test.each(["up", "outputs"])("is only listed after the stop, before %s", async (step) => {
-    await (await killedBefore(step)).restore();
-    expect(printed()).toMatch(/delete mine \(Disk\).*Restored/s);
+  test.each([
+    ["up", true],
+    ["outputs", false],
+  ])("is refused after the stop, before %s, with the commands that still work", async (step, canAbort) => {
+    const world = await killedBefore(step);
+    for (const source of [undefined, OLD]) {
+      world.calls.length = 0;
+      const message = await world.restore(source, { stack: "prod" }).then(String, (error) => error.message);
+      expect(message).toMatch(/delete mine \(Disk\).*etcd may be stopped/s);
+      expect(message).toContain("`npx --no etcd-on-gce restore --stack prod --continue --allow-deletions`");
+      expect([world.calls, message.includes("--abort")]).toEqual([[], canAbort]);
+    }
+    await world.restore(undefined, { allowDeletions: true });
+    expect(world.last).toBe(OLD);
+  });
+
+  test("is refused without an offer to abort if the restore has only new disks", async () => {
+    const world = new World("lost", "lost", "lost");
+    await world.killRestoreBefore("restore phase 0");
+    world.pending = [outside("delete", TYPES.disk)];
+    const message = await world.restore().then(String, (error) => error.message);
+    expect(message).toContain("--continue --allow-deletions");
+    expect(message).not.toContain("--abort");
+  });
+
+  test("stays allowed in the advice of a restore that began with the flag", async () => {
+    const world = Object.assign(withPending(outside("delete", BUCKET)), { failures: ["it failed"] });
+    await expect(world.restore(OLD, { allowDeletions: true })).rejects.toThrow(
+      /restore --continue --allow-deletions`, or abort it with `[^`]* --abort`/,
+    );
   });
 
   test("is refused on a stack without a cluster, where nothing has been stopped", async () => {
