@@ -9,7 +9,7 @@ from typing import Any, Callable, Mapping, Optional
 import inputs
 from alerts.report import report
 from answers import Failure, reason_for
-from backups.backup import backup
+from backups.backup import backup, backup_ended
 from backups.restore_records import refuse_during_restore
 from cluster.blockers import log_health_of_others
 from cluster.lag import advance_log
@@ -85,6 +85,7 @@ ENTRY_POINTS: EntryPoints = {
     "send-data": (inputs.Declared, send_data),
     # The timers' units run these.
     "backup": (inputs.Backup, backup),
+    "backup-ended": (inputs.Backup, backup_ended),
     "report": (inputs.Report, report),
 }
 

@@ -4,13 +4,15 @@ them, and etcd depends on none of it.
 """
 
 import json
+import os
 import sys
 import tempfile
 from contextlib import suppress
 from pathlib import Path
 
 from backups.status import AFTER_RESTORE, LAST_FAILURE, LAST_GOOD, LAST_GOOD_ACCOUNT, SERVICE_NAME, TIMER_NAME
-from backups.status import claim_backup_after_restore, record_failure, record_new_bucket, record_start, record_success
+from backups.status import claim_backup_after_restore, record_end, record_failure, record_new_bucket, record_start
+from backups.status import record_success
 from backups.throttle import THROTTLE_FROM_MIB, continue_throttled
 from cluster.blockers import self_is_healthy
 from cluster.disk_space import require_scratch_space
@@ -83,6 +85,7 @@ StartLimitIntervalSec=0
 [Service]
 Type=oneshot
 ExecStart={sys.executable} {LIB} backup '{document}'
+ExecStopPost=-{sys.executable} {LIB} backup-ended '{document}'
 TimeoutStartSec=50min
 PrivateTmp=yes
 ProtectSystem=strict
@@ -137,6 +140,10 @@ def backup(node: Backup) -> None:
         put_file(AFTER_RESTORE, address)
     record_success(address, account)
     log(f"saved {address}")
+
+
+def backup_ended(_: Backup) -> None:
+    record_end(os.environ.get("SERVICE_RESULT", "nothing"))
 
 
 def save_and_upload(node: Backup) -> str:

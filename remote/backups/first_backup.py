@@ -6,7 +6,7 @@ be of the data that the restore has discarded.
 
 from backups.restore_records import JUST_RESTORED
 from backups.status import AFTER_RESTORE, SERVICE_NAME, has_backed_up_as, has_good_backup, is_running, last_failure
-from backups.status import record_current_account
+from backups.status import record_current_account, record_planned_stop
 from errors import Refusal, Unknown
 from host.files import clear, put_file
 from host.log import log
@@ -36,9 +36,16 @@ def make_first_backup(name: str) -> None:
             try_bucket(name, bucket, account, WAIT_AFTER_RESTORE_S if is_restored else WAIT_S)
         elif is_restored:
             log("starting a backup of the restored data")
-            run("systemctl", "restart", "--no-block", SERVICE_NAME)
+            restart_backup("--no-block")
     except (Refusal, Unknown, OSError) as error:
         warn(f"could not check whether backups work: {error}. Run 'npx --no etcd-on-gce verify'")
+
+
+def restart_backup(*flags: str, timeout_s: float = 30) -> None:
+    """`start` would only wait for a backup that is still running, which may be of the previous bucket or data."""
+    if is_running():
+        record_planned_stop()
+    run("systemctl", "restart", *flags, SERVICE_NAME, timeout_s=timeout_s)
 
 
 def is_tested(bucket: str, account: str) -> bool:
@@ -48,8 +55,7 @@ def is_tested(bucket: str, account: str) -> bool:
 def try_bucket(name: str, bucket: str, account: str, wait_s: int) -> None:
     by_whom = " by the VMs' new service account" if has_good_backup(bucket) else ""
     log(f"making the first backup to gs://{bucket}{by_whom}")
-    # `start` would only wait for a backup to the previous bucket that is still running.
-    run("systemctl", "restart", SERVICE_NAME, timeout_s=wait_s)
+    restart_backup(timeout_s=wait_s)
     subject = f'backupBucket: the first backup to "{bucket}"{by_whom}'
     if is_tested(bucket, account):
         log("the first backup succeeded")

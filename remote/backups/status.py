@@ -10,7 +10,7 @@ from host import clock
 from host.files import clear, free_mib, write_file
 from host.paths import BUCKET_RECORD, SCRATCH
 from host.process import run
-from host.systemd import unit_state
+from host.systemd import is_shutting_down, unit_state
 
 SERVICE_NAME = "etcd-backup.service"
 TIMER_NAME = "etcd-backup.timer"
@@ -19,10 +19,14 @@ LAST_GOOD = BUCKET_RECORD.with_name("last-good-backup")
 # Holds the VM's service account at the last good backup, and is empty from a change of account until the next good one.
 LAST_GOOD_ACCOUNT = BUCKET_RECORD.with_name("backup-account")
 # Holds the reason why the last backup failed. It is written before a backup starts, so a killed one leaves it too.
+# It is empty if a backup was stopped on purpose, which is no failure but still needs a retry.
 LAST_FAILURE = BUCKET_RECORD.with_name("last-backup-failure")
 # Holds the address of the backup that followed the last restore. It is empty from the restore until that backup starts.
 AFTER_RESTORE = BUCKET_RECORD.with_name("backup-after-restore")
+# What LAST_FAILURE holds while a backup runs that follows no failure. It is a failure only once that backup has gone.
 UNFINISHED = "it was interrupted"
+# Replaces that text, so that the failure still counts while the retry runs.
+NEVER_FINISHED = "it did not finish"
 
 
 def record_new_bucket() -> None:
@@ -32,8 +36,34 @@ def record_new_bucket() -> None:
 
 def record_start() -> None:
     """Keeps the reason for an earlier failure until the retry has a result."""
-    if not LAST_FAILURE.exists():
+    if not recorded_failure():
         write_file(LAST_FAILURE, UNFINISHED)
+    elif recorded_failure() == UNFINISHED:
+        # After a power loss, `record_end` has not run.
+        record_failure(NEVER_FINISHED)
+
+
+def record_end(result: str) -> None:
+    """Runs after every backup, including one that was killed or has timed out. `result` is systemd's word for how it ended."""
+    if recorded_failure() != UNFINISHED:
+        return
+    if is_shutting_down():
+        record_planned_stop()
+    else:
+        record_failure(f"{NEVER_FINISHED}: systemd reports {result}")
+
+
+def record_planned_stop() -> None:
+    """Keeps the running backup from counting as failed. An earlier failure still counts."""
+    if recorded_failure() == UNFINISHED:
+        write_file(LAST_FAILURE, "")
+
+
+def recorded_failure() -> str:
+    try:
+        return LAST_FAILURE.read_text()
+    except FileNotFoundError:
+        return ""
 
 
 def record_failure(reason: str) -> None:

@@ -103,8 +103,12 @@ def schedule_reboot() -> None:
         run_or_refuse("systemd-run", "--on-active=1", "--timer-property=AccuracySec=100ms", "systemctl", "reboot")
     except Refusal:
         # systemd accepts no new timer once another run's reboot has begun.
-        if run("systemctl", "is-system-running").output.strip() != "stopping":
+        if not is_shutting_down():
             raise
+
+
+def is_shutting_down() -> bool:
+    return run("systemctl", "is-system-running").output.strip() == "stopping"
 
 
 def unit_state(unit: str) -> dict[str, str]:

@@ -3,10 +3,12 @@
 import json
 import os
 import re
+import shlex
 from pathlib import Path
 
 import pytest
 from fake_storage import TOKEN
+from test_report import REPORTS, failing
 
 UNITS = "/etc/systemd/system"
 STATE = "/var/lib/etcd-node"
@@ -244,6 +246,72 @@ class TestStatusReports:
         address = f"gs://{BUCKET}/20260131T120000Z-controller-0-3.4.10.db"
         node.backup_journal.append(f"backup: saved {address}")
         assert reported(node, "last") == address
+
+
+class TestAttemptThatNeverFinished:
+    @staticmethod
+    def kill(node):
+        node.kill_before("snapshot save")
+        back_up(node).killed()
+
+    @staticmethod
+    def end_unit(node):
+        """Runs what systemd runs once the backup's process has gone, for whatever reason."""
+        [command] = re.findall("^ExecStopPost=(.*)", node.read(f"{UNITS}/etcd-backup.service"), re.M)
+        *_, name, document = shlex.split(command)
+        node.run(name, json.loads(document)).ok()
+
+    def failure_during_retry(self, node):
+        self.kill(node)
+        node.unit_properties["etcd-backup.service"] = {"SubState": "start"}
+        return reported(node, "failure")
+
+    def test_counts_while_the_retry_runs_even_after_a_power_loss_and_until_one_succeeds(self, node):
+        self.kill(node)
+        assert self.failure_during_retry(node) == "it did not finish"
+        back_up(node).ok()
+        assert reported(node, "failure") == ""
+
+    def test_fails_the_alerts_check_during_the_retry_but_not_during_the_first_attempt(self, node):
+        node.converge(bucket=BUCKET, reports=REPORTS).ok()
+        for expected in ([], ["backup-failed"]):
+            self.failure_during_retry(node)
+            assert [check for check in failing(node) if "backup" in check] == expected
+
+    @pytest.mark.parametrize("result", ["oom-kill", "timeout"])
+    def test_keeps_the_reason_that_systemd_gave(self, node, monkeypatch, result):
+        self.kill(node)
+        monkeypatch.setenv("SERVICE_RESULT", result)
+        self.end_unit(node)
+        assert self.failure_during_retry(node) == f"it did not finish: systemd reports {result}"
+
+    def test_does_not_count_if_the_vm_was_shut_down_but_is_still_retried(self, node):
+        self.kill(node)
+        node.system_state = "stopping"
+        self.end_unit(node)
+        assert (reported(node, "failure"), node.exists(f"{STATE}/last-backup-failure")) == ("", True)
+        assert self.failure_during_retry(node) == ""
+        node.unit_properties.clear()
+        assert reported(node, "failure") == "it was interrupted"
+
+    def test_is_not_forgiven_by_a_shutdown_during_its_retry(self, node):
+        self.kill(node)
+        self.kill(node)
+        node.system_state = "stopping"
+        self.end_unit(node)
+        assert reported(node, "failure") == "it did not finish"
+
+    def test_does_not_count_if_the_last_phase_has_restarted_it(self, node):
+        assert self.failure_during_retry(node) == ""
+        node.skipped_units.add("etcd-backup.service")
+        node.membership().ok()
+        self.end_unit(node)
+        assert self.failure_during_retry(node) == ""
+
+    def test_is_not_seen_in_a_backup_that_has_succeeded(self, node):
+        back_up(node).ok()
+        self.end_unit(node)
+        assert not node.exists(f"{STATE}/last-backup-failure")
 
 
 class TestLastPhase:
