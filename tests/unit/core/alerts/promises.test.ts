@@ -30,7 +30,7 @@ const isQuiet = (firing: Firing) => Object.keys(firing).length === 0;
 /** The reports of a cluster whose members are down whenever `isDown` says so. */
 function cluster(
   size: number,
-  silence: boolean[],
+  silence: readonly boolean[],
   isDown: (member: number, minute: number) => boolean,
 ): Reports {
   return (member, minute) => {
@@ -42,14 +42,12 @@ function cluster(
 
 /** A fault that pauses for `pause` minutes in every `period`, and so lasts at least 60% of the time. */
 const flapping = (longestPeriod: number) =>
-  fc
-    .integer({ min: 3, max: longestPeriod })
-    .chain((period) =>
-      fc.record({
-        period: fc.constant(period),
-        pause: fc.integer({ min: 1, max: Math.floor(0.4 * period) }),
-      }),
-    );
+  fc.integer({ min: 3, max: longestPeriod }).chain((period) =>
+    fc.record({
+      period: fc.constant(period),
+      pause: fc.integer({ min: 1, max: Math.floor(0.4 * period) }),
+    }),
+  );
 
 test("down fires if no member serves in any 11 of 15 minutes, however young the cluster is", async () => {
   const wrong = await counterexamples({

@@ -101,3 +101,13 @@ test("member stops about half an hour after a long outage has ended", () => {
   );
   expect([member.length, member.at(-1)]).toEqual([FAULT + 50 + 29 - Number(member[0]), FAULT + 50 + 28]);
 });
+
+test("nothing fires for a stop of five minutes with the longest gap between good reports", () => {
+  // The stop begins just before a report and ends just after one, and the next report's checks take 15 seconds.
+  const series = seriesOf((_, minute) => (during(minute, FAULT, 6) ? undefined : { members: 1 }));
+  for (const { interval } of series.flatMap(({ points }) => points)) {
+    const timeMs = Date.parse(interval.endTime);
+    interval.endTime = new Date(timeMs + (timeMs < FAULT * 60_000 ? 55_000 : 70_000)).toISOString();
+  }
+  expect(firing(series)).toEqual({});
+});
