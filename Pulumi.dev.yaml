@@ -9,7 +9,7 @@ config:
   # Let `pulumi destroy` delete this cluster. Remove this line if its data matters.
   etcd-on-gce:deletionProtection: false
   # Keep this the same as in prod, so that dev tests what prod runs.
-  etcd-on-gce:etcdVersion: 3.6.17
+  etcd-on-gce:etcdVersion: 3.6.18
   # Accept only member certificates on the peer port.
   etcd-on-gce:peerMembersOnly: true
   # Connect from anywhere through an IAP tunnel, using gcloud: docs/operate/networks-and-ssh.md.

@@ -9,7 +9,9 @@ config:
   etcd-on-gce:dataDiskType: pd-ssd
   etcd-on-gce:dataDiskSizeGb: 100
   etcd-on-gce:deletionProtection: true
-  etcd-on-gce:etcdVersion: 3.6.17
+  etcd-on-gce:etcdVersion: 3.6.18
+  # Twice the default, which these machines and disks have room for: docs/operate/full-database.md.
+  etcd-on-gce:quotaBackendBytes: 4GiB
   # Accept only member certificates on the peer port.
   etcd-on-gce:peerMembersOnly: true
   # Connect from anywhere through an IAP tunnel, using gcloud: docs/operate/networks-and-ssh.md.

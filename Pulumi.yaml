@@ -75,7 +75,7 @@ config:
     description: Protect the VMs, data disks and active CA's key in Pulumi, the VMs also in Compute Engine, and the whole cluster from `pulumi destroy`.
   etcdVersion:
     default: ""
-    description: etcd version, as MAJOR.MINOR.PATCH of 3.4, 3.5, 3.6 or 3.7. Required. For a new cluster, use the release that `init` chooses, or a later patch release. Upgrade an existing cluster from 3.4 to 3.5.33 first.
+    description: etcd version, as MAJOR.MINOR.PATCH of 3.4, 3.5, 3.6 or 3.7. Required. For a new cluster, use 3.6.18 or a later patch release. Upgrade an existing cluster from 3.4 to 3.5.37 first.
   etcdDownloadBaseUrl:
     default: https://github.com/etcd-io/etcd/releases/download
     description: "Where the controllers download etcd from: an http, https or `gs://` URL with the same layout as the official releases. Credentials in it, as in `https://USER:PASSWORD@…`, are kept secret."

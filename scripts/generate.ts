@@ -6,7 +6,7 @@ import { EFFECTS } from "../core/settings/effects";
 import type { Setting } from "../core/settings/kinds";
 import { OUTPUT_RULES } from "../core/settings/outputRules";
 import { type GeneratedPart, htmlMarks, updateFiles } from "./generatedParts";
-import { RECOMMENDED_RELEASES, RELEASES_WITHOUT_DEFECTS } from "./recommendedReleases";
+import { RECOMMENDED_RELEASES } from "./recommendedReleases";
 import { renderDefects, versionsTable } from "./versionsTable";
 
 type Row = readonly [name: string, setting: Setting];
@@ -23,7 +23,6 @@ export const GENERATED: readonly GeneratedPart[] = [
   { file: "docs/operate/upgrade.md", marks: htmlMarks("defects"), render: renderDefects },
   { file: "remote/cluster/versions.py", marks: ["# minors:begin", "# minors:end"], render: floorsInPython },
   ...RECOMMENDED_RELEASES,
-  ...RELEASES_WITHOUT_DEFECTS,
 ];
 
 /**

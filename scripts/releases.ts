@@ -8,7 +8,7 @@ import { updateFiles } from "./generatedParts";
 import { versionsTable } from "./versionsTable";
 
 const FILE = join(__dirname, "../core/etcd/checksums.json");
-const USAGE = "usage: npm run releases -- add VERSION [BASE-URL], such as: npm run releases -- add 3.6.17";
+const USAGE = "usage: npm run releases -- add VERSION [BASE-URL], such as: npm run releases -- add 3.6.18";
 
 type Sums = Record<string, { readonly amd64: string; readonly arm64: string }>;
 

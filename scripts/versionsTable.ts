@@ -1,15 +1,10 @@
-import {
-  DEFECTS,
-  REMAINING_DEFECTS,
-  releaseWithoutDefects,
-  SINGLE_MEMBER_OLDEST,
-} from "../core/etcd/defects";
+import { DEFECTS, SINGLE_MEMBER_OLDEST } from "../core/etcd/defects";
 import { MINORS, refuseVersion } from "../core/etcd/upgrades";
 import { parseVersion } from "../core/etcd/version";
 import { type GeneratedPart, htmlMarks } from "./generatedParts";
 
-/** The releases in tests/e2e/harness/releases.js, plus the one that the lab always has. */
-const BUILT = ["3.4.10", "3.5.33", "3.6.17", releaseWithoutDefects(), "3.7.3"];
+/** The releases that the lab's tests build. */
+const BUILT = ["3.4.10", "3.5.37", "3.6.18", "3.7.3", "3.7.5"];
 /** The release that `lab/bin/lab build etcd` takes from Debian 12. */
 const FROM_DEBIAN = "3.4.23";
 
@@ -27,7 +22,7 @@ function renderVersions(knownVersions: readonly string[]): string {
   const rows = Object.entries(MINORS).map(([minor, { oldest, problem, from, fixedUntil }]) => {
     const own = (version: string) => parseVersion(version)?.minor === Number(minor);
     const run = [
-      ...[...new Set(BUILT)].filter(own).map((version) => `${version}, built from its Go module`),
+      ...BUILT.filter(own).map((version) => `${version}, built from its Go module`),
       ...[FROM_DEBIAN].filter(own).map((version) => `${version}, Debian's build`),
     ];
     const known = knownVersions.filter((version) => own(version) && refuseVersion(version) === undefined);
@@ -47,18 +42,13 @@ function renderVersions(knownVersions: readonly string[]): string {
   ].join("\n");
 }
 
-/** Renders the known defects, with the first fixed release of each minor version. Those that remain are bold. */
+/** Renders the known defects, with the first fixed release of each minor version. */
 export function renderDefects(): string {
   const minors = Object.keys(MINORS).map(Number);
   const row = (cells: readonly string[]) => `| ${cells.join(" | ")} |`;
   return [
     row(["known defect", ...minors.map((minor) => `3.${minor}`)]),
     `|---|${"---|".repeat(minors.length)}`,
-    ...DEFECTS.map((defect) =>
-      row([
-        REMAINING_DEFECTS.includes(defect) ? `**${defect.problem}**` : defect.problem,
-        ...minors.map((minor) => defect.fixedIn[minor] ?? "–"),
-      ]),
-    ),
+    ...DEFECTS.map((defect) => row([defect.problem, ...minors.map((minor) => defect.fixedIn[minor] ?? "–")])),
   ].join("\n");
 }

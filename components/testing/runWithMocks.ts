@@ -54,7 +54,7 @@ export interface MockedStack {
  *
  * @example
  * ```ts
- * const { vms } = await runWithMocks(() => new EtcdCluster("etcd", { etcdVersion: "3.6.17" }).outputs());
+ * const { vms } = await runWithMocks(() => new EtcdCluster("etcd", { etcdVersion: "3.6.18" }).outputs());
  * assert.equal(vms.length, 3);
  * ```
  *
@@ -62,7 +62,7 @@ export interface MockedStack {
  * For a program that calls `readEtcdStack`, run a cluster first, and return its outputs as those of the stack reference:
  * ```ts
  * const etcd = await runWithMocks(() =>
- *   new EtcdCluster("etcd", { etcdVersion: "3.6.17", exportSshAccess: true }).outputs(),
+ *   new EtcdCluster("etcd", { etcdVersion: "3.6.18", exportSshAccess: true }).outputs(),
  * );
  * const { resources } = await runWithMocks(() => import("./index"), {
  *   mocks: {

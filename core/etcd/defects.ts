@@ -1,5 +1,5 @@
-import { MINORS, recommendedRelease } from "./upgrades";
-import { compareVersions, formatVersion, isOlderThan, parseVersion, type Version } from "./version";
+import { recommendedRelease } from "./upgrades";
+import { isOlderThan, parseVersion, type Version } from "./version";
 
 /** A known defect in some etcd releases. */
 interface Defect {
@@ -18,8 +18,8 @@ export const SINGLE_MEMBER_OLDEST = "3.4.21";
 const RBAC_BYPASS = "etcd's role-based access control can be bypassed";
 
 /**
- * Taken from etcd's CHANGELOG-3.4.md to CHANGELOG-3.7.md, with data loss and corruption first. If 3.4 has no fix, its
- * entry names the 3.5 release that has one.
+ * Taken from etcd's source and its CHANGELOG-3.4.md to CHANGELOG-3.7.md, with data loss and corruption first. If 3.4 has
+ * no fix, its entry names the 3.5 release that has one.
  */
 export const DEFECTS: readonly Defect[] = [
   {
@@ -36,6 +36,15 @@ export const DEFECTS: readonly Defect[] = [
     problem: "defragmentation can corrupt the data of a member that is catching up",
     fixedIn: { 4: "3.4.38", 5: "3.5.23", 6: "3.6.5" },
     breaksDefrag: true,
+  },
+  {
+    problem: "a power loss soon after a defragmentation can bring back a member's old database file",
+    fixedIn: { 4: "3.5.37", 5: "3.5.37", 6: "3.6.18", 7: "3.7.5" },
+    breaksDefrag: true,
+  },
+  {
+    problem: "a request with an explicitly empty range_end reads or deletes all later keys too",
+    fixedIn: { 4: "3.5.37", 5: "3.5.37", 6: "3.6.18", 7: "3.7.5" },
   },
   {
     problem: "the revision can decrease after a crash during compaction",
@@ -77,17 +86,6 @@ export const DEFECTS: readonly Defect[] = [
   { problem: "CVE-2021-28235, and no TLS 1.3", fixedIn: { 4: "3.4.25", 5: "3.5.8" } },
   { problem: "no snapshot restore with --bump-revision", fixedIn: { 4: "3.4.27", 5: "3.5.10" } },
   { problem: "no /livez and /readyz", fixedIn: { 4: "3.4.29", 5: "3.5.11" } },
-  // These are taken from etcd's source. They come last because a recommended release has them too, and a warning
-  // should first name what the recommended upgrade fixes.
-  {
-    problem: "a power loss soon after a defragmentation can bring back a member's old database file",
-    fixedIn: { 4: "3.5.37", 5: "3.5.37", 6: "3.6.18", 7: "3.7.5" },
-    breaksDefrag: true,
-  },
-  {
-    problem: "a request with an explicitly empty range_end reads or deletes all later keys too",
-    fixedIn: { 4: "3.5.37", 5: "3.5.37", 6: "3.6.18", 7: "3.7.5" },
-  },
   {
     problem: "a member can fail to start after a power loss just after it caught up from a snapshot",
     fixedIn: { 4: "3.5.35", 5: "3.5.35", 6: "3.6.15", 7: "3.7.2" },
@@ -106,74 +104,25 @@ export const DEFECTS: readonly Defect[] = [
   },
 ];
 
-/** The defects that a recommended release still has. docs/operate/upgrade.md lists them. */
-export const REMAINING_DEFECTS: readonly Defect[] = DEFECTS.filter((defect) =>
-  Object.values(MINORS).some(({ recommended = "" }) => {
-    const version = parseVersion(recommended);
-    return version && hasDefect(version, defect);
-  }),
-);
-
 function hasDefect(version: Version, { fixedIn }: Defect): boolean {
   const release = fixedIn[version.minor];
   return release !== undefined && isOlderThan(version, release);
 }
 
-function defectsInCluster(version: Version, members: number): Defect[] {
-  return DEFECTS.filter(
-    (defect) => hasDefect(version, defect) && (!defect.singleMemberOnly || members === 1),
-  );
-}
-
 /** Returns the known defects of a release in a cluster of this size, each with the release that fixes it. */
 export function defectsOf(version: Version, members: number): string[] {
-  return defectsInCluster(version, members).map(
-    ({ problem, fixedIn }) => `${problem} (fixed in ${fixedIn[version.minor]})`,
-  );
+  return DEFECTS.filter(
+    (defect) => hasDefect(version, defect) && (!defect.singleMemberOnly || members === 1),
+  ).map(({ problem, fixedIn }) => `${problem} (fixed in ${fixedIn[version.minor]})`);
 }
 
-/**
- * Returns the release to upgrade to, if this one has a defect that the recommended releases do not. If there is no
- * recommended release to go to, it returns the first release that fixes all such defects.
- */
-export function neededUpgrade(version: Version, members: number): string | undefined {
-  const defects = defectsInCluster(version, members).filter((defect) => !REMAINING_DEFECTS.includes(defect));
-  const fixed = firstReleaseWithout(defects, version);
-  return fixed && (recommendedRelease(version.minor) ?? formatVersion(fixed));
-}
-
-/**
- * Names the first release without any of this one's known defects, and how to take it. Unlike {@link neededUpgrade}, it
- * also counts the defects of the recommended releases, so it is for `init` and `verify`, and not for every `pulumi up`.
- */
+/** If a release has known defects, names the worst one and the release to upgrade to. */
 export function releaseAdvice(release: string, members: number): string | undefined {
   const version = parseVersion(release);
-  const defects = version ? defectsInCluster(version, members) : [];
-  const fixed = version && firstReleaseWithout(defects, version);
-  if (!fixed) return undefined;
-  const to = formatVersion(fixed);
-  const more = defects.length > 1 ? `, and ${defects.length - 1} more` : "";
-  // Only 3.4 has defects that no release of the same minor version fixes.
-  const steps = fixed.minor === version.minor ? "take-a-new-patch-release" : "from-34";
-  return (
-    `etcd ${release} has known defects: ${defects[0]?.problem}${more}. ` +
-    `To fix them, set etcdVersion to ${to}, and etcdSha256 to its checksum: ` +
-    `docs/operate/upgrade.md#${steps}`
-  );
-}
-
-/** The first release, from the recommended one on, that has no known defect. The default is the minor of new clusters. */
-export function releaseWithoutDefects(minor?: number): string {
-  const recommended = parseVersion(`${recommendedRelease(minor)}`) as Version;
-  const defects = DEFECTS.filter((defect) => hasDefect(recommended, defect));
-  return formatVersion(firstReleaseWithout(defects, recommended) ?? recommended);
-}
-
-function firstReleaseWithout(defects: readonly Defect[], { minor }: Version): Version | undefined {
-  return defects
-    .flatMap(({ fixedIn }) => parseVersion(fixedIn[minor] ?? "") ?? [])
-    .sort(compareVersions)
-    .at(-1);
+  const [worst, ...others] = version ? defectsOf(version, members) : [];
+  if (!version || !worst) return undefined;
+  const more = others.length > 0 ? `, and ${others.length} more in docs/operate/upgrade.md` : "";
+  return `etcdVersion ${release} has known defects: ${worst}${more}. Plan the upgrade to ${recommendedRelease(version.minor)}.`;
 }
 
 /** Whether this release has a defect that makes defragmentation too risky to do at every start. */

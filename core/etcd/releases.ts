@@ -8,9 +8,8 @@ export type Architecture = "amd64" | "arm64";
 export const OFFICIAL_DOWNLOAD_BASE_URL = "https://github.com/etcd-io/etcd/releases/download";
 
 /**
- * sha256 of the official `etcd-vX.Y.Z-linux-ARCH.tar.gz`. Most come from the copies of each release's SHA256SUMS that
- * kubespray and ansible-etcd keep, and those of 3.6.17, 3.7.1 and 3.7.3 from public build scripts. Those scripts agree
- * with each other, but the checksum of 3.6.17 for arm64 has only one source.
+ * sha256 of the official `etcd-vX.Y.Z-linux-ARCH.tar.gz`. They come from the copies of each release's SHA256SUMS that
+ * kubespray and ansible-etcd keep, and those of 3.4.15 from public build scripts.
  *
  * `npm run releases -- add VERSION` adds one from SHA256SUMS itself. Any other version needs the setting `etcdSha256`.
  */

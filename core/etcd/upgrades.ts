@@ -6,10 +6,9 @@ interface Minor {
   readonly oldest?: string;
   readonly problem?: string;
   /**
-   * The release that messages suggest and most tests run, whose checksum ships with the program. It may still have known
-   * defects, so the manual recommends `releaseWithoutDefects()` instead. 3.4 has none, because unauthenticated TLS
-   * handshakes can exhaust a member's memory in all of its releases. To change it, follow
-   * docs/develop/add-an-etcd-minor.md.
+   * The release that messages and the manual suggest. It has no known defect, and its checksum ships with the program.
+   * 3.4 has none, because unauthenticated TLS handshakes can exhaust a member's memory in all of its releases. To
+   * change it, follow docs/develop/add-an-etcd-minor.md.
    */
   readonly recommended?: string;
   /**
@@ -33,13 +32,13 @@ export const MINORS: Readonly<Record<number, Minor>> = {
   5: {
     oldest: "3.5.3",
     problem: "3.5.0 to 3.5.2 corrupt data",
-    recommended: "3.5.33",
+    recommended: "3.5.37",
     fixedUntil: "8 July 2027",
   },
   // Below 3.5.32 a member promoted from learner may come back as a zombie after the upgrade.
-  6: { recommended: "3.6.17", from: "3.5.32", fixedUntil: "the release of 3.8.0" },
+  6: { recommended: "3.6.18", from: "3.5.32", fixedUntil: "the release of 3.8.0" },
   // Older 3.6 releases may be incompatible with a 3.7 member: https://etcd.io/docs/v3.7/upgrades/upgrade_3_7/
-  7: { from: "3.6.11", fixedUntil: "the release of 3.9.0" },
+  7: { recommended: "3.7.5", from: "3.6.11", fixedUntil: "the release of 3.9.0" },
 };
 
 /** The minor version that `init` and the shipped stacks start on. */

@@ -1,6 +1,5 @@
-import { defectsOf, neededUpgrade } from "../etcd/defects";
+import { releaseAdvice } from "../etcd/defects";
 import type { Architecture } from "../etcd/releases";
-import { parseVersion } from "../etcd/version";
 import { ACCESS } from "./access";
 import { MONITORING } from "./alerts";
 import { BACKUPS } from "./backups";
@@ -153,15 +152,8 @@ export function settingNamed(name: string): Setting | undefined {
 function warningsOf(settings: Settings): string[] {
   const { controllerCount, etcdVersion, quotaBackendBytes, dataDiskSizeGb } = settings;
   const warnings: string[] = [];
-  const version = parseVersion(etcdVersion);
-  const to = version && neededUpgrade(version, controllerCount);
-  if (to) {
-    const [worst, ...others] = defectsOf(version, controllerCount);
-    const more = others.length > 0 ? `, and ${others.length} more in docs/operate/upgrade.md` : "";
-    warnings.push(
-      `etcdVersion ${etcdVersion} has known defects: ${worst}${more}. Plan the upgrade to ${to}.`,
-    );
-  }
+  const advice = releaseAdvice(etcdVersion, controllerCount);
+  if (advice) warnings.push(advice);
   // Four copies must fit: the database, the two snapshots that are kept, and the one being written.
   const recommendedGb = requiredDiskGb(quotaBackendBytes, 4);
   if (dataDiskSizeGb < recommendedGb)

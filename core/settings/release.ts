@@ -27,7 +27,7 @@ export const RELEASE = {
   etcdVersion: text({
     // A default would either be an old release, or upgrade running clusters whenever this package changes.
     default: "",
-    description: `etcd version, as MAJOR.MINOR.PATCH of ${supportedMinorsText()}. Required. For a new cluster, use the release that \`init\` chooses, or a later patch release. Upgrade an existing cluster from 3.4 to ${recommendedRelease(5)} first.`,
+    description: `etcd version, as MAJOR.MINOR.PATCH of ${supportedMinorsText()}. Required. For a new cluster, use ${recommendedRelease()} or a later patch release. Upgrade an existing cluster from 3.4 to ${recommendedRelease(5)} first.`,
     effect: "upgrade",
     takesAway: lostMinorVersion,
     // etcd's Git tags have a leading `v`.
@@ -90,7 +90,7 @@ function normalizeChecksum(value: string): string {
 
 /**
  * Returns the hash in `etcdSha256`, or an empty string if its line names the official tarball of another version or
- * architecture. Otherwise the line that `init` pins would make the VMs refuse every later release.
+ * architecture. Otherwise a pinned line would make the VMs refuse every later release.
  */
 export function applicableChecksum(etcdSha256: string, version: string, architecture: Architecture): string {
   const [, hash, file] = OFFICIAL_LINE.exec(etcdSha256) ?? [];
@@ -119,7 +119,7 @@ function checkVersion(etcdVersion: string, report: ReportProblem, all: Settings)
   if (etcdVersion === "")
     report(
       undefined,
-      `this setting is required. For a new cluster, \`npx --no etcd-on-gce init\` chooses a release. ${FORMER_DEFAULT_ADVICE}`,
+      `this setting is required. For a new cluster, set it to ${recommendedRelease()}. ${FORMER_DEFAULT_ADVICE}`,
     );
   else if (fix) report(etcdVersion, fix);
   else if (all.etcdSha256 === "" && knownSha256(etcdVersion, all.architecture) === undefined) {

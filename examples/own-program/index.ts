@@ -8,7 +8,7 @@ const cluster = new EtcdCluster("etcd", {
   // Connect through gcloud's IAP tunnel. The default, "internal", works only from inside the cluster's network.
   sshReach: "iap",
   labels: { team: config.require("team") },
-  etcdVersion: config.get("etcdVersion") ?? "3.6.17",
+  etcdVersion: config.get("etcdVersion") ?? "3.6.18",
   etcdDownloadBaseUrl: config.get("mirror"),
   etcdSha256: config.get("sha256"),
   // The `restore` command sets this key, and refuses a program that ignores it.

@@ -7,7 +7,7 @@ from inputs import Declared
 
 # For each minor version: the oldest release that members may upgrade from, and the release to recommend for that.
 # minors:begin
-UPGRADE_FROM = {6: ("3.5.32", "3.5.33"), 7: ("3.6.11", "3.6.17")}
+UPGRADE_FROM = {6: ("3.5.32", "3.5.37"), 7: ("3.6.11", "3.6.18")}
 # minors:end
 
 

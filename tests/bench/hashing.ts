@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { issue, makeRoot } from "../companyPki";
 import { type LocalEtcd, withLocalEtcd } from "../soak/harness/localEtcd";
 
-const [etcdVersion = "3.6.17", sizesGb = "1"] = process.argv.slice(2);
+const [etcdVersion = "3.6.18", sizesGb = "1"] = process.argv.slice(2);
 const VALUE_BYTES = 4000;
 const ROUNDS = 9;
 /** The most that etcd allows in one transaction. */

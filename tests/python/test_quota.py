@@ -23,6 +23,13 @@ def node(deploy):
     return deploy("3.5.33", env=quota(64))
 
 
+def test_a_larger_quota_and_a_patch_release_take_one_restart(node):
+    node.declare(quota(128))
+    assert node.converge("3.5.37").ok().actions == RESTARTED
+    assert (node.etcd.version, node.read("/etc/etcd/etcd.env")) == ("3.5.37", quota(128))
+    node.converge("3.5.37").ok().untouched()
+
+
 class TestFullDatabase:
     @pytest.fixture(autouse=True)
     def nospace(self, cluster):

@@ -8,6 +8,7 @@ import { shortcuts } from "../cannedGoogle/shortcuts";
 import { INIT, PROJECT, World, YOU } from "../cannedGoogle/world";
 import { Lab } from "../e2e/harness/lab";
 import { RECOMMENDED } from "../e2e/harness/recommended";
+import { sumOf } from "../e2e/harness/releasedProgram";
 import { expectExit, onLaptop, ROOT } from "./harness/laptop";
 
 // Tests `etcd-on-gce init` with the real Pulumi. logins.test.ts tests it with the real gcloud.
@@ -67,9 +68,6 @@ esac
 exec pulumi "\${@/#--secrets-provider=gcpkms:*/--secrets-provider=passphrase}"`);
   google.grant(world.addProject("etcd-lab").name, memberOf(YOU), "roles/owner");
   laptop.logIn(YOU);
-  // The lab has its own build of etcd, so the controllers accept it only if init has pinned that build's checksum.
-  google.etcdReleases.checksumsOf = (version) =>
-    readFileSync(join(readToolchain().mirrorDir, `v${version}/SHA256SUMS`), "utf8");
   await laptop.must(`${INIT} --project etcd-lab --region europe-west1`);
   expect(laptop.read("Pulumi.dev.yaml")).toContain("europe-west1-b,europe-west1-c,europe-west1-d");
   expect(laptop.stackFile.config["etcd-on-gce:etcdVersion"]).toBe(RECOMMENDED);
@@ -80,6 +78,8 @@ exec pulumi "\${@/#--secrets-provider=gcpkms:*/--secrets-provider=passphrase}"`)
   symlinkSync(join(ROOT, "node_modules"), join(laptop.fork, "node_modules"));
   const { config } = parse(readFileSync(join(ROOT, "Pulumi.lab.yaml"), "utf8"));
   laptop.editStackFile({}, { config: { ...config, "gcp:zone": undefined, ...laptop.stackFile.config } });
+  // The lab has its own build of etcd, which the controllers accept only with its checksum.
+  laptop.editStackFile(sumOf(RECOMMENDED));
 
   const lab = new Lab();
   lab.secrets.watch(inHome("state"));

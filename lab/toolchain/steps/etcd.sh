@@ -90,7 +90,7 @@ pack() {
 }
 
 make_step() {
-  [[ $VERSION =~ ^3\.[0-9]+\.[0-9]+$ ]] || die "etcd version $VERSION: expected MAJOR.MINOR.PATCH, such as 3.5.33"
+  [[ $VERSION =~ ^3\.[0-9]+\.[0-9]+$ ]] || die "etcd version $VERSION: expected MAJOR.MINOR.PATCH, such as 3.5.37"
   local work
   mkdir -p "$MIRROR"
   work=$(mktemp -d "$CACHE/.etcd.XXXXXX")

@@ -2,12 +2,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, parseDocument } from "yaml";
 import { NEW_IMAGE } from "../../../cli/init/goal";
-import { tarballName } from "../../../core/etcd/releases";
 import { SHIPPED_STACKS } from "../../stacks";
 import type { Backups } from "./backups";
 import { CLIENTS_MAY_REACH } from "./cluster";
 import type { Lab } from "./lab";
-import { RECOMMENDED } from "./recommended";
 import { sumOf } from "./releasedProgram";
 
 /**
@@ -16,7 +14,6 @@ import { sumOf } from "./releasedProgram";
  */
 export async function bootAsProduction(lab: Lab, backups: Backups): Promise<void> {
   const { config } = parse(readFileSync(join(SHIPPED_STACKS, "Pulumi.prod.yaml"), "utf8"));
-  config["etcd-on-gce:etcdVersion"] = RECOMMENDED;
   await backups.boot();
   // The real gcloud takes over a second to open each tunnel. tests/e2e/prodStack.test.ts has a test that keeps that delay.
   await lab.setTunnels({ startMs: 0 });
@@ -39,7 +36,5 @@ export async function prepareLikeInit(lab: Lab): Promise<void> {
   await lab.set({
     serviceAccountEmail: (account as { email: string }).email,
     image: NEW_IMAGE,
-    etcdVersion: RECOMMENDED,
-    etcdSha256: `${sumOf(RECOMMENDED).etcdSha256}  ${tarballName(RECOMMENDED, "amd64")}`,
   });
 }

@@ -1,16 +1,16 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { releaseWithoutDefects } from "../../../core/etcd/defects";
+import { recommendedRelease } from "../../../core/etcd/upgrades";
 
 const LAB = join(__dirname, "../../../lab/bin/lab");
 const BUILD_LIMIT_MS = 30 * 60_000;
 
 /** The etcd release for new clusters. A suite runs this one unless it has a reason of its own for another. */
-export const RECOMMENDED = releaseWithoutDefects();
+export const RECOMMENDED = recommendedRelease() as string;
 
 /** The recommended release of the minor version before that, to which such a cluster can be downgraded. */
-export const PREVIOUS_MINOR = releaseWithoutDefects(Number(RECOMMENDED.split(".")[1]) - 1);
+export const PREVIOUS_MINOR = recommendedRelease(Number(RECOMMENDED.split(".")[1]) - 1) as string;
 
 /** Adds one more release to the lab's mirror before a suite starts, so that other suites do not wait for its build. */
 export function needsRelease(version: string): void {

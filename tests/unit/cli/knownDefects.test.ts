@@ -1,4 +1,5 @@
-import { defectsOf, releaseAdvice, releaseWithoutDefects } from "../../../core/etcd/defects";
+import { defectsOf, releaseAdvice } from "../../../core/etcd/defects";
+import { knownSha256, releaseOf } from "../../../core/etcd/releases";
 import { recommendedRelease } from "../../../core/etcd/upgrades";
 import { parseVersion, type Version } from "../../../core/etcd/version";
 import { INIT, World } from "../../cannedGoogle/world";
@@ -6,14 +7,14 @@ import { parseSettings } from "../core/settings/parsed";
 import { stackExport } from "./verify/cluster";
 import { verified } from "./verify/verified";
 
-// `up` warns only of the defects that a recommended release has fixed. `init` and `verify` name the others too.
+// `up`, `init` and `verify` all name the known defects of a release.
 
 // The tool's modules load before World does, which would replace this module too late.
 jest.mock("../../../client/runProgram", () => require("../../cannedGoogle/shortcuts").mockRunProgram());
 // `init` pauses while a change propagates.
 jest.mock("../../../cli/clock", () => require("../../fakeClock"));
 
-const ADVICE = /etcd 3\.6\.17 has known defects: .*set etcdVersion to 3\.6\.18, .*#take-a-new-patch-release/;
+const ADVICE = /etcdVersion 3\.6\.17 has known defects: a power loss .* Plan the upgrade to 3\.6\.\d+\./;
 const WITHOUT_DEFECTS = "3.6.9999";
 
 describe("init", () => {
@@ -52,25 +53,34 @@ describe("verify", () => {
   });
 });
 
-test("up does not warn of the recommended release", () => {
-  expect(parseSettings({ etcdVersion: `${recommendedRelease()}` }).warnings).toEqual([]);
+test("up names the fixed release", () => {
+  expect(parseSettings({ etcdVersion: "3.6.17" }).warnings).toEqual([expect.stringMatching(ADVICE)]);
 });
+
+test.each([5, 6, 7])(
+  "the recommended release of 3.%i has no known defect, and needs no etcdSha256",
+  (minor) => {
+    const release = `${recommendedRelease(minor)}`;
+    const version = parseVersion(release) as Version;
+    expect([version.minor, defectsOf(version, 1)]).toEqual([minor, []]);
+    expect(knownSha256(release, "arm64")).toBeDefined();
+    expect(parseSettings({ etcdVersion: release }).warnings).toEqual([]);
+  },
+);
 
 test.each([
-  ["3.5.33", "3.5.37"],
-  ["3.5.36", "3.5.37"],
-  ["3.6.0", "3.6.18"],
-  ["3.6.17", "3.6.18"],
-  ["3.7.1", "3.7.5"],
-])("the advice for %s is %s, which has no known defect", (release, fixed) => {
-  expect(releaseAdvice(release, 3)).toContain(`to ${fixed}, and etcdSha256 to its checksum`);
-  expect(defectsOf(parseVersion(fixed) as Version, 3)).toEqual([]);
+  ["3.4.10", 5],
+  ["3.5.36", 5],
+  ["3.6.0", 6],
+  ["3.7.4", 7],
+])("the advice for %s is the recommended release of 3.%i", (release, minor) => {
+  expect(releaseAdvice(release, 3)).toContain(`Plan the upgrade to ${recommendedRelease(minor)}.`);
 });
 
-test("a new cluster gets the first release without a known defect", () => {
-  expect([releaseWithoutDefects(), releaseWithoutDefects(5)]).toEqual(["3.6.18", "3.5.37"]);
-});
-
-test("the advice for 3.4 is an upgrade to the next minor version, and not a patch release", () => {
-  expect(releaseAdvice("3.4.10", 3)).toMatch(/set etcdVersion to 3\.5\.37, .*upgrade\.md#from-34$/);
+test("the checksum that the init of 0.15.0 pinned for 3.6.18 changes nothing", () => {
+  const etcdSha256 =
+    "3482439e0971c6f538b477356fc86825c3a792d2a8d5e67b15550b552e35f3cb  etcd-v3.6.18-linux-amd64.tar.gz";
+  const pinned = parseSettings({ etcdVersion: "3.6.18", etcdSha256 });
+  expect(pinned.warnings).toEqual([]);
+  expect(releaseOf(pinned.settings)).toEqual(releaseOf(parseSettings({ etcdVersion: "3.6.18" }).settings));
 });

@@ -1,7 +1,7 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { useOwnAccount } from "../../../cli/selftest/isolation";
-import { releaseWithoutDefects } from "../../../core/etcd/defects";
+import { recommendedRelease } from "../../../core/etcd/upgrades";
 import { memberOf } from "../../cannedGoogle/cloud";
 import { PULUMI_CLOUD } from "../../cannedGoogle/quickPulumi";
 import { ADMIN, INIT, PROJECT, World, YOU } from "../../cannedGoogle/world";
@@ -261,7 +261,7 @@ describe("as an Owner", () => {
     world.laptop.editStackFile({}, { config: {} });
     await ready();
     expect(world.laptop.stackFile.config).toMatchObject({
-      "etcd-on-gce:etcdVersion": releaseWithoutDefects(),
+      "etcd-on-gce:etcdVersion": recommendedRelease(),
     });
   });
 

@@ -2,8 +2,7 @@ import { appendFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { inNamespace, requireValidSettings } from "../../../cli/preflight/stackFile";
-import { releaseWithoutDefects } from "../../../core/etcd/defects";
-import { knownSha256 } from "../../../core/etcd/releases";
+import { recommendedRelease } from "../../../core/etcd/upgrades";
 import { accountOf, Workplace } from "../../cannedGitHub/workplace";
 import { nextCommands } from "../../cannedGoogle/backups";
 import { accountName, memberOf } from "../../cannedGoogle/cloud";
@@ -28,11 +27,10 @@ const PIPELINE = [
 ];
 const [GROUP, ZOE] = ["group:oncall@example.com", "zoe@example.com"];
 const BUCKET = "my-prod-project-prod-etcd-backups";
-const RELEASE = releaseWithoutDefects();
+const RELEASE = recommendedRelease();
 const SETTINGS = {
   ...shippedSettings("prod"),
   etcdVersion: RELEASE,
-  etcdSha256: knownSha256(RELEASE, "amd64") ? undefined : checksumLine(RELEASE),
   image: "projects/debian-cloud/global/images/family/debian-13",
   backupBucket: BUCKET,
   alerts: "true",

@@ -33,7 +33,8 @@ test.each([
 test("a new cluster gets 3.6, a cluster on 3.4 is sent to 3.5, and 3.7 is not recommended", () => {
   expect(recommendedRelease()).toMatch(/^3\.6\./);
   expect(recommendedRelease(4)).toMatch(/^3\.5\./);
-  expect(recommendedRelease(7)).toBeUndefined();
+  expect(recommendedRelease(7)).toMatch(/^3\.7\./);
+  expect(recommendedRelease(8)).toBeUndefined();
 });
 
 test("each recommended release is supported, has a known checksum and can be upgraded to the next minor version", () => {

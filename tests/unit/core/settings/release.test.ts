@@ -17,7 +17,7 @@ test.each([
   ["3.5", FORM_OF_35],
   ["3.6", `write MAJOR.MINOR.PATCH, such as ${recommendedRelease(6)}`],
   ["3.6.x", `write MAJOR.MINOR.PATCH, such as ${recommendedRelease(6)}`],
-  ["3.7", FORM],
+  ["3.7", `write MAJOR.MINOR.PATCH, such as ${recommendedRelease(7)}`],
   ["3.4.10-rc.1", FORM_OF_35],
   ["latest", FORM],
   ["2.3.8", MINOR],
@@ -36,7 +36,7 @@ test.each([
 
 test("a missing etcdVersion is refused, with the way out for a new cluster and for a running one", () => {
   const problem =
-    "etcdVersion: got nothing; this setting is required. For a new cluster, `npx --no etcd-on-gce init` chooses a release. " +
+    `etcdVersion: got nothing; this setting is required. For a new cluster, set it to ${recommendedRelease()}. ` +
     "A running cluster that has never had this setting runs 3.4.10, so set it to that.";
   expect(() => resolveSettings({})).toThrow(
     `1 problem in the settings; nothing was changed:\n  - ${problem}`,

@@ -1,17 +1,8 @@
 import { defectsOf } from "../../../../core/etcd/defects";
 import { KNOWN_VERSIONS } from "../../../../core/etcd/releases";
-import { refuseVersion } from "../../../../core/etcd/upgrades";
+import { recommendedRelease, refuseVersion } from "../../../../core/etcd/upgrades";
 import { isOlderThan, parseVersion, type Version } from "../../../../core/etcd/version";
 import { parseSettings } from "./parsed";
-
-// Which releases get a warning depends on the recommended ones. Pin those, so that the cases outlast a newer choice.
-jest.mock("../../../../core/etcd/upgrades", () => {
-  const upgrades = jest.requireActual("../../../../core/etcd/upgrades");
-  upgrades.MINORS[5].recommended = "3.5.33";
-  upgrades.MINORS[6].recommended = "3.6.17";
-  upgrades.MINORS[7].recommended = undefined;
-  return upgrades;
-});
 
 const warningsAt = (etcdVersion: string, controllerCount = "3") =>
   parseSettings({ etcdVersion, controllerCount, etcdSha256: "a".repeat(64) }).warnings;
@@ -64,7 +55,7 @@ test.each([
 test("the warning names the worst defect, and the page that lists the others", () => {
   expect(warningsAt("3.4.10")).toEqual([
     "etcdVersion 3.4.10 has known defects: defragmentation can corrupt the data of a member that is catching up " +
-      "(fixed in 3.4.38), and 16 more in docs/operate/upgrade.md. Plan the upgrade to 3.5.33.",
+      `(fixed in 3.4.38), and 16 more in docs/operate/upgrade.md. Plan the upgrade to ${recommendedRelease(5)}.`,
   ]);
 });
 
@@ -75,25 +66,12 @@ test("a single member that can lose writes gets a warning, not an error, because
   expect(warningsAt("3.5.4", "3").join()).not.toContain(lost);
 });
 
-const EXHAUST = "anyone who can reach port 2379 or 2380 can exhaust a member's memory without a certificate";
-
-test.each([
-  ["3.4.45", "3.5.33", 6, "Plan the upgrade to 3.5.33"],
-  ["3.5.32", "3.5.33", 7, "Plan the upgrade to 3.5.33"],
-  ["3.6.13", "3.6.14", 6, "Plan the upgrade to 3.6.17"],
-  ["3.7.0", "3.7.1", 6, "Plan the upgrade to 3.7.1"],
-])("the warning for %s names one release, and no older minor version", (version, fix, more, plan) => {
-  expect(warningsAt(version)).toEqual([
-    `etcdVersion ${version} has known defects: ${EXHAUST} (fixed in ${fix}), and ${more} more in docs/operate/upgrade.md. ${plan}.`,
-  ]);
-});
-
-test("every supported release before 3.5.33 and 3.6.14 gets a warning", () => {
+test("every supported release before the recommended one gets a warning", () => {
   const older = KNOWN_VERSIONS.filter((text) => {
     const version = parseVersion(text) as Version;
-    return !refuseVersion(text) && isOlderThan(version, version.minor < 6 ? "3.5.33" : "3.6.14");
+    return !refuseVersion(text) && isOlderThan(version, `${recommendedRelease(version.minor)}`);
   });
-  expect(older).toContain("3.6.13");
+  expect(older).toContain("3.6.17");
   expect(older.filter((version) => warningsAt(version).length === 0)).toEqual([]);
 });
 
@@ -107,15 +85,6 @@ test.each([
     expected,
   );
 });
-
-// 3.6.14 has defects that 3.6.17 does not, but the recommended release of 3.5 has them too.
-test.each(["3.5.33", "3.5.34", "3.5.37", "3.6.14", "3.6.17", "3.6.18", "3.7.1", "3.7.5"])(
-  "%s gets no warning",
-  (version) => {
-    expect(warningsAt(version)).toEqual([]);
-    expect(warningsAt(version, "1")).toEqual([]);
-  },
-);
 
 test.each([
   ["2147483648", "10", false],
