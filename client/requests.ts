@@ -16,6 +16,17 @@ const DiskUse = z.object({ spacePercent: z.number().nonnegative(), inodesPercent
 /** When etcd failed, and systemd's word for the cause. */
 const Crash = z.object({ time: Time.int(), result: z.string() });
 const State = z.enum(["serving", "stopped", "no-quorum", "unhealthy"]);
+/** cli/health/reports.ts explains each. */
+const ReportCause = z.enum([
+  "unreachable",
+  "no-token",
+  "denied",
+  "clock",
+  "rejected",
+  "outage",
+  "unfinished",
+]);
+export type ReportCause = z.infer<typeof ReportCause>;
 
 /** Why a controller refuses. Each code has a row in docs/operate/error-codes.md. */
 const Reason = z.object({ code: z.string().regex(/^[A-Z_]{1,40}$/), message: z.string() });
@@ -80,8 +91,10 @@ const MemberStatus = z.object({
   failures: z.array(Crash).max(10).nullish(),
   /** systemd is starting etcd again after a failure, or is about to. */
   isRestarting: z.boolean().nullish(),
-  /** Its data disk rejects writes. Only a member that is not serving is asked. */
+  /** Its data disk rejects writes. Only a member that is not serving reports this. */
   isDiskReadOnly: z.boolean().nullish(),
+  /** What its data disk has not answered for several seconds. Neither the disk nor etcd is then asked anything else. */
+  diskStall: z.enum(["reads", "writes"]).nullish(),
   bootDisk: DiskUse.nullable(),
   dataDisk: DiskUse.nullable(),
   certificateExpiry: Time.nullable(),
@@ -99,11 +112,14 @@ const MemberStatus = z.object({
       afterRestore: z.string().optional(),
     })
     .nullable(),
-  /** Its reports to Cloud Monitoring, if alerts are on. A failure that is not a refusal may be an outage at Google. */
+  /** Its reports to Cloud Monitoring. Null if it has no timer for them, as when alerts are off. */
   reports: z
     .object({
       isTimerOn: z.boolean(),
-      failure: z.object({ reason: z.string(), isRefused: z.boolean(), since: Time }).nullable(),
+      /** Why the last one did not count, and since when they have failed for that cause. */
+      failure: z.object({ cause: ReportCause, reason: z.string(), since: Time }).nullable(),
+      /** How many are missing between and after the last few that have arrived. */
+      missedCount: z.number().nonnegative(),
     })
     .nullish(),
   /** Why its VM needs a reboot. Empty if it needs none. */
@@ -114,7 +130,7 @@ const MemberStatus = z.object({
    * - `readable`: the member has data, and etcd has not failed to read it.
    * - `unreadable`: etcd crashes on it. It does not count as a copy, but is never deleted without consent.
    * - `absent`: the data disk is mounted and has no data, or is blank.
-   * - `unknown`: the data disk is not mounted, or cannot be listed. It may hold all the data.
+   * - `unknown`: the data disk is not mounted, does not answer, or cannot be listed. It may hold all the data.
    */
   data: z.enum(["readable", "unreadable", "absent", "unknown"]),
   /** Its data disk was made from a snapshot or another copy, so etcd does not start on that data. */

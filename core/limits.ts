@@ -28,8 +28,11 @@ export const CRASH_LOOP_FAILURES = 3;
 /** Less than the ten minutes after which systemd ends a start that is only waiting for a quorum. */
 export const CRASH_LOOP_MAX_INTERVAL_S = 300;
 
-/** A new grant takes up to 7 minutes to propagate, so a shorter refusal of a member's reports may clear without intervention. */
-export const REPORTS_REFUSED_MS = 15 * MINUTE_MS;
+/** From this many missed reports on, an alert is about to fire. The earliest one takes five, and two minutes more. */
+export const MISSED_REPORTS = 3;
+
+/** A new grant takes up to 7 minutes to propagate, so reports that have failed for less than this may recover by themselves. */
+export const REPORTS_FAILING_MS = 15 * MINUTE_MS;
 
 /** etcd's own advice for the 99th percentile of WAL fsync times: https://etcd.io/docs/v3.5/faq/ */
 export const SLOW_FSYNC_MS = 10;

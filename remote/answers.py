@@ -10,6 +10,7 @@ from errors import Refusal
 State = Literal["serving", "stopped", "no-quorum", "unhealthy"]
 Role = Literal["leader", "follower", "learner"]
 DataState = Literal["readable", "unreadable", "absent", "unknown"]
+ReportCause = Literal["unreachable", "no-token", "denied", "clock", "rejected", "outage", "unfinished"]
 DifferenceId = Literal[
     "wrong-vm",
     "file-changed",
@@ -171,14 +172,15 @@ class Backups(TypedDict):
 
 
 class ReportFailure(TypedDict):
+    cause: ReportCause
     reason: str
-    isRefused: bool
     since: int
 
 
 class Reports(TypedDict):
     isTimerOn: bool
     failure: Optional[ReportFailure]
+    missedCount: int
 
 
 class MemberStatus(TypedDict):
@@ -206,6 +208,7 @@ class MemberStatus(TypedDict):
     failures: Optional[list[Crash]]
     isRestarting: Optional[bool]
     isDiskReadOnly: Optional[bool]
+    diskStall: Optional[Literal["reads", "writes"]]
     bootDisk: Optional[DiskUse]
     dataDisk: Optional[DiskUse]
     certificateExpiry: Optional[float]

@@ -6,6 +6,7 @@ const PACKAGES = {
   curl: "curl",
   jq: "jq",
   promtool: "prometheus",
+  pytest: "python3-pytest",
   python3: "python3",
   ssh: "openssh-client",
   "/usr/sbin/sshd": "openssh-server",

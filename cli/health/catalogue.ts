@@ -53,6 +53,7 @@ const ETCD_IS_DOWN = [
   "data-rolled-back",
   "data-unreadable",
   "data-disk-unmounted",
+  "data-disk-stalled",
   "restore-unfinished",
   ...NO_QUORUM,
 ] as const;
@@ -87,6 +88,7 @@ const REJOIN = {
     "member-isolated",
     "data-unreadable",
     "data-disk-unmounted",
+    "data-disk-stalled",
     "path-blocked",
     ...when("no-majority", "data-differs"),
   ],
@@ -188,6 +190,7 @@ const SHARED = {
   },
   "member-crash-loop": { row: MEMBER, followsFrom: DISK_FULL, suspects: FAILS_AT_START, beginsByHand: true },
   "data-disk-read-only": { row: ["data disk", "the data disk", "writable"], ...NOT_IN_SPLIT },
+  "data-disk-stalled": { row: ["data disk", "the data disk", "answers"], ...NOT_IN_SPLIT },
   "member-joining": { row: MEMBER, forbiddenBy: ["cluster-split", "path-blocked", ...NO_QUORUM] },
   "member-unhealthy": {
     row: MEMBER,
@@ -204,7 +207,13 @@ const SHARED = {
   "wal-missing": {
     row: ["data disk", "write-ahead log", "present"],
     followsFrom: [...LEFT_BY_RUN, "member-no-data", "restore-unfinished"],
-    forbiddenBy: ["cluster-split", "data-differs", "data-disk-unmounted", "member-joining"],
+    forbiddenBy: [
+      "cluster-split",
+      "data-differs",
+      "data-disk-unmounted",
+      "data-disk-stalled",
+      "member-joining",
+    ],
     caveat: "at least one member has lost its write-ahead log",
   },
   "data-rolled-back": { row: ["data disk", "origin of the data", "not a copy"], ...REJOIN },
@@ -263,7 +272,10 @@ const SHARED = {
   },
   "backup-timer-off": BACKUP_TIMER,
   "backup-not-scheduled": BACKUP_TIMER,
-  "reports-stopped": upkeep("reports", "reports to Cloud Monitoring", "accepted"),
+  "reports-stopped": {
+    ...upkeep("reports", "reports to Cloud Monitoring", "accepted"),
+    suspects: ["metadata-rule-missing"],
+  },
   "certificate-expiring": { ...CERTIFICATE, followsFrom: when("ca-expired", "ca-expiring") },
   "ca-expiring": CERTIFICATE,
   "client-certificate-replaced": {},

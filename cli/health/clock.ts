@@ -9,9 +9,12 @@ import type { Finding } from "./finding";
 /**
  * How far this machine's clock is ahead of the controllers', which get their time from Google. It is 0 unless all that
  * have answered differ in the same direction, and the nearest one counts, so that one wrong controller changes nothing.
+ * A controller whose clock Google has contradicted is no evidence against this machine's.
  */
 export function clockAheadOf(members: readonly Surveyed[], nowMs: number): number {
-  const offsets = reached(members).map(({ status: { time } }) => (time ? nowMs - time * 1000 : 0));
+  const offsets = reached(members).map(({ status: { time, reports } }) =>
+    time && reports?.failure?.cause !== "clock" ? nowMs - time * 1000 : 0,
+  );
   if (offsets.length === 0) return 0;
   const [least, most] = [Math.min(...offsets), Math.max(...offsets)];
   return least > CLOCK_SKEW_MS ? least : most < -CLOCK_SKEW_MS ? most : 0;

@@ -16,7 +16,10 @@ const CRASHES_GUIDE = "docs/operate/repairs.md#crashes";
 /** systemd's result for a process that the kernel has killed for lack of memory. */
 const OUT_OF_MEMORY = "oom-kill";
 
-/** True if systemd is about to restart etcd, or if etcd has failed at short intervals and the next failure is not overdue. */
+/**
+ * True if systemd is about to restart etcd, or if etcd has failed at short intervals and the next failure is not overdue.
+ * remote/host/crashes.py has the same rule for the alerts.
+ */
 export function isInCrashLoop({ state, time, isRestarting, failures, crashes }: MemberStatus): boolean {
   if (state === "stopped") return isRestarting === true;
   const times = (failures ?? []).slice(-CRASH_LOOP_FAILURES).map((failure) => failure.time);

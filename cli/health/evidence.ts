@@ -40,6 +40,8 @@ export interface Evidence {
   readonly hashes?: Readonly<Record<string, DataHash>> | "too large";
   /** Undefined if backups are not set up. */
   readonly bucket: Bucket | undefined;
+  /** Whether the members are deployed to report to Cloud Monitoring. */
+  readonly hasAlerts?: boolean;
   /** When each certificate and CA expires, in RFC 3339, according to the stack's outputs. */
   readonly recordedExpiry: Readonly<Record<string, string>>;
   /** When the API servers' previous certificates expire, for those that an `up` has replaced. */

@@ -75,6 +75,7 @@ export async function gatherEvidence(
       writers: writersOf(cluster),
       contents,
     },
+    hasAlerts: cluster.reportsAs !== undefined,
     recordedExpiry: record(cluster.outputs.certificateExpiry) as Record<string, string>,
     replacedExpiry: record(cluster.outputs.replacedCertificateExpiry) as Record<string, string>,
     cas: { caActive: 1, caTrusted: [1], ...record(cluster.outputs.settings) },
@@ -111,7 +112,8 @@ function unreadFacts(members: readonly Surveyed[]): Evidence["unchecked"] {
   } of reached(members)) {
     if (!status.crashes) unread[checkOf("crashes", name)] = "its journal could not be read";
     if (!status.bootDisk) unread[checkOf("boot disk", name)] = "its free space could not be read";
-    if (!status.dataDisk) unread[checkOf("data disk", name)] = "it is not mounted, or could not be read";
+    if (!status.dataDisk && !status.diskStall)
+      unread[checkOf("data disk", name)] = "it is not mounted, or could not be read";
   }
   return unread;
 }

@@ -20,6 +20,7 @@ import { alarmsOf, hasQuorum, quorumFindings, restoreFindings } from "./service"
 import { isSplit, splitFindings } from "./split";
 import { holdIfUnsafe } from "./takeDown";
 import { unfinishedUpFindings } from "./unfinishedRun";
+import { unreadCheckFindings } from "./unreadChecks";
 
 export interface Health {
   /** Null if the controllers that answered cannot tell, or belong to different clusters. */
@@ -62,6 +63,7 @@ export function findingsIn(evidence: Evidence, expiryDays = 0): Finding[] {
     ...databaseFindings(evidence),
     ...backupFindings(evidence),
     ...reportFindings(evidence),
+    ...unreadCheckFindings(evidence),
     ...certificateFindings(evidence, expiryDays),
     ...renewalFindings(evidence),
     ...clockFindings(evidence),

@@ -15,7 +15,8 @@ export const RESTORE_RECREATES = "The restore recreates what is missing.";
 /** Undefined if nothing is known to be wrong with the member's data. */
 export function diagnoseData(member: Reached, evidence: Evidence): Finding | undefined {
   const { name } = member.controller;
-  const { data, dataDisk, isRolledBack } = member.status;
+  const { data, dataDisk, isRolledBack, diskStall } = member.status;
+  if (diskStall) return stalled(member, evidence);
   if (data === "absent") return orNotJoined(withoutData(name, evidence), member, evidence);
   if (data === "unknown" && !dataDisk) return orNotJoined(unmounted(member, evidence), member, evidence);
   if (isRolledBack) return rolledBack(name, evidence);
@@ -107,6 +108,25 @@ function rolledBack(name: string, evidence: Evidence): Finding {
       "It can rejoin once the other members have a quorum. If too few of them have their original disks, restore the cluster: docs/operate/disasters.md#recover-from-disk-snapshots",
     ...(hasQuorum(evidence) &&
       (rejoinTogether(evidence) ?? { command: convergeAgain(name, evidence), deploys: true })),
+  };
+}
+
+function stalled({ controller: { name }, status }: Reached, { target }: Evidence): Finding {
+  const docs = "docs/operate/member-down.md#the-data-disk-does-not-answer";
+  const problem = `The data disk of ${name} does not answer ${status.diskStall}, so etcd cannot serve. Its data may be intact.`;
+  if (status.diskStall === "writes")
+    return {
+      id: "data-disk-stalled",
+      problem,
+      advice: `Its file system is probably frozen, as for a snapshot. Unless someone is still taking one, unfreeze it, and etcd continues by itself. If that fails with "Invalid argument", it was not frozen: ${docs}`,
+      command: toolCommand(`ssh ${name} sudo fsfreeze --unfreeze /mnt/disks/etcd`, target),
+    };
+  return {
+    id: "data-disk-stalled",
+    problem,
+    advice: `Restarting etcd does not help, and it continues by itself once the disk answers. Look for I/O errors in the kernel's log, and do not delete the disk: ${docs}`,
+    command: toolCommand(`ssh ${name} sudo journalctl -k -n 100 --no-pager`, target),
+    onlyLooks: true,
   };
 }
 

@@ -85,7 +85,7 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Finding | undefined 
   const { name } = member.controller;
   const { status } = member;
   const { target } = evidence;
-  if (evidence.restore.explainsOutage && hasQuorum(evidence) === false) return undefined;
+  if (evidence.restore.explainsOutage && hasQuorum(evidence) === false && !status.diskStall) return undefined;
   if (status.data === "absent" && isNeverStarted(evidence)) return undefined;
   const ofData = diagnoseData(member, evidence);
   if (ofData) return ofData;
@@ -129,7 +129,9 @@ function diagnoseEtcd(member: Reached, evidence: Evidence): Finding | undefined 
       command: convergeAgain(name, evidence),
       deploys: true,
     };
-  if (status.state === "no-quorum" || (lacksLeader && crashing.length > 0)) return undefined;
+  const isOtherAtFault =
+    crashing.length > 0 || reached(evidence.members).some((other) => other.status.diskStall);
+  if (status.state === "no-quorum" || (lacksLeader && isOtherAtFault)) return undefined;
   const isStopped = status.state === "stopped";
   const withoutQuorum = isStopped
     ? "docs/operate/member-down.md#1-start-etcd-where-it-is-stopped"

@@ -135,6 +135,8 @@ export function unmountedAdvice(
   return reached(members)
     .filter(({ controller, status }) => status.data === "unknown" && !isDiskGone(controller.name, machines))
     .map(({ controller: { name }, status }) => {
+      if (status.diskStall)
+        return `The data disk of ${name} does not answer. \`${toolCommand("status", options)}\` says what to do.`;
       const mount = status.version
         ? toolCommand(`ssh ${name} sudo systemctl start var-lib-etcd.mount`, options)
         : pulumiCommand("up --refresh", options);

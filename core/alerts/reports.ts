@@ -4,6 +4,8 @@
 import { prefixed } from "../etcd/topology";
 import {
   BOOT_DISK_MIN_FREE_PERCENT,
+  CRASH_LOOP_FAILURES,
+  CRASH_LOOP_MAX_INTERVAL_S,
   DATA_DISK_MIN_FREE_PERCENT,
   EXPIRY_NOTICE_DAYS,
   memberBackupAgeLimitMs,
@@ -44,6 +46,8 @@ export function reportsOption(
     dataDiskFreePercent: DATA_DISK_MIN_FREE_PERCENT,
     bootDiskFreePercent: BOOT_DISK_MIN_FREE_PERCENT,
     repeatedCrashes: REPEATED_CRASHES,
+    crashLoopFailures: CRASH_LOOP_FAILURES,
+    crashLoopSeconds: CRASH_LOOP_MAX_INTERVAL_S,
     caHours: 24 * EXPIRY_NOTICE_DAYS,
     // Any earlier, `pulumi up` would not renew the certificate yet.
     certificateHours: Math.min(24 * EXPIRY_NOTICE_DAYS, settings.certEarlyRenewalHours),

@@ -7,42 +7,47 @@ import json
 import sys
 import time
 from contextlib import closing
-from http.client import HTTPException, HTTPSConnection
-from typing import Mapping, Optional
+from email.utils import mktime_tz, parsedate_tz
+from http.client import HTTPException, HTTPResponse, HTTPSConnection
+from typing import Mapping
 
-import answers
+from alerts.delivery import ARRIVALS, FAILURE, INTERVAL_S, RUN_LIMIT_S, SERVICE, TIMER, cause_of_status
+from alerts.delivery import record_arrival, record_failure, record_start
 from alerts.verdicts import verdicts
+from answers import ReportCause
 from errors import Refusal
 from host import clock
 from host.files import clear, put_file
 from host.log import log
 from host.metadata import required_metadata
-from host.paths import LIB, RUN_DIR, UNITS
+from host.paths import LIB
 from host.process import run_or_refuse
 from host.storage import error_message, token
-from host.systemd import is_timer_on, unit_state
 from inputs import Converge, Report
 
 HOST = "monitoring.googleapis.com"
 METRICS = "custom.googleapis.com/etcd_on_gce"
-SERVICE = UNITS / "etcd-report.service"
-TIMER = SERVICE.with_suffix(".timer")
-# Exists while the reports fail. It is in memory, because a full boot disk must not stop them.
-FAILURE = RUN_DIR / "report-failure"
+# Google rejects a point that is five minutes ahead. It accepts one that is as far behind, but the alerts' shortest
+# window has then passed.
+MAX_CLOCK_ERROR_S = 240
 
-TIMER_TEXT = """[Unit]
+TIMER_TEXT = f"""[Unit]
 Description=Report etcd's health every minute
 [Timer]
 OnActiveSec=1s
-OnUnitActiveSec=60s
+OnUnitActiveSec={INTERVAL_S}s
 AccuracySec=1s
 [Install]
 WantedBy=timers.target
 """
 
 
-class Rejected(Exception):
-    """Google has refused a report for a reason that someone has to fix."""
+class NotCounted(Exception):
+    """Google has answered, but the alerts will not see the report."""
+
+    def __init__(self, cause: ReportCause, reason: str) -> None:
+        super().__init__(reason)
+        self.cause = cause
 
 
 def schedule_reports(declared: Converge) -> None:
@@ -54,14 +59,14 @@ def schedule_reports(declared: Converge) -> None:
         run_or_refuse("systemctl", "enable", "--quiet", "--now", TIMER.name)
     elif TIMER.exists():
         run_or_refuse("systemctl", "disable", "--quiet", "--now", TIMER.name)
-        for file in (FAILURE, SERVICE, TIMER):
+        for file in (ARRIVALS, FAILURE, SERVICE, TIMER):
             clear(file)
 
 
 def service(declared: Converge) -> str:
     """
     The temporary files are in memory, because the boot disk may be full. The log levels keep two lines for each run out of
-    the journal.
+    the journal. With the default KillMode, a probe that is stuck on the data disk would hold up the next reports.
     """
     document = json.dumps({name: getattr(declared, name) for name in ("name", "version", "members", "reports")})
     return f"""[Unit]
@@ -70,7 +75,8 @@ Description=Report etcd's health to Cloud Monitoring
 Type=oneshot
 ExecStart={sys.executable} -B {LIB} report '{document}'
 Environment=TMPDIR=/run
-TimeoutStartSec=3min
+TimeoutStartSec={RUN_LIMIT_S}s
+KillMode=process
 ProtectSystem=full
 ProtectHome=yes
 NoNewPrivileges=yes
@@ -82,13 +88,22 @@ LogLevelMax=notice
 
 def report(member: Report) -> None:
     """A report that fails is not repeated, because Google refuses a point that it already has."""
+    record_start()
     try:
         post(member, verdicts(member))
-    except (Rejected, Refusal, OSError, HTTPException) as error:
-        record_failure(str(error) or repr(error), is_refused=isinstance(error, (Rejected, Refusal)))
-        log(f"the report did not arrive: {error}")
+    except NotCounted as error:
+        fail(error.cause, error)
+    except Refusal as error:
+        fail("no-token", error)
+    except (OSError, HTTPException) as error:
+        fail("unreachable", error)
     else:
-        clear(FAILURE)
+        record_arrival()
+
+
+def fail(cause: ReportCause, error: Exception) -> None:
+    record_failure(cause, str(error) or repr(error))
+    log(f"the report did not arrive: {error}")
 
 
 def post(member: Report, results: Mapping[str, bool]) -> None:
@@ -106,31 +121,16 @@ def post(member: Report, results: Mapping[str, bool]) -> None:
     headers = {"Authorization": f"Bearer {token()}", "Content-Type": "application/json"}
     with closing(HTTPSConnection(HOST, timeout=20)) as connection:
         connection.request("POST", f"/v3/projects/{project}/timeSeries", body.encode(), headers)
-        response = connection.getresponse()
-        if response.status != 200:
-            is_transient = response.status in (408, 429) or response.status >= 500
-            raise (HTTPException if is_transient else Rejected)(f"{response.status} {error_message(response)}")
+        require_counted(connection.getresponse())
 
 
-def record_failure(reason: str, is_refused: bool) -> None:
-    """Keeps the time of the first failure, as long as each was of the same kind."""
-    earlier = read_failure()
-    since = earlier["since"] if earlier and earlier["isRefused"] == is_refused else int(clock.now())
-    put_file(FAILURE, json.dumps({"reason": reason[:500], "isRefused": is_refused, "since": since}))
-
-
-def read_failure() -> Optional[answers.ReportFailure]:
-    failure: Optional[answers.ReportFailure] = json.loads(FAILURE.read_text()) if FAILURE.exists() else None
-    return failure
-
-
-def reports_status() -> Optional[answers.Reports]:
-    """Returns None if alerts are off."""
-    if not TIMER.exists():
-        return None
-    failure, result = read_failure(), unit_state(SERVICE.name).get("Result", "success")
-    if result != "success":
-        # A run that was killed, or has crashed, has recorded nothing.
-        reason = f"systemd reports {result}; see 'journalctl -u {SERVICE.stem}'"
-        failure = {"reason": reason, "isRefused": False, "since": int(clock.now())}
-    return {"isTimerOn": is_timer_on(TIMER.name), "failure": failure}
+def require_counted(response: HTTPResponse) -> None:
+    date = parsedate_tz(response.getheader("Date", ""))
+    ahead_s = clock.now() - mktime_tz(date) if date else 0
+    is_too_early = response.status == 400 and ahead_s > MAX_CLOCK_ERROR_S
+    is_too_late = response.status in (200, 400) and -ahead_s > MAX_CLOCK_ERROR_S
+    if is_too_early or is_too_late:
+        direction = "ahead of" if is_too_early else "behind"
+        raise NotCounted("clock", f"the VM's clock is {abs(ahead_s) / 60:.0f} minutes {direction} Google's")
+    if response.status != 200:
+        raise NotCounted(cause_of_status(response.status), f"{response.status} {error_message(response)}")

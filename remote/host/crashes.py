@@ -9,6 +9,7 @@ times, and a reboot resets it.
 import json
 from typing import NamedTuple, Optional
 
+from host import clock
 from host.process import output_of
 from host.systemd import etcd_property
 
@@ -49,6 +50,23 @@ def latest_failures() -> list[Crash]:
     """Includes the starts that have failed, and returns the oldest first."""
     events = unit_events(f"--lines={LATEST_EVENTS}")
     return [Crash(time_of(entry), entry["UNIT_RESULT"]) for entry in events if entry["MESSAGE_ID"] == FAILED]
+
+
+def will_crash_again(failure_count: int, max_interval_s: int) -> bool:
+    """
+    True if a running etcd has failed this many times at short intervals, and the next failure is not overdue.
+    `isInCrashLoop` in cli/health/crashes.ts has the same rule.
+    """
+    if are_crashes_acknowledged():
+        return False
+    times = [failure.unix_time for failure in latest_failures()[-failure_count:]]
+    if len(times) < failure_count:
+        return False
+    interval_s = max(later - earlier for earlier, later in zip(times, times[1:]))
+    if interval_s > max_interval_s or int(clock.now()) - max(times) > 2 * interval_s:
+        return False
+    # If it was the starts that failed, the one that has succeeded ends the loop.
+    return [crash.unix_time for crash in recent_crashes()[-1:]] == [max(times)]
 
 
 def clean_stop_time() -> Optional[int]:

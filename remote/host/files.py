@@ -1,6 +1,5 @@
 """Atomic file operations, disk usage, and the lock that lets only one phase run at a time."""
 
-import errno
 import fcntl
 import grp
 import os
@@ -103,15 +102,6 @@ def disk_use(path: Path) -> DiskUse:
     """Returns how full the path's file system is. df prints `-` for one that has no fixed number of inodes."""
     space, inodes = output_of("df", "--output=pcent,ipcent", str(path)).splitlines()[-1].replace("%", "").split()
     return DiskUse(int(space), 0 if inodes == "-" else int(inodes))
-
-
-def is_read_only(directory: Path) -> bool:
-    """Asks for a file without a name, which leaves nothing behind. A full disk is not read-only."""
-    try:
-        os.close(os.open(directory, os.O_TMPFILE | os.O_WRONLY, 0o600))
-    except OSError as error:
-        return error.errno == errno.EROFS
-    return False
 
 
 def has_wal() -> bool:

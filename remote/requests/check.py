@@ -18,6 +18,7 @@ from cluster.versions import series_of
 from errors import Unknown
 from host.config import node_env, was_started_with
 from host.disk import is_mounted
+from host.disk_probe import probe_data_disk
 from host.files import access_to, has_wal
 from host.harden import METADATA_UNIT, SSHD_TEXT, missing_metadata_rules
 from host.metadata import metadata
@@ -43,11 +44,14 @@ LIVE.update({name: ETC / name for name in ("ca.pem", "kubernetes.pem")})
 
 
 def check(declared: Check) -> answers.CheckReport:
-    found = {name: run_check(name, run, declared) for name, run in CHECKS.items()}
+    # These would wait for a stalled data disk, or for the etcd that is stuck on it. The status reports the stall.
+    skipped = (process, data_disk, version, own_data) if probe_data_disk().stall else ()
+    found = {name: [] if run in skipped else run_check(name, run, declared) for name, run in CHECKS.items()}
     report: answers.CheckReport = {"differences": found, "members": []}
-    with suppress(Unknown):
-        versions()
-        report["members"] = [str(member) for member in members()]
+    if not skipped:
+        with suppress(Unknown):
+            versions()
+            report["members"] = [str(member) for member in members()]
     return report
 
 

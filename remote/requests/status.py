@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Optional
 
 import answers
-from alerts.report import reports_status
+from alerts.delivery import reports_status
 from backups.restore_records import RESTORED_FOR, restore_state
 from backups.revision import stored_revision
 from backups.status import LAST_FAILURE, TIMER_NAME, backup_after_restore, last_failure, last_good_backup
@@ -30,7 +30,8 @@ from host.config import linked_version
 from host.crashes import WINDOW_HOURS, are_crashes_acknowledged, clean_stop_time, latest_failures, recent_crashes
 from host.data_presence import has_data
 from host.disk import is_mounted
-from host.files import disk_use, is_read_only
+from host.disk_probe import probe_data_disk
+from host.files import disk_use
 from host.openssl import expiry_of, issuer_expiry
 from host.paths import BOOT_MOUNT, BUCKET_RECORD, DATA_DIR, ETC
 from host.systemd import is_awaiting_restart, is_defragmenting, is_down, is_timer_on
@@ -38,6 +39,17 @@ from inputs import Declared
 from requests.reboot import BEGUN, reasons_to_reboot
 from requests.rollout import member_state
 from urls import client_url
+
+# Like an unmounted disk, a stalled one shows no records. Its `data` is `unknown`, which tells the tool not to rely on that.
+NO_RESTORE_RECORDS: answers.RestoreState = {
+    "inProgress": None,
+    "unstarted": "",
+    "history": [],
+    "fingerprint": "",
+    "silentAtStart": None,
+    "mayHaveNewWrites": True,
+    "isEtcdDisabled": False,
+}
 
 
 def report_status_with_probes(declared: Declared) -> answers.MemberStatus:
@@ -53,9 +65,12 @@ def report_status_with_probes(declared: Declared) -> answers.MemberStatus:
 
 
 def report_status(declared: Declared) -> answers.MemberStatus:
-    state = member_state(declared)
+    stall, is_read_only = probe_data_disk()
+    # etcd waits for a stalled disk too, so it cannot serve.
+    state: answers.State = member_state(declared) if not stall else "stopped" if is_down() else "unhealthy"
+    may_answer = state != "stopped" and not stall
     # A frozen etcd would make every further request wait for its timeout.
-    running = None if state == "stopped" else or_null(lambda: versions().server)
+    running = or_null(lambda: versions().server) if may_answer else None
     own = or_null(own_status) if running else None
     lock_holder, is_denied = read_lock() if state == "serving" else (None, False)
     knows_leader = or_null(has_leader) if own and state == "unhealthy" else None
@@ -66,7 +81,7 @@ def report_status(declared: Declared) -> answers.MemberStatus:
         "state": state,
         "stoppedAt": or_null(stopped_at) if state == "stopped" else None,
         "version": running or linked_version(),
-        "memberIds": None if state == "stopped" else or_null(lambda: ids_by_name(declared)),
+        "memberIds": or_null(lambda: ids_by_name(declared)) if may_answer else None,
         "clusterId": own.cluster_id if own else None,
         "role": own.role if own else None,
         "hasLeader": knows_leader,
@@ -76,7 +91,8 @@ def report_status(declared: Declared) -> answers.MemberStatus:
         "droppedBy": None,
         "sizeBytes": own.usage.size if own else None,
         "inUseBytes": own.usage.in_use if own else None,
-        "quotaBytes": or_null(quota_in_use),
+        # Reading the environment of a process can block while that process waits for a page of its database.
+        "quotaBytes": None if stall else or_null(quota_in_use),
         "compactedRevision": or_null(compacted_revision) if own else None,
         "alarms": or_null(raised_alarms) if can_list_alarms else None,
         "lockHolder": lock_holder,
@@ -85,18 +101,19 @@ def report_status(declared: Declared) -> answers.MemberStatus:
         "crashes": or_null(crashes),
         "failures": or_null(failures),
         "isRestarting": or_null(lambda: is_awaiting_restart() or is_retrying()),
-        "isDiskReadOnly": None if state == "serving" else or_null(lambda: is_mounted() and is_read_only(DATA_DIR)),
+        "isDiskReadOnly": None if state == "serving" else is_read_only,
+        "diskStall": stall,
         "bootDisk": or_null(lambda: disk(BOOT_MOUNT)),
-        "dataDisk": or_null(lambda: disk(DATA_DIR) if is_mounted() else None),
+        "dataDisk": None if stall else or_null(lambda: disk(DATA_DIR) if is_mounted() else None),
         "certificateExpiry": or_null(lambda: expiry_of(ETC / "kubernetes.pem")),
         "caExpiry": or_null(lambda: issuer_expiry(ETC)),
         "backups": or_null(backups),
         "reports": or_null(reports_status),
         "rebootReasons": reasons_to_reboot(),
         "isRebooting": BEGUN.exists(),
-        "data": or_null(data_state) or "unknown",
-        "isRolledBack": or_null(is_rolled_back),
-        "restore": restore_state(),
+        "data": "unknown" if stall else or_null(data_state) or "unknown",
+        "isRolledBack": None if stall else or_null(is_rolled_back),
+        "restore": NO_RESTORE_RECORDS if stall else restore_state(),
     }
 
 

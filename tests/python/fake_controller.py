@@ -100,7 +100,8 @@ class Deployment:
     def __init__(self, monkeypatch, version, size, stage, certificates=None, env=ETCD_ENV):
         self.version, self.size, self.stage, self.env = version, size, stage, env
         self.certificates = certificates or pki.issue()
-        self.cluster, self.storage, self.monitoring = FakeCluster(), FakeStorage(), FakeMonitoring()
+        self.cluster, self.storage = FakeCluster(), FakeStorage()
+        self.monitoring = FakeMonitoring(self.cluster.clock)
         self.controllers, self.current = {}, None
         # Owners by inode. The files stay open, so that no other file gets the same inode.
         self.owners, self.open_files = {}, []

@@ -42,7 +42,7 @@ def test_the_timer_exists_only_while_alerts_are_on(deploy):
     assert node.status()["reports"] is None
     run = node.converge(reports=REPORTS).ok().untouched()
     assert run.calls_with("--now") == ["systemctl enable --quiet --now etcd-report.timer"]
-    assert node.status()["reports"] == {"isTimerOn": True, "failure": None}
+    assert node.status()["reports"] == {"isTimerOn": True, "failure": None, "missedCount": 0}
     assert node.deployment.monitoring.requests == []
     run = node.converge().ok().untouched()
     assert run.calls_with("--now") == ["systemctl disable --quiet --now etcd-report.timer"]
@@ -111,6 +111,12 @@ def test_repeated_crashes_fail_until_they_are_acknowledged(node):
     assert failing(node) == []
 
 
+def test_the_unit_of_format_35132126_has_no_limits_for_a_crash_loop_and_still_reports(node):
+    node.unit_properties["etcd"] = {"NRestarts": "3"}
+    log(node, *[CRASH, START] * 3)
+    assert failing(node) == ["member-crashed"]
+
+
 def test_a_certificate_and_a_ca_fail_once_they_end_within_the_notice(node):
     assert failing(node, REPORTS.replace("Hours=0", "Hours=48")) == ["certificate-expiring", "ca-expiring"]
 
@@ -132,31 +138,84 @@ def test_a_member_without_a_bucket_says_nothing_about_backups(node):
     assert [name for name in checks(node) if "backup" in name] == []
 
 
-@pytest.mark.parametrize("fault, is_refused", [(403, True), (400, True), (429, False), (503, False), ("cut", False)])
-def test_a_failure_is_recorded_from_its_first_time_until_a_report_arrives(node, fault, is_refused):
-    node.deployment.monitoring.fail(fault)
-    report(node)
-    first = int(node.clock.time())
-    node.clock.sleep(60)
-    report(node)
-    failure = node.status()["reports"]["failure"]
-    assert (failure["isRefused"], failure["since"]) == (is_refused, first)
+def report_every_minute(node, *faults):
+    """Returns what `status` gets just before the next report."""
+    start = node.clock.elapsed
+    for minute, fault in enumerate(faults):
+        node.clock.elapsed = start + 60 * minute
+        node.deployment.monitoring.fail(fault)
+        report(node)
+    node.clock.elapsed += 55
+    return node.status()["reports"]
+
+
+CAUSES = {403: "denied", 401: "no-token", 400: "rejected", 429: "outage", 503: "outage", "cut": "unreachable"}
+
+
+@pytest.mark.parametrize("fault, cause", CAUSES.items())
+def test_a_failure_is_recorded_from_its_first_time_until_a_report_arrives(node, fault, cause):
+    first = int(node.clock.time()) + 1
+    failure = report_every_minute(node, fault, fault)["failure"]
+    assert (failure["cause"], failure["since"]) == (cause, first)
     assert len(node.deployment.monitoring.requests) == 2
-    node.deployment.monitoring.fail(None)
-    report(node)
-    assert node.status()["reports"]["failure"] is None
+    assert report_every_minute(node, None)["failure"] is None
 
 
-def test_a_refusal_after_an_outage_counts_from_its_own_start(node):
-    node.deployment.monitoring.fail(503)
-    report(node)
-    node.clock.sleep(3600)
-    node.deployment.monitoring.fail(403)
-    report(node)
-    now = int(node.clock.time())
-    assert node.status()["reports"]["failure"] == {"reason": "403 Google's reason", "isRefused": True, "since": now}
+def test_a_refusal_after_an_outage_counts_from_its_own_start_but_the_missed_reports_add_up(node):
+    report_every_minute(node, *[503] * 4)
+    now = int(node.clock.time()) + 1
+    reports = report_every_minute(node, 403)
+    assert reports["failure"] == {"cause": "denied", "reason": "403 Google's reason", "since": now}
+    assert reports["missedCount"] == 4
+
+
+@pytest.mark.parametrize("latest, missed", [([], 0), ([503], 1), ([503] * 3, 3), ([503, 503, None, 503], 3)])
+def test_reports_count_as_missed_even_if_some_arrive_between_them(node, latest, missed):
+    assert report_every_minute(node, *[None] * 6, *latest)["missedCount"] == missed
+
+
+def test_a_missing_token_is_told_from_a_missing_role(node):
+    del node.metadata["token"]
+    assert report_every_minute(node, None)["failure"]["cause"] == "no-token"
+
+
+@pytest.mark.parametrize("minutes, error", [(6, "6 minutes ahead of"), (-6, "6 minutes behind"), (4.5, ""), (-3, "")])
+def test_a_clock_is_wrong_if_google_rejects_its_reports_or_the_alerts_would_not_see_them(node, minutes, error):
+    node.deployment.monitoring.clock_ahead_s = 60 * minutes
+    failure = report_every_minute(node, None)["failure"]
+    expected = ("clock", f"the VM's clock is {error} Google's") if error else None
+    assert (failure and (failure["cause"], failure["reason"])) == expected
 
 
 def test_a_run_that_was_killed_counts_as_a_failure(node):
     node.unit_properties["etcd-report.service"] = {"Result": "timeout"}
     assert "timeout" in node.status()["reports"]["failure"]["reason"]
+
+
+def test_runs_that_hang_or_never_start_count_as_a_failure_although_systemd_reports_none(node):
+    arrival = int(node.clock.time()) + 1
+    report(node)
+    node.clock.sleep(240)
+    assert node.status()["reports"]["failure"] == {
+        "cause": "unfinished",
+        "reason": "no run has finished",
+        "since": arrival,
+    }
+
+
+@pytest.mark.parametrize(
+    "reason, is_refused, cause",
+    [
+        ("403 Permission monitoring.timeSeries.create denied", True, "denied"),
+        ("400 Data points cannot be written more than 5m in the future.", True, "clock"),
+        ("400 Points must be written in order.", True, "rejected"),
+        ("NO_METADATA: the metadata server did not return a token", True, "no-token"),
+        ("503 The service is currently unavailable.", False, "outage"),
+        ("[Errno 101] Network is unreachable", False, "unreachable"),
+    ],
+)
+def test_a_failure_in_format_35132126_gets_its_cause_and_its_count(node, reason, is_refused, cause):
+    since = int(node.clock.time()) - 360
+    node.write("/run/etcd-node/report-failure", json.dumps({"reason": reason, "isRefused": is_refused, "since": since}))
+    reports = node.status()["reports"]
+    assert (reports["failure"], reports["missedCount"]) == ({"cause": cause, "reason": reason, "since": since}, 6)

@@ -82,6 +82,13 @@ export class EditedAnswers {
       this.differ(name, "unit", "unit-state", "unit ActiveState", "active", "inactive");
   }
 
+  /** Its data disk does not answer, so the controller asks neither the disk nor etcd. */
+  stallDisk(name: string, diskStall: "reads" | "writes"): void {
+    this.takeDown(name, "unhealthy");
+    const unread = { data: "unknown", dataDisk: null, quotaBytes: null, isRolledBack: null };
+    Object.assign(this.status(name), unread, { diskStall });
+  }
+
   /** Its etcd answers, but has no leader. */
   cutOff(name: string, state: "no-quorum" | "unhealthy"): void {
     const hasLeader = state === "unhealthy" ? false : null;

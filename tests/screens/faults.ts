@@ -109,6 +109,11 @@ export const FAULTS = {
       Object.assign(answers.status(name), { isDiskReadOnly: true });
     },
   },
+  "the data disk is frozen": {
+    gives: "data-disk-stalled",
+    leaves: "down",
+    apply: (answers, name) => answers.stallDisk(name, "writes"),
+  },
   "its join was cut off": {
     gives: "member-joining",
     leaves: "down",

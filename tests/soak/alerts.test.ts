@@ -1,5 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { definitionOf, deliveryTo } from "../../cli/alerts/policies";
+import type { StatusReport } from "../../cli/status/report";
+import type { VerifyReport } from "../../cli/verify/report";
 import { ALERTS } from "../../core/alerts/queries";
 import { firingMinutes, WATCHED } from "../alertRules";
 import { Backups } from "../e2e/harness/backups";
@@ -12,10 +14,14 @@ import { RECOMMENDED } from "../e2e/harness/recommended";
 // times as often, and ten seconds count as a minute. Restarts then seem to take six times as long as they do.
 
 const SPEED = 6;
+const DISK = "/mnt/disks/etcd";
 const HOSTS = controllers(3);
 const FASTER = `mkdir -p /etc/systemd/system/etcd-report.timer.d &&
 printf '[Timer]\\nOnUnitActiveSec=${60 / SPEED}s\\nAccuracySec=10ms\\n' >/etc/systemd/system/etcd-report.timer.d/faster.conf &&
 systemctl daemon-reload && systemctl restart etcd-report.timer`;
+/** Kills etcd on every host at the same moments. The members serve for about half of each round. */
+const CRASH_LOOP = `systemd-run --unit=crash-loop --property=RuntimeMaxSec=600 bash -c \
+'while true; do systemctl kill --signal=KILL etcd; sleep $((15 - EPOCHSECONDS % 15)); done'`;
 
 const lab = new Lab();
 const cluster = new Cluster(lab);
@@ -58,13 +64,32 @@ async function untilHealthy(): Promise<void> {
   for (let tries = 0; (await lab.run("tool", "status")).status !== 0; tries++) expect(tries).toBeLessThan(30);
 }
 
-test("without the role, the reports are refused, which verify reports after 15 minutes", async () => {
-  expect((await lab.run("verify")).output).toMatch(/Not checked: reports of .*403\s+Permission/s);
-  const backdate = `s/"since": [0-9]*/"since": ${Math.floor(Date.now() / 1000) - 900}/`;
-  await lab.onHost("controller-1", "sed", "-i", backdate, "/run/etcd-node/report-failure");
-  expect((await lab.run("verify")).output).toMatch(
-    /reports of controller-1 to Cloud Monitoring have been refused/,
+async function status(): Promise<StatusReport> {
+  return JSON.parse((await lab.run("tool", "status", "--format", "json")).stdout);
+}
+
+/** The values that a member has reported for the check `serving`. */
+async function servingSince(sinceMs: number, host: string): Promise<Set<unknown>> {
+  const series = (await monitoring.series(sinceMs)).find(
+    ({ metric, resource }) => metric.labels.check === "serving" && resource.labels.node_id === host,
   );
+  return new Set(series?.points.map(({ value }) => value.int64Value));
+}
+
+test("without the role, status explains the email before it comes, and verify fails after 15 minutes", async () => {
+  const backdate = async (minutes: number) => {
+    const since = `s/"since": [0-9]*/"since": ${Math.floor(Date.now() / 1000) - 60 * minutes}/`;
+    await lab.onHost("controller-1", "sed", "-i", since, "/run/etcd-node/report-failure");
+    const arrival = `import time; print([time.monotonic() - ${60 * minutes}])`;
+    await lab.onHost("controller-1", "sh", "-c", 'python3 -c "$0" >/run/etcd-node/report-arrivals', arrival);
+    const { findings } = JSON.parse(
+      (await lab.run("tool", "verify", "--format", "json")).stdout,
+    ) as VerifyReport;
+    return findings.find(({ id, where }) => id === "reports-stopped" && where === "controller-1");
+  };
+  expect(await backdate(4)).toMatchObject({ isReminder: true, found: expect.stringContaining("403") });
+  expect((await lab.must("tool", "status")).output).toMatch(/why\s+an\s+email.*metricWriter/s);
+  expect(await backdate(15)).toMatchObject({ isReminder: false });
 });
 
 test("with the role, each member reports once a minute, and every check passes", async () => {
@@ -128,6 +153,43 @@ test("a lost quorum alerts within 10 minutes", async () => {
   expect((await alertsAfter(10, () => onTwo("stop"))).down).toBeLessThanOrEqual(10);
   await onTwo("start");
   await untilHealthy();
+});
+
+test("with a frozen data disk, the member reports that it is down, and status says how to thaw it", async () => {
+  const host = "controller-1";
+  await lab.onHost(host, "fsfreeze", "--freeze", DISK);
+  try {
+    const startMs = Date.now();
+    const { notices, nextCommand } = await status();
+    console.log(`status took ${Date.now() - startMs} ms`);
+    expect(notices.filter(({ severity }) => severity !== "reminder")).toMatchObject([
+      { id: "data-disk-stalled", member: host },
+    ]);
+    expect((await lab.run("verify")).output).toMatch(/does not answer writes.*^1 difference/ms);
+    const frozenMs = Date.now();
+    await monitoring.untilReported(frozenMs, 3);
+    expect(await servingSince(frozenMs, host)).toEqual(new Set(["0"]));
+    const processes = await lab.onHost(host, "sh", "-c", "cat /proc/[0-9]*/stat 2>/dev/null || true");
+    expect(processes.match(/\(python3[\d.]*\) D /g)).toHaveLength(1);
+    const words = nextCommand?.match(/ sudo (.*)$/)?.[1]?.split(" ") ?? [];
+    await lab.must("tool", "ssh", host, "sudo", ...words);
+    await untilHealthy();
+  } finally {
+    // A file system that stays frozen would keep the lab from shutting down.
+    await lab.onHost(host, "sh", "-c", `fsfreeze --unfreeze ${DISK} || true`);
+  }
+});
+
+test("a crash loop of all members alerts within 15 minutes, although they serve between the crashes", async () => {
+  lab.allowsOverlappingStops("the test kills every member");
+  const onAll = (script: string) => Promise.all(HOSTS.map((host) => lab.onHost(host, "sh", "-c", script)));
+  const alerts = await alertsAfter(15, () => onAll(CRASH_LOOP));
+  expect(alerts.down).toBeLessThanOrEqual(15);
+  for (const host of HOSTS) expect(await servingSince(Date.now() - 60_000, host)).toEqual(new Set(["0"]));
+  expect((await status()).notices.map(({ id }) => id)).toContain("member-crash-loop");
+  await onAll("systemctl stop crash-loop");
+  await untilHealthy();
+  await onAll("systemctl reset-failed etcd");
 });
 
 test("a full database alerts within 10 minutes, and then names its check", async () => {
