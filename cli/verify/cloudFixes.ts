@@ -4,28 +4,18 @@ import type { StateResource } from "../../core/stackExport";
 import { deploy, type Fix } from "../health/finding";
 import { apiPathOf, nameOf } from "./computeKinds";
 import { isEmpty, type PropertyDifference } from "./differences";
+import { firewallRepair, openRangeSplit } from "./firewallFixes";
 
 // `pulumi up --refresh` reverts most changes that were made by hand. These are the exceptions, according to the
 // provider's source: see docs/develop/add-a-gce-resource.md.
 
-/** Returns the words after `gcloud compute`, or undefined if the inputs do not say what to go back to. */
-type Removal = (name: string, inputs: StateResource["inputs"]) => string | undefined;
+const FIREWALL = "gcp:compute:Firewall";
 
-/** How to remove a value that no input declares, where the provider does not. The first match for a resource counts. */
+/** Returns the words after `gcloud compute`. */
+type Removal = (name: string, inputs: StateResource["inputs"]) => string;
+
+/** How to remove the value of a computed property that no input declares. The provider accepts any value for those. */
 const REMOVALS: Readonly<Record<string, Readonly<Record<string, Removal>>>> = {
-  "gcp:compute:Firewall": {
-    // Someone has recreated the rule. The provider would update it in place, but a rule's action cannot be changed.
-    denies: (name) => `firewall-rules delete ${name}`,
-    // The provider takes 0.0.0.0/0 for Google's default, even on a rule with source tags.
-    sourceRanges(name, { sourceTags, sourceServiceAccounts }) {
-      // A rule without any source admits everyone, so the same command has to put the declared source back.
-      const source =
-        listFlag("source-tags", sourceTags) ?? listFlag("source-service-accounts", sourceServiceAccounts);
-      return source && `firewall-rules update ${name} --source-ranges= ${source}`;
-    },
-    // This and the following properties are computed: without an input, the provider accepts any value.
-    destinationRanges: (name) => `firewall-rules update ${name} --destination-ranges=`,
-  },
   "gcp:compute:RouterNat": {
     natIps: (name, { router }) =>
       `routers nats update ${name} --router=${shellQuote(nameOf(router))} --auto-allocate-nat-external-ips`,
@@ -54,14 +44,27 @@ export function cloudFix(
   return advice ? { advice } : deploy(refresh);
 }
 
+/** The commands that revert what a refresh has recorded in the state. */
+export function refreshedStateFix(state: readonly StateResource[], refresh: string): string {
+  const rules = state.filter(({ type, urn }) => type === FIREWALL && urn.includes(":EtcdCluster$"));
+  return [...rules.flatMap((rule) => gcloudCommand(rule, openRangeSplit(rule.inputs)) ?? []), refresh].join(
+    " && ",
+  );
+}
+
 function gcloudRemoval(
   resource: StateResource,
   differences: readonly PropertyDifference[],
 ): string | undefined {
+  if (resource.type === FIREWALL)
+    return gcloudCommand(resource, firewallRepair(resource.inputs, differences));
   const added = differences.filter(({ declared }) => isEmpty(declared)).map(({ path }) => path);
   const [, removal] =
     Object.entries(REMOVALS[resource.type] ?? {}).find(([path]) => added.includes(path)) ?? [];
-  const words = removal?.(shellQuote(String(resource.inputs.name)), resource.inputs);
+  return gcloudCommand(resource, removal?.(shellQuote(String(resource.inputs.name)), resource.inputs));
+}
+
+function gcloudCommand(resource: StateResource, words: string | undefined): string | undefined {
   if (!words) return undefined;
   const [, project = "", scope, region = ""] = apiPathOf(resource).split("/");
   const place = scope === "regions" ? [`--region=${shellQuote(region)}`] : [];
@@ -83,10 +86,6 @@ function bootDiskLabelFix(
   const [, project = "", , zone = "", , name = ""] = apiPathOf(resource).split("/");
   const emptied = shellQuote(labels.map((label) => `${label}=`).join(","));
   return `gcloud compute disks add-labels ${shellQuote(name)} --labels=${emptied} --zone=${shellQuote(zone)} --project=${shellQuote(project)}`;
-}
-
-function listFlag(flag: string, values: unknown): string | undefined {
-  return Array.isArray(values) && values.length > 0 ? `--${flag}=${shellQuote(values.join(","))}` : undefined;
 }
 
 /** These differences need other settings: the provider ignores them, or the program refuses the replacement that they take. */

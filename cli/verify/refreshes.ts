@@ -6,6 +6,7 @@ import type { Finding } from "../health/finding";
 import { runPulumi } from "../pulumi";
 import { checksWhere } from "./checkTable";
 import type { CloudResult } from "./cloud";
+import { refreshedStateFix } from "./cloudFixes";
 
 // A refresh overwrites the inputs in the state with Google's values, and drops deleted resources. Until the next complete
 // `up`, comparing the state with Google proves nothing. Only the stack's history shows that this has happened.
@@ -63,11 +64,11 @@ export async function withRefreshes(
   }
   const refreshes = runs.filter(({ kind }) => kind === "refresh");
   const rewrite = refreshes.find((run) => foundDrift(run, state) === "yes");
-  if (rewrite) return inDoubt("a refresh has rewritten the state", refreshFinding(rewrite, target));
+  if (rewrite) return inDoubt("a refresh has rewritten the state", refreshFinding(rewrite, state, target));
   const possible = refreshes.find((run) => foundDrift(run, state) === "maybe");
   if (possible)
     return inDoubt("a refresh may have rewritten the state", {
-      ...refreshFinding(possible, target),
+      ...refreshFinding(possible, state, target),
       problem: `a refresh at ${possible.startTime} may have recorded changes that were made outside Pulumi`,
       severity: "reminder",
     });
@@ -119,11 +120,12 @@ function seconds(time: string | null | undefined): number {
   return Math.floor(Date.parse(time ?? "") / 1000);
 }
 
-function refreshFinding({ startTime }: Run, target: Target): Finding {
+function refreshFinding({ startTime }: Run, state: readonly StateResource[], target: Target): Finding {
+  const revert = refreshedStateFix(state, pulumiCommand("up --refresh", target));
   return {
     id: "state-refreshed",
     problem: `a refresh at ${startTime} recorded changes that were made outside Pulumi`,
     deploys: true,
-    advice: `\`${pulumiCommand("preview --diff", target)}\` shows them, and \`${pulumiCommand("up --refresh", target)}\` reverts them`,
+    advice: `\`${pulumiCommand("preview --diff", target)}\` shows them, and \`${revert}\` reverts them`,
   };
 }

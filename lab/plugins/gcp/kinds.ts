@@ -2,7 +2,6 @@ import { containsRange } from "../../../core/cidr";
 import { account } from "./account";
 import { accountMember } from "./accountMember";
 import { detachFromVms } from "./detachDisk";
-import { isZeroValue } from "./diff";
 import {
   byHand,
   type Field,
@@ -109,9 +108,13 @@ const KINDS: Readonly<Record<string, Kind>> = {
     },
     always: { logConfig: { enable: false } },
     replaces: /^(name|project|direction)/,
-    // The official plugin takes this range for Google's default, even on a rule with source tags.
-    kept: ({ sourceRanges }, inputs) =>
-      String(sourceRanges) === "0.0.0.0/0" && isZeroValue(inputs.sourceRanges) ? { sourceRanges } : {},
+    // The official plugin takes this range for Google's default, even on a rule with source tags. Before version 10.5,
+    // it also keeps it beside a rule's only range. The stand-in does so in every version, which is the stricter choice.
+    kept({ sourceRanges }, inputs) {
+      const declared = (inputs.sourceRanges ?? []) as string[];
+      if (String(sourceRanges) !== "0.0.0.0/0" || !Array.isArray(declared) || declared.length > 1) return {};
+      return { sourceRanges: [...new Set(["0.0.0.0/0", ...declared])] };
+    },
     steps: [
       {
         properties: [

@@ -207,8 +207,13 @@ const BY_HAND: Readonly<Partial<Record<ResourceName, readonly Edits[]>>> = {
     { ipCidrRange: "10.240.0.0/23" },
     { logConfig: { enable: false } },
   ],
-  peerRule: [{ sourceRanges: ["0.0.0.0/0"] }, { sourceRanges: ["192.0.2.0/24"] }],
+  peerRule: [
+    { sourceRanges: ["0.0.0.0/0"] },
+    { sourceRanges: ["0.0.0.0/1", "128.0.0.0/1"] },
+    { sourceRanges: ["192.0.2.0/24"] },
+  ],
   sshRule: [
+    { sourceRanges: ["0.0.0.0/0"] },
     { logConfig: { enable: true, metadata: "INCLUDE_ALL_METADATA" } },
     { disabled: true },
     { priority: 900 },
@@ -315,6 +320,13 @@ export const CASES: readonly Case[] = [
     { resource, operation: "get" },
     { resource, byHand: "deleted" },
   ]),
+  ...[["0.0.0.0/0"], ["0.0.0.0/0", "192.0.2.0/24"], ["0.0.0.0/1", "128.0.0.0/1"]].map(
+    (sourceRanges): ResourceCase => ({
+      resource: "sshRule",
+      byHand: { sourceRanges },
+      inputs: { sourceRanges: ["192.0.2.0/24"] },
+    }),
+  ),
   { resource: "disk", byHand: { description: "by hand" }, ignoreChanges: ["description"] },
   { resource: "vm", byHand: { keyRevocationActionType: "NONE" }, ignoreChanges: ["keyRevocationActionType"] },
   {

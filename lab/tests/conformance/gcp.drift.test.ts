@@ -149,6 +149,21 @@ test("a disk that was recreated from a snapshot is replaced, unless that propert
   });
 });
 
+test("it takes two updates to replace 0.0.0.0/0 with a rule's only range", async () => {
+  const RULE = "gcp:compute/firewall:Firewall";
+  const inputs = {
+    name: "clients",
+    network: "n",
+    allows: [{ protocol: "tcp" }],
+    sourceRanges: ["192.0.2.0/24"],
+  };
+  const made = await gcp.make(RULE, inputs);
+  await callApi("PATCH", made.id, { sourceRanges: ["0.0.0.0/0"] });
+  const first = await gcp.update(RULE, (await gcp.read(RULE, made)) as Resource, inputs);
+  expect(new Set(first.outputs.sourceRanges as string[])).toEqual(new Set(["0.0.0.0/0", "192.0.2.0/24"]));
+  expect((await gcp.update(RULE, first, inputs)).outputs.sourceRanges).toEqual(["192.0.2.0/24"]);
+});
+
 test.each([
   ["world", ["0.0.0.0/0"], true],
   ["office", ["192.0.2.0/24"], false],

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Runs documented commands unchanged in bash: `pulumi` and `npm run` go to the lab, and `gcloud` works on the lab's
-# buckets and VMs. typePage.ts sets its variables. Any other command of these tools is an error.
+# buckets, VMs and firewall rules. typePage.ts sets its variables. Any other command of these tools is an error.
 
 # shellcheck disable=SC2034 # The pages use these variables.
 source() { PROJECT=etcd-lab REGION=us-west1; }
@@ -39,12 +39,13 @@ npx() {
 }
 
 gcloud() {
-  local word words=() role='' member='' zone='' bucket='' buckets=$ETCD_LAB_DIR/buckets
+  local word words=() role='' member='' zone='' ranges='' bucket='' buckets=$ETCD_LAB_DIR/buckets
   for word in "$@"; do
     case $word in
       --role=*) role=${word#--role=roles/storage.} ;;
       --member=*) member=${word#--member=serviceAccount:} ;;
       --zone=*) zone=${word#--zone=} ;;
+      --source-ranges=*) ranges=$(jq -cn '{sourceRanges: ($list | split(","))}' --arg list "${word#*=}") ;;
       --no-deletion-protection) words+=("$word") ;;
       --*) ;;
       gs://*) bucket=${word#gs://} && words+=("$buckets/$bucket") ;;
@@ -60,6 +61,7 @@ gcloud() {
       "$LAB" api POST "$vm/setDeletionProtection?deletionProtection=false" >/dev/null
       ;;
     "compute instances delete "*) "$LAB" api DELETE "$vm" >/dev/null ;;
+    "compute firewall-rules update "*) "$LAB" api PATCH "global/firewalls/${words[3]}" "${ranges:?}" >/dev/null ;;
     "storage buckets add-iam-policy-binding "*) printf '\n%s %s\n' "$member" "$role" >>"$roles" ;;
     "storage buckets remove-iam-policy-binding "*) grep -qxF "$member $role" "$roles" && sed -i "/^$member $role$/d" "$roles" ;;
     "storage ls") find "$buckets" -mindepth 1 -maxdepth 1 -type d -printf 'gs://%f/\n' ;;

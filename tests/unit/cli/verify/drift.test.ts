@@ -98,6 +98,11 @@ test.each<[Changes, string]>([
     "firewall-rules update vpc-etcd --source-ranges= --source-tags=controller",
   ],
   [{ rule: { destinationRanges: ["10.0.0.0/8"] } }, "firewall-rules update vpc-etcd --destination-ranges="],
+  [
+    { rule: { sourceRanges: ["0.0.0.0/0"], destinationRanges: ["10.0.0.0/8"] } },
+    "firewall-rules update vpc-etcd --source-ranges= --source-tags=controller --destination-ranges=",
+  ],
+  [{ rule: { network: "projects/p/global/networks/default" } }, "firewall-rules delete vpc-etcd"],
   [{ rule: { allowed: undefined, denied: [{ IPProtocol: "tcp" }] } }, "firewall-rules delete vpc-etcd"],
   [
     nat({ natIpAllocateOption: "MANUAL_ONLY", natIps: ["fixed"] }),
@@ -108,10 +113,17 @@ test.each<[Changes, string]>([
   expect([...fixes]).toEqual([`gcloud compute ${command} --project=p && pulumi up --refresh`]);
 });
 
-test("the provider reverts the ranges of a rule that declares some", async () => {
-  const state = withInputs("etcd-network-etcd", { sourceRanges: ["10.240.0.0/24"] });
-  const { differences } = await check({ rule: { sourceRanges: ["0.0.0.0/0"] } }, state);
-  expect(differences).toMatchObject([{ found: "0.0.0.0/0", fix: "pulumi up --refresh" }]);
+test.each([
+  [
+    ["0.0.0.0/0"],
+    "gcloud compute firewall-rules update vpc-etcd --source-ranges=10.240.0.0/24 --project=p && ",
+  ],
+  [["0.0.0.0/0", "10.240.0.0/24"], ""],
+  [["192.0.2.0/24"], ""],
+])("a declared range needs gcloud only if 0.0.0.0/0 has replaced it: %j", async (sourceRanges, gcloud) => {
+  const state = withInputs("etcd-network-etcd", { sourceRanges: ["10.240.0.0/24"], sourceTags: undefined });
+  const { differences } = await check({ rule: { sourceRanges, sourceTags: undefined } }, state);
+  expect(differences).toMatchObject([{ fix: `${gcloud}pulumi up --refresh` }]);
 });
 
 test("Private Google Access needs gcloud if a transform has removed it from the inputs", async () => {

@@ -1,4 +1,5 @@
 import { type Run, withRefreshes } from "../../../../cli/verify/refreshes";
+import { STATE } from "./computeResources";
 import { verified } from "./verified";
 
 const CLEAN = { differences: [], unchecked: {} };
@@ -34,6 +35,24 @@ test.each<[string, Run[], string, boolean]>([
   expect(report.hasDrift).toBe(hasDrift);
   expect(report.text.includes("pulumi preview --stack prod")).toBe(cell === "-");
 });
+
+test.each([
+  [["0.0.0.0/0"], true],
+  [["0.0.0.0/0", "192.0.2.0/24"], false],
+])(
+  "after a refresh has recorded the ranges %j, the advice includes gcloud: %s",
+  async (sourceRanges, hasGcloud) => {
+    const state = STATE.map((one) =>
+      one.name === "etcd-network-etcd" ? { ...one, inputs: { ...one.inputs, sourceRanges } } : one,
+    );
+    const { differences } = await withRefreshes(CLEAN, async () => [REWRITE, UP], state, {});
+    const gcloud =
+      "gcloud compute firewall-rules update vpc-etcd --source-ranges=0.0.0.0/1,128.0.0.0/1 --project=p && ";
+    expect(differences).toMatchObject([
+      { advice: expect.stringContaining(`\`${hasGcloud ? gcloud : ""}pulumi up --refresh\` reverts them`) },
+    ]);
+  },
+);
 
 describe("a refresh that has updated something that the program only reads", () => {
   const [BEFORE, DURING, AFTER] = [
