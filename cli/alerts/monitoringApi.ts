@@ -7,7 +7,10 @@ import type { Login } from "../preflight/tools";
 
 export const MONITORING_API = "monitoring.googleapis.com";
 
-/** The fields that are read here. Google leaves out an empty list. */
+/**
+ * The fields that are read here. Google leaves out an empty list. An update sends the conditions and the documentation back,
+ * so those keep the fields that are unknown here, which a team may have set.
+ */
 const AlertPolicy = z.object({
   name: z.string(),
   displayName: z.string().default(""),
@@ -15,8 +18,13 @@ const AlertPolicy = z.object({
   userLabels: z.record(z.string(), z.string()).default({}),
   notificationChannels: z.array(z.string()).default([]),
   conditions: z
-    .array(z.object({ conditionPrometheusQueryLanguage: z.object({ query: z.string() }).optional() }))
+    .array(
+      z.looseObject({ conditionPrometheusQueryLanguage: z.looseObject({ query: z.string() }).optional() }),
+    )
     .default([]),
+  documentation: z.looseObject({ content: z.string().optional() }).optional(),
+  /** Why Google considers the policy invalid. Such a policy opens no incidents. */
+  validity: z.object({ code: z.number().default(0), message: z.string().default("") }).optional(),
 });
 export type AlertPolicy = z.infer<typeof AlertPolicy>;
 

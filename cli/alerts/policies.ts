@@ -4,6 +4,7 @@
 import { type Alert, PENDING_SECONDS, queriesOf, selectorOf } from "../../core/alerts/queries";
 import type { ClusterLabels } from "../../core/alerts/reports";
 import { toolCommand } from "../../core/toolCommand";
+import { earlierPolicies } from "./earlierPolicies";
 import type { AlertPolicy, Channel } from "./monitoringApi";
 
 /** A cluster, and what its emails call it. */
@@ -18,17 +19,21 @@ export interface Watched {
 // biome-ignore lint/suspicious/noTemplateCurlyInString: Google replaces this variable in each email.
 const FAILED_CHECK = "${metric.label.check}";
 
+/** Google's announced price in dollars a month for each place at which a query names a metric. */
+const REFERENCE_PRICE = 0.35;
+
 const TEXTS: Record<Alert, { severity: string; title: string; meaning: string }> = {
   down: {
     severity: "CRITICAL",
     title: "etcd is down or silent",
     meaning:
-      "For five minutes, no member has reported that it accepts writes. This also fires while the cluster does not exist.",
+      "For six minutes, or for most of the last 15, no member has reported that it accepts writes. This also fires while the cluster does not exist.",
   },
   member: {
     severity: "ERROR",
     title: "an etcd member is down",
-    meaning: "A member has been down or silent for 15 minutes, so another fault may cause an outage.",
+    meaning:
+      "A member has been down or silent for 15 minutes, or for most of the last hour, so another fault may cause an outage.",
   },
   upkeep: {
     severity: "WARNING",
@@ -41,10 +46,21 @@ export function titleOf(alert: Alert, { stack, cluster }: Watched): string {
   return `${stack}${cluster ? `/${cluster}` : ""}: ${TEXTS[alert].title}`;
 }
 
+function explanationOf(alert: Alert): string {
+  return `${TEXTS[alert].meaning} The fault may come and go, or may have ended by now.`;
+}
+
+/** What a cluster's policies cost, in whole dollars a month. */
+export function monthlyPrice(): number {
+  const queries = Object.values(queriesOf("", { location: "", namespace: "" }));
+  // Each reference to a metric has one selector in braces.
+  return Math.round(REFERENCE_PRICE * [...queries.join().matchAll(/\{/g)].length);
+}
+
 /** The fields of a policy that tie it to a cluster. */
 export function definitionOf(alert: Alert, watched: Watched): object {
   const { project, labels, stack, cluster } = watched;
-  const { severity, title, meaning } = TEXTS[alert];
+  const { severity, title } = TEXTS[alert];
   const displayName = titleOf(alert, watched);
   const query = queriesOf(project, labels)[alert];
   return {
@@ -66,12 +82,38 @@ export function definitionOf(alert: Alert, watched: Watched): object {
       subject: alert === "upkeep" ? `${displayName}: ${FAILED_CHECK}` : displayName,
       mimeType: "text/markdown",
       content: [
-        meaning,
+        explanationOf(alert),
         "To see the cause and the next step, run this in the cluster's repository:",
         `\`${toolCommand("status", { stack, cluster })}\``,
         "The guide is docs/operate/incidents.md#find-your-alert",
       ].join("\n\n"),
     },
+  };
+}
+
+/**
+ * The fields that bring a policy of an earlier release up to date. Only the query and our own explanation change, and the
+ * condition keeps its ID. Undefined if the query is current, or if the team has edited it.
+ */
+export function upgradeOf(
+  { conditions, documentation }: AlertPolicy,
+  alert: Alert,
+  { project, labels }: Watched,
+): object | undefined {
+  // A PromQL condition is always a policy's only one.
+  const [condition] = conditions;
+  const promql = condition?.conditionPrometheusQueryLanguage;
+  // Saving a policy in an editor can change its whitespace, which is not an edit of the query.
+  const compact = (query = "") => query.replace(/\s/g, "");
+  const earlier = earlierPolicies(alert, project, labels).find(
+    ({ query }) => compact(query) === compact(promql?.query),
+  );
+  if (!earlier) return undefined;
+  const query = queriesOf(project, labels)[alert];
+  const content = documentation?.content?.replace(earlier.meaning, () => explanationOf(alert));
+  return {
+    conditions: [{ ...condition, conditionPrometheusQueryLanguage: { ...promql, query } }],
+    ...(content && { documentation: { ...documentation, content } }),
   };
 }
 

@@ -316,6 +316,7 @@ export const ONLY_VERIFY = {
   "metadata-differs": { followsFrom: LEFT_BY_RUN, ...NOT_IN_SPLIT },
   "image-missing": {},
   "alert-policy-broken": upkeep("alert policies", "alert policy", "notifies someone about this cluster"),
+  "alert-policy-outdated": upkeep("alert policies", "alert policies", "have this release's queries"),
   "alert-channel-broken": upkeep("alert policies", "notification channel", "enabled and verified"),
   "console-forbidden": { row: ["VM properties", "reading the VMs' consoles", "allowed"] },
   "state-refreshed": {

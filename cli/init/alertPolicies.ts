@@ -8,6 +8,7 @@ import {
   findPolicy,
   hasStackName,
   titleOf,
+  upgradeOf,
   type Watched,
   watches,
 } from "../alerts/policies";
@@ -72,11 +73,13 @@ export function policyChanges(
         monitoring.create("alertPolicies", { ...definitionOf(alert, watched), ...delivery() });
       return [change(monitoring, `Create ${title}`, "alertPolicies.create", create)];
     }
+    const upgrade = upgradeOf(policy, alert, watched);
     const repairs = [
       !watches(policy, watched.project, watched.labels) && {
         what: "watch this cluster",
         fields: () => definitionOf(alert, watched),
       },
+      !!upgrade && { what: "use this release's query", fields: () => upgrade },
       !policy.enabled && { what: "be enabled", fields: () => ({ enabled: true }) },
       (addsAddress || channelsOf(policy).length === 0) && {
         what: addsAddress ? `notify ${address}` : "notify the same channels as the cluster's other policies",

@@ -1,7 +1,7 @@
 import { clusterLabels, REPORTER_ROLE } from "../../core/alerts/reports";
 import { toolCommand } from "../../core/toolCommand";
 import { MONITORING_API, Monitoring } from "../alerts/monitoringApi";
-import type { Watched } from "../alerts/policies";
+import { monthlyPrice, type Watched } from "../alerts/policies";
 import { type CheckResult, notChecked, ok, problem, warning } from "../preflight/checkResult";
 import { disabledApiIn } from "../preflight/googleErrors";
 import { onProject } from "../preflight/iam";
@@ -28,7 +28,7 @@ const ON_CALL_ROLES = [VIEWER_ROLE, "roles/monitoring.snoozeEditor"];
 const RECENT_MINUTES = 15;
 const COST =
   "A cluster's reports are about 10 MiB a month, which is free within a billing account's 150 MiB, and otherwise costs under $3.\n" +
-  "Its policies will cost about $1 a month, from September 2027 at the earliest.";
+  `Its policies will cost about $${monthlyPrice()} a month, from September 2027 at the earliest.`;
 
 /** What `init` already knows about the stack. */
 interface Known {
@@ -127,8 +127,7 @@ async function inspectSetup(
     ],
     settings: turnedOn.length > 0 ? {} : { alerts: "true" },
     notes: [
-      isFirst &&
-        `In a few minutes, an email will say that ${local.stack} is down or silent, and again every day until the cluster exists. It proves that the alerts arrive. If none comes, check that the mailbox accepts alerting-noreply@google.com.`,
+      isFirst && testEmailNote(local.stack, project),
       isLate &&
         "The alert policies can be created once the controllers report, so the last step is to run init again.",
       isSilent &&
@@ -136,6 +135,16 @@ async function inspectSetup(
     ].filter((note) => note !== false),
     afterUp: isLate || isSilent ? [again] : [],
   };
+}
+
+/** The first report ends the alert, so a `pulumi up` that starts at once can prevent the email. */
+function testEmailNote(stack: string, project: string): string {
+  return [
+    `In about 10 minutes, an email will say that ${stack} is down or silent, and again every day until the cluster exists. It proves that the alerts arrive, so wait for it before you run \`pulumi up\`.`,
+    `If none comes, look for its incident at https://console.cloud.google.com/monitoring/alerting?project=${project}`,
+    "If there is no incident, the policy is at fault. If there is one, check that the mailbox accepts alerting-noreply@google.com.",
+    "To cause another email once the cluster exists, stop one of its VMs for 20 minutes, before it has clients.",
+  ].join("\n");
 }
 
 /** Undefined unless the stack's file says how the cluster will label its reports, and which account will send them. */

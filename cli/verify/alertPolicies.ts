@@ -2,7 +2,7 @@ import { ALERTS, type Alert } from "../../core/alerts/queries";
 import { printable } from "../../core/printable";
 import { toolCommand } from "../../core/toolCommand";
 import { type AlertPolicy, type Channel, Monitoring } from "../alerts/monitoringApi";
-import { faultOf, findPolicy, titleOf, type Watched, watches } from "../alerts/policies";
+import { faultOf, findPolicy, titleOf, upgradeOf, type Watched, watches } from "../alerts/policies";
 import type { Finding } from "../health/finding";
 import { checkLogin } from "../preflight/tools";
 import type { CloudResult } from "./cloud";
@@ -32,32 +32,51 @@ function policyFindings(
   channels: readonly Channel[],
 ): Finding[] {
   const { project, labels, stack } = watched;
+  const init = toolCommand(`init --project ${project}`, { stack });
   const runInit = (alert: Alert, fault: string): Finding[] => [
     {
       id: "alert-policy-broken",
       subject: `"${titleOf(alert, watched)}"`,
       problem: `${fault}, so nobody gets this alert`,
       advice: `\`init\` sets the policies up. To choose who gets the emails, add --on-call. If you are turning alerts off, run \`pulumi up\` instead: ${DOCS}`,
-      command: toolCommand(`init --project ${project}`, { stack }),
+      command: init,
     },
   ];
+  const invalid = (alert: Alert, reason: string): Finding => ({
+    id: "alert-policy-broken",
+    subject: `"${titleOf(alert, watched)}"`,
+    problem: `Google has marked it as invalid (${printable(reason)}), so nobody gets this alert`,
+    advice: `Correct it at https://console.cloud.google.com/monitoring/alerting/policies?project=${project}, or delete it there and run \`${init}\`, which creates it again with the channels of the other policies.`,
+  });
+  const outdated: Finding = {
+    id: "alert-policy-outdated",
+    severity: "reminder",
+    problem: "written by an earlier release, whose queries miss some faults",
+    advice: "`init` updates the queries, and keeps the channels and your other changes.",
+    command: init,
+  };
   const findings = ALERTS.flatMap((alert): Finding[] => {
     const policy = findPolicy(policies, alert, watched);
     if (!policy) return runInit(alert, "missing");
     if (!watches(policy, project, labels)) return runInit(alert, "it watches another cluster");
+    const { code, message } = policy.validity ?? {};
+    if (code || message) return [invalid(alert, message || `code ${code}`)];
     if (!policy.enabled) return runInit(alert, "disabled");
     const own = channels.filter(({ name }) => policy.notificationChannels.includes(name));
     if (own.length === 0) return runInit(alert, "its notification channel is missing");
-    return own.filter(faultOf).map((channel) => ({
-      id: "alert-channel-broken",
-      // A team may have turned its emails off in favour of a pager.
-      severity: own.every(faultOf) ? "warning" : "reminder",
-      subject: printable(channel.displayName),
-      problem: `${faultOf(channel)}, so it gets no alerts`,
-      advice: `Enable or verify it, or take it off the policies: https://console.cloud.google.com/monitoring/alerting/notifications?project=${project}`,
-    }));
+    const ofChannels = own.filter(faultOf).map(
+      (channel): Finding => ({
+        id: "alert-channel-broken",
+        // A team may have turned its emails off in favour of a pager.
+        severity: own.every(faultOf) ? "warning" : "reminder",
+        subject: printable(channel.displayName),
+        problem: `${faultOf(channel)}, so it gets no alerts`,
+        advice: `Enable or verify it, or take it off the policies: https://console.cloud.google.com/monitoring/alerting/notifications?project=${project}`,
+      }),
+    );
+    return upgradeOf(policy, alert, watched) ? [...ofChannels, outdated] : ofChannels;
   });
-  // The policies usually share their channels.
+  // The policies usually share their channels, and one `init` updates them all.
   return [
     ...new Map(findings.map((finding) => [`${finding.subject} ${finding.severity}`, finding])).values(),
   ];

@@ -5,13 +5,17 @@ import { AlertPolicy, CreateTimeSeries, NotificationChannel, type TimeSeries } f
 
 // One project's Cloud Monitoring, without its IAM. The lab and the canned Google each add their own.
 
-type Named<T> = T & { name: string; verificationStatus?: string };
+type Policy = z.infer<typeof AlertPolicy>;
 
 /** Plain JSON, so that a caller can store or copy it. */
 export type MonitoringState = {
   timeSeries: TimeSeries[];
-  alertPolicies: Named<z.infer<typeof AlertPolicy>>[];
-  notificationChannels: Named<z.infer<typeof NotificationChannel>>[];
+  /** Only Google sets `validity` and `verificationStatus`, so a test does that in its place. */
+  alertPolicies: (Policy & { name: string; validity?: { code?: number; message?: string } })[];
+  notificationChannels: (z.infer<typeof NotificationChannel> & {
+    name: string;
+    verificationStatus?: string;
+  })[];
   lastId: number;
 };
 
@@ -146,10 +150,7 @@ function addChannel({ state, project, body }: Call): object {
 }
 
 /** Reports differ on whether Google accepts a query on a metric without any point, so the lab does not. */
-function validPolicy(
-  { notificationChannels, timeSeries }: MonitoringState,
-  body: unknown,
-): z.infer<typeof AlertPolicy> {
+function validPolicy({ notificationChannels, timeSeries }: MonitoringState, body: unknown): Policy {
   const policy = parse(AlertPolicy, body);
   const reminded = policy.alertStrategy.notificationChannelStrategy.flatMap(
     (one) => one.notificationChannelNames,
@@ -167,8 +168,20 @@ function validPolicy(
   return policy;
 }
 
+/** A condition with a name updates the existing one. A condition without a name replaces it, and gets a new ID. */
+function withConditionName(state: MonitoringState, policy: Policy, name: string, existing?: string): Policy {
+  const [condition] = policy.conditions;
+  if (condition.name && condition.name !== existing)
+    throw new MonitoringError(400, `The policy has no condition ${condition.name}.`);
+  return {
+    ...policy,
+    conditions: [{ ...condition, name: condition.name ?? `${name}/conditions/${++state.lastId}` }],
+  };
+}
+
 function addPolicy({ state, project, body }: Call): object {
-  const policy = { ...validPolicy(state, body), name: `projects/${project}/alertPolicies/${++state.lastId}` };
+  const name = `projects/${project}/alertPolicies/${++state.lastId}`;
+  const policy = { ...withConditionName(state, validPolicy(state, body), name), name };
   state.alertPolicies.push(policy);
   return policy;
 }
@@ -179,18 +192,23 @@ function policyIn({ state, id }: Call): MonitoringState["alertPolicies"][number]
   return policy;
 }
 
+/** Each field in the mask is replaced whole, or cleared if the body lacks it. Without a mask, the body replaces the policy. */
 function updatePolicy(call: Call): object {
+  const { state, query, body } = call;
   const policy = policyIn(call);
-  const { name: _, ...fields } = policy;
-  const sent = parse(z.record(z.string(), z.unknown()), call.body);
-  const masked = call.query
-    .get("updateMask")
-    ?.split(",")
-    .map((field) => [field, sent[field]]);
-  return Object.assign(
-    policy,
-    validPolicy(call.state, masked ? { ...fields, ...Object.fromEntries(masked) } : sent),
-  );
+  const { name, validity, ...fields } = policy;
+  const sent = parse(z.record(z.string(), z.unknown()), body);
+  const mask = parse(z.array(AlertPolicy.keyof()), query.get("updateMask")?.split(",") ?? []);
+  const masked = Object.fromEntries(mask.map((field) => [field, sent[field]]));
+  const valid = validPolicy(state, mask.length > 0 ? { ...fields, ...masked } : sent);
+  // Google does not say when it clears `validity`, so no update does that here.
+  const updated = {
+    ...withConditionName(state, valid, name, fields.conditions[0].name),
+    name,
+    ...(validity && { validity }),
+  };
+  state.alertPolicies[state.alertPolicies.indexOf(policy)] = updated;
+  return updated;
 }
 
 function deletePolicy(call: Call): object {

@@ -57,10 +57,12 @@ export const AlertPolicy = z.strictObject({
   // A PromQL condition must be a policy's only one.
   conditions: z.tuple([
     z.strictObject({
+      name: z.string().optional(),
       displayName: z.string(),
       conditionPrometheusQueryLanguage: z.strictObject({
         query: z.string(),
         duration: Seconds,
+        labels: Labels.optional(),
         evaluationInterval: Seconds.refine((text) => secondsOf(text) % 30 === 0),
       }),
     }),
@@ -69,9 +71,14 @@ export const AlertPolicy = z.strictObject({
     subject: z.string().max(255),
     mimeType: z.literal("text/markdown"),
     content: z.string().max(8192),
+    links: z
+      .array(z.strictObject({ displayName: z.string().max(63), url: z.url() }))
+      .max(3)
+      .optional(),
   }),
   notificationChannels: z.array(z.string()).max(16),
   alertStrategy: z.strictObject({
+    autoClose: Seconds.optional(),
     notificationChannelStrategy: z.array(
       z.strictObject({
         notificationChannelNames: z.array(z.string()),

@@ -1,6 +1,7 @@
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { checkAlertPolicies } from "../../../cli/verify/alertPolicies";
+import { methodFor } from "../../../lab/monitoring/project";
 import { monitoringOf } from "../../cannedGoogle/apis/monitoring";
 import { BackupWorld, CONTROLLERS, NIGHTLY } from "../../cannedGoogle/backupBucket";
 import { nextCommands } from "../../cannedGoogle/backups";
@@ -46,8 +47,10 @@ describe("a new protected stack", () => {
   test("gets the API, the grants, a channel and three policies, which come last, and a rerun changes nothing", async () => {
     const output = await world.laptop.must(`${INIT} ${ON_CALL}`);
     expect(output).toMatch(
-      /to oncall@example.com.*under \$3.*\$1 a month.*It will:.*an email will say that dev is down.*proves/s,
+      /to oncall@example.com.*under \$3.*It will:.*an email will say that dev is down.*wait for it before.*no incident, the policy is at fault.*To cause another/s,
     );
+    const references = queries().join().split("custom_googleapis_com:").length - 1;
+    expect(output).toContain(`cost about $${Math.round(0.35 * references)} a month`);
     expect(world.google.changes.slice(-3)).toEqual(
       all(`POST /monitoring/v3/projects/${PROJECT}/alertPolicies`),
     );
@@ -60,7 +63,9 @@ describe("a new protected stack", () => {
     for (const { documentation } of monitoring().alertPolicies)
       expect(documentation).toMatchObject({
         subject: expect.stringMatching(/^dev: /),
-        content: expect.stringContaining("`npx --no etcd-on-gce status --stack dev`"),
+        content: expect.stringMatching(
+          /may come and go, or may have ended.*`npx --no etcd-on-gce status --stack dev`/s,
+        ),
       });
     expect([may(CONTROLLERS, "timeSeries.create"), may(CONTROLLERS, "timeSeries.list")]).toEqual([
       true,
@@ -284,6 +289,95 @@ describe("a running stack with alerts", () => {
     expect(await verify()).toEqual([`warning: ${fault}, so it gets no alerts`]);
     await world.laptop.must(`${INIT} ${ON_CALL}`);
     expect(await verify()).toEqual([`reminder: ${fault}, so it gets no alerts`]);
+  });
+
+  test("verify fails for a policy that Google has marked as invalid, until it has been created again", async () => {
+    Object.assign(policy(), { validity: {} });
+    expect(await verify()).toEqual([]);
+    Object.assign(policy(), { validity: { code: 3, message: "The metric is unknown." } });
+    expect(await verify()).toEqual([
+      "warning: Google has marked it as invalid (The metric is unknown.), so nobody gets this alert",
+    ]);
+    monitoring().alertPolicies.splice(1, 1);
+    await world.laptop.must(INIT);
+    expect([recipients(), await verify()]).toEqual([all(YOU), []]);
+  });
+
+  describe("whose policies have the format ad2c6bb3", () => {
+    const OUTDATED = "reminder: written by an earlier release, whose queries miss some faults";
+    const policies = () => structuredClone(monitoring().alertPolicies);
+    const create = (collection: string, body: object) =>
+      methodFor("POST", new URL(`http://lab/v3/projects/${PROJECT}/${collection}`))?.answer(
+        monitoring(),
+        body,
+      );
+    let current: ReturnType<typeof policies>;
+
+    /** Replaces the policies with those that the code of 0.15.0 sent to Google for this stack. */
+    beforeEach(() => {
+      current = monitoring().alertPolicies.splice(0);
+      const recorded = readFileSync(join(__dirname, "../../cannedGoogle/alertPoliciesOf0.15.0.json"), "utf8");
+      const mailbox = String(monitoring().notificationChannels[0]?.name);
+      for (const body of JSON.parse(recorded.replaceAll("CHANNEL", mailbox))) create("alertPolicies", body);
+    });
+
+    test("verify notes them once, and a colleague's init makes them like new ones, with the same IDs", async () => {
+      const ids = () => policies().map(({ name, conditions }) => [name, conditions[0].name]);
+      const withoutIds = (some: object) =>
+        JSON.parse(JSON.stringify(some, (key, value) => (key === "name" ? undefined : value)));
+      const before = ids();
+      expect(await verify()).toEqual([OUTDATED]);
+      world.logIn(["roles/owner"], ZOE);
+      expect(await world.laptop.must(INIT)).toContain(
+        `Change the alert policy "dev: etcd is down or silent" to use this release's query`,
+      );
+      expect([withoutIds(policies()), ids(), await verify()]).toEqual([withoutIds(current), before, []]);
+      expect(await world.laptop.must(INIT)).not.toContain("It will");
+    });
+
+    test("init keeps everything that the team has added or changed around the query", async () => {
+      create("notificationChannels", { type: "email", displayName: "pager", labels: { email_address: ZOE } });
+      for (const one of monitoring().alertPolicies) {
+        const promql = one.conditions[0].conditionPrometheusQueryLanguage;
+        Object.assign(promql, { query: `${promql.query}\n`, duration: "300s", labels: { team: "platform" } });
+        Object.assign(one, {
+          displayName: "ours",
+          severity: "WARNING",
+          userLabels: { ...one.userLabels, team: "platform" },
+        });
+        one.conditions[0].displayName = "our condition";
+        one.notificationChannels.push(String(monitoring().notificationChannels[1]?.name));
+        one.alertStrategy.autoClose = "3600s";
+        one.documentation.subject = "Wake up";
+        one.documentation.content += "\n\nCall Zoe.";
+        one.documentation.links = [{ displayName: "Runbook", url: "https://example.com/runbook" }];
+      }
+      const expected = policies();
+      for (const [index, { conditions, documentation }] of expected.entries()) {
+        const ours = current[index];
+        conditions[0].conditionPrometheusQueryLanguage.query = String(
+          ours?.conditions[0].conditionPrometheusQueryLanguage.query,
+        );
+        documentation.content = `${ours?.documentation.content}\n\nCall Zoe.`;
+      }
+      await world.laptop.must(INIT);
+      expect(policies()).toEqual(expected);
+    });
+
+    test("a query that the team has edited is neither changed nor noted", async () => {
+      Object.assign(policy(), JSON.parse(JSON.stringify(policy()).replaceAll("[15m]", "[20m]")));
+      const edited = policies()[1];
+      await world.laptop.must(INIT);
+      expect([policy(), await verify()]).toEqual([edited, []]);
+      expect(queries().map((query) => query.includes("sum_over_time"))).toEqual([true, false, true]);
+    });
+
+    test("one init both updates a policy and repairs it", async () => {
+      Object.assign(policy(), { enabled: false });
+      await world.laptop.must(`${INIT} ${ON_CALL}`);
+      expect([recipients(), await verify()]).toEqual([all(`${YOU},oncall@example.com`), []]);
+      expect(queries()).toEqual(all(expect.stringContaining("sum_over_time")));
+    });
   });
 
   test("neither verify nor init fails without the role, or while Cloud Monitoring is down", async () => {
