@@ -13,7 +13,7 @@ set -euo pipefail
 report=$1
 wanted=$STACK@$GITHUB_SHA
 approval=${APPROVAL:-}
-approvable='["loss-by-setting", "loss-outside-cluster", "etcd-port-opened"]'
+approvable='["loss-by-setting", "loss-outside-cluster", "etcd-port-opened", "network-access-closed"]'
 
 has_no_cautions_but() {
   jq -es --argjson cautions "$1" '.[0] | .verdict == "safe" and .cautions - $cautions == []' "$report" >/dev/null

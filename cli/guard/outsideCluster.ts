@@ -3,13 +3,22 @@
 import { controllerTags } from "../../core/etcd/topology";
 import { record } from "../../core/json";
 import { ownAccountId } from "../../core/plan/vmShape";
-import { type Controllers, controllersAmong, extraAccess, isHidden, networkName } from "../firewallRules";
+import {
+  addedDenial,
+  type Controllers,
+  controllersAmong,
+  extraAccess,
+  type FirewallRule,
+  isHidden,
+  lostAccess,
+  networkName,
+} from "../firewallRules";
 import { type Change, isOutsideCluster, recordedOutputs, TYPES } from "./changes";
 import { UNKNOWN_VALUE } from "./preview";
 
 /** A change outside the cluster that asks for a second look. */
 export interface OutsideChange {
-  readonly caution: "loss-outside-cluster" | "etcd-port-opened";
+  readonly caution: "loss-outside-cluster" | "etcd-port-opened" | "network-access-closed";
   readonly detail: string;
 }
 
@@ -36,7 +45,7 @@ export function changesOutsideCluster(changes: readonly Change[]): OutsideChange
     ...losses.map(({ op, name, type }): OutsideChange => {
       return { caution: "loss-outside-cluster", detail: `${name} (${type.split(":").at(-1)}) is ${op}d` };
     }),
-    ...openedPorts(outside, changes),
+    ...firewallChanges(outside, changes),
   ];
 }
 
@@ -62,17 +71,24 @@ function isDueToUnknowns({ old, new: now, replaceReasons }: Change): boolean {
   return causes.every((value) => JSON.stringify(value ?? null).includes(UNKNOWN_VALUE));
 }
 
-function openedPorts(outside: readonly Change[], changes: readonly Change[]): OutsideChange[] {
+function firewallChanges(outside: readonly Change[], changes: readonly Change[]): OutsideChange[] {
   const outputs = recordedOutputs(changes);
   const networks = outputs.flatMap(({ networkSelfLink: link }) => (link ? networkName(link) : []));
-  const mayBeInNetwork = ({ network }: Readonly<Record<string, unknown>>) =>
+  const mayBeInNetwork = ({ network }: FirewallRule) =>
     networks.length === 0 || [network, ...networks].some(isHidden) || networks.includes(networkName(network));
   const controllers = controllersIn(outputs, changes);
+  // A rule that does not exist, or is in another network, neither allows nor denies anything.
+  const inNetwork = (rule: FirewallRule = {}) => (mayBeInNetwork(rule) ? rule : {});
   return outside.flatMap(({ type, op, name, old, new: now }) => {
-    if (type !== TYPES.firewall || op === "same" || !now?.inputs || !mayBeInNetwork(now.inputs)) return [];
-    const access = extraAccess(now.inputs, [old?.inputs ?? {}].filter(mayBeInNetwork), controllers);
-    const detail = `${name} ${access}. Unless you intend that, give it target tags that only your own VMs have`;
-    return access ? [{ caution: "etcd-port-opened", detail }] : [];
+    if (type !== TYPES.firewall || op === "same" || (op === "delete" && old?.retainOnDelete)) return [];
+    const [before, after] = [inNetwork(old?.inputs), inNetwork(op === "delete" ? {} : now?.inputs)];
+    const opened = extraAccess(after, [before], controllers);
+    const closed = addedDenial(before, after, controllers) || lostAccess(before, after, controllers);
+    const advice = "Unless you intend that, give it target tags that only your own VMs have";
+    const found: OutsideChange[] = [];
+    if (opened) found.push({ caution: "etcd-port-opened", detail: `${name} ${opened}. ${advice}` });
+    if (closed) found.push({ caution: "network-access-closed", detail: `${name} ${closed}` });
+    return found;
   });
 }
 

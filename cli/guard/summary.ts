@@ -71,6 +71,9 @@ function cautionSentences(report: GuardReport): string[] {
     ...(cautions.includes("etcd-port-opened")
       ? ["opens etcd's ports with a firewall rule outside the cluster"]
       : []),
+    ...(cautions.includes("network-access-closed")
+      ? ["takes network access away with a firewall rule outside the cluster"]
+      : []),
   ]);
   return [
     losses.includes(DELETES_ALL_DATA) ? `This run ${DELETES_ALL_DATA}.` : "",

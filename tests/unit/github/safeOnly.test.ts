@@ -100,6 +100,10 @@ describe("a change outside the cluster", () => {
   test.each([
     ["that deletes a VM", preview([stack(), deletesVm])],
     ["that opens etcd's ports", preview([stack(), allowsInternal])],
+    [
+      "that denies traffic to the controllers",
+      preview([stack(), ownStep("create", TYPES.firewall, "deny-all", { denies: [{ protocol: "all" }] })]),
+    ],
     ["together with a loss by a setting", preview([stack(), deletesVm, allowsInternal], changes(LOSS))],
   ])("%s is deployed only with an approval", (_, json) => {
     const job = deploy(SAFE_ONLY, JSON.stringify(json));

@@ -133,10 +133,8 @@ describe("a firewall rule", () => {
     ["is in another network", rule({ network: "projects/p/global/networks/other" })],
     ["admits other ports", rule({ allows: [{ protocol: "tcp", ports: ["22", "10250"] }] })],
     ["leads only to another VM", rule({ destinationRanges: ["10.240.0.20"] })],
-    ["only denies", rule({ allows: undefined, denies: [{ protocol: "tcp" }] })],
     ["is for outgoing traffic", rule({ direction: "EGRESS" })],
     ["only gets a description", edited({ description: "for the nodes" })],
-    ["is narrowed", edited({ sourceRanges: ["10.240.0.0/25"] })],
   ])("that %s is safe", (_, change) => {
     expect(screen(change)).toMatch(SAFE);
   });
