@@ -5,6 +5,7 @@
 # usage: deployment-issue.sh STACK RESULT
 #   RESULT             the result of the job that was to deploy the stack
 #   WAS_TIP            true if that job started, and found that its commit was the tip of main
+#   OTHER_CHANGES      from require-renewal.sh, if it has refused a scheduled run
 #   GITHUB_*           as GitHub Actions sets them
 #   GH_REPO, GH_TOKEN  for the GitHub CLI
 set -euo pipefail
@@ -21,8 +22,23 @@ if [[ $result != success && ${WAS_TIP:-} != true ]]; then
   [[ $tip == "$GITHUB_SHA" ]] || exit 0
 fi
 
-details="The workflow up could not deploy and verify commit $GITHUB_SHA on $stack."
 later=$(jq -r --arg stack "$stack" 'map(select(.deploy).stack) | .[(index($stack) // length) + 1:][]' .github/stacks.json) || later=''
-for other in $later; do details+=" $other is waiting for $stack, and gets no changes until this is fixed."; done
+if [[ ${OTHER_CHANGES:-} ]]; then
+  # The lines come from the stack's state and settings. Indenting them makes a code block that none of them can end.
+  details="The scheduled run changed nothing, because it only renews certificates, and commit $GITHUB_SHA would also make these changes to $stack:
+
+$(jq -r '.[] | "    " + gsub("[[:cntrl:]]"; " ")' <<<"$OTHER_CHANGES")
+
+**Until this is fixed, no certificates are renewed on $stack${later:+, ${later//$'\n'/, }}.**
+
+If someone has deployed a fix by hand, merge it, because deploying main would revert it. Otherwise deploy main:
+
+    gh workflow run up.yml --repo $GITHUB_REPOSITORY
+
+If that run refuses the changes too, deploy them by hand, as docs/operate/github-actions.md describes."
+else
+  details="The workflow up could not deploy and verify commit $GITHUB_SHA on $stack."
+  for other in $later; do details+=" $other is waiting for $stack, and gets no changes or renewals until this is fixed."; done
+fi
 details+=" The next run that succeeds closes this issue."
 bash "$(dirname "$0")/status-issue.sh" "$result" "main is not deployed to $stack" "$details"

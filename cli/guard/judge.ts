@@ -7,6 +7,7 @@ import { applyOverrides, type OverrideResult, overridesFor } from "./overrides";
 import { readPreview } from "./preview";
 import { messagesIn, type ProgramMessages } from "./program";
 import { protectedResourcesIn, taintedResourcesIn } from "./protection";
+import { renewedCertificatesIn } from "./renewals";
 import { clusterRules } from "./rules/cluster";
 import { commandRules } from "./rules/commands";
 import { exposureRules } from "./rules/exposure";
@@ -37,6 +38,8 @@ export interface GuardReport extends OverrideResult {
   readonly protectedResources: readonly string[];
   /** The URNs of the resources that the state marks as tainted, which makes Pulumi replace them. */
   readonly taintedResources: readonly string[];
+  /** The URNs of the certificates that the run issues again, with no change to their key, CA or settings. */
+  readonly renewedCertificates: readonly string[];
   readonly outsideCluster: readonly OutsideChange[];
   readonly resources: readonly Pick<Change, "op" | "type" | "name">[];
 }
@@ -81,6 +84,7 @@ export function judgePreview(json: unknown, inputs: GuardInputs = {}): GuardRepo
     previewErrors: errors.length,
     protectedResources,
     taintedResources: taintedResourcesIn(steps),
+    renewedCertificates: renewedCertificatesIn(changes),
     outsideCluster: changesOutsideCluster(changes),
     resources: changes
       .filter(({ op, old, new: now }) => op !== "same" && (now ?? old)?.custom !== false)

@@ -3,6 +3,7 @@ import { Backups } from "../e2e/harness/backups";
 import { controllers, etcdctlFor } from "../e2e/harness/cluster";
 import { Lab } from "../e2e/harness/lab";
 import { manualBlock } from "../manual/blocks";
+import { testWeeklyRun } from "./cases/weeklyRun";
 import { keyOf, type Login, PROJECTS, Repository } from "./harness/repository";
 
 // The manual's setup: a state bucket, a KMS key and an env file for each of dev and prod. Only prod has a cluster.
@@ -60,6 +61,8 @@ test("the workflows' read-only login can preview and verify, but not deploy", as
   expect(await inProd("fails", UP, "reader")).toContain("storage.objects.create");
   expect(verified).toContain(ANNOUNCEMENT);
 });
+
+describe("the weekly run", () => testWeeklyRun(fork));
 
 test("a refresh that only updates the stack's reference to itself is not drift", async () => {
   expect(await inProd(0, "pulumi refresh --yes --skip-preview --stack prod")).toContain("1 updated");
@@ -204,7 +207,7 @@ describe("after the state was moved off a leaked key, with the old stack file", 
   });
 
   test("the weekly workflow stops before `up`, and passes once the new file is merged", async () => {
-    const weekly = fork.workflow("up-stack.yml", "prod");
+    const weekly = fork.workflow("up-stack.yml", "prod", "schedule");
     expect(await fork.type(1, weekly)).toContain(MISMATCH);
     expect(await stateKey()).toMatchObject({ state: { url: `gcpkms://${NEW_KEY}` } });
     fork.write(FILE, merged);

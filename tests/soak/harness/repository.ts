@@ -141,17 +141,19 @@ export class Repository {
 
   /**
    * The steps of a workflow that run Pulumi or the tool, as one script. GitHub has required reviewers, an empty pull
-   * request and no runs.
+   * request and no runs. The steps' outputs are written to `outputs` in the home directory, and skip no step.
    */
-  workflow(file: string, stack: string): string {
+  workflow(file: string, stack: string, event: "push" | "schedule" = "push"): string {
     const { jobs } = parse(this.read(`.github/workflows/${file}`)) as Workflow;
     const steps = Object.values(jobs)
       .flatMap((job) => job.steps)
       .filter((step) => !step.if?.includes("SAFE_ONLY == 'true'"))
+      .filter((step) => event === "schedule" || !step.if?.includes("event_name == 'schedule'"))
       .map(({ run = "" }) => run);
     return [
       `source Pulumi.${stack}.env`,
-      `export STACK=${stack} RUNNER_TEMP=$HOME GITHUB_STEP_SUMMARY=$HOME/summary GITHUB_EVENT_NAME=schedule`,
+      `export STACK=${stack} RUNNER_TEMP=$HOME GITHUB_STEP_SUMMARY=$HOME/summary GITHUB_EVENT_NAME=${event}`,
+      "export GITHUB_OUTPUT=$HOME/outputs GITHUB_REPOSITORY=us/etcd",
       "gh() { if [[ $1 == api ]]; then echo '{}'; else echo 0; fi; }",
       ...steps.filter((step) => /(^| )(pulumi|npx) /m.test(step)),
     ].join("\n");

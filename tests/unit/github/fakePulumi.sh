@@ -12,7 +12,16 @@ fail() {
 [[ -z $FAKE_FAILS_AT || $call != *"$FAKE_FAILS_AT"* ]] || fail "failed"
 
 case $call in
-  "pulumi preview "*"--json "*) cat "$RUNNER_TEMP/recorded" ;;
+  "pulumi preview "*"--json "*)
+    echo "$call" >>"$RUNNER_TEMP/previews"
+    printf '%s' "${FAKE_STATE_CHANGE:-}" >>"$RUNNER_TEMP/state"
+    if [[ $call =~ --event-log\ ([^ ]+) ]]; then
+      [[ ${PULUMI_DEBUG_COMMANDS:-} == true ]] || fail "unknown flag: --event-log"
+      cat "$RUNNER_TEMP/events" >"${BASH_REMATCH[1]}"
+    fi
+    if [[ $call == *" --exclude="* ]]; then cat "$RUNNER_TEMP/recorded-with-exclusions"; else cat "$RUNNER_TEMP/recorded"; fi
+    ;;
+  "pulumi stack export "*) cat "$RUNNER_TEMP/state" ;;
   "pulumi up "*"--yes "*) echo "$call" >"$RUNNER_TEMP/deployed" ;;
   "npx --no etcd-on-gce guard --key-only "* | "npx --no etcd-on-gce verify "*) ;;
   *) fail "unknown call" ;;

@@ -39,6 +39,13 @@ export interface Trigger {
   readonly vars: Strings;
   /** What `pulumi preview --json` prints. */
   readonly preview?: string;
+  /** What it prints with the flag `--exclude`. */
+  readonly previewWithExclusions?: string;
+  /** The engine's events of a preview, one on each line. */
+  readonly events?: string;
+  /** Whether someone else changes the stack's state during each preview. */
+  readonly isStateChanging?: boolean;
+  readonly isScheduled?: boolean;
   readonly github?: GitHub;
   readonly ref?: string;
   /** The inputs of a run that a person has started. Without them, a push has started it. */
@@ -144,6 +151,11 @@ export class Runner {
     return existsSync(path) ? readFileSync(path, "utf8") : "";
   }
 
+  /** The whole text of the calls of gh that changed something in the last run. */
+  posted(): string {
+    return this.read("github.json.changes");
+  }
+
   /** Returns each job by its name, and the calls of gh that changed something. */
   run(workflow: string, trigger: Trigger): { jobs: Record<string, Ran>; changes: string[] } {
     const temp = this.path("temp");
@@ -151,6 +163,9 @@ export class Runner {
     mkdirSync(temp);
     const readChanges = installGh(temp, { tip: "ours", ...trigger.github });
     writeFileSync(join(temp, "recorded"), trigger.preview ?? "");
+    writeFileSync(join(temp, "recorded-with-exclusions"), trigger.previewWithExclusions ?? "");
+    writeFileSync(join(temp, "events"), trigger.events ?? "");
+    writeFileSync(join(temp, "state"), "{}");
     mkdirSync(join(temp, "stand-ins"));
     for (const name of ["pulumi", "stand-ins/npx"])
       symlinkSync(join(__dirname, "fakePulumi.sh"), join(temp, name));
@@ -256,6 +271,7 @@ export class Runner {
         FAKE_GITHUB: join(temp, "github.json"),
         FAKE_STACK: stack,
         FAKE_FAILS_AT: failsAt,
+        FAKE_STATE_CHANGE: trigger.isStateChanging ? "changed" : "",
         RUNNER_TEMP: temp,
         GITHUB_ENV: join(temp, "env"),
         GITHUB_OUTPUT: join(temp, "output"),
@@ -291,7 +307,8 @@ export class Runner {
   }
 }
 
-function eventName({ inputs }: Trigger): string {
+function eventName({ inputs, isScheduled }: Trigger): string {
+  if (isScheduled) return "schedule";
   return inputs ? "workflow_dispatch" : "push";
 }
 
