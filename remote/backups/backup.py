@@ -134,7 +134,8 @@ def backup(node: Backup) -> None:
     except Exception as error:
         # A full disk must not replace the real error.
         with suppress(OSError):
-            record_failure(str(error))
+            # An empty reason means a planned stop, and some errors, such as MemoryError, have no text.
+            record_failure(str(error) or repr(error))
         raise
     if follows_restore:
         put_file(AFTER_RESTORE, address)

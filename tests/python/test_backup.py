@@ -308,6 +308,15 @@ class TestAttemptThatNeverFinished:
         self.end_unit(node)
         assert self.failure_during_retry(node) == ""
 
+    def test_counts_if_its_error_has_no_text(self, node, monkeypatch):
+        def fail(_):
+            raise TimeoutError
+
+        monkeypatch.setattr("backups.backup.save_and_upload", fail)
+        back_up(node)
+        self.end_unit(node)
+        assert reported(node, "failure") == "TimeoutError()"
+
     def test_is_not_seen_in_a_backup_that_has_succeeded(self, node):
         back_up(node).ok()
         self.end_unit(node)
