@@ -28,7 +28,7 @@ export const CRASH_LOOP_FAILURES = 3;
 /** Less than the ten minutes after which systemd ends a start that is only waiting for a quorum. */
 export const CRASH_LOOP_MAX_INTERVAL_S = 300;
 
-/** From this many missed reports on, an alert is about to fire. The earliest one takes five, and two minutes more. */
+/** From this many missed reports on, an alert is about to fire. The earliest one takes six, and two minutes more. */
 export const MISSED_REPORTS = 3;
 
 /** A new grant takes up to 7 minutes to propagate, so reports that have failed for less than this may recover by themselves. */

@@ -28,7 +28,7 @@ from inputs import Converge, Report
 HOST = "monitoring.googleapis.com"
 METRICS = "custom.googleapis.com/etcd_on_gce"
 # Google rejects a point that is five minutes ahead. It accepts one that is as far behind, but the alerts' shortest
-# window has then passed.
+# window has then nearly passed.
 MAX_CLOCK_ERROR_S = 240
 
 TIMER_TEXT = f"""[Unit]
