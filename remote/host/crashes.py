@@ -65,8 +65,9 @@ def will_crash_again(failure_count: int, max_interval_s: int) -> bool:
     interval_s = max(later - earlier for earlier, later in zip(times, times[1:]))
     if interval_s > max_interval_s or int(clock.now()) - max(times) > 2 * interval_s:
         return False
-    # If it was the starts that failed, the one that has succeeded ends the loop.
-    return [crash.unix_time for crash in recent_crashes()[-1:]] == [max(times)]
+    # If it was the starts that failed, the one that has succeeded ends the loop. etcd may have crashed again since the
+    # first read of the journal.
+    return any(crash.unix_time >= max(times) for crash in recent_crashes())
 
 
 def clean_stop_time() -> Optional[int]:

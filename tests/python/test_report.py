@@ -111,6 +111,20 @@ def test_repeated_crashes_fail_until_they_are_acknowledged(node):
     assert failing(node) == []
 
 
+def test_a_crash_between_two_reads_of_the_journal_does_not_end_a_crash_loop(node):
+    def crash_after_the_first_read():
+        if any("--lines=10" in call for call in node.calls):
+            log(node, CRASH, hours_ago=0)
+
+    node.unit_properties["etcd"] = {"NRestarts": "3"}
+    for minutes in (3, 2, 1):
+        log(node, CRASH, START, hours_ago=0)
+        for entry in node.systemd_journal[-len(f"{CRASH} {START}".split()) :]:
+            entry["__REALTIME_TIMESTAMP"] = str(int(entry["__REALTIME_TIMESTAMP"]) - minutes * 60_000_000)
+    node.before_call("--since=-24h", crash_after_the_first_read)
+    assert "serving" in failing(node, f"{REPORTS},crashLoopFailures=3,crashLoopSeconds=300")
+
+
 def test_the_unit_of_format_35132126_has_no_limits_for_a_crash_loop_and_still_reports(node):
     node.unit_properties["etcd"] = {"NRestarts": "3"}
     log(node, *[CRASH, START] * 3)

@@ -19,9 +19,10 @@ const HOSTS = controllers(3);
 const FASTER = `mkdir -p /etc/systemd/system/etcd-report.timer.d &&
 printf '[Timer]\\nOnUnitActiveSec=${60 / SPEED}s\\nAccuracySec=10ms\\n' >/etc/systemd/system/etcd-report.timer.d/faster.conf &&
 systemctl daemon-reload && systemctl restart etcd-report.timer`;
-/** Kills etcd on every host at the same moments. The members serve for about half of each round. */
-const CRASH_LOOP = `systemd-run --unit=crash-loop --property=RuntimeMaxSec=600 bash -c \
-'while true; do systemctl kill --signal=KILL etcd; sleep $((15 - EPOCHSECONDS % 15)); done'`;
+/** Kills etcd six seconds after each start. It spares a start in progress, because a good start after a failed one ends a loop. */
+const CRASH_LOOP = `systemd-run --unit=crash-loop --property=RuntimeMaxSec=600 sh -c 'while true; do
+  systemctl kill --signal=KILL etcd; sleep 2; until systemctl is-active --quiet etcd; do sleep 0.5; done; sleep 6
+done'`;
 
 const lab = new Lab();
 const cluster = new Cluster(lab);
@@ -183,13 +184,16 @@ test("with a frozen data disk, the member reports that it is down, and status sa
 test("a crash loop of all members alerts within 15 minutes, although they serve between the crashes", async () => {
   lab.allowsOverlappingStops("the test kills every member");
   const onAll = (script: string) => Promise.all(HOSTS.map((host) => lab.onHost(host, "sh", "-c", script)));
-  const alerts = await alertsAfter(15, () => onAll(CRASH_LOOP));
-  expect(alerts.down).toBeLessThanOrEqual(15);
-  for (const host of HOSTS) expect(await servingSince(Date.now() - 60_000, host)).toEqual(new Set(["0"]));
-  expect((await status()).notices.map(({ id }) => id)).toContain("member-crash-loop");
-  await onAll("systemctl stop crash-loop");
-  await untilHealthy();
-  await onAll("systemctl reset-failed etcd");
+  try {
+    const alerts = await alertsAfter(15, () => onAll(CRASH_LOOP));
+    expect(alerts.down).toBeLessThanOrEqual(15);
+    for (const host of HOSTS) expect(await servingSince(Date.now() - 60_000, host)).toEqual(new Set(["0"]));
+    expect((await status()).notices.map(({ id }) => id)).toContain("member-crash-loop");
+  } finally {
+    await onAll("systemctl stop crash-loop");
+    await untilHealthy();
+    await onAll("systemctl reset-failed etcd");
+  }
 });
 
 test("a full database alerts within 10 minutes, and then names its check", async () => {
