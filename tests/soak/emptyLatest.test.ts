@@ -1,5 +1,6 @@
 import { Backups } from "../e2e/harness/backups";
 import { Lab } from "../e2e/harness/lab";
+import { RECOMMENDED } from "../e2e/harness/recommended";
 import { mustType } from "../e2e/harness/typePage";
 
 // Someone creates a lost cluster again with `pulumi up`, makes a change, and only then thinks of its backups.
@@ -19,7 +20,7 @@ async function offeredCommands(): Promise<string[]> {
 }
 
 test("restore latest refuses a cluster that has started over, until its first command has brought the data back", async () => {
-  await lab.mustUp({ backupBucket: backups.bucket, controllerCount: "1" });
+  await lab.mustUp({ backupBucket: backups.bucket, controllerCount: "1", etcdVersion: RECOMMENDED });
   await backups.put("key", "before the loss");
   const lost = await backups.save("controller-0");
   lab.allowsOverlappingStops("destroy and a restore stop every member");
