@@ -1,4 +1,4 @@
-import { EtcdCluster } from "./components/etcdCluster";
-import { stackSettings } from "./components/stackSettings";
+import { EtcdCluster } from "./components/etcdCluster.ts";
+import { stackSettings } from "./components/stackSettings.ts";
 
 export = async () => new EtcdCluster("etcd", stackSettings()).outputs();

@@ -1,15 +1,15 @@
-import { type ClusterLabels, labelsIn } from "../core/alerts/reports";
-import type { Outputs } from "../core/contract/findOutputs";
+import { type ClusterLabels, labelsIn } from "../core/alerts/reports.ts";
+import type { Outputs } from "../core/contract/findOutputs.ts";
 import {
   COMMAND_TYPE,
   MEMBER_PHASES,
   type MemberPhase,
   parseCommandName,
   parsePhase,
-} from "../core/controller/phases";
-import { DEFAULT_BACKUP_INTERVAL_MINUTES } from "../core/etcd/backup";
-import { at } from "../core/json";
-import { clusterOutputs, type StateResource } from "../core/stackExport";
+} from "../core/controller/phases.ts";
+import { DEFAULT_BACKUP_INTERVAL_MINUTES } from "../core/etcd/backup.ts";
+import { at } from "../core/json.ts";
+import { clusterOutputs, type StateResource } from "../core/stackExport.ts";
 
 /** What to do when the state is missing or empty. Advising only `pulumi up` would overwrite Pulumi's last backup of it. */
 export const IF_THE_CLUSTER_EXISTS =

@@ -2,9 +2,9 @@
 // https://cloud.google.com/compute/docs/reference/rest/v1/firewalls
 
 import { isDeepStrictEqual } from "node:util";
-import { uncoveredRanges } from "../core/cidr";
-import { at, isObject } from "../core/json";
-import { UNKNOWN_VALUE } from "./guard/preview";
+import { uncoveredRanges } from "../core/cidr.ts";
+import { at, isObject } from "../core/json.ts";
+import { UNKNOWN_VALUE } from "./guard/preview.ts";
 
 export type FirewallRule = Readonly<Record<string, unknown>>;
 

@@ -1,18 +1,18 @@
-import { GCLOUD_ENV } from "../client/gcloudEnv";
-import { type Finished, type RunOptions, runProgram } from "../client/runProgram";
-import { jsonOf } from "../core/json";
+import { GCLOUD_ENV } from "../client/gcloudEnv.ts";
+import { type Finished, type RunOptions, runProgram } from "../client/runProgram.ts";
+import { jsonOf } from "../core/json.ts";
 
 const TIME_LIMIT_MS = 10 * 60_000;
 
 /** gcloud failed. The message is gcloud's own, on one line. */
 export class GcloudError extends Error {
+  readonly stderr: string;
+  readonly isMissing: boolean;
   /** @param isMissing whether gcloud is not installed. */
-  constructor(
-    message: string,
-    readonly stderr: string,
-    readonly isMissing = false,
-  ) {
+  constructor(message: string, stderr: string, isMissing = false) {
     super(message);
+    this.stderr = stderr;
+    this.isMissing = isMissing;
   }
 }
 

@@ -1,6 +1,6 @@
-import { runProgram } from "../client/runProgram";
-import { shellQuote } from "../core/controller/shell";
-import { at, jsonOf } from "../core/json";
+import { runProgram } from "../client/runProgram.ts";
+import { shellQuote } from "../core/controller/shell.ts";
+import { at, jsonOf } from "../core/json.ts";
 
 /** The host is named because GH_HOST could select a server whose tokens Google is not told to trust. */
 const API = ["gh", "api", "--hostname", "github.com"];
@@ -14,12 +14,11 @@ export const GH_ENV = { CLICOLOR_FORCE: "0", GH_FORCE_TTY: "", GH_DEBUG: "0" };
 
 /** gh failed. The message is GitHub's or gh's own, on one line. */
 export class GhError extends Error {
+  readonly status: number | undefined;
   /** @param status the HTTP status, if GitHub answered. */
-  constructor(
-    message: string,
-    readonly status?: number,
-  ) {
+  constructor(message: string, status?: number) {
     super(message);
+    this.status = status;
   }
 }
 

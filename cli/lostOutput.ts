@@ -1,6 +1,6 @@
 import { closeSync } from "node:fs";
 import { isatty } from "node:tty";
-import { err } from "./terminal";
+import { err } from "./terminal.ts";
 
 const WRITE_FAILED = 2;
 

@@ -1,25 +1,25 @@
 import { Command, CommanderError } from "@commander-js/extra-typings";
-import { TOOL, toolCommand } from "../core/toolCommand";
-import type { ToolCommand } from "./command";
-import { backup } from "./commands/backup";
-import { credentials } from "./commands/credentials";
-import { defrag } from "./commands/defrag";
-import { etcdctl } from "./commands/etcdctl";
-import { guard } from "./commands/guard";
-import { init } from "./commands/init";
-import { logs } from "./commands/logs";
-import { preview } from "./commands/preview";
-import { reboot } from "./commands/reboot";
-import { recover } from "./commands/recover";
-import { restore } from "./commands/restore";
-import { selftest } from "./commands/selftest";
-import { ssh } from "./commands/ssh";
-import { status } from "./commands/status";
-import { verify } from "./commands/verify";
-import { workflows } from "./commands/workflows";
-import { surviveLostOutput } from "./lostOutput";
-import { packageVersion } from "./ownPackage";
-import { err } from "./terminal";
+import { TOOL, toolCommand } from "../core/toolCommand.ts";
+import type { ToolCommand } from "./command.ts";
+import { backup } from "./commands/backup.ts";
+import { credentials } from "./commands/credentials.ts";
+import { defrag } from "./commands/defrag.ts";
+import { etcdctl } from "./commands/etcdctl.ts";
+import { guard } from "./commands/guard.ts";
+import { init } from "./commands/init.ts";
+import { logs } from "./commands/logs.ts";
+import { preview } from "./commands/preview.ts";
+import { reboot } from "./commands/reboot.ts";
+import { recover } from "./commands/recover.ts";
+import { restore } from "./commands/restore.ts";
+import { selftest } from "./commands/selftest.ts";
+import { ssh } from "./commands/ssh.ts";
+import { status } from "./commands/status.ts";
+import { verify } from "./commands/verify.ts";
+import { workflows } from "./commands/workflows.ts";
+import { surviveLostOutput } from "./lostOutput.ts";
+import { packageVersion } from "./ownPackage.ts";
+import { err } from "./terminal.ts";
 
 /** Every command, in the order in which the help lists them. */
 export const COMMANDS: readonly ToolCommand[] = [

@@ -3,12 +3,12 @@ import { join, resolve } from "node:path";
 
 /** A checkout runs the TypeScript sources, and an installed package the compiled files in dist/. */
 export function isCheckout(): boolean {
-  return __filename.endsWith(".ts");
+  return import.meta.filename.endsWith(".ts");
 }
 
 /** The directory that has this tool's package.json. */
 export function packageRoot(): string {
-  return resolve(__dirname, isCheckout() ? ".." : "../..");
+  return resolve(import.meta.dirname, isCheckout() ? ".." : "../..");
 }
 
 export function packageVersion(): string {

@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
-import { type Finished, type RunOptions, runProgram } from "../client/runProgram";
-import type { Target } from "../core/toolCommand";
-import { err } from "./terminal";
+import { type Finished, type RunOptions, runProgram } from "../client/runProgram.ts";
+import type { Target } from "../core/toolCommand.ts";
+import { err } from "./terminal.ts";
 
 export const NO_PULUMI = "pulumi is not on the PATH; install it: https://www.pulumi.com/docs/install/";
 

@@ -1,5 +1,5 @@
 import { createInterface } from "node:readline/promises";
-import { ifInterrupted } from "../client/interruption";
+import { ifInterrupted } from "../client/interruption.ts";
 
 const COLOURS = { red: 31, green: 32, yellow: 33, bold: 1, dim: 2 } as const;
 

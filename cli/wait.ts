@@ -1,5 +1,5 @@
-import { type Clock, systemClock } from "./clock";
-import { progress } from "./terminal";
+import { type Clock, systemClock } from "./clock.ts";
+import { progress } from "./terminal.ts";
 
 const REMINDER_S = 30;
 
@@ -14,14 +14,16 @@ export interface WaitPolicy {
 
 /** A wait with a time limit, which says what it is waiting for. Call {@link pause} after each attempt that has failed. */
 export class Wait {
+  private readonly policy: WaitPolicy;
+  private readonly clock: Clock;
   private startS: number | undefined;
   private isLastAttempt = false;
   private lastReport = { what: "", atS: 0 };
 
-  constructor(
-    private readonly policy: WaitPolicy,
-    private readonly clock: Clock = systemClock,
-  ) {}
+  constructor(policy: WaitPolicy, clock: Clock = systemClock) {
+    this.policy = policy;
+    this.clock = clock;
+  }
 
   /**
    * Pauses before the next attempt. The last attempt begins after the limit, so that a slow one cannot end the wait with

@@ -1,17 +1,17 @@
 import { createWriteStream } from "node:fs";
 import type { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { renderNodeBundle } from "../core/controller/nodeBundle";
-import { renderSentRun } from "../core/controller/phases";
-import { isObject, jsonOf } from "../core/json";
-import { ControllerError, controllerText, describeReason } from "./errors";
-import { programFiles } from "./remoteFiles";
-import type { AnswerTo, Failure, InputOf, REQUESTS, Request } from "./requests";
-import type { Access } from "./ssh/access";
-import { runSsh, withKeepalive } from "./ssh/client";
-import { commandFailure, SSH_FAILED, sshFailure } from "./ssh/failure";
-import { skipLoginOutput, withOutputMarked } from "./ssh/loginOutput";
-import { ROOT_SHELL, runOnNode } from "./ssh/runOnNode";
+import { renderNodeBundle } from "../core/controller/nodeBundle.ts";
+import { renderSentRun } from "../core/controller/phases.ts";
+import { isObject, jsonOf } from "../core/json.ts";
+import { ControllerError, controllerText, describeReason } from "./errors.ts";
+import { programFiles } from "./remoteFiles.ts";
+import type { AnswerTo, Failure, InputOf, REQUESTS, Request } from "./requests.ts";
+import type { Access } from "./ssh/access.ts";
+import { runSsh, withKeepalive } from "./ssh/client.ts";
+import { commandFailure, SSH_FAILED, sshFailure } from "./ssh/failure.ts";
+import { skipLoginOutput, withOutputMarked } from "./ssh/loginOutput.ts";
+import { ROOT_SHELL, runOnNode } from "./ssh/runOnNode.ts";
 
 const STDERR_TAIL_CHARS = 4_096;
 
@@ -40,13 +40,14 @@ export interface ControllerClient {
 
 /** Talks to a controller over SSH, with one connection for each request. */
 export class SshController implements ControllerClient {
+  private readonly identity: Identity;
+  private readonly access: () => Access | Promise<Access>;
   readonly name: string;
 
   /** @param access is called for each request, because a VM's address and user can change during a run. */
-  constructor(
-    private readonly identity: Identity,
-    private readonly access: () => Access | Promise<Access>,
-  ) {
+  constructor(identity: Identity, access: () => Access | Promise<Access>) {
+    this.identity = identity;
+    this.access = access;
     this.name = identity.name;
   }
 
@@ -110,7 +111,7 @@ function readFailure(stdout: string): ControllerError | undefined {
 
 /** Loads the schemas on first use. A preview or an `up` without changes asks nothing, and loading zod would slow them down. */
 function schemas(): { REQUESTS: typeof REQUESTS; Failure: typeof Failure } {
-  return require("./requests");
+  return require("./requests.ts");
 }
 
 /** No answer is nested deeply, so the depth is limited to keep a malformed one from overflowing the stack. */

@@ -1,5 +1,5 @@
-import { printable } from "../core/printable";
-import type { Reason } from "./requests";
+import { printable } from "../core/printable.ts";
+import type { Reason } from "./requests.ts";
 
 /** Why a controller gave no usable answer. Choose advice by this, and never by an error's message. */
 export type FailureKind =
@@ -55,12 +55,12 @@ export function describeReason({ code, message }: Reason): string {
 
 /** A request to a controller failed. The message is one line that is safe to print, and does not name the controller. */
 export class ControllerError extends Error {
+  readonly kind: FailureKind;
+  readonly code: string | undefined;
   /** @param code for the kind `failed`, a code from docs/operate/error-codes.md such as `BOOT_DISK_FULL`. */
-  constructor(
-    readonly kind: FailureKind,
-    message: string,
-    readonly code?: string,
-  ) {
+  constructor(kind: FailureKind, message: string, code?: string) {
     super(controllerText(message));
+    this.kind = kind;
+    this.code = code;
   }
 }

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join, sep } from "node:path";
-import type { SentFiles } from "../core/controller/nodeBundle";
+import type { SentFiles } from "../core/controller/nodeBundle.ts";
 
-const REMOTE = join(__dirname, "..", "remote");
+const REMOTE = join(import.meta.dirname, "..", "remote");
 
 /** Returns the Python modules that run the phases on a node. */
 export function programFiles(): SentFiles {

@@ -1,7 +1,7 @@
 import { z } from "zod";
-import { RESTORE_REQUESTS, RestoreState } from "./restoreRequests";
+import { RESTORE_REQUESTS, RestoreState } from "./restoreRequests.ts";
 
-export type { BackupCheck, RestoreState } from "./restoreRequests";
+export type { BackupCheck, RestoreState } from "./restoreRequests.ts";
 
 // Every text in an answer is shortened and sanitised before these schemas see it.
 

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import type { Readable } from "node:stream";
-import { isAfterHangUp } from "./interruption";
+import { isAfterHangUp } from "./interruption.ts";
 
 /** How long an interrupted program may finish its running steps. */
 const GRACE_MS = 60_000;

@@ -1,4 +1,4 @@
-import type { ControllerClient } from "./controller";
+import type { ControllerClient } from "./controller.ts";
 
 /** remote/cluster/stop_rule.py has the same warning. */
 export const LOCK_NOT_RELEASED =

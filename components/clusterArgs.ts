@@ -6,12 +6,12 @@ import {
   type SettingsArgs,
   type SettingValues,
   settingNamed,
-} from "../core/settings";
-import { NOT_KNOWN, type OutputRule, placeholderLike } from "../core/settings/outputRules";
-import { applyCheck, endRun, runError } from "./engine/endRun";
-import { missingMockHint } from "./engine/mockRun";
-import { settled } from "./engine/settled";
-import { checkedSettings } from "./stackSettings";
+} from "../core/settings/index.ts";
+import { NOT_KNOWN, type OutputRule, placeholderLike } from "../core/settings/outputRules.ts";
+import { applyCheck, endRun, runError } from "./engine/endRun.ts";
+import { missingMockHint } from "./engine/mockRun.ts";
+import { settled } from "./engine/settled.ts";
+import { checkedSettings } from "./stackSettings.ts";
 
 type Name = keyof SettingValues;
 

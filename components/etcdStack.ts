@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { findOutputs, type Outputs } from "../core/contract/findOutputs";
+import { findOutputs, type Outputs } from "../core/contract/findOutputs.ts";
 import {
   type ClusterOutputs,
   type PublicOutputs,
@@ -8,14 +8,14 @@ import {
   type SshAccess,
   validateOutputs,
   validateSshAccess,
-} from "../core/contract/outputs";
-import "./engine/debugLog";
-import { applyCheck, runError } from "./engine/endRun";
-import { missingMockHint } from "./engine/mockRun";
-import { perRun } from "./engine/perRun";
-import { settled } from "./engine/settled";
-import type { Connection } from "./resources/connection";
-import { throughIap } from "./resources/iapTunnel";
+} from "../core/contract/outputs.ts";
+import "./engine/debugLog.ts";
+import { applyCheck, runError } from "./engine/endRun.ts";
+import { missingMockHint } from "./engine/mockRun.ts";
+import { perRun } from "./engine/perRun.ts";
+import { settled } from "./engine/settled.ts";
+import type { Connection } from "./resources/connection.ts";
+import { throughIap } from "./resources/iapTunnel.ts";
 
 /** An etcd stack, as described by its outputs. */
 export interface EtcdStack {

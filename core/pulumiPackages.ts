@@ -1,4 +1,4 @@
-import { isOlderThan, parseVersion } from "./etcd/version";
+import { isOlderThan, parseVersion } from "./etcd/version.ts";
 
 /** For each Pulumi package, the oldest supported version of each supported major version, in ascending order. */
 export const SUPPORTED_PULUMI_PACKAGES = {

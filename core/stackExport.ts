@@ -1,6 +1,6 @@
-import { findOutputs, type Outputs } from "./contract/findOutputs";
-import { at, record } from "./json";
-import { parseUrn } from "./urn";
+import { findOutputs, type Outputs } from "./contract/findOutputs.ts";
+import { at, record } from "./json.ts";
+import { parseUrn } from "./urn.ts";
 
 /** One resource in Pulumi's state, with its secrets decrypted. */
 export interface StateResource {

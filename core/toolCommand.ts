@@ -1,4 +1,4 @@
-import { shellQuote } from "./controller/shell";
+import { shellQuote } from "./controller/shell.ts";
 
 /** The name of the package and of its command-line tool. */
 export const TOOL = "etcd-on-gce";

@@ -1,21 +1,21 @@
-import { api } from "./commands/api";
-import { boot } from "./commands/boot";
-import { build } from "./commands/build";
-import type { Command } from "./commands/command";
-import { down } from "./commands/down";
-import { faults } from "./commands/faults";
-import { killEngine } from "./commands/killEngine";
-import { loginAccount } from "./commands/loginAccount";
-import { logs } from "./commands/logs";
-import { plugins } from "./commands/plugins";
-import { policy } from "./commands/policy";
-import { pulumi } from "./commands/pulumi";
-import { LabError, UsageError } from "./commands/shared/labError";
-import { showToolHelp } from "./commands/shared/tool";
-import { start } from "./commands/start";
-import { status } from "./commands/status";
-import { stockouts } from "./commands/stockout";
-import { tool, toolCommands } from "./commands/tools";
+import { api } from "./commands/api.ts";
+import { boot } from "./commands/boot.ts";
+import { build } from "./commands/build.ts";
+import type { Command } from "./commands/command.ts";
+import { down } from "./commands/down.ts";
+import { faults } from "./commands/faults.ts";
+import { killEngine } from "./commands/killEngine.ts";
+import { loginAccount } from "./commands/loginAccount.ts";
+import { logs } from "./commands/logs.ts";
+import { plugins } from "./commands/plugins.ts";
+import { policy } from "./commands/policy.ts";
+import { pulumi } from "./commands/pulumi.ts";
+import { LabError, UsageError } from "./commands/shared/labError.ts";
+import { showToolHelp } from "./commands/shared/tool.ts";
+import { start } from "./commands/start.ts";
+import { status } from "./commands/status.ts";
+import { stockouts } from "./commands/stockout.ts";
+import { tool, toolCommands } from "./commands/tools.ts";
 
 const COMMANDS: readonly Command[] = [
   start,

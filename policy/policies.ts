@@ -1,7 +1,7 @@
 import type { Policies } from "@pulumi/policy";
-import { exposuresOf } from "../cli/guard/rules/exposure";
-import { plainProps } from "./plainProps";
-import { connectsOverSsh, unpinnedHostKeys } from "./sshHostKey";
+import { exposuresOf } from "../cli/guard/rules/exposure.ts";
+import { plainProps } from "./plainProps.ts";
+import { connectsOverSsh, unpinnedHostKeys } from "./sshHostKey.ts";
 
 /** Policies check one resource at a time. The program itself refuses changes that would harm the cluster. */
 export const policies: Policies = [

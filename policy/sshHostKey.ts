@@ -1,5 +1,5 @@
-import { record } from "../core/json";
-import { UNKNOWN } from "./plainProps";
+import { record } from "../core/json.ts";
+import { UNKNOWN } from "./plainProps.ts";
 
 /** Whether this resource type connects over SSH, as Command, CopyFile and CopyToRemote do. */
 export const connectsOverSsh = (type: string) => type.startsWith("command:remote:");

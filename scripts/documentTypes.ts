@@ -1,12 +1,12 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { SETTINGS } from "../core/settings";
-import type { Setting } from "../core/settings/kinds";
-import { OUTPUT_RULES } from "../core/settings/outputRules";
+import { SETTINGS } from "../core/settings/index.ts";
+import type { Setting } from "../core/settings/kinds.ts";
+import { OUTPUT_RULES } from "../core/settings/outputRules.ts";
 
 // Adds each setting's description to the package's type declarations as a doc comment, so that editors show it.
 
-const FOLDER = join(__dirname, "../dist/core/settings");
+const FOLDER = join(import.meta.dirname, "../dist/core/settings");
 
 for (const file of readdirSync(FOLDER).filter((name) => name.endsWith(".d.ts"))) {
   const path = join(FOLDER, file);

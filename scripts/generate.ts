@@ -1,13 +1,13 @@
 import { Document, visit } from "yaml";
-import { KNOWN_VERSIONS } from "../core/etcd/releases";
-import { floorsInPython } from "../core/etcd/upgrades";
-import { SETTING_GROUPS, SETTINGS } from "../core/settings";
-import { EFFECTS } from "../core/settings/effects";
-import type { Setting } from "../core/settings/kinds";
-import { OUTPUT_RULES } from "../core/settings/outputRules";
-import { type GeneratedPart, htmlMarks, updateFiles } from "./generatedParts";
-import { RECOMMENDED_RELEASES } from "./recommendedReleases";
-import { renderDefects, versionsTable } from "./versionsTable";
+import { KNOWN_VERSIONS } from "../core/etcd/releases.ts";
+import { floorsInPython } from "../core/etcd/upgrades.ts";
+import { EFFECTS } from "../core/settings/effects.ts";
+import { SETTING_GROUPS, SETTINGS } from "../core/settings/index.ts";
+import type { Setting } from "../core/settings/kinds.ts";
+import { OUTPUT_RULES } from "../core/settings/outputRules.ts";
+import { type GeneratedPart, htmlMarks, updateFiles } from "./generatedParts.ts";
+import { RECOMMENDED_RELEASES } from "./recommendedReleases.ts";
+import { renderDefects, versionsTable } from "./versionsTable.ts";
 
 type Row = readonly [name: string, setting: Setting];
 

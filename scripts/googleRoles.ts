@@ -5,7 +5,7 @@ import { join } from "node:path";
 // Refreshes the table from which the canned Google grants permissions: `npx tsx scripts/googleRoles.ts`, with gcloud
 // logged in. To add a role or a permission, put its name in the table first.
 
-const FILE = join(__dirname, "../tests/cannedGoogle/roles.yaml");
+const FILE = join(import.meta.dirname, "../tests/cannedGoogle/roles.yaml");
 
 function permissionsOf(role: string): string[] {
   const describe = ["iam", "roles", "describe", `roles/${role}`, "--format=json"];

@@ -1,9 +1,9 @@
 // `npm run new -- DIR` writes a team's own repository from this one, or upgrades one that it has written before.
 
 import { resolve } from "node:path";
-import { ROOT } from "./newRepository/files";
-import { pack } from "./newRepository/pack";
-import { writeRepository } from "./newRepository/write";
+import { ROOT } from "./newRepository/files.ts";
+import { pack } from "./newRepository/pack.ts";
+import { writeRepository } from "./newRepository/write.ts";
 
 const USAGE = "usage: npm run new -- DIR, such as: npm run new -- ../etcd";
 

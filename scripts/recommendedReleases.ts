@@ -1,5 +1,5 @@
-import { recommendedRelease } from "../core/etcd/upgrades";
-import type { GeneratedPart } from "./generatedParts";
+import { recommendedRelease } from "../core/etcd/upgrades.ts";
+import type { GeneratedPart } from "./generatedParts.ts";
 
 /**
  * The places that spell out a recommended release, because readers copy it from there. The checkout's own stack files

@@ -1,13 +1,13 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { checksumIn, downloadChecksums } from "../client/http/releaseChecksums";
-import { OFFICIAL_DOWNLOAD_BASE_URL } from "../core/etcd/releases";
-import { refuseVersion } from "../core/etcd/upgrades";
-import { compareVersions, parseVersion, type Version } from "../core/etcd/version";
-import { updateFiles } from "./generatedParts";
-import { versionsTable } from "./versionsTable";
+import { checksumIn, downloadChecksums } from "../client/http/releaseChecksums.ts";
+import { OFFICIAL_DOWNLOAD_BASE_URL } from "../core/etcd/releases.ts";
+import { refuseVersion } from "../core/etcd/upgrades.ts";
+import { compareVersions, parseVersion, type Version } from "../core/etcd/version.ts";
+import { updateFiles } from "./generatedParts.ts";
+import { versionsTable } from "./versionsTable.ts";
 
-const FILE = join(__dirname, "../core/etcd/checksums.json");
+const FILE = join(import.meta.dirname, "../core/etcd/checksums.json");
 const USAGE = "usage: npm run releases -- add VERSION [BASE-URL], such as: npm run releases -- add 3.6.18";
 
 type Sums = Record<string, { readonly amd64: string; readonly arm64: string }>;

@@ -1,4 +1,4 @@
-import { type MockedResource, runWithMocks } from "../components/testing/runWithMocks";
+import { type MockedResource, runWithMocks } from "../components/testing/runWithMocks.ts";
 
 // What `npm start` prints on a machine that cannot run the lab. It shows only inputs that the program has chosen. The
 // mocks invent the rest, such as the member list and the public addresses.
@@ -45,7 +45,7 @@ async function main(): Promise<void> {
   console.warn = () => {};
   // The result is sorted by name, but the mocks receive each resource only after those that it depends on.
   const commands: string[] = [];
-  const { resources, vms, firewallRules } = await runWithMocks(() => require("../index"), {
+  const { resources, vms, firewallRules } = await runWithMocks(() => require("../index.ts"), {
     project: "etcd-on-gce",
     config: { etcdVersion: ETCD_VERSION },
     mocks: {

@@ -4,9 +4,9 @@
 // usage: stackBackend.ts STACK
 
 import { existsSync } from "node:fs";
-import { PLAIN_EXPORTS, recordedBackend } from "../cli/stack/envFile";
-import { configuredProject, findProject } from "../cli/stack/projectFiles";
-import { readText } from "../cli/stack/textFile";
+import { PLAIN_EXPORTS, recordedBackend } from "../cli/stack/envFile.ts";
+import { configuredProject, findProject } from "../cli/stack/projectFiles.ts";
+import { readText } from "../cli/stack/textFile.ts";
 
 function backendOf(stack: string): string {
   const files = findProject();

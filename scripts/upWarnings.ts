@@ -2,11 +2,11 @@
 // The other events can hold secrets, so nothing else may be printed, not even a line that cannot be parsed.
 
 import { createInterface } from "node:readline";
-import { COMMAND_TYPE } from "../core/controller/phases";
-import { warningsIn } from "../core/controller/warnings";
-import { at, jsonOf, record } from "../core/json";
-import { printableLines } from "../core/printable";
-import { parseUrn } from "../core/urn";
+import { COMMAND_TYPE } from "../core/controller/phases.ts";
+import { warningsIn } from "../core/controller/warnings.ts";
+import { at, jsonOf, record } from "../core/json.ts";
+import { printableLines } from "../core/printable.ts";
+import { parseUrn } from "../core/urn.ts";
 
 function warningsOf(event: unknown): string[] {
   const { severity, urn, message } = record(at(event, "diagnosticEvent"));

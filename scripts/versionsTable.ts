@@ -1,7 +1,7 @@
-import { DEFECTS, SINGLE_MEMBER_OLDEST } from "../core/etcd/defects";
-import { MINORS, refuseVersion } from "../core/etcd/upgrades";
-import { parseVersion } from "../core/etcd/version";
-import { type GeneratedPart, htmlMarks } from "./generatedParts";
+import { DEFECTS, SINGLE_MEMBER_OLDEST } from "../core/etcd/defects.ts";
+import { MINORS, refuseVersion } from "../core/etcd/upgrades.ts";
+import { parseVersion } from "../core/etcd/version.ts";
+import { type GeneratedPart, htmlMarks } from "./generatedParts.ts";
 
 /** The releases that the lab's tests build. */
 const BUILT = ["3.4.10", "3.5.37", "3.6.18", "3.7.3", "3.7.5"];

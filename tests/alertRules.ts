@@ -1,7 +1,7 @@
-import { definitionOf } from "../cli/alerts/policies";
-import { ALERTS, type Alert } from "../core/alerts/queries";
-import { firingAlerts, type Period, type Rule } from "../lab/monitoring/promtool";
-import { AlertPolicy, type TimeSeries } from "../lab/monitoring/schemas";
+import { definitionOf } from "../cli/alerts/policies.ts";
+import { ALERTS, type Alert } from "../core/alerts/queries.ts";
+import { firingAlerts, type Period, type Rule } from "../lab/monitoring/promtool.ts";
+import { AlertPolicy, type TimeSeries } from "../lab/monitoring/schemas.ts";
 
 export const WATCHED = {
   project: "etcd-lab",

@@ -1,4 +1,4 @@
-import type { Clock } from "../cli/clock";
+import type { Clock } from "../cli/clock.ts";
 
 /** A clock that moves forward instead of sleeping. */
 export class FakeClock implements Clock {

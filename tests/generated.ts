@@ -1,5 +1,5 @@
-import { ourFiles, usersFiles } from "../scripts/newRepository/files";
-import { writeFiles } from "../scripts/newRepository/write";
+import { ourFiles, usersFiles } from "../scripts/newRepository/files.ts";
+import { writeFiles } from "../scripts/newRepository/write.ts";
 
 /** Writes the text files of `npm run new`, which needs neither a build nor npm. `installInto` adds the package. */
 export function generateInto(dir: string): void {

@@ -1,9 +1,11 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, statSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { bin, dependencies, peerDependencies } from "../package.json";
+import manifestJson from "../package.json" with { type: "json" };
 
-const ROOT = join(__dirname, "..");
+const { bin, dependencies, peerDependencies } = manifestJson;
+
+const ROOT = join(import.meta.dirname, "..");
 
 /** Returns the path of the package's tarball. All tests share it, and it is rebuilt only when a source has changed. */
 function packedTarball(): string {

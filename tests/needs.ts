@@ -54,7 +54,7 @@ function conditionOf(need: Need): Condition {
 export function needs(...all: Need[]): { test: jest.It; describe: jest.Describe } {
   const missing = all.map(conditionOf).find(({ isMet }) => !isMet());
   if (!missing) return { test, describe };
-  const file = relative(join(__dirname, ".."), expect.getState().testPath ?? "");
+  const file = relative(join(import.meta.dirname, ".."), expect.getState().testPath ?? "");
   process.stderr.write(`not run: tests in ${file}: they need ${missing.what}\n`);
   return { test: test.skip, describe: describe.skip };
 }

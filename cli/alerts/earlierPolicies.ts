@@ -1,8 +1,8 @@
 // What earlier releases wrote into the alert policies. A policy does not record its release, so only the exact text tells
 // an outdated query from one that a team has edited. When a query changes, add the last release's here.
 
-import { type Alert, promqlName, selectorOf } from "../../core/alerts/queries";
-import { type ClusterLabels, MEMBERS_METRIC, OK_METRIC } from "../../core/alerts/reports";
+import { type Alert, promqlName, selectorOf } from "../../core/alerts/queries.ts";
+import { type ClusterLabels, MEMBERS_METRIC, OK_METRIC } from "../../core/alerts/reports.ts";
 
 export interface EarlierPolicy {
   readonly query: string;

@@ -1,9 +1,9 @@
 import { z } from "zod";
-import { googleJsonIn } from "../../client/http/googleJson";
-import { type HttpOptions, httpRequest } from "../../client/http/request";
-import { type ClusterLabels, MEMBERS_METRIC, OK_METRIC, RESOURCE_TYPE } from "../../core/alerts/reports";
-import { at } from "../../core/json";
-import type { Login } from "../preflight/tools";
+import { googleJsonIn } from "../../client/http/googleJson.ts";
+import { type HttpOptions, httpRequest } from "../../client/http/request.ts";
+import { type ClusterLabels, MEMBERS_METRIC, OK_METRIC, RESOURCE_TYPE } from "../../core/alerts/reports.ts";
+import { at } from "../../core/json.ts";
+import type { Login } from "../preflight/tools.ts";
 
 export const MONITORING_API = "monitoring.googleapis.com";
 
@@ -47,10 +47,12 @@ const QueryAnswer = z.object({
 
 /** A project's Cloud Monitoring. This calls the API directly, because gcloud has these commands only in alpha and beta. */
 export class Monitoring {
-  constructor(
-    readonly project: string,
-    private readonly login: Login,
-  ) {}
+  readonly project: string;
+  private readonly login: Login;
+  constructor(project: string, login: Login) {
+    this.project = project;
+    this.login = login;
+  }
 
   policies(): Promise<AlertPolicy[]> {
     return this.list("alertPolicies", AlertPolicy);

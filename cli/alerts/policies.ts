@@ -1,11 +1,11 @@
 // The alert policies of a cluster. They are not Pulumi resources, because a refresh that Cloud Monitoring refuses would
 // then block a repair or a restore.
 
-import { type Alert, PENDING_SECONDS, queriesOf, selectorOf } from "../../core/alerts/queries";
-import type { ClusterLabels } from "../../core/alerts/reports";
-import { toolCommand } from "../../core/toolCommand";
-import { earlierPolicies } from "./earlierPolicies";
-import type { AlertPolicy, Channel } from "./monitoringApi";
+import { type Alert, PENDING_SECONDS, queriesOf, selectorOf } from "../../core/alerts/queries.ts";
+import type { ClusterLabels } from "../../core/alerts/reports.ts";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { earlierPolicies } from "./earlierPolicies.ts";
+import type { AlertPolicy, Channel } from "./monitoringApi.ts";
 
 /** A cluster, and what its emails call it. */
 export interface Watched {

@@ -1,5 +1,5 @@
 import { InvalidArgumentError, Option } from "@commander-js/extra-typings";
-import { bucketName } from "../../core/etcd/backup";
+import { bucketName } from "../../core/etcd/backup.ts";
 
 /** `--bucket NAME`, which also accepts `gs://NAME`. */
 export function bucketOption(description: string) {

@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { withCleanUp } from "../../client/interruption";
-import type { StackController } from "../members/stackController";
-import { inspectSnapshotFile, type SnapshotFile } from "./snapshotFile";
+import { withCleanUp } from "../../client/interruption.ts";
+import type { StackController } from "../members/stackController.ts";
+import { inspectSnapshotFile, type SnapshotFile } from "./snapshotFile.ts";
 
 /** Gives `use` the path of a file to create. A snapshot has every Kubernetes secret, so it is removed even after Ctrl-C. */
 export function withTemporaryFile<T>(directory: string, use: (path: string) => Promise<T>): Promise<T> {

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
-import { shellQuote } from "../../core/controller/shell";
+import { shellQuote } from "../../core/controller/shell.ts";
 
 /** What can be told about a snapshot, or a copy of a member's database, without etcd's own tools. */
 export interface SnapshotFile {

@@ -1,10 +1,10 @@
 import { z } from "zod";
-import { shellQuote } from "../../core/controller/shell";
-import { backupTime, type OriginMarker, parseBackup, parseOriginMarker } from "../../core/etcd/backup";
-import { formatVersion } from "../../core/etcd/version";
-import { jsonOf } from "../../core/json";
-import { type GcloudError, gcloudWith } from "../gcloud";
-import { bindingsIn, Policy } from "../iamPolicy";
+import { shellQuote } from "../../core/controller/shell.ts";
+import { backupTime, type OriginMarker, parseBackup, parseOriginMarker } from "../../core/etcd/backup.ts";
+import { formatVersion } from "../../core/etcd/version.ts";
+import { jsonOf } from "../../core/json.ts";
+import { type GcloudError, gcloudWith } from "../gcloud.ts";
+import { bindingsIn, Policy } from "../iamPolicy.ts";
 
 export const UNDELETE_DOCS = "docs/operate/backup.md#recover-deleted-backups";
 

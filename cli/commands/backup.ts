@@ -1,18 +1,18 @@
 import { existsSync, renameSync } from "node:fs";
 import { dirname } from "node:path";
 import { Argument } from "@commander-js/extra-typings";
-import { ControllerError } from "../../client/errors";
-import { shellQuote } from "../../core/controller/shell";
-import { bucketName, parseBackup } from "../../core/etcd/backup";
-import { type Target, toolCommand } from "../../core/toolCommand";
-import { bucketOption } from "../backups/bucketOption";
-import { withDownload } from "../backups/download";
-import { lacksChecksum } from "../backups/snapshotFile";
-import { gcloudStorage, type Storage, type StoredBackup } from "../backups/storage";
-import { clusterIn } from "../clusterState";
-import { defineCommand, formatOption, localPath, withRouteOptions } from "../command";
-import { formatRelative, formatSize, formatTable, formatTime } from "../format";
-import { controllersIn, type StackController } from "../members/stackController";
+import { ControllerError } from "../../client/errors.ts";
+import { shellQuote } from "../../core/controller/shell.ts";
+import { bucketName, parseBackup } from "../../core/etcd/backup.ts";
+import { type Target, toolCommand } from "../../core/toolCommand.ts";
+import { bucketOption } from "../backups/bucketOption.ts";
+import { withDownload } from "../backups/download.ts";
+import { lacksChecksum } from "../backups/snapshotFile.ts";
+import { gcloudStorage, type Storage, type StoredBackup } from "../backups/storage.ts";
+import { clusterIn } from "../clusterState.ts";
+import { defineCommand, formatOption, localPath, withRouteOptions } from "../command.ts";
+import { formatRelative, formatSize, formatTable, formatTime } from "../format.ts";
+import { controllersIn, type StackController } from "../members/stackController.ts";
 import {
   leaderLast,
   namesOf,
@@ -21,11 +21,11 @@ import {
   serving,
   survey,
   whyNotServing,
-} from "../members/survey";
-import { withOwnData } from "../restore/stage";
-import { configValue, openStack } from "../stack";
-import { requireNotCommitted } from "../stack/repository";
-import { printReport, progress, sayIfInterrupted, withProgress } from "../terminal";
+} from "../members/survey.ts";
+import { withOwnData } from "../restore/stage.ts";
+import { configValue, openStack } from "../stack/index.ts";
+import { requireNotCommitted } from "../stack/repository.ts";
+import { printReport, progress, sayIfInterrupted, withProgress } from "../terminal.ts";
 
 const COPY_GUIDE = "docs/operate/restore.md#save-the-data-of-a-member-that-is-not-serving";
 

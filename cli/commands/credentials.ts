@@ -2,16 +2,16 @@ import { X509Certificate } from "node:crypto";
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { type ClusterOutputs, validateOutputs } from "../../core/contract/outputs";
-import { isSignedByAny } from "../../core/etcd/renewalDeadline";
-import { at } from "../../core/json";
-import { clusterOutputs } from "../../core/stackExport";
-import { defineCommand, localPath } from "../command";
-import { writePrivateFiles } from "../credentials/privateFiles";
-import { formatRelative, formatTime } from "../format";
-import { openAndAnnounce } from "../stack";
-import { requireNotCommitted } from "../stack/repository";
-import { out, progress } from "../terminal";
+import { type ClusterOutputs, validateOutputs } from "../../core/contract/outputs.ts";
+import { isSignedByAny } from "../../core/etcd/renewalDeadline.ts";
+import { at } from "../../core/json.ts";
+import { clusterOutputs } from "../../core/stackExport.ts";
+import { defineCommand, localPath } from "../command.ts";
+import { writePrivateFiles } from "../credentials/privateFiles.ts";
+import { formatRelative, formatTime } from "../format.ts";
+import { openAndAnnounce } from "../stack/index.ts";
+import { requireNotCommitted } from "../stack/repository.ts";
+import { out, progress } from "../terminal.ts";
 
 /** Where docs/operate/control-plane.md copies the files on a control plane node. */
 const NODE_DIRECTORY = "/etc/kubernetes/etcd";

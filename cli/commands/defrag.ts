@@ -1,16 +1,16 @@
 import { randomBytes } from "node:crypto";
-import { type ControllerError, describeReason } from "../../client/errors";
-import type { Verdict } from "../../client/requests";
-import { type Target, toolCommand } from "../../core/toolCommand";
-import { type Clock, systemClock } from "../clock";
-import { defineCommand, withRouteOptions, yesOption } from "../command";
-import { formatSize } from "../format";
-import { isDefragDue, isFull } from "../health/database";
-import { confirmedSurvey } from "../health/gatherEvidence";
-import { pathFindings, requireQuorumWithout } from "../health/paths";
-import { alarmsOf } from "../health/service";
-import { isCutOff, MAX_RETRIES, restartWait, surveyBetweenRestarts } from "../health/wait";
-import { controllersIn, type StackController } from "../members/stackController";
+import { type ControllerError, describeReason } from "../../client/errors.ts";
+import type { Verdict } from "../../client/requests.ts";
+import { type Target, toolCommand } from "../../core/toolCommand.ts";
+import { type Clock, systemClock } from "../clock.ts";
+import { defineCommand, withRouteOptions, yesOption } from "../command.ts";
+import { formatSize } from "../format.ts";
+import { isDefragDue, isFull } from "../health/database.ts";
+import { confirmedSurvey } from "../health/gatherEvidence.ts";
+import { pathFindings, requireQuorumWithout } from "../health/paths.ts";
+import { alarmsOf } from "../health/service.ts";
+import { isCutOff, MAX_RETRIES, restartWait, surveyBetweenRestarts } from "../health/wait.ts";
+import { controllersIn, type StackController } from "../members/stackController.ts";
 import {
   leaderLast,
   type Reached,
@@ -18,9 +18,9 @@ import {
   serving,
   survey,
   whyNotServing,
-} from "../members/survey";
-import { openAndAnnounce } from "../stack";
-import { confirm, out, progress, sayIfInterrupted, withProgress } from "../terminal";
+} from "../members/survey.ts";
+import { openAndAnnounce } from "../stack/index.ts";
+import { confirm, out, progress, sayIfInterrupted, withProgress } from "../terminal.ts";
 
 /** The codes with which a controller refuses while a member is down. Another run may be restarting that member. */
 const MEMBER_DOWN = ["SELF_UNHEALTHY", "MEMBER_UNHEALTHY", "NO_QUORUM"];

@@ -1,10 +1,10 @@
-import { shellQuote } from "../../core/controller/shell";
-import { printable } from "../../core/printable";
-import { type Route, type Target, toolCommand } from "../../core/toolCommand";
-import { defineCommand, withRouteOptions } from "../command";
-import { interruptibleEtcdctlCommand, mayReadStdin, snapshotFileIn } from "../ssh/etcdctl";
-import { sshSession } from "../ssh/session";
-import { err } from "../terminal";
+import { shellQuote } from "../../core/controller/shell.ts";
+import { printable } from "../../core/printable.ts";
+import { type Route, type Target, toolCommand } from "../../core/toolCommand.ts";
+import { defineCommand, withRouteOptions } from "../command.ts";
+import { interruptibleEtcdctlCommand, mayReadStdin, snapshotFileIn } from "../ssh/etcdctl.ts";
+import { sshSession } from "../ssh/session.ts";
+import { err } from "../terminal.ts";
 
 export const etcdctl = defineCommand({
   name: "etcdctl",

@@ -1,15 +1,15 @@
 import { Option } from "@commander-js/extra-typings";
-import { isObject, jsonOf } from "../../core/json";
-import type { Target } from "../../core/toolCommand";
-import { configFileOption, defineCommand, localPath } from "../command";
-import { GuardInputError, readInput } from "../guard/input";
-import { judgePreview } from "../guard/judge";
-import { type PageUrl, pageUrlIn } from "../guard/manualLinks";
-import { renderKeyMismatch, renderMarkdown, renderUnjudged } from "../guard/markdown";
-import { overridesInBody } from "../guard/overrides";
-import { exportEncrypted } from "../stack";
-import { describeMismatch, keyMismatch } from "../stack/secretsKey";
-import { err, out } from "../terminal";
+import { isObject, jsonOf } from "../../core/json.ts";
+import type { Target } from "../../core/toolCommand.ts";
+import { configFileOption, defineCommand, localPath } from "../command.ts";
+import { GuardInputError, readInput } from "../guard/input.ts";
+import { judgePreview } from "../guard/judge.ts";
+import { type PageUrl, pageUrlIn } from "../guard/manualLinks.ts";
+import { renderKeyMismatch, renderMarkdown, renderUnjudged } from "../guard/markdown.ts";
+import { overridesInBody } from "../guard/overrides.ts";
+import { exportEncrypted } from "../stack/index.ts";
+import { describeMismatch, keyMismatch } from "../stack/secretsKey.ts";
+import { err, out } from "../terminal.ts";
 
 /** The command's I/O, which tests replace. */
 export interface GuardIo {

@@ -1,7 +1,7 @@
 import { Option } from "@commander-js/extra-typings";
-import { defineCommand, formatOption, yesOption } from "../command";
-import { runInit } from "../init/init";
-import { projectId } from "../preflight/project";
+import { defineCommand, formatOption, yesOption } from "../command.ts";
+import { runInit } from "../init/init.ts";
+import { projectId } from "../preflight/project.ts";
 
 export const init = defineCommand({
   name: "init",

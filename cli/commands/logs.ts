@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { printableLines } from "../../core/printable";
-import { readStackExport } from "../../core/stackExport";
-import { NO_CONTROLLERS } from "../clusterState";
-import { defineCommand, withRouteOptions } from "../command";
-import { accessOf, controllerNamesIn } from "../ssh/access";
-import { Journals, withoutKeys } from "../ssh/journals";
-import { readJournal } from "../ssh/readJournal";
-import { exportStack } from "../stack";
-import { out, progress } from "../terminal";
+import { printableLines } from "../../core/printable.ts";
+import { readStackExport } from "../../core/stackExport.ts";
+import { NO_CONTROLLERS } from "../clusterState.ts";
+import { defineCommand, withRouteOptions } from "../command.ts";
+import { accessOf, controllerNamesIn } from "../ssh/access.ts";
+import { Journals, withoutKeys } from "../ssh/journals.ts";
+import { readJournal } from "../ssh/readJournal.ts";
+import { exportStack } from "../stack/index.ts";
+import { out, progress } from "../terminal.ts";
 
 /** How long `--follow` holds a line back, so that it can be merged with the other controllers' lines. */
 const DELAY_S = 3;

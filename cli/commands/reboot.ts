@@ -1,12 +1,12 @@
 import { randomBytes } from "node:crypto";
-import { type ControllerError, describeReason } from "../../client/errors";
-import type { MemberStatus } from "../../client/requests";
-import { LOCK_NOT_RELEASED, releaseStopLock } from "../../client/stopLock";
-import { type Target, toolCommand } from "../../core/toolCommand";
-import { type Clock, systemClock } from "../clock";
-import { defineCommand, withRouteOptions } from "../command";
-import { confirmedSurvey } from "../health/gatherEvidence";
-import { pathFindings, requireQuorumWithout } from "../health/paths";
+import { type ControllerError, describeReason } from "../../client/errors.ts";
+import type { MemberStatus } from "../../client/requests.ts";
+import { LOCK_NOT_RELEASED, releaseStopLock } from "../../client/stopLock.ts";
+import { type Target, toolCommand } from "../../core/toolCommand.ts";
+import { type Clock, systemClock } from "../clock.ts";
+import { defineCommand, withRouteOptions } from "../command.ts";
+import { confirmedSurvey } from "../health/gatherEvidence.ts";
+import { pathFindings, requireQuorumWithout } from "../health/paths.ts";
 import {
   isCutOff,
   MAX_RETRIES,
@@ -14,11 +14,11 @@ import {
   restartWait,
   surveyBetweenRestarts,
   WAIT_LIMIT_S,
-} from "../health/wait";
-import { controllersIn, type StackController } from "../members/stackController";
-import { leaderLast, reached, requireControllers, survey, whyNotServing } from "../members/survey";
-import { openAndAnnounce } from "../stack";
-import { out, progress, sayIfInterrupted } from "../terminal";
+} from "../health/wait.ts";
+import { controllersIn, type StackController } from "../members/stackController.ts";
+import { leaderLast, reached, requireControllers, survey, whyNotServing } from "../members/survey.ts";
+import { openAndAnnounce } from "../stack/index.ts";
+import { out, progress, sayIfInterrupted } from "../terminal.ts";
 
 export const reboot = defineCommand({
   name: "reboot",

@@ -1,11 +1,11 @@
-import { isObject } from "../../core/json";
-import { pulumiCommand, type Target } from "../../core/toolCommand";
-import { parseUrn } from "../../core/urn";
-import { IF_A_RESOURCE_EXISTS } from "../clusterState";
-import { defineCommand } from "../command";
-import { pulumi } from "../pulumi";
-import { announceStack, exportEncrypted } from "../stack";
-import { out } from "../terminal";
+import { isObject } from "../../core/json.ts";
+import { pulumiCommand, type Target } from "../../core/toolCommand.ts";
+import { parseUrn } from "../../core/urn.ts";
+import { IF_A_RESOURCE_EXISTS } from "../clusterState.ts";
+import { defineCommand } from "../command.ts";
+import { pulumi } from "../pulumi.ts";
+import { announceStack, exportEncrypted } from "../stack/index.ts";
+import { out } from "../terminal.ts";
 
 export const recover = defineCommand({
   name: "recover",

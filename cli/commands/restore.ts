@@ -1,19 +1,19 @@
 import { InvalidArgumentError, Option } from "@commander-js/extra-typings";
-import { formatVersion, parseVersion } from "../../core/etcd/version";
-import type { Target } from "../../core/toolCommand";
-import { bucketOption } from "../backups/bucketOption";
-import { gcloudStorage } from "../backups/storage";
-import { systemClock } from "../clock";
-import { defineCommand, localPath, withRouteOptions, yesOption } from "../command";
-import { abortRestore } from "../restore/abort";
-import { readContext } from "../restore/context";
-import { dryRunRestore } from "../restore/dryRun";
-import { handleInterrupts, Interrupted } from "../restore/interrupts";
-import { pulumiStack } from "../restore/restoreStack";
-import { argumentToContinue, runRestore } from "../restore/run";
-import { announceStack, exportEncrypted } from "../stack";
-import { keyWarning } from "../stack/secretsKey";
-import { err } from "../terminal";
+import { formatVersion, parseVersion } from "../../core/etcd/version.ts";
+import type { Target } from "../../core/toolCommand.ts";
+import { bucketOption } from "../backups/bucketOption.ts";
+import { gcloudStorage } from "../backups/storage.ts";
+import { systemClock } from "../clock.ts";
+import { defineCommand, localPath, withRouteOptions, yesOption } from "../command.ts";
+import { abortRestore } from "../restore/abort.ts";
+import { readContext } from "../restore/context.ts";
+import { dryRunRestore } from "../restore/dryRun.ts";
+import { handleInterrupts, Interrupted } from "../restore/interrupts.ts";
+import { pulumiStack } from "../restore/restoreStack.ts";
+import { argumentToContinue, runRestore } from "../restore/run.ts";
+import { announceStack, exportEncrypted } from "../stack/index.ts";
+import { keyWarning } from "../stack/secretsKey.ts";
+import { err } from "../terminal.ts";
 
 export const restore = defineCommand({
   name: "restore",

@@ -1,7 +1,7 @@
 import { Option } from "@commander-js/extra-typings";
-import { defineCommand, formatOption, localPath, yesOption } from "../command";
-import { projectId } from "../preflight/project";
-import { runCleanUp, runSelftest } from "../selftest/selftest";
+import { defineCommand, formatOption, localPath, yesOption } from "../command.ts";
+import { projectId } from "../preflight/project.ts";
+import { runCleanUp, runSelftest } from "../selftest/selftest.ts";
 
 export const selftest = defineCommand({
   name: "selftest",

@@ -1,12 +1,12 @@
-import { configFileOption, defineCommand, formatOption, withRouteOptions } from "../command";
-import { configuredBackup } from "../health/configuredBackup";
-import { gatherEvidence, googleFor } from "../health/gatherEvidence";
-import { controllersIn } from "../members/stackController";
-import { requireControllers } from "../members/survey";
-import { openAndAnnounce } from "../stack";
-import { renderStatus } from "../status/render";
-import { statusReport } from "../status/report";
-import { printReport, withProgress } from "../terminal";
+import { configFileOption, defineCommand, formatOption, withRouteOptions } from "../command.ts";
+import { configuredBackup } from "../health/configuredBackup.ts";
+import { gatherEvidence, googleFor } from "../health/gatherEvidence.ts";
+import { controllersIn } from "../members/stackController.ts";
+import { requireControllers } from "../members/survey.ts";
+import { openAndAnnounce } from "../stack/index.ts";
+import { renderStatus } from "../status/render.ts";
+import { statusReport } from "../status/report.ts";
+import { printReport, withProgress } from "../terminal.ts";
 
 export const status = defineCommand({
   name: "status",

@@ -1,24 +1,24 @@
-import { at } from "../../core/json";
-import { readStackExport, type StateResource } from "../../core/stackExport";
-import type { Target } from "../../core/toolCommand";
-import { parseUrn } from "../../core/urn";
-import type { Watched } from "../alerts/policies";
-import { clusterIn } from "../clusterState";
-import { configFileOption, defineCommand, formatOption, withRouteOptions } from "../command";
-import { type Google, gatherEvidence, googleFor } from "../health/gatherEvidence";
-import { withHashes } from "../health/gatherHashes";
-import { controllersIn, type StackController } from "../members/stackController";
-import { announceStack, exportStack } from "../stack";
-import { printReport } from "../terminal";
-import { checkAlertPolicies } from "../verify/alertPolicies";
-import { type CloudResult, checkCloud } from "../verify/cloud";
-import { declaredCluster } from "../verify/declared";
-import { checkOtherRules } from "../verify/otherRules";
-import { type ReadHistory, stackHistory, withRefreshes } from "../verify/refreshes";
-import { renderText } from "../verify/render";
-import { compare } from "../verify/report";
-import { runChecks } from "../verify/runChecks";
-import { checkStackKey } from "../verify/stackKey";
+import { at } from "../../core/json.ts";
+import { readStackExport, type StateResource } from "../../core/stackExport.ts";
+import type { Target } from "../../core/toolCommand.ts";
+import { parseUrn } from "../../core/urn.ts";
+import type { Watched } from "../alerts/policies.ts";
+import { clusterIn } from "../clusterState.ts";
+import { configFileOption, defineCommand, formatOption, withRouteOptions } from "../command.ts";
+import { type Google, gatherEvidence, googleFor } from "../health/gatherEvidence.ts";
+import { withHashes } from "../health/gatherHashes.ts";
+import { controllersIn, type StackController } from "../members/stackController.ts";
+import { announceStack, exportStack } from "../stack/index.ts";
+import { printReport } from "../terminal.ts";
+import { checkAlertPolicies } from "../verify/alertPolicies.ts";
+import { type CloudResult, checkCloud } from "../verify/cloud.ts";
+import { declaredCluster } from "../verify/declared.ts";
+import { checkOtherRules } from "../verify/otherRules.ts";
+import { type ReadHistory, stackHistory, withRefreshes } from "../verify/refreshes.ts";
+import { renderText } from "../verify/render.ts";
+import { compare } from "../verify/report.ts";
+import { runChecks } from "../verify/runChecks.ts";
+import { checkStackKey } from "../verify/stackKey.ts";
 
 export const verify = defineCommand({
   name: "verify",

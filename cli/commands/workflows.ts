@@ -1,10 +1,10 @@
 import { writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { toolCommand } from "../../core/toolCommand";
-import { defineCommand } from "../command";
-import { out } from "../terminal";
-import { deployedIn, findRepository, LIST_FILE, readStackList } from "../workflows/stackList";
-import { isUpWorkflowCurrent, renderUpWorkflow, UP_WORKFLOW } from "../workflows/upWorkflow";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { defineCommand } from "../command.ts";
+import { out } from "../terminal.ts";
+import { deployedIn, findRepository, LIST_FILE, readStackList } from "../workflows/stackList.ts";
+import { isUpWorkflowCurrent, renderUpWorkflow, UP_WORKFLOW } from "../workflows/upWorkflow.ts";
 
 export const workflows = defineCommand({
   name: "workflows",

@@ -1,6 +1,6 @@
 import { copyFileSync, lstatSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { withCleanUp } from "../../client/interruption";
+import { withCleanUp } from "../../client/interruption.ts";
 
 /**
  * Writes files that only the user can read. If one cannot be written, the directory keeps the files that it had, because

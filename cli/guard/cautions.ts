@@ -1,9 +1,9 @@
-import { isDataLoss, lossesIn, REMOVES_MEMBERS } from "../../core/plan/losses";
-import { MAY_STAY_DOWN } from "../../core/plan/messages";
-import { WRITES_LOST } from "../../core/plan/restore";
-import { memberOf, TYPES } from "./changes";
-import type { GuardReport } from "./judge";
-import type { OutsideChange } from "./outsideCluster";
+import { isDataLoss, lossesIn, REMOVES_MEMBERS } from "../../core/plan/losses.ts";
+import { MAY_STAY_DOWN } from "../../core/plan/messages.ts";
+import { WRITES_LOST } from "../../core/plan/restore.ts";
+import { memberOf, TYPES } from "./changes.ts";
+import type { GuardReport } from "./judge.ts";
+import type { OutsideChange } from "./outsideCluster.ts";
 
 /** A reason why a run that passes the guard is still not `Safe`. */
 export type Caution =

@@ -1,7 +1,7 @@
-import { exportedClusters } from "../../core/contract/findOutputs";
-import { isObject } from "../../core/json";
-import { parseUrn } from "../../core/urn";
-import type { PreviewStep, ResourceState } from "./preview";
+import { exportedClusters } from "../../core/contract/findOutputs.ts";
+import { isObject } from "../../core/json.ts";
+import { parseUrn } from "../../core/urn.ts";
+import type { PreviewStep, ResourceState } from "./preview.ts";
 
 /** The overall operation on a resource, however many steps the engine needs for it. */
 type ChangeOp = "same" | "create" | "update" | "replace" | "delete";

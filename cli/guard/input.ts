@@ -1,5 +1,5 @@
 import { closeSync, openSync, readSync } from "node:fs";
-import { decodeText } from "../stack/textFile";
+import { decodeText } from "../stack/textFile.ts";
 
 /** The guard does not understand its input. The message never quotes the input's values. */
 export class GuardInputError extends Error {}

@@ -1,18 +1,18 @@
-import { parseUrn } from "../../core/urn";
-import { type Caution, cautionsOf } from "./cautions";
-import { type Change, changesIn, membersIn, recordedOutputs, TYPES } from "./changes";
-import { requireAtMost } from "./input";
-import { changesOutsideCluster, type OutsideChange } from "./outsideCluster";
-import { applyOverrides, type OverrideResult, overridesFor } from "./overrides";
-import { readPreview } from "./preview";
-import { messagesIn, type ProgramMessages } from "./program";
-import { protectedResourcesIn, taintedResourcesIn } from "./protection";
-import { renewedCertificatesIn } from "./renewals";
-import { clusterRules } from "./rules/cluster";
-import { commandRules } from "./rules/commands";
-import { exposureRules } from "./rules/exposure";
-import { stoppedVmWarnings } from "./stoppedVms";
-import type { RuleInput, Violation } from "./violation";
+import { parseUrn } from "../../core/urn.ts";
+import { type Caution, cautionsOf } from "./cautions.ts";
+import { type Change, changesIn, membersIn, recordedOutputs, TYPES } from "./changes.ts";
+import { requireAtMost } from "./input.ts";
+import { changesOutsideCluster, type OutsideChange } from "./outsideCluster.ts";
+import { applyOverrides, type OverrideResult, overridesFor } from "./overrides.ts";
+import { readPreview } from "./preview.ts";
+import { messagesIn, type ProgramMessages } from "./program.ts";
+import { protectedResourcesIn, taintedResourcesIn } from "./protection.ts";
+import { renewedCertificatesIn } from "./renewals.ts";
+import { clusterRules } from "./rules/cluster.ts";
+import { commandRules } from "./rules/commands.ts";
+import { exposureRules } from "./rules/exposure.ts";
+import { stoppedVmWarnings } from "./stoppedVms.ts";
+import type { RuleInput, Violation } from "./violation.ts";
 
 /** The most serious rules come first. */
 const RULES = [clusterRules, exposureRules, commandRules];

@@ -1,10 +1,10 @@
-import { toolCommand } from "../../core/toolCommand";
-import { KEY_GUIDE } from "../stack/secretsKey";
-import type { GuardReport } from "./judge";
-import type { PageUrl } from "./manualLinks";
-import { code, linkTo, plain } from "./markdownText";
-import { KEYWORD } from "./overrides";
-import { blocksOf, type Line, resourcesOf, summaryOf, toneOf } from "./summary";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { KEY_GUIDE } from "../stack/secretsKey.ts";
+import type { GuardReport } from "./judge.ts";
+import type { PageUrl } from "./manualLinks.ts";
+import { code, linkTo, plain } from "./markdownText.ts";
+import { KEYWORD } from "./overrides.ts";
+import { blocksOf, type Line, resourcesOf, summaryOf, toneOf } from "./summary.ts";
 
 /** The comment's first line. The workflow uses it to find and replace its earlier comment. */
 const COMMENT_MARKER = "<!-- etcd-preview-guard -->";

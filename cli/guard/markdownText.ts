@@ -1,5 +1,5 @@
-import { printable } from "../../core/printable";
-import type { PageUrl } from "./manualLinks";
+import { printable } from "../../core/printable.ts";
+import type { PageUrl } from "./manualLinks.ts";
 
 const CODE_SPAN = /`[^`]+`/;
 /** A page must start a word. After `!`, its link would be an image. */

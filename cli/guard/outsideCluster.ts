@@ -1,8 +1,8 @@
 // The resources that a team has added to the program. The plan knows nothing about them.
 
-import { controllerTags } from "../../core/etcd/topology";
-import { record } from "../../core/json";
-import { ownAccountId } from "../../core/plan/vmShape";
+import { controllerTags } from "../../core/etcd/topology.ts";
+import { record } from "../../core/json.ts";
+import { ownAccountId } from "../../core/plan/vmShape.ts";
 import {
   addedDenial,
   type Controllers,
@@ -12,9 +12,9 @@ import {
   isHidden,
   lostAccess,
   networkName,
-} from "../firewallRules";
-import { type Change, isOutsideCluster, recordedOutputs, TYPES } from "./changes";
-import { UNKNOWN_VALUE } from "./preview";
+} from "../firewallRules.ts";
+import { type Change, isOutsideCluster, recordedOutputs, TYPES } from "./changes.ts";
+import { UNKNOWN_VALUE } from "./preview.ts";
 
 /** A change outside the cluster that asks for a second look. */
 export interface OutsideChange {

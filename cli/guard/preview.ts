@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { at } from "../../core/json";
-import { GuardInputError, requireAtMost } from "./input";
+import { at } from "../../core/json.ts";
+import { GuardInputError, requireAtMost } from "./input.ts";
 
 /** Pulumi's placeholder for a value that is unknown until `up` runs. */
 export const UNKNOWN_VALUE = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";

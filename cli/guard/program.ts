@@ -1,8 +1,8 @@
-import { CHANGES_TITLE, ENDED_EARLY, REFUSED_TITLE, STOPPED_TITLE } from "../../core/plan/messages";
-import { PROBLEMS_TITLE_END } from "../../core/settings/problems";
-import { parseUrn } from "../../core/urn";
-import { requireAtMost } from "./input";
-import type { Preview } from "./preview";
+import { CHANGES_TITLE, ENDED_EARLY, REFUSED_TITLE, STOPPED_TITLE } from "../../core/plan/messages.ts";
+import { PROBLEMS_TITLE_END } from "../../core/settings/problems.ts";
+import { parseUrn } from "../../core/urn.ts";
+import { requireAtMost } from "./input.ts";
+import type { Preview } from "./preview.ts";
 
 /** The ceiling for the lines of all the program's messages together. */
 const MAX_LINES = 50_000;

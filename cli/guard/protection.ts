@@ -1,10 +1,10 @@
 // The plan cannot see that protection will stop a run if the cause is a flag, an edit of the program, or a state that
 // differs from Google Cloud. This finds those cases in the preview.
 
-import { PROTECTION_ADVICE, PROTECTION_GUIDE } from "../../core/plan/protection";
-import { parseUrn } from "../../core/urn";
-import { type Change, clusterProtectedBy, memberOf, TYPES } from "./changes";
-import type { Preview, PreviewStep } from "./preview";
+import { PROTECTION_ADVICE, PROTECTION_GUIDE } from "../../core/plan/protection.ts";
+import { parseUrn } from "../../core/urn.ts";
+import { type Change, clusterProtectedBy, memberOf, TYPES } from "./changes.ts";
+import type { Preview, PreviewStep } from "./preview.ts";
 
 /**
  * The engine's errors for replacing and for deleting a resource with `protect`, which have no code. Only their text has

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Change } from "./changes";
+import type { Change } from "./changes.ts";
 
 const SIGNED_CERTIFICATE = "tls:index/locallySignedCert:LocallySignedCert";
 

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
-import { MAY_STAY_DOWN, WILL_BE_STARTED } from "../../core/plan/messages";
-import { HARDWARE_INPUTS } from "../../core/plan/vmHardware";
-import { type Change, changesIn, TYPES } from "./changes";
-import type { PreviewStep } from "./preview";
+import { MAY_STAY_DOWN, WILL_BE_STARTED } from "../../core/plan/messages.ts";
+import { HARDWARE_INPUTS } from "../../core/plan/vmHardware.ts";
+import { type Change, changesIn, TYPES } from "./changes.ts";
+import type { PreviewStep } from "./preview.ts";
 
 /**
  * Warns of each VM that the plan wants to start, and that Pulumi is going to leave stopped. The program cannot see

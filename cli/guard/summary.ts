@@ -1,9 +1,9 @@
-import { DELETES_ALL_DATA } from "../../core/plan/losses";
-import { CHANGES_TITLE } from "../../core/plan/messages";
-import { lossesOf } from "./cautions";
-import type { GuardReport } from "./judge";
-import { overrideOf } from "./overrides";
-import { explainProtection } from "./protection";
+import { DELETES_ALL_DATA } from "../../core/plan/losses.ts";
+import { CHANGES_TITLE } from "../../core/plan/messages.ts";
+import { lossesOf } from "./cautions.ts";
+import type { GuardReport } from "./judge.ts";
+import { overrideOf } from "./overrides.ts";
+import { explainProtection } from "./protection.ts";
 
 /** One line of the summary. Markdown and the terminal format each kind differently. */
 export interface Line {

@@ -1,6 +1,6 @@
-import { printable } from "../../core/printable";
-import type { GuardReport } from "./judge";
-import { blocksOf, resourcesOf, summaryOf, toneOf } from "./summary";
+import { printable } from "../../core/printable.ts";
+import type { GuardReport } from "./judge.ts";
+import { blocksOf, resourcesOf, summaryOf, toneOf } from "./summary.ts";
 
 const SIGNS = {
   safe: ["✓", 32],

@@ -1,16 +1,16 @@
 // Whether the cluster has a recent backup, and whether each member makes its own.
 
 import { isDeepStrictEqual } from "node:util";
-import { shellQuote } from "../../core/controller/shell";
-import { backupSource, backupTime, WRITER_ROLE } from "../../core/etcd/backup";
-import { backupAgeLimitMs, CLOCK_SKEW_MS, memberBackupAgeLimitMs } from "../../core/limits";
-import { toolCommand } from "../../core/toolCommand";
-import { UNDELETE_DOCS } from "../backups/storage";
-import { formatRelative, formatTime } from "../format";
-import { namesOf, type Reached, reached } from "../members/survey";
-import type { Bucket, Evidence } from "./evidence";
-import type { Finding } from "./finding";
-import { convergeAgain } from "./memberData";
+import { shellQuote } from "../../core/controller/shell.ts";
+import { backupSource, backupTime, WRITER_ROLE } from "../../core/etcd/backup.ts";
+import { backupAgeLimitMs, CLOCK_SKEW_MS, memberBackupAgeLimitMs } from "../../core/limits.ts";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { UNDELETE_DOCS } from "../backups/storage.ts";
+import { formatRelative, formatTime } from "../format.ts";
+import { namesOf, type Reached, reached } from "../members/survey.ts";
+import type { Bucket, Evidence } from "./evidence.ts";
+import type { Finding } from "./finding.ts";
+import { convergeAgain } from "./memberData.ts";
 
 const DOCS = "docs/operate/backup.md#when-a-backup-fails";
 

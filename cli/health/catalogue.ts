@@ -1,8 +1,8 @@
 // What each kind of finding means, and how it relates to the others. order.ts applies these relations.
 // Scripts match on the IDs, so they never change. docs/operate/command-line.md#finding-ids lists them.
 
-import { BOOT_DISK_MIN_FREE_PERCENT, DATA_DISK_MIN_FREE_PERCENT } from "../../core/limits";
-import type { Row, Trait } from "./finding";
+import { BOOT_DISK_MIN_FREE_PERCENT, DATA_DISK_MIN_FREE_PERCENT } from "../../core/limits.ts";
+import type { Row, Trait } from "./finding.ts";
 
 /** Another finding's ID. With a trait, the relation holds only if one of the two findings has that trait. */
 export type Link<Id> = Id | { readonly id: Id; readonly trait: Trait };

@@ -1,7 +1,7 @@
 // When the certificates and their CAs expire.
 
-import type { MemberStatus } from "../../client/requests";
-import { caName } from "../../core/etcd/ownCa";
+import type { MemberStatus } from "../../client/requests.ts";
+import { caName } from "../../core/etcd/ownCa.ts";
 import {
   BEFORE_STEP_3,
   endsWithCa,
@@ -9,14 +9,14 @@ import {
   isRenewalPending,
   ROTATE_INSTEAD,
   whoUses,
-} from "../../core/etcd/renewalDeadline";
-import { DAY_MS, EXPIRY_NOTICE_DAYS, REPLACED_NOTICE_DAYS } from "../../core/limits";
-import { pulumiCommand } from "../../core/toolCommand";
-import { formatRelative, formatTime } from "../format";
-import { reached, serving } from "../members/survey";
-import type { Evidence } from "./evidence";
-import type { Finding, Trait } from "./finding";
-import { installAgain } from "./pendingPhases";
+} from "../../core/etcd/renewalDeadline.ts";
+import { DAY_MS, EXPIRY_NOTICE_DAYS, REPLACED_NOTICE_DAYS } from "../../core/limits.ts";
+import { pulumiCommand } from "../../core/toolCommand.ts";
+import { formatRelative, formatTime } from "../format.ts";
+import { reached, serving } from "../members/survey.ts";
+import type { Evidence } from "./evidence.ts";
+import type { Finding, Trait } from "./finding.ts";
+import { installAgain } from "./pendingPhases.ts";
 
 const LIST = new Intl.ListFormat("en-GB");
 

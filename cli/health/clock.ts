@@ -1,10 +1,10 @@
 // Whether this machine's clock is wrong. The ages of backups and certificates would all be wrong with it.
 
-import { CLOCK_SKEW_MS } from "../../core/limits";
-import { formatTime } from "../format";
-import { reached, type Surveyed } from "../members/survey";
-import type { Evidence } from "./evidence";
-import type { Finding } from "./finding";
+import { CLOCK_SKEW_MS } from "../../core/limits.ts";
+import { formatTime } from "../format.ts";
+import { reached, type Surveyed } from "../members/survey.ts";
+import type { Evidence } from "./evidence.ts";
+import type { Finding } from "./finding.ts";
 
 /**
  * How far this machine's clock is ahead of the controllers', which get their time from Google. It is 0 unless all that

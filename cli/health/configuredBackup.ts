@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import type { Target } from "../../core/toolCommand";
-import { configValue } from "../stack";
-import { progress } from "../terminal";
+import type { Target } from "../../core/toolCommand.ts";
+import { configValue } from "../stack/index.ts";
+import { progress } from "../terminal.ts";
 
 /** The stack file's `restoreFrom`. A file that cannot be read must not hide the cluster's health during an incident. */
 export function configuredBackup(target: Target): string {

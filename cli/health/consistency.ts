@@ -1,13 +1,13 @@
 // Whether the members have the same data. A member that has lost writes still passes every health check.
 
-import type { DataHash } from "../../client/requests";
-import { toolCommand } from "../../core/toolCommand";
-import { countMembers, isMajority } from "../members/membership";
-import { namesOf, type Reached, type Surveyed, serving } from "../members/survey";
-import type { Evidence } from "./evidence";
-import type { Finding } from "./finding";
-import { archiveAndRejoin } from "./memberData";
-import { isSplit } from "./split";
+import type { DataHash } from "../../client/requests.ts";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { countMembers, isMajority } from "../members/membership.ts";
+import { namesOf, type Reached, type Surveyed, serving } from "../members/survey.ts";
+import type { Evidence } from "./evidence.ts";
+import type { Finding } from "./finding.ts";
+import { archiveAndRejoin } from "./memberData.ts";
+import { isSplit } from "./split.ts";
 
 /** The check's name, in `verify`'s table and in what was not checked. */
 export const SAME_DATA = "same data";

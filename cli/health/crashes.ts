@@ -1,14 +1,14 @@
 // Members that keep crashing, or have crashed recently. systemd restarts etcd within seconds, so such a member looks
 // stopped, unhealthy or healthy, depending on the moment.
 
-import type { MemberStatus } from "../../client/requests";
-import { CRASH_LOOP_FAILURES, CRASH_LOOP_MAX_INTERVAL_S, REPEATED_CRASHES } from "../../core/limits";
-import { toolCommand } from "../../core/toolCommand";
-import { formatTime } from "../format";
-import { namesOf, type Reached, reached } from "../members/survey";
-import type { Evidence } from "./evidence";
-import type { Finding, Fix } from "./finding";
-import { diagnoseData } from "./memberData";
+import type { MemberStatus } from "../../client/requests.ts";
+import { CRASH_LOOP_FAILURES, CRASH_LOOP_MAX_INTERVAL_S, REPEATED_CRASHES } from "../../core/limits.ts";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { formatTime } from "../format.ts";
+import { namesOf, type Reached, reached } from "../members/survey.ts";
+import type { Evidence } from "./evidence.ts";
+import type { Finding, Fix } from "./finding.ts";
+import { diagnoseData } from "./memberData.ts";
 
 const LOOP_GUIDE = "docs/operate/member-down.md#etcd-keeps-crashing";
 const CRASHES_GUIDE = "docs/operate/repairs.md#crashes";

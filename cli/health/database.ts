@@ -1,19 +1,19 @@
 // The members' databases and disks, and etcd's alarms.
 
-import type { MemberStatus } from "../../client/requests";
+import type { MemberStatus } from "../../client/requests.ts";
 import {
   DEFRAG_SIZE_BYTES,
   DEFRAG_UNUSED_PERCENT,
   MIN_FSYNC_SAMPLES,
   NEARLY_FULL_PERCENT,
   SLOW_FSYNC_MS,
-} from "../../core/limits";
-import { toolCommand } from "../../core/toolCommand";
-import { formatSize } from "../format";
-import { type Reached, reached, type Surveyed, serving } from "../members/survey";
-import type { Evidence } from "./evidence";
-import type { Finding, Fix } from "./finding";
-import { alarmsOf } from "./service";
+} from "../../core/limits.ts";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { formatSize } from "../format.ts";
+import { type Reached, reached, type Surveyed, serving } from "../members/survey.ts";
+import type { Evidence } from "./evidence.ts";
+import type { Finding, Fix } from "./finding.ts";
+import { alarmsOf } from "./service.ts";
 
 type Usage = Pick<MemberStatus, "sizeBytes" | "inUseBytes" | "quotaBytes">;
 

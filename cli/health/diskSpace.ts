@@ -1,11 +1,11 @@
 // Disks that are running out of space or inodes.
 
-import type { MemberStatus } from "../../client/requests";
-import { BOOT_DISK_MIN_FREE_PERCENT, DATA_DISK_MIN_FREE_PERCENT } from "../../core/limits";
-import { toolCommand } from "../../core/toolCommand";
-import type { Reached } from "../members/survey";
-import type { Evidence } from "./evidence";
-import type { Finding } from "./finding";
+import type { MemberStatus } from "../../client/requests.ts";
+import { BOOT_DISK_MIN_FREE_PERCENT, DATA_DISK_MIN_FREE_PERCENT } from "../../core/limits.ts";
+import { toolCommand } from "../../core/toolCommand.ts";
+import type { Reached } from "../members/survey.ts";
+import type { Evidence } from "./evidence.ts";
+import type { Finding } from "./finding.ts";
 
 const DATA_DISK = {
   id: "data-disk-full",

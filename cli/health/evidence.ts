@@ -1,12 +1,12 @@
-import type { DataHash } from "../../client/requests";
-import type { CaGenerations } from "../../core/etcd/renewalDeadline";
-import type { Settings } from "../../core/settings";
-import type { Route, Target } from "../../core/toolCommand";
-import type { StoredBackup } from "../backups/storage";
-import type { Machines } from "../members/machines";
-import type { JoinRecords } from "../members/membership";
-import type { Surveyed } from "../members/survey";
-import type { RestoreProgress } from "../restore/stage";
+import type { DataHash } from "../../client/requests.ts";
+import type { CaGenerations } from "../../core/etcd/renewalDeadline.ts";
+import type { Settings } from "../../core/settings/index.ts";
+import type { Route, Target } from "../../core/toolCommand.ts";
+import type { StoredBackup } from "../backups/storage.ts";
+import type { Machines } from "../members/machines.ts";
+import type { JoinRecords } from "../members/membership.ts";
+import type { Surveyed } from "../members/survey.ts";
+import type { RestoreProgress } from "../restore/stage.ts";
 
 /** The cluster's backup bucket. */
 export interface Bucket {

@@ -1,5 +1,5 @@
-import type { Check } from "../verify/checkTable";
-import type { FindingId } from "./catalogue";
+import type { Check } from "../verify/checkTable.ts";
+import type { FindingId } from "./catalogue.ts";
 
 /**
  * From the most to the least urgent:

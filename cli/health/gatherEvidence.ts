@@ -1,21 +1,21 @@
-import { at, record } from "../../core/json";
-import type { StateResource } from "../../core/stackExport";
-import { BucketNotFound, gcloudStorage, type Storage } from "../backups/storage";
-import { type ClusterState, clusterIn } from "../clusterState";
-import { lookUpMachines } from "../members/machines";
-import type { StackController } from "../members/stackController";
-import { reached, type Surveyed, surveyWithProbes } from "../members/survey";
-import { hasKnownRecords, restoreProgress } from "../restore/stage";
-import { stateRecordsIn } from "../restore/stateRecords";
-import { reachOf } from "../ssh/access";
-import { computeApi, type ReadResource } from "../verify/computeApi";
-import { clockAheadOf } from "./clock";
-import { hasMemberBehind } from "./consistency";
-import { type Bucket, checkOf, type Evidence } from "./evidence";
-import { areAllPathsOpen, uncheckedPaths, withConfirmedPaths } from "./paths";
-import { pendingPhases } from "./pendingPhases";
-import { uncheckedReports } from "./reports";
-import { isSplit } from "./split";
+import { at, record } from "../../core/json.ts";
+import type { StateResource } from "../../core/stackExport.ts";
+import { BucketNotFound, gcloudStorage, type Storage } from "../backups/storage.ts";
+import { type ClusterState, clusterIn } from "../clusterState.ts";
+import { lookUpMachines } from "../members/machines.ts";
+import type { StackController } from "../members/stackController.ts";
+import { reached, type Surveyed, surveyWithProbes } from "../members/survey.ts";
+import { hasKnownRecords, restoreProgress } from "../restore/stage.ts";
+import { stateRecordsIn } from "../restore/stateRecords.ts";
+import { reachOf } from "../ssh/access.ts";
+import { computeApi, type ReadResource } from "../verify/computeApi.ts";
+import { clockAheadOf } from "./clock.ts";
+import { hasMemberBehind } from "./consistency.ts";
+import { type Bucket, checkOf, type Evidence } from "./evidence.ts";
+import { areAllPathsOpen, uncheckedPaths, withConfirmedPaths } from "./paths.ts";
+import { pendingPhases } from "./pendingPhases.ts";
+import { uncheckedReports } from "./reports.ts";
+import { isSplit } from "./split.ts";
 
 /** The APIs of Google Cloud that are asked. Tests use fakes. */
 export interface Google {

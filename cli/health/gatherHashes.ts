@@ -1,14 +1,14 @@
 // Adds the hashes of the members' data to the evidence. Only `verify` does this, because it reads every database.
 
-import type { AnswerTo } from "../../client/requests";
-import { MAX_HASHED_BYTES } from "../../core/limits";
-import { type Clock, systemClock } from "../clock";
-import { formatSize } from "../format";
-import { type Reached, serving } from "../members/survey";
-import { compareHashes, isBehind, SAME_DATA } from "./consistency";
-import { checkOf, type Evidence } from "./evidence";
-import { isSplit } from "./split";
-import { PAUSE_S } from "./wait";
+import type { AnswerTo } from "../../client/requests.ts";
+import { MAX_HASHED_BYTES } from "../../core/limits.ts";
+import { type Clock, systemClock } from "../clock.ts";
+import { formatSize } from "../format.ts";
+import { type Reached, serving } from "../members/survey.ts";
+import { compareHashes, isBehind, SAME_DATA } from "./consistency.ts";
+import { checkOf, type Evidence } from "./evidence.ts";
+import { isSplit } from "./split.ts";
+import { PAUSE_S } from "./wait.ts";
 
 type Round = AnswerTo<"hash-data">;
 

@@ -1,26 +1,26 @@
 // The one model of a cluster's health. It is pure: gatherEvidence.ts collects the facts, and the commands present the result.
 
-import { toolCommand } from "../../core/toolCommand";
-import { type Reached, reached, type Surveyed, serving } from "../members/survey";
-import { backupFindings } from "./backups";
-import { CATALOGUE } from "./catalogue";
-import { certificateFindings, expiredOn, renewalFindings } from "./certificates";
-import { clockFindings } from "./clock";
-import { consistencyFindings } from "./consistency";
-import { crashFindings, isInCrashLoop } from "./crashes";
-import { databaseFindings, isFull, slowDiskFindings } from "./database";
-import { diskSpaceFindings } from "./diskSpace";
-import type { Evidence } from "./evidence";
-import type { Finding } from "./finding";
-import { memberFindings } from "./members";
-import { inOrder, nextCommandOf, type Ordered } from "./order";
-import { pathFindings } from "./paths";
-import { reportFindings } from "./reports";
-import { alarmsOf, hasQuorum, quorumFindings, restoreFindings } from "./service";
-import { isSplit, splitFindings } from "./split";
-import { holdIfUnsafe } from "./takeDown";
-import { unfinishedUpFindings } from "./unfinishedRun";
-import { unreadCheckFindings } from "./unreadChecks";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { type Reached, reached, type Surveyed, serving } from "../members/survey.ts";
+import { backupFindings } from "./backups.ts";
+import { CATALOGUE } from "./catalogue.ts";
+import { certificateFindings, expiredOn, renewalFindings } from "./certificates.ts";
+import { clockFindings } from "./clock.ts";
+import { consistencyFindings } from "./consistency.ts";
+import { crashFindings, isInCrashLoop } from "./crashes.ts";
+import { databaseFindings, isFull, slowDiskFindings } from "./database.ts";
+import { diskSpaceFindings } from "./diskSpace.ts";
+import type { Evidence } from "./evidence.ts";
+import type { Finding } from "./finding.ts";
+import { memberFindings } from "./members.ts";
+import { inOrder, nextCommandOf, type Ordered } from "./order.ts";
+import { pathFindings } from "./paths.ts";
+import { reportFindings } from "./reports.ts";
+import { alarmsOf, hasQuorum, quorumFindings, restoreFindings } from "./service.ts";
+import { isSplit, splitFindings } from "./split.ts";
+import { holdIfUnsafe } from "./takeDown.ts";
+import { unfinishedUpFindings } from "./unfinishedRun.ts";
+import { unreadCheckFindings } from "./unreadChecks.ts";
 
 export interface Health {
   /** Null if the controllers that answered cannot tell, or belong to different clusters. */

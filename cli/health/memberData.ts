@@ -1,14 +1,14 @@
 // Members whose data is lost or damaged, and how to repair each.
 
-import { pulumiCommand, toolCommand } from "../../core/toolCommand";
-import { isDiskGone } from "../members/machines";
-import { countMembers, isMajority, isMember } from "../members/membership";
-import { type Reached, type Surveyed, serving } from "../members/survey";
-import type { Evidence } from "./evidence";
-import type { Finding, Fix } from "./finding";
-import { orNotJoined } from "./notJoined";
-import { installAgain, isPending, replaceFlag } from "./pendingPhases";
-import { hasQuorum, isMajorityDataLost } from "./service";
+import { pulumiCommand, toolCommand } from "../../core/toolCommand.ts";
+import { isDiskGone } from "../members/machines.ts";
+import { countMembers, isMajority, isMember } from "../members/membership.ts";
+import { type Reached, type Surveyed, serving } from "../members/survey.ts";
+import type { Evidence } from "./evidence.ts";
+import type { Finding, Fix } from "./finding.ts";
+import { orNotJoined } from "./notJoined.ts";
+import { installAgain, isPending, replaceFlag } from "./pendingPhases.ts";
+import { hasQuorum, isMajorityDataLost } from "./service.ts";
 
 export const RESTORE_RECREATES = "The restore recreates what is missing.";
 

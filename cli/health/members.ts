@@ -1,15 +1,15 @@
 // Why a member is not serving, and how to bring it back.
 
-import { pulumiCommand, toolCommand } from "../../core/toolCommand";
-import { formatRelative, formatTime } from "../format";
-import { type Machine, stepFor, vmsInTheWay } from "../members/machines";
-import { isMajority } from "../members/membership";
-import { namesOf, type Reached, reached, type Surveyed, serving } from "../members/survey";
-import { IF_NO_CAPACITY } from "../members/vmAdvice";
-import { expiredOn } from "./certificates";
-import { diagnoseCrashLoop, isInCrashLoop, readLog } from "./crashes";
-import type { Evidence } from "./evidence";
-import type { Finding, Fix } from "./finding";
+import { pulumiCommand, toolCommand } from "../../core/toolCommand.ts";
+import { formatRelative, formatTime } from "../format.ts";
+import { type Machine, stepFor, vmsInTheWay } from "../members/machines.ts";
+import { isMajority } from "../members/membership.ts";
+import { namesOf, type Reached, reached, type Surveyed, serving } from "../members/survey.ts";
+import { IF_NO_CAPACITY } from "../members/vmAdvice.ts";
+import { expiredOn } from "./certificates.ts";
+import { diagnoseCrashLoop, isInCrashLoop, readLog } from "./crashes.ts";
+import type { Evidence } from "./evidence.ts";
+import type { Finding, Fix } from "./finding.ts";
 import {
   convergeAgain,
   diagnoseData,
@@ -17,11 +17,11 @@ import {
   RESTORE_RECREATES,
   rejoinTogether,
   startEtcd,
-} from "./memberData";
-import { checkFirewall } from "./paths";
-import { hasQuorum, isMajorityDataLost, isNeverStarted, lockHolderOf } from "./service";
-import { diagnoseSsh } from "./silence";
-import { isStopLockHeldByUp, KILLED_RUN_GUIDE, waitForRun } from "./unfinishedRun";
+} from "./memberData.ts";
+import { checkFirewall } from "./paths.ts";
+import { hasQuorum, isMajorityDataLost, isNeverStarted, lockHolderOf } from "./service.ts";
+import { diagnoseSsh } from "./silence.ts";
+import { isStopLockHeldByUp, KILLED_RUN_GUIDE, waitForRun } from "./unfinishedRun.ts";
 
 /** One finding for each member that is down or could not start again, unless the cluster's own finding already explains it. */
 export function memberFindings(evidence: Evidence): Finding[] {

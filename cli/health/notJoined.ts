@@ -1,7 +1,7 @@
-import { PROTECTION_GUIDE } from "../../core/plan/protection";
-import { isMember, type Membership } from "../members/membership";
-import type { Surveyed } from "../members/survey";
-import type { Finding } from "./finding";
+import { PROTECTION_GUIDE } from "../../core/plan/protection.ts";
+import { isMember, type Membership } from "../members/membership.ts";
+import type { Surveyed } from "../members/survey.ts";
+import type { Finding } from "./finding.ts";
 
 /**
  * A controller that is still being added lacks its pinned host key, then its mount, and then its data. It has not lost

@@ -1,7 +1,7 @@
 // Puts findings in the order in which to deal with them, by the relations in the catalogue.
 
-import { ALWAYS_FIRST, CATALOGUE, EXPLAINS_EVERYTHING, type FindingId, type Link } from "./catalogue";
-import { type Finding, type Fix, SEVERITIES, type Severity } from "./finding";
+import { ALWAYS_FIRST, CATALOGUE, EXPLAINS_EVERYTHING, type FindingId, type Link } from "./catalogue.ts";
+import { type Finding, type Fix, SEVERITIES, type Severity } from "./finding.ts";
 
 const LIST = new Intl.ListFormat("en-GB");
 

@@ -1,10 +1,10 @@
 // Whether the members can reach each other. A member's own health check uses loopback, and cannot tell.
 
-import { toolCommand } from "../../core/toolCommand";
-import { namesOf, type Reached, type Surveyed, serving } from "../members/survey";
-import { checkOf, type Evidence } from "./evidence";
-import type { Finding, Fix } from "./finding";
-import { lockHolderOf } from "./service";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { namesOf, type Reached, type Surveyed, serving } from "../members/survey.ts";
+import { checkOf, type Evidence } from "./evidence.ts";
+import type { Finding, Fix } from "./finding.ts";
+import { lockHolderOf } from "./service.ts";
 
 /** The check's name, in `verify`'s table and in what was not checked. */
 export const PATHS = "network paths";

@@ -1,14 +1,14 @@
 // Whether the members' reports reach Cloud Monitoring. If they do not, an alert says that a healthy member is down.
 
-import type { ReportCause } from "../../client/requests";
-import { REPORTER_ROLE } from "../../core/alerts/reports";
-import { MISSED_REPORTS, REPORTS_FAILING_MS } from "../../core/limits";
-import { toolCommand } from "../../core/toolCommand";
-import { formatTime } from "../format";
-import { namesOf, type Reached, reached, type Surveyed } from "../members/survey";
-import { checkOf, type Evidence } from "./evidence";
-import type { Finding } from "./finding";
-import { convergeAgain } from "./memberData";
+import type { ReportCause } from "../../client/requests.ts";
+import { REPORTER_ROLE } from "../../core/alerts/reports.ts";
+import { MISSED_REPORTS, REPORTS_FAILING_MS } from "../../core/limits.ts";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { formatTime } from "../format.ts";
+import { namesOf, type Reached, reached, type Surveyed } from "../members/survey.ts";
+import { checkOf, type Evidence } from "./evidence.ts";
+import type { Finding } from "./finding.ts";
+import { convergeAgain } from "./memberData.ts";
 
 const WHY_THE_EMAIL =
   "The alerts count a silent member as down, so this is why an email says, or soon will, that etcd or a member is down.";

@@ -1,16 +1,16 @@
 // Whether the cluster as a whole is serving, and how to bring it back if it is not.
 
 import { basename } from "node:path";
-import { toolCommand } from "../../core/toolCommand";
-import { formatTime } from "../format";
-import { isDiskGone, vmsInTheWay } from "../members/machines";
-import { countMembers, isMajority } from "../members/membership";
-import { namesOf, newestFirst, reached, type Surveyed, serving } from "../members/survey";
-import { backToServiceAdvice } from "../restore/advice";
-import { describeProgress, hasKnownRecords, STAGES, safestAction } from "../restore/stage";
-import { expiredOn } from "./certificates";
-import type { Evidence } from "./evidence";
-import type { Finding } from "./finding";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { formatTime } from "../format.ts";
+import { isDiskGone, vmsInTheWay } from "../members/machines.ts";
+import { countMembers, isMajority } from "../members/membership.ts";
+import { namesOf, newestFirst, reached, type Surveyed, serving } from "../members/survey.ts";
+import { backToServiceAdvice } from "../restore/advice.ts";
+import { describeProgress, hasKnownRecords, STAGES, safestAction } from "../restore/stage.ts";
+import { expiredOn } from "./certificates.ts";
+import type { Evidence } from "./evidence.ts";
+import type { Finding } from "./finding.ts";
 
 type Members = Pick<Evidence, "members" | "machines" | "joins" | "now">;
 

@@ -1,16 +1,16 @@
 // Why a controller does not answer over SSH, although its VM may be running.
 
-import type { FailureKind } from "../../client/errors";
-import { IAP_SOURCE_RANGE } from "../../core/etcd/topology";
-import { pulumiCommand, toolCommand } from "../../core/toolCommand";
-import { VM_NOT_IN_STATE_GUIDE } from "../clusterState";
-import { instanceCommand, type Machine } from "../members/machines";
-import { namesOf, type Reached, reached, type Surveyed } from "../members/survey";
-import { IF_ACCESS_WORKS, ifMemberIsDown } from "../members/vmAdvice";
-import type { Evidence } from "./evidence";
-import type { Finding, Fix } from "./finding";
-import { orNotJoined } from "./notJoined";
-import { checkFirewall } from "./paths";
+import type { FailureKind } from "../../client/errors.ts";
+import { IAP_SOURCE_RANGE } from "../../core/etcd/topology.ts";
+import { pulumiCommand, toolCommand } from "../../core/toolCommand.ts";
+import { VM_NOT_IN_STATE_GUIDE } from "../clusterState.ts";
+import { instanceCommand, type Machine } from "../members/machines.ts";
+import { namesOf, type Reached, reached, type Surveyed } from "../members/survey.ts";
+import { IF_ACCESS_WORKS, ifMemberIsDown } from "../members/vmAdvice.ts";
+import type { Evidence } from "./evidence.ts";
+import type { Finding, Fix } from "./finding.ts";
+import { orNotJoined } from "./notJoined.ts";
+import { checkFirewall } from "./paths.ts";
 
 type Silent = Exclude<Surveyed, Reached>;
 

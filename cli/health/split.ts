@@ -1,10 +1,10 @@
 // Whether the members still form one cluster. Each part of a split cluster looks healthy by itself.
 
 import { isDeepStrictEqual } from "node:util";
-import { toolCommand } from "../../core/toolCommand";
-import { type Reached, reached, type Surveyed, serving } from "../members/survey";
-import type { Evidence } from "./evidence";
-import type { Finding } from "./finding";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { type Reached, reached, type Surveyed, serving } from "../members/survey.ts";
+import type { Evidence } from "./evidence.ts";
+import type { Finding } from "./finding.ts";
 
 /**
  * The cluster ID alone is not enough, because `etcd --force-new-cluster` keeps it. Leaders and member lists count only

@@ -1,14 +1,14 @@
 // The one rule that decides whether the advice may take a member down. A pasted `systemctl stop` or `gcloud compute
 // instances stop` does not ask remote/cluster/stop_rule.py, so nothing else would keep it from costing the quorum.
 
-import { isMajority, isMember } from "../members/membership";
-import { namesOf, type Surveyed } from "../members/survey";
-import { isInCrashLoop } from "./crashes";
-import type { Evidence } from "./evidence";
-import type { Finding } from "./finding";
-import { hasBlockedPath } from "./paths";
-import { lockHolderOf } from "./service";
-import { isSplit } from "./split";
+import { isMajority, isMember } from "../members/membership.ts";
+import { namesOf, type Surveyed } from "../members/survey.ts";
+import { isInCrashLoop } from "./crashes.ts";
+import type { Evidence } from "./evidence.ts";
+import type { Finding } from "./finding.ts";
+import { hasBlockedPath } from "./paths.ts";
+import { lockHolderOf } from "./service.ts";
+import { isSplit } from "./split.ts";
 
 /** Puts a fix that takes its member down on hold, and withholds its command, unless that is safe now. */
 export function holdIfUnsafe(finding: Finding, evidence: Evidence): Finding {

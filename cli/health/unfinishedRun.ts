@@ -1,9 +1,9 @@
 // Runs that have not finished. The tool cannot tell one that is still going from one that has failed or was killed.
 
-import { pulumiCommand, toolCommand } from "../../core/toolCommand";
-import type { Evidence } from "./evidence";
-import type { Finding, Fix } from "./finding";
-import { lockHolderOf } from "./service";
+import { pulumiCommand, toolCommand } from "../../core/toolCommand.ts";
+import type { Evidence } from "./evidence.ts";
+import type { Finding, Fix } from "./finding.ts";
+import { lockHolderOf } from "./service.ts";
 
 export const KILLED_RUN_GUIDE = "docs/operate/troubleshooting.md#recover-from-a-killed-run";
 

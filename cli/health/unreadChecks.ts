@@ -1,12 +1,12 @@
 // A member that serves fails each check in remote/alerts/verdicts.py whose fact it cannot read. The email then names a
 // finding that the fact itself would not give.
 
-import type { MemberStatus } from "../../client/requests";
-import { toolCommand } from "../../core/toolCommand";
-import { serving } from "../members/survey";
-import type { SharedId } from "./catalogue";
-import type { Evidence } from "./evidence";
-import type { Finding } from "./finding";
+import type { MemberStatus } from "../../client/requests.ts";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { serving } from "../members/survey.ts";
+import type { SharedId } from "./catalogue.ts";
+import type { Evidence } from "./evidence.ts";
+import type { Finding } from "./finding.ts";
 
 interface Fact {
   readonly id: SharedId;

@@ -1,9 +1,9 @@
-import type { ControllerError } from "../../client/errors";
-import type { Clock } from "../clock";
-import type { StackController } from "../members/stackController";
-import { namesOf, type Surveyed, survey } from "../members/survey";
-import { Wait } from "../wait";
-import { lockHolderOf } from "./service";
+import type { ControllerError } from "../../client/errors.ts";
+import type { Clock } from "../clock.ts";
+import type { StackController } from "../members/stackController.ts";
+import { namesOf, type Surveyed, survey } from "../members/survey.ts";
+import { Wait } from "../wait.ts";
+import { lockHolderOf } from "./service.ts";
 
 export const PAUSE_S = 5;
 

@@ -1,11 +1,11 @@
-import { shellQuote } from "../../core/controller/shell";
-import { hasBinding } from "../iamPolicy";
-import { type CheckResult, callFailed } from "../preflight/checkResult";
-import { enableCommand } from "../preflight/googleErrors";
-import { grantedOf, onProject, readPolicy } from "../preflight/iam";
-import type { Need } from "../preflight/permissions";
-import type { Use } from "../preflight/policies";
-import type { Login } from "../preflight/tools";
+import { shellQuote } from "../../core/controller/shell.ts";
+import { hasBinding } from "../iamPolicy.ts";
+import { type CheckResult, callFailed } from "../preflight/checkResult.ts";
+import { enableCommand } from "../preflight/googleErrors.ts";
+import { grantedOf, onProject, readPolicy } from "../preflight/iam.ts";
+import type { Need } from "../preflight/permissions.ts";
+import type { Use } from "../preflight/policies.ts";
+import type { Login } from "../preflight/tools.ts";
 
 /** One change. `init` runs exactly the shell command that `--dry-run` prints. */
 export interface Action {

@@ -1,6 +1,6 @@
-import { ALERTS, type Alert } from "../../core/alerts/queries";
-import type { ClusterLabels } from "../../core/alerts/reports";
-import type { AlertPolicy, Channel, Monitoring } from "../alerts/monitoringApi";
+import { ALERTS, type Alert } from "../../core/alerts/queries.ts";
+import type { ClusterLabels } from "../../core/alerts/reports.ts";
+import type { AlertPolicy, Channel, Monitoring } from "../alerts/monitoringApi.ts";
 import {
   definitionOf,
   deliveryTo,
@@ -11,9 +11,9 @@ import {
   upgradeOf,
   type Watched,
   watches,
-} from "../alerts/policies";
-import { onProject } from "../preflight/iam";
-import type { Action } from "./action";
+} from "../alerts/policies.ts";
+import { onProject } from "../preflight/iam.ts";
+import type { Action } from "./action.ts";
 
 // The changes that give each alert of a cluster its policy and a channel.
 

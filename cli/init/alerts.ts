@@ -1,21 +1,21 @@
-import { clusterLabels, REPORTER_ROLE } from "../../core/alerts/reports";
-import { toolCommand } from "../../core/toolCommand";
-import { MONITORING_API, Monitoring } from "../alerts/monitoringApi";
-import { monthlyPrice, type Watched } from "../alerts/policies";
-import { type CheckResult, notChecked, ok, problem, warning } from "../preflight/checkResult";
-import { disabledApiIn } from "../preflight/googleErrors";
-import { onProject } from "../preflight/iam";
-import type { Login } from "../preflight/tools";
-import { enableApis, lookUpFailed, type Part, withAlternative } from "./action";
-import { createMetrics, deletePolicies, EDITOR_ROLE, type Found, policyChanges } from "./alertPolicies";
-import { type Deployed, deployedClusters } from "./deployedClusters";
-import { accountOf } from "./github/jobs";
-import type { Goal } from "./goal";
-import { grantAction, inspectGrant, inspectOptionalGrant, type WantedGrant } from "./grant";
-import { hasLine } from "./localProject";
-import { accountExists } from "./serviceAccounts";
-import { stackName } from "./stackActions";
-import { knownAccountOf, type VmAccount } from "./vmAccount";
+import { clusterLabels, REPORTER_ROLE } from "../../core/alerts/reports.ts";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { MONITORING_API, Monitoring } from "../alerts/monitoringApi.ts";
+import { monthlyPrice, type Watched } from "../alerts/policies.ts";
+import { type CheckResult, notChecked, ok, problem, warning } from "../preflight/checkResult.ts";
+import { disabledApiIn } from "../preflight/googleErrors.ts";
+import { onProject } from "../preflight/iam.ts";
+import type { Login } from "../preflight/tools.ts";
+import { enableApis, lookUpFailed, type Part, withAlternative } from "./action.ts";
+import { createMetrics, deletePolicies, EDITOR_ROLE, type Found, policyChanges } from "./alertPolicies.ts";
+import { type Deployed, deployedClusters } from "./deployedClusters.ts";
+import { accountOf } from "./github/jobs.ts";
+import type { Goal } from "./goal.ts";
+import { grantAction, inspectGrant, inspectOptionalGrant, type WantedGrant } from "./grant.ts";
+import { hasLine } from "./localProject.ts";
+import { accountExists } from "./serviceAccounts.ts";
+import { stackName } from "./stackActions.ts";
+import { knownAccountOf, type VmAccount } from "./vmAccount.ts";
 
 // Alerts by email: the API, the grants, the channel and the policies. A policy fires while its cluster is silent, so a
 // running cluster's policies are created only once its reports have arrived.

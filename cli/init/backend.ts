@@ -1,7 +1,7 @@
-import { bucketName } from "../../core/etcd/backup";
-import { exportsOf, PLAIN_EXPORTS, recordedBackend } from "../stack/envFile";
-import type { LocalProject } from "./localProject";
-import { findStack, type ListedStack } from "./stacks";
+import { bucketName } from "../../core/etcd/backup.ts";
+import { exportsOf, PLAIN_EXPORTS, recordedBackend } from "../stack/envFile.ts";
+import type { LocalProject } from "./localProject.ts";
+import { findStack, type ListedStack } from "./stacks.ts";
 
 const KMS = "gcpkms://";
 const KEY_NAME = /^projects\/[\w.:-]+\/locations\/[\w-]+\/keyRings\/[\w-]+\/cryptoKeys\/[\w-]+$/;

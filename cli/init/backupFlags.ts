@@ -1,5 +1,5 @@
-import { bucketName } from "../../core/etcd/backup";
-import { requireProjectId } from "../preflight/project";
+import { bucketName } from "../../core/etcd/backup.ts";
+import { requireProjectId } from "../preflight/project.ts";
 
 export interface BackupFlags {
   readonly backupBucket?: string;

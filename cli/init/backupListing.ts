@@ -1,13 +1,13 @@
-import { notChecked, warning } from "../preflight/checkResult";
-import { ACCOUNT_NOT_PROPAGATED } from "../preflight/googleErrors";
-import { grantCommand, onBucket, readPolicy } from "../preflight/iam";
-import type { Login } from "../preflight/tools";
-import { type Part, permissionsOn } from "./action";
-import { CHECK } from "./backupBucket";
-import { type Grant, hasGrant, LISTER_ROLE } from "./backupPolicy";
-import { accountOf } from "./github/jobs";
-import type { Goal } from "./goal";
-import { accountExists } from "./serviceAccounts";
+import { notChecked, warning } from "../preflight/checkResult.ts";
+import { ACCOUNT_NOT_PROPAGATED } from "../preflight/googleErrors.ts";
+import { grantCommand, onBucket, readPolicy } from "../preflight/iam.ts";
+import type { Login } from "../preflight/tools.ts";
+import { type Part, permissionsOn } from "./action.ts";
+import { CHECK } from "./backupBucket.ts";
+import { type Grant, hasGrant, LISTER_ROLE } from "./backupPolicy.ts";
+import { accountOf } from "./github/jobs.ts";
+import type { Goal } from "./goal.ts";
+import { accountExists } from "./serviceAccounts.ts";
 
 /** The grant with which the nightly check notices that backups are missing. */
 export function listingGrant(project: string): Grant {

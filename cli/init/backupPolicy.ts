@@ -1,8 +1,8 @@
-import { WRITER_ROLE } from "../../core/etcd/backup";
-import { type Binding, bindingsIn, hasBinding, type Policy } from "../iamPolicy";
-import { ACCOUNT_NOT_PROPAGATED } from "../preflight/googleErrors";
-import { type Action, withJsonFile } from "./action";
-import type { BackupGoal } from "./backupFlags";
+import { WRITER_ROLE } from "../../core/etcd/backup.ts";
+import { type Binding, bindingsIn, hasBinding, type Policy } from "../iamPolicy.ts";
+import { ACCOUNT_NOT_PROPAGATED } from "../preflight/googleErrors.ts";
+import { type Action, withJsonFile } from "./action.ts";
+import type { BackupGoal } from "./backupFlags.ts";
 
 export const ADMIN_ROLE = "roles/storage.admin";
 /** This role shows the names and sizes of objects, but does not allow reading them. */

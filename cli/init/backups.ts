@@ -1,13 +1,13 @@
-import { parseBackup, WRITER_ROLE } from "../../core/etcd/backup";
-import { toolCommand } from "../../core/toolCommand";
-import { UNDELETE_DOCS } from "../backups/storage";
-import { type CheckResult, notChecked, problem, problemsIn, warning } from "../preflight/checkResult";
-import { grantCommand, onBucket } from "../preflight/iam";
-import type { Login } from "../preflight/tools";
-import { lookUpFailed, type Part } from "./action";
-import { CHECK, inspectBackupBucket } from "./backupBucket";
-import type { BackupGoal } from "./backupFlags";
-import { listingGrant } from "./backupListing";
+import { parseBackup, WRITER_ROLE } from "../../core/etcd/backup.ts";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { UNDELETE_DOCS } from "../backups/storage.ts";
+import { type CheckResult, notChecked, problem, problemsIn, warning } from "../preflight/checkResult.ts";
+import { grantCommand, onBucket } from "../preflight/iam.ts";
+import type { Login } from "../preflight/tools.ts";
+import { lookUpFailed, type Part } from "./action.ts";
+import { CHECK, inspectBackupBucket } from "./backupBucket.ts";
+import type { BackupGoal } from "./backupFlags.ts";
+import { listingGrant } from "./backupListing.ts";
 import {
   ADMIN_ROLE,
   type Grant,
@@ -15,13 +15,13 @@ import {
   hasOnlyDefaultGrants,
   hasWriterFrom,
   policyActions,
-} from "./backupPolicy";
-import { checkOtherStacks, checkOtherWriters, earlierBackupsIn } from "./bucketOwner";
-import { accountOf } from "./github/jobs";
-import type { Goal } from "./goal";
-import { accountExists } from "./serviceAccounts";
-import { stackName } from "./stackActions";
-import { ownAccountOf, type VmAccount } from "./vmAccount";
+} from "./backupPolicy.ts";
+import { checkOtherStacks, checkOtherWriters, earlierBackupsIn } from "./bucketOwner.ts";
+import { accountOf } from "./github/jobs.ts";
+import type { Goal } from "./goal.ts";
+import { accountExists } from "./serviceAccounts.ts";
+import { stackName } from "./stackActions.ts";
+import { ownAccountOf, type VmAccount } from "./vmAccount.ts";
 
 /** Finds out what has to be created and granted for backups to the goal's bucket. */
 export async function inspectBackups(

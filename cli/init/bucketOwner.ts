@@ -1,17 +1,17 @@
-import { backupSource, bucketName, WRITER_ROLE } from "../../core/etcd/backup";
-import { prefixed } from "../../core/etcd/topology";
-import { gcloudStorage, LOOKUP_LIMIT_MS } from "../backups/storage";
-import { bindingsIn, hasBinding, type Policy } from "../iamPolicy";
-import { type CheckResult, notChecked, problem, warning } from "../preflight/checkResult";
-import { isNotFound } from "../preflight/googleErrors";
-import { onBucket, readPolicy, revokeCommand } from "../preflight/iam";
-import { findProject } from "../stack/projectFiles";
-import type { Part } from "./action";
-import { CHECK } from "./backupBucket";
-import { BUCKET_FLAGS } from "./backupFlags";
-import type { Goal } from "./goal";
-import { readLocalProject } from "./localProject";
-import { knownAccountOf } from "./vmAccount";
+import { backupSource, bucketName, WRITER_ROLE } from "../../core/etcd/backup.ts";
+import { prefixed } from "../../core/etcd/topology.ts";
+import { gcloudStorage, LOOKUP_LIMIT_MS } from "../backups/storage.ts";
+import { bindingsIn, hasBinding, type Policy } from "../iamPolicy.ts";
+import { type CheckResult, notChecked, problem, warning } from "../preflight/checkResult.ts";
+import { isNotFound } from "../preflight/googleErrors.ts";
+import { onBucket, readPolicy, revokeCommand } from "../preflight/iam.ts";
+import { findProject } from "../stack/projectFiles.ts";
+import type { Part } from "./action.ts";
+import { CHECK } from "./backupBucket.ts";
+import { BUCKET_FLAGS } from "./backupFlags.ts";
+import type { Goal } from "./goal.ts";
+import { readLocalProject } from "./localProject.ts";
+import { knownAccountOf } from "./vmAccount.ts";
 
 // A backup bucket belongs to one cluster, or `restore latest` could pick another cluster's data. That a stack's file names
 // a bucket proves nothing, because people copy these files.

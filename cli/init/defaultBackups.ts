@@ -1,15 +1,15 @@
-import { type CheckResult, notChecked, ok, problem } from "../preflight/checkResult";
-import { ACCOUNT_ADMIN_ROLE } from "../preflight/iam";
-import type { Login } from "../preflight/tools";
-import { lookUpFailed, type Part, withAlternative } from "./action";
-import { BILLED_DAYS } from "./backupBucket";
-import { type BackupGoal, BUCKET_FLAGS } from "./backupFlags";
-import { inspectBackups } from "./backups";
-import { inspectNamedBucket } from "./bucketOwner";
-import type { Goal } from "./goal";
-import { hasLine, isSetInFile } from "./localProject";
-import { listAccounts } from "./serviceAccounts";
-import { ACCOUNT_SETTINGS, inspectVmAccount, ownAccountOf, type VmAccount } from "./vmAccount";
+import { type CheckResult, notChecked, ok, problem } from "../preflight/checkResult.ts";
+import { ACCOUNT_ADMIN_ROLE } from "../preflight/iam.ts";
+import type { Login } from "../preflight/tools.ts";
+import { lookUpFailed, type Part, withAlternative } from "./action.ts";
+import { BILLED_DAYS } from "./backupBucket.ts";
+import { type BackupGoal, BUCKET_FLAGS } from "./backupFlags.ts";
+import { inspectBackups } from "./backups.ts";
+import { inspectNamedBucket } from "./bucketOwner.ts";
+import type { Goal } from "./goal.ts";
+import { hasLine, isSetInFile } from "./localProject.ts";
+import { listAccounts } from "./serviceAccounts.ts";
+import { ACCOUNT_SETTINGS, inspectVmAccount, ownAccountOf, type VmAccount } from "./vmAccount.ts";
 
 // The backups that a new protected stack gets without any flag. Only the user may decide to go without them, so whatever
 // prevents them stops `init`.

@@ -1,6 +1,6 @@
-import { recoverableUntil, UNDELETE_DOCS } from "../backups/storage";
-import { formatTime } from "../format";
-import { type CheckResult, problem, warning } from "../preflight/checkResult";
+import { recoverableUntil, UNDELETE_DOCS } from "../backups/storage.ts";
+import { formatTime } from "../format.ts";
+import { type CheckResult, problem, warning } from "../preflight/checkResult.ts";
 
 /** Checks that a new bucket would not take the name of a deleted one, which Google could then no longer restore. */
 export async function checkDeletedBucket(

@@ -1,9 +1,9 @@
-import { clusterNamesIn, deploymentIn, readStackExport } from "../../core/stackExport";
-import type { Watched } from "../alerts/policies";
-import { clusterIn } from "../clusterState";
-import { runPulumi } from "../pulumi";
-import type { Goal } from "./goal";
-import { backendVariables, stackName } from "./stackActions";
+import { clusterNamesIn, deploymentIn, readStackExport } from "../../core/stackExport.ts";
+import type { Watched } from "../alerts/policies.ts";
+import { clusterIn } from "../clusterState.ts";
+import { runPulumi } from "../pulumi.ts";
+import type { Goal } from "./goal.ts";
+import { backendVariables, stackName } from "./stackActions.ts";
 
 /** What the state says about one of the stack's clusters. */
 export interface Deployed {

@@ -1,4 +1,4 @@
-import { NO_PASSPHRASE_FILE } from "../stack/environment";
+import { NO_PASSPHRASE_FILE } from "../stack/environment.ts";
 
 /** After a byte order mark, a shell runs the first line as a command, so it must have no backticks or other shell syntax. */
 const HEADER = "# Where this stack is. Source this file in each new shell, before you run Pulumi.\n";

@@ -1,5 +1,5 @@
-import { gcloudJson } from "../gcloud";
-import { isDenied, isNotFound } from "../preflight/googleErrors";
+import { gcloudJson } from "../gcloud.ts";
+import { isDenied, isNotFound } from "../preflight/googleErrors.ts";
 
 /** The part of Cloud Storage's `Bucket` that is used here. gcloud prints the project only with `--raw`. */
 export interface BucketDescription {

@@ -1,14 +1,14 @@
-import type { Architecture } from "../../core/etcd/releases";
-import { prefixed } from "../../core/etcd/topology";
-import { SETTINGS, type Settings } from "../../core/settings";
-import { seriesOf } from "../../core/settings/machineSeries";
-import { applicableChecksum } from "../../core/settings/release";
-import { type RawSettings, requireValidSettings, STARTER_SETTINGS } from "../preflight/stackFile";
-import { type Backend, type BackendFlags, bucketBackend, USE_ANOTHER_STACK } from "./backend";
-import { type BackupFlags, type BackupGoal, backupGoalOf } from "./backupFlags";
-import { type GitHubFlags, type GitHubGoal, gitHubGoalOf } from "./github/goal";
-import { hasLine, isSetInFile, type LocalProject } from "./localProject";
-import type { ListedStack } from "./stacks";
+import type { Architecture } from "../../core/etcd/releases.ts";
+import { prefixed } from "../../core/etcd/topology.ts";
+import { SETTINGS, type Settings } from "../../core/settings/index.ts";
+import { seriesOf } from "../../core/settings/machineSeries.ts";
+import { applicableChecksum } from "../../core/settings/release.ts";
+import { type RawSettings, requireValidSettings, STARTER_SETTINGS } from "../preflight/stackFile.ts";
+import { type Backend, type BackendFlags, bucketBackend, USE_ANOTHER_STACK } from "./backend.ts";
+import { type BackupFlags, type BackupGoal, backupGoalOf } from "./backupFlags.ts";
+import { type GitHubFlags, type GitHubGoal, gitHubGoalOf } from "./github/goal.ts";
+import { hasLine, isSetInFile, type LocalProject } from "./localProject.ts";
+import type { ListedStack } from "./stacks.ts";
 
 /** The image of a new stack. The setting's default is older, because changing it would replace existing VMs. */
 export const NEW_IMAGE = "projects/debian-cloud/global/images/family/debian-13";

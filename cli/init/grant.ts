@@ -1,9 +1,9 @@
-import { type Binding, hasBinding } from "../iamPolicy";
-import { notChecked, warning } from "../preflight/checkResult";
-import { ACCOUNT_NOT_PROPAGATED } from "../preflight/googleErrors";
-import { grantCommand, grantedOf, type IamResource, onProject, readPolicy } from "../preflight/iam";
-import type { Login } from "../preflight/tools";
-import type { Action, Part } from "./action";
+import { type Binding, hasBinding } from "../iamPolicy.ts";
+import { notChecked, warning } from "../preflight/checkResult.ts";
+import { ACCOUNT_NOT_PROPAGATED } from "../preflight/googleErrors.ts";
+import { grantCommand, grantedOf, type IamResource, onProject, readPolicy } from "../preflight/iam.ts";
+import type { Login } from "../preflight/tools.ts";
+import type { Action, Part } from "./action.ts";
 
 /** A role that a member should have on a resource. */
 export interface WantedGrant extends Binding {

@@ -1,20 +1,20 @@
-import { GCLOUD_ENV } from "../../client/gcloudEnv";
-import { runProgram } from "../../client/runProgram";
-import { shellQuote } from "../../core/controller/shell";
-import { errorIn } from "../gcloud";
-import { GH_ENV } from "../gh";
-import { problemsIn, renderCheckResults } from "../preflight/checkResult";
-import { type DisabledApi, disabledApiIn } from "../preflight/googleErrors";
-import { PULUMI_ENV } from "../pulumi";
-import { confirm, err, printReport, progress } from "../terminal";
-import { retry } from "../wait";
-import type { Action } from "./action";
-import { findOwnStack } from "./backend";
-import { type Flags, type Goal, goalOf } from "./goal";
-import { type Inventory, takeInventory } from "./inventory";
-import { readLocalProject } from "./localProject";
-import { type Access, checkGoalAccess, inspectLookUpApis } from "./lookUpApis";
-import { nextSteps } from "./nextSteps";
+import { GCLOUD_ENV } from "../../client/gcloudEnv.ts";
+import { runProgram } from "../../client/runProgram.ts";
+import { shellQuote } from "../../core/controller/shell.ts";
+import { errorIn } from "../gcloud.ts";
+import { GH_ENV } from "../gh.ts";
+import { problemsIn, renderCheckResults } from "../preflight/checkResult.ts";
+import { type DisabledApi, disabledApiIn } from "../preflight/googleErrors.ts";
+import { PULUMI_ENV } from "../pulumi.ts";
+import { confirm, err, printReport, progress } from "../terminal.ts";
+import { retry } from "../wait.ts";
+import type { Action } from "./action.ts";
+import { findOwnStack } from "./backend.ts";
+import { type Flags, type Goal, goalOf } from "./goal.ts";
+import { type Inventory, takeInventory } from "./inventory.ts";
+import { readLocalProject } from "./localProject.ts";
+import { type Access, checkGoalAccess, inspectLookUpApis } from "./lookUpApis.ts";
+import { nextSteps } from "./nextSteps.ts";
 
 const PROPAGATION = { limitS: 300, pauseS: 15, what: "Google to apply the change" };
 

@@ -1,15 +1,15 @@
 import { existsSync, readdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { settingNamed } from "../../core/settings";
+import { settingNamed } from "../../core/settings/index.ts";
 import {
   inNamespace,
   isEncrypted,
   projectSettings,
   type RawSettings,
   readYaml,
-} from "../preflight/stackFile";
-import { findProject } from "../stack/projectFiles";
-import { readText } from "../stack/textFile";
+} from "../preflight/stackFile.ts";
+import { findProject } from "../stack/projectFiles.ts";
+import { readText } from "../stack/textFile.ts";
 
 export const STACK_NAME = /^\w[\w.-]*$/;
 

@@ -1,11 +1,11 @@
-import { notChecked, problem } from "../preflight/checkResult";
-import { checkPermissions } from "../preflight/permissions";
-import { checkAccess, type ProjectAccess } from "../preflight/preflight";
-import { apisFor, COMPUTE_API, IAM_API, STORAGE_API } from "../preflight/project";
-import { enableApis } from "./action";
-import type { Goal } from "./goal";
-import type { Inventory } from "./inventory";
-import { KMS_API } from "./stateKey";
+import { notChecked, problem } from "../preflight/checkResult.ts";
+import { checkPermissions } from "../preflight/permissions.ts";
+import { checkAccess, type ProjectAccess } from "../preflight/preflight.ts";
+import { apisFor, COMPUTE_API, IAM_API, STORAGE_API } from "../preflight/project.ts";
+import { enableApis } from "./action.ts";
+import type { Goal } from "./goal.ts";
+import type { Inventory } from "./inventory.ts";
+import { KMS_API } from "./stateKey.ts";
 
 /** Without these, `init` cannot tell what exists. */
 const LOOK_UP_APIS = [COMPUTE_API, IAM_API, KMS_API, STORAGE_API];

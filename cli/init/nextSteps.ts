@@ -1,13 +1,13 @@
 import { relative } from "node:path";
-import { shellQuote } from "../../core/controller/shell";
-import { releaseAdvice } from "../../core/etcd/defects";
-import { pulumiCommand, toolCommand } from "../../core/toolCommand";
-import type { RawSettings } from "../preflight/stackFile";
-import { changesFor, envFileOf } from "../stack/environment";
-import type { Goal } from "./goal";
-import type { Inventory } from "./inventory";
-import { hasLine, isSetInFile } from "./localProject";
-import { stackName } from "./stackActions";
+import { shellQuote } from "../../core/controller/shell.ts";
+import { releaseAdvice } from "../../core/etcd/defects.ts";
+import { pulumiCommand, toolCommand } from "../../core/toolCommand.ts";
+import type { RawSettings } from "../preflight/stackFile.ts";
+import { changesFor, envFileOf } from "../stack/environment.ts";
+import type { Goal } from "./goal.ts";
+import type { Inventory } from "./inventory.ts";
+import { hasLine, isSetInFile } from "./localProject.ts";
+import { stackName } from "./stackActions.ts";
 
 /** What `init` prints when it has finished. The commands after `Next:` can be pasted together. */
 export function nextSteps(goal: Goal, found: Inventory): string {

@@ -1,6 +1,6 @@
-import { bindingsIn, type Policy } from "../iamPolicy";
-import { type CheckResult, notChecked, ok } from "../preflight/checkResult";
-import { isNotFound } from "../preflight/googleErrors";
+import { bindingsIn, type Policy } from "../iamPolicy.ts";
+import { type CheckResult, notChecked, ok } from "../preflight/checkResult.ts";
+import { isNotFound } from "../preflight/googleErrors.ts";
 import {
   grantCommand,
   type IamResource,
@@ -9,18 +9,18 @@ import {
   onProject,
   onServiceAccount,
   readPolicy,
-} from "../preflight/iam";
-import { COMPUTE_ADMIN_ROLE, clusterNeeds, TOKEN_CREATOR_ROLE } from "../preflight/needs";
-import type { Login } from "../preflight/tools";
-import type { Part } from "./action";
-import { ADMIN_ROLE } from "./backupPolicy";
-import type { Goal } from "./goal";
-import { inspectOptionalGrant, type WantedGrant } from "./grant";
-import { hasLine } from "./localProject";
-import { ACT_AS_ROLE, accountExists } from "./serviceAccounts";
-import { STATE_ROLE } from "./stateBucket";
-import { KEY_ROLE } from "./stateKey";
-import { knownAccountOf, type VmAccount } from "./vmAccount";
+} from "../preflight/iam.ts";
+import { COMPUTE_ADMIN_ROLE, clusterNeeds, TOKEN_CREATOR_ROLE } from "../preflight/needs.ts";
+import type { Login } from "../preflight/tools.ts";
+import type { Part } from "./action.ts";
+import { ADMIN_ROLE } from "./backupPolicy.ts";
+import type { Goal } from "./goal.ts";
+import { inspectOptionalGrant, type WantedGrant } from "./grant.ts";
+import { hasLine } from "./localProject.ts";
+import { ACT_AS_ROLE, accountExists } from "./serviceAccounts.ts";
+import { STATE_ROLE } from "./stateBucket.ts";
+import { KEY_ROLE } from "./stateKey.ts";
+import { knownAccountOf, type VmAccount } from "./vmAccount.ts";
 
 // Repairs and restores run from a laptop, so the people on call need every role that `pulumi up` and `restore` need.
 

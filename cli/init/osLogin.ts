@@ -1,15 +1,15 @@
-import { projectOfAccount } from "../../core/serviceAccounts";
-import { hasBinding } from "../iamPolicy";
-import { callFailed, problem, warning } from "../preflight/checkResult";
-import { grantCommand, onProject, onServiceAccount, readPolicy } from "../preflight/iam";
-import { IMPERSONATE, LOGIN_ROLE, TOKEN_CREATOR_ROLE } from "../preflight/needs";
-import type { Login } from "../preflight/tools";
-import { type Action, type Part, permissionsOn } from "./action";
-import { accountOf } from "./github/jobs";
-import { inspectLoginAccount } from "./github/loginAccount";
-import type { Goal } from "./goal";
-import { grantAction } from "./grant";
-import { accountExists, createAccount } from "./serviceAccounts";
+import { projectOfAccount } from "../../core/serviceAccounts.ts";
+import { hasBinding } from "../iamPolicy.ts";
+import { callFailed, problem, warning } from "../preflight/checkResult.ts";
+import { grantCommand, onProject, onServiceAccount, readPolicy } from "../preflight/iam.ts";
+import { IMPERSONATE, LOGIN_ROLE, TOKEN_CREATOR_ROLE } from "../preflight/needs.ts";
+import type { Login } from "../preflight/tools.ts";
+import { type Action, type Part, permissionsOn } from "./action.ts";
+import { accountOf } from "./github/jobs.ts";
+import { inspectLoginAccount } from "./github/loginAccount.ts";
+import type { Goal } from "./goal.ts";
+import { grantAction } from "./grant.ts";
+import { accountExists, createAccount } from "./serviceAccounts.ts";
 
 const CHECK = "OS Login";
 

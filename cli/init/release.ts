@@ -1,11 +1,11 @@
-import { checksumIn, downloadChecksums } from "../../client/http/releaseChecksums";
-import { knownSha256, OFFICIAL_DOWNLOAD_BASE_URL, tarballName } from "../../core/etcd/releases";
-import { FORMER_DEFAULT_ADVICE } from "../../core/settings/release";
-import { type CheckResult, ok, problem, warning } from "../preflight/checkResult";
-import { requireValidSettings } from "../preflight/stackFile";
-import type { Part } from "./action";
-import type { Goal } from "./goal";
-import { isSetInFile, type LocalProject } from "./localProject";
+import { checksumIn, downloadChecksums } from "../../client/http/releaseChecksums.ts";
+import { knownSha256, OFFICIAL_DOWNLOAD_BASE_URL, tarballName } from "../../core/etcd/releases.ts";
+import { FORMER_DEFAULT_ADVICE } from "../../core/settings/release.ts";
+import { type CheckResult, ok, problem, warning } from "../preflight/checkResult.ts";
+import { requireValidSettings } from "../preflight/stackFile.ts";
+import type { Part } from "./action.ts";
+import type { Goal } from "./goal.ts";
+import { isSetInFile, type LocalProject } from "./localProject.ts";
 
 const CHECK = "etcd release";
 

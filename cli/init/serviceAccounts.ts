@@ -1,8 +1,8 @@
-import { shellQuote } from "../../core/controller/shell";
-import { projectOfAccount } from "../../core/serviceAccounts";
-import { gcloudJson } from "../gcloud";
-import { ACCOUNT_ADMIN_ROLE, onProject } from "../preflight/iam";
-import type { Action } from "./action";
+import { shellQuote } from "../../core/controller/shell.ts";
+import { projectOfAccount } from "../../core/serviceAccounts.ts";
+import { gcloudJson } from "../gcloud.ts";
+import { ACCOUNT_ADMIN_ROLE, onProject } from "../preflight/iam.ts";
+import type { Action } from "./action.ts";
 
 export const ACT_AS_ROLE = "roles/iam.serviceAccountUser";
 

@@ -1,8 +1,8 @@
-import { shellQuote } from "../../core/controller/shell";
-import type { Action } from "./action";
-import { secretsProviderOf } from "./backend";
-import { withExports, withPassphraseLines } from "./envFile";
-import type { Goal } from "./goal";
+import { shellQuote } from "../../core/controller/shell.ts";
+import type { Action } from "./action.ts";
+import { secretsProviderOf } from "./backend.ts";
+import { withExports, withPassphraseLines } from "./envFile.ts";
+import type { Goal } from "./goal.ts";
 
 /** The roles on the bucket and the key have only just been granted. */
 const NO_ROLE_YET = /useTo(En|De)crypt|storage\.objects\./;

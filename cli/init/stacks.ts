@@ -1,7 +1,7 @@
-import { jsonOf } from "../../core/json";
-import { baseName } from "../gcloud";
-import { runPulumi } from "../pulumi";
-import type { LocalProject } from "./localProject";
+import { jsonOf } from "../../core/json.ts";
+import { baseName } from "../gcloud.ts";
+import { runPulumi } from "../pulumi.ts";
+import type { LocalProject } from "./localProject.ts";
 
 /** A stack as its backend lists it. */
 export interface ListedStack {

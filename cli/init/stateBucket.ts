@@ -1,13 +1,13 @@
-import { asWarning, type CheckResult, notChecked, problem, warning } from "../preflight/checkResult";
-import { grantCommand, onBucket, onProject } from "../preflight/iam";
-import type { Login } from "../preflight/tools";
-import { bucketUses } from "../preflight/uses";
-import { type Action, lookUpFailed, type Part, permissionsOn, withJsonFile } from "./action";
-import type { BucketBackend } from "./backend";
-import { checkDeletedBucket } from "./deletedBucket";
-import { type BucketDescription, findBucket } from "./findBucket";
-import type { Goal } from "./goal";
-import { findStack } from "./stacks";
+import { asWarning, type CheckResult, notChecked, problem, warning } from "../preflight/checkResult.ts";
+import { grantCommand, onBucket, onProject } from "../preflight/iam.ts";
+import type { Login } from "../preflight/tools.ts";
+import { bucketUses } from "../preflight/uses.ts";
+import { type Action, lookUpFailed, type Part, permissionsOn, withJsonFile } from "./action.ts";
+import type { BucketBackend } from "./backend.ts";
+import { checkDeletedBucket } from "./deletedBucket.ts";
+import { type BucketDescription, findBucket } from "./findBucket.ts";
+import type { Goal } from "./goal.ts";
+import { findStack } from "./stacks.ts";
 
 const CHECK = "State bucket";
 const ADMIN_ROLE = "roles/storage.admin";

@@ -1,11 +1,11 @@
-import { gcloudJson } from "../gcloud";
-import { problem } from "../preflight/checkResult";
-import { isDenied, isNotFound } from "../preflight/googleErrors";
-import { grantCommand, grantedOf, onKey, onProject } from "../preflight/iam";
-import type { Need } from "../preflight/permissions";
-import type { Login } from "../preflight/tools";
-import { type Action, lookUpFailed, type Part, permissionsOn } from "./action";
-import type { BucketBackend } from "./backend";
+import { gcloudJson } from "../gcloud.ts";
+import { problem } from "../preflight/checkResult.ts";
+import { isDenied, isNotFound } from "../preflight/googleErrors.ts";
+import { grantCommand, grantedOf, onKey, onProject } from "../preflight/iam.ts";
+import type { Need } from "../preflight/permissions.ts";
+import type { Login } from "../preflight/tools.ts";
+import { type Action, lookUpFailed, type Part, permissionsOn } from "./action.ts";
+import type { BucketBackend } from "./backend.ts";
 
 export const KMS_API = "cloudkms.googleapis.com";
 const CHECK = "KMS key";

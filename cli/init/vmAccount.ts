@@ -1,14 +1,20 @@
-import { ownAccountId } from "../../core/plan/vmShape";
-import { projectOfAccount } from "../../core/serviceAccounts";
-import { hasBinding } from "../iamPolicy";
-import { type CheckResult, callFailed, problem, warning } from "../preflight/checkResult";
-import { ACCOUNT_ADMIN_ROLE, onProject, onServiceAccount, readPolicy, revokeCommand } from "../preflight/iam";
-import type { Part } from "./action";
-import { accountOf } from "./github/jobs";
-import type { Goal } from "./goal";
-import { inspectGrant } from "./grant";
-import { isSetInFile } from "./localProject";
-import { ACT_AS_ROLE, createAccount, listAccounts } from "./serviceAccounts";
+import { ownAccountId } from "../../core/plan/vmShape.ts";
+import { projectOfAccount } from "../../core/serviceAccounts.ts";
+import { hasBinding } from "../iamPolicy.ts";
+import { type CheckResult, callFailed, problem, warning } from "../preflight/checkResult.ts";
+import {
+  ACCOUNT_ADMIN_ROLE,
+  onProject,
+  onServiceAccount,
+  readPolicy,
+  revokeCommand,
+} from "../preflight/iam.ts";
+import type { Part } from "./action.ts";
+import { accountOf } from "./github/jobs.ts";
+import type { Goal } from "./goal.ts";
+import { inspectGrant } from "./grant.ts";
+import { isSetInFile } from "./localProject.ts";
+import { ACT_AS_ROLE, createAccount, listAccounts } from "./serviceAccounts.ts";
 
 const CHECK = "The controllers' account";
 /** These settings decide which account the controllers run as, and who must be able to act as it. */

@@ -1,11 +1,11 @@
 // What Google Cloud says about the controllers that cannot show their data themselves.
 
-import { fingerprintOn } from "../../core/compatibility";
-import { at } from "../../core/json";
-import { dataDiskName } from "../../core/plan/vmShape";
-import { clusterOutputs, type StateResource } from "../../core/stackExport";
-import { pulumiCommand, type Target } from "../../core/toolCommand";
-import type { ReadResource } from "../verify/computeApi";
+import { fingerprintOn } from "../../core/compatibility.ts";
+import { at } from "../../core/json.ts";
+import { dataDiskName } from "../../core/plan/vmShape.ts";
+import { clusterOutputs, type StateResource } from "../../core/stackExport.ts";
+import { pulumiCommand, type Target } from "../../core/toolCommand.ts";
+import type { ReadResource } from "../verify/computeApi.ts";
 
 /** The fields in which the Compute API says what a disk was copied from. */
 const COPY_SOURCES = ["sourceSnapshot", "sourceInstantSnapshot", "sourceDisk", "sourceImage"];

@@ -1,9 +1,9 @@
-import { type ControllerClient, SshController } from "../../client/controller";
-import { ControllerError } from "../../client/errors";
-import type { StateResource } from "../../core/stackExport";
-import type { Route } from "../../core/toolCommand";
-import { clusterIn } from "../clusterState";
-import { accessOf } from "../ssh/access";
+import { type ControllerClient, SshController } from "../../client/controller.ts";
+import { ControllerError } from "../../client/errors.ts";
+import type { StateResource } from "../../core/stackExport.ts";
+import type { Route } from "../../core/toolCommand.ts";
+import { clusterIn } from "../clusterState.ts";
+import { accessOf } from "../ssh/access.ts";
 
 /** A controller as the commands see it. Tests use fakes. */
 export interface StackController extends ControllerClient {

@@ -1,7 +1,7 @@
-import type { ControllerError, FailureKind } from "../../client/errors";
-import type { MemberStatus } from "../../client/requests";
-import { NO_CONTROLLERS } from "../clusterState";
-import type { StackController } from "./stackController";
+import type { ControllerError, FailureKind } from "../../client/errors.ts";
+import type { MemberStatus } from "../../client/requests.ts";
+import { NO_CONTROLLERS } from "../clusterState.ts";
+import type { StackController } from "./stackController.ts";
 
 const LIST = new Intl.ListFormat("en-GB");
 

@@ -1,9 +1,9 @@
 // What to do when the first attempt to bring a VM back fails. The tool cannot tell why it will fail, so each sentence names
 // its condition. `status` and `restore` both use them, so that they agree with each other and with the guide.
 
-import type { FailureKind } from "../../client/errors";
-import type { Machines } from "./machines";
-import { reached, type Surveyed } from "./survey";
+import type { FailureKind } from "../../client/errors.ts";
+import type { Machines } from "./machines.ts";
+import { reached, type Surveyed } from "./survey.ts";
 
 export const VM_GUIDE = "docs/operate/repairs.md#a-vm-does-not-come-back";
 

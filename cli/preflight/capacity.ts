@@ -1,7 +1,7 @@
-import type { Settings } from "../../core/settings";
-import { seriesName, seriesOf } from "../../core/settings/machineSeries";
-import { baseName, gcloudJson } from "../gcloud";
-import { type CheckResult, notChecked, ok, problem, warning } from "./checkResult";
+import type { Settings } from "../../core/settings/index.ts";
+import { seriesName, seriesOf } from "../../core/settings/machineSeries.ts";
+import { baseName, gcloudJson } from "../gcloud.ts";
+import { type CheckResult, notChecked, ok, problem, warning } from "./checkResult.ts";
 
 const ZONES_WANTED = 3;
 

@@ -1,4 +1,4 @@
-import { type DisabledApi, disabledApiIn, enableCommand } from "./googleErrors";
+import { type DisabledApi, disabledApiIn, enableCommand } from "./googleErrors.ts";
 
 /** In the order in which they are printed. The problems come last, so that they stay on the screen. */
 const STATUSES = ["ok", "not checked", "warning", "problem"] as const;

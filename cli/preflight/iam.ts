@@ -1,11 +1,11 @@
-import { googleJsonIn } from "../../client/http/googleJson";
-import { httpRequest } from "../../client/http/request";
-import { shellQuote } from "../../core/controller/shell";
-import { at } from "../../core/json";
-import { projectOfAccount } from "../../core/serviceAccounts";
-import { gcloudJson } from "../gcloud";
-import { type Binding, Policy } from "../iamPolicy";
-import type { Login } from "./tools";
+import { googleJsonIn } from "../../client/http/googleJson.ts";
+import { httpRequest } from "../../client/http/request.ts";
+import { shellQuote } from "../../core/controller/shell.ts";
+import { at } from "../../core/json.ts";
+import { projectOfAccount } from "../../core/serviceAccounts.ts";
+import { gcloudJson } from "../gcloud.ts";
+import { type Binding, Policy } from "../iamPolicy.ts";
+import type { Login } from "./tools.ts";
 
 /** The addresses of the APIs that are called directly, in the form of gcloud's `api_endpoint_overrides`. */
 const ENDPOINTS = {

@@ -1,6 +1,6 @@
-import type { Settings } from "../../core/settings";
-import { onProject, onServiceAccount, onSubnet } from "./iam";
-import type { Need } from "./permissions";
+import type { Settings } from "../../core/settings/index.ts";
+import { onProject, onServiceAccount, onSubnet } from "./iam.ts";
+import type { Need } from "./permissions.ts";
 
 export const IMPERSONATE = "iam.serviceAccounts.getAccessToken";
 export const COMPUTE_ADMIN_ROLE = "roles/compute.admin";

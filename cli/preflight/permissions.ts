@@ -1,6 +1,6 @@
-import { type CheckResult, callFailed, ok, problem, warning } from "./checkResult";
-import { grantCommand, grantedOf, type IamResource } from "./iam";
-import type { Login } from "./tools";
+import { type CheckResult, callFailed, ok, problem, warning } from "./checkResult.ts";
+import { grantCommand, grantedOf, type IamResource } from "./iam.ts";
+import type { Login } from "./tools.ts";
 
 const CHECK = "Permissions";
 const MAX_NAMED = 4;

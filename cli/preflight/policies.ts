@@ -1,5 +1,5 @@
-import { gcloudJson } from "../gcloud";
-import { attempt, type CheckResult, notChecked, ok, problem, warning } from "./checkResult";
+import { gcloudJson } from "../gcloud.ts";
+import { attempt, type CheckResult, notChecked, ok, problem, warning } from "./checkResult.ts";
 
 const CHECK = "Organisation policies";
 

@@ -1,10 +1,10 @@
-import type { Settings } from "../../core/settings";
-import { checkQuotas, chooseZones, findRegion } from "./capacity";
-import { asWarning, attempt, type CheckResult, callFailed, notChecked, ok, problem } from "./checkResult";
-import { isDenied, isNotFound } from "./googleErrors";
-import { checkPolicies, type Use } from "./policies";
-import { checkAccountProject, checkBilling, checkProject, disabledApis, type Project } from "./project";
-import { checkDefaultCredentials, checkLogin, checkPulumi, checkSsh, type Login } from "./tools";
+import type { Settings } from "../../core/settings/index.ts";
+import { checkQuotas, chooseZones, findRegion } from "./capacity.ts";
+import { asWarning, attempt, type CheckResult, callFailed, notChecked, ok, problem } from "./checkResult.ts";
+import { isDenied, isNotFound } from "./googleErrors.ts";
+import { checkPolicies, type Use } from "./policies.ts";
+import { checkAccountProject, checkBilling, checkProject, disabledApis, type Project } from "./project.ts";
+import { checkDefaultCredentials, checkLogin, checkPulumi, checkSsh, type Login } from "./tools.ts";
 
 /** What the first checks found out. */
 export interface ProjectAccess {

@@ -1,9 +1,9 @@
-import { projectOfAccount } from "../../core/serviceAccounts";
-import type { Settings } from "../../core/settings";
-import { gcloudJson } from "../gcloud";
-import { type CheckResult, notChecked, ok, problem, warning } from "./checkResult";
-import { enableCommand } from "./googleErrors";
-import type { Login } from "./tools";
+import { projectOfAccount } from "../../core/serviceAccounts.ts";
+import type { Settings } from "../../core/settings/index.ts";
+import { gcloudJson } from "../gcloud.ts";
+import { type CheckResult, notChecked, ok, problem, warning } from "./checkResult.ts";
+import { enableCommand } from "./googleErrors.ts";
+import type { Login } from "./tools.ts";
 
 export const COMPUTE_API = "compute.googleapis.com";
 export const IAM_API = "iam.googleapis.com";

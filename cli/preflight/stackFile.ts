@@ -1,8 +1,8 @@
-import { recommendedRelease } from "../../core/etcd/upgrades";
-import { isObject, record } from "../../core/json";
-import { resolveSettings, type Settings, settingsArgs } from "../../core/settings";
-import { readText } from "../stack/textFile";
-import { parsePulumiYaml } from "./pulumiYaml";
+import { recommendedRelease } from "../../core/etcd/upgrades.ts";
+import { isObject, record } from "../../core/json.ts";
+import { resolveSettings, type Settings, settingsArgs } from "../../core/settings/index.ts";
+import { readText } from "../stack/textFile.ts";
+import { parsePulumiYaml } from "./pulumiYaml.ts";
 
 /** Settings by name, as a stack file has them. */
 export type RawSettings = Readonly<Record<string, unknown>>;

@@ -1,11 +1,11 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { runProgram } from "../../client/runProgram";
-import { shellQuote } from "../../core/controller/shell";
-import { isOlderThan, parseVersion } from "../../core/etcd/version";
-import { type GcloudError, gcloud, gcloudJson, gcloudWith } from "../gcloud";
-import { runPulumi } from "../pulumi";
-import { type CheckResult, notChecked, ok, problem, warning } from "./checkResult";
+import { runProgram } from "../../client/runProgram.ts";
+import { shellQuote } from "../../core/controller/shell.ts";
+import { isOlderThan, parseVersion } from "../../core/etcd/version.ts";
+import { type GcloudError, gcloud, gcloudJson, gcloudWith } from "../gcloud.ts";
+import { runPulumi } from "../pulumi.ts";
+import { type CheckResult, notChecked, ok, problem, warning } from "./checkResult.ts";
 
 /** The same as `requiredPulumiVersion` in Pulumi.yaml, which the package does not include. */
 export const OLDEST_PULUMI = "3.248.0";

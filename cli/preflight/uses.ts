@@ -1,6 +1,6 @@
-import { controllersOf, prefixed } from "../../core/etcd/topology";
-import type { Settings } from "../../core/settings";
-import type { Use } from "./policies";
+import { controllersOf, prefixed } from "../../core/etcd/topology.ts";
+import type { Settings } from "../../core/settings/index.ts";
+import type { Use } from "./policies.ts";
 
 /** The values of `compute.requireVpcFlowLogs`. Each allows one band of sampling rates, and no higher ones. */
 const FLOW_LOG_LEVELS = ["ESSENTIAL", "LIGHT", "COMPREHENSIVE"];

@@ -1,14 +1,14 @@
-import { pulumiCommand, toolCommand } from "../../core/toolCommand";
-import { isMajority } from "../members/membership";
-import { namesOf, reached, survey, whyNotServing } from "../members/survey";
-import { confirm, out, progress, withProgress } from "../terminal";
-import { Wait } from "../wait";
-import { unmountedAdvice, withWayOut } from "./advice";
-import { type Claim, claimControllers, endRestore } from "./claim";
-import type { RestoreContext } from "./context";
-import { ReadAccess } from "./readAccess";
-import { describeProgress, hasBegunUp, isSettingPending, STAGES } from "./stage";
-import { onEach, requireUnlocked, untilInterrupted } from "./steps";
+import { pulumiCommand, toolCommand } from "../../core/toolCommand.ts";
+import { isMajority } from "../members/membership.ts";
+import { namesOf, reached, survey, whyNotServing } from "../members/survey.ts";
+import { confirm, out, progress, withProgress } from "../terminal.ts";
+import { Wait } from "../wait.ts";
+import { unmountedAdvice, withWayOut } from "./advice.ts";
+import { type Claim, claimControllers, endRestore } from "./claim.ts";
+import type { RestoreContext } from "./context.ts";
+import { ReadAccess } from "./readAccess.ts";
+import { describeProgress, hasBegunUp, isSettingPending, STAGES } from "./stage.ts";
+import { onEach, requireUnlocked, untilInterrupted } from "./steps.ts";
 
 const MEMBERS_START = { limitS: 180, pauseS: 3 };
 

@@ -1,10 +1,10 @@
 // A run that fails to add members leaves their VMs and disks in the state. Every checkout with the deployed
 // `controllerCount` deletes them, so a restore that is refused for that must not blame the checkout.
 
-import { parseUrn } from "../../core/urn";
-import { memberOf, TYPES } from "../guard/changes";
-import { isAddedByFailedRun } from "../members/membership";
-import type { RestoreContext } from "./context";
+import { parseUrn } from "../../core/urn.ts";
+import { memberOf, TYPES } from "../guard/changes.ts";
+import { isAddedByFailedRun } from "../members/membership.ts";
+import type { RestoreContext } from "./context.ts";
 
 /** The controller that this VM, data disk or address belongs to, if it is this cluster's and a failed run has added it. */
 export function addedOwnerOf(urn: string, context: RestoreContext): string | undefined {

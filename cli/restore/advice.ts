@@ -1,19 +1,19 @@
 // How to go on after a restore was refused, or has not finished.
 
-import { shellQuote } from "../../core/controller/shell";
-import { pulumiCommand, toolCommand } from "../../core/toolCommand";
-import { isDiskGone, type Machine, stepFor } from "../members/machines";
-import { isMajority } from "../members/membership";
-import { namesOf, reached, type Surveyed } from "../members/survey";
+import { shellQuote } from "../../core/controller/shell.ts";
+import { pulumiCommand, toolCommand } from "../../core/toolCommand.ts";
+import { isDiskGone, type Machine, stepFor } from "../members/machines.ts";
+import { isMajority } from "../members/membership.ts";
+import { namesOf, reached, type Surveyed } from "../members/survey.ts";
 import {
   IF_ACCESS_WORKS,
   IF_NO_CAPACITY,
   ifMemberIsDown,
   mayBeHung,
   needsCapacity,
-} from "../members/vmAdvice";
-import type { RestoreContext } from "./context";
-import { hasKnownRecords, isSettingPending, STAGES } from "./stage";
+} from "../members/vmAdvice.ts";
+import type { RestoreContext } from "./context.ts";
+import { hasKnownRecords, isSettingPending, STAGES } from "./stage.ts";
 
 /** The command that the operator typed, with another source. It leaves out `--yes`, so that the new command asks. */
 export function commandFor(source: string, { options }: RestoreContext): string {

@@ -1,21 +1,21 @@
 // Whether a source can be restored. Nothing here stops etcd or changes its data.
 
 import { tmpdir } from "node:os";
-import { ControllerError } from "../../client/errors";
-import type { BackupCheck } from "../../client/requests";
-import type { RestoreLimits } from "../../core/controller/phases";
-import { restoreRevision } from "../../core/etcd/backup";
-import { parseVersion } from "../../core/etcd/version";
-import { NEARLY_FULL_PERCENT } from "../../core/limits";
-import { withTemporaryFile } from "../backups/download";
-import { inspectSnapshotFile, lacksChecksum, type SnapshotFile } from "../backups/snapshotFile";
-import { formatSize } from "../format";
-import { namesOf, type Reached, reached } from "../members/survey";
-import { progress } from "../terminal";
-import type { RestoreContext } from "./context";
-import type { ReadAccess } from "./readAccess";
-import type { Source } from "./source";
-import { longStep, onEach } from "./steps";
+import { ControllerError } from "../../client/errors.ts";
+import type { BackupCheck } from "../../client/requests.ts";
+import type { RestoreLimits } from "../../core/controller/phases.ts";
+import { restoreRevision } from "../../core/etcd/backup.ts";
+import { parseVersion } from "../../core/etcd/version.ts";
+import { NEARLY_FULL_PERCENT } from "../../core/limits.ts";
+import { withTemporaryFile } from "../backups/download.ts";
+import { inspectSnapshotFile, lacksChecksum, type SnapshotFile } from "../backups/snapshotFile.ts";
+import { formatSize } from "../format.ts";
+import { namesOf, type Reached, reached } from "../members/survey.ts";
+import { progress } from "../terminal.ts";
+import type { RestoreContext } from "./context.ts";
+import type { ReadAccess } from "./readAccess.ts";
+import type { Source } from "./source.ts";
+import { longStep, onEach } from "./steps.ts";
 
 /** What the checks have found out about a source. */
 export interface CheckedSource {

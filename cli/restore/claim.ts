@@ -1,8 +1,8 @@
 import { randomUUID } from "node:crypto";
-import { ControllerError } from "../../client/errors";
-import type { Reached } from "../members/survey";
-import { progress } from "../terminal";
-import { onEach } from "./steps";
+import { ControllerError } from "../../client/errors.ts";
+import type { Reached } from "../members/survey.ts";
+import { progress } from "../terminal.ts";
+import { onEach } from "./steps.ts";
 
 /**
  * One run's right to change the controllers. A controller obeys only the run that claimed it last, so anyone can take

@@ -1,11 +1,11 @@
-import type { Route, Target } from "../../core/toolCommand";
-import { bucketOf, type Storage } from "../backups/storage";
-import type { Clock } from "../clock";
-import type { Machines } from "../members/machines";
-import type { Membership } from "../members/membership";
-import { type Surveyed, survey } from "../members/survey";
-import { withProgress } from "../terminal";
-import type { RestoreStack, StackFacts } from "./restoreStack";
+import type { Route, Target } from "../../core/toolCommand.ts";
+import { bucketOf, type Storage } from "../backups/storage.ts";
+import type { Clock } from "../clock.ts";
+import type { Machines } from "../members/machines.ts";
+import type { Membership } from "../members/membership.ts";
+import { type Surveyed, survey } from "../members/survey.ts";
+import { withProgress } from "../terminal.ts";
+import type { RestoreStack, StackFacts } from "./restoreStack.ts";
 import {
   hasKnownRecords,
   type Marker,
@@ -14,7 +14,7 @@ import {
   type RestoreProgress,
   restoreProgress,
   STAGES,
-} from "./stage";
+} from "./stage.ts";
 
 export interface RestoreOptions extends Target, Route {
   readonly bucket?: string | undefined;

@@ -1,17 +1,17 @@
-import type { RestoreLimits } from "../../core/controller/phases";
-import { backupTime, isUpload, revisionWarning } from "../../core/etcd/backup";
-import { pulumiCommand, toolCommand } from "../../core/toolCommand";
-import { lacksChecksum } from "../backups/snapshotFile";
-import { bucketOf } from "../backups/storage";
-import { formatRelative, formatTime } from "../format";
-import { isDiskGone } from "../members/machines";
-import { namesOf, type Reached, reached, serving } from "../members/survey";
-import { isVmGone, VM_GUIDE } from "../members/vmAdvice";
-import { quotaWarning } from "./checks";
-import type { RestoreContext } from "./context";
-import type { PendingChanges } from "./pendingChanges";
-import { isResumed, passedOverBy, replacesOnlyNewDisks, type Source } from "./source";
-import { canRegainQuorum } from "./survivors";
+import type { RestoreLimits } from "../../core/controller/phases.ts";
+import { backupTime, isUpload, revisionWarning } from "../../core/etcd/backup.ts";
+import { pulumiCommand, toolCommand } from "../../core/toolCommand.ts";
+import { lacksChecksum } from "../backups/snapshotFile.ts";
+import { bucketOf } from "../backups/storage.ts";
+import { formatRelative, formatTime } from "../format.ts";
+import { isDiskGone } from "../members/machines.ts";
+import { namesOf, type Reached, reached, serving } from "../members/survey.ts";
+import { isVmGone, VM_GUIDE } from "../members/vmAdvice.ts";
+import { quotaWarning } from "./checks.ts";
+import type { RestoreContext } from "./context.ts";
+import type { PendingChanges } from "./pendingChanges.ts";
+import { isResumed, passedOverBy, replacesOnlyNewDisks, type Source } from "./source.ts";
+import { canRegainQuorum } from "./survivors.ts";
 
 /** What the operator reads before confirming: the source, what will be lost, what else changes, and the steps. */
 export function describeRestore(source: Source, pending: PendingChanges, context: RestoreContext): string {

@@ -1,16 +1,22 @@
-import type { RestoreLimits } from "../../core/controller/phases";
-import { backupTime, isUpload } from "../../core/etcd/backup";
-import { restoreProblem } from "../../core/plan/restore";
-import { formatRelative, formatSize, formatTable, formatTime } from "../format";
-import { leaderLast, reached, serving } from "../members/survey";
-import { out, progress } from "../terminal";
-import { type CheckedSource, checkHere, checkSurvivor, requireFileFits, requireWithinQuota } from "./checks";
-import type { RestoreContext } from "./context";
-import { describeLosses } from "./describe";
-import { ReadAccess } from "./readAccess";
-import { requireBestSource, resolveSource, type Source, withLatestPinned } from "./source";
-import { hasStartedOn } from "./stage";
-import { longStep, onEach } from "./steps";
+import type { RestoreLimits } from "../../core/controller/phases.ts";
+import { backupTime, isUpload } from "../../core/etcd/backup.ts";
+import { restoreProblem } from "../../core/plan/restore.ts";
+import { formatRelative, formatSize, formatTable, formatTime } from "../format.ts";
+import { leaderLast, reached, serving } from "../members/survey.ts";
+import { out, progress } from "../terminal.ts";
+import {
+  type CheckedSource,
+  checkHere,
+  checkSurvivor,
+  requireFileFits,
+  requireWithinQuota,
+} from "./checks.ts";
+import type { RestoreContext } from "./context.ts";
+import { describeLosses } from "./describe.ts";
+import { ReadAccess } from "./readAccess.ts";
+import { requireBestSource, resolveSource, type Source, withLatestPinned } from "./source.ts";
+import { hasStartedOn } from "./stage.ts";
+import { longStep, onEach } from "./steps.ts";
 
 /** A restore makes the revision jump by at least this much, so a larger difference is not a number of writes. */
 const SMALLEST_BUMP = 1_000_000_000;

@@ -1,13 +1,13 @@
-import { includesBackup } from "../../core/etcd/backup";
-import { toolCommand } from "../../core/toolCommand";
-import { bucketOf } from "../backups/storage";
-import { type Reached, reached, serving, survey, whyNotServing } from "../members/survey";
-import { out, progress, withProgress } from "../terminal";
-import { claimControllers, endRestore } from "./claim";
-import type { RestoreContext } from "./context";
-import { describeNextSteps } from "./describe";
-import { ReadAccess } from "./readAccess";
-import { lastRestoredOn, newestMarker, restoredAfter } from "./stage";
+import { includesBackup } from "../../core/etcd/backup.ts";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { bucketOf } from "../backups/storage.ts";
+import { type Reached, reached, serving, survey, whyNotServing } from "../members/survey.ts";
+import { out, progress, withProgress } from "../terminal.ts";
+import { claimControllers, endRestore } from "./claim.ts";
+import type { RestoreContext } from "./context.ts";
+import { describeNextSteps } from "./describe.ts";
+import { ReadAccess } from "./readAccess.ts";
+import { lastRestoredOn, newestMarker, restoredAfter } from "./stage.ts";
 
 const AUTHENTICATION =
   "etcd's authentication is on in the restored data. Check that the user etcd-member has the role root, and that the " +

@@ -1,6 +1,6 @@
-import { exitCodeFor, onInterrupt } from "../../client/interruption";
-import { err } from "../terminal";
-import type { RestoreIo } from "./context";
+import { exitCodeFor, onInterrupt } from "../../client/interruption.ts";
+import { err } from "../terminal.ts";
+import type { RestoreIo } from "./context.ts";
 
 /** Why the command's signal was aborted. */
 export class Interrupted extends Error {

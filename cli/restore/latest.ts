@@ -1,8 +1,8 @@
 import { basename } from "node:path";
-import { backupSource, backupTime } from "../../core/etcd/backup";
-import { bucketOf, type StoredBackup } from "../backups/storage";
-import { reached } from "../members/survey";
-import type { RestoreContext } from "./context";
+import { backupSource, backupTime } from "../../core/etcd/backup.ts";
+import { bucketOf, type StoredBackup } from "../backups/storage.ts";
+import { reached } from "../members/survey.ts";
+import type { RestoreContext } from "./context.ts";
 
 // Several clusters may share a bucket. A backup's name, TIME-CONTROLLER-VERSION.db, is the only record of where it came
 // from, and the controller's name starts with the cluster's `namePrefix`.

@@ -5,23 +5,23 @@ import {
   parseCommandName,
   type RestoreLimits,
   restoreStashName,
-} from "../../core/controller/phases";
-import { listed } from "../../core/plan/messages";
-import { PROTECTION_GUIDE } from "../../core/plan/protection";
-import { restoreLine } from "../../core/plan/restore";
-import { printableLines } from "../../core/printable";
-import { parseUrn } from "../../core/urn";
-import { type Change, changesIn, isOutsideCluster, TYPES } from "../guard/changes";
-import { judgePreview } from "../guard/judge";
-import { isLoss } from "../guard/outsideCluster";
-import { withProgress } from "../terminal";
-import { addedControllersAdvice, addedOwnerOf } from "./addedControllers";
-import { commandTo } from "./advice";
-import type { RestoreContext } from "./context";
-import { explainObstacles, obstaclesIn } from "./protection";
-import { PreviewFailed } from "./restoreStack";
-import { STAGES } from "./stage";
-import { isPartOfRestore } from "./stateRecords";
+} from "../../core/controller/phases.ts";
+import { listed } from "../../core/plan/messages.ts";
+import { PROTECTION_GUIDE } from "../../core/plan/protection.ts";
+import { restoreLine } from "../../core/plan/restore.ts";
+import { printableLines } from "../../core/printable.ts";
+import { parseUrn } from "../../core/urn.ts";
+import { type Change, changesIn, isOutsideCluster, TYPES } from "../guard/changes.ts";
+import { judgePreview } from "../guard/judge.ts";
+import { isLoss } from "../guard/outsideCluster.ts";
+import { withProgress } from "../terminal.ts";
+import { addedControllersAdvice, addedOwnerOf } from "./addedControllers.ts";
+import { commandTo } from "./advice.ts";
+import type { RestoreContext } from "./context.ts";
+import { explainObstacles, obstaclesIn } from "./protection.ts";
+import { PreviewFailed } from "./restoreStack.ts";
+import { STAGES } from "./stage.ts";
+import { isPartOfRestore } from "./stateRecords.ts";
 
 export interface PendingChanges {
   /** The settings that the restored cluster will have. */

@@ -1,16 +1,16 @@
-import type { RestoreLimits } from "../../core/controller/phases";
-import { toolCommand } from "../../core/toolCommand";
-import { bucketOf } from "../backups/storage";
-import { reached } from "../members/survey";
-import { progress } from "../terminal";
-import { withWayOut } from "./advice";
-import { checkSurvivor, prepareControllers } from "./checks";
-import { type Claim, claimControllers, endRestore } from "./claim";
-import type { RestoreContext } from "./context";
-import { ReadAccess } from "./readAccess";
-import type { Source } from "./source";
-import { beganMsFor } from "./stage";
-import { longStep, onEach, requireUnlocked } from "./steps";
+import type { RestoreLimits } from "../../core/controller/phases.ts";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { bucketOf } from "../backups/storage.ts";
+import { reached } from "../members/survey.ts";
+import { progress } from "../terminal.ts";
+import { withWayOut } from "./advice.ts";
+import { checkSurvivor, prepareControllers } from "./checks.ts";
+import { type Claim, claimControllers, endRestore } from "./claim.ts";
+import type { RestoreContext } from "./context.ts";
+import { ReadAccess } from "./readAccess.ts";
+import type { Source } from "./source.ts";
+import { beganMsFor } from "./stage.ts";
+import { longStep, onEach, requireUnlocked } from "./steps.ts";
 
 /** A restore that the operator has confirmed. */
 export interface ConfirmedRestore {

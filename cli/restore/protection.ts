@@ -1,16 +1,16 @@
 // A restore's `pulumi up` refreshes the state, so a change made by hand can make it replace a VM that is protected.
 
-import { shellQuote } from "../../core/controller/shell";
-import { at } from "../../core/json";
-import { listed } from "../../core/plan/messages";
-import { PROTECTION_GUIDE, unprotectCommand } from "../../core/plan/protection";
-import { pulumiCommand } from "../../core/toolCommand";
-import { parseUrn } from "../../core/urn";
-import { changesIn, TYPES } from "../guard/changes";
-import { type Preview, type PreviewStep, UNKNOWN_VALUE } from "../guard/preview";
-import { protectedResourcesIn } from "../guard/protection";
-import { addedControllersAdvice, addedOwnerOf } from "./addedControllers";
-import type { RestoreContext } from "./context";
+import { shellQuote } from "../../core/controller/shell.ts";
+import { at } from "../../core/json.ts";
+import { listed } from "../../core/plan/messages.ts";
+import { PROTECTION_GUIDE, unprotectCommand } from "../../core/plan/protection.ts";
+import { pulumiCommand } from "../../core/toolCommand.ts";
+import { parseUrn } from "../../core/urn.ts";
+import { changesIn, TYPES } from "../guard/changes.ts";
+import { type Preview, type PreviewStep, UNKNOWN_VALUE } from "../guard/preview.ts";
+import { protectedResourcesIn } from "../guard/protection.ts";
+import { addedControllersAdvice, addedOwnerOf } from "./addedControllers.ts";
+import type { RestoreContext } from "./context.ts";
 
 /** A protected resource that the restore's `pulumi up` would delete or replace. */
 export interface Obstacle {

@@ -1,9 +1,9 @@
-import { bucketOf, revokeCommand } from "../backups/storage";
-import { progress, withProgress } from "../terminal";
-import { Wait } from "../wait";
-import type { RestoreContext } from "./context";
-import { hasBegunOnNewDisks } from "./stage";
-import { untilInterrupted } from "./steps";
+import { bucketOf, revokeCommand } from "../backups/storage.ts";
+import { progress, withProgress } from "../terminal.ts";
+import { Wait } from "../wait.ts";
+import type { RestoreContext } from "./context.ts";
+import { hasBegunOnNewDisks } from "./stage.ts";
+import { untilInterrupted } from "./steps.ts";
 
 /** Google says that an IAM change can take 7 minutes to propagate. */
 const IAM_PROPAGATION = { limitS: 420, pauseS: 30 };
@@ -12,6 +12,7 @@ const DENIED_BUCKET = /\[denied-bucket=([^\]]+)\]/g;
 
 /** The controllers' read access to a backup's bucket. They normally have none, so that one controller cannot read old secrets. */
 export class ReadAccess {
+  private readonly context: RestoreContext;
   readonly bucket: string;
   private readonly granted = new Set<string>();
   /** Whether the access comes from the unfinished restore that this run continues, aborts or replaces. */
@@ -19,10 +20,8 @@ export class ReadAccess {
   /** Why the policy could not be read. The marker then says that the access is the user's, so none may be granted. */
   private policyError: unknown;
 
-  constructor(
-    address: string,
-    private readonly context: RestoreContext,
-  ) {
+  constructor(address: string, context: RestoreContext) {
+    this.context = context;
     const { ownsAccess, backup } = context.restore;
     this.bucket = bucketOf(address);
     this.isInherited =

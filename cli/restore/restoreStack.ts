@@ -1,23 +1,23 @@
 import { basename } from "node:path";
 import { z } from "zod";
-import type { RunOptions } from "../../client/runProgram";
-import type { RestoreLimits } from "../../core/controller/phases";
-import { at, jsonOf, record } from "../../core/json";
-import { ENDED_EARLY } from "../../core/plan/messages";
-import { CONFIRMED_BACKUP_VARIABLE } from "../../core/plan/restore";
-import type { StateResource } from "../../core/stackExport";
-import type { Route, Target } from "../../core/toolCommand";
-import { clusterIn } from "../clusterState";
-import { type Preview, readPreview } from "../guard/preview";
-import { lookUpMachines, type Machines } from "../members/machines";
-import { controllersIn, type StackController } from "../members/stackController";
-import { pulumi, runPulumi } from "../pulumi";
-import { pulumiConnectsInside } from "../ssh/access";
-import { configValue, openStack } from "../stack";
-import { err, progress } from "../terminal";
-import { computeApi } from "../verify/computeApi";
-import { withStackFileCopy } from "./stackFileCopy";
-import { type StateRecords, stateRecordsIn } from "./stateRecords";
+import type { RunOptions } from "../../client/runProgram.ts";
+import type { RestoreLimits } from "../../core/controller/phases.ts";
+import { at, jsonOf, record } from "../../core/json.ts";
+import { ENDED_EARLY } from "../../core/plan/messages.ts";
+import { CONFIRMED_BACKUP_VARIABLE } from "../../core/plan/restore.ts";
+import type { StateResource } from "../../core/stackExport.ts";
+import type { Route, Target } from "../../core/toolCommand.ts";
+import { clusterIn } from "../clusterState.ts";
+import { type Preview, readPreview } from "../guard/preview.ts";
+import { lookUpMachines, type Machines } from "../members/machines.ts";
+import { controllersIn, type StackController } from "../members/stackController.ts";
+import { pulumi, runPulumi } from "../pulumi.ts";
+import { pulumiConnectsInside } from "../ssh/access.ts";
+import { configValue, openStack } from "../stack/index.ts";
+import { err, progress } from "../terminal.ts";
+import { computeApi } from "../verify/computeApi.ts";
+import { withStackFileCopy } from "./stackFileCopy.ts";
+import { type StateRecords, stateRecordsIn } from "./stateRecords.ts";
 
 /** What a restore needs to know from the stack's state. */
 export interface StackFacts extends StateRecords {
@@ -41,12 +41,11 @@ export interface StackFacts extends StateRecords {
 
 /** `pulumi preview` has failed. The message has its errors. */
 export class PreviewFailed extends Error {
+  readonly preview: Preview | undefined;
   /** @param preview what Pulumi has printed all the same, unless that is not a preview. */
-  constructor(
-    message: string,
-    readonly preview: Preview | undefined,
-  ) {
+  constructor(message: string, preview: Preview | undefined) {
     super(message);
+    this.preview = preview;
   }
 }
 

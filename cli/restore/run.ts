@@ -1,18 +1,18 @@
 import { tmpdir } from "node:os";
-import { toolCommand } from "../../core/toolCommand";
-import { withDownload } from "../backups/download";
-import { isDiskGone, vmsInTheWay } from "../members/machines";
-import { serving } from "../members/survey";
-import { confirm, out, withProgress } from "../terminal";
-import { abortFirstAdvice, bringBackAdvice, capacityAdvice, commandTo, withWayOut } from "./advice";
-import { requireFileFits } from "./checks";
-import type { Claim } from "./claim";
-import type { RestoreContext } from "./context";
-import { describeRestore } from "./describe";
-import { finishRestore, reportRestored } from "./finish";
-import { previewRestore, requireNoDeletions, requireNoProtectionProblem } from "./pendingChanges";
-import { prepareRestore } from "./prepare";
-import { ReadAccess } from "./readAccess";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { withDownload } from "../backups/download.ts";
+import { isDiskGone, vmsInTheWay } from "../members/machines.ts";
+import { serving } from "../members/survey.ts";
+import { confirm, out, withProgress } from "../terminal.ts";
+import { abortFirstAdvice, bringBackAdvice, capacityAdvice, commandTo, withWayOut } from "./advice.ts";
+import { requireFileFits } from "./checks.ts";
+import type { Claim } from "./claim.ts";
+import type { RestoreContext } from "./context.ts";
+import { describeRestore } from "./describe.ts";
+import { finishRestore, reportRestored } from "./finish.ts";
+import { previewRestore, requireNoDeletions, requireNoProtectionProblem } from "./pendingChanges.ts";
+import { prepareRestore } from "./prepare.ts";
+import { ReadAccess } from "./readAccess.ts";
 import {
   isResumed,
   replacesOnlyNewDisks,
@@ -21,7 +21,7 @@ import {
   resolveSource,
   type Source,
   withLatestPinned,
-} from "./source";
+} from "./source.ts";
 import {
   describeProgress,
   hasStartedOn,
@@ -29,10 +29,10 @@ import {
   mayBePartlyStarted,
   needsOnlyFinishing,
   STAGES,
-} from "./stage";
-import { isPartOfRestore } from "./stateRecords";
-import { longStep, onEach } from "./steps";
-import { requireNewestSurvivor, SourceDeclined } from "./survivors";
+} from "./stage.ts";
+import { isPartOfRestore } from "./stateRecords.ts";
+import { longStep, onEach } from "./steps.ts";
+import { requireNewestSurvivor, SourceDeclined } from "./survivors.ts";
 
 // The Pulumi program does the restore itself: `restoreFrom` chooses the revision, and restores a backup only once. This runs
 // the steps around it. Everything that can fail while etcd still serves comes first, and every step can be repeated.

@@ -10,16 +10,16 @@ import {
   isSurvivorsData,
   parseBackup,
   SURVIVORS_FOLDER,
-} from "../../core/etcd/backup";
-import { formatVersion } from "../../core/etcd/version";
-import { pulumiCommand, toolCommand } from "../../core/toolCommand";
-import { inspectSnapshotFile, type SnapshotFile } from "../backups/snapshotFile";
-import { bucketOf, type StoredBackup } from "../backups/storage";
-import { type Reached, type Surveyed, serving } from "../members/survey";
-import { withProgress } from "../terminal";
-import { abortFirstAdvice, bringBackAdvice, commandFor, commandTo, unmountedAdvice } from "./advice";
-import type { RestoreContext } from "./context";
-import { ownBackups, unrecordedBackupRefusal } from "./latest";
+} from "../../core/etcd/backup.ts";
+import { formatVersion } from "../../core/etcd/version.ts";
+import { pulumiCommand, toolCommand } from "../../core/toolCommand.ts";
+import { inspectSnapshotFile, type SnapshotFile } from "../backups/snapshotFile.ts";
+import { bucketOf, type StoredBackup } from "../backups/storage.ts";
+import { type Reached, type Surveyed, serving } from "../members/survey.ts";
+import { withProgress } from "../terminal.ts";
+import { abortFirstAdvice, bringBackAdvice, commandFor, commandTo, unmountedAdvice } from "./advice.ts";
+import type { RestoreContext } from "./context.ts";
+import { ownBackups, unrecordedBackupRefusal } from "./latest.ts";
 import {
   hasBegunOnNewDisks,
   hasStartedOn,
@@ -30,9 +30,9 @@ import {
   type StageRules,
   safestAction,
   withOwnData,
-} from "./stage";
-import { refuseIfStartedOver } from "./startedOver";
-import { requireKnownData, requireNoSurvivor } from "./survivors";
+} from "./stage.ts";
+import { refuseIfStartedOver } from "./startedOver.ts";
+import { requireKnownData, requireNoSurvivor } from "./survivors.ts";
 
 /** The folder of a bucket to which local files are uploaded. `latest` looks only at the top level. */
 const FILES_FOLDER = "imported";

@@ -1,8 +1,8 @@
 import { copyFileSync, existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { withCleanUp } from "../../client/interruption";
-import { findProject } from "../stack/projectFiles";
+import { withCleanUp } from "../../client/interruption.ts";
+import { findProject } from "../stack/projectFiles.ts";
 
 /** Gives `use` a temporary copy of a stack's settings file, for Pulumi's `--config-file`. */
 export function withStackFileCopy<T>(

@@ -1,12 +1,12 @@
 // Where a restore stands. Its records are on the data disks, in the stack file and in Pulumi's state, and this is the only
 // file of the tool that interprets them. It is pure.
 
-import type { RestoreState } from "../../client/requests";
-import { includesBackup } from "../../core/etcd/backup";
-import type { Machines } from "../members/machines";
-import { isAddedByFailedRun, isMajority } from "../members/membership";
-import { type Reached, reached, type Surveyed, serving } from "../members/survey";
-import { isPartOfRestore, type StateRecords } from "./stateRecords";
+import type { RestoreState } from "../../client/requests.ts";
+import { includesBackup } from "../../core/etcd/backup.ts";
+import type { Machines } from "../members/machines.ts";
+import { isAddedByFailedRun, isMajority } from "../members/membership.ts";
+import { type Reached, reached, type Surveyed, serving } from "../members/survey.ts";
+import { isPartOfRestore, type StateRecords } from "./stateRecords.ts";
 
 export interface StageRules {
   /** Completes the sentence "The restore of BACKUP ...". */

@@ -1,16 +1,16 @@
 // A `pulumi up` after the loss of a cluster creates an empty one, whose backups are then the newest. What they contain
 // proves nothing, because a rolling change or an API server writes keys at once. So this goes by where the data came from.
 
-import type { Origin } from "../../core/etcd/backup";
-import { toolCommand } from "../../core/toolCommand";
-import { bucketOf, type StoredBackup } from "../backups/storage";
-import { formatSize, formatTime } from "../format";
-import { reached } from "../members/survey";
-import { progress } from "../terminal";
-import { commandFor } from "./advice";
-import type { RestoreContext } from "./context";
-import { areOfOneCluster } from "./latest";
-import { hasStartedOn } from "./stage";
+import type { Origin } from "../../core/etcd/backup.ts";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { bucketOf, type StoredBackup } from "../backups/storage.ts";
+import { formatSize, formatTime } from "../format.ts";
+import { reached } from "../members/survey.ts";
+import { progress } from "../terminal.ts";
+import { commandFor } from "./advice.ts";
+import type { RestoreContext } from "./context.ts";
+import { areOfOneCluster } from "./latest.ts";
+import { hasStartedOn } from "./stage.ts";
 
 /** A time at which the cluster started empty, and its last backup from before then. */
 interface StartOver {

@@ -1,11 +1,11 @@
-import { parseCommandName, parsePhase, restoreName, restoreStashName } from "../../core/controller/phases";
-import { at, record } from "../../core/json";
-import { GENERATION_LABEL } from "../../core/plan/generation";
-import { restoredBackupsIn } from "../../core/plan/lastRun";
-import type { StateResource } from "../../core/stackExport";
-import { type ClusterState, clusterIn } from "../clusterState";
-import { TYPES } from "../guard/changes";
-import { type JoinRecords, joinRecordsOf } from "../members/membership";
+import { parseCommandName, parsePhase, restoreName, restoreStashName } from "../../core/controller/phases.ts";
+import { at, record } from "../../core/json.ts";
+import { GENERATION_LABEL } from "../../core/plan/generation.ts";
+import { restoredBackupsIn } from "../../core/plan/lastRun.ts";
+import type { StateResource } from "../../core/stackExport.ts";
+import { type ClusterState, clusterIn } from "../clusterState.ts";
+import { TYPES } from "../guard/changes.ts";
+import { type JoinRecords, joinRecordsOf } from "../members/membership.ts";
 
 /** What Pulumi's state records about restores, and about the members that they concern. */
 export interface StateRecords {

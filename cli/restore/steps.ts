@@ -1,7 +1,7 @@
-import type { StackController } from "../members/stackController";
-import { reached, type Surveyed } from "../members/survey";
-import { withProgress } from "../terminal";
-import type { RestoreContext, RestoreIo } from "./context";
+import type { StackController } from "../members/stackController.ts";
+import { reached, type Surveyed } from "../members/survey.ts";
+import { withProgress } from "../terminal.ts";
+import type { RestoreContext, RestoreIo } from "./context.ts";
 
 /** Names a step that can take long. An interrupt ends the wait, but not the work that a controller has begun. */
 export async function longStep<T>(name: string, work: () => Promise<T>, io: RestoreIo): Promise<T> {

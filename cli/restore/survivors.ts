@@ -1,12 +1,12 @@
-import { MAY_BE_LEFTOVERS } from "../../core/plan/dataDisks";
-import { toolCommand } from "../../core/toolCommand";
-import { isMajority, type Membership } from "../members/membership";
-import { namesOf, newestFirst, type Reached, reached, type Surveyed, serving } from "../members/survey";
-import { confirm, progress } from "../terminal";
-import { abortFirstAdvice, bringBackAdvice, commandFor, commandTo, unmountedAdvice } from "./advice";
-import type { RestoreContext } from "./context";
-import { withOwnData } from "./stage";
-import { longStep, untilInterrupted } from "./steps";
+import { MAY_BE_LEFTOVERS } from "../../core/plan/dataDisks.ts";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { isMajority, type Membership } from "../members/membership.ts";
+import { namesOf, newestFirst, type Reached, reached, type Surveyed, serving } from "../members/survey.ts";
+import { confirm, progress } from "../terminal.ts";
+import { abortFirstAdvice, bringBackAdvice, commandFor, commandTo, unmountedAdvice } from "./advice.ts";
+import type { RestoreContext } from "./context.ts";
+import { withOwnData } from "./stage.ts";
+import { longStep, untilInterrupted } from "./steps.ts";
 
 // The newest data wins. These checks refuse a source while a member is known to have newer data.
 

@@ -1,17 +1,17 @@
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ALERTS, promqlName, queriesOf, selectorOf } from "../../core/alerts/queries";
-import { clusterLabels, MEMBERS_METRIC, REPORTER_ROLE } from "../../core/alerts/reports";
-import { ownAccountId } from "../../core/plan/vmShape";
-import { Monitoring } from "../alerts/monitoringApi";
-import { hasBinding } from "../iamPolicy";
-import { isDenied } from "../preflight/googleErrors";
-import { onProject, readPolicy } from "../preflight/iam";
-import { checkLogin } from "../preflight/tools";
-import { retry } from "../wait";
-import type { CommandError } from "./runChild";
-import type { Footprint, Scenario } from "./scenario";
-import type { Workspace } from "./workspace";
+import { ALERTS, promqlName, queriesOf, selectorOf } from "../../core/alerts/queries.ts";
+import { clusterLabels, MEMBERS_METRIC, REPORTER_ROLE } from "../../core/alerts/reports.ts";
+import { ownAccountId } from "../../core/plan/vmShape.ts";
+import { Monitoring } from "../alerts/monitoringApi.ts";
+import { hasBinding } from "../iamPolicy.ts";
+import { isDenied } from "../preflight/googleErrors.ts";
+import { onProject, readPolicy } from "../preflight/iam.ts";
+import { checkLogin } from "../preflight/tools.ts";
+import { retry } from "../wait.ts";
+import type { CommandError } from "./runChild.ts";
+import type { Footprint, Scenario } from "./scenario.ts";
+import type { Workspace } from "./workspace.ts";
 
 /** Tells the clean-up, also after a kill, that the role may have been granted. */
 const GRANT_RECORD = "may-have-granted-role";

@@ -1,11 +1,11 @@
-import { at, jsonOf } from "../../core/json";
-import { ownAccountId } from "../../core/plan/vmShape";
-import { bindingsIn, Policy } from "../iamPolicy";
-import { ACCOUNT_NOT_PROPAGATED } from "../preflight/googleErrors";
-import { retry } from "../wait";
-import { CommandError } from "./runChild";
-import type { Scenario } from "./scenario";
-import type { Workspace } from "./workspace";
+import { at, jsonOf } from "../../core/json.ts";
+import { ownAccountId } from "../../core/plan/vmShape.ts";
+import { bindingsIn, Policy } from "../iamPolicy.ts";
+import { ACCOUNT_NOT_PROPAGATED } from "../preflight/googleErrors.ts";
+import { retry } from "../wait.ts";
+import { CommandError } from "./runChild.ts";
+import type { Scenario } from "./scenario.ts";
+import type { Workspace } from "./workspace.ts";
 
 /** Google says that an IAM change usually takes 2 minutes to propagate, and sometimes 7. */
 const IAM_PROPAGATION = { limitS: 420, pauseS: 30, what: "an IAM change to propagate" };
@@ -15,15 +15,17 @@ type Commands = Pick<Workspace, "gcloud" | "tool">;
 
 /** Backs up and restores as a user would: with the grants of docs/operate/backup.md, and the tool's own commands. */
 export class Backups {
+  private readonly scenario: Scenario;
+  private readonly workspace: Commands;
+  private readonly signal: AbortSignal;
   private readonly url: string;
   /** The controllers' service account, as an IAM policy names it. */
   private readonly member: string;
 
-  constructor(
-    private readonly scenario: Scenario,
-    private readonly workspace: Commands,
-    private readonly signal: AbortSignal,
-  ) {
+  constructor(scenario: Scenario, workspace: Commands, signal: AbortSignal) {
+    this.scenario = scenario;
+    this.workspace = workspace;
+    this.signal = signal;
     const { bucket, project, prefix, settings } = scenario;
     const ownAccount = `${ownAccountId(prefix)}@${project}.iam.gserviceaccount.com`;
     this.url = `gs://${bucket}`;

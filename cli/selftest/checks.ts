@@ -1,15 +1,15 @@
-import type { Settings } from "../../core/settings";
-import { type CheckResult, notChecked, ok, problem } from "../preflight/checkResult";
-import { enableCommand } from "../preflight/googleErrors";
-import { onProject } from "../preflight/iam";
-import { clusterNeeds } from "../preflight/needs";
-import { checkPermissions, type Need } from "../preflight/permissions";
-import { checkAccess, checkCapacity, checkOrganisation } from "../preflight/preflight";
-import { apisFor, COMPUTE_API } from "../preflight/project";
-import { bucketUses, clusterUses } from "../preflight/uses";
-import { checkIsolation } from "./isolation";
-import { findLeftovers } from "./leftovers";
-import type { Scenario } from "./scenario";
+import type { Settings } from "../../core/settings/index.ts";
+import { type CheckResult, notChecked, ok, problem } from "../preflight/checkResult.ts";
+import { enableCommand } from "../preflight/googleErrors.ts";
+import { onProject } from "../preflight/iam.ts";
+import { clusterNeeds } from "../preflight/needs.ts";
+import { checkPermissions, type Need } from "../preflight/permissions.ts";
+import { checkAccess, checkCapacity, checkOrganisation } from "../preflight/preflight.ts";
+import { apisFor, COMPUTE_API } from "../preflight/project.ts";
+import { bucketUses, clusterUses } from "../preflight/uses.ts";
+import { checkIsolation } from "./isolation.ts";
+import { findLeftovers } from "./leftovers.ts";
+import type { Scenario } from "./scenario.ts";
 
 export interface CheckedScenario {
   readonly results: readonly CheckResult[];

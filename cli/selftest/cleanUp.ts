@@ -1,9 +1,9 @@
-import { at, jsonOf } from "../../core/json";
-import { retry } from "../wait";
-import { revokeReporterRole } from "./alerts";
-import { buckets, findLeftovers, loginKeys } from "./leftovers";
-import type { Step } from "./steps";
-import type { Workspace } from "./workspace";
+import { at, jsonOf } from "../../core/json.ts";
+import { retry } from "../wait.ts";
+import { revokeReporterRole } from "./alerts.ts";
+import { buckets, findLeftovers, loginKeys } from "./leftovers.ts";
+import type { Step } from "./steps.ts";
+import type { Workspace } from "./workspace.ts";
 
 /** Google refuses to delete what an interrupted step is still creating, and its lists lag behind deletions. */
 const SETTLING = { limitS: 40, pauseS: 20, what: "Google to finish its pending operations" };

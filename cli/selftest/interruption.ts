@@ -1,5 +1,5 @@
-import { onInterrupt } from "../../client/interruption";
-import { progress } from "../terminal";
+import { onInterrupt } from "../../client/interruption.ts";
+import { progress } from "../terminal.ts";
 
 /** npm passes Ctrl-C on to its child, which then gets it twice. */
 const REPEAT_MS = 2_000;

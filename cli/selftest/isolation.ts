@@ -1,11 +1,11 @@
-import { controllersOf } from "../../core/etcd/topology";
-import { gcloudJson } from "../gcloud";
-import { attempt, type CheckResult, ok, problem } from "../preflight/checkResult";
-import { grantCommand, onProject, onServiceAccount } from "../preflight/iam";
-import { LOGIN_ROLE, TOKEN_CREATOR_ROLE } from "../preflight/needs";
-import { IAM_API, OS_LOGIN_APIS } from "../preflight/project";
-import { loginKeys } from "./leftovers";
-import type { Scenario } from "./scenario";
+import { controllersOf } from "../../core/etcd/topology.ts";
+import { gcloudJson } from "../gcloud.ts";
+import { attempt, type CheckResult, ok, problem } from "../preflight/checkResult.ts";
+import { grantCommand, onProject, onServiceAccount } from "../preflight/iam.ts";
+import { LOGIN_ROLE, TOKEN_CREATOR_ROLE } from "../preflight/needs.ts";
+import { IAM_API, OS_LOGIN_APIS } from "../preflight/project.ts";
+import { loginKeys } from "./leftovers.ts";
+import type { Scenario } from "./scenario.ts";
 
 /** Whether the settings from `--settings` keep the throwaway cluster apart from real ones. */
 export interface Isolation {

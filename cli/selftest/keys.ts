@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
-import type { Access } from "../../client/ssh/access";
-import { runOnNode } from "../../client/ssh/runOnNode";
-import { printableLines } from "../../core/printable";
-import { etcdctlCommand } from "../ssh/etcdctl";
+import type { Access } from "../../client/ssh/access.ts";
+import { runOnNode } from "../../client/ssh/runOnNode.ts";
+import { printableLines } from "../../core/printable.ts";
+import { etcdctlCommand } from "../ssh/etcdctl.ts";
 
 export const KEY_PREFIX = "/selftest/";
 const TIME_LIMIT_MS = 180_000;

@@ -1,5 +1,5 @@
-import { baseName, gcloudJson } from "../gcloud";
-import type { Footprint } from "./scenario";
+import { baseName, gcloudJson } from "../gcloud.ts";
+import type { Footprint } from "./scenario.ts";
 
 /** A Google Cloud resource that has the run's prefix in its name, or the run's SSH key. */
 export interface Leftover {

@@ -1,5 +1,5 @@
-import { EtcdCluster } from "../../components/etcdCluster";
-import { stackSettings } from "../../components/stackSettings";
+import { EtcdCluster } from "../../components/etcdCluster.ts";
+import { stackSettings } from "../../components/stackSettings.ts";
 
 /** The Pulumi program of the throwaway stack. */
 export async function program() {

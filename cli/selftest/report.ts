@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from "node:util";
-import type { StatusReport } from "../status/report";
+import type { StatusReport } from "../status/report.ts";
 
 const OUTPUT_LINES = 40;
 

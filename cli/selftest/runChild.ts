@@ -1,4 +1,4 @@
-import type { Finished, RunOptions } from "../../client/runProgram";
+import type { Finished, RunOptions } from "../../client/runProgram.ts";
 
 const TAIL_CHARS = 20_000;
 
@@ -19,11 +19,10 @@ interface ChildOptions extends Limits {
 
 /** A command failed. The message says which, and `output` has the end of its output. */
 export class CommandError extends Error {
-  constructor(
-    message: string,
-    readonly output: string,
-  ) {
+  readonly output: string;
+  constructor(message: string, output: string) {
     super(message);
+    this.output = output;
   }
 }
 

@@ -1,8 +1,8 @@
-import { progress } from "../terminal";
-import { duration, type StepResult } from "./report";
-import { CommandError } from "./runChild";
-import type { Step } from "./steps";
-import { type Writer, writesBetween } from "./writer";
+import { progress } from "../terminal.ts";
+import { duration, type StepResult } from "./report.ts";
+import { CommandError } from "./runChild.ts";
+import type { Step } from "./steps.ts";
+import { type Writer, writesBetween } from "./writer.ts";
 
 const HEARTBEAT_MS = 60_000;
 /** An election takes seconds. If a second VM stopped while one was down, the pause would be longer than this. */
@@ -13,9 +13,12 @@ export type Writes = Pick<Writer, "writes" | "nextWrite">;
 
 /** Runs steps, prints their progress to stderr, and records their results. */
 export class StepRunner {
+  private readonly total: number;
   readonly results: StepResult[] = [];
 
-  constructor(private readonly total: number) {}
+  constructor(total: number) {
+    this.total = total;
+  }
 
   /** Runs the steps until one fails. Each must end with a cluster that takes writes. */
   async test(steps: readonly Step[], signal: AbortSignal, writer: Writes): Promise<void> {

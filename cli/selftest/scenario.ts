@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
-import { isInBucket, OFFICIAL_DOWNLOAD_BASE_URL } from "../../core/etcd/releases";
-import { MINORS, NEW_CLUSTER_MINOR, recommendedRelease, refuseUpgrade } from "../../core/etcd/upgrades";
-import { parseVersion } from "../../core/etcd/version";
-import { ownAccountId } from "../../core/plan/vmShape";
-import { noSuchSetting, type Settings, settingNamed } from "../../core/settings";
+import { isInBucket, OFFICIAL_DOWNLOAD_BASE_URL } from "../../core/etcd/releases.ts";
+import { MINORS, NEW_CLUSTER_MINOR, recommendedRelease, refuseUpgrade } from "../../core/etcd/upgrades.ts";
+import { parseVersion } from "../../core/etcd/version.ts";
+import { ownAccountId } from "../../core/plan/vmShape.ts";
+import { noSuchSetting, type Settings, settingNamed } from "../../core/settings/index.ts";
 import {
   inNamespace,
   isEncrypted,
@@ -12,7 +12,7 @@ import {
   readYaml,
   requireValidSettings,
   STARTER_SETTINGS,
-} from "../preflight/stackFile";
+} from "../preflight/stackFile.ts";
 
 /** The name of the throwaway Pulumi project, and so the namespace of its settings. */
 export const PULUMI_PROJECT = "etcd-on-gce";

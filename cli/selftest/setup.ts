@@ -1,12 +1,12 @@
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { runProgram } from "../../client/runProgram";
-import { at, jsonOf, record } from "../../core/json";
-import { gcloudJson } from "../gcloud";
-import { packageRoot, packageVersion } from "../ownPackage";
-import { pulumiVersion } from "../preflight/tools";
-import type { Scenario } from "./scenario";
+import { runProgram } from "../../client/runProgram.ts";
+import { at, jsonOf, record } from "../../core/json.ts";
+import { gcloudJson } from "../gcloud.ts";
+import { packageRoot, packageVersion } from "../ownPackage.ts";
+import { pulumiVersion } from "../preflight/tools.ts";
+import type { Scenario } from "./scenario.ts";
 
 const SDKS = ["@pulumi/pulumi", "@pulumi/gcp", "@pulumi/command", "@pulumi/tls"];
 

@@ -1,16 +1,16 @@
-import type { Access } from "../../client/ssh/access";
-import { type Controller, controllersOf } from "../../core/etcd/topology";
-import { readStackExport } from "../../core/stackExport";
-import { baseName, gcloudJson } from "../gcloud";
-import { accessOf } from "../ssh/access";
-import type { StatusReport } from "../status/report";
-import { checkAlerts } from "./alerts";
-import { Backups } from "./backups";
-import { etcdctl, expectAcknowledged, expectData, KEY_PREFIX, randomData, readPrefix } from "./keys";
-import { type DiskLatency, diskLatencies } from "./report";
-import type { Scenario } from "./scenario";
-import type { Workspace } from "./workspace";
-import { WRITER_PREFIX, type Writer } from "./writer";
+import type { Access } from "../../client/ssh/access.ts";
+import { type Controller, controllersOf } from "../../core/etcd/topology.ts";
+import { readStackExport } from "../../core/stackExport.ts";
+import { baseName, gcloudJson } from "../gcloud.ts";
+import { accessOf } from "../ssh/access.ts";
+import type { StatusReport } from "../status/report.ts";
+import { checkAlerts } from "./alerts.ts";
+import { Backups } from "./backups.ts";
+import { etcdctl, expectAcknowledged, expectData, KEY_PREFIX, randomData, readPrefix } from "./keys.ts";
+import { type DiskLatency, diskLatencies } from "./report.ts";
+import type { Scenario } from "./scenario.ts";
+import type { Workspace } from "./workspace.ts";
+import { WRITER_PREFIX, type Writer } from "./writer.ts";
 
 const KEY_COUNT = 100;
 
@@ -26,6 +26,10 @@ export interface Step {
 
 /** What the selftest does to its cluster, from creating it to testing its alerts. */
 export class ScenarioRun {
+  private readonly scenario: Scenario;
+  private readonly workspace: Workspace;
+  private readonly writer: Writer;
+  private readonly signal: AbortSignal;
   /** From the last `status` of the healthy cluster. */
   disks: readonly DiskLatency[] = [];
   private readonly controllers: readonly Controller[];
@@ -35,12 +39,11 @@ export class ScenarioRun {
   /** The writer's keys that the backup must contain. */
   private backedUp: readonly string[] = [];
 
-  constructor(
-    private readonly scenario: Scenario,
-    private readonly workspace: Workspace,
-    private readonly writer: Writer,
-    private readonly signal: AbortSignal,
-  ) {
+  constructor(scenario: Scenario, workspace: Workspace, writer: Writer, signal: AbortSignal) {
+    this.scenario = scenario;
+    this.workspace = workspace;
+    this.writer = writer;
+    this.signal = signal;
     this.controllers = controllersOf(scenario.settings);
     this.backups = new Backups(scenario, workspace, signal);
   }

@@ -10,13 +10,13 @@ import {
 } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { stringify } from "yaml";
-import { type Finished, type RunOptions, runProgram } from "../../client/runProgram";
-import { jsonOf, record } from "../../core/json";
-import { runGcloud } from "../gcloud";
-import { isCheckout, packageRoot } from "../ownPackage";
-import { runPulumi } from "../pulumi";
-import { type Limits, runChild } from "./runChild";
-import { type Footprint, PULUMI_PROJECT, type Scenario } from "./scenario";
+import { type Finished, type RunOptions, runProgram } from "../../client/runProgram.ts";
+import { jsonOf, record } from "../../core/json.ts";
+import { runGcloud } from "../gcloud.ts";
+import { isCheckout, packageRoot } from "../ownPackage.ts";
+import { runPulumi } from "../pulumi.ts";
+import { type Limits, runChild } from "./runChild.ts";
+import { type Footprint, PULUMI_PROJECT, type Scenario } from "./scenario.ts";
 
 const FOOTPRINT = "selftest.json";
 
@@ -26,14 +26,15 @@ const FOOTPRINT = "selftest.json";
  * It is not in the system's temporary folder, because the state must survive a reboot if the clean-up fails.
  */
 export class Workspace {
+  readonly dir: string;
+  readonly footprint: Footprint;
   readonly logFile: string;
   readonly reportFile: string;
   private readonly stackDir: string;
 
-  private constructor(
-    readonly dir: string,
-    readonly footprint: Footprint,
-  ) {
+  private constructor(dir: string, footprint: Footprint) {
+    this.dir = dir;
+    this.footprint = footprint;
     this.logFile = join(dir, "selftest.log");
     this.reportFile = join(dir, "report.md");
     this.stackDir = join(dir, "stack");
@@ -155,5 +156,5 @@ export class Workspace {
 function programSource(): string {
   const load = (path: string) => `require(${JSON.stringify(path)})`;
   const loader = isCheckout() ? `${load(require.resolve("tsx/cjs"))};\n` : "";
-  return `${loader}module.exports = ${load(join(__dirname, "program"))}.program;\n`;
+  return `${loader}module.exports = ${load(join(import.meta.dirname, "program"))}.program;\n`;
 }

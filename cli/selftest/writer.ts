@@ -2,9 +2,9 @@ import type { ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Access } from "../../client/ssh/access";
-import { runSsh, withKeepalive } from "../../client/ssh/client";
-import { etcdctlCommand } from "../ssh/etcdctl";
+import type { Access } from "../../client/ssh/access.ts";
+import { runSsh, withKeepalive } from "../../client/ssh/client.ts";
+import { etcdctlCommand } from "../ssh/etcdctl.ts";
 
 export const WRITER_PREFIX = "/w/";
 const RECONNECT_MS = 3_000;
@@ -23,12 +23,15 @@ export interface Write {
  * whenever its connection ends, because the selftest stops and deletes VMs.
  */
 export class Writer {
+  private readonly log: (text: string) => void;
   readonly writes: Write[] = [];
   private readonly stopping = new AbortController();
   private loops: Promise<void>[] = [];
   private connections = 0;
 
-  constructor(private readonly log: (text: string) => void) {}
+  constructor(log: (text: string) => void) {
+    this.log = log;
+  }
 
   start(controllers: readonly Access[]): void {
     this.loops = controllers.map((access) => this.keepWriting(access));

@@ -1,11 +1,11 @@
-import { ControllerError } from "../../client/errors";
-import { type Access, accessTo } from "../../client/ssh/access";
-import { loginUserOf } from "../../core/controller/login";
-import { at, record } from "../../core/json";
-import type { Settings } from "../../core/settings";
-import type { StateResource } from "../../core/stackExport";
-import type { Route } from "../../core/toolCommand";
-import { type ControllerState, clusterIn, NO_CONTROLLERS } from "../clusterState";
+import { ControllerError } from "../../client/errors.ts";
+import { type Access, accessTo } from "../../client/ssh/access.ts";
+import { loginUserOf } from "../../core/controller/login.ts";
+import { at, record } from "../../core/json.ts";
+import type { Settings } from "../../core/settings/index.ts";
+import type { StateResource } from "../../core/stackExport.ts";
+import type { Route } from "../../core/toolCommand.ts";
+import { type ControllerState, clusterIn, NO_CONTROLLERS } from "../clusterState.ts";
 
 /** The names of the controllers that have a VM in a stack's state, in order. */
 export function controllerNamesIn(state: readonly StateResource[]): string[] {

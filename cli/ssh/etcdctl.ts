@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { shellQuote } from "../../core/controller/shell";
+import { shellQuote } from "../../core/controller/shell.ts";
 
 const SEARCH_PATH = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 

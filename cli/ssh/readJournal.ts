@@ -1,8 +1,8 @@
 import { createInterface } from "node:readline";
-import type { Access } from "../../client/ssh/access";
-import { runSsh, withKeepalive } from "../../client/ssh/client";
-import { commandFailure, SSH_FAILED, sshFailure } from "../../client/ssh/failure";
-import { shellQuote } from "../../core/controller/shell";
+import type { Access } from "../../client/ssh/access.ts";
+import { runSsh, withKeepalive } from "../../client/ssh/client.ts";
+import { commandFailure, SSH_FAILED, sshFailure } from "../../client/ssh/failure.ts";
+import { shellQuote } from "../../core/controller/shell.ts";
 
 /** etcd's own lines, systemd's lines about etcd, and those of the phases. */
 const MATCHES = "_SYSTEMD_UNIT=etcd.service + UNIT=etcd.service + SYSLOG_IDENTIFIER=etcd-node";

@@ -1,7 +1,7 @@
-import { runSsh } from "../../client/ssh/client";
-import type { Route, Target } from "../../core/toolCommand";
-import { openStack } from "../stack";
-import { accessOf, controllerNamesIn } from "./access";
+import { runSsh } from "../../client/ssh/client.ts";
+import type { Route, Target } from "../../core/toolCommand.ts";
+import { openStack } from "../stack/index.ts";
+import { accessOf, controllerNamesIn } from "./access.ts";
 
 interface SessionOptions {
   /** ssh reads all of stdin even if the command does not, which would end a `while read` loop around the tool. */

@@ -1,12 +1,12 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, statSync } from "node:fs";
 import { relative } from "node:path";
-import { shellQuote } from "../../core/controller/shell";
-import type { Target } from "../../core/toolCommand";
-import { err } from "../terminal";
-import { exportsOf, recordedBackend } from "./envFile";
-import { configuredProject, findProject } from "./projectFiles";
-import { canBeSourced, readText } from "./textFile";
+import { shellQuote } from "../../core/controller/shell.ts";
+import type { Target } from "../../core/toolCommand.ts";
+import { err } from "../terminal.ts";
+import { exportsOf, recordedBackend } from "./envFile.ts";
+import { configuredProject, findProject } from "./projectFiles.ts";
+import { canBeSourced, readText } from "./textFile.ts";
 
 // Gives this process what `source Pulumi.STACK.env` gives a shell, so that a command works the same in every shell.
 

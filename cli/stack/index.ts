@@ -1,15 +1,15 @@
-import { at } from "../../core/json";
-import { printable } from "../../core/printable";
-import { deploymentIn, readStackExport, type StateResource, withOneCluster } from "../../core/stackExport";
-import type { Target } from "../../core/toolCommand";
-import { NO_PULUMI, pulumi } from "../pulumi";
-import { progress } from "../terminal";
-import { envFileOf } from "./environment";
-import { checkRelease } from "./olderCheckout";
-import { configuredProject, findProject } from "./projectFiles";
-import { keyWarning } from "./secretsKey";
-import { identifyStack } from "./stackName";
-import { CANNOT_DECRYPT, explainFailure } from "./wrongStack";
+import { at } from "../../core/json.ts";
+import { printable } from "../../core/printable.ts";
+import { deploymentIn, readStackExport, type StateResource, withOneCluster } from "../../core/stackExport.ts";
+import type { Target } from "../../core/toolCommand.ts";
+import { NO_PULUMI, pulumi } from "../pulumi.ts";
+import { progress } from "../terminal.ts";
+import { envFileOf } from "./environment.ts";
+import { checkRelease } from "./olderCheckout.ts";
+import { configuredProject, findProject } from "./projectFiles.ts";
+import { keyWarning } from "./secretsKey.ts";
+import { identifyStack } from "./stackName.ts";
+import { CANNOT_DECRYPT, explainFailure } from "./wrongStack.ts";
 
 // Every command reads the stack through this file, so this is where the tool decides whether it has the right one.
 

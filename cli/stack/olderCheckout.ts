@@ -1,7 +1,7 @@
-import { exportedClusters } from "../../core/contract/findOutputs";
-import { olderCheckoutWarning } from "../../core/programRelease";
-import { stackOutputsIn } from "../../core/stackExport";
-import { progress } from "../terminal";
+import { exportedClusters } from "../../core/contract/findOutputs.ts";
+import { olderCheckoutWarning } from "../../core/programRelease.ts";
+import { stackOutputsIn } from "../../core/stackExport.ts";
+import { progress } from "../terminal.ts";
 
 /** A command may read the state several times, and a preview brings the program's own warning too. */
 let hasWarned = false;

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { dirname, extname, join, resolve } from "node:path";
-import { at } from "../../core/json";
-import { readYaml } from "../preflight/stackFile";
+import { at } from "../../core/json.ts";
+import { readYaml } from "../preflight/stackFile.ts";
 
 const PROJECT_FILES = ["Pulumi.json", "Pulumi.yaml", "Pulumi.yml"];
 

@@ -1,8 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, realpathSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import type { Target } from "../../core/toolCommand";
-import { findProject } from "./projectFiles";
+import type { Target } from "../../core/toolCommand.ts";
+import { findProject } from "./projectFiles.ts";
 
 /** The exit code of `git check-ignore` for a path that is inside the repository, and is not ignored. */
 const NOT_IGNORED = 1;

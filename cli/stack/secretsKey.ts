@@ -1,14 +1,14 @@
 import { existsSync } from "node:fs";
 import { relative, resolve } from "node:path";
-import { shellQuote } from "../../core/controller/shell";
-import { at } from "../../core/json";
-import { printable } from "../../core/printable";
-import { deploymentIn } from "../../core/stackExport";
-import { pulumiCommand, type Target } from "../../core/toolCommand";
-import { readYaml } from "../preflight/stackFile";
-import { findProject } from "./projectFiles";
-import { identifyStack, type StackName } from "./stackName";
-import { readText } from "./textFile";
+import { shellQuote } from "../../core/controller/shell.ts";
+import { at } from "../../core/json.ts";
+import { printable } from "../../core/printable.ts";
+import { deploymentIn } from "../../core/stackExport.ts";
+import { pulumiCommand, type Target } from "../../core/toolCommand.ts";
+import { readYaml } from "../preflight/stackFile.ts";
+import { findProject } from "./projectFiles.ts";
+import { identifyStack, type StackName } from "./stackName.ts";
+import { readText } from "./textFile.ts";
 
 // Pulumi reads the state with the key that the state names, and writes it with the key in the stack's file. It never
 // says that the two differ, so an outdated or overwritten file silently moves every private key under another key.

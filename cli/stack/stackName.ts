@@ -1,6 +1,6 @@
-import type { Target } from "../../core/toolCommand";
-import { parseUrn } from "../../core/urn";
-import { pulumi } from "../pulumi";
+import type { Target } from "../../core/toolCommand.ts";
+import { parseUrn } from "../../core/urn.ts";
+import { pulumi } from "../pulumi.ts";
 
 export interface StackName {
   readonly stack: string;

@@ -1,11 +1,11 @@
 import { existsSync } from "node:fs";
 import { basename, relative, resolve } from "node:path";
-import type { Target } from "../../core/toolCommand";
-import { IF_THE_CLUSTER_EXISTS } from "../clusterState";
-import { exportsOf, PLAIN_EXPORTS } from "./envFile";
-import { envFileOf, sourceCommand } from "./environment";
-import { findProject } from "./projectFiles";
-import { readText } from "./textFile";
+import type { Target } from "../../core/toolCommand.ts";
+import { IF_THE_CLUSTER_EXISTS } from "../clusterState.ts";
+import { exportsOf, PLAIN_EXPORTS } from "./envFile.ts";
+import { envFileOf, sourceCommand } from "./environment.ts";
+import { findProject } from "./projectFiles.ts";
+import { readText } from "./textFile.ts";
 
 // Pulumi has no error codes, so these match its messages. They only choose the advice.
 const NO_PROJECT = /no Pulumi\.yaml|fully.qualified/;

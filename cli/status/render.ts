@@ -1,11 +1,11 @@
-import { printable } from "../../core/printable";
-import { type Route, type Target, toolCommand } from "../../core/toolCommand";
-import { formatRelative, formatSize } from "../format";
-import { CATALOGUE } from "../health/catalogue";
-import { describeHold, FROM_DEPLOYED_COMMIT } from "../health/finding";
-import { paint } from "../terminal";
-import type { Notice, StatusReport } from "./report";
-import { memberTable, tableFootnote } from "./table";
+import { printable } from "../../core/printable.ts";
+import { type Route, type Target, toolCommand } from "../../core/toolCommand.ts";
+import { formatRelative, formatSize } from "../format.ts";
+import { CATALOGUE } from "../health/catalogue.ts";
+import { describeHold, FROM_DEPLOYED_COMMIT } from "../health/finding.ts";
+import { paint } from "../terminal.ts";
+import type { Notice, StatusReport } from "./report.ts";
+import { memberTable, tableFootnote } from "./table.ts";
 
 const WIDTH = 100;
 

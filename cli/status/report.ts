@@ -1,16 +1,16 @@
-import type { MemberStatus } from "../../client/requests";
-import { backupTime } from "../../core/etcd/backup";
-import { newestBackup } from "../health/backups";
-import type { SharedId } from "../health/catalogue";
-import { describeExpiry, expiries } from "../health/certificates";
-import { isInCrashLoop } from "../health/crashes";
-import { isDefragDue } from "../health/database";
-import type { Evidence } from "../health/evidence";
-import { fixOf } from "../health/finding";
-import { assess } from "../health/health";
-import type { Ordered } from "../health/order";
-import { alarmsOf, hasQuorum, lockHolderOf } from "../health/service";
-import { reached, type Surveyed } from "../members/survey";
+import type { MemberStatus } from "../../client/requests.ts";
+import { backupTime } from "../../core/etcd/backup.ts";
+import { newestBackup } from "../health/backups.ts";
+import type { SharedId } from "../health/catalogue.ts";
+import { describeExpiry, expiries } from "../health/certificates.ts";
+import { isInCrashLoop } from "../health/crashes.ts";
+import { isDefragDue } from "../health/database.ts";
+import type { Evidence } from "../health/evidence.ts";
+import { fixOf } from "../health/finding.ts";
+import { assess } from "../health/health.ts";
+import type { Ordered } from "../health/order.ts";
+import { alarmsOf, hasQuorum, lockHolderOf } from "../health/service.ts";
+import { reached, type Surveyed } from "../members/survey.ts";
 
 const HEALTH = {
   serving: "healthy",

@@ -1,9 +1,9 @@
 import { stripVTControlCharacters } from "node:util";
-import { MIN_FSYNC_SAMPLES } from "../../core/limits";
-import { formatRelative, formatSize, formatTable } from "../format";
-import { percentOf } from "../health/database";
-import { paint } from "../terminal";
-import type { MemberReport } from "./report";
+import { MIN_FSYNC_SAMPLES } from "../../core/limits.ts";
+import { formatRelative, formatSize, formatTable } from "../format.ts";
+import { percentOf } from "../health/database.ts";
+import { paint } from "../terminal.ts";
+import type { MemberReport } from "./report.ts";
 
 type Column = readonly [heading: string, cell: (member: MemberReport, now: Date) => string | number | null];
 

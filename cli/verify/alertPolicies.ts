@@ -1,11 +1,11 @@
-import { ALERTS, type Alert } from "../../core/alerts/queries";
-import { printable } from "../../core/printable";
-import { toolCommand } from "../../core/toolCommand";
-import { type AlertPolicy, type Channel, Monitoring } from "../alerts/monitoringApi";
-import { faultOf, findPolicy, titleOf, upgradeOf, type Watched, watches } from "../alerts/policies";
-import type { Finding } from "../health/finding";
-import { checkLogin } from "../preflight/tools";
-import type { CloudResult } from "./cloud";
+import { ALERTS, type Alert } from "../../core/alerts/queries.ts";
+import { printable } from "../../core/printable.ts";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { type AlertPolicy, type Channel, Monitoring } from "../alerts/monitoringApi.ts";
+import { faultOf, findPolicy, titleOf, upgradeOf, type Watched, watches } from "../alerts/policies.ts";
+import type { Finding } from "../health/finding.ts";
+import { checkLogin } from "../preflight/tools.ts";
+import type { CloudResult } from "./cloud.ts";
 
 const CHECK = "alert policies";
 const DOCS = "docs/operate/monitoring.md#alerts-by-email";

@@ -1,7 +1,7 @@
 // The checks of `verify`. A finding can only name a check from here, so every check has its row in the table.
 
-import { SAME_DATA } from "../health/consistency";
-import { PATHS } from "../health/paths";
+import { SAME_DATA } from "../health/consistency.ts";
+import { PATHS } from "../health/paths.ts";
 
 export type Need = "VM" | "etcd" | "quorum";
 

@@ -1,16 +1,16 @@
 import { extname } from "node:path";
-import type { CheckReport } from "../../client/requests";
-import { pulumiCommand, type Target, toolCommand } from "../../core/toolCommand";
-import type { FindingId } from "../health/catalogue";
-import { expiredOn } from "../health/certificates";
-import type { Evidence } from "../health/evidence";
-import { deploy, type Finding, type Fix, type Trait } from "../health/finding";
-import { isPending } from "../health/pendingPhases";
-import { hasQuorum } from "../health/service";
-import { unfinishedUpFindings } from "../health/unfinishedRun";
-import { namesOf, reached, serving } from "../members/survey";
-import type { Check } from "./checkTable";
-import type { DeclaredMember } from "./declared";
+import type { CheckReport } from "../../client/requests.ts";
+import { pulumiCommand, type Target, toolCommand } from "../../core/toolCommand.ts";
+import type { FindingId } from "../health/catalogue.ts";
+import { expiredOn } from "../health/certificates.ts";
+import type { Evidence } from "../health/evidence.ts";
+import { deploy, type Finding, type Fix, type Trait } from "../health/finding.ts";
+import { isPending } from "../health/pendingPhases.ts";
+import { hasQuorum } from "../health/service.ts";
+import { unfinishedUpFindings } from "../health/unfinishedRun.ts";
+import { namesOf, reached, serving } from "../members/survey.ts";
+import type { Check } from "./checkTable.ts";
+import type { DeclaredMember } from "./declared.ts";
 
 export const SEE_TROUBLESHOOTING = "see docs/operate/troubleshooting.md";
 

@@ -1,16 +1,16 @@
-import { record } from "../../core/json";
-import type { StateResource } from "../../core/stackExport";
-import { pulumiCommand, type Target } from "../../core/toolCommand";
-import { deploy, type Finding } from "../health/finding";
-import { type Check, checksWhere } from "./checkTable";
-import { cloudFix } from "./cloudFixes";
-import { traitsOf } from "./cloudTraits";
-import type { ReadResource } from "./computeApi";
-import { apiPathOf, COMPUTE_KINDS, type ComputeKind } from "./computeKinds";
-import { consoleFindings } from "./console";
-import { compareInputs, describeValue } from "./differences";
-import { imageFindings, imagesOf } from "./image";
-import { metadataDifferences } from "./metadata";
+import { record } from "../../core/json.ts";
+import type { StateResource } from "../../core/stackExport.ts";
+import { pulumiCommand, type Target } from "../../core/toolCommand.ts";
+import { deploy, type Finding } from "../health/finding.ts";
+import { type Check, checksWhere } from "./checkTable.ts";
+import { cloudFix } from "./cloudFixes.ts";
+import { traitsOf } from "./cloudTraits.ts";
+import type { ReadResource } from "./computeApi.ts";
+import { apiPathOf, COMPUTE_KINDS, type ComputeKind } from "./computeKinds.ts";
+import { consoleFindings } from "./console.ts";
+import { compareInputs, describeValue } from "./differences.ts";
+import { imageFindings, imagesOf } from "./image.ts";
+import { metadataDifferences } from "./metadata.ts";
 
 /** The changes that were made in Google Cloud outside Pulumi. */
 export interface CloudResult {

@@ -1,10 +1,10 @@
-import { shellQuote } from "../../core/controller/shell";
-import { KEEP_ONE_LABEL } from "../../core/plan/emptiedLabels";
-import type { StateResource } from "../../core/stackExport";
-import { deploy, type Fix } from "../health/finding";
-import { apiPathOf, nameOf } from "./computeKinds";
-import { isEmpty, type PropertyDifference } from "./differences";
-import { firewallRepair, openRangeSplit } from "./firewallFixes";
+import { shellQuote } from "../../core/controller/shell.ts";
+import { KEEP_ONE_LABEL } from "../../core/plan/emptiedLabels.ts";
+import type { StateResource } from "../../core/stackExport.ts";
+import { deploy, type Fix } from "../health/finding.ts";
+import { apiPathOf, nameOf } from "./computeKinds.ts";
+import { isEmpty, type PropertyDifference } from "./differences.ts";
+import { firewallRepair, openRangeSplit } from "./firewallFixes.ts";
 
 // `pulumi up --refresh` reverts most changes that were made by hand. These are the exceptions, according to the
 // provider's source: see docs/develop/add-a-gce-resource.md.

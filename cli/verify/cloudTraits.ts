@@ -1,8 +1,8 @@
 // What a change in Google Cloud touches. The catalogue says which findings that may cause.
 
-import type { StateResource } from "../../core/stackExport";
-import { allowsPort } from "../firewallRules";
-import type { Trait } from "../health/finding";
+import type { StateResource } from "../../core/stackExport.ts";
+import { allowsPort } from "../firewallRules.ts";
+import type { Trait } from "../health/finding.ts";
 
 /** A firewall rule matters only for the ports that it is declared to admit. */
 const BY_PORT: readonly (readonly [number, Trait])[] = [

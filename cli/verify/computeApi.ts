@@ -1,7 +1,7 @@
-import { googleJsonIn } from "../../client/http/googleJson";
-import { httpRequest } from "../../client/http/request";
-import type { StateResource } from "../../core/stackExport";
-import { type GcloudError, gcloudWith } from "../gcloud";
+import { googleJsonIn } from "../../client/http/googleJson.ts";
+import { httpRequest } from "../../client/http/request.ts";
+import type { StateResource } from "../../core/stackExport.ts";
+import { type GcloudError, gcloudWith } from "../gcloud.ts";
 
 /** Reads a Compute Engine resource by its path, `projects/…`. Resolves to undefined if it does not exist. */
 export type ReadResource = (path: string) => Promise<unknown>;

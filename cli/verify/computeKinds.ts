@@ -1,7 +1,7 @@
-import { at, record } from "../../core/json";
-import type { StateResource } from "../../core/stackExport";
-import type { Check } from "./checkTable";
-import type { ReadResource } from "./computeApi";
+import { at, record } from "../../core/json.ts";
+import type { StateResource } from "../../core/stackExport.ts";
+import type { Check } from "./checkTable.ts";
+import type { ReadResource } from "./computeApi.ts";
 
 type Properties = Readonly<Record<string, unknown>>;
 

@@ -1,8 +1,8 @@
-import { at } from "../../core/json";
-import type { StateResource } from "../../core/stackExport";
-import type { Finding } from "../health/finding";
-import type { ReadResource } from "./computeApi";
-import { apiPathOf } from "./computeKinds";
+import { at } from "../../core/json.ts";
+import type { StateResource } from "../../core/stackExport.ts";
+import type { Finding } from "../health/finding.ts";
+import type { ReadResource } from "./computeApi.ts";
+import { apiPathOf } from "./computeKinds.ts";
 
 const POLICY = "compute.disableInstanceDataAccessApis";
 

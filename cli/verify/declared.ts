@@ -1,6 +1,6 @@
-import { type Member, parseMemberList } from "../../core/contract/memberList";
-import { parseCertificateFiles } from "../../core/controller/certificateFiles";
-import { parseNodeBundle, type SentFiles } from "../../core/controller/nodeBundle";
+import { type Member, parseMemberList } from "../../core/contract/memberList.ts";
+import { parseCertificateFiles } from "../../core/controller/certificateFiles.ts";
+import { parseNodeBundle, type SentFiles } from "../../core/controller/nodeBundle.ts";
 import {
   commandName,
   MEMBER_PHASES,
@@ -8,10 +8,10 @@ import {
   memberListIn,
   type PhaseValues,
   parsePhase,
-} from "../../core/controller/phases";
-import { at } from "../../core/json";
-import type { StateResource } from "../../core/stackExport";
-import { type ControllerState, clusterIn, IF_A_RESOURCE_EXISTS, NO_CONTROLLERS } from "../clusterState";
+} from "../../core/controller/phases.ts";
+import { at } from "../../core/json.ts";
+import type { StateResource } from "../../core/stackExport.ts";
+import { type ControllerState, clusterIn, IF_A_RESOURCE_EXISTS, NO_CONTROLLERS } from "../clusterState.ts";
 
 /** One member, as declared by the last `pulumi up` that reached it. */
 export interface DeclaredMember {

@@ -1,5 +1,5 @@
-import { isObject, record } from "../../core/json";
-import { isShorthandFor } from "./shorthands";
+import { isObject, record } from "../../core/json.ts";
+import { isShorthandFor } from "./shorthands.ts";
 
 /** One property whose value in Google Cloud is not the declared one. `null` means that it is not set. */
 export interface PropertyDifference {

@@ -1,6 +1,6 @@
-import { shellQuote } from "../../core/controller/shell";
-import type { StateResource } from "../../core/stackExport";
-import { isEmpty, type PropertyDifference } from "./differences";
+import { shellQuote } from "../../core/controller/shell.ts";
+import type { StateResource } from "../../core/stackExport.ts";
+import { isEmpty, type PropertyDifference } from "./differences.ts";
 
 // The changes to a firewall rule that one `pulumi up --refresh` does not revert. Each function returns the words after
 // `gcloud compute` that have to run first, or undefined if there are none.

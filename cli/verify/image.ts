@@ -1,8 +1,8 @@
-import { at } from "../../core/json";
-import { MISSING_IMAGE_ADVICE } from "../../core/plan/lookups";
-import type { StateResource } from "../../core/stackExport";
-import type { Finding } from "../health/finding";
-import type { ReadResource } from "./computeApi";
+import { at } from "../../core/json.ts";
+import { MISSING_IMAGE_ADVICE } from "../../core/plan/lookups.ts";
+import type { StateResource } from "../../core/stackExport.ts";
+import type { Finding } from "../health/finding.ts";
+import type { ReadResource } from "./computeApi.ts";
 
 /** The setting always has this form. A transform may use one of the provider's shorthands, which the API does not know. */
 const IMAGE_PATH = /projects\/[^/]+\/global\/images\/(?:family\/)?[^/]+$/;

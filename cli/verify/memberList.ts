@@ -1,9 +1,9 @@
-import { type Member, parseMemberList } from "../../core/contract/memberList";
-import { type Target, toolCommand } from "../../core/toolCommand";
-import type { Evidence } from "../health/evidence";
-import type { Finding } from "../health/finding";
-import { runPhases, SEE_TROUBLESHOOTING } from "./checks";
-import type { DeclaredCluster, DeclaredMember } from "./declared";
+import { type Member, parseMemberList } from "../../core/contract/memberList.ts";
+import { type Target, toolCommand } from "../../core/toolCommand.ts";
+import type { Evidence } from "../health/evidence.ts";
+import type { Finding } from "../health/finding.ts";
+import { runPhases, SEE_TROUBLESHOOTING } from "./checks.ts";
+import type { DeclaredCluster, DeclaredMember } from "./declared.ts";
 
 /** Compares the member list that one member reports with the declared list. */
 export function memberDifferences(cluster: DeclaredCluster, list: string, evidence: Evidence): Finding[] {

@@ -1,6 +1,6 @@
-import { at, record } from "../../core/json";
-import { RESERVED_METADATA_KEYS } from "../../core/settings/vmAttributes";
-import { deploy, type Finding } from "../health/finding";
+import { at, record } from "../../core/json.ts";
+import { RESERVED_METADATA_KEYS } from "../../core/settings/vmAttributes.ts";
+import { deploy, type Finding } from "../health/finding.ts";
 
 /**
  * Compares a VM's metadata with Google's answer. Never prints a value: someone may have put a secret there, and

@@ -1,8 +1,8 @@
 // Whether a controller has what a check needs. The health model says why it does not.
 
-import type { FindingId } from "../health/catalogue";
-import type { Evidence } from "../health/evidence";
-import { CHECKS, type Check, type CheckRules } from "./checkTable";
+import type { FindingId } from "../health/catalogue.ts";
+import type { Evidence } from "../health/evidence.ts";
+import { CHECKS, type Check, type CheckRules } from "./checkTable.ts";
 
 export function canRun(check: Check, controller: string, { members, machines }: Evidence): boolean {
   const { needs }: CheckRules = CHECKS[check];

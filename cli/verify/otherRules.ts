@@ -1,10 +1,10 @@
-import { at, record } from "../../core/json";
-import type { StateResource } from "../../core/stackExport";
-import { controllersAmong, extraAccess, networkName } from "../firewallRules";
-import { isOutsideCluster } from "../guard/changes";
-import type { CloudResult } from "./cloud";
-import type { ReadResource } from "./computeApi";
-import { apiPathOf } from "./computeKinds";
+import { at, record } from "../../core/json.ts";
+import type { StateResource } from "../../core/stackExport.ts";
+import { controllersAmong, extraAccess, networkName } from "../firewallRules.ts";
+import { isOutsideCluster } from "../guard/changes.ts";
+import type { CloudResult } from "./cloud.ts";
+import type { ReadResource } from "./computeApi.ts";
+import { apiPathOf } from "./computeKinds.ts";
 
 type Answer = Readonly<Record<string, unknown>>;
 

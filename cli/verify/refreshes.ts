@@ -1,12 +1,12 @@
 import { z } from "zod";
-import { jsonOf } from "../../core/json";
-import type { StateResource } from "../../core/stackExport";
-import { pulumiCommand, type Target } from "../../core/toolCommand";
-import type { Finding } from "../health/finding";
-import { runPulumi } from "../pulumi";
-import { checksWhere } from "./checkTable";
-import type { CloudResult } from "./cloud";
-import { refreshedStateFix } from "./cloudFixes";
+import { jsonOf } from "../../core/json.ts";
+import type { StateResource } from "../../core/stackExport.ts";
+import { pulumiCommand, type Target } from "../../core/toolCommand.ts";
+import type { Finding } from "../health/finding.ts";
+import { runPulumi } from "../pulumi.ts";
+import { checksWhere } from "./checkTable.ts";
+import type { CloudResult } from "./cloud.ts";
+import { refreshedStateFix } from "./cloudFixes.ts";
 
 // A refresh overwrites the inputs in the state with Google's values, and drops deleted resources. Until the next complete
 // `up`, comparing the state with Google proves nothing. Only the stack's history shows that this has happened.

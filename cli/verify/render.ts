@@ -1,8 +1,8 @@
-import { printable } from "../../core/printable";
-import { formatTable } from "../format";
-import { CATALOGUE } from "../health/catalogue";
-import { FROM_DEPLOYED_COMMIT } from "../health/finding";
-import type { ReportedFinding, VerifyReport } from "./report";
+import { printable } from "../../core/printable.ts";
+import { formatTable } from "../format.ts";
+import { CATALOGUE } from "../health/catalogue.ts";
+import { FROM_DEPLOYED_COMMIT } from "../health/finding.ts";
+import type { ReportedFinding, VerifyReport } from "./report.ts";
 
 /** The same finding in one or more places. */
 type Group = readonly [ReportedFinding, ...ReportedFinding[]];

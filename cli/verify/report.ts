@@ -1,19 +1,19 @@
-import type { CheckReport } from "../../client/requests";
-import { releaseAdvice } from "../../core/etcd/defects";
-import { CATALOGUE } from "../health/catalogue";
-import { checkOf, type Evidence } from "../health/evidence";
-import { type Finding, fixOf } from "../health/finding";
-import { findingsIn } from "../health/health";
-import { inOrder, type Ordered } from "../health/order";
-import { PATHS, probedMembers } from "../health/paths";
-import { reached, serving } from "../members/survey";
-import { clusterDifferences, missingExpiry, nodeDifferences, SEE_TROUBLESHOOTING } from "./checks";
-import { CHECKS, type Check, checksWhere } from "./checkTable";
-import type { CloudResult } from "./cloud";
-import type { DeclaredCluster } from "./declared";
-import { memberDifferences } from "./memberList";
-import { canRun, wasCompared } from "./needs";
-import type { Answer } from "./runChecks";
+import type { CheckReport } from "../../client/requests.ts";
+import { releaseAdvice } from "../../core/etcd/defects.ts";
+import { CATALOGUE } from "../health/catalogue.ts";
+import { checkOf, type Evidence } from "../health/evidence.ts";
+import { type Finding, fixOf } from "../health/finding.ts";
+import { findingsIn } from "../health/health.ts";
+import { inOrder, type Ordered } from "../health/order.ts";
+import { PATHS, probedMembers } from "../health/paths.ts";
+import { reached, serving } from "../members/survey.ts";
+import { clusterDifferences, missingExpiry, nodeDifferences, SEE_TROUBLESHOOTING } from "./checks.ts";
+import { CHECKS, type Check, checksWhere } from "./checkTable.ts";
+import type { CloudResult } from "./cloud.ts";
+import type { DeclaredCluster } from "./declared.ts";
+import { memberDifferences } from "./memberList.ts";
+import { canRun, wasCompared } from "./needs.ts";
+import type { Answer } from "./runChecks.ts";
 
 const CLUSTER = "cluster";
 const NO_BACKUPS =

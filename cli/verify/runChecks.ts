@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
-import type { Identity } from "../../client/controller";
-import type { CheckReport, InputOf } from "../../client/requests";
-import type { StackController } from "../members/stackController";
-import type { DeclaredMember } from "./declared";
+import type { Identity } from "../../client/controller.ts";
+import type { CheckReport, InputOf } from "../../client/requests.ts";
+import type { StackController } from "../members/stackController.ts";
+import type { DeclaredMember } from "./declared.ts";
 
 /** A controller's report, or the reason why there is none. */
 export type Answer = { readonly report: CheckReport } | { readonly error: string };

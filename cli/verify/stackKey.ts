@@ -1,7 +1,7 @@
-import type { Target } from "../../core/toolCommand";
-import type { Finding } from "../health/finding";
-import { KEY_GUIDE, keyMismatch } from "../stack/secretsKey";
-import type { CloudResult } from "./cloud";
+import type { Target } from "../../core/toolCommand.ts";
+import type { Finding } from "../health/finding.ts";
+import { KEY_GUIDE, keyMismatch } from "../stack/secretsKey.ts";
+import type { CloudResult } from "./cloud.ts";
 
 /** Compares the key in the stack's file with the one that encrypts the exported state. */
 export function checkStackKey(exported: string, target: Target): CloudResult {

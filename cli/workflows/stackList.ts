@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { z } from "zod";
-import { readText } from "../stack/textFile";
+import { readText } from "../stack/textFile.ts";
 
 export const LIST_FILE = ".github/stacks.json";
 /** A stack's name becomes part of the names of GitHub's variables and environments. */

@@ -2,8 +2,8 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { readText } from "../stack/textFile";
-import { deployedIn, LIST_FILE, type StackList } from "./stackList";
+import { readText } from "../stack/textFile.ts";
+import { deployedIn, LIST_FILE, type StackList } from "./stackList.ts";
 
 export const UP_WORKFLOW = ".github/workflows/up.yml";
 

@@ -1,6 +1,6 @@
-import { at, jsonOf } from "../../core/json";
-import { printable } from "../../core/printable";
-import { type HttpAnswer, RequestError } from "./request";
+import { at, jsonOf } from "../../core/json.ts";
+import { printable } from "../../core/printable.ts";
+import { type HttpAnswer, RequestError } from "./request.ts";
 
 /**
  * Returns the JSON in a successful answer from one of Google's APIs.

@@ -1,5 +1,5 @@
-import { type Architecture, tarballName } from "../../core/etcd/releases";
-import { httpRequest } from "./request";
+import { type Architecture, tarballName } from "../../core/etcd/releases.ts";
+import { httpRequest } from "./request.ts";
 
 /** A release's `SHA256SUMS`, in which each line is a hash, two spaces and a file's name. */
 export interface ReleaseChecksums {

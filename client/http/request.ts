@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { printable } from "../../core/printable";
-import { type HttpsProxy, proxyFor } from "./proxy";
+import { printable } from "../../core/printable.ts";
+import { type HttpsProxy, proxyFor } from "./proxy.ts";
 
 export interface HttpOptions {
   /** The time limit for the whole request, including redirects, retries and the answer's body. */
@@ -23,12 +23,11 @@ export interface HttpAnswer {
 
 /** A request got no usable answer. The message says why, and is one line that is safe to print. */
 export class RequestError extends Error {
-  constructor(
-    message: string,
-    /** Node.js's code for the cause, if it has one. */
-    readonly code = "",
-  ) {
+  /** Node.js's code for the cause, if it has one. */
+  readonly code: string;
+  constructor(message: string, code = "") {
     super(message);
+    this.code = code;
   }
 }
 
@@ -124,8 +123,8 @@ async function readResponse(
 }
 
 /** undici is slow to load, and only a machine with a proxy needs it. */
-function tunnel(): typeof import("./tunnel") {
-  return require("./tunnel");
+function tunnel(): typeof import("./tunnel.ts") {
+  return require("./tunnel.ts");
 }
 
 /** A host with several addresses has an error for each of them. */

@@ -1,7 +1,7 @@
-import { type IapTarget, tunnelCommand } from "../../core/controller/iapTunnel";
-import { shellQuote } from "../../core/controller/shell";
-import type { ObservedVm } from "../../core/plan/observed";
-import type { Settings } from "../../core/settings";
+import { type IapTarget, tunnelCommand } from "../../core/controller/iapTunnel.ts";
+import { shellQuote } from "../../core/controller/shell.ts";
+import type { ObservedVm } from "../../core/plan/observed.ts";
+import type { Settings } from "../../core/settings/index.ts";
 
 /** How to connect to a controller. `iap` is Google's tunnel; `direct` connects to its address. */
 export type Way = "direct" | "bastion" | "iap";

@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { ControllerError } from "../errors";
-import { withCleanUp } from "../interruption";
-import { runProgram } from "../runProgram";
+import { ControllerError } from "../errors.ts";
+import { withCleanUp } from "../interruption.ts";
+import { runProgram } from "../runProgram.ts";
 
 const START_LIMIT_MS = 60_000;
 /** A socket's path is limited to 104 bytes on macOS. This leaves room for `/etcd-ssh-XXXXXX/agent`. */

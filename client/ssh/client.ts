@@ -2,12 +2,12 @@ import { type ChildProcess, type StdioOptions, spawn } from "node:child_process"
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { shellQuote } from "../../core/controller/shell";
-import { GCLOUD_ENV } from "../gcloudEnv";
-import { ifInterrupted } from "../interruption";
-import type { Access } from "./access";
-import { type Agent, localFailure, withAgent } from "./agent";
-import { SSH_FAILED } from "./failure";
+import { shellQuote } from "../../core/controller/shell.ts";
+import { GCLOUD_ENV } from "../gcloudEnv.ts";
+import { ifInterrupted } from "../interruption.ts";
+import type { Access } from "./access.ts";
+import { type Agent, localFailure, withAgent } from "./agent.ts";
+import { SSH_FAILED } from "./failure.ts";
 
 /**
  * Calls `use` with an ssh command line that runs `command` on the controller, or opens a shell if `command` is empty.

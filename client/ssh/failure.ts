@@ -1,6 +1,6 @@
-import { tunnelCause } from "../../core/controller/iapTunnel";
-import { ControllerError, type FailureKind } from "../errors";
-import type { Access } from "./access";
+import { tunnelCause } from "../../core/controller/iapTunnel.ts";
+import { ControllerError, type FailureKind } from "../errors.ts";
+import type { Access } from "./access.ts";
 
 /** The exit code with which ssh(1) reports its own failure, as opposed to the remote command's. */
 export const SSH_FAILED = 255;

@@ -1,12 +1,12 @@
 import type { ChildProcess } from "node:child_process";
-import { ControllerError } from "../errors";
-import { ifInterrupted } from "../interruption";
-import { runProgram } from "../runProgram";
-import type { Access } from "./access";
-import { localFailure } from "./agent";
-import { sshEnv, withKeepalive, withSsh } from "./client";
-import { SSH_FAILED, sshFailure } from "./failure";
-import { withOutputMarked, withoutLoginOutput } from "./loginOutput";
+import { ControllerError } from "../errors.ts";
+import { ifInterrupted } from "../interruption.ts";
+import { runProgram } from "../runProgram.ts";
+import type { Access } from "./access.ts";
+import { localFailure } from "./agent.ts";
+import { sshEnv, withKeepalive, withSsh } from "./client.ts";
+import { SSH_FAILED, sshFailure } from "./failure.ts";
+import { withOutputMarked, withoutLoginOutput } from "./loginOutput.ts";
 
 /** Limits how much output is read from a node. A normal report is a few kilobytes. */
 const MAX_OUTPUT_CHARS = 1_048_576;

@@ -1,6 +1,6 @@
 import { dirname } from "node:path";
 import type * as pulumi from "@pulumi/pulumi";
-import { SUPPORTED_PULUMI_PACKAGES } from "../../core/pulumiPackages";
+import { SUPPORTED_PULUMI_PACKAGES } from "../../core/pulumiPackages.ts";
 
 // The SDK logs each of the engine's responses with its secrets in plaintext, and `--debug` and `--event-log` show those
 // messages. Version 3.279 no longer does, but older ones are supported. Importing this module removes the values. That cannot

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { currentMocks, mockRun, USE_TEST_HELPER } from "./mockRun";
+import { currentMocks, mockRun, USE_TEST_HELPER } from "./mockRun.ts";
 
 /** The exit code that tells Pulumi that the program has already reported its error, so the engine adds no message. */
 export const ERROR_ALREADY_REPORTED = 32;

@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
-import * as state from "@pulumi/pulumi/runtime/state";
-import { ENDED_EARLY } from "../../core/plan/messages";
-import { ERROR_ALREADY_REPORTED } from "./endRun";
-import { currentMocks } from "./mockRun";
+import * as state from "@pulumi/pulumi/runtime/state.js";
+import { ENDED_EARLY } from "../../core/plan/messages.ts";
+import { ERROR_ALREADY_REPORTED } from "./endRun.ts";
+import { currentMocks } from "./mockRun.ts";
 
 const NAMES_TO_SHOW = 5;
 
@@ -38,11 +38,14 @@ export function failUntilRegistered(cluster: string): Registration {
 
 /** Tracks which of a cluster's resources the engine has yet to answer for. */
 export class Registration {
+  private readonly cluster: string;
   private readonly pending = new Map<pulumi.Resource, string>();
   private isConstructed = false;
   private currentTurns: () => readonly string[] = () => [];
 
-  constructor(private readonly cluster: string) {}
+  constructor(cluster: string) {
+    this.cluster = cluster;
+  }
 
   /** A transformation that changes nothing. Children inherit it, so it sees every resource, even one created later. */
   readonly track: pulumi.ResourceTransformation = ({ resource, name }) => {

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { Settings } from "../../core/settings";
+import type { Settings } from "../../core/settings/index.ts";
 
 /**
  * The property of the mocks under which `runWithMocks` leaves its {@link MockRun}. A variable of this module would not

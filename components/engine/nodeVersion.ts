@@ -1,4 +1,4 @@
-import { runError } from "./endRun";
+import { runError } from "./endRun.ts";
 
 /** The oldest major version that `engines` in package.json allows. */
 const OLDEST_NODE = 26;

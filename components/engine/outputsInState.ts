@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
-import { record } from "../../core/json";
-import { settled } from "./settled";
+import { record } from "../../core/json.ts";
+import { settled } from "./settled.ts";
 
 /**
  * Returns the outputs that Pulumi's state has for a resource, once this run has registered it.

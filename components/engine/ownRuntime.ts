@@ -1,4 +1,4 @@
-import * as state from "@pulumi/pulumi/runtime/state";
+import * as state from "@pulumi/pulumi/runtime/state.js";
 
 /**
  * Runs `work` with its own copy of the SDK's state, as the Automation API does for an inline program. What a refused run

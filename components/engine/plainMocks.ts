@@ -1,4 +1,4 @@
-import { currentMocks, mockRun, USE_TEST_HELPER } from "./mockRun";
+import { currentMocks, mockRun, USE_TEST_HELPER } from "./mockRun.ts";
 
 /**
  * Refuses a test that uses `pulumi.runtime.setMocks` alone. Such mocks lack the answers that the cluster needs, and by

@@ -1,6 +1,6 @@
-import type { Provider } from "@pulumi/gcp/provider";
+import type { Provider } from "@pulumi/gcp/provider.js";
 import * as pulumi from "@pulumi/pulumi";
-import { settled } from "./settled";
+import { settled } from "./settled.ts";
 
 type EndpointSetting = "computeCustomEndpoint" | "iamBetaCustomEndpoint" | "osLoginCustomEndpoint";
 

@@ -6,8 +6,8 @@ import {
   packageWarnings,
   SUPPORTED_PULUMI_PACKAGES,
   unsupportedPackages,
-} from "../../core/pulumiPackages";
-import { endRun, runError } from "./endRun";
+} from "../../core/pulumiPackages.ts";
+import { endRun, runError } from "./endRun.ts";
 
 const SDK = "@pulumi/pulumi";
 

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
-import { STOPPED_TITLE } from "../../core/plan/messages";
-import { parseUrn } from "../../core/urn";
-import { endRun } from "./endRun";
+import { STOPPED_TITLE } from "../../core/plan/messages.ts";
+import { parseUrn } from "../../core/urn.ts";
+import { endRun } from "./endRun.ts";
 
 /**
  * Passes on an output of a key or certificate, and fails the run if `--target` or `--exclude` kept Pulumi from creating

@@ -1,8 +1,8 @@
-import { getClientConfigOutput } from "@pulumi/gcp/organizations";
+import { getClientConfigOutput } from "@pulumi/gcp/organizations/index.js";
 import * as pulumi from "@pulumi/pulumi";
-import type { Plan } from "../../core/plan/plan";
-import { settled } from "./settled";
-import { warnAbout } from "./warnAbout";
+import type { Plan } from "../../core/plan/plan.ts";
+import { settled } from "./settled.ts";
+import { warnAbout } from "./warnAbout.ts";
 
 /** Warns about resource options that do not do to a cluster what their users expect. */
 export function warnAboutOptions(

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { contentHash } from "../../core/controller/contentHash";
+import { contentHash } from "../../core/controller/contentHash.ts";
 
 /** Returns the current stack's full name, as a StackReference expects it. */
 export function ownStack(): string {

@@ -1,7 +1,7 @@
-import { exportedClusters, findOutputs } from "../../core/contract/findOutputs";
-import { record } from "../../core/json";
-import { runError } from "../engine/endRun";
-import { perRun } from "../engine/perRun";
+import { exportedClusters, findOutputs } from "../../core/contract/findOutputs.ts";
+import { record } from "../../core/json.ts";
+import { runError } from "../engine/endRun.ts";
+import { perRun } from "../engine/perRun.ts";
 
 /** What a program exports, by name. */
 export type Exports = Readonly<Record<string, unknown>>;

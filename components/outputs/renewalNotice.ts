@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { caName } from "../../core/etcd/ownCa";
+import { caName } from "../../core/etcd/ownCa.ts";
 import {
   BEFORE_STEP_3,
   type CaGenerations,
@@ -8,12 +8,12 @@ import {
   isSignedByAny,
   ROTATE_INSTEAD,
   whoUses,
-} from "../../core/etcd/renewalDeadline";
-import { record } from "../../core/json";
-import { DAY_MS, REPLACED_NOTICE_DAYS } from "../../core/limits";
-import type { Plan } from "../../core/plan/plan";
-import { settled } from "../engine/settled";
-import type { Pki } from "../resources/pki";
+} from "../../core/etcd/renewalDeadline.ts";
+import { record } from "../../core/json.ts";
+import { DAY_MS, REPLACED_NOTICE_DAYS } from "../../core/limits.ts";
+import type { Plan } from "../../core/plan/plan.ts";
+import { settled } from "../engine/settled.ts";
+import type { Pki } from "../resources/pki.ts";
 
 /**
  * Warns when a run replaces a certificate of the API servers. Nothing here can deliver the new one, and API servers that

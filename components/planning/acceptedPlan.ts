@@ -1,14 +1,14 @@
 import * as pulumi from "@pulumi/pulumi";
-import { CHANGES_TITLE, listed, REFUSED_TITLE, STOPPED_TITLE } from "../../core/plan/messages";
-import { type Plan, planOf } from "../../core/plan/plan";
-import { olderCheckoutWarning } from "../../core/programRelease";
-import type { Settings } from "../../core/settings";
-import { endRun } from "../engine/endRun";
-import { mockRun, reachesControllers } from "../engine/mockRun";
-import { requirePulumiCli } from "../engine/pulumiVersions";
-import { requireGcloud } from "../resources/iapTunnel";
-import { requireOsLoginAccount } from "../resources/osLogin";
-import { observe } from "./observe";
+import { CHANGES_TITLE, listed, REFUSED_TITLE, STOPPED_TITLE } from "../../core/plan/messages.ts";
+import { type Plan, planOf } from "../../core/plan/plan.ts";
+import { olderCheckoutWarning } from "../../core/programRelease.ts";
+import type { Settings } from "../../core/settings/index.ts";
+import { endRun } from "../engine/endRun.ts";
+import { mockRun, reachesControllers } from "../engine/mockRun.ts";
+import { requirePulumiCli } from "../engine/pulumiVersions.ts";
+import { requireGcloud } from "../resources/iapTunnel.ts";
+import { requireOsLoginAccount } from "../resources/osLogin.ts";
+import { observe } from "./observe.ts";
 
 /** What a preview cannot see yet, because the same run would create it. */
 interface Pending {

@@ -1,17 +1,17 @@
-import { getImage, getMachineTypes, getSubnetwork } from "@pulumi/gcp/compute";
-import { getClientConfig } from "@pulumi/gcp/organizations";
-import { getAccount } from "@pulumi/gcp/serviceaccount";
+import { getImage, getMachineTypes, getSubnetwork } from "@pulumi/gcp/compute/index.js";
+import { getClientConfig } from "@pulumi/gcp/organizations/index.js";
+import { getAccount } from "@pulumi/gcp/serviceaccount/index.js";
 import * as pulumi from "@pulumi/pulumi";
-import { googleJsonIn } from "../../client/http/googleJson";
-import { httpRequest, RequestError } from "../../client/http/request";
-import { containsRange } from "../../core/cidr";
-import type { Observed } from "../../core/plan/observed";
-import { projectOfAccount } from "../../core/serviceAccounts";
-import type { Settings } from "../../core/settings";
-import { seriesName } from "../../core/settings/machineSeries";
-import { NOT_KNOWN } from "../../core/settings/outputRules";
-import { currentMocks } from "../engine/mockRun";
-import { providerSetting } from "../engine/providerSettings";
+import { googleJsonIn } from "../../client/http/googleJson.ts";
+import { httpRequest, RequestError } from "../../client/http/request.ts";
+import { containsRange } from "../../core/cidr.ts";
+import type { Observed } from "../../core/plan/observed.ts";
+import { projectOfAccount } from "../../core/serviceAccounts.ts";
+import type { Settings } from "../../core/settings/index.ts";
+import { seriesName } from "../../core/settings/machineSeries.ts";
+import { NOT_KNOWN } from "../../core/settings/outputRules.ts";
+import { currentMocks } from "../engine/mockRun.ts";
+import { providerSetting } from "../engine/providerSettings.ts";
 
 type CheckedSettings = Pick<
   Settings,

@@ -1,18 +1,23 @@
 import * as pulumi from "@pulumi/pulumi";
-import { type RestoreLimits, renderPhase, restoreName, restoreStashName } from "../../core/controller/phases";
-import { restoreRevision, revisionMismatch, revisionWarning } from "../../core/etcd/backup";
-import { initialCluster } from "../../core/etcd/topology";
-import { CHANGES_TITLE, listed, STOPPED_TITLE } from "../../core/plan/messages";
-import type { Plan } from "../../core/plan/plan";
-import { firstRestoreLine, restoreLine } from "../../core/plan/restore";
-import { toolCommand } from "../../core/toolCommand";
-import { endRun } from "../engine/endRun";
-import { reachesControllers } from "../engine/mockRun";
-import { settled } from "../engine/settled";
-import type { Schedule } from "../rollout/schedule";
-import type { ControllerVm } from "./controllerVm";
-import type { MemberNode, MemberNodeArgs } from "./memberNode";
-import { PhaseCommand } from "./phaseCommand";
+import {
+  type RestoreLimits,
+  renderPhase,
+  restoreName,
+  restoreStashName,
+} from "../../core/controller/phases.ts";
+import { restoreRevision, revisionMismatch, revisionWarning } from "../../core/etcd/backup.ts";
+import { initialCluster } from "../../core/etcd/topology.ts";
+import { CHANGES_TITLE, listed, STOPPED_TITLE } from "../../core/plan/messages.ts";
+import type { Plan } from "../../core/plan/plan.ts";
+import { firstRestoreLine, restoreLine } from "../../core/plan/restore.ts";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { endRun } from "../engine/endRun.ts";
+import { reachesControllers } from "../engine/mockRun.ts";
+import { settled } from "../engine/settled.ts";
+import type { Schedule } from "../rollout/schedule.ts";
+import type { ControllerVm } from "./controllerVm.ts";
+import type { MemberNode, MemberNodeArgs } from "./memberNode.ts";
+import { PhaseCommand } from "./phaseCommand.ts";
 
 /** The arguments of {@link ClusterRestore}. */
 export interface ClusterRestoreArgs extends RestoreLimits {
@@ -24,15 +29,13 @@ export interface ClusterRestoreArgs extends RestoreLimits {
 
 /** The restore of one backup: a Command for each member, and the revision that all of them start at. */
 export class ClusterRestore {
+  private readonly args: ClusterRestoreArgs;
   private readonly revision: pulumi.Output<string>;
   private readonly commands: Record<string, PhaseCommand> = {};
   private agreement: Promise<void> | undefined;
 
-  constructor(
-    name: string,
-    private readonly args: ClusterRestoreArgs,
-    options: pulumi.ResourceOptions,
-  ) {
+  constructor(name: string, args: ClusterRestoreArgs, options: pulumi.ResourceOptions) {
+    this.args = args;
     // Only a run that restores may wait for all disks. In a rolling change, later disks wait for the first member.
     // Reading them through a promise records no dependency, so every run has the same ones.
     const disks = pulumi.output(

@@ -1,9 +1,9 @@
 import type { types } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
-import type { SshAccess } from "../../core/contract/outputs";
-import type { Settings } from "../../core/settings";
-import type { BastionSetting } from "../../core/settings/bastion";
-import type { ControllerVm } from "./controllerVm";
+import type { SshAccess } from "../../core/contract/outputs.ts";
+import type { BastionSetting } from "../../core/settings/bastion.ts";
+import type { Settings } from "../../core/settings/index.ts";
+import type { ControllerVm } from "./controllerVm.ts";
 
 /** The timeout of one connection attempt. A stopped VM does not refuse connections; it never answers. */
 const DIAL_TIMEOUT_S = 5;

@@ -1,14 +1,14 @@
 // The first login to a VM, which gives it its pinned host key: see docs/adr/0001-pinned-host-keys.md.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ControllerError, FailureKind } from "../../client/errors";
+import type { ControllerError, FailureKind } from "../../client/errors.ts";
 import {
   announcedKey,
   renderKeyInstall,
   renderStartupScript,
   SSHD_CONFIG_INVALID,
-} from "../../core/controller/startupScript";
-import type { ConsoleReading } from "./vmConsole";
+} from "../../core/controller/startupScript.ts";
+import type { ConsoleReading } from "./vmConsole.ts";
 
 const PAUSE_MS = 1_000;
 const LONGEST_PAUSE_MS = 20_000;
@@ -46,12 +46,14 @@ export interface LoginFailure {
 
 /** One series of attempts to log in to a VM. */
 export class FirstLogin {
+  private readonly target: LoginTarget;
   /** The key that the VM has been left with until it gets the pinned one: an old key, or the one from the console. */
   interimKey: string | undefined;
   /** Set while the VM is about to announce a key, and gets no connection. `after` is the one that it announced last. */
   private awaited: { readonly after?: string | undefined } | undefined;
 
-  constructor(private readonly target: LoginTarget) {
+  constructor(target: LoginTarget) {
+    this.target = target;
     this.awaited = target.isNew ? {} : undefined;
   }
 

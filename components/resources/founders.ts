@@ -1,10 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { Controller } from "../../core/etcd/topology";
-import { REFUSED_TITLE } from "../../core/plan/messages";
-import type { Plan } from "../../core/plan/plan";
-import { unknownToStateProblem } from "../../core/plan/unknownToState";
-import { endRun } from "../engine/endRun";
-import { settled } from "../engine/settled";
+import type { Controller } from "../../core/etcd/topology.ts";
+import { REFUSED_TITLE } from "../../core/plan/messages.ts";
+import type { Plan } from "../../core/plan/plan.ts";
+import { unknownToStateProblem } from "../../core/plan/unknownToState.ts";
+import { endRun } from "../engine/endRun.ts";
+import { settled } from "../engine/settled.ts";
 
 /**
  * Records the founders: the controllers that first formed the cluster. Adding or removing controllers later does not

@@ -1,13 +1,13 @@
 import * as pulumi from "@pulumi/pulumi";
-import { GCLOUD_ENV } from "../../client/gcloudEnv";
-import { runProgram } from "../../client/runProgram";
-import { type IapTarget, LOOPBACK, tunnelPort, tunnelProblem } from "../../core/controller/iapTunnel";
-import { prefixed } from "../../core/etcd/topology";
-import { endRun } from "../engine/endRun";
-import { currentMocks } from "../engine/mockRun";
-import { perRun } from "../engine/perRun";
-import { ownStack } from "../engine/stackName";
-import { listen } from "./tunnelListener";
+import { GCLOUD_ENV } from "../../client/gcloudEnv.ts";
+import { runProgram } from "../../client/runProgram.ts";
+import { type IapTarget, LOOPBACK, tunnelPort, tunnelProblem } from "../../core/controller/iapTunnel.ts";
+import { prefixed } from "../../core/etcd/topology.ts";
+import { endRun } from "../engine/endRun.ts";
+import { currentMocks } from "../engine/mockRun.ts";
+import { perRun } from "../engine/perRun.ts";
+import { ownStack } from "../engine/stackName.ts";
+import { listen } from "./tunnelListener.ts";
 
 /** Describes what a tunnel is for. */
 export interface TunnelUse {

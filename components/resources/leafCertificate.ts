@@ -1,10 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import { CertRequest, LocallySignedCert } from "@pulumi/tls";
-import { type LeafRole, leafSubject, type Sans } from "../../core/etcd/certificates";
-import type { Settings } from "../../core/settings";
-import { applyIfOutput } from "../engine/applyIfOutput";
-import { requireCreated } from "../engine/requireCreated";
-import { createLeafKey } from "./privateKey";
+import { type LeafRole, leafSubject, type Sans } from "../../core/etcd/certificates.ts";
+import type { Settings } from "../../core/settings/index.ts";
+import { applyIfOutput } from "../engine/applyIfOutput.ts";
+import { requireCreated } from "../engine/requireCreated.ts";
+import { createLeafKey } from "./privateKey.ts";
 
 /** The arguments of {@link LeafCertificate}. */
 export interface LeafCertificateArgs

@@ -1,8 +1,8 @@
-import type { FailureKind } from "../../client/errors";
-import { announcedKey, SSHD_CONFIG_INVALID } from "../../core/controller/startupScript";
-import type { Controller } from "../../core/etcd/topology";
-import type { LoginFailure } from "./firstLogin";
-import { CONSOLE_GUIDE, type ConsoleReading, consoleRefusal } from "./vmConsole";
+import type { FailureKind } from "../../client/errors.ts";
+import { announcedKey, SSHD_CONFIG_INVALID } from "../../core/controller/startupScript.ts";
+import type { Controller } from "../../core/etcd/topology.ts";
+import type { LoginFailure } from "./firstLogin.ts";
+import { CONSOLE_GUIDE, type ConsoleReading, consoleRefusal } from "./vmConsole.ts";
 
 /** The failures that mean that the VM was reached but rejected the user. sshd hangs up on a user whom OS Login denies. */
 const REFUSED: readonly FailureKind[] = ["key-refused", "sudo-refused", "disconnected"];

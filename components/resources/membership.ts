@@ -1,9 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
-import { renderPhase } from "../../core/controller/phases";
-import { initialCluster } from "../../core/etcd/topology";
-import type { ControllerVm } from "./controllerVm";
-import type { MemberNode } from "./memberNode";
-import { PhaseCommand } from "./phaseCommand";
+import { renderPhase } from "../../core/controller/phases.ts";
+import { initialCluster } from "../../core/etcd/topology.ts";
+import type { ControllerVm } from "./controllerVm.ts";
+import type { MemberNode } from "./memberNode.ts";
+import { PhaseCommand } from "./phaseCommand.ts";
 
 /** Creates the last phase, which runs on the first controller after every member has converged. */
 export function createMembership(

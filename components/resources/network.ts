@@ -1,13 +1,13 @@
-import { Firewall, Router, RouterNat, Subnetwork, Network as Vpc } from "@pulumi/gcp/compute";
+import { Firewall, Router, RouterNat, Subnetwork, Network as Vpc } from "@pulumi/gcp/compute/index.js";
 import * as pulumi from "@pulumi/pulumi";
-import { CONTROLLER_TAG, prefixed } from "../../core/etcd/topology";
-import { replacedNetworkProblem } from "../../core/plan/foundations";
-import { REFUSED_TITLE } from "../../core/plan/messages";
-import type { Plan } from "../../core/plan/plan";
-import type { SettingInputs } from "../clusterArgs";
-import { endRun } from "../engine/endRun";
-import { settled } from "../engine/settled";
-import { ownStack } from "../engine/stackName";
+import { CONTROLLER_TAG, prefixed } from "../../core/etcd/topology.ts";
+import { replacedNetworkProblem } from "../../core/plan/foundations.ts";
+import { REFUSED_TITLE } from "../../core/plan/messages.ts";
+import type { Plan } from "../../core/plan/plan.ts";
+import type { SettingInputs } from "../clusterArgs.ts";
+import { endRun } from "../engine/endRun.ts";
+import { settled } from "../engine/settled.ts";
+import { ownStack } from "../engine/stackName.ts";
 
 /** The VPC's description. When a failed first run is retried, this is how it recognizes its own network. */
 export const ownNetworkDescription = () => `Made by the Pulumi stack ${ownStack()}`;
@@ -49,6 +49,8 @@ export type NetworkArgs = Pick<
  * scrapers. SSH admits the configured ranges and the subnet.
  */
 export class Network extends pulumi.ComponentResource {
+  private readonly name: string;
+  private readonly args: NetworkArgs;
   readonly vpc: Vpc;
   readonly subnet: Subnetwork;
   /** False if the network and subnet exist already, and are only read. */
@@ -56,12 +58,10 @@ export class Network extends pulumi.ComponentResource {
   /** The resources needed for SSH to a controller and for its Internet access. */
   readonly ready: pulumi.Resource[];
 
-  constructor(
-    private readonly name: string,
-    private readonly args: NetworkArgs,
-    opts?: pulumi.ComponentResourceOptions,
-  ) {
+  constructor(name: string, args: NetworkArgs, opts?: pulumi.ComponentResourceOptions) {
     super("etcd-on-gce:index:Network", name, {}, opts);
+    this.name = name;
+    this.args = args;
     this.isOwned = !args.subnetwork;
     if (args.subnetwork) {
       this.subnet = Subnetwork.get(`${name}-subnet`, args.subnetwork, undefined, { parent: this });

@@ -1,17 +1,17 @@
-import { getClientConfig } from "@pulumi/gcp/organizations";
-import { SshPublicKey } from "@pulumi/gcp/oslogin";
-import { Provider, type ProviderArgs } from "@pulumi/gcp/provider";
-import { type Account, getAccount, getAccountOutput, IAMMember } from "@pulumi/gcp/serviceaccount";
+import { getClientConfig } from "@pulumi/gcp/organizations/index.js";
+import { SshPublicKey } from "@pulumi/gcp/oslogin/index.js";
+import { Provider, type ProviderArgs } from "@pulumi/gcp/provider.js";
+import { type Account, getAccount, getAccountOutput, IAMMember } from "@pulumi/gcp/serviceaccount/index.js";
 import * as pulumi from "@pulumi/pulumi";
 import type { PrivateKey } from "@pulumi/tls";
-import { contentHash } from "../../core/controller/contentHash";
-import { osLoginUser } from "../../core/controller/login";
-import { at, jsonOf, record } from "../../core/json";
-import { REFUSED_TITLE } from "../../core/plan/messages";
-import type { Plan } from "../../core/plan/plan";
-import { endRun } from "../engine/endRun";
-import { providerSetting } from "../engine/providerSettings";
-import { publicSshKey } from "./privateKey";
+import { contentHash } from "../../core/controller/contentHash.ts";
+import { osLoginUser } from "../../core/controller/login.ts";
+import { at, jsonOf, record } from "../../core/json.ts";
+import { REFUSED_TITLE } from "../../core/plan/messages.ts";
+import type { Plan } from "../../core/plan/plan.ts";
+import { endRun } from "../engine/endRun.ts";
+import { providerSetting } from "../engine/providerSettings.ts";
+import { publicSshKey } from "./privateKey.ts";
 
 /** The arguments of {@link OsLogin}. */
 export interface OsLoginArgs {

@@ -1,7 +1,7 @@
 import { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
-import { settled } from "../engine/settled";
-import type { Connection } from "./connection";
+import { settled } from "../engine/settled.ts";
+import type { Connection } from "./connection.ts";
 
 /** The inputs of a phase's Command. */
 export interface CommandInputs {
@@ -17,11 +17,8 @@ export type Outcome = "applied" | "left-out" | "failed";
 
 /** A remote Command without a `delete` script, so destroying the stack never removes a member from the cluster. */
 export class PhaseCommand extends remote.Command {
-  constructor(
-    name: string,
-    private readonly inputs: CommandInputs,
-    options: pulumi.CustomResourceOptions,
-  ) {
+  private readonly inputs: CommandInputs;
+  constructor(name: string, inputs: CommandInputs, options: pulumi.CustomResourceOptions) {
     super(
       name,
       // The previous output would be sent in environment variables, which sshd rejects.
@@ -29,6 +26,7 @@ export class PhaseCommand extends remote.Command {
       // Otherwise a `--replace` that fails would keep the old success, and the next plain `up` would find nothing to do.
       { ...options, deleteBeforeReplace: true },
     );
+    this.inputs = inputs;
   }
 
   /** Tells what this `up` did with the Command. A skipped one still has its old script. One that failed under `--continue-on-error` has an unknown stdout. */

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
-import { warningsIn } from "../../core/controller/warnings";
-import type { MemberNode } from "./memberNode";
-import type { PhaseCommand } from "./phaseCommand";
+import { warningsIn } from "../../core/controller/warnings.ts";
+import type { MemberNode } from "./memberNode.ts";
+import type { PhaseCommand } from "./phaseCommand.ts";
 
 /**
  * Repeats each phase's warnings as Pulumi warnings when it succeeds, because its own log then disappears from the

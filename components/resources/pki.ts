@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type PrivateKey, SelfSignedCert } from "@pulumi/tls";
-import { expiryWarning } from "../../core/etcd/certificateExpiry";
+import { expiryWarning } from "../../core/etcd/certificateExpiry.ts";
 import {
   CA_SUBJECT,
   CA_USES,
@@ -9,20 +9,20 @@ import {
   LEAF_ROLES,
   memberSans,
   type Sans,
-} from "../../core/etcd/certificates";
-import { caName, canonicalKey, validityOf } from "../../core/etcd/ownCa";
-import type { Controller } from "../../core/etcd/topology";
-import { replacedCaProblem } from "../../core/plan/foundations";
-import { REFUSED_TITLE } from "../../core/plan/messages";
-import type { Plan } from "../../core/plan/plan";
-import type { Settings } from "../../core/settings";
-import { containsOutput, type SettingInputs } from "../clusterArgs";
-import { endRun } from "../engine/endRun";
-import { requireCreated } from "../engine/requireCreated";
-import { settled } from "../engine/settled";
-import { warnAbout } from "../engine/warnAbout";
-import { LeafCertificate, type LeafCertificateArgs } from "./leafCertificate";
-import { createCaKey } from "./privateKey";
+} from "../../core/etcd/certificates.ts";
+import { caName, canonicalKey, validityOf } from "../../core/etcd/ownCa.ts";
+import type { Controller } from "../../core/etcd/topology.ts";
+import { replacedCaProblem } from "../../core/plan/foundations.ts";
+import { REFUSED_TITLE } from "../../core/plan/messages.ts";
+import type { Plan } from "../../core/plan/plan.ts";
+import type { Settings } from "../../core/settings/index.ts";
+import { containsOutput, type SettingInputs } from "../clusterArgs.ts";
+import { endRun } from "../engine/endRun.ts";
+import { requireCreated } from "../engine/requireCreated.ts";
+import { settled } from "../engine/settled.ts";
+import { warnAbout } from "../engine/warnAbout.ts";
+import { LeafCertificate, type LeafCertificateArgs } from "./leafCertificate.ts";
+import { createCaKey } from "./privateKey.ts";
 
 /** The settings that affect the CAs and certificates. */
 export type PkiArgs = Pick<
@@ -51,6 +51,8 @@ interface CaGeneration {
 
 /** The CA generations, a certificate for each member, and the API servers' serving and etcd client certificates. */
 export class Pki extends pulumi.ComponentResource {
+  private readonly name: string;
+  private readonly args: PkiArgs;
   /** Every trusted CA certificate, oldest generation first. */
   readonly caBundlePem: pulumi.Output<string>;
   /** Secret. */
@@ -64,12 +66,10 @@ export class Pki extends pulumi.ComponentResource {
   /** The keys that the program generates, by CA generation. */
   private readonly caKeys = new Map<number, PrivateKey>();
 
-  constructor(
-    private readonly name: string,
-    private readonly args: PkiArgs,
-    opts?: pulumi.ComponentResourceOptions,
-  ) {
+  constructor(name: string, args: PkiArgs, opts?: pulumi.ComponentResourceOptions) {
     super("etcd-on-gce:index:Pki", name, {}, opts);
+    this.name = name;
+    this.args = args;
     const generations = new Map(
       args.caTrusted.map((n) => [n, this.suppliedCa(n) ?? this.createCa(n)] as const),
     );

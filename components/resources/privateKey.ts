@@ -1,7 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { PrivateKey, type PrivateKeyArgs } from "@pulumi/tls";
-import type { Settings } from "../../core/settings";
-import { requireCreated } from "../engine/requireCreated";
+import type { Settings } from "../../core/settings/index.ts";
+import { requireCreated } from "../engine/requireCreated.ts";
 
 type Algorithm = Settings["certKeyAlgorithm"];
 

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { settled } from "../engine/settled";
+import { settled } from "../engine/settled.ts";
 
 /**
  * Extends `deletionProtection` to everything that the members, their clients and the tool need.

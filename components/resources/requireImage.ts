@@ -1,10 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
-import { irreplaceableVmProblem } from "../../core/plan/lookups";
-import { REFUSED_TITLE } from "../../core/plan/messages";
-import type { Plan } from "../../core/plan/plan";
-import { endRun } from "../engine/endRun";
-import { settled } from "../engine/settled";
-import type { ControllerVm } from "./controllerVm";
+import { irreplaceableVmProblem } from "../../core/plan/lookups.ts";
+import { REFUSED_TITLE } from "../../core/plan/messages.ts";
+import type { Plan } from "../../core/plan/plan.ts";
+import { endRun } from "../engine/endRun.ts";
+import { settled } from "../engine/settled.ts";
+import type { ControllerVm } from "./controllerVm.ts";
 
 /**
  * Fails a preview in which Pulumi would replace a VM although its image or its service account is gone. The plan cannot

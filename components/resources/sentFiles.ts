@@ -1,5 +1,5 @@
-import { programFiles, readRemote } from "../../client/remoteFiles";
-import type { SentFiles } from "../../core/controller/nodeBundle";
+import { programFiles, readRemote } from "../../client/remoteFiles.ts";
+import type { SentFiles } from "../../core/controller/nodeBundle.ts";
 
 /**
  * Returns every file that is sent to a node, except secrets. remote/phases/install.py decides where each is

@@ -2,11 +2,11 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer, type Socket } from "node:net";
 import * as pulumi from "@pulumi/pulumi";
-import { GCLOUD_ENV } from "../../client/gcloudEnv";
-import { ifInterrupted } from "../../client/interruption";
-import { type IapTarget, LOOPBACK, tunnelCommand, tunnelProblem } from "../../core/controller/iapTunnel";
-import { endRun } from "../engine/endRun";
-import { settled } from "../engine/settled";
+import { GCLOUD_ENV } from "../../client/gcloudEnv.ts";
+import { ifInterrupted } from "../../client/interruption.ts";
+import { type IapTarget, LOOPBACK, tunnelCommand, tunnelProblem } from "../../core/controller/iapTunnel.ts";
+import { endRun } from "../engine/endRun.ts";
+import { settled } from "../engine/settled.ts";
 
 const LIMITS = {
   /**

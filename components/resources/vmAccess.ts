@@ -1,23 +1,23 @@
 // How the program reaches a controller's VM: its keys, the wait for the network, its console and the first login.
 
 import * as pulumi from "@pulumi/pulumi";
-import { ControllerError } from "../../client/errors";
-import { type Access, accessToVm } from "../../client/ssh/access";
-import { commandFailure } from "../../client/ssh/failure";
-import { runOnNode } from "../../client/ssh/runOnNode";
-import { renderConsoleLine } from "../../core/controller/startupScript";
-import { isHostKeyReplaced, mayLackHostKey, oldHostKeys } from "../../core/plan/hostKey";
-import { STOPPED_TITLE } from "../../core/plan/messages";
-import type { ObservedVm } from "../../core/plan/observed";
-import { endRun } from "../engine/endRun";
-import { currentMocks } from "../engine/mockRun";
-import { settled } from "../engine/settled";
-import { lookUpVm } from "../planning/observe";
-import { PER_DIAL_S } from "./connection";
-import type { ControllerVm, ControllerVmArgs } from "./controllerVm";
-import { FirstLogin, type LoginFailure } from "./firstLogin";
-import { loginProblem, RUN_AGAIN } from "./loginProblem";
-import { type ConsoleReading, readConsole } from "./vmConsole";
+import { ControllerError } from "../../client/errors.ts";
+import { type Access, accessToVm } from "../../client/ssh/access.ts";
+import { commandFailure } from "../../client/ssh/failure.ts";
+import { runOnNode } from "../../client/ssh/runOnNode.ts";
+import { renderConsoleLine } from "../../core/controller/startupScript.ts";
+import { isHostKeyReplaced, mayLackHostKey, oldHostKeys } from "../../core/plan/hostKey.ts";
+import { STOPPED_TITLE } from "../../core/plan/messages.ts";
+import type { ObservedVm } from "../../core/plan/observed.ts";
+import { endRun } from "../engine/endRun.ts";
+import { currentMocks } from "../engine/mockRun.ts";
+import { settled } from "../engine/settled.ts";
+import { lookUpVm } from "../planning/observe.ts";
+import { PER_DIAL_S } from "./connection.ts";
+import type { ControllerVm, ControllerVmArgs } from "./controllerVm.ts";
+import { FirstLogin, type LoginFailure } from "./firstLogin.ts";
+import { loginProblem, RUN_AGAIN } from "./loginProblem.ts";
+import { type ConsoleReading, readConsole } from "./vmConsole.ts";
 
 const PREPARE_LIMIT_S = 60;
 const SCRIPT_LIMIT_MS = 90_000;
@@ -27,6 +27,9 @@ const accesses = new WeakMap<ControllerVm, VmAccess>();
 
 /** The program's own SSH access to one VM. The phases use the VM's `connection` instead. */
 export class VmAccess {
+  private readonly vm: ControllerVm;
+  private readonly args: ControllerVmArgs;
+  private readonly hostPrivateKey: pulumi.Output<string>;
   /** See {@link FirstLogin.interimKey}. */
   private interimKey: string | undefined;
   private hasWaitedForLogin = false;
@@ -35,11 +38,10 @@ export class VmAccess {
     return accesses.get(vm) as VmAccess;
   }
 
-  constructor(
-    private readonly vm: ControllerVm,
-    private readonly args: ControllerVmArgs,
-    private readonly hostPrivateKey: pulumi.Output<string>,
-  ) {
+  constructor(vm: ControllerVm, args: ControllerVmArgs, hostPrivateKey: pulumi.Output<string>) {
+    this.vm = vm;
+    this.args = args;
+    this.hostPrivateKey = hostPrivateKey;
     accesses.set(vm, this);
   }
 

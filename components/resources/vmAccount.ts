@@ -1,10 +1,10 @@
-import { type Account, getAccount } from "@pulumi/gcp/serviceaccount";
+import { type Account, getAccount } from "@pulumi/gcp/serviceaccount/index.js";
 import type * as pulumi from "@pulumi/pulumi";
-import { REFUSED_TITLE } from "../../core/plan/messages";
-import { deletedAccountProblem } from "../../core/plan/ownAccount";
-import type { Plan } from "../../core/plan/plan";
-import { endRun } from "../engine/endRun";
-import { settled } from "../engine/settled";
+import { REFUSED_TITLE } from "../../core/plan/messages.ts";
+import { deletedAccountProblem } from "../../core/plan/ownAccount.ts";
+import type { Plan } from "../../core/plan/plan.ts";
+import { endRun } from "../engine/endRun.ts";
+import { settled } from "../engine/settled.ts";
 
 /**
  * Returns the address of the account that the stack has created, and fails the run if someone has deleted that account.

@@ -1,8 +1,8 @@
-import { getInstanceSerialPort } from "@pulumi/gcp/compute";
+import { getInstanceSerialPort } from "@pulumi/gcp/compute/index.js";
 import type * as pulumi from "@pulumi/pulumi";
-import { controllerText } from "../../client/errors";
-import { consoleLines } from "../../core/controller/startupScript";
-import type { Controller } from "../../core/etcd/topology";
+import { controllerText } from "../../client/errors.ts";
+import { consoleLines } from "../../core/controller/startupScript.ts";
+import type { Controller } from "../../core/etcd/topology.ts";
 
 export const CONSOLE_GUIDE = "docs/operate/networks-and-ssh.md#host-keys";
 

@@ -3,15 +3,15 @@
 
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { isHostKeyReplaced, needsConsoleCheck, oldHostKeys } from "../../core/plan/hostKey";
-import { REFUSED_TITLE, STOPPED_TITLE } from "../../core/plan/messages";
-import type { Plan } from "../../core/plan/plan";
-import { endRun } from "../engine/endRun";
-import { currentMocks } from "../engine/mockRun";
-import { settled } from "../engine/settled";
-import type { ControllerVm } from "../resources/controllerVm";
-import { VmAccess } from "../resources/vmAccess";
-import { CONSOLE_GUIDE, consoleRefusal } from "../resources/vmConsole";
+import { isHostKeyReplaced, needsConsoleCheck, oldHostKeys } from "../../core/plan/hostKey.ts";
+import { REFUSED_TITLE, STOPPED_TITLE } from "../../core/plan/messages.ts";
+import type { Plan } from "../../core/plan/plan.ts";
+import { endRun } from "../engine/endRun.ts";
+import { currentMocks } from "../engine/mockRun.ts";
+import { settled } from "../engine/settled.ts";
+import type { ControllerVm } from "../resources/controllerVm.ts";
+import { VmAccess } from "../resources/vmAccess.ts";
+import { CONSOLE_GUIDE, consoleRefusal } from "../resources/vmConsole.ts";
 
 const READ_LIMIT_S = 60;
 const PAUSE_MS = 2_000;

@@ -1,11 +1,11 @@
-import type { ControllerClient } from "../../client/controller";
-import { describeReason } from "../../client/errors";
-import type { AnswerTo, Reason, Verdict } from "../../client/requests";
-import { LOCK_NOT_RELEASED, releaseStopLock } from "../../client/stopLock";
-import { listed } from "../../core/plan/messages";
-import { toolCommand } from "../../core/toolCommand";
-import type { MemberState } from "./queue";
-import type { ClusterSteps, ControllerSteps, PlannedController, RolloutPlan } from "./rollout";
+import type { ControllerClient } from "../../client/controller.ts";
+import { describeReason } from "../../client/errors.ts";
+import type { AnswerTo, Reason, Verdict } from "../../client/requests.ts";
+import { LOCK_NOT_RELEASED, releaseStopLock } from "../../client/stopLock.ts";
+import { listed } from "../../core/plan/messages.ts";
+import { toolCommand } from "../../core/toolCommand.ts";
+import type { MemberState } from "./queue.ts";
+import type { ClusterSteps, ControllerSteps, PlannedController, RolloutPlan } from "./rollout.ts";
 
 // The steps of components/rollout/rollout.ts: whom they ask, how long they wait, and when they fail the run. They reach Pulumi,
 // SSH and the clock only through a driver, so that the simulation in tests/simulation can run them too.
@@ -73,12 +73,13 @@ export interface Driver {
 
 /** The steps that concern the whole cluster. */
 export class DrivenCluster implements ClusterSteps {
+  readonly plan: RolloutPlan;
+  readonly driver: Driver;
   readonly controllers: readonly DrivenController[];
 
-  constructor(
-    readonly plan: RolloutPlan,
-    readonly driver: Driver,
-  ) {
+  constructor(plan: RolloutPlan, driver: Driver) {
+    this.plan = plan;
+    this.driver = driver;
     this.controllers = plan.controllers.map(
       (own, index) => new DrivenController(own, driver.controllers[index] as ControllerDriver, this),
     );
@@ -107,6 +108,9 @@ export class DrivenCluster implements ClusterSteps {
 }
 
 class DrivenController implements ControllerSteps {
+  private readonly plan: PlannedController;
+  readonly driver: ControllerDriver;
+  private readonly cluster: DrivenCluster;
   readonly name: string;
   /** Whether its VM is running, as far as this run knows. */
   isRunning: boolean;
@@ -114,11 +118,10 @@ class DrivenController implements ControllerSteps {
   private hasLock = false;
   private stopRenewing: (() => Promise<void>) | undefined;
 
-  constructor(
-    private readonly plan: PlannedController,
-    readonly driver: ControllerDriver,
-    private readonly cluster: DrivenCluster,
-  ) {
+  constructor(plan: PlannedController, driver: ControllerDriver, cluster: DrivenCluster) {
+    this.plan = plan;
+    this.driver = driver;
+    this.cluster = cluster;
     this.name = plan.name;
     this.isRunning = plan.vm !== undefined && !plan.vm.isStopped;
   }

@@ -1,24 +1,24 @@
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
-import { type ControllerClient, SshController } from "../../client/controller";
-import { initialCluster } from "../../core/etcd/topology";
-import type { ControllerPlan } from "../../core/plan/controllerPlan";
-import { STOPPED_TITLE } from "../../core/plan/messages";
-import type { Plan } from "../../core/plan/plan";
-import type { Settings } from "../../core/settings";
-import { endRun, failAtEnd } from "../engine/endRun";
-import { outputsInState } from "../engine/outputsInState";
-import { settled } from "../engine/settled";
-import type { Turn } from "../engine/turn";
-import { bootstrapRunOf } from "../outputs/runRecord";
-import { lookUpVm } from "../planning/observe";
-import { PER_DIAL_S } from "../resources/connection";
-import type { ControllerVm } from "../resources/controllerVm";
-import type { MemberNode } from "../resources/memberNode";
-import { VmAccess } from "../resources/vmAccess";
-import type { ControllerDriver, Driver, VmOutcome } from "./controllerSteps";
-import { type VmWatch, watchVm } from "./vmBoots";
+import { type ControllerClient, SshController } from "../../client/controller.ts";
+import { initialCluster } from "../../core/etcd/topology.ts";
+import type { ControllerPlan } from "../../core/plan/controllerPlan.ts";
+import { STOPPED_TITLE } from "../../core/plan/messages.ts";
+import type { Plan } from "../../core/plan/plan.ts";
+import type { Settings } from "../../core/settings/index.ts";
+import { endRun, failAtEnd } from "../engine/endRun.ts";
+import { outputsInState } from "../engine/outputsInState.ts";
+import { settled } from "../engine/settled.ts";
+import type { Turn } from "../engine/turn.ts";
+import { bootstrapRunOf } from "../outputs/runRecord.ts";
+import { lookUpVm } from "../planning/observe.ts";
+import { PER_DIAL_S } from "../resources/connection.ts";
+import type { ControllerVm } from "../resources/controllerVm.ts";
+import type { MemberNode } from "../resources/memberNode.ts";
+import { VmAccess } from "../resources/vmAccess.ts";
+import type { ControllerDriver, Driver, VmOutcome } from "./controllerSteps.ts";
+import { type VmWatch, watchVm } from "./vmBoots.ts";
 
 const PAUSE_MS = 2_000;
 
@@ -61,17 +61,19 @@ export function liveDriver(cluster: ClusterParts): Driver & { assumesRestarts():
 }
 
 class LiveController implements ControllerDriver {
+  private readonly parts: ControllerParts;
+  private readonly plan: ControllerPlan;
+  private readonly cluster: ClusterParts;
   readonly client: ControllerClient;
   private readonly name: string;
   private isApplied = false;
   /** Read before any VM is handed to Pulumi, so that all controllers ask Google at the same time. */
   readonly watch: Promise<VmWatch> | undefined;
 
-  constructor(
-    private readonly parts: ControllerParts,
-    private readonly plan: ControllerPlan,
-    private readonly cluster: ClusterParts,
-  ) {
+  constructor(parts: ControllerParts, plan: ControllerPlan, cluster: ClusterParts) {
+    this.parts = parts;
+    this.plan = plan;
+    this.cluster = cluster;
     const { settings, controllers } = cluster;
     const members = initialCluster(controllers.map(({ vm }) => vm.controller));
     this.name = plan.name;

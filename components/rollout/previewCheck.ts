@@ -1,11 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
-import { listed, REFUSED_TITLE } from "../../core/plan/messages";
-import { toolCommand } from "../../core/toolCommand";
-import { endRun } from "../engine/endRun";
-import { settled } from "../engine/settled";
-import type { ControllerVm } from "../resources/controllerVm";
-import { isDown } from "./queue";
-import { asksMembersFirst, type ClusterSteps, type RolloutPlan } from "./rollout";
+import { listed, REFUSED_TITLE } from "../../core/plan/messages.ts";
+import { toolCommand } from "../../core/toolCommand.ts";
+import { endRun } from "../engine/endRun.ts";
+import { settled } from "../engine/settled.ts";
+import type { ControllerVm } from "../resources/controllerVm.ts";
+import { isDown } from "./queue.ts";
+import { asksMembersFirst, type ClusterSteps, type RolloutPlan } from "./rollout.ts";
 
 /**
  * Refuses a preview whose `up` would replace a VM without a health check while another member is down, as under

@@ -1,16 +1,16 @@
 import * as pulumi from "@pulumi/pulumi";
-import { includesBackup } from "../../core/etcd/backup";
-import { restoredBackupsIn } from "../../core/plan/lastRun";
-import type { Plan } from "../../core/plan/plan";
-import { CONFIRMED_BACKUP_VARIABLE } from "../../core/plan/restore";
-import type { DrivenCluster } from "./controllerSteps";
+import { includesBackup } from "../../core/etcd/backup.ts";
+import { restoredBackupsIn } from "../../core/plan/lastRun.ts";
+import type { Plan } from "../../core/plan/plan.ts";
+import { CONFIRMED_BACKUP_VARIABLE } from "../../core/plan/restore.ts";
+import type { DrivenCluster } from "./controllerSteps.ts";
 import {
   consentRefusal,
   leftoverSettingRefusal,
   missingConsent,
   type RestoreRequest,
-} from "./restoreConsent";
-import { restoreMayLoseData } from "./rollout";
+} from "./restoreConsent.ts";
+import { restoreMayLoseData } from "./rollout.ts";
 
 // Asks the controllers whether a restore may begin, and later whether their members may start on its data.
 

@@ -1,7 +1,7 @@
-import type { AnswerTo } from "../../client/requests";
-import { MAY_BE_LEFTOVERS } from "../../core/plan/dataDisks";
-import { listed } from "../../core/plan/messages";
-import { type Target, toolCommand } from "../../core/toolCommand";
+import type { AnswerTo } from "../../client/requests.ts";
+import { MAY_BE_LEFTOVERS } from "../../core/plan/dataDisks.ts";
+import { listed } from "../../core/plan/messages.ts";
+import { type Target, toolCommand } from "../../core/toolCommand.ts";
 
 // The one rule for whether a run may replace the members' data. `restoreFrom` alone is not consent, because it may have
 // been set weeks ago and forgotten. Neither is an outage, which is when someone runs `pulumi up` as a repair.

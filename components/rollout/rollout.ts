@@ -1,6 +1,6 @@
-import type { ControllerPlan } from "../../core/plan/controllerPlan";
-import type { Plan } from "../../core/plan/plan";
-import { byUrgency, compareUrgency, isDown, type MemberState, needsRecovery } from "./queue";
+import type { ControllerPlan } from "../../core/plan/controllerPlan.ts";
+import type { Plan } from "../../core/plan/plan.ts";
+import { byUrgency, compareUrgency, isDown, type MemberState, needsRecovery } from "./queue.ts";
 
 /**
  * The order in which a run changes controllers. Together with remote/cluster/stop_rule.py, it keeps this promise: the

@@ -1,19 +1,19 @@
 import * as pulumi from "@pulumi/pulumi";
-import { STOPPED_TITLE } from "../../core/plan/messages";
-import type { Plan } from "../../core/plan/plan";
-import type { Settings } from "../../core/settings";
-import { endRun } from "../engine/endRun";
-import { settled } from "../engine/settled";
-import { Turn, waitingFor } from "../engine/turn";
-import type { ControllerVm } from "../resources/controllerVm";
-import type { MemberNode } from "../resources/memberNode";
-import { VmAccess } from "../resources/vmAccess";
-import { requireConsoleInPreview, requireConsoleInUp } from "./consoleCheck";
-import { DrivenCluster } from "./controllerSteps";
-import { liveDriver } from "./liveSteps";
-import { checkUnpredictedReplacement } from "./previewCheck";
-import { admitRestore, missingRestoredData } from "./restoreAdmission";
-import { rollOut } from "./rollout";
+import { STOPPED_TITLE } from "../../core/plan/messages.ts";
+import type { Plan } from "../../core/plan/plan.ts";
+import type { Settings } from "../../core/settings/index.ts";
+import { endRun } from "../engine/endRun.ts";
+import { settled } from "../engine/settled.ts";
+import { Turn, waitingFor } from "../engine/turn.ts";
+import type { ControllerVm } from "../resources/controllerVm.ts";
+import type { MemberNode } from "../resources/memberNode.ts";
+import { VmAccess } from "../resources/vmAccess.ts";
+import { requireConsoleInPreview, requireConsoleInUp } from "./consoleCheck.ts";
+import { DrivenCluster } from "./controllerSteps.ts";
+import { liveDriver } from "./liveSteps.ts";
+import { checkUnpredictedReplacement } from "./previewCheck.ts";
+import { admitRestore, missingRestoredData } from "./restoreAdmission.ts";
+import { rollOut } from "./rollout.ts";
 
 /** The resources whose order matters. */
 export interface Scheduled {
@@ -23,6 +23,7 @@ export interface Scheduled {
 
 /** Connects the cluster's resources to the rollout: each VM and each `converge` waits here for its turn. */
 export class Schedule {
+  private readonly plan: Promise<Plan>;
   private readonly turns: readonly { readonly vmTurn: Turn; readonly convergeTurn: Turn }[];
   private members: readonly MemberNode[] = [];
   private readonly waits = new Set<string>();
@@ -38,10 +39,8 @@ export class Schedule {
    */
   restoreBeganMs: number | undefined;
 
-  constructor(
-    controllerCount: number,
-    private readonly plan: Promise<Plan>,
-  ) {
+  constructor(controllerCount: number, plan: Promise<Plan>) {
+    this.plan = plan;
     this.turns = Array.from({ length: controllerCount }, () => ({
       vmTurn: new Turn(),
       convergeTurn: new Turn(),

@@ -1,13 +1,13 @@
-import { getClientConfig } from "@pulumi/gcp/organizations";
+import { getClientConfig } from "@pulumi/gcp/organizations/index.js";
 import * as pulumi from "@pulumi/pulumi";
-import { googleJsonIn } from "../../client/http/googleJson";
-import { httpRequest } from "../../client/http/request";
-import type { ObservedVm } from "../../core/plan/observed";
-import { currentMocks } from "../engine/mockRun";
-import { perRun } from "../engine/perRun";
-import { providerSetting } from "../engine/providerSettings";
-import { lookUpVm } from "../planning/observe";
-import type { VmOutcome } from "./controllerSteps";
+import { googleJsonIn } from "../../client/http/googleJson.ts";
+import { httpRequest } from "../../client/http/request.ts";
+import type { ObservedVm } from "../../core/plan/observed.ts";
+import { currentMocks } from "../engine/mockRun.ts";
+import { perRun } from "../engine/perRun.ts";
+import { providerSetting } from "../engine/providerSettings.ts";
+import { lookUpVm } from "../planning/observe.ts";
+import type { VmOutcome } from "./controllerSteps.ts";
 
 /** A VM that is being watched. */
 export interface VmWatch {

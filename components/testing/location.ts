@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { SETTINGS } from "../../core/settings";
+import { SETTINGS } from "../../core/settings/index.ts";
 
 export const COMPUTE_API = "https://www.googleapis.com/compute/v1/";
 

@@ -1,8 +1,8 @@
 import type * as pulumi from "@pulumi/pulumi";
-import { controllersOf, prefixed } from "../../core/etcd/topology";
-import { dataDiskName } from "../../core/plan/vmShape";
-import type { Settings } from "../../core/settings";
-import { COMPUTE_API, type Location } from "./location";
+import { controllersOf, prefixed } from "../../core/etcd/topology.ts";
+import { dataDiskName } from "../../core/plan/vmShape.ts";
+import type { Settings } from "../../core/settings/index.ts";
+import { COMPUTE_API, type Location } from "./location.ts";
 
 // What Google Cloud answers when a cluster is about to be created in a new project.
 

@@ -1,9 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { Settings } from "../../core/settings";
-import { MOCK_RUN, type MockRun } from "../engine/mockRun";
-import { type Location, locationOf } from "./location";
-import { defaultAnswer, isOfNewCluster } from "./lookups";
-import { defaultOutputs, idOf, requiredOutputs } from "./resourceOutputs";
+import type { Settings } from "../../core/settings/index.ts";
+import { MOCK_RUN, type MockRun } from "../engine/mockRun.ts";
+import { type Location, locationOf } from "./location.ts";
+import { defaultAnswer, isOfNewCluster } from "./lookups.ts";
+import { defaultOutputs, idOf, requiredOutputs } from "./resourceOutputs.ts";
 
 /** A resource as the program has declared it. */
 export interface MockedResource {
@@ -16,6 +16,7 @@ export interface MockedResource {
 
 /** Wraps a test's own mocks, and adds what a cluster needs in order to be created in a new project. */
 export class NewProjectMocks implements pulumi.runtime.Mocks, MockRun {
+  private readonly own: Partial<pulumi.runtime.Mocks>;
   readonly [MOCK_RUN]: MockRun = this;
   readonly resources: MockedResource[] = [];
   private readonly clusters: Settings[] = [];
@@ -29,7 +30,9 @@ export class NewProjectMocks implements pulumi.runtime.Mocks, MockRun {
     this.reject = reject;
   });
 
-  constructor(private readonly own: Partial<pulumi.runtime.Mocks>) {}
+  constructor(own: Partial<pulumi.runtime.Mocks>) {
+    this.own = own;
+  }
 
   addCluster(settings: Settings): void {
     this.clusters.push(settings);

@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
-import { contentHash } from "../../core/controller/contentHash";
-import { parsePhase } from "../../core/controller/phases";
-import { ownStack } from "../engine/stackName";
-import { COMPUTE_API, type Location } from "./location";
+import { contentHash } from "../../core/controller/contentHash.ts";
+import { parsePhase } from "../../core/controller/phases.ts";
+import { ownStack } from "../engine/stackName.ts";
+import { COMPUTE_API, type Location } from "./location.ts";
 
 // What the providers would compute for a cluster's resources, and for those that a program usually passes to it.
 

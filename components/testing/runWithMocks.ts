@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
-import { isObject } from "../../core/json";
-import { isConfigSecret } from "../engine/configSecrets";
-import { withOwnRuntime } from "../engine/ownRuntime";
-import { type MockedResource, NewProjectMocks } from "./newProjectMocks";
+import { isObject } from "../../core/json.ts";
+import { isConfigSecret } from "../engine/configSecrets.ts";
+import { withOwnRuntime } from "../engine/ownRuntime.ts";
+import { type MockedResource, NewProjectMocks } from "./newProjectMocks.ts";
 
 export type { MockedResource };
 

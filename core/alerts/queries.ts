@@ -1,4 +1,4 @@
-import { type ClusterLabels, MEMBERS_METRIC, OK_METRIC, RESOURCE_TYPE } from "./reports";
+import { type ClusterLabels, MEMBERS_METRIC, OK_METRIC, RESOURCE_TYPE } from "./reports.ts";
 
 export const ALERTS = ["down", "member", "upkeep"] as const;
 export type Alert = (typeof ALERTS)[number];

@@ -1,7 +1,7 @@
 // What the controllers post to Cloud Monitoring every minute. They post verdicts and not measurements, so the alert
 // policies stay the same when a limit changes. remote/alerts has the controllers' side.
 
-import { prefixed } from "../etcd/topology";
+import { prefixed } from "../etcd/topology.ts";
 import {
   BOOT_DISK_MIN_FREE_PERCENT,
   CRASH_LOOP_FAILURES,
@@ -11,8 +11,8 @@ import {
   memberBackupAgeLimitMs,
   NEARLY_FULL_PERCENT,
   REPEATED_CRASHES,
-} from "../limits";
-import type { Settings } from "../settings";
+} from "../limits.ts";
+import type { Settings } from "../settings/index.ts";
 
 /** 1 or 0 for each value of the label `check`: `serving`, or the ID of a finding that the member does not have. */
 export const OK_METRIC = "custom.googleapis.com/etcd_on_gce/ok";

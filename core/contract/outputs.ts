@@ -1,4 +1,4 @@
-import { parseMemberList } from "./memberList";
+import { parseMemberList } from "./memberList.ts";
 
 /** The version of the outputs contract. Increase it when an output is removed or changes its meaning. */
 export const CONTRACT_VERSION = 1;

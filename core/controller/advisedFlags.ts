@@ -1,5 +1,5 @@
-import { breaksDefrag } from "../etcd/defects";
-import { isOlderThan, parseVersion } from "../etcd/version";
+import { breaksDefrag } from "../etcd/defects.ts";
+import { isOlderThan, parseVersion } from "../etcd/version.ts";
 
 /**
  * Renders the flags that Kubernetes and etcd's maintainers recommend for every cluster, under the names that this

@@ -1,6 +1,6 @@
-import { MEMBER_NAME } from "../etcd/certificates";
-import { INITIAL_CLUSTER_TOKEN } from "../etcd/topology";
-import { isOlderThan, parseVersion } from "../etcd/version";
+import { MEMBER_NAME } from "../etcd/certificates.ts";
+import { INITIAL_CLUSTER_TOKEN } from "../etcd/topology.ts";
+import { isOlderThan, parseVersion } from "../etcd/version.ts";
 
 /** The settings that affect a member's configuration. */
 interface EtcdEnvInput {

@@ -1,5 +1,5 @@
-import { IAP_SOURCE_RANGE } from "../etcd/topology";
-import { contentHash } from "./contentHash";
+import { IAP_SOURCE_RANGE } from "../etcd/topology.ts";
+import { contentHash } from "./contentHash.ts";
 
 /** Identifies a VM for an IAP tunnel. */
 export interface IapTarget {

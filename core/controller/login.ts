@@ -1,5 +1,5 @@
-import { at } from "../json";
-import { DEPLOY_USER } from "./layout";
+import { at } from "../json.ts";
+import { DEPLOY_USER } from "./layout.ts";
 
 /**
  * The metadata key that records which OS Login user the deploy key belongs to. A switch to or from OS Login reaches the

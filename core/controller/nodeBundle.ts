@@ -1,4 +1,4 @@
-import { compress, decompress } from "./compression";
+import { compress, decompress } from "./compression.ts";
 
 /** The contents of the files that are sent to a controller, by relative path. */
 export type SentFiles = Readonly<Record<string, string>>;

@@ -1,6 +1,6 @@
-import { contentHash } from "./contentHash";
-import { NODE_LIB_DIR } from "./layout";
-import { parseCommandOptions, shellQuote, shellUnquote } from "./shell";
+import { contentHash } from "./contentHash.ts";
+import { NODE_LIB_DIR } from "./layout.ts";
+import { parseCommandOptions, shellQuote, shellUnquote } from "./shell.ts";
 
 /** The type of the resource that sends a phase to its node. */
 export const COMMAND_TYPE = "command:remote:Command";

@@ -1,4 +1,4 @@
-import { printable } from "../printable";
+import { printable } from "../printable.ts";
 
 /** The login may have printed text without a newline before this line. */
 const WARNING = /etcd-node: ([\w-]+): [\w-]+: WARNING at (\S+): (.*)/g;

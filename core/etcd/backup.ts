@@ -1,5 +1,5 @@
-import { toolCommand } from "../toolCommand";
-import { isOlderThan, parseVersion, type Version } from "./version";
+import { toolCommand } from "../toolCommand.ts";
+import { isOlderThan, parseVersion, type Version } from "./version.ts";
 
 /** How often a cluster is backed up, unless `backupIntervalMinutes` is set. Releases before that setting did the same. */
 export const DEFAULT_BACKUP_INTERVAL_MINUTES = 60;

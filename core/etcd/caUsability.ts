@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import type { GeneralName } from "@peculiar/asn1-x509";
-import { containsRange } from "../cidr";
-import type { Sans } from "./certificates";
+import { containsRange } from "../cidr.ts";
+import type { Sans } from "./certificates.ts";
 
 /** The DER tag of an object identifier. */
 const OID_TAG = 0x06;

@@ -1,5 +1,5 @@
-import { addressAt, parseCidr, parseIpv4 } from "../cidr";
-import type { Controller } from "./topology";
+import { addressAt, parseCidr, parseIpv4 } from "../cidr.ts";
+import type { Controller } from "./topology.ts";
 
 /** Subject alternative names of a certificate. */
 export interface Sans {

@@ -1,5 +1,5 @@
-import { recommendedRelease } from "./upgrades";
-import { isOlderThan, parseVersion, type Version } from "./version";
+import { recommendedRelease } from "./upgrades.ts";
+import { isOlderThan, parseVersion, type Version } from "./version.ts";
 
 /** A known defect in some etcd releases. */
 interface Defect {

@@ -1,5 +1,5 @@
-import type { Settings } from "../settings";
-import checksums from "./checksums.json";
+import type { Settings } from "../settings/index.ts";
+import checksums from "./checksums.json" with { type: "json" };
 
 /** CPU architectures that etcd publishes Linux releases for and GCE has machine types for. */
 export type Architecture = "amd64" | "arm64";

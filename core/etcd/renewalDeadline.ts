@@ -1,5 +1,5 @@
 import { X509Certificate } from "node:crypto";
-import { DAY_MS } from "../limits";
+import { DAY_MS } from "../limits.ts";
 
 /** Whether one of the CAs in a PEM bundle has signed the certificate. Validity periods are not checked. */
 export function isSignedByAny(certificatePem: string, bundlePem: string): boolean {

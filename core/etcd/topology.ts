@@ -1,5 +1,5 @@
-import { addressAt, parseCidr } from "../cidr";
-import type { Settings } from "../settings";
+import { addressAt, parseCidr } from "../cidr.ts";
+import type { Settings } from "../settings/index.ts";
 
 /** The default subnet. The well-known member IDs are derived from its addresses. */
 export const SUBNET_CIDR = "10.240.0.0/24";

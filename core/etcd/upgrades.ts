@@ -1,4 +1,4 @@
-import { compareVersions, formatVersion, isOlderThan, parseVersion, type Version } from "./version";
+import { compareVersions, formatVersion, isOlderThan, parseVersion, type Version } from "./version.ts";
 
 /** What this program knows about one minor version of etcd 3. */
 interface Minor {

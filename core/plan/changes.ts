@@ -1,8 +1,8 @@
-import { splitCredentials } from "../etcd/releases";
-import { isObject } from "../json";
-import { SETTINGS, type Settings } from "../settings";
-import { effectText } from "../settings/effects";
-import { describeChange } from "./describeChange";
+import { splitCredentials } from "../etcd/releases.ts";
+import { isObject } from "../json.ts";
+import { effectText } from "../settings/effects.ts";
+import { SETTINGS, type Settings } from "../settings/index.ts";
+import { describeChange } from "./describeChange.ts";
 
 /** The settings to record for the next run. Secrets, and values that apply to this run only, are left out. */
 export function declaredSettings(settings: Settings): Partial<Settings> {

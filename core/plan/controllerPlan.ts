@@ -1,13 +1,13 @@
-import { type Controller, controllersOf } from "../etcd/topology";
-import type { Settings } from "../settings";
-import { isReplaced } from "./dataDisks";
-import { generationOf } from "./generation";
-import type { ConvergedMember } from "./lastRun";
-import { hasLocalSsds } from "./localSsd";
-import { keepsVm } from "./lookups";
-import type { Observed, ObservedController } from "./observed";
-import { driftOf } from "./vmDrift";
-import { declaredDisk, isFingerprintOf } from "./vmShape";
+import { type Controller, controllersOf } from "../etcd/topology.ts";
+import type { Settings } from "../settings/index.ts";
+import { isReplaced } from "./dataDisks.ts";
+import { generationOf } from "./generation.ts";
+import type { ConvergedMember } from "./lastRun.ts";
+import { hasLocalSsds } from "./localSsd.ts";
+import { keepsVm } from "./lookups.ts";
+import type { Observed, ObservedController } from "./observed.ts";
+import { driftOf } from "./vmDrift.ts";
+import { declaredDisk, isFingerprintOf } from "./vmShape.ts";
 
 /** What a run expects to do to one controller. Pulumi may do more: components/rollout/rollout.ts does not rely on this list. */
 export interface ControllerPlan extends ObservedController {

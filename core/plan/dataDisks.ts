@@ -1,6 +1,6 @@
-import { contentHash } from "../controller/contentHash";
-import type { Settings } from "../settings";
-import { listed } from "./messages";
+import { contentHash } from "../controller/contentHash.ts";
+import type { Settings } from "../settings/index.ts";
+import { listed } from "./messages.ts";
 
 /** The properties of a controller's data disk. */
 export interface DataDisk {

@@ -1,8 +1,8 @@
 // A reviewer approves a change by this text, so two different values must never look the same in it.
 
-import { describeCa } from "../etcd/ownCa";
-import { isObject, record } from "../json";
-import { NOT_KNOWN } from "../settings/outputRules";
+import { describeCa } from "../etcd/ownCa.ts";
+import { isObject, record } from "../json.ts";
+import { NOT_KNOWN } from "../settings/outputRules.ts";
 
 /** A value of `vmMetadata` can be a script of 256 KB, so only this many characters of it are shown. */
 const EXCERPT_LENGTH = 200;

@@ -1,7 +1,7 @@
-import type { Settings } from "../settings";
-import { GENERATION_LABEL } from "./generation";
-import type { Observed } from "./observed";
-import { STACK_LABEL } from "./vmShape";
+import type { Settings } from "../settings/index.ts";
+import { GENERATION_LABEL } from "./generation.ts";
+import type { Observed } from "./observed.ts";
+import { STACK_LABEL } from "./vmShape.ts";
 
 /** Without any labels, the provider leaves those of the boot disks as they are. */
 export const KEEP_ONE_LABEL = "If it is your only label, put another in its place for the first run";

@@ -1,5 +1,5 @@
-import type { Settings } from "../settings";
-import type { Observed } from "./observed";
+import type { Settings } from "../settings/index.ts";
+import type { Observed } from "./observed.ts";
 
 /**
  * Warns about a first run that cannot reach its controllers, because no machine is inside a network that does not exist

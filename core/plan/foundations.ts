@@ -1,11 +1,11 @@
-import { containsRange, parseCidr } from "../cidr";
-import { UNRECORDED_DEFAULTS } from "../compatibility";
-import { caName } from "../etcd/ownCa";
-import { controllerAddress, prefixed } from "../etcd/topology";
-import type { Settings } from "../settings";
-import type { LastRun } from "./lastRun";
-import { listed } from "./messages";
-import type { Observed, ObservedVm } from "./observed";
+import { containsRange, parseCidr } from "../cidr.ts";
+import { UNRECORDED_DEFAULTS } from "../compatibility.ts";
+import { caName } from "../etcd/ownCa.ts";
+import { controllerAddress, prefixed } from "../etcd/topology.ts";
+import type { Settings } from "../settings/index.ts";
+import type { LastRun } from "./lastRun.ts";
+import { listed } from "./messages.ts";
+import type { Observed, ObservedVm } from "./observed.ts";
 
 const IMMUTABLE_SETTINGS = ["namePrefix", "region", "networkName", "subnetName", "subnetwork"] as const;
 

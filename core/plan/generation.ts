@@ -1,4 +1,4 @@
-import type { Observed, ObservedDisk } from "./observed";
+import type { Observed, ObservedDisk } from "./observed.ts";
 
 /**
  * A stack's outputs can outlive its cluster: they survive a `destroy` that fails, and the loss of every disk. The cluster

@@ -1,7 +1,7 @@
 // What a run can tell about a VM's SSH host key without connecting to it.
 
-import type { ControllerPlan } from "./controllerPlan";
-import type { Plan } from "./plan";
+import type { ControllerPlan } from "./controllerPlan.ts";
+import type { Plan } from "./plan.ts";
 
 type Known = Pick<ControllerPlan, "vm" | "converged">;
 

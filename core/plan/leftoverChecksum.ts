@@ -1,7 +1,7 @@
-import { KNOWN_VERSIONS, knownSha256 } from "../etcd/releases";
-import type { Settings } from "../settings";
-import { seriesOf } from "../settings/machineSeries";
-import type { LastRun } from "./lastRun";
+import { KNOWN_VERSIONS, knownSha256 } from "../etcd/releases.ts";
+import type { Settings } from "../settings/index.ts";
+import { seriesOf } from "../settings/machineSeries.ts";
+import type { LastRun } from "./lastRun.ts";
 
 /** Warns about an `etcdSha256` that belongs to another release. It overrides the known checksum, so the download would be refused. */
 export function leftoverChecksumWarning(last: LastRun | undefined, settings: Settings): string {

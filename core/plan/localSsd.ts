@@ -2,9 +2,9 @@
 // replaces the VM in every run. Among the supported series, only the types with `-lssd` in their name have them:
 // https://cloud.google.com/compute/docs/disks/add-local-ssd
 
-import type { Settings } from "../settings";
-import type { Observed, ObservedVm } from "./observed";
-import { PROTECTION_GUIDE } from "./protection";
+import type { Settings } from "../settings/index.ts";
+import type { Observed, ObservedVm } from "./observed.ts";
+import { PROTECTION_GUIDE } from "./protection.ts";
 
 /** A bare metal type has `-metal` after it. */
 const LOCAL_SSD = /-lssd(?=-|$)/;

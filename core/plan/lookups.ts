@@ -1,19 +1,19 @@
 // What it means for a run that Google Cloud lacks something that the settings name.
 
-import { type Controller, controllersOf } from "../etcd/topology";
-import type { Settings } from "../settings";
-import { seriesOf } from "../settings/machineSeries";
-import { pulumiCommand } from "../toolCommand";
-import type { ControllerPlan } from "./controllerPlan";
-import { isReplaced } from "./dataDisks";
-import { mayBeSameImage } from "./image";
-import { hasLocalSsds } from "./localSsd";
-import { listed } from "./messages";
-import type { Observed } from "./observed";
-import { DELETED_ACCOUNT_GUIDE } from "./ownAccount";
-import { unprotectCommands } from "./protection";
-import { pendingBackup } from "./restore";
-import { declaredDisk } from "./vmShape";
+import { type Controller, controllersOf } from "../etcd/topology.ts";
+import type { Settings } from "../settings/index.ts";
+import { seriesOf } from "../settings/machineSeries.ts";
+import { pulumiCommand } from "../toolCommand.ts";
+import type { ControllerPlan } from "./controllerPlan.ts";
+import { isReplaced } from "./dataDisks.ts";
+import { mayBeSameImage } from "./image.ts";
+import { hasLocalSsds } from "./localSsd.ts";
+import { listed } from "./messages.ts";
+import type { Observed } from "./observed.ts";
+import { DELETED_ACCOUNT_GUIDE } from "./ownAccount.ts";
+import { unprotectCommands } from "./protection.ts";
+import { pendingBackup } from "./restore.ts";
+import { declaredDisk } from "./vmShape.ts";
 
 /** What to do once Google has removed the image. `verify` gives the same advice. */
 export const MISSING_IMAGE_ADVICE =

@@ -1,15 +1,15 @@
 // A typo or an outdated stack file can ask for a valid change, which nothing refuses. The plan names what such a run
 // takes away, so that the preview's report does not call it safe.
 
-import { record } from "../json";
-import { SETTING_NAMES, type Settings, settingNamed } from "../settings";
-import type { Loss } from "../settings/losses";
-import { placeholderLike } from "../settings/outputRules";
-import { declaredSettings } from "./changes";
-import type { ControllerPlan } from "./controllerPlan";
-import { hasDisks, isFounded } from "./generation";
-import type { Observed } from "./observed";
-import { pendingBackup } from "./restore";
+import { record } from "../json.ts";
+import { SETTING_NAMES, type Settings, settingNamed } from "../settings/index.ts";
+import type { Loss } from "../settings/losses.ts";
+import { placeholderLike } from "../settings/outputRules.ts";
+import { declaredSettings } from "./changes.ts";
+import type { ControllerPlan } from "./controllerPlan.ts";
+import { hasDisks, isFounded } from "./generation.ts";
+import type { Observed } from "./observed.ts";
+import { pendingBackup } from "./restore.ts";
 
 /** The summary of the one loss that has a first line of its own. */
 export const DELETES_ALL_DATA = "deletes all of the cluster's data";

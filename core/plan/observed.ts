@@ -1,6 +1,6 @@
-import type { DataDisk } from "./dataDisks";
-import type { LastRun } from "./lastRun";
-import type { VmHardware } from "./vmHardware";
+import type { DataDisk } from "./dataDisks.ts";
+import type { LastRun } from "./lastRun.ts";
+import type { VmHardware } from "./vmHardware.ts";
 
 /** A controller's VM and data disk, as they exist in Google Cloud. */
 export interface ObservedController {

@@ -1,10 +1,10 @@
 // The program declares the VMs' service account only while `serviceAccountEmail` is empty. So a run that sets it
 // deletes that account at its end, even if the settings still name it.
 
-import { controllersOf } from "../etcd/topology";
-import type { Settings } from "../settings";
-import type { Observed } from "./observed";
-import { isFingerprintOf, ownAccountId } from "./vmShape";
+import { controllersOf } from "../etcd/topology.ts";
+import type { Settings } from "../settings/index.ts";
+import type { Observed } from "./observed.ts";
+import { isFingerprintOf, ownAccountId } from "./vmShape.ts";
 
 const ACCOUNT_SETTINGS = ["serviceAccountEmail", "osLoginServiceAccount"] as const;
 

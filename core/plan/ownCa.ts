@@ -1,9 +1,9 @@
-import { whyEtcdRejects } from "../etcd/caUsability";
-import { memberSans } from "../etcd/certificates";
-import { caName, describeCa, validityOf } from "../etcd/ownCa";
-import { controllersOf } from "../etcd/topology";
-import type { Settings } from "../settings";
-import type { Observed } from "./observed";
+import { whyEtcdRejects } from "../etcd/caUsability.ts";
+import { memberSans } from "../etcd/certificates.ts";
+import { caName, describeCa, validityOf } from "../etcd/ownCa.ts";
+import { controllersOf } from "../etcd/topology.ts";
+import type { Settings } from "../settings/index.ts";
+import type { Observed } from "./observed.ts";
 
 const PAGE = "docs/operate/certificates.md";
 

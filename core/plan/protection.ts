@@ -1,17 +1,17 @@
 // Deletion protection makes a run fail only when it gets to the deletion, and a preview does not always notice. This
 // refuses such a run at the start, but only if it is certain to fail. cli/guard/protection.ts explains the other cases.
 
-import { type Controller, controllersOf } from "../etcd/topology";
-import type { Settings } from "../settings";
-import { seriesOf } from "../settings/machineSeries";
-import { pulumiCommand } from "../toolCommand";
-import { isReplaced, replacingSettings } from "./dataDisks";
-import { mayBeSameImage } from "./image";
-import { listed } from "./messages";
-import type { Observed, ObservedController, ObservedVm } from "./observed";
-import { pendingBackup } from "./restore";
-import { hardwareHash } from "./vmHardware";
-import { declaredDisk, isFingerprintOf } from "./vmShape";
+import { type Controller, controllersOf } from "../etcd/topology.ts";
+import type { Settings } from "../settings/index.ts";
+import { seriesOf } from "../settings/machineSeries.ts";
+import { pulumiCommand } from "../toolCommand.ts";
+import { isReplaced, replacingSettings } from "./dataDisks.ts";
+import { mayBeSameImage } from "./image.ts";
+import { listed } from "./messages.ts";
+import type { Observed, ObservedController, ObservedVm } from "./observed.ts";
+import { pendingBackup } from "./restore.ts";
+import { hardwareHash } from "./vmHardware.ts";
+import { declaredDisk, isFingerprintOf } from "./vmShape.ts";
 
 export const PROTECTION_GUIDE = "docs/operate/replace-member.md#deletion-protection";
 const RESTORE_GUIDE = "docs/operate/restore.md#a-vm-is-protected";

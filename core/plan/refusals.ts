@@ -1,24 +1,24 @@
-import { singleMemberNeeds } from "../etcd/defects";
-import { controllersOf } from "../etcd/topology";
-import { parseVersion } from "../etcd/version";
-import { type Settings, settingNamed } from "../settings";
-import { type DataDisks, dataLossProblem, isReplaced, replacedDisks } from "./dataDisks";
+import { singleMemberNeeds } from "../etcd/defects.ts";
+import { controllersOf } from "../etcd/topology.ts";
+import { parseVersion } from "../etcd/version.ts";
+import { type Settings, settingNamed } from "../settings/index.ts";
+import { type DataDisks, dataLossProblem, isReplaced, replacedDisks } from "./dataDisks.ts";
 import {
   immutableSettingsProblem,
   leftoverProblem,
   nameConflictProblem,
   projectProblem,
-} from "./foundations";
-import type { LastRun } from "./lastRun";
-import { localSsdProblem } from "./localSsd";
-import { listed } from "./messages";
-import type { Observed } from "./observed";
-import { ownAccountProblem } from "./ownAccount";
-import { ownCaProblems } from "./ownCa";
-import { protectedDisksAdvice, protectionProblem } from "./protection";
-import { regionProblem } from "./region";
-import { pendingBackup, restoreOverDisksProblem, restoreProblem } from "./restore";
-import { stepProblems } from "./steps";
+} from "./foundations.ts";
+import type { LastRun } from "./lastRun.ts";
+import { localSsdProblem } from "./localSsd.ts";
+import { listed } from "./messages.ts";
+import type { Observed } from "./observed.ts";
+import { ownAccountProblem } from "./ownAccount.ts";
+import { ownCaProblems } from "./ownCa.ts";
+import { protectedDisksAdvice, protectionProblem } from "./protection.ts";
+import { regionProblem } from "./region.ts";
+import { pendingBackup, restoreOverDisksProblem, restoreProblem } from "./restore.ts";
+import { stepProblems } from "./steps.ts";
 
 /** Returns the reasons to refuse a run, each with its fix. */
 export function refusalsOf(

@@ -1,6 +1,6 @@
-import { SETTINGS, type Settings } from "../settings";
-import { hasDisks } from "./generation";
-import type { Observed } from "./observed";
+import { SETTINGS, type Settings } from "../settings/index.ts";
+import { hasDisks } from "./generation.ts";
+import type { Observed } from "./observed.ts";
 
 /**
  * Refuses a new cluster in the default region if the provider names another. Anyone who sets only the provider's region

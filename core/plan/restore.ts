@@ -1,9 +1,9 @@
-import { includesBackup, isUpload, parseBackup } from "../etcd/backup";
-import { parseVersion } from "../etcd/version";
-import type { Settings } from "../settings";
-import { isFounded } from "./generation";
-import { listed } from "./messages";
-import type { Observed } from "./observed";
+import { includesBackup, isUpload, parseBackup } from "../etcd/backup.ts";
+import { parseVersion } from "../etcd/version.ts";
+import type { Settings } from "../settings/index.ts";
+import { isFounded } from "./generation.ts";
+import { listed } from "./messages.ts";
+import type { Observed } from "./observed.ts";
 
 /** The end of the line in which a run announces its restore. The preview guard finds the line by it. */
 export const WRITES_LOST = "every write since then is lost";

@@ -1,8 +1,8 @@
-import { MINORS, refuseUpgrade } from "../etcd/upgrades";
-import { parseVersion, type Version } from "../etcd/version";
-import type { Settings } from "../settings";
-import { allowsKeys, hasTlsMinVersion, needsTls13, requiredSuite } from "../settings/etcdFlags";
-import type { LastRun } from "./lastRun";
+import { MINORS, refuseUpgrade } from "../etcd/upgrades.ts";
+import { parseVersion, type Version } from "../etcd/version.ts";
+import { allowsKeys, hasTlsMinVersion, needsTls13, requiredSuite } from "../settings/etcdFlags.ts";
+import type { Settings } from "../settings/index.ts";
+import type { LastRun } from "./lastRun.ts";
 
 /** Refuses changes that take several runs on an existing cluster. Returns one line each, with the next step. */
 export function stepProblems(

@@ -1,7 +1,7 @@
-import { shellQuote } from "../controller/shell";
-import { toolCommand } from "../toolCommand";
-import type { Plan } from "./plan";
-import { dataDiskName } from "./vmShape";
+import { shellQuote } from "../controller/shell.ts";
+import { toolCommand } from "../toolCommand.ts";
+import type { Plan } from "./plan.ts";
+import { dataDiskName } from "./vmShape.ts";
 
 /**
  * The refusal for a cluster that exists in Google Cloud, but not in Pulumi's state under the component's URN.

@@ -2,22 +2,22 @@
 // happens after a change by hand, and after an update that fails halfway: the provider has then changed the VM's
 // fingerprint and properties, but the state has the old ones.
 
-import { type Controller, controllersOf } from "../etcd/topology";
-import type { Settings } from "../settings";
-import { seriesOf } from "../settings/machineSeries";
-import { isReplaced } from "./dataDisks";
-import { mayBeSameImage } from "./image";
-import type { LastRun } from "./lastRun";
-import { MAY_STAY_DOWN } from "./messages";
-import type { Observed, ObservedVm } from "./observed";
+import { type Controller, controllersOf } from "../etcd/topology.ts";
+import type { Settings } from "../settings/index.ts";
+import { seriesOf } from "../settings/machineSeries.ts";
+import { isReplaced } from "./dataDisks.ts";
+import { mayBeSameImage } from "./image.ts";
+import type { LastRun } from "./lastRun.ts";
+import { MAY_STAY_DOWN } from "./messages.ts";
+import type { Observed, ObservedVm } from "./observed.ts";
 import {
   describeDifferences,
   differingProperties,
   hardwareHash,
   hardwareOf,
   type VmHardware,
-} from "./vmHardware";
-import { declaredDisk, isFingerprintOf, ownAccountId, vmFingerprint, vmShape } from "./vmShape";
+} from "./vmHardware.ts";
+import { declaredDisk, isFingerprintOf, ownAccountId, vmFingerprint, vmShape } from "./vmShape.ts";
 
 /** How a VM differs from the settings, apart from what a transform sets and what this run is going to change anyway. */
 export interface VmDrift {

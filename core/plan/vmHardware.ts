@@ -1,4 +1,4 @@
-import { contentHash } from "../controller/contentHash";
+import { contentHash } from "../controller/contentHash.ts";
 
 /**
  * The properties that someone can change by hand, and that Pulumi can only change back by stopping or replacing the VM.

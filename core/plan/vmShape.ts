@@ -1,9 +1,9 @@
-import { contentHash } from "../controller/contentHash";
-import { isInBucket } from "../etcd/releases";
-import { type Controller, prefixed } from "../etcd/topology";
-import type { Settings } from "../settings";
-import { seriesOf } from "../settings/machineSeries";
-import type { DataDisk } from "./dataDisks";
+import { contentHash } from "../controller/contentHash.ts";
+import { isInBucket } from "../etcd/releases.ts";
+import { type Controller, prefixed } from "../etcd/topology.ts";
+import type { Settings } from "../settings/index.ts";
+import { seriesOf } from "../settings/machineSeries.ts";
+import type { DataDisk } from "./dataDisks.ts";
 
 /** The settings whose change stops or replaces a controller's VM or its data disk. `Text` may be an output. */
 export type VmSettings<Text = string> = Pick<

@@ -1,10 +1,10 @@
-import { containsRange, parseCidr } from "../cidr";
-import { kubernetesSans } from "../etcd/certificates";
-import { IAP_SOURCE_RANGE } from "../etcd/topology";
-import type { Settings } from ".";
-import { BASTION } from "./bastion";
-import { choice, integer, list, type ReportProblem, text } from "./kinds";
-import { type Loss, lostKubernetesNames, lostRanges, nothing, whenTurnedOff } from "./losses";
+import { containsRange, parseCidr } from "../cidr.ts";
+import { kubernetesSans } from "../etcd/certificates.ts";
+import { IAP_SOURCE_RANGE } from "../etcd/topology.ts";
+import { BASTION } from "./bastion.ts";
+import type { Settings } from "./index.ts";
+import { choice, integer, list, type ReportProblem, text } from "./kinds.ts";
+import { type Loss, lostKubernetesNames, lostRanges, nothing, whenTurnedOff } from "./losses.ts";
 
 /** Who may reach the cluster, and the address ranges. */
 export const ACCESS = {

@@ -1,5 +1,5 @@
-import { flag } from "./kinds";
-import { whenTurnedOff } from "./losses";
+import { flag } from "./kinds.ts";
+import { whenTurnedOff } from "./losses.ts";
 
 /** The setting that makes the controllers report their health. */
 export const MONITORING = {

@@ -1,7 +1,7 @@
-import { bucketName, DEFAULT_BACKUP_INTERVAL_MINUTES, parseBackup } from "../etcd/backup";
-import { integer, text } from "./kinds";
-import { type Loss, nothing, observedData } from "./losses";
-import { MINUTES } from "./units";
+import { bucketName, DEFAULT_BACKUP_INTERVAL_MINUTES, parseBackup } from "../etcd/backup.ts";
+import { integer, text } from "./kinds.ts";
+import { type Loss, nothing, observedData } from "./losses.ts";
+import { MINUTES } from "./units.ts";
 
 /** Backup and restore settings. */
 export const BACKUPS = {

@@ -1,8 +1,8 @@
-import { isObject } from "../json";
-import type { Settings } from ".";
-import { parseJson, type ReportProblem, type Setting } from "./kinds";
-import { nothing } from "./losses";
-import { NOT_SHOWN } from "./problems";
+import { isObject } from "../json.ts";
+import type { Settings } from "./index.ts";
+import { parseJson, type ReportProblem, type Setting } from "./kinds.ts";
+import { nothing } from "./losses.ts";
+import { NOT_SHOWN } from "./problems.ts";
 
 /** The jump host for `sshReach: bastion`; the deploy key must be authorised there for `user`. */
 export interface BastionSetting {

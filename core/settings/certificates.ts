@@ -1,11 +1,11 @@
-import { parseIpv4 } from "../cidr";
-import { memberDnsName, memberSans } from "../etcd/certificates";
-import { controllersOf } from "../etcd/topology";
-import type { Settings } from ".";
-import { choice, flag, integer, list } from "./kinds";
-import { type Loss, lossOf, lostKubernetesNames, nothing, unmatchedNames, whenTurnedOff } from "./losses";
-import { OWN_CA } from "./ownCa";
-import { HOURS } from "./units";
+import { parseIpv4 } from "../cidr.ts";
+import { memberDnsName, memberSans } from "../etcd/certificates.ts";
+import { controllersOf } from "../etcd/topology.ts";
+import type { Settings } from "./index.ts";
+import { choice, flag, integer, list } from "./kinds.ts";
+import { type Loss, lossOf, lostKubernetesNames, nothing, unmatchedNames, whenTurnedOff } from "./losses.ts";
+import { OWN_CA } from "./ownCa.ts";
+import { HOURS } from "./units.ts";
 
 const DNS_NAME = /^(\*\.)?[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?(\.[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*$/i;
 

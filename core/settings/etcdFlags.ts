@@ -1,10 +1,10 @@
-import { isOlderThan, parseVersion } from "../etcd/version";
-import { isObject } from "../json";
-import type { Settings } from ".";
-import { parseJson, type ReportProblem, type Setting, texts } from "./kinds";
-import { type Loss, lossOf } from "./losses";
-import { NOT_SHOWN } from "./problems";
-import { BYTES, HOURS, MILLISECONDS, parseQuantity } from "./units";
+import { isOlderThan, parseVersion } from "../etcd/version.ts";
+import { isObject } from "../json.ts";
+import type { Settings } from "./index.ts";
+import { parseJson, type ReportProblem, type Setting, texts } from "./kinds.ts";
+import { type Loss, lossOf } from "./losses.ts";
+import { NOT_SHOWN } from "./problems.ts";
+import { BYTES, HOURS, MILLISECONDS, parseQuantity } from "./units.ts";
 
 /** etcd flags by name, without the leading dashes. */
 export type EtcdFlags = Readonly<Record<string, string>>;

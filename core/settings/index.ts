@@ -1,18 +1,18 @@
-import { releaseAdvice } from "../etcd/defects";
-import type { Architecture } from "../etcd/releases";
-import { ACCESS } from "./access";
-import { MONITORING } from "./alerts";
-import { BACKUPS } from "./backups";
-import type { BastionSetting } from "./bastion";
-import { CERTIFICATES } from "./certificates";
-import { isTooLarge, MAX_CHARACTERS, type Setting } from "./kinds";
-import { seriesOf } from "./machineSeries";
-import { MACHINES, PLACEMENT } from "./machines";
-import { NOT_SHOWN, Problems } from "./problems";
-import { applicableChecksum, RELEASE, requiredDiskGb } from "./release";
-import { closestNames } from "./suggest";
+import { releaseAdvice } from "../etcd/defects.ts";
+import type { Architecture } from "../etcd/releases.ts";
+import { ACCESS } from "./access.ts";
+import { MONITORING } from "./alerts.ts";
+import { BACKUPS } from "./backups.ts";
+import type { BastionSetting } from "./bastion.ts";
+import { CERTIFICATES } from "./certificates.ts";
+import { isTooLarge, MAX_CHARACTERS, type Setting } from "./kinds.ts";
+import { seriesOf } from "./machineSeries.ts";
+import { MACHINES, PLACEMENT } from "./machines.ts";
+import { NOT_SHOWN, Problems } from "./problems.ts";
+import { applicableChecksum, RELEASE, requiredDiskGb } from "./release.ts";
+import { closestNames } from "./suggest.ts";
 
-export { SettingsError } from "./problems";
+export { SettingsError } from "./problems.ts";
 export type { BastionSetting };
 
 /** The single source of each setting's type, default, validation, description, effect and possible losses. */

@@ -1,9 +1,9 @@
-import { isObject, jsonOf } from "../json";
-import type { Settings } from ".";
-import type { Effect } from "./effects";
-import type { Loss } from "./losses";
-import type { OutputRule } from "./outputRules";
-import { parseQuantity, type Unit } from "./units";
+import { isObject, jsonOf } from "../json.ts";
+import type { Effect } from "./effects.ts";
+import type { Settings } from "./index.ts";
+import type { Loss } from "./losses.ts";
+import type { OutputRule } from "./outputRules.ts";
+import { parseQuantity, type Unit } from "./units.ts";
 
 /** Records a problem with a setting's value. `part` names the offending key of a map. */
 export type ReportProblem = (got: unknown, fix: string, part?: string) => void;

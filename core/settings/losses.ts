@@ -1,10 +1,10 @@
 // The building blocks for a setting's `takesAway`.
 
-import { uncoveredRanges } from "../cidr";
-import { kubernetesSans } from "../etcd/certificates";
-import { controllersOf } from "../etcd/topology";
-import type { Settings } from ".";
-import { NOT_KNOWN } from "./outputRules";
+import { uncoveredRanges } from "../cidr.ts";
+import { kubernetesSans } from "../etcd/certificates.ts";
+import { controllersOf } from "../etcd/topology.ts";
+import type { Settings } from "./index.ts";
+import { NOT_KNOWN } from "./outputRules.ts";
 
 /** Something that a run takes away, so that a reviewer must not approve it without reading on. */
 export interface Loss {

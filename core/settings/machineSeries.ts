@@ -1,4 +1,4 @@
-import type { Architecture } from "../etcd/releases";
+import type { Architecture } from "../etcd/releases.ts";
 
 /** The disk types that this program creates. */
 export type DiskType = "pd-ssd" | "pd-balanced" | "hyperdisk-balanced";

@@ -1,12 +1,12 @@
-import { parseCidr } from "../cidr";
-import { prefixed, SUBNET_CIDR } from "../etcd/topology";
-import { checkRange } from "./access";
-import { choice, flag, integer, list, lowerCase, type ReportProblem, relativeLink, text } from "./kinds";
-import { nothing, observedData, whenTurnedOff } from "./losses";
-import { type DiskType, MACHINE_SERIES, seriesName, seriesOf } from "./machineSeries";
-import { DISK_GB } from "./units";
-import { VM_ACCOUNT } from "./vmAccount";
-import { VM_ATTRIBUTES } from "./vmAttributes";
+import { parseCidr } from "../cidr.ts";
+import { prefixed, SUBNET_CIDR } from "../etcd/topology.ts";
+import { checkRange } from "./access.ts";
+import { choice, flag, integer, list, lowerCase, type ReportProblem, relativeLink, text } from "./kinds.ts";
+import { nothing, observedData, whenTurnedOff } from "./losses.ts";
+import { type DiskType, MACHINE_SERIES, seriesName, seriesOf } from "./machineSeries.ts";
+import { DISK_GB } from "./units.ts";
+import { VM_ACCOUNT } from "./vmAccount.ts";
+import { VM_ATTRIBUTES } from "./vmAttributes.ts";
 
 const GCE_NAME = [
   /^[a-z]([-a-z0-9]{0,61}[a-z0-9])?$/,

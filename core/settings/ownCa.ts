@@ -4,13 +4,13 @@ import {
   caName,
   canonicalCertificate,
   type PemByCa,
-} from "../etcd/ownCa";
-import { isObject } from "../json";
-import type { Settings } from ".";
-import { parseJson, type ReportProblem, type Setting, type WithRule } from "./kinds";
-import { type Loss, lossOf, nothing } from "./losses";
-import type { OutputRule } from "./outputRules";
-import { NOT_SHOWN } from "./problems";
+} from "../etcd/ownCa.ts";
+import { isObject } from "../json.ts";
+import type { Settings } from "./index.ts";
+import { parseJson, type ReportProblem, type Setting, type WithRule } from "./kinds.ts";
+import { type Loss, lossOf, nothing } from "./losses.ts";
+import type { OutputRule } from "./outputRules.ts";
+import { NOT_SHOWN } from "./problems.ts";
 
 const CA_NAME = /^ca-[1-9]\d{0,14}$/;
 

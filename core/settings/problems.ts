@@ -3,13 +3,12 @@ export const PROBLEMS_TITLE_END = "in the settings; nothing was changed:";
 
 /** Everything that is wrong with a stack's settings, found in one pass. */
 export class SettingsError extends Error {
-  constructor(
-    /** One line each: the setting, its value and the fix. */
-    readonly problems: readonly string[],
-    total = problems.length,
-  ) {
+  /** One line each: the setting, its value and the fix. */
+  readonly problems: readonly string[];
+  constructor(problems: readonly string[], total = problems.length) {
     const count = total === 1 ? "1 problem" : `${total} problems`;
     super(`${count} ${PROBLEMS_TITLE_END}\n${problems.map((line) => `  - ${line}`).join("\n")}`);
+    this.problems = problems;
     this.name = "SettingsError";
   }
 }

@@ -5,14 +5,14 @@ import {
   knownSha256,
   OFFICIAL_DOWNLOAD_BASE_URL,
   tarballName,
-} from "../etcd/releases";
-import { recommendedRelease, refuseVersion, supportedMinorsText } from "../etcd/upgrades";
-import { parseVersion } from "../etcd/version";
-import type { Settings } from ".";
-import { ETCD_FLAGS } from "./etcdFlags";
-import { integer, lowerCase, type ReportProblem, text } from "./kinds";
-import { type Loss, nothing } from "./losses";
-import { BYTES } from "./units";
+} from "../etcd/releases.ts";
+import { recommendedRelease, refuseVersion, supportedMinorsText } from "../etcd/upgrades.ts";
+import { parseVersion } from "../etcd/version.ts";
+import { ETCD_FLAGS } from "./etcdFlags.ts";
+import type { Settings } from "./index.ts";
+import { integer, lowerCase, type ReportProblem, text } from "./kinds.ts";
+import { type Loss, nothing } from "./losses.ts";
+import { BYTES } from "./units.ts";
 
 const GIB = 1024 ** 3;
 /** A line of a release's `SHA256SUMS` for one of its Linux tarballs, with the hash and the file's name as groups. */

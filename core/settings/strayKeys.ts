@@ -1,4 +1,4 @@
-import type { SettingValues } from ".";
+import type { SettingValues } from "./index.ts";
 
 /** The Pulumi project's name, unless it has been renamed. */
 const PRODUCT = "etcd-on-gce";

@@ -1,10 +1,10 @@
-import { REPORTER_ROLE } from "../alerts/reports";
-import { WRITER_ROLE } from "../etcd/backup";
-import { isInBucket } from "../etcd/releases";
-import { ownAccountId } from "../plan/vmShape";
-import type { Settings } from ".";
-import { text } from "./kinds";
-import type { Loss } from "./losses";
+import { REPORTER_ROLE } from "../alerts/reports.ts";
+import { WRITER_ROLE } from "../etcd/backup.ts";
+import { isInBucket } from "../etcd/releases.ts";
+import { ownAccountId } from "../plan/vmShape.ts";
+import type { Settings } from "./index.ts";
+import { text } from "./kinds.ts";
+import type { Loss } from "./losses.ts";
 
 /** The `serviceAccountEmail` setting. The account also depends on `namePrefix` and the project, which cannot change. */
 export const VM_ACCOUNT = text({

@@ -1,11 +1,11 @@
-import { OS_LOGIN_USER_KEY } from "../controller/login";
-import { HOST_KEY_METADATA } from "../controller/startupScript";
-import { controllerTags } from "../etcd/topology";
-import { FINGERPRINT_KEY, STACK_LABEL } from "../plan/vmShape";
-import type { Settings } from ".";
-import { list, type ReportProblem, texts } from "./kinds";
-import { type Loss, lossOf, nothing } from "./losses";
-import { NOT_SHOWN } from "./problems";
+import { OS_LOGIN_USER_KEY } from "../controller/login.ts";
+import { HOST_KEY_METADATA } from "../controller/startupScript.ts";
+import { controllerTags } from "../etcd/topology.ts";
+import { FINGERPRINT_KEY, STACK_LABEL } from "../plan/vmShape.ts";
+import type { Settings } from "./index.ts";
+import { list, type ReportProblem, texts } from "./kinds.ts";
+import { type Loss, lossOf, nothing } from "./losses.ts";
+import { NOT_SHOWN } from "./problems.ts";
 
 // Compute Engine's limits. The total leaves room within its 512 KB for the program's own entries.
 const MAX_LABELS = 64;

@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
-import { CertRequest } from "@pulumi/tls/certRequest";
-import { LocallySignedCert } from "@pulumi/tls/locallySignedCert";
-import { PrivateKey } from "@pulumi/tls/privateKey";
-import { SelfSignedCert } from "@pulumi/tls/selfSignedCert";
+import { CertRequest } from "@pulumi/tls/certRequest.js";
+import { LocallySignedCert } from "@pulumi/tls/locallySignedCert.js";
+import { PrivateKey } from "@pulumi/tls/privateKey.js";
+import { SelfSignedCert } from "@pulumi/tls/selfSignedCert.js";
 
 /** Ten years, like etcd's certificates by default. Only `pulumi up` renews one, and only a person can hand it out. */
 const LIFETIME_H = 87600;

@@ -1,9 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
-import { readEtcdStack } from "../../components";
-import { readSettings } from "./controlPlaneSettings";
-import { Credentials } from "./credentials";
-import { KubeApiserver } from "./kubeApiserver";
-import { renderKubeconfig } from "./kubeconfig";
+import { readEtcdStack } from "../../components/index.ts";
+import { readSettings } from "./controlPlaneSettings.ts";
+import { Credentials } from "./credentials.ts";
+import { KubeApiserver } from "./kubeApiserver.ts";
+import { renderKubeconfig } from "./kubeconfig.ts";
 
 /** Runs a kube-apiserver on each controller. They are updated one at a time, so that the API stays available. */
 module.exports = async () => {

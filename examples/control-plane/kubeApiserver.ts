@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { types } from "@pulumi/command";
-import { Command } from "@pulumi/command/remote/command";
+import { Command } from "@pulumi/command/remote/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import {
   contentHash,
@@ -9,11 +9,11 @@ import {
   renderCertificateFiles,
   renderNodeBundle,
   shellCommand,
-} from "../../components";
-import type { ControlPlaneSettings } from "./controlPlaneSettings";
-import type { Credentials } from "./credentials";
-import { renderEncryption } from "./encryption";
-import { renderUnit } from "./unit";
+} from "../../components/index.ts";
+import type { ControlPlaneSettings } from "./controlPlaneSettings.ts";
+import type { Credentials } from "./credentials.ts";
+import { renderEncryption } from "./encryption.ts";
+import { renderUnit } from "./unit.ts";
 
 const LIB = "/usr/local/lib/kube-apiserver-node";
 
@@ -37,15 +37,15 @@ export interface KubeApiserverArgs {
  * configuration changes. It reloads the other certificates while it runs.
  */
 export class KubeApiserver extends pulumi.ComponentResource {
+  private readonly name: string;
+  private readonly args: KubeApiserverArgs;
   /** Resolves once the API server is ready. */
   readonly ready: pulumi.Output<string>;
 
-  constructor(
-    private readonly name: string,
-    private readonly args: KubeApiserverArgs,
-    opts?: pulumi.ComponentResourceOptions,
-  ) {
+  constructor(name: string, args: KubeApiserverArgs, opts?: pulumi.ComponentResourceOptions) {
     super("control-plane:index:KubeApiserver", name, {}, opts);
+    this.name = name;
+    this.args = args;
     const install = this.createInstall();
     this.ready = this.createServe(install).stdout;
     this.registerOutputs({});
@@ -133,5 +133,5 @@ export class KubeApiserver extends pulumi.ComponentResource {
 }
 
 function read(file: string): string {
-  return readFileSync(join(__dirname, "remote", file), "utf8");
+  return readFileSync(join(import.meta.dirname, "remote", file), "utf8");
 }

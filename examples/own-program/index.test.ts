@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { EtcdCluster, runWithMocks } from "etcd-on-gce";
 
 test("the program creates a private cluster with the team's label", async () => {
-  const { vms, firewallRules, outputs } = await runWithMocks(() => import("./index"), {
+  const { vms, firewallRules, outputs } = await runWithMocks(() => import("./index.ts"), {
     config: { team: "storage" },
   });
 

@@ -1,10 +1,10 @@
 import type { FastifyInstance } from "fastify";
-import { tokenOf } from "../storage/token";
-import { refuseAccount } from "./conditions/policies";
-import { ApiError, notImplemented } from "./errors";
-import { fingerprint } from "./fingerprint";
-import { ACCOUNT_USER, grants, type Policy } from "./iamPolicies";
-import type { Resource, Store } from "./store";
+import { tokenOf } from "../storage/token.ts";
+import { refuseAccount } from "./conditions/policies.ts";
+import { ApiError, notImplemented } from "./errors.ts";
+import { fingerprint } from "./fingerprint.ts";
+import { ACCOUNT_USER, grants, type Policy } from "./iamPolicies.ts";
+import type { Resource, Store } from "./store.ts";
 
 /** The identity of every caller whose token does not belong to a service account. */
 const LAB_USER = "user:lab";

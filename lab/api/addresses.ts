@@ -1,10 +1,10 @@
-import { addressAt, overlaps, parseCidr, parseIpv4 } from "../../core/cidr";
-import { ApiError, invalid, notImplemented } from "./errors";
-import { fingerprint, setLabels } from "./fingerprint";
-import type { Context, Kind } from "./kind";
-import { mustExist, type OperationError } from "./operations";
-import { selfLink, toPath } from "./paths";
-import type { Resource, Store } from "./store";
+import { addressAt, overlaps, parseCidr, parseIpv4 } from "../../core/cidr.ts";
+import { ApiError, invalid, notImplemented } from "./errors.ts";
+import { fingerprint, setLabels } from "./fingerprint.ts";
+import type { Context, Kind } from "./kind.ts";
+import { mustExist, type OperationError } from "./operations.ts";
+import { selfLink, toPath } from "./paths.ts";
+import type { Resource, Store } from "./store.ts";
 
 /** Reserved addresses, internal and external. */
 export const addresses: Kind = {

@@ -1,7 +1,7 @@
-import { addresses } from "./addresses";
-import { refuseByPolicy } from "./conditions/policies";
-import { stockoutOf } from "./conditions/stockout";
-import { disks } from "./disks";
+import { addresses } from "./addresses.ts";
+import { refuseByPolicy } from "./conditions/policies.ts";
+import { stockoutOf } from "./conditions/stockout.ts";
+import { disks } from "./disks.ts";
 import {
   ApiError,
   alreadyExists,
@@ -10,21 +10,21 @@ import {
   notImplemented,
   required,
   requireUnused,
-} from "./errors";
-import { firewalls } from "./firewalls";
-import { familyImage, images } from "./images";
-import { instances } from "./instances";
-import type { Context, Kind, Target } from "./kind";
-import { listing } from "./listing";
-import { checkLocation, zoneAt, zonesAt } from "./locations";
-import { machineTypes } from "./machineTypes";
-import { networks, routers, subnetworks } from "./networks";
-import { mustBeReady, Operations } from "./operations";
-import { baseName } from "./paths";
-import { SerialPorts } from "./serialPort";
-import { snapshots } from "./snapshots";
-import { stopEventOf } from "./stopEvents";
-import { newResource, type Resource, withoutUnset } from "./store";
+} from "./errors.ts";
+import { firewalls } from "./firewalls.ts";
+import { familyImage, images } from "./images.ts";
+import { instances } from "./instances.ts";
+import type { Context, Kind, Target } from "./kind.ts";
+import { listing } from "./listing.ts";
+import { checkLocation, zoneAt, zonesAt } from "./locations.ts";
+import { machineTypes } from "./machineTypes.ts";
+import { networks, routers, subnetworks } from "./networks.ts";
+import { mustBeReady, Operations } from "./operations.ts";
+import { baseName } from "./paths.ts";
+import { SerialPorts } from "./serialPort.ts";
+import { snapshots } from "./snapshots.ts";
+import { stopEventOf } from "./stopEvents.ts";
+import { newResource, type Resource, withoutUnset } from "./store.ts";
 
 const KINDS: Readonly<Record<string, Kind>> = {
   networks,
@@ -55,10 +55,12 @@ export interface Request {
 
 /** Compute Engine's REST API: the parts that the program and Google's provider use. */
 export class Compute {
+  private readonly context: Context;
   readonly operations: Operations;
   private readonly serialPorts: SerialPorts;
 
-  constructor(private readonly context: Context) {
+  constructor(context: Context) {
+    this.context = context;
     this.operations = new Operations(context, KINDS);
     this.serialPorts = new SerialPorts(context);
   }

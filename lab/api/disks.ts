@@ -1,11 +1,11 @@
-import { alreadyExists, invalid, requireUnused } from "./errors";
-import { fingerprint, setLabels } from "./fingerprint";
-import { imageOf, inherited } from "./images";
-import type { Context, Kind, Target } from "./kind";
-import { checkArchitecture, checkDiskFits } from "./machineTypes";
-import { mustExist } from "./operations";
-import { baseName, linkedPath, selfLink, toPath } from "./paths";
-import { newResource, type Resource, type Store, withoutUnset } from "./store";
+import { alreadyExists, invalid, requireUnused } from "./errors.ts";
+import { fingerprint, setLabels } from "./fingerprint.ts";
+import { imageOf, inherited } from "./images.ts";
+import type { Context, Kind, Target } from "./kind.ts";
+import { checkArchitecture, checkDiskFits } from "./machineTypes.ts";
+import { mustExist } from "./operations.ts";
+import { baseName, linkedPath, selfLink, toPath } from "./paths.ts";
+import { newResource, type Resource, type Store, withoutUnset } from "./store.ts";
 
 /**
  * The disk types, each with its default size in GB.

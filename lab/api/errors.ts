@@ -1,15 +1,21 @@
 /** An error in the format of Google's APIs. */
 export class ApiError extends Error {
+  /** HTTP status. */
+  readonly code: number;
+  /** Google's reason code, such as `notFound`. */
+  readonly reason: string;
+  /** Optional fields: IAM's `status` and `details`, and further messages with the same reason. */
+  private readonly more: { readonly others?: readonly string[]; readonly [field: string]: unknown };
   constructor(
-    /** HTTP status. */
-    readonly code: number,
-    /** Google's reason code, such as `notFound`. */
-    readonly reason: string,
+    code: number,
+    reason: string,
     message: string,
-    /** Optional fields: IAM's `status` and `details`, and further messages with the same reason. */
-    private readonly more: { readonly others?: readonly string[]; readonly [field: string]: unknown } = {},
+    more: { readonly others?: readonly string[]; readonly [field: string]: unknown } = {},
   ) {
     super(message);
+    this.code = code;
+    this.reason = reason;
+    this.more = more;
   }
 
   body(): unknown {

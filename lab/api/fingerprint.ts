@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import { ApiError } from "./errors";
-import type { Action } from "./kind";
+import { ApiError } from "./errors.ts";
+import type { Action } from "./kind.ts";
 
 /** Returns an opaque base64 string that changes whenever the value does. */
 export function fingerprint(value: unknown): string {

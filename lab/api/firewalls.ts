@@ -1,10 +1,10 @@
-import { parseCidr, parseIpv4 } from "../../core/cidr";
-import { invalid, notImplemented, required } from "./errors";
-import { runningHosts } from "./hostSpec";
-import type { Context, Kind } from "./kind";
-import { linkTo } from "./networks";
-import { linkedPath } from "./paths";
-import type { Resource } from "./store";
+import { parseCidr, parseIpv4 } from "../../core/cidr.ts";
+import { invalid, notImplemented, required } from "./errors.ts";
+import { runningHosts } from "./hostSpec.ts";
+import type { Context, Kind } from "./kind.ts";
+import { linkTo } from "./networks.ts";
+import { linkedPath } from "./paths.ts";
+import type { Resource } from "./store.ts";
 
 /** The fields for which the lab supports only one value. */
 const ONLY: Resource = { direction: "INGRESS", priority: 1000, disabled: false };

@@ -1,9 +1,9 @@
-import type { HostSpec } from "../hosts/backend";
-import { nicOf } from "./addresses";
-import { diskId, persistentDisks } from "./disks";
-import { hostRelease } from "./images";
-import { linkedPath } from "./paths";
-import type { Resource, Store } from "./store";
+import type { HostSpec } from "../hosts/backend.ts";
+import { nicOf } from "./addresses.ts";
+import { diskId, persistentDisks } from "./disks.ts";
+import { hostRelease } from "./images.ts";
+import { linkedPath } from "./paths.ts";
+import type { Resource, Store } from "./store.ts";
 
 /** Extracts what the host backend needs to know about an instance. */
 export function toHostSpec(instance: Resource, store: Store): HostSpec {

@@ -1,6 +1,6 @@
 import type { FastifyInstance } from "fastify";
-import { notImplemented } from "./errors";
-import type { Store } from "./store";
+import { notImplemented } from "./errors.ts";
+import type { Store } from "./store.ts";
 
 /** An IAM policy without conditions. */
 export type Policy = {

@@ -1,9 +1,9 @@
-import type { HostRelease } from "../hosts/backend";
-import { invalid, notFound } from "./errors";
-import { fingerprint } from "./fingerprint";
-import type { Context, Kind } from "./kind";
-import { selfLink } from "./paths";
-import type { Resource, Store } from "./store";
+import type { HostRelease } from "../hosts/backend.ts";
+import { invalid, notFound } from "./errors.ts";
+import { fingerprint } from "./fingerprint.ts";
+import type { Context, Kind } from "./kind.ts";
+import { selfLink } from "./paths.ts";
+import type { Resource, Store } from "./store.ts";
 
 /** Google's public images: project, family, and the newest image of the family. */
 const PUBLIC = [

@@ -1,14 +1,14 @@
-import { refuseUnusable } from "./accounts";
-import { markAddresses, nicOf } from "./addresses";
-import { type AttachedDisk, freeDisk, persistentDisks } from "./disks";
-import { ApiError, invalid, notImplemented } from "./errors";
-import { checkFingerprint, fingerprint, setLabels } from "./fingerprint";
-import { toHostSpec } from "./hostSpec";
-import type { Action, ActionRequest, Context } from "./kind";
-import { checkChangesInPlace, checkDiskFits, checkMinCpuPlatform, machineTypeLink } from "./machineTypes";
-import { addAccessConfig, deleteAccessConfig, withEphemeralAddress } from "./networkInterfaces";
-import { linkedPath } from "./paths";
-import type { Resource } from "./store";
+import { refuseUnusable } from "./accounts.ts";
+import { markAddresses, nicOf } from "./addresses.ts";
+import { type AttachedDisk, freeDisk, persistentDisks } from "./disks.ts";
+import { ApiError, invalid, notImplemented } from "./errors.ts";
+import { checkFingerprint, fingerprint, setLabels } from "./fingerprint.ts";
+import { toHostSpec } from "./hostSpec.ts";
+import type { Action, ActionRequest, Context } from "./kind.ts";
+import { checkChangesInPlace, checkDiskFits, checkMinCpuPlatform, machineTypeLink } from "./machineTypes.ts";
+import { addAccessConfig, deleteAccessConfig, withEphemeralAddress } from "./networkInterfaces.ts";
+import { linkedPath } from "./paths.ts";
+import type { Resource } from "./store.ts";
 
 const now = () => new Date().toISOString();
 

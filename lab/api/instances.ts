@@ -1,17 +1,17 @@
-import { refuseUnusable } from "./accounts";
-import { markAddresses, nicOf, takenAddress } from "./addresses";
-import { stockoutOf } from "./conditions/stockout";
-import { attachedDisk, disks, freeDisk, localSsd, persistentDisks, takeDisk } from "./disks";
-import { invalid, required } from "./errors";
-import { fingerprint } from "./fingerprint";
-import { enforceFirewall } from "./firewalls";
-import { toHostSpec } from "./hostSpec";
-import { INSTANCE_ACTIONS } from "./instanceActions";
-import type { Kind } from "./kind";
-import { checkMinCpuPlatform, comesWithLocalSsd, machineTypeLink } from "./machineTypes";
-import { networkInterface } from "./networkInterfaces";
-import { linkedPath } from "./paths";
-import type { Resource } from "./store";
+import { refuseUnusable } from "./accounts.ts";
+import { markAddresses, nicOf, takenAddress } from "./addresses.ts";
+import { stockoutOf } from "./conditions/stockout.ts";
+import { attachedDisk, disks, freeDisk, localSsd, persistentDisks, takeDisk } from "./disks.ts";
+import { invalid, required } from "./errors.ts";
+import { fingerprint } from "./fingerprint.ts";
+import { enforceFirewall } from "./firewalls.ts";
+import { toHostSpec } from "./hostSpec.ts";
+import { INSTANCE_ACTIONS } from "./instanceActions.ts";
+import type { Kind } from "./kind.ts";
+import { checkMinCpuPlatform, comesWithLocalSsd, machineTypeLink } from "./machineTypes.ts";
+import { networkInterface } from "./networkInterfaces.ts";
+import { linkedPath } from "./paths.ts";
+import type { Resource } from "./store.ts";
 
 /** VMs. Each one runs as a host in the lab. */
 export const instances: Kind = {

@@ -1,7 +1,7 @@
-import type { HostBackend } from "../hosts/backend";
-import type { ApiEvent } from "../watch/record";
-import type { OperationError } from "./operations";
-import type { Resource, Store } from "./store";
+import type { HostBackend } from "../hosts/backend.ts";
+import type { ApiEvent } from "../watch/record.ts";
+import type { OperationError } from "./operations.ts";
+import type { Resource, Store } from "./store.ts";
 
 /** The dependencies of every request handler. */
 export interface Context {

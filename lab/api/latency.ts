@@ -1,4 +1,4 @@
-import type { Conditions } from "./conditions/conditions";
+import type { Conditions } from "./conditions/conditions.ts";
 
 /**
  * How many seconds Google's operations usually take, by collection and operation. `other` covers the rest. The figures

@@ -1,5 +1,5 @@
-import { notImplemented } from "./errors";
-import type { Resource } from "./store";
+import { notImplemented } from "./errors.ts";
+import type { Resource } from "./store.ts";
 
 /** The response to a list call. */
 export function listing(path: string, all: readonly Resource[], filter?: string): Resource {

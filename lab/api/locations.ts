@@ -1,7 +1,7 @@
-import { invalid } from "./errors";
-import type { Target } from "./kind";
-import { baseName, selfLink } from "./paths";
-import type { Resource } from "./store";
+import { invalid } from "./errors.ts";
+import type { Target } from "./kind.ts";
+import { baseName, selfLink } from "./paths.ts";
+import type { Resource } from "./store.ts";
 
 /** The only regions that exist in the lab, with the letters of their zones. */
 const REGIONS: Readonly<Record<string, string>> = {

@@ -1,8 +1,8 @@
-import { seriesName, seriesOf } from "../../core/settings/machineSeries";
-import { ApiError, invalid, notImplemented } from "./errors";
-import type { Target } from "./kind";
-import { baseName, selfLink } from "./paths";
-import type { Resource } from "./store";
+import { seriesName, seriesOf } from "../../core/settings/machineSeries.ts";
+import { ApiError, invalid, notImplemented } from "./errors.ts";
+import type { Target } from "./kind.ts";
+import { baseName, selfLink } from "./paths.ts";
+import type { Resource } from "./store.ts";
 
 /**
  * The vCPU counts of each series. The other facts about a series come from the program's own table.

@@ -1,11 +1,11 @@
-import { externalAddress, internalAddress, nicOf } from "./addresses";
-import { ApiError, invalid } from "./errors";
-import { fingerprint } from "./fingerprint";
-import type { Action, Context, Target } from "./kind";
-import { regionOf } from "./locations";
-import { mustExist } from "./operations";
-import { baseName, selfLink, toPath } from "./paths";
-import type { Resource, Store } from "./store";
+import { externalAddress, internalAddress, nicOf } from "./addresses.ts";
+import { ApiError, invalid } from "./errors.ts";
+import { fingerprint } from "./fingerprint.ts";
+import type { Action, Context, Target } from "./kind.ts";
+import { regionOf } from "./locations.ts";
+import { mustExist } from "./operations.ts";
+import { baseName, selfLink, toPath } from "./paths.ts";
+import type { Resource, Store } from "./store.ts";
 
 const FIELD = "resource.networkInterfaces[0]";
 

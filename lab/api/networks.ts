@@ -1,10 +1,10 @@
-import { addressAt, type Cidr, containsRange, overlaps, parseCidr } from "../../core/cidr";
-import { invalid, requireUnused } from "./errors";
-import { checkFingerprint, fingerprint } from "./fingerprint";
-import type { Context, Kind, Target } from "./kind";
-import { mustExist } from "./operations";
-import { selfLink, toPath } from "./paths";
-import type { Resource } from "./store";
+import { addressAt, type Cidr, containsRange, overlaps, parseCidr } from "../../core/cidr.ts";
+import { invalid, requireUnused } from "./errors.ts";
+import { checkFingerprint, fingerprint } from "./fingerprint.ts";
+import type { Context, Kind, Target } from "./kind.ts";
+import { mustExist } from "./operations.ts";
+import { selfLink, toPath } from "./paths.ts";
+import type { Resource } from "./store.ts";
 
 /** VPC networks. The lab creates no subnetworks for them, even in auto mode. */
 export const networks: Kind = {

@@ -1,9 +1,9 @@
-import { conditionsOf } from "./conditions/conditions";
-import { ApiError, notFound } from "./errors";
-import type { Context, Kind, Target } from "./kind";
-import { durationMs, statesOf } from "./latency";
-import { selfLink } from "./paths";
-import { newResource, type Resource, type Store } from "./store";
+import { conditionsOf } from "./conditions/conditions.ts";
+import { ApiError, notFound } from "./errors.ts";
+import type { Context, Kind, Target } from "./kind.ts";
+import { durationMs, statesOf } from "./latency.ts";
+import { selfLink } from "./paths.ts";
+import { newResource, type Resource, type Store } from "./store.ts";
 
 /** Why an operation that was accepted has failed. */
 export interface OperationError {
@@ -34,12 +34,14 @@ const SETTLE_INTERVAL_MS = 500;
 
 /** The running operations. They are stored on disk, so they finish on time even if the API was killed meanwhile. */
 export class Operations {
+  private readonly context: Context;
+  private readonly kinds: Readonly<Record<string, Kind>>;
   private readonly ending = new Map<string, Promise<void>>();
 
-  constructor(
-    private readonly context: Context,
-    private readonly kinds: Readonly<Record<string, Kind>>,
-  ) {}
+  constructor(context: Context, kinds: Readonly<Record<string, Kind>>) {
+    this.context = context;
+    this.kinds = kinds;
+  }
 
   /** Starts the operation for a change. It is DONE at once, or runs for its usual duration if latency is on. */
   async begin(change: Change): Promise<Resource> {

@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import { accountOf } from "../storage/token";
-import { accountsIn } from "./accounts";
-import { ApiError, notImplemented } from "./errors";
-import type { Store } from "./store";
+import { accountOf } from "../storage/token.ts";
+import { accountsIn } from "./accounts.ts";
+import { ApiError, notImplemented } from "./errors.ts";
+import type { Store } from "./store.ts";
 
 /** A service account's OS Login profile. Its `name` is the account's unique ID. */
 export type LoginProfile = {

@@ -1,4 +1,4 @@
-import { invalid } from "./errors";
+import { invalid } from "./errors.ts";
 
 const PREFIX = "https://www.googleapis.com/compute/v1/";
 

@@ -1,19 +1,22 @@
-import { conditionsOf } from "./conditions/conditions";
-import { refuseByPolicy } from "./conditions/policies";
-import { ApiError, notImplemented } from "./errors";
-import type { Context, Target } from "./kind";
-import { selfLink } from "./paths";
-import type { Resource } from "./store";
+import { conditionsOf } from "./conditions/conditions.ts";
+import { refuseByPolicy } from "./conditions/policies.ts";
+import { ApiError, notImplemented } from "./errors.ts";
+import type { Context, Target } from "./kind.ts";
+import { selfLink } from "./paths.ts";
+import type { Resource } from "./store.ts";
 
 /** Google keeps the newest megabyte of each port. */
 const KEPT_CHARS = 1_048_576;
 
 /** Answers `instances.getSerialPortOutput`: https://cloud.google.com/compute/docs/troubleshooting/viewing-serial-port-output */
 export class SerialPorts {
+  private readonly context: Context;
   /** What each VM's console had at the earlier requests, by instance ID. A late console shows one of these. */
   private readonly history = new Map<unknown, { readonly at: number; readonly text: string }[]>();
 
-  constructor(private readonly context: Context) {}
+  constructor(context: Context) {
+    this.context = context;
+  }
 
   output(vm: Resource, at: Target, port = "1"): Resource {
     const { store, backend } = this.context;

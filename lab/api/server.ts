@@ -1,14 +1,14 @@
 import fastify, { type FastifyInstance } from "fastify";
-import { MissingImageError } from "../hosts/baseImage";
-import { registerMonitoring } from "../monitoring/routes";
-import { registerAccounts } from "./accounts";
-import { Compute } from "./compute";
-import { registerConditions } from "./conditions/conditions";
-import { ApiError, notImplemented } from "./errors";
-import { registerProjectPolicy } from "./iamPolicies";
-import type { Context } from "./kind";
-import { registerOsLogin } from "./osLogin";
-import type { Resource } from "./store";
+import { MissingImageError } from "../hosts/baseImage.ts";
+import { registerMonitoring } from "../monitoring/routes.ts";
+import { registerAccounts } from "./accounts.ts";
+import { Compute } from "./compute.ts";
+import { registerConditions } from "./conditions/conditions.ts";
+import { ApiError, notImplemented } from "./errors.ts";
+import { registerProjectPolicy } from "./iamPolicies.ts";
+import type { Context } from "./kind.ts";
+import { registerOsLogin } from "./osLogin.ts";
+import type { Resource } from "./store.ts";
 
 const COMPUTE = "/compute/v1/";
 

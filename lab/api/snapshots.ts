@@ -1,7 +1,7 @@
-import { diskId } from "./disks";
-import type { Kind } from "./kind";
-import { mustExist } from "./operations";
-import { toPath } from "./paths";
+import { diskId } from "./disks.ts";
+import type { Kind } from "./kind.ts";
+import { mustExist } from "./operations.ts";
+import { toPath } from "./paths.ts";
 
 /** Snapshots of disks. Each is kept as a disk that no host uses. */
 export const snapshots: Kind = {

@@ -1,6 +1,6 @@
-import type { ApiEvent } from "../watch/record";
-import { diskId } from "./disks";
-import type { Resource } from "./store";
+import type { ApiEvent } from "../watch/record.ts";
+import { diskId } from "./disks.ts";
+import type { Resource } from "./store.ts";
 
 const VM_EVENTS: Readonly<Record<string, "VM stopped" | "VM reset" | "VM deleted">> = {
   stop: "VM stopped",

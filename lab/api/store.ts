@@ -9,9 +9,9 @@ import {
   writeSync,
 } from "node:fs";
 import { dirname } from "node:path";
-import { kindOf } from "./errors";
-import type { Target } from "./kind";
-import { baseName, selfLink } from "./paths";
+import { kindOf } from "./errors.ts";
+import type { Target } from "./kind.ts";
+import { baseName, selfLink } from "./paths.ts";
 
 /** A JSON object of the API. */
 export type Resource = { [field: string]: unknown };
@@ -46,9 +46,11 @@ interface State {
  * is answered, so an API that is killed loses nothing that it has acknowledged.
  */
 export class Store {
+  private readonly file: string;
   private readonly state: State;
 
-  constructor(private readonly file: string) {
+  constructor(file: string) {
+    this.file = file;
     mkdirSync(dirname(file), { recursive: true });
     this.state = existsSync(file)
       ? (JSON.parse(readFileSync(file, "utf8")) as State)

@@ -1,6 +1,6 @@
-import type { Command } from "./command";
-import { callApi } from "./shared/api";
-import { UsageError } from "./shared/labError";
+import type { Command } from "./command.ts";
+import { callApi } from "./shared/api.ts";
+import { UsageError } from "./shared/labError.ts";
 
 /** Changes something behind Pulumi's back, as `gcloud` or the console would. */
 export const api: Command = {

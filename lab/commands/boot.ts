@@ -1,9 +1,9 @@
-import { mayGrowFileSystems } from "../hosts/capabilities";
-import type { Command } from "./command";
-import { changeConditions } from "./shared/conditions";
-import { startDaemon } from "./shared/daemon";
-import { choosePlugins } from "./shared/engine";
-import { UsageError } from "./shared/labError";
+import { mayGrowFileSystems } from "../hosts/capabilities.ts";
+import type { Command } from "./command.ts";
+import { changeConditions } from "./shared/conditions.ts";
+import { startDaemon } from "./shared/daemon.ts";
+import { choosePlugins } from "./shared/engine.ts";
+import { UsageError } from "./shared/labError.ts";
 
 /**
  * Starts only the simulated cloud: API, metadata server, mirror and network. Hosts boot when the program creates VMs.

@@ -1,12 +1,12 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { RELEASES } from "../hosts/baseImage";
-import type { Command } from "./command";
-import { foreground } from "./shared/foreground";
-import { UsageError } from "./shared/labError";
-import { mirrorSums } from "./shared/mirrorSums";
-import { ROOT } from "./shared/paths";
+import { RELEASES } from "../hosts/baseImage.ts";
+import type { Command } from "./command.ts";
+import { foreground } from "./shared/foreground.ts";
+import { UsageError } from "./shared/labError.ts";
+import { mirrorSums } from "./shared/mirrorSums.ts";
+import { ROOT } from "./shared/paths.ts";
 
 /** Builds the optional parts that setup leaves out. */
 export const build: Command = {

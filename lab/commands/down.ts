@@ -1,10 +1,10 @@
-import { clearMachine, isAlive, teardown } from "../hosts/teardown";
-import type { Command } from "./command";
-import { stopDaemon } from "./shared/daemon";
-import { killEngines } from "./shared/engine";
-import { UsageError } from "./shared/labError";
-import { labsOnMachine } from "./shared/netns";
-import { LAB_DIR, removeLabDirectory } from "./shared/paths";
+import { clearMachine, isAlive, teardown } from "../hosts/teardown.ts";
+import type { Command } from "./command.ts";
+import { stopDaemon } from "./shared/daemon.ts";
+import { killEngines } from "./shared/engine.ts";
+import { UsageError } from "./shared/labError.ts";
+import { labsOnMachine } from "./shared/netns.ts";
+import { LAB_DIR, removeLabDirectory } from "./shared/paths.ts";
 
 /** Removes all of the lab from this machine: processes, hosts, network, mounts, loop devices and state. */
 export const down: Command = {

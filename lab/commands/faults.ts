@@ -1,9 +1,9 @@
-import * as fault from "../hosts/faults";
-import type { Command } from "./command";
-import { callApi, findInstance } from "./shared/api";
-import { requireRunning } from "./shared/hosts";
-import { UsageError } from "./shared/labError";
-import { LAB_DIR } from "./shared/paths";
+import * as fault from "../hosts/faults.ts";
+import type { Command } from "./command.ts";
+import { callApi, findInstance } from "./shared/api.ts";
+import { requireRunning } from "./shared/hosts.ts";
+import { UsageError } from "./shared/labError.ts";
+import { LAB_DIR } from "./shared/paths.ts";
 
 const PARTITION_MODES: readonly fault.PartitionMode[] = ["both", "in", "out", "peer"];
 

@@ -1,7 +1,7 @@
-import type { Command } from "./command";
-import { killEngines } from "./shared/engine";
-import { LabError } from "./shared/labError";
-import { LAB_DIR } from "./shared/paths";
+import type { Command } from "./command.ts";
+import { killEngines } from "./shared/engine.ts";
+import { LabError } from "./shared/labError.ts";
+import { LAB_DIR } from "./shared/paths.ts";
 
 /** Kills the engine in the middle of a run. */
 export const killEngine: Command = {

@@ -1,7 +1,7 @@
-import type { Policy } from "../api/iamPolicies";
-import type { Command } from "./command";
-import { callService, PROJECT } from "./shared/api";
-import { UsageError } from "./shared/labError";
+import type { Policy } from "../api/iamPolicies.ts";
+import type { Command } from "./command.ts";
+import { callService, PROJECT } from "./shared/api.ts";
+import { UsageError } from "./shared/labError.ts";
 
 /** Does what docs/operate/networks-and-ssh.md#os-login asks an administrator to do with `gcloud`. */
 export const loginAccount: Command = {

@@ -1,8 +1,8 @@
-import type { Command } from "./command";
-import { foreground } from "./shared/foreground";
-import { insideHost } from "./shared/hosts";
-import { labPath } from "./shared/paths";
-import { runTool } from "./shared/tool";
+import type { Command } from "./command.ts";
+import { foreground } from "./shared/foreground.ts";
+import { insideHost } from "./shared/hosts.ts";
+import { labPath } from "./shared/paths.ts";
+import { runTool } from "./shared/tool.ts";
 
 /**
  * Shows a unit's journal on a controller, or the lab's own log if no controller is given. If the first argument is an

@@ -1,6 +1,6 @@
-import type { Command } from "./command";
-import { providerFor } from "./shared/providers";
-import { pluginKinds } from "./shared/toolchain";
+import type { Command } from "./command.ts";
+import { providerFor } from "./shared/providers.ts";
+import { pluginKinds } from "./shared/toolchain.ts";
 
 /** One line for each plugin that the engine will find. */
 export function describePlugins(): string[] {

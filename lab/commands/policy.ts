@@ -1,7 +1,7 @@
-import { CONSTRAINTS } from "../api/conditions/policies";
-import type { Command } from "./command";
-import { changeConditions, readConditions } from "./shared/conditions";
-import { UsageError } from "./shared/labError";
+import { CONSTRAINTS } from "../api/conditions/policies.ts";
+import type { Command } from "./command.ts";
+import { changeConditions, readConditions } from "./shared/conditions.ts";
+import { UsageError } from "./shared/labError.ts";
 
 /** Organisation policies. */
 export const policy: Command = {

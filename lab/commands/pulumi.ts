@@ -1,6 +1,6 @@
-import type { Command } from "./command";
-import { UsageError } from "./shared/labError";
-import { runPulumi } from "./shared/pulumi";
+import type { Command } from "./command.ts";
+import { UsageError } from "./shared/labError.ts";
+import { runPulumi } from "./shared/pulumi.ts";
 
 /** Runs Pulumi with the lab's network, state, plugins and settings. */
 export const pulumi: Command = {

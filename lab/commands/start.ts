@@ -1,11 +1,11 @@
-import { boot } from "./boot";
-import type { Command } from "./command";
-import { describePlugins } from "./plugins";
-import { deployUnlessBootFails } from "./shared/bootWatch";
-import { providerFor } from "./shared/providers";
-import { capturePulumi, runPulumi } from "./shared/pulumi";
-import { runQuietly } from "./shared/quietRun";
-import { pluginKinds } from "./shared/toolchain";
+import { boot } from "./boot.ts";
+import type { Command } from "./command.ts";
+import { describePlugins } from "./plugins.ts";
+import { deployUnlessBootFails } from "./shared/bootWatch.ts";
+import { providerFor } from "./shared/providers.ts";
+import { capturePulumi, runPulumi } from "./shared/pulumi.ts";
+import { runQuietly } from "./shared/quietRun.ts";
+import { pluginKinds } from "./shared/toolchain.ts";
 
 // Suppress the stack's outputs, because their hundred lines of certificates make the result hard to find.
 const UP = ["up", "--yes", "--skip-preview", "--suppress-outputs"];

@@ -1,17 +1,17 @@
-import { readBootFailures } from "../hosts/bootFailures";
-import { ENGINE_PUBLIC_IP, LAB_NETNS } from "../hosts/names";
-import { openMachine } from "../hosts/nspawnBackend";
-import type { Command } from "./command";
-import { describePlugins } from "./plugins";
-import { listInstances } from "./shared/api";
-import { describeConditions, readConditions } from "./shared/conditions";
-import { runningDaemon } from "./shared/daemon";
-import { enginesOf } from "./shared/engine";
-import { mirrorSums } from "./shared/mirrorSums";
-import { netnsExists } from "./shared/netns";
-import { LAB_DIR } from "./shared/paths";
-import { capturePulumi, stackExists } from "./shared/pulumi";
-import { runTool } from "./shared/tool";
+import { readBootFailures } from "../hosts/bootFailures.ts";
+import { ENGINE_PUBLIC_IP, LAB_NETNS } from "../hosts/names.ts";
+import { openMachine } from "../hosts/nspawnBackend.ts";
+import type { Command } from "./command.ts";
+import { describePlugins } from "./plugins.ts";
+import { listInstances } from "./shared/api.ts";
+import { describeConditions, readConditions } from "./shared/conditions.ts";
+import { runningDaemon } from "./shared/daemon.ts";
+import { enginesOf } from "./shared/engine.ts";
+import { mirrorSums } from "./shared/mirrorSums.ts";
+import { netnsExists } from "./shared/netns.ts";
+import { LAB_DIR } from "./shared/paths.ts";
+import { capturePulumi, stackExists } from "./shared/pulumi.ts";
+import { runTool } from "./shared/tool.ts";
 
 async function instances(): Promise<string[]> {
   const lines = (await listInstances()).map(({ name, status, ip, zone }) => {

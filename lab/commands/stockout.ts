@@ -1,7 +1,7 @@
-import { checkLocation } from "../api/locations";
-import type { Command } from "./command";
-import { changeConditions, describeConditions, readConditions } from "./shared/conditions";
-import { UsageError } from "./shared/labError";
+import { checkLocation } from "../api/locations.ts";
+import type { Command } from "./command.ts";
+import { changeConditions, describeConditions, readConditions } from "./shared/conditions.ts";
+import { UsageError } from "./shared/labError.ts";
 
 /** Creates a command that sets whether a zone, or a machine series in it, has capacity. */
 function capacityCommand(name: string, summary: string, hasCapacity: boolean): Command {

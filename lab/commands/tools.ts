@@ -1,5 +1,5 @@
-import type { Command } from "./command";
-import { runTool, showToolHelp, toolCommandNames } from "./shared/tool";
+import type { Command } from "./command.ts";
+import { runTool, showToolHelp, toolCommandNames } from "./shared/tool.ts";
 
 /**
  * `lab ssh` and `lab etcdctl` connect to the internal addresses, so they also work when a test has broken the stack's own

@@ -8,10 +8,10 @@ import {
   writeFileSync,
 } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { at } from "../../core/json";
-import { grants, type Policy } from "../api/iamPolicies";
-import { labPath } from "../commands/shared/paths";
-import { tokenOf } from "../storage/token";
+import { at } from "../../core/json.ts";
+import { grants, type Policy } from "../api/iamPolicies.ts";
+import { labPath } from "../commands/shared/paths.ts";
+import { tokenOf } from "../storage/token.ts";
 
 // The gcloud commands that the product runs, other than the tunnel. Each supports only the flags that the product
 // passes. Anything else fails, including billing, quotas and organisation policies.

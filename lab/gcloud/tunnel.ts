@@ -1,10 +1,10 @@
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { overlaps, parseCidr } from "../../core/cidr";
-import { IAP_SOURCE_RANGE } from "../../core/etcd/topology";
-import type { Conditions } from "../api/conditions/conditions";
-import type { Resource } from "../api/store";
-import { IAP_TUNNEL_GID } from "../hosts/names";
+import { overlaps, parseCidr } from "../../core/cidr.ts";
+import { IAP_SOURCE_RANGE } from "../../core/etcd/topology.ts";
+import type { Conditions } from "../api/conditions/conditions.ts";
+import type { Resource } from "../api/store.ts";
+import { IAP_TUNNEL_GID } from "../hosts/names.ts";
 
 // Imitates `gcloud compute start-iap-tunnel NAME 22 --listen-on-stdin --zone=ZONE --project=PROJECT`, including its
 // quirks: it starts slowly, reads nothing until it is connected, always exits with code 0, and exits late after the VM

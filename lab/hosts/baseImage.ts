@@ -2,8 +2,8 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { ROOT } from "../checkout";
-import type { HostRelease } from "./backend";
+import { ROOT } from "../checkout.ts";
+import type { HostRelease } from "./backend.ts";
 
 const RECIPE = join(ROOT, "lab/hosts/image");
 

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { signal } from "./signal";
+import { signal } from "./signal.ts";
 
 const KILL_MS = 10_000;
 

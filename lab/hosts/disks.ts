@@ -1,8 +1,8 @@
 import { execFileSync } from "node:child_process";
 import { closeSync, existsSync, ftruncateSync, mkdirSync, openSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import type { DiskSpec } from "./backend";
-import { attempt, run } from "./run";
+import type { DiskSpec } from "./backend.ts";
+import { attempt, run } from "./run.ts";
 
 const BYTES_PER_GB = 1024 ** 3;
 const COPY_LIMIT_MS = 120_000;

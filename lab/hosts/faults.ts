@@ -1,7 +1,7 @@
-import { recordEvent } from "../watch/record";
-import { machineName } from "./names";
-import { nft } from "./namespaces";
-import { openMachine } from "./nspawnBackend";
+import { recordEvent } from "../watch/record.ts";
+import { machineName } from "./names.ts";
+import { nft } from "./namespaces.ts";
+import { openMachine } from "./nspawnBackend.ts";
 
 /** What a partition blocks: only the peer port, or all traffic in, out or both ways. SSH always gets through. */
 export type PartitionMode = "peer" | "in" | "out" | "both";

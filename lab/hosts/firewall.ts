@@ -1,5 +1,5 @@
-import type { FirewallRule, HostSpec } from "./backend";
-import { METADATA_IP } from "./names";
+import type { FirewallRule, HostSpec } from "./backend.ts";
+import { METADATA_IP } from "./names.ts";
 
 /** The nftables table in each host's namespace that simulates the VPC's firewall. */
 export const TABLE = "gce_firewall";

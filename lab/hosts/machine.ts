@@ -12,18 +12,18 @@ import {
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { stripVTControlCharacters } from "node:util";
-import { installWatch } from "../watch/install";
-import { recordEvent } from "../watch/record";
-import type { AttachedDisk, HostRelease, HostSpec } from "./backend";
-import { createCgroups, killProcesses, removeCgroups } from "./cgroups";
-import type { Disks } from "./disks";
-import { checkInotify } from "./inotify";
-import { machineName } from "./names";
-import { inHost, nft } from "./namespaces";
-import { createHostNetwork, removeHostNetwork } from "./network";
-import { RootFs } from "./rootFs";
-import { run } from "./run";
-import { signal } from "./signal";
+import { installWatch } from "../watch/install.ts";
+import { recordEvent } from "../watch/record.ts";
+import type { AttachedDisk, HostRelease, HostSpec } from "./backend.ts";
+import { createCgroups, killProcesses, removeCgroups } from "./cgroups.ts";
+import type { Disks } from "./disks.ts";
+import { checkInotify } from "./inotify.ts";
+import { machineName } from "./names.ts";
+import { inHost, nft } from "./namespaces.ts";
+import { createHostNetwork, removeHostNetwork } from "./network.ts";
+import { RootFs } from "./rootFs.ts";
+import { run } from "./run.ts";
+import { signal } from "./signal.ts";
 
 const START_MS = 10_000;
 const STOP_MS = 20_000;
@@ -35,15 +35,16 @@ const SSH_LISTENER = /^ *\d+: \w+:0016 \w+:\w+ 0A /m;
 
 /** One host: a systemd-nspawn machine on its own root, disks, cgroups and network namespace. */
 export class Machine {
+  private readonly name: string;
+  private readonly labDir: string;
+  private readonly disks: Disks;
   readonly dir: string;
   private readonly rootFs: RootFs;
 
-  constructor(
-    private readonly name: string,
-    private readonly labDir: string,
-    baseImageDir: (release: HostRelease) => string,
-    private readonly disks: Disks,
-  ) {
+  constructor(name: string, labDir: string, baseImageDir: (release: HostRelease) => string, disks: Disks) {
+    this.name = name;
+    this.labDir = labDir;
+    this.disks = disks;
     this.dir = join(labDir, "hosts", name);
     this.rootFs = new RootFs(this.dir, baseImageDir, disks);
   }

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { LAB_DIR } from "../checkout";
+import { LAB_DIR } from "../checkout.ts";
 
 /**
  * The name of the network namespace for the lab in a directory, which is unique to that lab. Everything else that the

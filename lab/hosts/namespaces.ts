@@ -1,4 +1,4 @@
-import { run } from "./run";
+import { run } from "./run.ts";
 
 /** The command line that runs a program in a named network namespace. */
 export function inNetwork(netns: string, argv: readonly string[]): string[] {

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import type { HostSpec } from "./backend";
+import type { HostSpec } from "./backend.ts";
 import {
   BRIDGE,
   ENGINE_PUBLIC_IP,
@@ -9,9 +9,9 @@ import {
   METADATA_IP,
   machineName,
   vethName,
-} from "./names";
-import { nft } from "./namespaces";
-import { attempt, run } from "./run";
+} from "./names.ts";
+import { nft } from "./namespaces.ts";
+import { attempt, run } from "./run.ts";
 
 const EXTERNAL_TABLE = "gce_external";
 

@@ -2,16 +2,16 @@ import type { ChildProcess } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { readEvents } from "../watch/record";
-import type { DiskSpec, FirewallRule, HostBackend, HostRelease, HostSpec } from "./backend";
-import { baseImageDir, MissingImageError } from "./baseImage";
-import { clearBootFailure, recordBootFailure } from "./bootFailures";
-import { Disks } from "./disks";
-import { renderFirewall } from "./firewall";
-import { describeExit, Machine } from "./machine";
-import { machineName } from "./names";
-import { nft } from "./namespaces";
-import { createLabNetwork, translateExternalAddresses } from "./network";
+import { readEvents } from "../watch/record.ts";
+import type { DiskSpec, FirewallRule, HostBackend, HostRelease, HostSpec } from "./backend.ts";
+import { baseImageDir, MissingImageError } from "./baseImage.ts";
+import { clearBootFailure, recordBootFailure } from "./bootFailures.ts";
+import { Disks } from "./disks.ts";
+import { renderFirewall } from "./firewall.ts";
+import { describeExit, Machine } from "./machine.ts";
+import { machineName } from "./names.ts";
+import { nft } from "./namespaces.ts";
+import { createLabNetwork, translateExternalAddresses } from "./network.ts";
 
 /** The backend's options. */
 export interface NspawnOptions {
@@ -40,6 +40,7 @@ const REBOOT_EXIT_CODE = 133;
 
 /** Runs each host as a local systemd-nspawn container. This needs root. */
 export class NspawnBackend implements HostBackend {
+  private readonly options: NspawnOptions;
   private readonly disks: Disks;
   /** Operations on a host are queued, because the API's clients do not wait for each other. */
   private readonly queues = new Map<string, Promise<unknown>>();
@@ -48,7 +49,8 @@ export class NspawnBackend implements HostBackend {
   private vpc: { rules: readonly FirewallRule[]; hosts: readonly HostSpec[] } = { rules: [], hosts: [] };
   private networkReady: Promise<void> | undefined;
 
-  constructor(private readonly options: NspawnOptions) {
+  constructor(options: NspawnOptions) {
+    this.options = options;
     mkdirSync(options.labDir, { recursive: true });
     this.disks = new Disks(options.labDir);
   }

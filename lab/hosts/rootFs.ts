@@ -1,23 +1,25 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { certificateFile } from "../storage/server";
-import type { HostRelease, HostSpec } from "./backend";
-import { MissingImageError } from "./baseImage";
-import type { Disks } from "./disks";
-import { mountPoints } from "./mounts";
-import { GATEWAY, METADATA_IP } from "./names";
-import { attempt, run } from "./run";
+import { certificateFile } from "../storage/server.ts";
+import type { HostRelease, HostSpec } from "./backend.ts";
+import { MissingImageError } from "./baseImage.ts";
+import type { Disks } from "./disks.ts";
+import { mountPoints } from "./mounts.ts";
+import { GATEWAY, METADATA_IP } from "./names.ts";
+import { attempt, run } from "./run.ts";
 
 /** A host's root: an overlay whose upper layer is on the host's own boot disk. */
 export class RootFs {
+  private readonly hostDir: string;
+  private readonly baseImageDir: (release: HostRelease) => string;
+  private readonly disks: Disks;
   readonly root: string;
   private readonly boot: string;
 
-  constructor(
-    private readonly hostDir: string,
-    private readonly baseImageDir: (release: HostRelease) => string,
-    private readonly disks: Disks,
-  ) {
+  constructor(hostDir: string, baseImageDir: (release: HostRelease) => string, disks: Disks) {
+    this.hostDir = hostDir;
+    this.baseImageDir = baseImageDir;
+    this.disks = disks;
     this.root = join(hostDir, "root");
     this.boot = join(hostDir, "boot");
   }

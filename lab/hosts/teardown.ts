@@ -1,11 +1,11 @@
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { killProcesses, machinesWithCgroups, processesOf, removeCgroups } from "./cgroups";
-import { mountPoints } from "./mounts";
-import { netnsOf } from "./names";
-import { attempt, run } from "./run";
-import { signal } from "./signal";
+import { killProcesses, machinesWithCgroups, processesOf, removeCgroups } from "./cgroups.ts";
+import { mountPoints } from "./mounts.ts";
+import { netnsOf } from "./names.ts";
+import { attempt, run } from "./run.ts";
+import { signal } from "./signal.ts";
 
 /** Removes a whole lab: everything that {@link clearMachine} removes, plus the files of its hosts and disks. */
 export async function teardown(labDir: string): Promise<void> {

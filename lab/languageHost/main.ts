@@ -1,11 +1,14 @@
 import * as grpc from "@grpc/grpc-js";
-import { type ILanguageRuntimeServer, LanguageRuntimeService } from "@pulumi/pulumi/proto/language_grpc_pb";
-import { GetRequiredPackagesResponse, RunResponse } from "@pulumi/pulumi/proto/language_pb";
-import { PluginInfo } from "@pulumi/pulumi/proto/plugin_pb";
-import { Empty } from "google-protobuf/google/protobuf/empty_pb";
-import { serveEngine } from "../plugins/framework/serveEngine";
-import { requiredPackages } from "./requiredPackages";
-import { runPolicyPack, runProgram } from "./run";
+import {
+  type ILanguageRuntimeServer,
+  LanguageRuntimeService,
+} from "@pulumi/pulumi/proto/language_grpc_pb.js";
+import { GetRequiredPackagesResponse, RunResponse } from "@pulumi/pulumi/proto/language_pb.js";
+import { PluginInfo } from "@pulumi/pulumi/proto/plugin_pb.js";
+import { Empty } from "google-protobuf/google/protobuf/empty_pb.js";
+import { serveEngine } from "../plugins/framework/serveEngine.ts";
+import { requiredPackages } from "./requiredPackages.ts";
+import { runPolicyPack, runProgram } from "./run.ts";
 
 // The stand-in for Pulumi's Node.js language host, for an engine that setup has built from source. The engine gets
 // "unimplemented" for every method that is missing here. lab/differences.md lists how it differs from Pulumi's host.

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { PackageDependency } from "@pulumi/pulumi/proto/plugin_pb";
+import { PackageDependency } from "@pulumi/pulumi/proto/plugin_pb.js";
 
 interface Manifest {
   readonly version: string;

@@ -8,8 +8,8 @@ import {
   RunPluginResponse,
   type RunRequest,
   RunResponse,
-} from "@pulumi/pulumi/proto/language_pb";
-import { runtimeOptions } from "./runtimeOptions";
+} from "@pulumi/pulumi/proto/language_pb.js";
+import { runtimeOptions } from "./runtimeOptions.ts";
 
 /** With this exit code, a program says that it has reported its error, so the engine adds no message. */
 const ERROR_ALREADY_REPORTED = 32;

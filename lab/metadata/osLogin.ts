@@ -1,8 +1,8 @@
-import { accountsIn, policyOf } from "../api/accounts";
-import { ACCOUNT_USER, grants, projectPolicy } from "../api/iamPolicies";
-import { loginProfile } from "../api/osLogin";
-import type { Resource, Store } from "../api/store";
-import { metadataOf } from "./tree";
+import { accountsIn, policyOf } from "../api/accounts.ts";
+import { ACCOUNT_USER, grants, projectPolicy } from "../api/iamPolicies.ts";
+import { loginProfile } from "../api/osLogin.ts";
+import type { Resource, Store } from "../api/store.ts";
+import { metadataOf } from "./tree.ts";
 
 /** The parameters that Google's NSS and PAM modules send. */
 export type OsLoginQuery = Partial<

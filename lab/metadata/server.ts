@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from "fastify";
-import { instanceIp } from "../api/hostSpec";
-import type { Resource, Store } from "../api/store";
-import { type Account, tokenOf } from "../storage/token";
-import { type OsLoginQuery, osLoginAnswer } from "./osLogin";
-import { metadataOf } from "./tree";
+import { instanceIp } from "../api/hostSpec.ts";
+import type { Resource, Store } from "../api/store.ts";
+import { type Account, tokenOf } from "../storage/token.ts";
+import { type OsLoginQuery, osLoginAnswer } from "./osLogin.ts";
+import { metadataOf } from "./tree.ts";
 
 const PREFIX = "/computeMetadata/v1/";
 const POLL_MS = 200;

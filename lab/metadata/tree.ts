@@ -1,5 +1,5 @@
-import type { Resource } from "../api/store";
-import { GATEWAY, METADATA_IP } from "../hosts/names";
+import type { Resource } from "../api/store.ts";
+import { GATEWAY, METADATA_IP } from "../hosts/names.ts";
 
 /** The number of the lab's one project. */
 const NUMERIC_PROJECT_ID = 424242424242;

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
-import { evaluate, promqlNameOf } from "./promtool";
-import { AlertPolicy, CreateTimeSeries, NotificationChannel, type TimeSeries } from "./schemas";
+import { evaluate, promqlNameOf } from "./promtool.ts";
+import { AlertPolicy, CreateTimeSeries, NotificationChannel, type TimeSeries } from "./schemas.ts";
 
 // One project's Cloud Monitoring, without its IAM. The lab and the canned Google each add their own.
 
@@ -24,11 +24,10 @@ export function emptyState(): MonitoringState {
 }
 
 export class MonitoringError extends Error {
-  constructor(
-    readonly code: number,
-    message: string,
-  ) {
+  readonly code: number;
+  constructor(code: number, message: string) {
     super(message);
+    this.code = code;
   }
 }
 

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { TimeSeries } from "./schemas";
+import type { TimeSeries } from "./schemas.ts";
 
 // Evaluates PromQL with Prometheus's own engine. `promtool` does that only in a unit test, so each test here expects no
 // result, and the failure lists the real one.

@@ -1,9 +1,9 @@
 import type { FastifyInstance } from "fastify";
-import { ApiError, notImplemented } from "../api/errors";
-import { grants, projectPolicy } from "../api/iamPolicies";
-import type { Store } from "../api/store";
-import { type Account, accountOf } from "../storage/token";
-import { emptyState, type Method, MonitoringError, type MonitoringState, methodFor } from "./project";
+import { ApiError, notImplemented } from "../api/errors.ts";
+import { grants, projectPolicy } from "../api/iamPolicies.ts";
+import type { Store } from "../api/store.ts";
+import { type Account, accountOf } from "../storage/token.ts";
+import { emptyState, type Method, MonitoringError, type MonitoringState, methodFor } from "./project.ts";
 
 export const MONITORING_HOST = "monitoring.googleapis.com";
 const WRITE_SCOPES = /\/auth\/(monitoring(\.write)?|cloud-platform)$/;

@@ -2,9 +2,9 @@ import { spawn } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import type { RequestListener } from "node:http";
 import { join } from "node:path";
-import { readToolchain } from "../commands/shared/toolchain";
-import { forward, refuse } from "../storage/server";
-import { isAllowed } from "./logins";
+import { readToolchain } from "../commands/shared/toolchain.ts";
+import { forward, refuse } from "../storage/server.ts";
+import { isAllowed } from "./logins.ts";
 
 const PORT = 8703;
 const VERBS: Readonly<Record<string, string>> = { GET: "get", HEAD: "get", DELETE: "delete" };

@@ -1,7 +1,7 @@
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from "node:crypto";
 import { type handleUnaryCall, Server, status } from "@grpc/grpc-js";
 import { BinaryReader, BinaryWriter } from "google-protobuf";
-import { DECRYPT, ENCRYPT, isAllowed } from "./logins";
+import { DECRYPT, ENCRYPT, isAllowed } from "./logins.ts";
 
 const SERVICE = "/google.cloud.kms.v1.KeyManagementService";
 const NONCE_BYTES = 12;

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { text } from "node:stream/consumers";
-import { accountOf, tokenOf } from "../storage/token";
+import { accountOf, tokenOf } from "../storage/token.ts";
 
 const OBJECT_VIEWER = ["storage.objects.get", "storage.objects.list"];
 const OBJECT_ADMIN = [...OBJECT_VIEWER, "storage.objects.create", "storage.objects.delete"];

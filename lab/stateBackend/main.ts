@@ -4,13 +4,13 @@ import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import { ServerCredentials } from "@grpc/grpc-js";
-import { netnsExists, writeResolverFiles } from "../commands/shared/netns";
-import { labDirectory } from "../commands/shared/paths";
-import { LAB_NETNS } from "../hosts/names";
-import { startBuckets } from "./buckets";
-import { createHttpsServer } from "./https";
-import { createKms } from "./kms";
-import { issueToken } from "./logins";
+import { netnsExists, writeResolverFiles } from "../commands/shared/netns.ts";
+import { labDirectory } from "../commands/shared/paths.ts";
+import { LAB_NETNS } from "../hosts/names.ts";
+import { startBuckets } from "./buckets.ts";
+import { createHttpsServer } from "./https.ts";
+import { createKms } from "./kms.ts";
+import { issueToken } from "./logins.ts";
 
 // Serves what Pulumi's engine needs for `gs://` state and `gcpkms://` secrets, until its stdin is closed. The engine finds
 // the servers through the hosts file of the lab's network namespace, which has no route out.

@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { request as ask, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer, type Server } from "node:https";
 import { join } from "node:path";
-import { MONITORING_HOST } from "../monitoring/routes";
-import { accountOf } from "./token";
+import { MONITORING_HOST } from "../monitoring/routes.ts";
+import { accountOf } from "./token.ts";
 
 const HOST = "storage.googleapis.com";
 const WRITE_SCOPES = /\/auth\/(devstorage\.(read_write|full_control)|cloud-platform)$/;

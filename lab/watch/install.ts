@@ -1,7 +1,7 @@
 import { copyFileSync, existsSync, mkdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../checkout";
-import { recordDir } from "./record";
+import { ROOT } from "../checkout.ts";
+import { recordDir } from "./record.ts";
 
 const FILES = join(ROOT, "lab/watch/host");
 const UNIT = "lab-watch.service";

@@ -1,4 +1,4 @@
-import type { HostEvent, ListedMember } from "./record";
+import type { HostEvent, ListedMember } from "./record.ts";
 
 /** One stop or deletion, and the state of the cluster at that moment. */
 export interface Stop {

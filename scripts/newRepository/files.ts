@@ -3,11 +3,11 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { LIST_FILE, renderStackList, type StackList } from "../../cli/workflows/stackList";
-import { renderUpWorkflow, UP_WORKFLOW } from "../../cli/workflows/upWorkflow";
-import { withoutDeadLinks } from "./manual";
+import { LIST_FILE, renderStackList, type StackList } from "../../cli/workflows/stackList.ts";
+import { renderUpWorkflow, UP_WORKFLOW } from "../../cli/workflows/upWorkflow.ts";
+import { withoutDeadLinks } from "./manual.ts";
 
-export const ROOT = join(__dirname, "../..");
+export const ROOT = join(import.meta.dirname, "../..");
 
 /** The contents of files, by their paths in the team's repository. */
 export type Files = Readonly<Record<string, string>>;

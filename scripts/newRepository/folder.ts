@@ -4,11 +4,11 @@ import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
-import { readText } from "../../cli/stack/textFile";
-import { PROGRAM_RELEASE } from "../../core/programRelease";
-import { ROOT } from "./files";
-import { PROJECT_URL } from "./origin";
-import { isNewer } from "./versions";
+import { readText } from "../../cli/stack/textFile.ts";
+import { PROGRAM_RELEASE } from "../../core/programRelease.ts";
+import { ROOT } from "./files.ts";
+import { PROJECT_URL } from "./origin.ts";
+import { isNewer } from "./versions.ts";
 
 export const RECORD_FILE = ".etcd-on-gce.json";
 

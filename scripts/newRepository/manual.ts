@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { isNewer } from "./versions";
+import { isNewer } from "./versions.ts";
 
 /** Matches code too, so that text in it is never taken for a link. */
 const CODE_OR_LINK = /^ *```[\s\S]*?^ *```|`[^`\n]*`|\[((?:`[^`\n]*`|[^[\]`\n])*)\]\(([^)\s]+)\)/gm;

@@ -3,7 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "./files";
+import { ROOT } from "./files.ts";
 
 /** Allows only characters that are safe in Markdown and in a shell command. */
 export const PROJECT_URL = /^https:\/\/[\w.-]+(:\d+)?(\/[\w.~-]+)+$/;

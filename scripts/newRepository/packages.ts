@@ -5,10 +5,10 @@ import { createHash } from "node:crypto";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
-import OUR_MANIFEST from "../../package.json";
-import { type Files, ROOT } from "./files";
-import { readJson } from "./folder";
-import { isNewer } from "./versions";
+import OUR_MANIFEST from "../../package.json" with { type: "json" };
+import { type Files, ROOT } from "./files.ts";
+import { readJson } from "./folder.ts";
+import { isNewer } from "./versions.ts";
 
 const NAME = "etcd-on-gce";
 const [MANIFEST, LOCK] = ["package.json", "package-lock.json"];

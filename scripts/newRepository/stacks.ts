@@ -3,11 +3,11 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { readYaml } from "../../cli/preflight/stackFile";
-import { configuredProject, findProject } from "../../cli/stack/projectFiles";
-import { LIST_FILE, LISTED_NAME, readStackList, type StackList } from "../../cli/workflows/stackList";
-import { renderUpWorkflow } from "../../cli/workflows/upWorkflow";
-import { at, record } from "../../core/json";
+import { readYaml } from "../../cli/preflight/stackFile.ts";
+import { configuredProject, findProject } from "../../cli/stack/projectFiles.ts";
+import { LIST_FILE, LISTED_NAME, readStackList, type StackList } from "../../cli/workflows/stackList.ts";
+import { renderUpWorkflow } from "../../cli/workflows/upWorkflow.ts";
+import { at, record } from "../../core/json.ts";
 
 /** The fingerprint of the up.yml that 0.14.0 wrote. Its record has none, because no upgrade was to replace that file. */
 export const UP_WORKFLOW_OF_0_14 = "d8fc55a23dde0cf30aa35862da6ff90e6bbd9f20339de2815ce626bac2bf1640";

@@ -3,17 +3,17 @@ import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { readText } from "../../cli/stack/textFile";
-import { LIST_FILE, renderStackList, type StackList } from "../../cli/workflows/stackList";
-import { UP_WORKFLOW } from "../../cli/workflows/upWorkflow";
-import { shellQuote } from "../../core/controller/shell";
-import { PROGRAM_RELEASE } from "../../core/programRelease";
-import { ourFiles, usersFiles } from "./files";
-import { inspectFolder, RECORD_FILE, type RunRecord } from "./folder";
-import { stepsAddedTo, stepsSince } from "./manual";
-import { ownCommit, ownUrl } from "./origin";
-import { packageFiles, type Tarball } from "./packages";
-import { hasOwnJob, stackListOf, stacksWithOtherPreview, UP_WORKFLOW_OF_0_14 } from "./stacks";
+import { readText } from "../../cli/stack/textFile.ts";
+import { LIST_FILE, renderStackList, type StackList } from "../../cli/workflows/stackList.ts";
+import { UP_WORKFLOW } from "../../cli/workflows/upWorkflow.ts";
+import { shellQuote } from "../../core/controller/shell.ts";
+import { PROGRAM_RELEASE } from "../../core/programRelease.ts";
+import { ourFiles, usersFiles } from "./files.ts";
+import { inspectFolder, RECORD_FILE, type RunRecord } from "./folder.ts";
+import { stepsAddedTo, stepsSince } from "./manual.ts";
+import { ownCommit, ownUrl } from "./origin.ts";
+import { packageFiles, type Tarball } from "./packages.ts";
+import { hasOwnJob, stackListOf, stacksWithOtherPreview, UP_WORKFLOW_OF_0_14 } from "./stacks.ts";
 
 type Content = string | Buffer;
 

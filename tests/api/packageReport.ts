@@ -2,9 +2,12 @@ import { mkdtempSync, readFileSync, realpathSync, renameSync, rmSync, writeFileS
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execaSync } from "execa";
-import { types } from "../../package.json";
-import { installInto } from "../installed";
-import { ROOT } from "../unit/repository";
+import manifestJson from "../../package.json" with { type: "json" };
+
+const { types } = manifestJson;
+
+import { installInto } from "../installed.ts";
+import { ROOT } from "../unit/repository.ts";
 
 const CONFIG = {
   projectFolder: ".",

@@ -1,5 +1,5 @@
-import { packageReport } from "./packageReport";
-import { toolReport } from "./toolReport";
+import { packageReport } from "./packageReport.ts";
+import { toolReport } from "./toolReport.ts";
 
 /** The checked-in reports of the public API, by their paths from the repository's root. */
 export const REPORTS: Readonly<Record<string, () => string>> = {

@@ -1,8 +1,8 @@
 import type { Argument, CommandUnknownOpts, Option } from "@commander-js/extra-typings";
-import type { ToolCommand } from "../../cli/command";
-import { CATALOGUE, ONLY_VERIFY } from "../../cli/health/catalogue";
-import { COMMANDS, overview } from "../../cli/main";
-import { ToolSources } from "./toolSources";
+import type { ToolCommand } from "../../cli/command.ts";
+import { CATALOGUE, ONLY_VERIFY } from "../../cli/health/catalogue.ts";
+import { COMMANDS, overview } from "../../cli/main.ts";
+import { ToolSources } from "./toolSources.ts";
 
 /** The tool's commands with their flags, exit codes and JSON fields. */
 export function toolReport(): string {

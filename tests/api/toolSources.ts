@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import * as ts from "typescript";
-import { ROOT } from "../unit/repository";
+import { ROOT } from "../unit/repository.ts";
 
 /** Asks the compiler what the tool's commands return and print. Unlike a sample run, the types cover every case. */
 export class ToolSources {

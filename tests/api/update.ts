@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../unit/repository";
-import { REPORTS } from "./reports";
+import { ROOT } from "../unit/repository.ts";
+import { REPORTS } from "./reports.ts";
 
 // `npm run api`
 

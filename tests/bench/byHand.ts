@@ -1,8 +1,8 @@
-import { accessOf } from "../../cli/ssh/access";
-import { withSsh } from "../../client/ssh/client";
-import { shellQuote } from "../../core/controller/shell";
-import { readStackExport } from "../../core/stackExport";
-import type { Lab } from "../e2e/harness/lab";
+import { accessOf } from "../../cli/ssh/access.ts";
+import { withSsh } from "../../client/ssh/client.ts";
+import { shellQuote } from "../../core/controller/shell.ts";
+import { readStackExport } from "../../core/stackExport.ts";
+import type { Lab } from "../e2e/harness/lab.ts";
 
 /** Runs a shell script on a controller, and returns its output. */
 export type Ssh = (host: string, script: string) => Promise<string>;

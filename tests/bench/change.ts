@@ -1,10 +1,10 @@
-import { type Disturbance, describeDisturbance, totalOf, whileBusy } from "../e2e/harness/busy";
-import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { PROD_ETCD_VERSION } from "../stacks";
-import { withPlainSsh } from "./byHand";
-import { compared, lab, timed, UP } from "./lab";
-import { ETCD_VERSION, SETTINGS } from "./settings";
+import { type Disturbance, describeDisturbance, totalOf, whileBusy } from "../e2e/harness/busy.ts";
+import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { PROD_ETCD_VERSION } from "../stacks/index.ts";
+import { withPlainSsh } from "./byHand.ts";
+import { compared, lab, timed, UP } from "./lab.ts";
+import { ETCD_VERSION, SETTINGS } from "./settings.ts";
 
 /** The number of elections depends on which member leads, and alternates, so the number of restarts is even. */
 const RESTARTS = 4;

@@ -3,8 +3,8 @@
 import { randomBytes } from "node:crypto";
 import { loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
-import { issue, makeRoot } from "../companyPki";
-import { type LocalEtcd, withLocalEtcd } from "../soak/harness/localEtcd";
+import { issue, makeRoot } from "../companyPki.ts";
+import { type LocalEtcd, withLocalEtcd } from "../soak/harness/localEtcd.ts";
 
 const [etcdVersion = "3.6.18", sizesGb = "1"] = process.argv.slice(2);
 const VALUE_BYTES = 4000;

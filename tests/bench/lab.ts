@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { execa, type ResultPromise } from "execa";
-import { ROOT } from "../../lab/commands/shared/paths";
+import { ROOT } from "../../lab/commands/shared/paths.ts";
 
 const TIMEOUT_MS = 900_000;
 

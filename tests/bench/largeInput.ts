@@ -5,19 +5,19 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { runGuard } from "../../cli/commands/guard";
-import { readInput } from "../../cli/guard/input";
-import { settingChanges } from "../../core/plan/changes";
+import { runGuard } from "../../cli/commands/guard.ts";
+import { readInput } from "../../cli/guard/input.ts";
+import { settingChanges } from "../../core/plan/changes.ts";
 import {
   resolveSettings,
   SETTING_NAMES,
   SettingsError,
   settingNamed,
   settingsArgs,
-} from "../../core/settings";
-import { MAX_CHARACTERS } from "../../core/settings/kinds";
-import { changes, preview, stack, step } from "../unit/cli/guard/steps";
-import { REQUIRED } from "../unit/core/settings/parsed";
+} from "../../core/settings/index.ts";
+import { MAX_CHARACTERS } from "../../core/settings/kinds.ts";
+import { changes, preview, stack, step } from "../unit/cli/guard/steps.ts";
+import { REQUIRED } from "../unit/core/settings/parsed.ts";
 
 const HEAP_MIB = 1024;
 const LIMIT_MS = 120_000;
@@ -102,7 +102,15 @@ function measure(name: string, share: number, file: string): Usage {
 
 function inOwnProcess(name: string, share: number, file: string): Usage {
   writeFileSync(file, JSON.stringify(GUARD_CASES[name]?.(share) ?? {}));
-  const args = [`--max-old-space-size=${HEAP_MIB}`, "--import", "tsx", __filename, name, String(share), file];
+  const args = [
+    `--max-old-space-size=${HEAP_MIB}`,
+    "--import",
+    "tsx",
+    import.meta.filename,
+    name,
+    String(share),
+    file,
+  ];
   const { status, stdout, stderr, error } = spawnSync(process.execPath, args, {
     encoding: "utf8",
     timeout: LIMIT_MS,

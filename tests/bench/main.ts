@@ -1,8 +1,8 @@
 import { mkdtempSync } from "node:fs";
 import { cpus, loadavg, tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseOptions, USAGE } from "./options";
-import { prepare } from "./prepare";
+import { parseOptions, USAGE } from "./options.ts";
+import { prepare } from "./prepare.ts";
 
 /** Runs a benchmark in a lab of its own and prints the figures. A slow result is never a failure. */
 async function main(): Promise<void> {
@@ -12,18 +12,18 @@ async function main(): Promise<void> {
   await prepare(benchmark);
   // Set this before importing the lab's modules, which read it when they load.
   process.env.ETCD_LAB_DIR = mkdtempSync(join(tmpdir(), "etcd-lab-bench-"));
-  const { lab } = await import("./lab");
+  const { lab } = await import("./lab.ts");
   const benches = {
-    up: async () => (await import("./up")).benchUp(),
-    path: async () => (await import("./path")).benchPath(),
-    change: async () => (await import("./change")).benchChange(),
-    scale: async () => (await import("./change")).benchScale(),
-    restore: async () => (await import("./restore")).benchRestore(),
-    backup: async () => (await import("./restore")).benchBackup(),
-    outage: async () => (await import("./restore")).benchOutage(),
-    reports: async () => (await import("./reports")).benchReports(),
+    up: async () => (await import("./up.ts")).benchUp(),
+    path: async () => (await import("./path.ts")).benchPath(),
+    change: async () => (await import("./change.ts")).benchChange(),
+    scale: async () => (await import("./change.ts")).benchScale(),
+    restore: async () => (await import("./restore.ts")).benchRestore(),
+    backup: async () => (await import("./restore.ts")).benchBackup(),
+    outage: async () => (await import("./restore.ts")).benchOutage(),
+    reports: async () => (await import("./reports.ts")).benchReports(),
   };
-  const { describePlugins } = await import("../../lab/commands/plugins");
+  const { describePlugins } = await import("../../lab/commands/plugins.ts");
   // The terminal signals the running lab command too. Stay alive until it has failed, so that the lab is removed.
   for (const name of ["SIGINT", "SIGTERM"] as const) process.on(name, () => undefined);
   const load = loadavg()[0]?.toFixed(1);

@@ -1,6 +1,6 @@
 import { createInterface } from "node:readline";
 import { z } from "zod";
-import { lab, seconds, UP } from "./lab";
+import { lab, seconds, UP } from "./lab.ts";
 
 const Step = z.object({ metadata: z.object({ urn: z.string() }) });
 const Event = z.object({ resourcePreEvent: Step.optional(), resOutputsEvent: Step.optional() });

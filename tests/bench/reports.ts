@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { LabMonitoring } from "../e2e/harness/monitoring";
-import { Workload } from "../e2e/harness/workload";
-import { p99 } from "./lab";
-import { ETCD_VERSION, SETTINGS } from "./settings";
+import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { LabMonitoring } from "../e2e/harness/monitoring.ts";
+import { Workload } from "../e2e/harness/workload.ts";
+import { p99 } from "./lab.ts";
+import { ETCD_VERSION, SETTINGS } from "./settings.ts";
 
 const HOSTS = controllers(3);
 const MINUTE_MS = 60_000;

@@ -1,14 +1,14 @@
 import { basename } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Backups } from "../e2e/harness/backups";
-import { CLIENTS_MAY_REACH, Cluster, controllers, etcdctlFor } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { RESTORE_DB, restoreCopies } from "../e2e/harness/restorePage";
-import { Workload } from "../e2e/harness/workload";
-import { type Ssh, withPlainSsh } from "./byHand";
-import { compared, p99, seconds, timed } from "./lab";
-import { compareOutages } from "./restoreOutage";
-import { ETCD_VERSION, SETTINGS } from "./settings";
+import { Backups } from "../e2e/harness/backups.ts";
+import { CLIENTS_MAY_REACH, Cluster, controllers, etcdctlFor } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { RESTORE_DB, restoreCopies } from "../e2e/harness/restorePage.ts";
+import { Workload } from "../e2e/harness/workload.ts";
+import { type Ssh, withPlainSsh } from "./byHand.ts";
+import { compared, p99, seconds, timed } from "./lab.ts";
+import { compareOutages } from "./restoreOutage.ts";
+import { ETCD_VERSION, SETTINGS } from "./settings.ts";
 
 const HOSTS = controllers(3);
 /** The shortest time for which writes are measured. One backup of a small database is too short for a percentile. */

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Backups } from "../e2e/harness/backups";
-import { controllers, etcdctlFor } from "../e2e/harness/cluster";
-import { type Lab, UP } from "../e2e/harness/lab";
-import { commitOf, programOf, sumOf } from "../e2e/harness/releasedProgram";
-import { compared } from "./lab";
-import { ETCD_VERSION } from "./settings";
+import type { Backups } from "../e2e/harness/backups.ts";
+import { controllers, etcdctlFor } from "../e2e/harness/cluster.ts";
+import { type Lab, UP } from "../e2e/harness/lab.ts";
+import { commitOf, programOf, sumOf } from "../e2e/harness/releasedProgram.ts";
+import { compared } from "./lab.ts";
+import { ETCD_VERSION } from "./settings.ts";
 
 /** The release whose outage must not be exceeded. */
 const BASELINE = "0.2.0";

@@ -2,14 +2,14 @@ import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
-import { engineEnvironment } from "../../lab/commands/shared/engine";
-import { engineArguments, parseInvocation } from "../../lab/commands/shared/invocation";
-import { inNetns } from "../../lab/commands/shared/netns";
-import { ROOT } from "../../lab/commands/shared/paths";
-import { stackConfig } from "../../lab/commands/shared/stackConfig";
-import { generateInto } from "../generated";
-import { installInto } from "../installed";
-import { lab, seconds, UP } from "./lab";
+import { engineEnvironment } from "../../lab/commands/shared/engine.ts";
+import { engineArguments, parseInvocation } from "../../lab/commands/shared/invocation.ts";
+import { inNetns } from "../../lab/commands/shared/netns.ts";
+import { ROOT } from "../../lab/commands/shared/paths.ts";
+import { stackConfig } from "../../lab/commands/shared/stackConfig.ts";
+import { generateInto } from "../generated.ts";
+import { installInto } from "../installed.ts";
+import { lab, seconds, UP } from "./lab.ts";
 
 /** How many times each program's `up` is timed. The programs take turns. */
 const ROUNDS = 3;

@@ -1,6 +1,6 @@
-import type { Json } from "../cannedGoogle/cloud";
-import type { Request, Route } from "./request";
-import { Failure, notFound } from "./state";
+import type { Json } from "../cannedGoogle/cloud.ts";
+import type { Request, Route } from "./request.ts";
+import { Failure, notFound } from "./state.ts";
 
 const REVIEW_PARAMETERS = [
   "dismiss_stale_reviews_on_push",

@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { REPOSITORY, TEAM } from "./state";
-import { projectOf, type Stack, type Workplace } from "./workplace";
+import { REPOSITORY, TEAM } from "./state.ts";
+import { projectOf, type Stack, type Workplace } from "./workplace.ts";
 
 /** The blocks of steps 3 and 4 in github-actions.md of version 0.5.0, unchanged. */
-const BLOCKS = readFileSync(join(__dirname, "setUp-0.5.0.txt"), "utf8");
+const BLOCKS = readFileSync(join(import.meta.dirname, "setUp-0.5.0.txt"), "utf8");
 
 export interface Choices {
   /** Step 1 does not say which of the two mechanisms to use. */

@@ -1,6 +1,6 @@
-import type { Json } from "../cannedGoogle/cloud";
-import type { Request, Route } from "./request";
-import { type Environment, Failure, type GitHubState, notFound } from "./state";
+import type { Json } from "../cannedGoogle/cloud.ts";
+import type { Request, Route } from "./request.ts";
+import { type Environment, Failure, type GitHubState, notFound } from "./state.ts";
 
 const NEEDS_ENTERPRISE = ["reviewers", "prevent_self_review", "wait_timer", "can_admins_bypass"];
 

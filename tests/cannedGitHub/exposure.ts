@@ -1,5 +1,5 @@
-import type { Json } from "../cannedGoogle/cloud";
-import type { GitHubState } from "./state";
+import type { Json } from "../cannedGoogle/cloud.ts";
+import type { GitHubState } from "./state.ts";
 
 // These judge by what GitHub enforces, not by what its API shows, and share no code with `init`.
 

@@ -1,11 +1,11 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
-import type { Json } from "../cannedGoogle/cloud";
-import { BRANCH_ROUTES } from "./branches";
-import { ENVIRONMENT_ROUTES } from "./environments";
-import { REPOSITORY_ROUTES } from "./repository";
-import { Request } from "./request";
-import { Failure, GitHubState, notFound, REPOSITORY } from "./state";
+import type { Json } from "../cannedGoogle/cloud.ts";
+import { BRANCH_ROUTES } from "./branches.ts";
+import { ENVIRONMENT_ROUTES } from "./environments.ts";
+import { REPOSITORY_ROUTES } from "./repository.ts";
+import { Request } from "./request.ts";
+import { Failure, GitHubState, notFound, REPOSITORY } from "./state.ts";
 
 const ROUTES = [...REPOSITORY_ROUTES, ...ENVIRONMENT_ROUTES, ...BRANCH_ROUTES];
 

@@ -1,6 +1,6 @@
-import { shortcuts } from "../cannedGoogle/shortcuts";
-import { TEAM } from "./state";
-import { Workplace } from "./workplace";
+import { shortcuts } from "../cannedGoogle/shortcuts.ts";
+import { TEAM } from "./state.ts";
+import { Workplace } from "./workplace.ts";
 
 const TOOL = "npx --no etcd-on-gce";
 

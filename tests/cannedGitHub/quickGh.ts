@@ -1,6 +1,6 @@
 import { parseArgs } from "node:util";
-import type { Ended, Invocation } from "../cannedGoogle/programs";
-import type { CannedGitHub } from "./github";
+import type { Ended, Invocation } from "../cannedGoogle/programs.ts";
+import type { CannedGitHub } from "./github.ts";
 
 /** `gh api`, as gh 2.102.0 behaves. tests/soak/logins.test.ts runs the shared cases with the real one. */
 export function quickGh(github: CannedGitHub, { args, env }: Invocation, stdin: string): Ended {

@@ -1,6 +1,6 @@
-import type { Json } from "../cannedGoogle/cloud";
-import type { Request, Route } from "./request";
-import { CALLER, Failure, notFound, ORGANISATION, type Person, REPOSITORY } from "./state";
+import type { Json } from "../cannedGoogle/cloud.ts";
+import type { Request, Route } from "./request.ts";
+import { CALLER, Failure, notFound, ORGANISATION, type Person, REPOSITORY } from "./state.ts";
 
 function describe({ github }: Request): Json {
   return {

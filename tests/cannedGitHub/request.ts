@@ -1,16 +1,19 @@
-import type { Json } from "../cannedGoogle/cloud";
-import { CALLER, Failure, type GitHubState, notFound } from "./state";
+import type { Json } from "../cannedGoogle/cloud.ts";
+import { CALLER, Failure, type GitHubState, notFound } from "./state.ts";
 
 /** `METHOD path`, where `~` stands for `repos/OWNER/REPO`, and the answer to it. No answer means 204. */
 export type Route = readonly [RegExp, (request: Request, ...groups: string[]) => unknown];
 
 /** One request, with the checks that GitHub makes before it answers. */
 export class Request {
-  constructor(
-    readonly github: GitHubState,
-    readonly query: URLSearchParams,
-    readonly body: Json,
-  ) {}
+  readonly github: GitHubState;
+  readonly query: URLSearchParams;
+  readonly body: Json;
+  constructor(github: GitHubState, query: URLSearchParams, body: Json) {
+    this.github = github;
+    this.query = query;
+    this.body = body;
+  }
 
   /** One page of a list. Variables come in smaller pages than the rest. */
   page<T>(items: readonly T[], usual = 30, largest = 100): T[] {

@@ -1,10 +1,10 @@
-import type { Json } from "../cannedGoogle/cloud";
-import type { Gcloud } from "../cannedGoogle/laptop";
-import { manualBlock } from "../manual/blocks";
-import { read } from "../unit/repository";
-import { setUpAsOf050, setUpByHand } from "./byHand";
-import { TEAM } from "./state";
-import { accountOf, Workplace } from "./workplace";
+import type { Json } from "../cannedGoogle/cloud.ts";
+import type { Gcloud } from "../cannedGoogle/laptop.ts";
+import { manualBlock } from "../manual/blocks.ts";
+import { read } from "../unit/repository.ts";
+import { setUpAsOf050, setUpByHand } from "./byHand.ts";
+import { TEAM } from "./state.ts";
+import { accountOf, Workplace } from "./workplace.ts";
 
 /** The real gcloud takes a second or more for each of several hundred calls. */
 const TIME_LIMIT_MS = 40 * 60_000;

@@ -1,4 +1,4 @@
-import type { Json } from "../cannedGoogle/cloud";
+import type { Json } from "../cannedGoogle/cloud.ts";
 
 export const ORGANISATION = "My-Org";
 /** GitHub finds a repository in any case, and answers with this spelling. */
@@ -42,11 +42,10 @@ export interface Environment {
 
 /** An error response. */
 export class Failure extends Error {
-  constructor(
-    readonly status: number,
-    message: string,
-  ) {
+  readonly status: number;
+  constructor(status: number, message: string) {
     super(message);
+    this.status = status;
   }
 }
 

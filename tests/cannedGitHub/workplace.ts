@@ -1,22 +1,22 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { LIST_FILE, renderStackList } from "../../cli/workflows/stackList";
-import { renderUpWorkflow, UP_WORKFLOW } from "../../cli/workflows/upWorkflow";
-import { writeFiles } from "../../scripts/newRepository/write";
-import { accountName, type Json, memberOf } from "../cannedGoogle/cloud";
-import type { Gcloud } from "../cannedGoogle/laptop";
-import { type Ended, installPrograms, type Program } from "../cannedGoogle/programs";
-import { shortcuts } from "../cannedGoogle/shortcuts";
-import { World, YOU } from "../cannedGoogle/world";
-import { read } from "../unit/repository";
-import { isProtected } from "./exposure";
-import { CannedGitHub } from "./github";
-import { quickGh } from "./quickGh";
-import { REPOSITORY } from "./state";
+import { LIST_FILE, renderStackList } from "../../cli/workflows/stackList.ts";
+import { renderUpWorkflow, UP_WORKFLOW } from "../../cli/workflows/upWorkflow.ts";
+import { writeFiles } from "../../scripts/newRepository/write.ts";
+import { accountName, type Json, memberOf } from "../cannedGoogle/cloud.ts";
+import type { Gcloud } from "../cannedGoogle/laptop.ts";
+import { type Ended, installPrograms, type Program } from "../cannedGoogle/programs.ts";
+import { shortcuts } from "../cannedGoogle/shortcuts.ts";
+import { World, YOU } from "../cannedGoogle/world.ts";
+import { read } from "../unit/repository.ts";
+import { isProtected } from "./exposure.ts";
+import { CannedGitHub } from "./github.ts";
+import { quickGh } from "./quickGh.ts";
+import { REPOSITORY } from "./state.ts";
 
 // `init` pauses while a change propagates.
-jest.mock("../../cli/clock", () => require("../fakeClock"));
+jest.mock("../../cli/clock", () => require("../fakeClock.ts"));
 
 export type Stack = "dev" | "prod";
 export const projectOf = (stack: Stack): string => `my-${stack}-project`;

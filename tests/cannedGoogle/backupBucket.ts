@@ -1,11 +1,11 @@
-import { softDeleteBucket } from "./apis/storage";
-import { nextCommands } from "./backups";
-import { accountName, type Json, memberOf, type Project } from "./cloud";
-import type { Gcloud } from "./laptop";
-import { INIT, PROJECT, World, YOU } from "./world";
+import { softDeleteBucket } from "./apis/storage.ts";
+import { nextCommands } from "./backups.ts";
+import { accountName, type Json, memberOf, type Project } from "./cloud.ts";
+import type { Gcloud } from "./laptop.ts";
+import { INIT, PROJECT, World, YOU } from "./world.ts";
 
 // `init` pauses while a new account propagates.
-jest.mock("../../cli/clock", () => require("../fakeClock"));
+jest.mock("../../cli/clock", () => require("../fakeClock.ts"));
 
 export const BACKUP_PROJECT = "my-backup-project";
 export const BUCKET = "buckets/my-etcd-backups";

@@ -1,5 +1,5 @@
-import { manualBlock } from "../manual/blocks";
-import type { Laptop } from "./laptop";
+import { manualBlock } from "../manual/blocks.ts";
+import type { Laptop } from "./laptop.ts";
 
 /** The commands that `init` prints after `Next:`. */
 export function nextCommands(output: string): string[] {

@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import type { OrgPolicy } from "../../cli/preflight/policies";
+import type { OrgPolicy } from "../../cli/preflight/policies.ts";
 
 const TABLE: { roles: string[]; permissions: Record<string, string[]> } = parse(
-  readFileSync(join(__dirname, "roles.yaml"), "utf8"),
+  readFileSync(join(import.meta.dirname, "roles.yaml"), "utf8"),
 );
 
 // biome-ignore lint/suspicious/noExplicitAny: the bodies of Google's REST APIs.
@@ -44,11 +44,10 @@ const STATUS: Record<number, string> = {
 
 /** An error response. */
 export class Refusal extends Error {
-  constructor(
-    readonly code: number,
-    message: string,
-  ) {
+  readonly code: number;
+  constructor(code: number, message: string) {
     super(message);
+    this.code = code;
   }
 
   get status(): string | undefined {

@@ -1,6 +1,6 @@
-import { read } from "../unit/repository";
-import { accountName, memberOf } from "./cloud";
-import type { World } from "./world";
+import { read } from "../unit/repository.ts";
+import { accountName, memberOf } from "./cloud.ts";
+import type { World } from "./world.ts";
 
 const [FOR_UP = "", , ON_BACKUPS = ""] = read("docs/operate/security.md").split(
   /## What a preview calls|## On the backup bucket/,

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { createServer, type Server } from "node:https";
 import type { Duplex } from "node:stream";
-import { issue, type KeyPair } from "../companyPki";
+import { issue, type KeyPair } from "../companyPki.ts";
 
 const [GITHUB, ASSETS] = ["github.com", "release-assets.githubusercontent.com"];
 const DOWNLOAD = /^\/etcd-io\/etcd\/releases\/download\/v([^/]+)\/SHA256SUMS$/;

@@ -1,15 +1,15 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
-import { Call } from "./apis/call";
-import { COMPUTE_ROUTES } from "./apis/compute";
-import { IDENTITY_POOL_ROUTES } from "./apis/identityPools";
-import { KMS_ROUTES } from "./apis/kms";
-import { MONITORING_ROUTES } from "./apis/monitoring";
-import { PROJECT_ROUTES } from "./apis/projects";
-import { STORAGE_ROUTES } from "./apis/storage";
-import { Cloud, type Json, Refusal } from "./cloud";
-import { EtcdReleases } from "./etcdReleases";
+import { Call } from "./apis/call.ts";
+import { COMPUTE_ROUTES } from "./apis/compute.ts";
+import { IDENTITY_POOL_ROUTES } from "./apis/identityPools.ts";
+import { KMS_ROUTES } from "./apis/kms.ts";
+import { MONITORING_ROUTES } from "./apis/monitoring.ts";
+import { PROJECT_ROUTES } from "./apis/projects.ts";
+import { STORAGE_ROUTES } from "./apis/storage.ts";
+import { Cloud, type Json, Refusal } from "./cloud.ts";
+import { EtcdReleases } from "./etcdReleases.ts";
 
 const ROUTES = [
   ...PROJECT_ROUTES,

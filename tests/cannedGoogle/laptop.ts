@@ -13,18 +13,18 @@ import tls from "node:tls";
 import { runInThisContext } from "node:vm";
 import { execa } from "execa";
 import { parse, stringify } from "yaml";
-import { main } from "../../cli/main";
-import { shellQuote } from "../../core/controller/shell";
-import { captureOutput } from "../captureOutput";
-import { SHIPPED_STACKS } from "../stacks";
-import type { Json } from "./cloud";
-import { releasesKeyPair } from "./etcdReleases";
-import type { CannedGoogle } from "./google";
-import { type Ended, type Invocation, installPrograms } from "./programs";
-import { quickGcloud } from "./quickGcloud";
-import { QuickPulumi } from "./quickPulumi";
+import { main } from "../../cli/main.ts";
+import { shellQuote } from "../../core/controller/shell.ts";
+import { captureOutput } from "../captureOutput.ts";
+import { SHIPPED_STACKS } from "../stacks/index.ts";
+import type { Json } from "./cloud.ts";
+import { releasesKeyPair } from "./etcdReleases.ts";
+import type { CannedGoogle } from "./google.ts";
+import { type Ended, type Invocation, installPrograms } from "./programs.ts";
+import { quickGcloud } from "./quickGcloud.ts";
+import { QuickPulumi } from "./quickPulumi.ts";
 
-const ROOT = resolve(__dirname, "../..");
+const ROOT = resolve(import.meta.dirname, "../..");
 const FORK = [
   ...["index.ts", "Pulumi.yaml"].map((name) => join(ROOT, name)),
   ...["dev.yaml", "dev.env", "prod.yaml", "prod.env"].map((name) => join(SHIPPED_STACKS, `Pulumi.${name}`)),
@@ -35,6 +35,7 @@ export type Gcloud = "real" | "quick";
 
 /** A new user's laptop with a fork of this repository, whose only connection is to the canned Google. */
 export class Laptop {
+  private readonly google: CannedGoogle;
   readonly home = mkdtempSync(join(tmpdir(), "etcd-laptop-"));
   readonly fork = join(this.home, "fork");
   readonly pulumi: QuickPulumi;
@@ -42,7 +43,8 @@ export class Laptop {
   private account = "";
   private uninstall = () => {};
 
-  constructor(private readonly google: CannedGoogle) {
+  constructor(google: CannedGoogle) {
+    this.google = google;
     this.pulumi = new QuickPulumi(google);
   }
 

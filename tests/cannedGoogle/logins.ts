@@ -1,9 +1,9 @@
-import { manualBlock } from "../manual/blocks";
-import { read } from "../unit/repository";
-import { setUpBackups } from "./backups";
-import { accountName, memberOf } from "./cloud";
-import type { Gcloud } from "./laptop";
-import { PROJECT, World, YOU } from "./world";
+import { manualBlock } from "../manual/blocks.ts";
+import { read } from "../unit/repository.ts";
+import { setUpBackups } from "./backups.ts";
+import { accountName, memberOf } from "./cloud.ts";
+import type { Gcloud } from "./laptop.ts";
+import { PROJECT, World, YOU } from "./world.ts";
 
 const inCode = (text: string, pattern: string) =>
   [...text.matchAll(new RegExp(`\`(${pattern})\``, "g"))].map(([, name = ""]) => name);

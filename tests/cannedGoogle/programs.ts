@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
-import { shellQuote } from "../../core/controller/shell";
+import { shellQuote } from "../../core/controller/shell.ts";
 
 export interface Invocation {
   readonly args: readonly string[];

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Binding, Json } from "./cloud";
-import type { CannedGoogle } from "./google";
-import type { Invocation } from "./programs";
+import type { Binding, Json } from "./cloud.ts";
+import type { CannedGoogle } from "./google.ts";
+import type { Invocation } from "./programs.ts";
 
 // The real gcloud takes a second to start, which is too slow for `npm test`. This one only turns a command line into
 // the same API calls, and decides nothing. tests/soak/logins.test.ts runs the same cases with the real one.

@@ -7,19 +7,20 @@ import {
   OK_METRIC,
   RESOURCE_TYPE,
   reportsOption,
-} from "../../core/alerts/reports";
-import { type PhaseValues, renderPhase } from "../../core/controller/phases";
-import { backupName } from "../../core/etcd/backup";
-import { prefixed } from "../../core/etcd/topology";
-import { defaultSettings } from "../../core/settings";
-import { accountName, type Json, Refusal } from "./cloud";
-import type { CannedGoogle } from "./google";
-import type { Invocation } from "./programs";
+} from "../../core/alerts/reports.ts";
+import { type PhaseValues, renderPhase } from "../../core/controller/phases.ts";
+import { backupName } from "../../core/etcd/backup.ts";
+import { prefixed } from "../../core/etcd/topology.ts";
+import { defaultSettings } from "../../core/settings/index.ts";
+import { accountName, type Json, Refusal } from "./cloud.ts";
+import type { CannedGoogle } from "./google.ts";
+import type { Invocation } from "./programs.ts";
 
 export const PULUMI_CLOUD = "https://api.pulumi.com";
 
 /** The Pulumi commands of a first run. They need the same access to the state bucket and the key as the real ones. */
 export class QuickPulumi {
+  private readonly google: CannedGoogle;
   /** The backend of `pulumi login`. */
   login: string | undefined;
   private reports = 0;
@@ -28,7 +29,9 @@ export class QuickPulumi {
   /** The settings that a program passes in its code, with the keys of a stack file. */
   programArguments: Json = {};
 
-  constructor(private readonly google: CannedGoogle) {}
+  constructor(google: CannedGoogle) {
+    this.google = google;
+  }
 
   run({ args, env, cwd }: Invocation): string {
     if (args[0] === "version") return "v3.259.0\n";

@@ -1,6 +1,6 @@
-import type * as real from "../../client/runProgram";
-import { parsePlainCommand } from "./plainCommand";
-import { type Program, run } from "./programs";
+import type * as real from "../../client/runProgram.ts";
+import { parsePlainCommand } from "./plainCommand.ts";
+import { type Program, run } from "./programs.ts";
 
 /**
  * The stand-ins that `init` calls without starting a process. One run calls about 100 of them, which would take most of

@@ -1,17 +1,17 @@
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { types } from "node:util";
-import { type Cloud, memberOf, type Project } from "./cloud";
-import { CannedGoogle } from "./google";
-import { type Gcloud, Laptop } from "./laptop";
-import { PROJECT, YOU } from "./newUser";
-import { quickGcloud } from "./quickGcloud";
-import type { QuickPulumi } from "./quickPulumi";
-import { shortcuts } from "./shortcuts";
+import { type Cloud, memberOf, type Project } from "./cloud.ts";
+import { CannedGoogle } from "./google.ts";
+import { type Gcloud, Laptop } from "./laptop.ts";
+import { PROJECT, YOU } from "./newUser.ts";
+import { quickGcloud } from "./quickGcloud.ts";
+import type { QuickPulumi } from "./quickPulumi.ts";
+import { shortcuts } from "./shortcuts.ts";
 
-export { INIT, PROJECT, YOU } from "./newUser";
+export { INIT, PROJECT, YOU } from "./newUser.ts";
 
-jest.mock("../../client/runProgram", () => require("./shortcuts").mockRunProgram());
+jest.mock("../../client/runProgram", () => require("./shortcuts.ts").mockRunProgram());
 
 /** An Owner of every project, who runs the commands that the user is told to ask for. */
 export const ADMIN = "admin@example.com";

@@ -1,6 +1,6 @@
-import { Backups } from "./harness/backups";
-import { Cluster, controllers } from "./harness/cluster";
-import { Lab } from "./harness/lab";
+import { Backups } from "./harness/backups.ts";
+import { Cluster, controllers } from "./harness/cluster.ts";
+import { Lab } from "./harness/lab.ts";
 
 const HOSTS = controllers(3);
 

@@ -2,10 +2,10 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
-import { ENDED_EARLY } from "../../core/plan/messages";
-import { ROOT } from "../../lab/commands/shared/paths";
-import { readToolchain } from "../../lab/commands/shared/toolchain";
-import { installInto } from "../installed";
+import { ENDED_EARLY } from "../../core/plan/messages.ts";
+import { ROOT } from "../../lab/commands/shared/paths.ts";
+import { readToolchain } from "../../lab/commands/shared/toolchain.ts";
+import { installInto } from "../installed.ts";
 
 // How a run ends, with the real engine and SDK. These cases need no lab, because they end before any provider is used.
 // The state has one resource, `held-back`, which no case registers: Pulumi deletes it if the run counts as successful.

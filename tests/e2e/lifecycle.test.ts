@@ -1,14 +1,14 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { validateOutputs } from "../../core/contract/outputs";
-import { SHIPPED_STACKS } from "../stacks";
-import { testOutdatedState, testRefusedChanges } from "./cases/plan";
-import { Cluster, SEED_IDS } from "./harness/cluster";
-import { untilWell } from "./harness/faults";
-import { Lab } from "./harness/lab";
-import { expectNoKeyPublished } from "./harness/published";
-import { keyLines, leaks, ProcessWatch, privateKeyIn } from "./harness/secrets";
+import { validateOutputs } from "../../core/contract/outputs.ts";
+import { SHIPPED_STACKS } from "../stacks/index.ts";
+import { testOutdatedState, testRefusedChanges } from "./cases/plan.ts";
+import { Cluster, SEED_IDS } from "./harness/cluster.ts";
+import { untilWell } from "./harness/faults.ts";
+import { Lab } from "./harness/lab.ts";
+import { expectNoKeyPublished } from "./harness/published.ts";
+import { keyLines, leaks, ProcessWatch, privateKeyIn } from "./harness/secrets.ts";
 
 /** The list as Kubernetes The Hard Way prints it. etcd computes the IDs from the peer URLs and the cluster token. */
 const SEED_MEMBER_LIST = [

@@ -1,12 +1,12 @@
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { transformSync } from "@swc/core";
-import { installInto } from "../installed";
-import { manualBlock } from "../manual/blocks";
-import { Backups } from "./harness/backups";
-import { Lab, UP } from "./harness/lab";
-import { allowSshOnlyThroughIap } from "./harness/outsideVpc";
-import { sumOf } from "./harness/releasedProgram";
+import { installInto } from "../installed.ts";
+import { manualBlock } from "../manual/blocks.ts";
+import { Backups } from "./harness/backups.ts";
+import { Lab, UP } from "./harness/lab.ts";
+import { allowSshOnlyThroughIap } from "./harness/outsideVpc.ts";
+import { sumOf } from "./harness/releasedProgram.ts";
 
 // The package and its command-line tool, installed outside the checkout. The program has two clusters: `etcd` is the
 // manual's smallest program, deployed as if from a laptop, and `green` uses an existing subnet.
@@ -79,7 +79,7 @@ beforeAll(async () => {
   writeFileSync(join(program, "Pulumi.yaml"), "name: own-program\nmain: index.js\nruntime: nodejs\n");
   writeFileSync(
     join(program, "Pulumi.lab.yaml"),
-    readFileSync(join(__dirname, "../../examples/own-program/Pulumi.lab.yaml")),
+    readFileSync(join(import.meta.dirname, "../../examples/own-program/Pulumi.lab.yaml")),
   );
   writeProgram("first-account");
 });
@@ -143,7 +143,7 @@ describe("the installed command-line tool", () => {
 
   test("checks a preview with preview and guard", async () => {
     expect((await lab.must("tool", "preview", "-C", program)).stdout).toContain("nothing changes");
-    const recorded = join(__dirname, "../previews/ca-swapped.json");
+    const recorded = join(import.meta.dirname, "../previews/ca-swapped.json");
     const guard = await lab.run("tool", "guard", "-C", program, recorded);
     expect([guard.status, guard.stdout]).toEqual([1, expect.stringContaining("ca-swapped")]);
   });

@@ -1,15 +1,15 @@
 import { readFileSync } from "node:fs";
-import { enginesOf } from "../../lab/commands/shared/engine";
-import { processesWith, signal } from "../../lab/commands/shared/processes";
-import { PROMETHEUS_MAY_REACH, testMonitoring } from "./cases/monitoring";
-import { testReaders } from "./cases/readers";
-import { Backups } from "./harness/backups";
-import { Cluster, controllers, SEED_IDS } from "./harness/cluster";
-import { recoverCloud } from "./harness/killMatrix";
-import { Lab } from "./harness/lab";
-import { bootAsProduction } from "./harness/production";
-import { commentOnChange } from "./harness/pullRequest";
-import { RECOMMENDED } from "./harness/recommended";
+import { enginesOf } from "../../lab/commands/shared/engine.ts";
+import { processesWith, signal } from "../../lab/commands/shared/processes.ts";
+import { PROMETHEUS_MAY_REACH, testMonitoring } from "./cases/monitoring.ts";
+import { testReaders } from "./cases/readers.ts";
+import { Backups } from "./harness/backups.ts";
+import { Cluster, controllers, SEED_IDS } from "./harness/cluster.ts";
+import { recoverCloud } from "./harness/killMatrix.ts";
+import { Lab } from "./harness/lab.ts";
+import { bootAsProduction } from "./harness/production.ts";
+import { commentOnChange } from "./harness/pullRequest.ts";
+import { RECOMMENDED } from "./harness/recommended.ts";
 
 // The shipped production stack, with backups. Everything reaches its controllers through IAP.
 

@@ -16,8 +16,8 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
-import { ROOT } from "../../lab/commands/shared/paths";
-import { readToolchain } from "../../lab/commands/shared/toolchain";
+import { ROOT } from "../../lab/commands/shared/paths.ts";
+import { readToolchain } from "../../lab/commands/shared/toolchain.ts";
 
 // docs/operate/github-actions.md relies on two facts: the preview account needs no write access to the state, and
 // anyone who has write access can run code with the next run's credentials.

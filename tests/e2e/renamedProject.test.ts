@@ -2,9 +2,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
-import { ROOT } from "../../lab/commands/shared/paths";
-import { readToolchain } from "../../lab/commands/shared/toolchain";
-import { filledIn, manualBlock } from "../manual/blocks";
+import { ROOT } from "../../lab/commands/shared/paths.ts";
+import { readToolchain } from "../../lab/commands/shared/toolchain.ts";
+import { filledIn, manualBlock } from "../manual/blocks.ts";
 
 // Tests the program in a project whose only change is its name.
 

@@ -1,9 +1,9 @@
-import { addDeployKey, ENGINE_RANGE, makeBastion } from "./harness/bastion";
-import { CLIENTS_MAY_REACH, Cluster, controllers, SEED_IDS } from "./harness/cluster";
-import { Lab } from "./harness/lab";
-import { ownProgram, setMachineType } from "./harness/ownProgram";
-import { expectNothingLost, startClients } from "./harness/watched";
-import type { Workload } from "./harness/workload";
+import { addDeployKey, ENGINE_RANGE, makeBastion } from "./harness/bastion.ts";
+import { CLIENTS_MAY_REACH, Cluster, controllers, SEED_IDS } from "./harness/cluster.ts";
+import { Lab } from "./harness/lab.ts";
+import { ownProgram, setMachineType } from "./harness/ownProgram.ts";
+import { expectNothingLost, startClients } from "./harness/watched.ts";
+import type { Workload } from "./harness/workload.ts";
 
 const HOSTS = controllers(3);
 const ZONES = ["us-west1-a", "us-west1-b", "us-west1-c"];

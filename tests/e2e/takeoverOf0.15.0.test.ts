@@ -1,10 +1,10 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { installInto } from "../installed";
-import { testCertificates } from "./cases/certificates";
-import { LabMonitoring } from "./harness/monitoring";
-import { bootAsProduction } from "./harness/production";
-import { HOSTS, Takeover } from "./harness/takeover";
+import { installInto } from "../installed.ts";
+import { testCertificates } from "./cases/certificates.ts";
+import { LabMonitoring } from "./harness/monitoring.ts";
+import { bootAsProduction } from "./harness/production.ts";
+import { HOSTS, Takeover } from "./harness/takeover.ts";
 
 // The latest release stands for the newest format, 35132126. The soak suites take over the other formats.
 
@@ -58,7 +58,7 @@ test("the installed package declares the same cluster from a plain JavaScript mo
   const files = {
     "Pulumi.yaml": "name: etcd-on-gce\nmain: index.js\nruntime: nodejs\n",
     // The lab keeps the stack's settings only while this file matches the one in the checkout.
-    "Pulumi.lab.yaml": readFileSync(join(__dirname, "../../Pulumi.lab.yaml"), "utf8"),
+    "Pulumi.lab.yaml": readFileSync(join(import.meta.dirname, "../../Pulumi.lab.yaml"), "utf8"),
     "package.json": '{ "type": "module" }',
     "index.js": `import { EtcdCluster, stackSettings } from "etcd-on-gce";
 export default new EtcdCluster("etcd", stackSettings()).outputs();

@@ -1,7 +1,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 
-const isInstalled = (name: string): boolean => existsSync(join(__dirname, "../../node_modules", name));
+const isInstalled = (name: string): boolean =>
+  existsSync(join(import.meta.dirname, "../../node_modules", name));
 
 // Jest loads every package again for each test file. These are slow to load and keep no state between calls, so a worker
 // loads them only once.

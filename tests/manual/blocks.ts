@@ -12,7 +12,7 @@ export interface Block {
   readonly text: string;
 }
 
-const ROOT = join(__dirname, "../..");
+const ROOT = join(import.meta.dirname, "../..");
 const FENCED = /^(?: *<!-- block: (\S+) -->\n)?( *)```(\w*)\n(.*?)^\2```$/gms;
 
 function blocksIn(page: string): Block[] {

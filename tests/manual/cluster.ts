@@ -1,8 +1,8 @@
 // The production cluster that the manual's examples show.
 
-import { backupName } from "../../core/etcd/backup";
-import { recommendedRelease } from "../../core/etcd/upgrades";
-import { HOUR_MS, NOW } from "../unit/cli/health/evidence";
+import { backupName } from "../../core/etcd/backup.ts";
+import { recommendedRelease } from "../../core/etcd/upgrades.ts";
+import { HOUR_MS, NOW } from "../unit/cli/health/evidence.ts";
 
 const MIB = 2 ** 20;
 export const BUCKET = "my-etcd-backups";

@@ -1,9 +1,9 @@
 import { stripVTControlCharacters } from "node:util";
-import { type GeneratedPart, htmlMarks, updateFiles } from "../../scripts/generatedParts";
-import { newDevStatus, statusWithStoppedVm } from "./health";
-import { initQuestion } from "./init";
-import { previewInLab } from "./preview";
-import { restoreQuestion } from "./restore";
+import { type GeneratedPart, htmlMarks, updateFiles } from "../../scripts/generatedParts.ts";
+import { newDevStatus, statusWithStoppedVm } from "./health.ts";
+import { initQuestion } from "./init.ts";
+import { previewInLab } from "./preview.ts";
+import { restoreQuestion } from "./restore.ts";
 
 /** The output that the manual shows. The product's own code prints it, against the fakes of the unit tests. */
 export const EXAMPLES: readonly GeneratedPart[] = [

@@ -1,7 +1,7 @@
-import { renderStatus } from "../../cli/status/render";
-import { statusReport } from "../../cli/status/report";
-import { evidenceOf, NOW, type Situation } from "../unit/cli/health/evidence";
-import { BACKUPS, BUCKET, MEMBER } from "./cluster";
+import { renderStatus } from "../../cli/status/render.ts";
+import { statusReport } from "../../cli/status/report.ts";
+import { evidenceOf, NOW, type Situation } from "../unit/cli/health/evidence.ts";
+import { BACKUPS, BUCKET, MEMBER } from "./cluster.ts";
 
 const WITH_BACKUPS = { bucket: BACKUPS, bucketName: BUCKET };
 const LEADER = { ...MEMBER, role: "leader" } as const;

@@ -1,7 +1,7 @@
-import { memberOf } from "../cannedGoogle/cloud";
-import { CannedGoogle } from "../cannedGoogle/google";
-import { Laptop } from "../cannedGoogle/laptop";
-import { INIT, PROJECT, YOU } from "../cannedGoogle/newUser";
+import { memberOf } from "../cannedGoogle/cloud.ts";
+import { CannedGoogle } from "../cannedGoogle/google.ts";
+import { Laptop } from "../cannedGoogle/laptop.ts";
+import { INIT, PROJECT, YOU } from "../cannedGoogle/newUser.ts";
 
 /** What the Owner of a new project reads before the last confirmation: the checks, and what will be created. */
 export async function initQuestion(): Promise<string> {

@@ -1,8 +1,8 @@
-import { judgePreview } from "../../cli/guard/judge";
-import { renderTerminal } from "../../cli/guard/terminal";
-import { planOf } from "../../core/plan/plan";
-import { changes, preview, stack, step } from "../unit/cli/guard/steps";
-import { runningCluster, settingsOf } from "../unit/core/plan/cases";
+import { judgePreview } from "../../cli/guard/judge.ts";
+import { renderTerminal } from "../../cli/guard/terminal.ts";
+import { planOf } from "../../core/plan/plan.ts";
+import { changes, preview, stack, step } from "../unit/cli/guard/steps.ts";
+import { runningCluster, settingsOf } from "../unit/core/plan/cases.ts";
 
 /** The preview of a new machine type. */
 export function previewInLab(): string {

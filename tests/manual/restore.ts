@@ -1,8 +1,8 @@
-import { runRestore } from "../../cli/restore/run";
-import { captureOutput } from "../captureOutput";
-import { NOW } from "../unit/cli/health/evidence";
-import { World } from "../unit/cli/restore/world";
-import { BACKUPS, BUCKET, MEMBER, VERSION } from "./cluster";
+import { runRestore } from "../../cli/restore/run.ts";
+import { captureOutput } from "../captureOutput.ts";
+import { NOW } from "../unit/cli/health/evidence.ts";
+import { World } from "../unit/cli/restore/world.ts";
+import { BACKUPS, BUCKET, MEMBER, VERSION } from "./cluster.ts";
 
 /** What the operator reads before confirming. */
 export async function restoreQuestion(): Promise<string> {

@@ -1,9 +1,9 @@
 import { cpSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { ProgramEdit } from "./cases";
+import type { ProgramEdit } from "./cases.ts";
 
-const ROOT = join(__dirname, "../..");
+const ROOT = join(import.meta.dirname, "../..");
 const PROGRAM = [
   "index.ts",
   "components",

@@ -1,9 +1,9 @@
 import { execFileSync } from "node:child_process";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Lab } from "../e2e/harness/lab";
-import { CASES, type PreviewCase } from "./cases";
-import { changedProgram } from "./changedProgram";
+import { Lab } from "../e2e/harness/lab.ts";
+import { CASES, type PreviewCase } from "./cases.ts";
+import { changedProgram } from "./changedProgram.ts";
 
 const lab = new Lab();
 const wanted = process.argv.slice(2);
@@ -18,7 +18,7 @@ async function main(): Promise<void> {
   } finally {
     await lab.down();
   }
-  execFileSync("npx", ["biome", "format", "--write", __dirname], { stdio: "inherit" });
+  execFileSync("npx", ["biome", "format", "--write", import.meta.dirname], { stdio: "inherit" });
 }
 
 async function record({ name, settings = {}, program, replace = [] }: PreviewCase): Promise<void> {
@@ -31,7 +31,7 @@ async function record({ name, settings = {}, program, replace = [] }: PreviewCas
     const command = ["pulumi", ...at, "preview", "--json", "--non-interactive", ...flags];
     const { stdout, output } = await lab.run(...command);
     if (stdout === "") throw new Error(output);
-    writeFileSync(join(__dirname, `${name}.json`), JSON.stringify(JSON.parse(stdout, readByGuard)));
+    writeFileSync(join(import.meta.dirname, `${name}.json`), JSON.stringify(JSON.parse(stdout, readByGuard)));
     console.log(`${name}: recorded`);
   } finally {
     if (dir) rmSync(dir, { recursive: true });

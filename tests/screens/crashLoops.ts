@@ -1,7 +1,7 @@
 // Crash loops in the lab. Its hosts have no memory limit of their own, so a script does the kernel's killing.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Lab } from "../e2e/harness/lab";
+import type { Lab } from "../e2e/harness/lab.ts";
 
 const REAL_ETCD = "/usr/local/lib/real-etcd";
 

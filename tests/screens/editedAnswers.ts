@@ -1,12 +1,12 @@
-import { runVerify } from "../../cli/commands/verify";
-import { gatherEvidence } from "../../cli/health/gatherEvidence";
-import { renderStatus } from "../../cli/status/render";
-import { statusReport } from "../../cli/status/report";
-import { renderText } from "../../cli/verify/render";
-import type { VerifyReport } from "../../cli/verify/report";
-import type { FailureKind } from "../../client/errors";
-import type { CheckReport, MemberStatus } from "../../client/requests";
-import { BASE, type Recording, readRecording, replay } from "./recording";
+import { runVerify } from "../../cli/commands/verify.ts";
+import { gatherEvidence } from "../../cli/health/gatherEvidence.ts";
+import { renderStatus } from "../../cli/status/render.ts";
+import { statusReport } from "../../cli/status/report.ts";
+import { renderText } from "../../cli/verify/render.ts";
+import type { VerifyReport } from "../../cli/verify/report.ts";
+import type { FailureKind } from "../../client/errors.ts";
+import type { CheckReport, MemberStatus } from "../../client/requests.ts";
+import { BASE, type Recording, readRecording, replay } from "./recording.ts";
 
 export const NAMES = ["controller-0", "controller-1", "controller-2"];
 const TARGET = { stack: "prod" };

@@ -1,5 +1,5 @@
-import { DAY_MS, overwriteCertificate } from "../e2e/harness/badCertificate";
-import type { Lab } from "../e2e/harness/lab";
+import { DAY_MS, overwriteCertificate } from "../e2e/harness/badCertificate.ts";
+import type { Lab } from "../e2e/harness/lab.ts";
 
 /** Leaves the members and the stack as they would be a day after the members' certificates have expired. */
 export async function expireCertificates(lab: Lab, hosts: readonly string[]): Promise<void> {

@@ -1,7 +1,7 @@
 // Faults as edits to the answers of a healthy cluster. What each one gives and causes is written down here, and is not
 // taken from the catalogue, so that the catalogue can be wrong.
 
-import { type EditedAnswers, NAMES } from "./editedAnswers";
+import { type EditedAnswers, NAMES } from "./editedAnswers.ts";
 
 export interface Fault {
   /** The ID of its finding. */

@@ -3,16 +3,16 @@
 
 import { join } from "node:path";
 import { execa } from "execa";
-import type { StatusReport } from "../../cli/status/report";
-import type { VerifyReport } from "../../cli/verify/report";
-import { Backups } from "../e2e/harness/backups";
-import { controllers } from "../e2e/harness/cluster";
-import { untilWell } from "../e2e/harness/faults";
-import { Lab } from "../e2e/harness/lab";
-import { bootAsProduction } from "../e2e/harness/production";
-import { mustType } from "../e2e/harness/typePage";
-import { ANSWERS_DIR, BASE } from "./recording";
-import { STATES, STATES_OF_FIVE, UNREPAIRED, type Visit } from "./states";
+import type { StatusReport } from "../../cli/status/report.ts";
+import type { VerifyReport } from "../../cli/verify/report.ts";
+import { Backups } from "../e2e/harness/backups.ts";
+import { controllers } from "../e2e/harness/cluster.ts";
+import { untilWell } from "../e2e/harness/faults.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { bootAsProduction } from "../e2e/harness/production.ts";
+import { mustType } from "../e2e/harness/typePage.ts";
+import { ANSWERS_DIR, BASE } from "./recording.ts";
+import { STATES, STATES_OF_FIVE, UNREPAIRED, type Visit } from "./states.ts";
 
 const ALL = Object.keys({ ...STATES, ...STATES_OF_FIVE });
 
@@ -30,7 +30,7 @@ function visitOf(name: string, lab: Lab, backups: Backups): Visit {
     backups,
     type,
     async record(programs) {
-      const script = [join(__dirname, "verifyAndRecord.ts"), name, ...(programs ? [programs] : [])];
+      const script = [join(import.meta.dirname, "verifyAndRecord.ts"), name, ...(programs ? [programs] : [])];
       const { stdout } = await lab.inNetwork([process.execPath, "--import=tsx", ...script], {
         env: { ETCD_LAB_DIR: lab.dir },
       });

@@ -3,13 +3,13 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import type { StoredBackup } from "../../cli/backups/storage";
-import type { Google } from "../../cli/health/gatherEvidence";
-import { controllersIn, type StackController } from "../../cli/members/stackController";
-import type { ReadHistory, Run } from "../../cli/verify/refreshes";
-import { readAnswer } from "../../client/controller";
-import { ControllerError, type FailureKind } from "../../client/errors";
-import type { StateResource } from "../../core/stackExport";
+import type { StoredBackup } from "../../cli/backups/storage.ts";
+import type { Google } from "../../cli/health/gatherEvidence.ts";
+import { controllersIn, type StackController } from "../../cli/members/stackController.ts";
+import type { ReadHistory, Run } from "../../cli/verify/refreshes.ts";
+import { readAnswer } from "../../client/controller.ts";
+import { ControllerError, type FailureKind } from "../../client/errors.ts";
+import type { StateResource } from "../../core/stackExport.ts";
 
 /** An answer of null stands for a resource that does not exist. */
 export type Reply = { answer: unknown } | { error: string; kind?: FailureKind | undefined };
@@ -37,7 +37,7 @@ export interface Sources {
 /** The other states' files hold only those parts of `google` and `stack` that differ from this one's. */
 export const BASE = "healthy";
 
-export const ANSWERS_DIR = join(__dirname, "answers");
+export const ANSWERS_DIR = join(import.meta.dirname, "answers");
 
 export function readRecording(name: string): Recording {
   const own: Recording = JSON.parse(readFileSync(join(ANSWERS_DIR, `${name}.json`), "utf8"));

@@ -1,11 +1,11 @@
 // Reduces a stack's resources to what `status` and `verify` read, so that a recording holds no key or certificate.
 
-import { renderCertificateFiles } from "../../core/controller/certificateFiles";
-import { contentHash } from "../../core/controller/contentHash";
-import { parseNodeBundle, renderNodeBundle } from "../../core/controller/nodeBundle";
-import { COMMAND_TYPE, parseCommandName } from "../../core/controller/phases";
-import { at } from "../../core/json";
-import type { StateResource } from "../../core/stackExport";
+import { renderCertificateFiles } from "../../core/controller/certificateFiles.ts";
+import { contentHash } from "../../core/controller/contentHash.ts";
+import { parseNodeBundle, renderNodeBundle } from "../../core/controller/nodeBundle.ts";
+import { COMMAND_TYPE, parseCommandName } from "../../core/controller/phases.ts";
+import { at } from "../../core/json.ts";
+import type { StateResource } from "../../core/stackExport.ts";
 
 const STACK_OUTPUTS = ["vmFingerprints", "certificateExpiry", "replacedCertificateExpiry", "dataDisks"];
 const GOOGLE_OUTPUTS = ["selfLink", "project", "region", "zone", "router", "serviceAccount", "email"];

@@ -2,16 +2,16 @@
 
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { StatusReport } from "../../cli/status/report";
-import { enginesOf } from "../../lab/commands/shared/engine";
-import type { Backups } from "../e2e/harness/backups";
-import { Cluster, controllers, etcdctlFor, zoneOf } from "../e2e/harness/cluster";
-import { leaveAsLearner, untilWell } from "../e2e/harness/faults";
-import type { Lab } from "../e2e/harness/lab";
-import { filledIn, manualBlock } from "../manual/blocks";
-import { editDatabase } from "../soak/harness/damage";
-import { KILLED, killAtEveryStart, untilLooping } from "./crashLoops";
-import { expireCertificates } from "./expireCertificates";
+import type { StatusReport } from "../../cli/status/report.ts";
+import { enginesOf } from "../../lab/commands/shared/engine.ts";
+import type { Backups } from "../e2e/harness/backups.ts";
+import { Cluster, controllers, etcdctlFor, zoneOf } from "../e2e/harness/cluster.ts";
+import { leaveAsLearner, untilWell } from "../e2e/harness/faults.ts";
+import type { Lab } from "../e2e/harness/lab.ts";
+import { filledIn, manualBlock } from "../manual/blocks.ts";
+import { editDatabase } from "../soak/harness/damage.ts";
+import { KILLED, killAtEveryStart, untilLooping } from "./crashLoops.ts";
+import { expireCertificates } from "./expireCertificates.ts";
 
 export interface Visit {
   readonly lab: Lab;
@@ -88,7 +88,7 @@ type States = Readonly<Record<string, (visit: Visit) => Promise<void>>>;
 export const STATES: States = {
   healthy: ({ record }) => record(),
 
-  "login-expired": ({ record }) => record(join(__dirname, "expiredLogin")),
+  "login-expired": ({ record }) => record(join(import.meta.dirname, "expiredLogin")),
 
   async "iap-role-missing"({ lab, record }) {
     await lab.setTunnels({ startMs: 0, isRefused: true });

@@ -2,15 +2,15 @@
 //
 // Usage: verifyAndRecord.ts STATE [DIRECTORY], where the directory has programs that replace the lab's.
 
-import { runVerify } from "../../cli/commands/verify";
-import { googleFor } from "../../cli/health/gatherEvidence";
-import { controllersIn, type StackController } from "../../cli/members/stackController";
-import { openStack } from "../../cli/stack";
-import { stackHistory } from "../../cli/verify/refreshes";
-import type { ControllerError } from "../../client/errors";
-import { engineEnvironment } from "../../lab/commands/shared/engine";
-import { type Recording, type Reply, writeRecording } from "./recording";
-import { excerptOf, withoutKeys } from "./stackExcerpt";
+import { runVerify } from "../../cli/commands/verify.ts";
+import { googleFor } from "../../cli/health/gatherEvidence.ts";
+import { controllersIn, type StackController } from "../../cli/members/stackController.ts";
+import { openStack } from "../../cli/stack/index.ts";
+import { stackHistory } from "../../cli/verify/refreshes.ts";
+import type { ControllerError } from "../../client/errors.ts";
+import { engineEnvironment } from "../../lab/commands/shared/engine.ts";
+import { type Recording, type Reply, writeRecording } from "./recording.ts";
+import { excerptOf, withoutKeys } from "./stackExcerpt.ts";
 
 const OPTIONS = { stack: "lab", format: "json", expiryDays: 0 } as const;
 

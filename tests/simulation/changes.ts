@@ -1,7 +1,7 @@
-import { resolveSettings, type Settings, type SettingsArgs } from "../../core/settings";
-import { cached } from "./decisions";
-import { NO_DISK, NO_VM } from "./google";
-import { type Command, type Controller, configOf, fingerprintOf, INDEXES, type World } from "./world";
+import { resolveSettings, type Settings, type SettingsArgs } from "../../core/settings/index.ts";
+import { cached } from "./decisions.ts";
+import { NO_DISK, NO_VM } from "./google.ts";
+import { type Command, type Controller, configOf, fingerprintOf, INDEXES, type World } from "./world.ts";
 
 /** What someone sets out to do to a healthy cluster. */
 interface Change {

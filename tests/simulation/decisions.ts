@@ -16,8 +16,11 @@ export interface Replayable<Action, Situation> {
 
 /** The program reads a fact, and continues according to its value. */
 class Branch<Action, Situation> {
+  readonly valueIn: (situation: Situation) => unknown;
   readonly cases = new Map<unknown, Branch<Action, Situation> | Decision<Action, Situation>>();
-  constructor(readonly valueIn: (situation: Situation) => unknown) {}
+  constructor(valueIn: (situation: Situation) => unknown) {
+    this.valueIn = valueIn;
+  }
 }
 
 let count = 0;
@@ -29,14 +32,17 @@ let count = 0;
  * is run again from its start whenever it meets something new, and what it read and did is kept in a decision tree.
  */
 export class Decision<Action, Situation> {
+  readonly action: Action;
+  private readonly views: readonly View[];
+  private readonly program: Replayable<Action, Situation>;
   readonly id = ++count;
   private readonly root = new Branch<Action, Situation>(() => undefined);
 
-  private constructor(
-    readonly action: Action,
-    private readonly views: readonly View[],
-    private readonly program: Replayable<Action, Situation>,
-  ) {}
+  private constructor(action: Action, views: readonly View[], program: Replayable<Action, Situation>) {
+    this.action = action;
+    this.views = views;
+    this.program = program;
+  }
 
   static async first<Action, Situation>(program: Replayable<Action, Situation>) {
     return new Decision((await program.replay([])).action, [], program);

@@ -1,7 +1,7 @@
-import { acceptsSsh, stepPhase } from "./machine";
-import { startOfPhase } from "./phases";
-import { isBusy, passTime } from "./time";
-import { controllerAt, type Defrag, type World } from "./world";
+import { acceptsSsh, stepPhase } from "./machine.ts";
+import { startOfPhase } from "./phases.ts";
+import { isBusy, passTime } from "./time.ts";
+import { controllerAt, type Defrag, type World } from "./world.ts";
 
 // The second tool. `reboot` and another `up` ask the same rule, and stop a member in the same way. Unlike the real
 // command, this one goes by index and makes no checks of its own, so that only the stop rule holds it back.

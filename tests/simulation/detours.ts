@@ -1,6 +1,6 @@
-import type { Settings } from "../../core/settings";
-import { isMajority, voters } from "./etcd";
-import { hasData, isFullMember, matching } from "./manual";
+import type { Settings } from "../../core/settings/index.ts";
+import { isMajority, voters } from "./etcd.ts";
+import { hasData, isFullMember, matching } from "./manual.ts";
 import {
   type Command,
   type Controller,
@@ -9,7 +9,7 @@ import {
   declaredBy,
   losesDisk,
   type World,
-} from "./world";
+} from "./world.ts";
 
 /** A case in which the usual repair may fail safely, and another step has to come first. */
 export interface Detour {

@@ -1,15 +1,18 @@
-import { deleteVmAndDisk } from "./google";
-import { acceptsSsh, runAtOnce } from "./machine";
-import { startOfPhase } from "./phases";
-import { refresh } from "./pulumiState";
-import { checkDiskDeletion, checkVmStop } from "./safety";
-import { type Controller, configOf, declaredBy, fingerprintOf, type Run, type World } from "./world";
+import { deleteVmAndDisk } from "./google.ts";
+import { acceptsSsh, runAtOnce } from "./machine.ts";
+import { startOfPhase } from "./phases.ts";
+import { refresh } from "./pulumiState.ts";
+import { checkDiskDeletion, checkVmStop } from "./safety.ts";
+import { type Controller, configOf, declaredBy, fingerprintOf, type Run, type World } from "./world.ts";
 
 // The model of Pulumi's engine: when it runs a Command, and what it records. vms.ts has the VMs and disks.
 
 /** A step of the engine has failed, which ends the run. */
 export class StepFailed {
-  constructor(readonly message: string) {}
+  readonly message: string;
+  constructor(message: string) {
+    this.message = message;
+  }
 }
 
 // A Command runs only if its inputs have changed, and they include the output of the Command before it.

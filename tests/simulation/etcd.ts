@@ -1,4 +1,4 @@
-import { type Controller, configOf, type World } from "./world";
+import { type Controller, configOf, type World } from "./world.ts";
 
 // The model of etcd and of its systemd unit. There is no raft log: a member that runs is up to date.
 

@@ -1,11 +1,11 @@
-import type { Scenario } from "./changes";
-import { continueDefrag } from "./defrag";
-import { faultsFor } from "./faults";
-import { isStateOutdated } from "./pulumiState";
-import { Recovery } from "./recovery";
-import { finishBackgroundWork, hasBackgroundWork } from "./time";
-import { continueUp, endUp, startUp } from "./up";
-import { type Command, losesDisk, type RunOptions, type World } from "./world";
+import type { Scenario } from "./changes.ts";
+import { continueDefrag } from "./defrag.ts";
+import { faultsFor } from "./faults.ts";
+import { isStateOutdated } from "./pulumiState.ts";
+import { Recovery } from "./recovery.ts";
+import { finishBackgroundWork, hasBackgroundWork } from "./time.ts";
+import { continueUp, endUp, startUp } from "./up.ts";
+import { type Command, losesDisk, type RunOptions, type World } from "./world.ts";
 
 /** One thing that can happen next. */
 export interface Event {

@@ -1,8 +1,8 @@
-import { startDefrag } from "./defrag";
-import { deleteVm, deleteVmAndDisk, stopVm } from "./google";
-import { freeLock } from "./machine";
-import { noteFailure } from "./safety";
-import { type Controller, controllerAt, type World } from "./world";
+import { startDefrag } from "./defrag.ts";
+import { deleteVm, deleteVmAndDisk, stopVm } from "./google.ts";
+import { freeLock } from "./machine.ts";
+import { noteFailure } from "./safety.ts";
+import { type Controller, controllerAt, type World } from "./world.ts";
 
 /** Something that goes wrong. */
 export interface Fault {

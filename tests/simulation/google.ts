@@ -1,5 +1,5 @@
-import { startEtcd } from "./etcd";
-import type { Controller, World } from "./world";
+import { startEtcd } from "./etcd.ts";
+import type { Controller, World } from "./world.ts";
 
 // The model of Compute Engine: what survives when a VM or a disk goes away.
 

@@ -1,8 +1,8 @@
-import { addLearner, promoteLearner, removeMember, startEtcd } from "./etcd";
-import type { PhaseAction, PhaseDecision, PhaseExit } from "./phases";
-import { EARLIER_RUN_ID } from "./program";
-import { checkStop } from "./safety";
-import { type Controller, controllerAt, type Tool, type World } from "./world";
+import { addLearner, promoteLearner, removeMember, startEtcd } from "./etcd.ts";
+import type { PhaseAction, PhaseDecision, PhaseExit } from "./phases.ts";
+import { EARLIER_RUN_ID } from "./program.ts";
+import { checkStop } from "./safety.ts";
+import { type Controller, controllerAt, type Tool, type World } from "./world.ts";
 
 // Carries out the actions of a phase on a controller.
 

@@ -1,7 +1,7 @@
 import { parseArgs } from "node:util";
-import { scenariosOf } from "./changes";
-import { stopPython } from "./phases";
-import { sample, searchAll } from "./search";
+import { scenariosOf } from "./changes.ts";
+import { stopPython } from "./phases.ts";
+import { sample, searchAll } from "./search.ts";
 
 // `npm run simulate`: the longer run. docs/develop/simulation.md describes the options.
 

@@ -1,10 +1,10 @@
-import type { Settings } from "../../core/settings";
-import { settingsWith } from "./changes";
-import { isServing, removeMember, voters } from "./etcd";
-import { stopVm } from "./google";
-import { hasOnlyUnreadableDisks } from "./safety";
-import { runUp } from "./up";
-import { type Command, type Controller, declaredBy, losesDisk, type World } from "./world";
+import type { Settings } from "../../core/settings/index.ts";
+import { settingsWith } from "./changes.ts";
+import { isServing, removeMember, voters } from "./etcd.ts";
+import { stopVm } from "./google.ts";
+import { hasOnlyUnreadableDisks } from "./safety.ts";
+import { runUp } from "./up.ts";
+import { type Command, type Controller, declaredBy, losesDisk, type World } from "./world.ts";
 
 // What docs/operate tells an operator to do about members that are down.
 

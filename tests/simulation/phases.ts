@@ -2,11 +2,11 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { controllersOf, initialCluster } from "../../core/etcd/topology";
-import type { Settings } from "../../core/settings";
-import { cached, Decision, type Facts, type View } from "./decisions";
-import { portOf } from "./etcd";
-import { type Controller, INDEXES, type World } from "./world";
+import { controllersOf, initialCluster } from "../../core/etcd/topology.ts";
+import type { Settings } from "../../core/settings/index.ts";
+import { cached, Decision, type Facts, type View } from "./decisions.ts";
+import { portOf } from "./etcd.ts";
+import { type Controller, INDEXES, type World } from "./world.ts";
 
 // Runs the real Python program of remote/. tests/python/simulated_controller.py is the other end.
 
@@ -57,7 +57,7 @@ const FACTS: Facts<Situation> = {
 let python: ReturnType<typeof startPython> | undefined;
 
 function startPython() {
-  const script = join(__dirname, "../python/simulated_controller.py");
+  const script = join(import.meta.dirname, "../python/simulated_controller.py");
   const child = spawn("python3", ["-B", script], { stdio: ["pipe", "pipe", "inherit"] });
   return { child, lines: createInterface({ input: child.stdout })[Symbol.asyncIterator]() };
 }

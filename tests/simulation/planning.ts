@@ -1,15 +1,15 @@
-import { controllersOf } from "../../core/etcd/topology";
-import { declaredSettings } from "../../core/plan/changes";
-import { type LastRun, lastRunOf } from "../../core/plan/lastRun";
-import type { Observed, ObservedController } from "../../core/plan/observed";
-import { planOf } from "../../core/plan/plan";
-import { hardwareHash, hardwareOf } from "../../core/plan/vmHardware";
-import { declaredDisk, vmFingerprint } from "../../core/plan/vmShape";
-import type { Settings } from "../../core/settings";
-import { cached } from "./decisions";
-import { type Program, programFor } from "./program";
-import { codeOf } from "./stateKey";
-import { type Controller, controllerAt, type World } from "./world";
+import { controllersOf } from "../../core/etcd/topology.ts";
+import { declaredSettings } from "../../core/plan/changes.ts";
+import { type LastRun, lastRunOf } from "../../core/plan/lastRun.ts";
+import type { Observed, ObservedController } from "../../core/plan/observed.ts";
+import { planOf } from "../../core/plan/plan.ts";
+import { hardwareHash, hardwareOf } from "../../core/plan/vmHardware.ts";
+import { declaredDisk, vmFingerprint } from "../../core/plan/vmShape.ts";
+import type { Settings } from "../../core/settings/index.ts";
+import { cached } from "./decisions.ts";
+import { type Program, programFor } from "./program.ts";
+import { codeOf } from "./stateKey.ts";
+import { type Controller, controllerAt, type World } from "./world.ts";
 
 // Shows the world to the real `planOf`, as components/planning/observe.ts would.
 

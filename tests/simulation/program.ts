@@ -1,8 +1,12 @@
-import type { Request } from "../../client/requests";
-import { type ControllerDriver, DrivenCluster, type Driver } from "../../components/rollout/controllerSteps";
-import { type RolloutPlan, rollOut } from "../../components/rollout/rollout";
-import type { Plan } from "../../core/plan/plan";
-import { cached, Decision, type View } from "./decisions";
+import type { Request } from "../../client/requests.ts";
+import {
+  type ControllerDriver,
+  DrivenCluster,
+  type Driver,
+} from "../../components/rollout/controllerSteps.ts";
+import { type RolloutPlan, rollOut } from "../../components/rollout/rollout.ts";
+import type { Plan } from "../../core/plan/plan.ts";
+import { cached, Decision, type View } from "./decisions.ts";
 
 // Runs the real `rollOut` and its real steps. Only their driver is replaced: it would be components/rollout/liveSteps.ts.
 
@@ -62,10 +66,12 @@ function rolloutPart({ hasDisks, isFounded, backupToRestore, controllers }: Plan
 
 /** The program, while it is running. */
 class Execution {
+  readonly plan: RolloutPlan;
   readonly waiting: { readonly call: Call; resolve(reply: never): void }[] = [];
   readonly replies: View[] = [];
 
-  constructor(readonly plan: RolloutPlan) {
+  constructor(plan: RolloutPlan) {
+    this.plan = plan;
     const send = (call: Call) => new Promise<never>((resolve) => this.waiting.push({ call, resolve }));
     const errors: string[] = [];
     const cluster = new DrivenCluster(plan, driverOf(plan, send, errors));

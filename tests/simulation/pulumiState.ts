@@ -1,5 +1,5 @@
-import { isVmRunning } from "./google";
-import type { Controller, World } from "./world";
+import { isVmRunning } from "./google.ts";
+import type { Controller, World } from "./world.ts";
 
 // What Pulumi's state knows of the VMs and data disks. It learns nothing of a fault until it reads the resource again.
 

@@ -1,27 +1,26 @@
-import { settingsWith } from "./changes";
-import { continueDefrag } from "./defrag";
-import { DETOURS } from "./detours";
-import { isMajority, isServing, startEtcd, voters } from "./etcd";
-import { hasData, needsConverge, repair, takePrecautions } from "./manual";
-import { isOutdated, isStateOutdated, refresh } from "./pulumiState";
-import { Violation } from "./safety";
-import { keyOf } from "./stateKey";
-import { runUp } from "./up";
-import { type Command, type Controller, configOf, declaredBy, machineTypeOf, type World } from "./world";
+import { settingsWith } from "./changes.ts";
+import { continueDefrag } from "./defrag.ts";
+import { DETOURS } from "./detours.ts";
+import { isMajority, isServing, startEtcd, voters } from "./etcd.ts";
+import { hasData, needsConverge, repair, takePrecautions } from "./manual.ts";
+import { isOutdated, isStateOutdated, refresh } from "./pulumiState.ts";
+import { Violation } from "./safety.ts";
+import { keyOf } from "./stateKey.ts";
+import { runUp } from "./up.ts";
+import { type Command, type Controller, configOf, declaredBy, machineTypeOf, type World } from "./world.ts";
 
 // The second half of the promise: while a majority of the disks has the data, removing the cause of a failure or
 // reverting the setting, followed by the documented command, ends in a healthy cluster.
 
 /** Checks that the documented command leads to a healthy cluster with the settings and the transform of `goal`. */
 export class Recovery {
+  private readonly isRevert: boolean;
   private readonly triedPlainUp = new Set<number>();
   private readonly recovered = new Set<number>();
   private readonly goal: Command;
 
-  constructor(
-    { settings, transform }: Command,
-    private readonly isRevert: boolean,
-  ) {
+  constructor({ settings, transform }: Command, isRevert: boolean) {
+    this.isRevert = isRevert;
     this.goal = { settings, ...(transform && { transform }) };
   }
 

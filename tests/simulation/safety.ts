@@ -1,4 +1,4 @@
-import { isServing, voters } from "./etcd";
+import { isServing, voters } from "./etcd.ts";
 import {
   type Command,
   type Controller,
@@ -7,7 +7,7 @@ import {
   type Run,
   type Tool,
   type World,
-} from "./world";
+} from "./world.ts";
 
 // The first half of the promise (docs/operate/changes.md#never-two-members-down), and its exceptions
 // (docs/operate/security.md#limits-of-the-safety-checks).

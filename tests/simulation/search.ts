@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
-import type { Scenario } from "./changes";
-import { type Event, eventsOf } from "./events";
-import { Violation } from "./safety";
-import { keyOf } from "./stateKey";
-import { copyOf, type World } from "./world";
+import type { Scenario } from "./changes.ts";
+import { type Event, eventsOf } from "./events.ts";
+import { Violation } from "./safety.ts";
+import { keyOf } from "./stateKey.ts";
+import { copyOf, type World } from "./world.ts";
 
 /** How much may go wrong, and how often the operator runs `pulumi up` before turning to the documented recovery. */
 export interface Bounds {
@@ -36,12 +36,14 @@ function startOf({ start }: Scenario, { earlyFaults, faults, kills, runs }: Boun
 
 /** Lets events happen, and keeps a report of the first path to each kind of violation. */
 class Checker {
+  private readonly scenario: Scenario;
+  private readonly bounds: Bounds;
   readonly failures = new Map<string, string>();
 
-  constructor(
-    private readonly scenario: Scenario,
-    private readonly bounds: Bounds,
-  ) {}
+  constructor(scenario: Scenario, bounds: Bounds) {
+    this.scenario = scenario;
+    this.bounds = bounds;
+  }
 
   /** Returns the world after the path's last event, or undefined if the path ends there. */
   async after(world: World, path: NonNullable<Path>): Promise<World | undefined> {

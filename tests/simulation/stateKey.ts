@@ -1,5 +1,5 @@
-import { cached } from "./decisions";
-import type { Tool, World } from "./world";
+import { cached } from "./decisions.ts";
+import type { Tool, World } from "./world.ts";
 
 const codes = new Map<unknown, number>();
 

@@ -1,8 +1,8 @@
-import { installAndBootstrap, isBootstrapPending } from "./engine";
-import { startEtcd } from "./etcd";
-import { finishBoot } from "./google";
-import { acceptsSsh, freeLock } from "./machine";
-import type { Controller, Tool, World } from "./world";
+import { installAndBootstrap, isBootstrapPending } from "./engine.ts";
+import { startEtcd } from "./etcd.ts";
+import { finishBoot } from "./google.ts";
+import { acceptsSsh, freeLock } from "./machine.ts";
+import type { Controller, Tool, World } from "./world.ts";
 
 // What happens by itself. It takes as long as it may: until somebody waits, or until the search lets it happen earlier.
 

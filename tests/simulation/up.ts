@@ -6,16 +6,16 @@ import {
   recordConverge,
   recordOutputs,
   StepFailed,
-} from "./engine";
-import { finishBoot, isVmRunning } from "./google";
-import { acceptsSsh, runAtOnce, stepPhase } from "./machine";
-import { type PhaseName, startOfPhase } from "./phases";
-import { idOf, planRun } from "./planning";
-import { type Call, EARLIER_RUN_ID, NO_ANSWER, RUN_ID } from "./program";
-import { refresh } from "./pulumiState";
-import { forgetAnswer } from "./safety";
-import { isBusy, passTime } from "./time";
-import { bringVmUp, takeVmDown } from "./vms";
+} from "./engine.ts";
+import { finishBoot, isVmRunning } from "./google.ts";
+import { acceptsSsh, runAtOnce, stepPhase } from "./machine.ts";
+import { type PhaseName, startOfPhase } from "./phases.ts";
+import { idOf, planRun } from "./planning.ts";
+import { type Call, EARLIER_RUN_ID, NO_ANSWER, RUN_ID } from "./program.ts";
+import { refresh } from "./pulumiState.ts";
+import { forgetAnswer } from "./safety.ts";
+import { isBusy, passTime } from "./time.ts";
+import { bringVmUp, takeVmDown } from "./vms.ts";
 import {
   type Command,
   type Controller,
@@ -24,7 +24,7 @@ import {
   type Run,
   type RunOptions,
   type World,
-} from "./world";
+} from "./world.ts";
 
 // One `pulumi up`: passes the program's calls to the engine and the controllers, and their replies back.
 

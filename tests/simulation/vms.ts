@@ -1,9 +1,9 @@
-import type { VmOutcome } from "../../components/rollout/controllerSteps";
-import { StepFailed } from "./engine";
-import { deleteVm, deleteVmAndDisk, isVmRunning, stopVm } from "./google";
-import { refresh, refreshVm } from "./pulumiState";
-import { checkDiskDeletion, checkVmStop } from "./safety";
-import { type Controller, fingerprintOf, machineTypeOf, type Run, type World } from "./world";
+import type { VmOutcome } from "../../components/rollout/controllerSteps.ts";
+import { StepFailed } from "./engine.ts";
+import { deleteVm, deleteVmAndDisk, isVmRunning, stopVm } from "./google.ts";
+import { refresh, refreshVm } from "./pulumiState.ts";
+import { checkDiskDeletion, checkVmStop } from "./safety.ts";
+import { type Controller, fingerprintOf, machineTypeOf, type Run, type World } from "./world.ts";
 
 // How Pulumi's engine and Google's provider apply a VM and its data disk. They compare the program's inputs with the
 // state, whatever the plan has predicted and whatever Google Cloud has by now. There is no preview, which could only

@@ -1,9 +1,9 @@
-import { controllersOf } from "../../core/etcd/topology";
-import { vmFingerprint } from "../../core/plan/vmShape";
-import type { Settings } from "../../core/settings";
-import { cached } from "./decisions";
-import type { PhaseDecision, PhaseName } from "./phases";
-import type { Program, ProgramDecision } from "./program";
+import { controllersOf } from "../../core/etcd/topology.ts";
+import { vmFingerprint } from "../../core/plan/vmShape.ts";
+import type { Settings } from "../../core/settings/index.ts";
+import { cached } from "./decisions.ts";
+import type { PhaseDecision, PhaseName } from "./phases.ts";
+import type { Program, ProgramDecision } from "./program.ts";
 
 /** The indexes of the largest cluster. */
 export const INDEXES = [0, 1, 2, 3, 4, 5, 6];

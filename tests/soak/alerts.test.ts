@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { definitionOf, deliveryTo } from "../../cli/alerts/policies";
-import type { StatusReport } from "../../cli/status/report";
-import type { VerifyReport } from "../../cli/verify/report";
-import { ALERTS } from "../../core/alerts/queries";
-import { firingMinutes, WATCHED } from "../alertRules";
-import { Backups } from "../e2e/harness/backups";
-import { CLIENTS_MAY_REACH, Cluster, controllers, zoneOf } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { LabMonitoring } from "../e2e/harness/monitoring";
-import { RECOMMENDED } from "../e2e/harness/recommended";
+import { definitionOf, deliveryTo } from "../../cli/alerts/policies.ts";
+import type { StatusReport } from "../../cli/status/report.ts";
+import type { VerifyReport } from "../../cli/verify/report.ts";
+import { ALERTS } from "../../core/alerts/queries.ts";
+import { firingMinutes, WATCHED } from "../alertRules.ts";
+import { Backups } from "../e2e/harness/backups.ts";
+import { CLIENTS_MAY_REACH, Cluster, controllers, zoneOf } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { LabMonitoring } from "../e2e/harness/monitoring.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
 
 // promtool evaluates the policies' queries on what a real cluster has posted. After the first tests, the members report six
 // times as often, and ten seconds count as a minute. Restarts then seem to take six times as long as they do.

@@ -1,5 +1,5 @@
-import { Cluster } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
+import { Cluster } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
 
 const lab = new Lab();
 const cluster = new Cluster(lab);

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { addDeployKey, makeBastion } from "../e2e/harness/bastion";
-import { Cluster, controllers, SEED_IDS, zoneOf } from "../e2e/harness/cluster";
-import { untilWell } from "../e2e/harness/faults";
-import { Lab } from "../e2e/harness/lab";
+import { addDeployKey, makeBastion } from "../e2e/harness/bastion.ts";
+import { Cluster, controllers, SEED_IDS, zoneOf } from "../e2e/harness/cluster.ts";
+import { untilWell } from "../e2e/harness/faults.ts";
+import { Lab } from "../e2e/harness/lab.ts";
 
 // Tests what is specific to a bastion: the plugin opens one stream through it for each connection attempt, and is not
 // notified when a node dies.

@@ -1,10 +1,10 @@
 import { join } from "node:path";
-import type { Notice, StatusReport } from "../../cli/status/report";
-import { Backups } from "../e2e/harness/backups";
-import { breakStart, repairStart } from "../e2e/harness/brokenStart";
-import { Cluster, controllers } from "../e2e/harness/cluster";
-import { untilWell } from "../e2e/harness/faults";
-import { Lab } from "../e2e/harness/lab";
+import type { Notice, StatusReport } from "../../cli/status/report.ts";
+import { Backups } from "../e2e/harness/backups.ts";
+import { breakStart, repairStart } from "../e2e/harness/brokenStart.ts";
+import { Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { untilWell } from "../e2e/harness/faults.ts";
+import { Lab } from "../e2e/harness/lab.ts";
 
 // A change or a colleague breaks one member, and the manual's steps repair it. tests/python/test_rollback.py rolls back
 // every kind of change against the fake cluster. The two here depend most on how real etcd behaves.

@@ -1,7 +1,7 @@
-import { Cluster, controllers } from "../e2e/harness/cluster";
-import { untilWell } from "../e2e/harness/faults";
-import { Lab } from "../e2e/harness/lab";
-import { commentOnPreview } from "../e2e/harness/pullRequest";
+import { Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { untilWell } from "../e2e/harness/faults.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { commentOnPreview } from "../e2e/harness/pullRequest.ts";
 
 // Tests what can happen to an existing VM in Google Cloud: it stops, or its addresses are added and removed.
 

@@ -1,9 +1,9 @@
-import { CLIENTS_MAY_REACH, Cluster, etcdctlFor } from "../e2e/harness/cluster";
-import { untilWell } from "../e2e/harness/faults";
-import { Lab } from "../e2e/harness/lab";
-import { RECOMMENDED } from "../e2e/harness/recommended";
-import { expectNothingLost, startClients } from "../e2e/harness/watched";
-import type { Workload } from "../e2e/harness/workload";
+import { CLIENTS_MAY_REACH, Cluster, etcdctlFor } from "../e2e/harness/cluster.ts";
+import { untilWell } from "../e2e/harness/faults.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
+import { expectNothingLost, startClients } from "../e2e/harness/watched.ts";
+import type { Workload } from "../e2e/harness/workload.ts";
 
 // etcd recovers by itself once the cause of its failure is gone, without an `up`.
 

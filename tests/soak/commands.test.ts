@@ -1,9 +1,9 @@
 import { readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
-import { Backups } from "../e2e/harness/backups";
-import { Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { RECOMMENDED } from "../e2e/harness/recommended";
+import { Backups } from "../e2e/harness/backups.ts";
+import { Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
 
 // Tests the status, backup, defrag and restore commands on one cluster.
 

@@ -1,15 +1,15 @@
 import { createHash } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { readToolchain } from "../../lab/commands/shared/toolchain";
-import { issue, type KeyPair, LEAF_EXTENSIONS, makeRoot } from "../companyPki";
-import { CLIENTS_MAY_REACH, Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { RECOMMENDED } from "../e2e/harness/recommended";
-import { keyLines, leaks } from "../e2e/harness/secrets";
-import { mustType } from "../e2e/harness/typePage";
-import { expectNothingLost, startClients } from "../e2e/harness/watched";
-import type { Workload } from "../e2e/harness/workload";
+import { readToolchain } from "../../lab/commands/shared/toolchain.ts";
+import { issue, type KeyPair, LEAF_EXTENSIONS, makeRoot } from "../companyPki.ts";
+import { CLIENTS_MAY_REACH, Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
+import { keyLines, leaks } from "../e2e/harness/secrets.ts";
+import { mustType } from "../e2e/harness/typePage.ts";
+import { expectNothingLost, startClients } from "../e2e/harness/watched.ts";
+import type { Workload } from "../e2e/harness/workload.ts";
 
 // One cluster downloads etcd from a bucket, and then gets tags, metadata, etcd flags and a company's CA while
 // clients write to it.

@@ -1,12 +1,12 @@
 import { copyFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { Backups } from "../e2e/harness/backups";
-import { Cluster, controllers } from "../e2e/harness/cluster";
-import { ApiClient, BUILD_LIMIT_MS, ControlPlane } from "../e2e/harness/controlPlane";
-import { Lab } from "../e2e/harness/lab";
-import { mustType, mustTypeAndConfirm } from "../e2e/harness/typePage";
-import { manualBlock } from "../manual/blocks";
+import { Backups } from "../e2e/harness/backups.ts";
+import { Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { ApiClient, BUILD_LIMIT_MS, ControlPlane } from "../e2e/harness/controlPlane.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { mustType, mustTypeAndConfirm } from "../e2e/harness/typePage.ts";
+import { manualBlock } from "../manual/blocks.ts";
 
 const HOSTS = controllers(3);
 /** The flags with which curl waits for an API server that has just been started. */

@@ -1,7 +1,7 @@
-import { Cluster, controllers } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { commentOnPreview } from "../e2e/harness/pullRequest";
-import { RECOMMENDED } from "../e2e/harness/recommended";
+import { Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { commentOnPreview } from "../e2e/harness/pullRequest.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
 
 const lab = new Lab();
 const cluster = new Cluster(lab);

@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { StatusReport } from "../../cli/status/report";
-import type { VerifyReport } from "../../cli/verify/report";
-import { addressOf, CLIENTS_MAY_REACH, Cluster, controllers, etcdctlFor } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { allowSshOnlyThroughIap } from "../e2e/harness/outsideVpc";
-import { RECOMMENDED } from "../e2e/harness/recommended";
-import { mustType, typeBlocks } from "../e2e/harness/typePage";
-import { manualBlock } from "../manual/blocks";
-import { firstCommand } from "../screens/firstCommand";
+import type { StatusReport } from "../../cli/status/report.ts";
+import type { VerifyReport } from "../../cli/verify/report.ts";
+import { addressOf, CLIENTS_MAY_REACH, Cluster, controllers, etcdctlFor } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { allowSshOnlyThroughIap } from "../e2e/harness/outsideVpc.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
+import { mustType, typeBlocks } from "../e2e/harness/typePage.ts";
+import { manualBlock } from "../manual/blocks.ts";
+import { firstCommand } from "../screens/firstCommand.ts";
 
 // Faults whose advice once led nowhere. Each test does only what the tool says, until the cluster is healthy.
 

@@ -1,12 +1,12 @@
-import { judgePreview } from "../../cli/guard/judge";
-import { recommendedRelease } from "../../core/etcd/upgrades";
-import { breakStart, repairStart } from "../e2e/harness/brokenStart";
-import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { expectNobodyMarked } from "../e2e/harness/membership";
-import { needsRelease } from "../e2e/harness/recommended";
-import { expectNothingLost, startClients } from "../e2e/harness/watched";
-import type { Workload } from "../e2e/harness/workload";
+import { judgePreview } from "../../cli/guard/judge.ts";
+import { recommendedRelease } from "../../core/etcd/upgrades.ts";
+import { breakStart, repairStart } from "../e2e/harness/brokenStart.ts";
+import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { expectNobodyMarked } from "../e2e/harness/membership.ts";
+import { needsRelease } from "../e2e/harness/recommended.ts";
+import { expectNothingLost, startClients } from "../e2e/harness/watched.ts";
+import type { Workload } from "../e2e/harness/workload.ts";
 
 /**
  * Downgrades one minor version with etcd's downgrade API, then upgrades to 3.7 with a WAL that 3.5 wrote, under load.

@@ -1,7 +1,7 @@
-import { Backups } from "../e2e/harness/backups";
-import { Lab } from "../e2e/harness/lab";
-import { RECOMMENDED } from "../e2e/harness/recommended";
-import { mustType } from "../e2e/harness/typePage";
+import { Backups } from "../e2e/harness/backups.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
+import { mustType } from "../e2e/harness/typePage.ts";
 
 // Someone creates a lost cluster again with `pulumi up`, makes a change, and only then thinks of its backups.
 

@@ -1,11 +1,11 @@
 import { webcrypto } from "node:crypto";
-import { RECOMMENDED } from "../e2e/harness/recommended";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
 import "reflect-metadata";
 import * as x509 from "@peculiar/x509";
-import { readStackExport } from "../../core/stackExport";
-import { ALGORITHM, caKey, DAY_MS, layBadCertificate } from "../e2e/harness/badCertificate";
-import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
+import { readStackExport } from "../../core/stackExport.ts";
+import { ALGORITHM, caKey, DAY_MS, layBadCertificate } from "../e2e/harness/badCertificate.ts";
+import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
 
 const HOSTS = controllers(3);
 

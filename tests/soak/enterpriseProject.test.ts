@@ -1,12 +1,12 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { readToolchain } from "../../lab/commands/shared/toolchain";
-import { issue, makeRoot } from "../companyPki";
-import { CLIENTS_MAY_REACH, Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { describeWithOsLogin } from "../e2e/harness/osLogin";
-import { mustType } from "../e2e/harness/typePage";
-import { expectNothingLost, startClients } from "../e2e/harness/watched";
+import { readToolchain } from "../../lab/commands/shared/toolchain.ts";
+import { issue, makeRoot } from "../companyPki.ts";
+import { CLIENTS_MAY_REACH, Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { describeWithOsLogin } from "../e2e/harness/osLogin.ts";
+import { mustType } from "../e2e/harness/typePage.ts";
+import { expectNothingLost, startClients } from "../e2e/harness/watched.ts";
 
 // Everything that a locked-down project requires, at once: an existing subnet without Internet access, OS Login, no
 // external addresses, releases from a private bucket, the company's CA, and TLS 1.3.

@@ -1,7 +1,7 @@
-import { ALLOWED_FLAGS, hasTlsMinVersion } from "../../core/settings/etcdFlags";
-import { issue, LEAF_EXTENSIONS, makeRoot } from "../companyPki";
-import { needsRelease } from "../e2e/harness/recommended";
-import { type LocalEtcd, withLocalEtcd } from "./harness/localEtcd";
+import { ALLOWED_FLAGS, hasTlsMinVersion } from "../../core/settings/etcdFlags.ts";
+import { issue, LEAF_EXTENSIONS, makeRoot } from "../companyPki.ts";
+import { needsRelease } from "../e2e/harness/recommended.ts";
+import { type LocalEtcd, withLocalEtcd } from "./harness/localEtcd.ts";
 
 // Tests every allowed flag with a real etcd of each minor version. It needs the lab's mirror, but no running lab.
 

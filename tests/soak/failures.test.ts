@@ -1,5 +1,5 @@
-import { recommendedRelease } from "../../core/etcd/upgrades";
-import { Lab } from "../e2e/harness/lab";
+import { recommendedRelease } from "../../core/etcd/upgrades.ts";
+import { Lab } from "../e2e/harness/lab.ts";
 
 const lab = new Lab();
 

@@ -1,10 +1,10 @@
-import { CLIENTS_MAY_REACH, Cluster } from "../e2e/harness/cluster";
-import { type Change, meetEveryFault, presentControllers } from "../e2e/harness/faultMatrix";
-import { FAULTS, type Fault } from "../e2e/harness/faults";
-import { Lab } from "../e2e/harness/lab";
-import { Sample } from "../e2e/harness/sample";
-import { expectNothingLost, RATE_OF_A_MATRIX, startClients } from "../e2e/harness/watched";
-import type { Workload } from "../e2e/harness/workload";
+import { CLIENTS_MAY_REACH, Cluster } from "../e2e/harness/cluster.ts";
+import { type Change, meetEveryFault, presentControllers } from "../e2e/harness/faultMatrix.ts";
+import { FAULTS, type Fault } from "../e2e/harness/faults.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { Sample } from "../e2e/harness/sample.ts";
+import { expectNothingLost, RATE_OF_A_MATRIX, startClients } from "../e2e/harness/watched.ts";
+import type { Workload } from "../e2e/harness/workload.ts";
 
 // Injects faults into every kind of change. Even a sample has every fault in at least one of them.
 

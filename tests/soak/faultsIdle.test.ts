@@ -1,10 +1,10 @@
-import type { VerifyReport } from "../../cli/verify/report";
-import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
-import { FAULTS, type Fault, repair, untilPeersAreReconnected } from "../e2e/harness/faults";
-import { Lab } from "../e2e/harness/lab";
-import { RECOMMENDED } from "../e2e/harness/recommended";
-import { expectNothingLost, startClients } from "../e2e/harness/watched";
-import type { Workload } from "../e2e/harness/workload";
+import type { VerifyReport } from "../../cli/verify/report.ts";
+import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { FAULTS, type Fault, repair, untilPeersAreReconnected } from "../e2e/harness/faults.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
+import { expectNothingLost, startClients } from "../e2e/harness/watched.ts";
+import type { Workload } from "../e2e/harness/workload.ts";
 
 const HOSTS = controllers(3);
 /**

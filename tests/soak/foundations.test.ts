@@ -1,12 +1,12 @@
-import { Backups } from "../e2e/harness/backups";
-import { Cluster, controllers } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { ownProgram } from "../e2e/harness/ownProgram";
-import { runBlock } from "../e2e/harness/page";
-import { RECOMMENDED } from "../e2e/harness/recommended";
-import { sumOf } from "../e2e/harness/releasedProgram";
-import { restoreFromSurvivor } from "../e2e/harness/restorePage";
-import { manualBlock } from "../manual/blocks";
+import { Backups } from "../e2e/harness/backups.ts";
+import { Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { ownProgram } from "../e2e/harness/ownProgram.ts";
+import { runBlock } from "../e2e/harness/page.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
+import { sumOf } from "../e2e/harness/releasedProgram.ts";
+import { restoreFromSurvivor } from "../e2e/harness/restorePage.ts";
+import { manualBlock } from "../manual/blocks.ts";
 
 // Accidents that would cost the network or the CA, on which every member depends.
 

@@ -1,8 +1,8 @@
-import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { needsRelease, RECOMMENDED } from "../e2e/harness/recommended";
-import { mustType, typeBlocks } from "../e2e/harness/typePage";
-import { manualBlock } from "../manual/blocks";
+import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { needsRelease, RECOMMENDED } from "../e2e/harness/recommended.ts";
+import { mustType, typeBlocks } from "../e2e/harness/typePage.ts";
+import { manualBlock } from "../manual/blocks.ts";
 
 // Runs the commands in docs/operate/full-database.md, and those for defragmenting without Pulumi.
 

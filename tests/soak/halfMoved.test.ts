@@ -1,6 +1,6 @@
-import { Cluster } from "../e2e/harness/cluster";
-import { Lab, UP } from "../e2e/harness/lab";
-import { commitOf, programOf, sumOf } from "../e2e/harness/releasedProgram";
+import { Cluster } from "../e2e/harness/cluster.ts";
+import { Lab, UP } from "../e2e/harness/lab.ts";
+import { commitOf, programOf, sumOf } from "../e2e/harness/releasedProgram.ts";
 
 /** A release that starts to move an existing cluster to another network, and cannot finish. */
 const RELEASED = commitOf("0.1.0a");

@@ -1,12 +1,12 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { execa } from "execa";
-import { Backups } from "../e2e/harness/backups";
-import { addressOf, Cluster, controllers, etcdctlFor } from "../e2e/harness/cluster";
-import { untilWell } from "../e2e/harness/faults";
-import { Lab } from "../e2e/harness/lab";
-import { RECOMMENDED } from "../e2e/harness/recommended";
-import { Advice } from "./harness/advice";
-import { damageBranchPages, editDatabase, overwriteAfter, skipEntries } from "./harness/damage";
+import { Backups } from "../e2e/harness/backups.ts";
+import { addressOf, Cluster, controllers, etcdctlFor } from "../e2e/harness/cluster.ts";
+import { untilWell } from "../e2e/harness/faults.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
+import { Advice } from "./harness/advice.ts";
+import { damageBranchPages, editDatabase, overwriteAfter, skipEntries } from "./harness/damage.ts";
 
 // Faults that a member's own health check does not show, or that look like something else. Each is repaired as advised.
 

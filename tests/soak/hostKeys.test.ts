@@ -1,8 +1,8 @@
-import { Backups } from "../e2e/harness/backups";
-import { Cluster, controllers, SEED_IDS, zoneOf } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { runBlock } from "../e2e/harness/page";
-import { expectNoKeyPublished } from "../e2e/harness/published";
+import { Backups } from "../e2e/harness/backups.ts";
+import { Cluster, controllers, SEED_IDS, zoneOf } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { runBlock } from "../e2e/harness/page.ts";
+import { expectNoKeyPublished } from "../e2e/harness/published.ts";
 
 // A new or replaced host key arrives through a console that is late, empty, refused, cleared or forged, or the run says why not.
 

@@ -2,14 +2,14 @@ import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync
 import { join } from "node:path";
 import { execa } from "execa";
 import { parse } from "yaml";
-import { readToolchain } from "../../lab/commands/shared/toolchain";
-import { memberOf } from "../cannedGoogle/cloud";
-import { shortcuts } from "../cannedGoogle/shortcuts";
-import { INIT, PROJECT, World, YOU } from "../cannedGoogle/world";
-import { Lab } from "../e2e/harness/lab";
-import { RECOMMENDED } from "../e2e/harness/recommended";
-import { sumOf } from "../e2e/harness/releasedProgram";
-import { expectExit, onLaptop, ROOT } from "./harness/laptop";
+import { readToolchain } from "../../lab/commands/shared/toolchain.ts";
+import { memberOf } from "../cannedGoogle/cloud.ts";
+import { shortcuts } from "../cannedGoogle/shortcuts.ts";
+import { INIT, PROJECT, World, YOU } from "../cannedGoogle/world.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
+import { sumOf } from "../e2e/harness/releasedProgram.ts";
+import { expectExit, onLaptop, ROOT } from "./harness/laptop.ts";
 
 // Tests `etcd-on-gce init` with the real Pulumi. logins.test.ts tests it with the real gcloud.
 

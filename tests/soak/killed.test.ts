@@ -1,9 +1,9 @@
-import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
-import { applyWithKills } from "../e2e/harness/killMatrix";
-import { Lab } from "../e2e/harness/lab";
-import { Sample } from "../e2e/harness/sample";
-import { expectNothingLost, RATE_OF_A_MATRIX, startClients } from "../e2e/harness/watched";
-import type { Workload } from "../e2e/harness/workload";
+import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { applyWithKills } from "../e2e/harness/killMatrix.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { Sample } from "../e2e/harness/sample.ts";
+import { expectNothingLost, RATE_OF_A_MATRIX, startClients } from "../e2e/harness/watched.ts";
+import type { Workload } from "../e2e/harness/workload.ts";
 
 // In the whole matrix, each change is killed about thirty times.
 const TIMEOUT_MS = 3_600_000;

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { CLIENTS_MAY_REACH } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { RECOMMENDED } from "../e2e/harness/recommended";
-import { API_VERSION, KubeadmNode, NODE_ADDRESS } from "./harness/kubeadm";
+import { CLIENTS_MAY_REACH } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
+import { API_VERSION, KubeadmNode, NODE_ADDRESS } from "./harness/kubeadm.ts";
 
 // Runs the real kubeadm with the files and the block from `credentials`, as docs/operate/control-plane.md describes.
 

@@ -1,9 +1,9 @@
-import { renderAdvisedFlags } from "../../core/controller/advisedFlags";
-import { Cluster, controllers } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { expectNobodyMarked } from "../e2e/harness/membership";
-import { needsRelease } from "../e2e/harness/recommended";
-import { restore, takeSnapshot, upAfterRestore } from "../e2e/harness/restorePage";
+import { renderAdvisedFlags } from "../../core/controller/advisedFlags.ts";
+import { Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { expectNobodyMarked } from "../e2e/harness/membership.ts";
+import { needsRelease } from "../e2e/harness/recommended.ts";
+import { restore, takeSnapshot, upAfterRestore } from "../e2e/harness/restorePage.ts";
 
 /**
  * Tests the documented upgrade and downgrade path on idle clusters. etcd 3.4 does not save its consistent index unless

@@ -1,5 +1,5 @@
-import { Cluster, controllers } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
+import { Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
 
 // Sending 600 MB over 8 Mbit/s links takes longer than any fixed timeout in a phase.
 

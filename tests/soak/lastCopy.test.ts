@@ -1,9 +1,9 @@
-import { breakStart, repairStart } from "../e2e/harness/brokenStart";
-import { Cluster } from "../e2e/harness/cluster";
-import { untilWell } from "../e2e/harness/faults";
-import { Lab } from "../e2e/harness/lab";
-import { programWith } from "../e2e/harness/ownProgram";
-import { RECOMMENDED } from "../e2e/harness/recommended";
+import { breakStart, repairStart } from "../e2e/harness/brokenStart.ts";
+import { Cluster } from "../e2e/harness/cluster.ts";
+import { untilWell } from "../e2e/harness/faults.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { programWith } from "../e2e/harness/ownProgram.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
 
 // A cluster is bootstrapped only once, and the last copy of its data is never deleted without consent.
 

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { controllers, SEED_IDS } from "../e2e/harness/cluster";
-import { untilWell } from "../e2e/harness/faults";
-import { Lab } from "../e2e/harness/lab";
-import { machineTypeTransform, ownProgram } from "../e2e/harness/ownProgram";
-import { sumOf } from "../e2e/harness/releasedProgram";
+import { controllers, SEED_IDS } from "../e2e/harness/cluster.ts";
+import { untilWell } from "../e2e/harness/faults.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { machineTypeTransform, ownProgram } from "../e2e/harness/ownProgram.ts";
+import { sumOf } from "../e2e/harness/releasedProgram.ts";
 
 // With operations as slow as on Google Cloud, tests what is left when the engine is killed while creating a resource.
 

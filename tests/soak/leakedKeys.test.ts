@@ -1,13 +1,13 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { readStackExport } from "../../core/stackExport";
-import { CLIENTS_MAY_REACH, Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { runBlock } from "../e2e/harness/page";
-import { expectNothingLost, startClients } from "../e2e/harness/watched";
-import type { Workload } from "../e2e/harness/workload";
-import { filledIn, manualBlock } from "../manual/blocks";
-import { enginesOwn, forgedBy, logIn, opensEtcd, type Pair } from "./harness/thief";
+import { readStackExport } from "../../core/stackExport.ts";
+import { CLIENTS_MAY_REACH, Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { runBlock } from "../e2e/harness/page.ts";
+import { expectNothingLost, startClients } from "../e2e/harness/watched.ts";
+import type { Workload } from "../e2e/harness/workload.ts";
+import { filledIn, manualBlock } from "../manual/blocks.ts";
+import { enginesOwn, forgedBy, logIn, opensEtcd, type Pair } from "./harness/thief.ts";
 
 /** Runs the commands in docs/operate/certificates.md#replace-leaked-keys. After each rotation, a thief tries the keys stolen before it. */
 

@@ -1,6 +1,6 @@
-import { Cluster, etcdctlFor } from "../e2e/harness/cluster";
-import { leaveAsLearner, untilWell } from "../e2e/harness/faults";
-import { Lab } from "../e2e/harness/lab";
+import { Cluster, etcdctlFor } from "../e2e/harness/cluster.ts";
+import { leaveAsLearner, untilWell } from "../e2e/harness/faults.ts";
+import { Lab } from "../e2e/harness/lab.ts";
 
 const lab = new Lab();
 const cluster = new Cluster(lab);

@@ -1,9 +1,9 @@
 import { execaSync } from "execa";
-import { testGitHubSetUp } from "../cannedGitHub/setUp";
-import { BackupWorld, testBackupBucket } from "../cannedGoogle/backupBucket";
-import { testLogins } from "../cannedGoogle/logins";
-import { needs } from "../needs";
-import { testInOwnNetwork } from "./harness/ownNetwork";
+import { testGitHubSetUp } from "../cannedGitHub/setUp.ts";
+import { BackupWorld, testBackupBucket } from "../cannedGoogle/backupBucket.ts";
+import { testLogins } from "../cannedGoogle/logins.ts";
+import { needs } from "../needs.ts";
+import { testInOwnNetwork } from "./harness/ownNetwork.ts";
 
 // The cases of logins.test.ts, github/setUp.test.ts and some of initBackups.test.ts in tests/unit/cli, with the real
 // gcloud and gh. They need no lab. They run with no route out, so that neither program can reach a metadata server,

@@ -2,9 +2,9 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
-import { ROOT } from "../../lab/commands/shared/paths";
-import { readToolchain } from "../../lab/commands/shared/toolchain";
-import { filledIn, manualBlock } from "../manual/blocks";
+import { ROOT } from "../../lab/commands/shared/paths.ts";
+import { readToolchain } from "../../lab/commands/shared/toolchain.ts";
+import { filledIn, manualBlock } from "../manual/blocks.ts";
 
 // Follows the runbook for a removed stack with the real Pulumi. What matters here is what its backend keeps and
 // overwrites, so a folder stands in for the bucket, and a program with one secret for the cluster. No lab is started.

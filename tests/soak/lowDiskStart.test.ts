@@ -1,7 +1,7 @@
-import { Cluster } from "../e2e/harness/cluster";
-import { untilWell } from "../e2e/harness/faults";
-import { Lab } from "../e2e/harness/lab";
-import { needsRelease, RECOMMENDED } from "../e2e/harness/recommended";
+import { Cluster } from "../e2e/harness/cluster.ts";
+import { untilWell } from "../e2e/harness/faults.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { needsRelease, RECOMMENDED } from "../e2e/harness/recommended.ts";
 
 // The start guard writes two things into etcd's environment. Every first `up` and join tests the permit. This tests the
 // other, which turns off defragmentation at startup when the disk has no room for a copy of the database.

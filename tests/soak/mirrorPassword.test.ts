@@ -1,6 +1,6 @@
-import { Cluster } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { ProcessWatch } from "../e2e/harness/secrets";
+import { Cluster } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { ProcessWatch } from "../e2e/harness/secrets.ts";
 
 // The harness searches the state for the secret settings after every test.
 

@@ -1,11 +1,11 @@
 import { copyFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { Backups } from "../e2e/harness/backups";
-import { Cluster, controllers } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { RECOMMENDED } from "../e2e/harness/recommended";
-import { mustType } from "../e2e/harness/typePage";
-import { manualBlock } from "../manual/blocks";
+import { Backups } from "../e2e/harness/backups.ts";
+import { Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
+import { mustType } from "../e2e/harness/typePage.ts";
+import { manualBlock } from "../manual/blocks.ts";
 
 const KEY = "/registry/namespaces/moved";
 const hardWay = manualBlock("hard-way-certificates");

@@ -1,9 +1,9 @@
-import { Backups } from "../e2e/harness/backups";
-import { controllers } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { commentOnPreview } from "../e2e/harness/pullRequest";
-import { mustType } from "../e2e/harness/typePage";
-import { savedDataCases } from "./cases/savedData";
+import { Backups } from "../e2e/harness/backups.ts";
+import { controllers } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { commentOnPreview } from "../e2e/harness/pullRequest.ts";
+import { mustType } from "../e2e/harness/typePage.ts";
+import { savedDataCases } from "./cases/savedData.ts";
 
 // Backups do not stop unnoticed when the VMs get another service account.
 

@@ -1,7 +1,7 @@
-import type { VerifyReport } from "../../cli/verify/report";
-import { Lab } from "../e2e/harness/lab";
-import { RECOMMENDED } from "../e2e/harness/recommended";
-import { mustType } from "../e2e/harness/typePage";
+import type { VerifyReport } from "../../cli/verify/report.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
+import { mustType } from "../e2e/harness/typePage.ts";
 
 // Someone replaces the clients' only range with 0.0.0.0/0, and then follows `verify`. Run this suite on Google's provider
 // too, with ETCD_LAB_PLUGINS=terraform.

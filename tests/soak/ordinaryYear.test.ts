@@ -1,9 +1,9 @@
-import type { VerifyReport } from "../../cli/verify/report";
-import { Backups } from "../e2e/harness/backups";
-import { Cluster, controllers } from "../e2e/harness/cluster";
-import { untilWell } from "../e2e/harness/faults";
-import { Lab } from "../e2e/harness/lab";
-import { RECOMMENDED } from "../e2e/harness/recommended";
+import type { VerifyReport } from "../../cli/verify/report.ts";
+import { Backups } from "../e2e/harness/backups.ts";
+import { Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { untilWell } from "../e2e/harness/faults.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
 
 // What happens to one cluster between changes: a VM with other user IDs, crashes, a full boot disk, a colleague at the
 // console, and disks that are recreated from snapshots.

@@ -1,5 +1,5 @@
-import { Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
+import { Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
 
 // Tests a project that enforces every organization policy that a setting can satisfy; see docs/operate/networks-and-ssh.md.
 

@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { readStackExport } from "../../core/stackExport";
-import { Backups } from "../e2e/harness/backups";
-import { Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { describeWithOsLogin } from "../e2e/harness/osLogin";
-import { logIn } from "./harness/thief";
+import { readStackExport } from "../../core/stackExport.ts";
+import { Backups } from "../e2e/harness/backups.ts";
+import { Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { describeWithOsLogin } from "../e2e/harness/osLogin.ts";
+import { logIn } from "./harness/thief.ts";
 
 // Tests docs/operate/networks-and-ssh.md#os-login, with Google's real guest agent and OS Login modules on the hosts.
 

@@ -1,6 +1,6 @@
-import { controllers } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { programWith } from "../e2e/harness/ownProgram";
+import { controllers } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { programWith } from "../e2e/harness/ownProgram.ts";
 
 const HOSTS = controllers(3);
 const lab = new Lab();

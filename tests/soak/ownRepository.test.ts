@@ -1,10 +1,10 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { Backups } from "../e2e/harness/backups";
-import { Lab } from "../e2e/harness/lab";
-import { manualBlock } from "../manual/blocks";
-import { testControlPlaneStack } from "./cases/controlPlaneStack";
-import { keyOf, PROJECTS, Repository } from "./harness/repository";
+import { Backups } from "../e2e/harness/backups.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { manualBlock } from "../manual/blocks.ts";
+import { testControlPlaneStack } from "./cases/controlPlaneStack.ts";
+import { keyOf, PROJECTS, Repository } from "./harness/repository.ts";
 
 // A team's repository from `npm run new`, with its own node_modules, and prod's state in a bucket under a KMS key.
 

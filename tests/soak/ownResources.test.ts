@@ -1,11 +1,11 @@
 import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Lab, UP } from "../e2e/harness/lab";
-import { commentOnPreview } from "../e2e/harness/pullRequest";
-import { RECOMMENDED } from "../e2e/harness/recommended";
-import { commitOf, programOf, sumOf } from "../e2e/harness/releasedProgram";
-import { installInto } from "../installed";
-import { manualBlock } from "../manual/blocks";
+import { Lab, UP } from "../e2e/harness/lab.ts";
+import { commentOnPreview } from "../e2e/harness/pullRequest.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
+import { commitOf, programOf, sumOf } from "../e2e/harness/releasedProgram.ts";
+import { installInto } from "../installed.ts";
+import { manualBlock } from "../manual/blocks.ts";
 
 // A team's index.js with resources of its own: the manual's example, and a Command that uses the CA certificate.
 
@@ -56,7 +56,7 @@ beforeAll(async () => {
   installInto(repository);
   writeFileSync(join(repository, "Pulumi.yaml"), "name: etcd-on-gce\nmain: index.js\nruntime: nodejs\n");
   // The lab keeps the stack's settings only while this file matches the one in the checkout.
-  copyFileSync(join(__dirname, "../../Pulumi.lab.yaml"), join(repository, "Pulumi.lab.yaml"));
+  copyFileSync(join(import.meta.dirname, "../../Pulumi.lab.yaml"), join(repository, "Pulumi.lab.yaml"));
 });
 afterAll(() => lab.down());
 

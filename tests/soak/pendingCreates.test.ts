@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Cluster, SEED_IDS } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
+import { Cluster, SEED_IDS } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
 
 // Runs the commands in docs/operate/troubleshooting.md#finish-a-run-that-failed, with the lab creating resources as slowly as Google Cloud.
 

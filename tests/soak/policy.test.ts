@@ -1,10 +1,10 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { Lab } from "../e2e/harness/lab";
-import { OPEN_TO_WORLD } from "../previews/cases";
-import { changedProgram } from "../previews/changedProgram";
+import { Lab } from "../e2e/harness/lab.ts";
+import { OPEN_TO_WORLD } from "../previews/cases.ts";
+import { changedProgram } from "../previews/changedProgram.ts";
 
-const PACK = resolve(__dirname, "../../policy");
+const PACK = resolve(import.meta.dirname, "../../policy");
 
 const lab = new Lab();
 const program = changedProgram([OPEN_TO_WORLD]);

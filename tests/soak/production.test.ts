@@ -1,13 +1,13 @@
-import { Backups } from "../e2e/harness/backups";
-import { Cluster, controllers, zoneOf } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { bootAsProduction, prepareLikeInit } from "../e2e/harness/production";
-import { commentOnChange, commentOnPreview } from "../e2e/harness/pullRequest";
-import { PREVIOUS_MINOR, RECOMMENDED } from "../e2e/harness/recommended";
-import { mustType } from "../e2e/harness/typePage";
-import { expectNothingLost, RATE_OF_A_MATRIX, startClients } from "../e2e/harness/watched";
-import type { Workload } from "../e2e/harness/workload";
-import { manualBlock } from "../manual/blocks";
+import { Backups } from "../e2e/harness/backups.ts";
+import { Cluster, controllers, zoneOf } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { bootAsProduction, prepareLikeInit } from "../e2e/harness/production.ts";
+import { commentOnChange, commentOnPreview } from "../e2e/harness/pullRequest.ts";
+import { PREVIOUS_MINOR, RECOMMENDED } from "../e2e/harness/recommended.ts";
+import { mustType } from "../e2e/harness/typePage.ts";
+import { expectNothingLost, RATE_OF_A_MATRIX, startClients } from "../e2e/harness/watched.ts";
+import type { Workload } from "../e2e/harness/workload.ts";
+import { manualBlock } from "../manual/blocks.ts";
 
 // The production stack, as `init` prepares it, goes through the manual's planned changes while clients write to it.
 

@@ -1,10 +1,10 @@
-import { Backups } from "../e2e/harness/backups";
-import { Cluster } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { bootAsProduction, prepareLikeInit } from "../e2e/harness/production";
-import { RECOMMENDED } from "../e2e/harness/recommended";
-import { mustType, typeBlocks } from "../e2e/harness/typePage";
-import { manualBlock } from "../manual/blocks";
+import { Backups } from "../e2e/harness/backups.ts";
+import { Cluster } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { bootAsProduction, prepareLikeInit } from "../e2e/harness/production.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
+import { mustType, typeBlocks } from "../e2e/harness/typePage.ts";
+import { manualBlock } from "../manual/blocks.ts";
 
 // Follows docs/operate/production.md on a real cluster. tests/unit/docs/production.test.ts runs its `init` commands,
 // which need more of Google Cloud than the lab has.

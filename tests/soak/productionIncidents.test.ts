@@ -1,14 +1,14 @@
-import { Backups } from "../e2e/harness/backups";
-import { Cluster, controllers } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { bootAsProduction } from "../e2e/harness/production";
-import { typeBlocks } from "../e2e/harness/typePage";
-import { filledIn, manualBlock } from "../manual/blocks";
-import { testMemberAddedAgain } from "./cases/addedAgain";
-import { testProtectedDestroy } from "./cases/destroy";
-import { testFailedGrowth } from "./cases/failedGrowth";
-import { testRestoreWithGrownBootDisk } from "./cases/protectedRestore";
-import { testRevertedUpdate } from "./cases/revertedUpdate";
+import { Backups } from "../e2e/harness/backups.ts";
+import { Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { bootAsProduction } from "../e2e/harness/production.ts";
+import { typeBlocks } from "../e2e/harness/typePage.ts";
+import { filledIn, manualBlock } from "../manual/blocks.ts";
+import { testMemberAddedAgain } from "./cases/addedAgain.ts";
+import { testProtectedDestroy } from "./cases/destroy.ts";
+import { testFailedGrowth } from "./cases/failedGrowth.ts";
+import { testRestoreWithGrownBootDisk } from "./cases/protectedRestore.ts";
+import { testRevertedUpdate } from "./cases/revertedUpdate.ts";
 
 // An operator types the incident guide's steps for a VM that does not come back, on the production stack that we ship.
 

@@ -1,7 +1,7 @@
-import { providerBinaries } from "../../lab/commands/shared/providers";
-import { CASES, titleOf } from "../../lab/tests/comparison/cases";
-import { HARMLESS } from "../../lab/tests/comparison/harmless";
-import { inOwnNetwork } from "./harness/ownNetwork";
+import { providerBinaries } from "../../lab/commands/shared/providers.ts";
+import { CASES, titleOf } from "../../lab/tests/comparison/cases.ts";
+import { HARMLESS } from "../../lab/tests/comparison/harmless.ts";
+import { inOwnNetwork } from "./harness/ownNetwork.ts";
 
 // Compares the lab's stand-ins for gcp and tls with Google's and HashiCorp's own providers. It needs no cluster.
 // docs/develop/add-a-gce-resource.md says how to add a case, and what to do about a difference.

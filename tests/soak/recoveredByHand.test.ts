@@ -1,9 +1,9 @@
 import { copyFileSync } from "node:fs";
 import { join } from "node:path";
-import { Backups } from "../e2e/harness/backups";
-import { addressOf, Cluster, controllers } from "../e2e/harness/cluster";
-import { untilWell } from "../e2e/harness/faults";
-import { Lab } from "../e2e/harness/lab";
+import { Backups } from "../e2e/harness/backups.ts";
+import { addressOf, Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { untilWell } from "../e2e/harness/faults.ts";
+import { Lab } from "../e2e/harness/lab.ts";
 
 // Someone has recovered a part of the cluster with etcd's own tools, from data that lacks the newest write. An ordinary
 // `up` follows, and must neither delete that write nor move it aside in silence.

@@ -1,7 +1,7 @@
-import { Lab } from "../e2e/harness/lab";
-import { commentOnPreview } from "../e2e/harness/pullRequest";
-import { testFailedFirstRun } from "./cases/failedFirstRun";
-import { testLocalSsds } from "./cases/localSsd";
+import { Lab } from "../e2e/harness/lab.ts";
+import { commentOnPreview } from "../e2e/harness/pullRequest.ts";
+import { testFailedFirstRun } from "./cases/failedFirstRun.ts";
+import { testLocalSsds } from "./cases/localSsd.ts";
 
 // Tests how `pulumi up` reports requests that Google Cloud refuses.
 

@@ -1,7 +1,7 @@
-import { Backups } from "../e2e/harness/backups";
-import { Cluster, controllers } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { restore, restoreFromSurvivor, takeSnapshot, upAfterRestore } from "../e2e/harness/restorePage";
+import { Backups } from "../e2e/harness/backups.ts";
+import { Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { restore, restoreFromSurvivor, takeSnapshot, upAfterRestore } from "../e2e/harness/restorePage.ts";
 
 const HOSTS = controllers(3);
 

@@ -1,11 +1,11 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { parse } from "yaml";
-import { Backups } from "../e2e/harness/backups";
-import { Cluster, controllers, etcdctlFor } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { RECOMMENDED } from "../e2e/harness/recommended";
-import { mustType } from "../e2e/harness/typePage";
+import { Backups } from "../e2e/harness/backups.ts";
+import { Cluster, controllers, etcdctlFor } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
+import { mustType } from "../e2e/harness/typePage.ts";
 
 // The `restore` command on a cluster that is serving: its refusals, the dry run, and restores that go wrong.
 

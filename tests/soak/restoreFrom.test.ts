@@ -1,9 +1,9 @@
-import { Backups } from "../e2e/harness/backups";
-import { Cluster, controllers } from "../e2e/harness/cluster";
-import { applyWithKills } from "../e2e/harness/killMatrix";
-import { Lab } from "../e2e/harness/lab";
-import { needsRelease } from "../e2e/harness/recommended";
-import { Sample } from "../e2e/harness/sample";
+import { Backups } from "../e2e/harness/backups.ts";
+import { Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { applyWithKills } from "../e2e/harness/killMatrix.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { needsRelease } from "../e2e/harness/recommended.ts";
+import { Sample } from "../e2e/harness/sample.ts";
 
 const lab = new Lab();
 const cluster = new Cluster(lab);

@@ -1,8 +1,8 @@
 import { join } from "node:path";
-import { enginesOf } from "../../lab/commands/shared/engine";
-import { Cluster, controllers } from "../e2e/harness/cluster";
-import { untilWell } from "../e2e/harness/faults";
-import { Lab } from "../e2e/harness/lab";
+import { enginesOf } from "../../lab/commands/shared/engine.ts";
+import { Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { untilWell } from "../e2e/harness/faults.ts";
+import { Lab } from "../e2e/harness/lab.ts";
 
 // A VM is stopped only after a health check in the current run, never because of one in an earlier run.
 

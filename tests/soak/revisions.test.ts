@@ -1,8 +1,8 @@
 import { join } from "node:path";
-import { Backups } from "../e2e/harness/backups";
-import { Cluster, controllers } from "../e2e/harness/cluster";
-import { Lab, UP } from "../e2e/harness/lab";
-import { commitOf, programOf, sumOf } from "../e2e/harness/releasedProgram";
+import { Backups } from "../e2e/harness/backups.ts";
+import { Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { Lab, UP } from "../e2e/harness/lab.ts";
+import { commitOf, programOf, sumOf } from "../e2e/harness/releasedProgram.ts";
 
 const HOSTS = controllers(3);
 /** The last release that bumped the revision by a fixed amount. */

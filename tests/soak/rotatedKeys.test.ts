@@ -1,11 +1,11 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { join } from "node:path";
-import { readStackExport } from "../../core/stackExport";
-import { Cluster, controllers } from "../e2e/harness/cluster";
-import { Lab, UP } from "../e2e/harness/lab";
-import { RECOMMENDED } from "../e2e/harness/recommended";
-import { commitOf, programOf, sumOf } from "../e2e/harness/releasedProgram";
-import { DATA_DISK } from "../e2e/harness/takeover";
+import { readStackExport } from "../../core/stackExport.ts";
+import { Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { Lab, UP } from "../e2e/harness/lab.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
+import { commitOf, programOf, sumOf } from "../e2e/harness/releasedProgram.ts";
+import { DATA_DISK } from "../e2e/harness/takeover.ts";
 
 // Which runs replace the certificates' keys. That is up to Pulumi's engine, so one member is enough.
 

@@ -1,7 +1,7 @@
-import { type Disturbance, describeDisturbance, whileBusy } from "../e2e/harness/busy";
-import { CLIENTS_MAY_REACH, controllers, etcdctlFor } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { PROD_ETCD_VERSION } from "../stacks";
+import { type Disturbance, describeDisturbance, whileBusy } from "../e2e/harness/busy.ts";
+import { CLIENTS_MAY_REACH, controllers, etcdctlFor } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { PROD_ETCD_VERSION } from "../stacks/index.ts";
 
 // Repeats the changes that people make every week, on a busy cluster. Each starts from the leader that the one before it
 // has left. A fault here may show in only one run of dozens, so ROUTINE_RESTARTS=40 asks for more restarts.

@@ -1,8 +1,8 @@
-import { Backups } from "../e2e/harness/backups";
-import { controllers } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { RECOMMENDED } from "../e2e/harness/recommended";
-import { savedDataCases } from "./cases/savedData";
+import { Backups } from "../e2e/harness/backups.ts";
+import { controllers } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
+import { savedDataCases } from "./cases/savedData.ts";
 
 // The data of a member that does not serve can be saved and restored. The suite `newAccount` repeats this on etcd 3.4.
 

@@ -11,11 +11,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parse, stringify } from "yaml";
-import { mirrorSums } from "../../lab/commands/shared/mirrorSums";
-import { tokenOf } from "../../lab/storage/token";
-import { Lab } from "../e2e/harness/lab";
-import { installInto } from "../installed";
-import { expectExit, onLaptop, ROOT } from "./harness/laptop";
+import { mirrorSums } from "../../lab/commands/shared/mirrorSums.ts";
+import { tokenOf } from "../../lab/storage/token.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { installInto } from "../installed.ts";
+import { expectExit, onLaptop, ROOT } from "./harness/laptop.ts";
 
 // Runs the unmodified `etcd-on-gce selftest` in the lab. Set SELFTEST_REPORT to a file name to keep the report.
 

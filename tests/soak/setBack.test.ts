@@ -1,9 +1,9 @@
-import { breakStart, repairStart } from "../e2e/harness/brokenStart";
-import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { RECOMMENDED } from "../e2e/harness/recommended";
-import { expectNothingLost, startClients } from "../e2e/harness/watched";
-import type { Workload } from "../e2e/harness/workload";
+import { breakStart, repairStart } from "../e2e/harness/brokenStart.ts";
+import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
+import { expectNothingLost, startClients } from "../e2e/harness/watched.ts";
+import type { Workload } from "../e2e/harness/workload.ts";
 
 /** Reverts changes that failed halfway. The outputs of the last successful `up` have no record of them. */
 

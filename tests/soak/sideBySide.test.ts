@@ -1,8 +1,8 @@
 import { spawn } from "node:child_process";
-import { signal } from "../../lab/hosts/signal";
-import { Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { RECOMMENDED } from "../e2e/harness/recommended";
+import { signal } from "../../lab/hosts/signal.ts";
+import { Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
 
 const [mine, other] = [new Lab(), new Lab()];
 

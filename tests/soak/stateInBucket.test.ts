@@ -1,10 +1,10 @@
 import { parse, stringify } from "yaml";
-import { Backups } from "../e2e/harness/backups";
-import { controllers, etcdctlFor } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { manualBlock } from "../manual/blocks";
-import { testWeeklyRun } from "./cases/weeklyRun";
-import { keyOf, type Login, PROJECTS, Repository } from "./harness/repository";
+import { Backups } from "../e2e/harness/backups.ts";
+import { controllers, etcdctlFor } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { manualBlock } from "../manual/blocks.ts";
+import { testWeeklyRun } from "./cases/weeklyRun.ts";
+import { keyOf, type Login, PROJECTS, Repository } from "./harness/repository.ts";
 
 // The manual's setup: a state bucket, a KMS key and an env file for each of dev and prod. Only prod has a cluster.
 

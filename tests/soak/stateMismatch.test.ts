@@ -1,7 +1,7 @@
-import { Cluster } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { ownProgram } from "../e2e/harness/ownProgram";
-import { sumOf } from "../e2e/harness/releasedProgram";
+import { Cluster } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { ownProgram } from "../e2e/harness/ownProgram.ts";
+import { sumOf } from "../e2e/harness/releasedProgram.ts";
 
 // Pulumi's state, the program and Google Cloud disagree about the cluster. Each refusal must name a fix that works.
 

@@ -1,6 +1,6 @@
-import { lastingParts } from "../e2e/harness/lasting";
-import { sumOf } from "../e2e/harness/releasedProgram";
-import { HOSTS, Takeover } from "../e2e/harness/takeover";
+import { lastingParts } from "../e2e/harness/lasting.ts";
+import { sumOf } from "../e2e/harness/releasedProgram.ts";
+import { HOSTS, Takeover } from "../e2e/harness/takeover.ts";
 
 // Format f9972ad has no `settings` output and no backups, and its controllers have shell scripts.
 

@@ -1,4 +1,4 @@
-import { BACKUP_RECORDS, HOSTS, Takeover } from "../e2e/harness/takeover";
+import { BACKUP_RECORDS, HOSTS, Takeover } from "../e2e/harness/takeover.ts";
 
 // Format b4a7ead has the first backups, which only the journal records, and resources that put VM changes in order.
 

@@ -1,4 +1,4 @@
-import { DATA_DISK, HOSTS, Takeover } from "../e2e/harness/takeover";
+import { DATA_DISK, HOSTS, Takeover } from "../e2e/harness/takeover.ts";
 
 // Format 9ceef1f names the restored backup in a file of its own, and is the last to hash an image's URL as it was written.
 

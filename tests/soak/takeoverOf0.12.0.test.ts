@@ -1,4 +1,4 @@
-import { BACKUP_RECORDS, Takeover } from "../e2e/harness/takeover";
+import { BACKUP_RECORDS, Takeover } from "../e2e/harness/takeover.ts";
 
 // Format f8d4cd7d records the account of the last good backup. It is the last whose startup script contains the private
 // host key.

@@ -1,4 +1,4 @@
-import { Takeover } from "../e2e/harness/takeover";
+import { Takeover } from "../e2e/harness/takeover.ts";
 
 // Format 7f512769 records each VM's public host key. It is the last whose certificates last one year by default.
 

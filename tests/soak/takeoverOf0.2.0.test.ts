@@ -1,4 +1,4 @@
-import { Takeover } from "../e2e/harness/takeover";
+import { Takeover } from "../e2e/harness/takeover.ts";
 
 // Format 8b7490b2 has a backup interval, a history of restores, and a restore's marker without the two files beside it.
 

@@ -1,4 +1,4 @@
-import { Takeover } from "../e2e/harness/takeover";
+import { Takeover } from "../e2e/harness/takeover.ts";
 
 // Format a18383a4 has two more files beside a restore's marker, and is the last without the resource etcd-protection.
 

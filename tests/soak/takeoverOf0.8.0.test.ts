@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { BACKUP_RECORDS, HOSTS, Takeover } from "../e2e/harness/takeover";
+import { BACKUP_RECORDS, HOSTS, Takeover } from "../e2e/harness/takeover.ts";
 
 // Format fe73b562 has the resource etcd-protection and the outputs that `recover` writes. It is the last without
 // the file backup-account.

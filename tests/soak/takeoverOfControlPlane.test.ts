@@ -1,12 +1,12 @@
 import { join } from "node:path";
 import { z } from "zod";
-import { Backups } from "../e2e/harness/backups";
-import { BUILD_LIMIT_MS, ControlPlane } from "../e2e/harness/controlPlane";
-import { Lab, UP } from "../e2e/harness/lab";
-import { commandsOf, wordsOf } from "../e2e/harness/page";
-import { bootAsProduction } from "../e2e/harness/production";
-import { commitOf, programOf } from "../e2e/harness/releasedProgram";
-import { filledIn, manualBlock } from "../manual/blocks";
+import { Backups } from "../e2e/harness/backups.ts";
+import { BUILD_LIMIT_MS, ControlPlane } from "../e2e/harness/controlPlane.ts";
+import { Lab, UP } from "../e2e/harness/lab.ts";
+import { commandsOf, wordsOf } from "../e2e/harness/page.ts";
+import { bootAsProduction } from "../e2e/harness/production.ts";
+import { commitOf, programOf } from "../e2e/harness/releasedProgram.ts";
+import { filledIn, manualBlock } from "../manual/blocks.ts";
 
 // A stack that reads the etcd stack has the URN of its stack reference and the ports of its IAP tunnels in its state.
 

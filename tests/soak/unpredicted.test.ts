@@ -1,10 +1,10 @@
-import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster";
-import { untilWell } from "../e2e/harness/faults";
-import { Lab } from "../e2e/harness/lab";
-import { machineTypeTransform, ownProgram } from "../e2e/harness/ownProgram";
-import { sumOf } from "../e2e/harness/releasedProgram";
-import { expectNothingLost, startClients } from "../e2e/harness/watched";
-import type { Workload } from "../e2e/harness/workload";
+import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { untilWell } from "../e2e/harness/faults.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { machineTypeTransform, ownProgram } from "../e2e/harness/ownProgram.ts";
+import { sumOf } from "../e2e/harness/releasedProgram.ts";
+import { expectNothingLost, startClients } from "../e2e/harness/watched.ts";
+import type { Workload } from "../e2e/harness/workload.ts";
 
 // Changes that Pulumi makes although the settings do not call for them. The lab's watcher fails any of these tests if
 // two members are down at once.

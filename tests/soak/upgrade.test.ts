@@ -1,9 +1,9 @@
-import { recommendedRelease } from "../../core/etcd/upgrades";
-import { breakStart, repairStart } from "../e2e/harness/brokenStart";
-import { CLIENTS_MAY_REACH, Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { expectNothingLost, startClients } from "../e2e/harness/watched";
-import type { Workload } from "../e2e/harness/workload";
+import { recommendedRelease } from "../../core/etcd/upgrades.ts";
+import { breakStart, repairStart } from "../e2e/harness/brokenStart.ts";
+import { CLIENTS_MAY_REACH, Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { expectNothingLost, startClients } from "../e2e/harness/watched.ts";
+import type { Workload } from "../e2e/harness/workload.ts";
 
 const HOSTS = controllers(3);
 

@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { execa } from "execa";
-import { readToolchain } from "../../lab/commands/shared/toolchain";
-import { Cluster, etcdctlFor } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { needsRelease } from "../e2e/harness/recommended";
-import { Advice } from "./harness/advice";
+import { readToolchain } from "../../lab/commands/shared/toolchain.ts";
+import { Cluster, etcdctlFor } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { needsRelease } from "../e2e/harness/recommended.ts";
+import { Advice } from "./harness/advice.ts";
 
 // Members that have the same data must never be reported as different.
 

@@ -1,9 +1,9 @@
 import { randomInt } from "node:crypto";
-import { Lab } from "../e2e/harness/lab";
-import { expectNothingLost, RATE_OF_A_MATRIX, startClients } from "../e2e/harness/watched";
-import { Transcript } from "./harness/transcript";
-import { Walker } from "./harness/walker";
-import { stepsOf } from "./harness/walkSteps";
+import { Lab } from "../e2e/harness/lab.ts";
+import { expectNothingLost, RATE_OF_A_MATRIX, startClients } from "../e2e/harness/watched.ts";
+import { Transcript } from "./harness/transcript.ts";
+import { Walker } from "./harness/walker.ts";
+import { stepsOf } from "./harness/walkSteps.ts";
 
 // Random changes, failures and kills while clients write. WALK_SEED repeats a walk, and WALK_STEPS sets its length.
 

@@ -1,6 +1,6 @@
-import { Cluster, controllers } from "../e2e/harness/cluster";
-import { Lab } from "../e2e/harness/lab";
-import { marks } from "../e2e/harness/membership";
+import { Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { marks } from "../e2e/harness/membership.ts";
 
 /**
  * Tests a cluster that was upgraded from 3.4 to 3.5 without the program's checks while it was idle, so that its data

@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { ROOT } from "./repository";
+import { ROOT } from "./repository.ts";
 
 /**
  * Compiles a TypeScript program once for all tests of a file, and returns the path of a script for `node`. With tsx,

@@ -1,5 +1,5 @@
-import { type PulumiPackage, SUPPORTED_PULUMI_PACKAGES, supportedRange } from "../../core/pulumiPackages";
-import { FILES, read } from "./repository";
+import { type PulumiPackage, SUPPORTED_PULUMI_PACKAGES, supportedRange } from "../../core/pulumiPackages.ts";
+import { FILES, read } from "./repository.ts";
 
 /** Packages that no one imports, and what they are for. */
 const UNIMPORTED = {

@@ -1,6 +1,6 @@
 import { dirname, join } from "node:path";
 import * as ts from "typescript";
-import { FILES, read } from "./repository";
+import { FILES, read } from "./repository.ts";
 
 type Imports = readonly (readonly [from: string, to: string])[];
 

@@ -1,6 +1,6 @@
 import { dirname, join, normalize } from "node:path";
 import * as ts from "typescript";
-import { FILES, ROOT, read } from "./repository";
+import { FILES, ROOT, read } from "./repository.ts";
 
 /** Who may import what, by path from the root; the first row that fits a file is its rule. */
 const RULES: readonly (readonly [files: RegExp, allowed: RegExp])[] = [

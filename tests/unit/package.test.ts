@@ -3,10 +3,10 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } fr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as ts from "typescript";
-import { SETTINGS } from "../../core/settings";
-import { installInto } from "../installed";
-import { needs } from "../needs";
-import { QUIET_NPM, ROOT } from "./repository";
+import { SETTINGS } from "../../core/settings/index.ts";
+import { installInto } from "../installed.ts";
+import { needs } from "../needs.ts";
+import { QUIET_NPM, ROOT } from "./repository.ts";
 
 // The package in a project outside the checkout.
 

@@ -1,6 +1,6 @@
-import { REPORTS } from "../api/reports";
-import { needs } from "../needs";
-import { read } from "./repository";
+import { REPORTS } from "../api/reports.ts";
+import { needs } from "../needs.ts";
+import { read } from "./repository.ts";
 
 const { test } = needs("Linux");
 

@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-export const ROOT = join(__dirname, "../..");
+export const ROOT = join(import.meta.dirname, "../..");
 
 /** A stack's files belong to the user of a fork, so only stackFiles.test.ts reads them. */
 export const isStackFile = (file: string): boolean => /^Pulumi\.[^/]+\.(yaml|env)$/.test(file);

@@ -1,10 +1,10 @@
 import { execFileSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { readLocalProject } from "../../cli/init/localProject";
-import { readYaml, requireValidSettings } from "../../cli/preflight/stackFile";
-import { strayKeys } from "../../core/settings/strayKeys";
-import { isStackFile, ROOT } from "./repository";
+import { readLocalProject } from "../../cli/init/localProject.ts";
+import { readYaml, requireValidSettings } from "../../cli/preflight/stackFile.ts";
+import { strayKeys } from "../../core/settings/strayKeys.ts";
+import { isStackFile, ROOT } from "./repository.ts";
 
 // This is the only test that reads the checkout's own stacks. They belong to the user, so it checks only that they are
 // valid, whichever of them exist. Other tests use the copies in tests/stacks.

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ROOT } from "./repository";
+import { ROOT } from "./repository.ts";
 
 const checkout = mkdtempSync(join(tmpdir(), "style-check-"));
 afterAll(() => rmSync(checkout, { recursive: true }));

@@ -1,15 +1,15 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { renderStatus } from "../../cli/status/render";
-import { statusReport } from "../../cli/status/report";
-import { readAnswer } from "../../client/controller";
-import { parseMemberList } from "../../core/contract/memberList";
-import { renderCertificateFiles } from "../../core/controller/certificateFiles";
-import { shellCommand } from "../../core/controller/shell";
-import { HEALTHY } from "./cli/commands/fakeControllers";
-import { evidenceOf, NOW } from "./cli/health/evidence";
-import { verified } from "./cli/verify/verified";
+import { renderStatus } from "../../cli/status/render.ts";
+import { statusReport } from "../../cli/status/report.ts";
+import { readAnswer } from "../../client/controller.ts";
+import { parseMemberList } from "../../core/contract/memberList.ts";
+import { renderCertificateFiles } from "../../core/controller/certificateFiles.ts";
+import { shellCommand } from "../../core/controller/shell.ts";
+import { HEALTHY } from "./cli/commands/fakeControllers.ts";
+import { evidenceOf, NOW } from "./cli/health/evidence.ts";
+import { verified } from "./cli/verify/verified.ts";
 
 // tests/python/test_untrusted.py has the values that cross into the program on a controller.
 
@@ -107,9 +107,9 @@ test("what a phase prints cannot pass for a file", () => {
 });
 
 test("the page lists each of these values, and no other", () => {
-  const page = readFileSync(join(__dirname, "../../docs/develop/untrusted-values.md"), "utf8");
+  const page = readFileSync(join(import.meta.dirname, "../../docs/develop/untrusted-values.md"), "utf8");
   const [, table = ""] = page.split(/<!-- values:(?:begin|end) -->\n/);
-  const python = readFileSync(join(__dirname, "../python/test_untrusted.py"), "utf8");
+  const python = readFileSync(join(import.meta.dirname, "../python/test_untrusted.py"), "utf8");
   const inPython = [...python.slice(python.indexOf("CROSSINGS = ")).matchAll(/^ {4}"(.+?)": \(/gm)].map(
     ([, name]) => name,
   );

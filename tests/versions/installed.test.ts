@@ -1,11 +1,11 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { execa } from "execa";
-import { Lab } from "../e2e/harness/lab";
-import { sumOf } from "../e2e/harness/releasedProgram";
-import { manualBlock } from "../manual/blocks";
-import { read } from "../unit/repository";
-import { testLifecycle } from "./lifecycle";
+import { Lab } from "../e2e/harness/lab.ts";
+import { sumOf } from "../e2e/harness/releasedProgram.ts";
+import { manualBlock } from "../manual/blocks.ts";
+import { read } from "../unit/repository.ts";
+import { testLifecycle } from "./lifecycle.ts";
 
 // A new TypeScript project that installs the package with npm, beside the versions of Pulumi's packages that
 // scripts/testPulumiVersions.sh chooses. With `subnetwork`, its program is the one in docs/operate/library.md.

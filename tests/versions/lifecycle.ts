@@ -1,4 +1,4 @@
-import { type Lab, UP } from "../e2e/harness/lab";
+import { type Lab, UP } from "../e2e/harness/lab.ts";
 
 /** A program that declares a cluster of three controllers. */
 interface Program {

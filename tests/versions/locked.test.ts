@@ -1,5 +1,5 @@
-import { Lab } from "../e2e/harness/lab";
-import { testLifecycle } from "./lifecycle";
+import { Lab } from "../e2e/harness/lab.ts";
+import { testLifecycle } from "./lifecycle.ts";
 
 // The checkout's own program, with the packages in package-lock.json. The workflow `official-plugins` runs this test
 // with Pulumi's official plugins.

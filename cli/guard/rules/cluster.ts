@@ -1,8 +1,8 @@
-import { findOutputs, type Outputs } from "../../../core/contract/findOutputs";
-import { record } from "../../../core/json";
-import { DISK_REPLACED } from "../../../core/plan/messages";
-import { type Change, clusterProtectedBy, membersIn, TYPES } from "../changes";
-import { type RuleInput, subjectOf, type Violation } from "../violation";
+import { findOutputs, type Outputs } from "../../../core/contract/findOutputs.ts";
+import { record } from "../../../core/json.ts";
+import { DISK_REPLACED } from "../../../core/plan/messages.ts";
+import { type Change, clusterProtectedBy, membersIn, TYPES } from "../changes.ts";
+import { type RuleInput, subjectOf, type Violation } from "../violation.ts";
 
 /** Protects what the members depend on: their data, VMs, addresses, network, CA, and the list of founding members. */
 export function clusterRules(input: RuleInput): Violation[] {

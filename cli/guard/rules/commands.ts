@@ -1,8 +1,8 @@
-import { NODE_LIB_DIR } from "../../../core/controller/layout";
-import { COMMAND_TYPE, parseCommandName } from "../../../core/controller/phases";
-import type { Change } from "../changes";
-import { UNKNOWN_VALUE } from "../preview";
-import { bindingOf, type RuleInput, subjectOf, type Violation } from "../violation";
+import { NODE_LIB_DIR } from "../../../core/controller/layout.ts";
+import { COMMAND_TYPE, parseCommandName } from "../../../core/controller/phases.ts";
+import type { Change } from "../changes.ts";
+import { UNKNOWN_VALUE } from "../preview.ts";
+import { bindingOf, type RuleInput, subjectOf, type Violation } from "../violation.ts";
 
 /** Arguments that a shell passes on literally: plain words and single-quoted ones. */
 const WORDS = String.raw`(?:(?: | \\\n {2})(?:[\w@%+=:,./-]+|'(?:[^']|'\\'')*'))*`;

@@ -1,6 +1,6 @@
-import { allowsPort, type FirewallRule } from "../../firewallRules";
-import { isOutsideCluster, TYPES } from "../changes";
-import { type RuleInput, subjectOf, type Violation } from "../violation";
+import { allowsPort, type FirewallRule } from "../../firewallRules.ts";
+import { isOutsideCluster, TYPES } from "../changes.ts";
+import { type RuleInput, subjectOf, type Violation } from "../violation.ts";
 
 /** The ports that must never be open to the world: SSH, etcd, kube-apiserver. */
 const GUARDED_PORTS = [22, 2379, 2380, 6443];

@@ -1,19 +1,19 @@
-import type { Binding } from "../../iamPolicy";
-import { type CheckResult, problem, warning } from "../../preflight/checkResult";
-import { ACCOUNT_NOT_PROPAGATED } from "../../preflight/googleErrors";
+import type { Binding } from "../../iamPolicy.ts";
+import { type CheckResult, problem, warning } from "../../preflight/checkResult.ts";
+import { ACCOUNT_NOT_PROPAGATED } from "../../preflight/googleErrors.ts";
 import {
   grantCommand,
   type IamResource,
   onProject,
   onServiceAccount,
   revokeCommand,
-} from "../../preflight/iam";
-import { TOKEN_CREATOR_ROLE } from "../../preflight/needs";
-import type { Action } from "../action";
-import { createAccount, listAccounts } from "../serviceAccounts";
-import type { GitHubGoal } from "./goal";
-import { accountOf, environmentOf, JOBS, type Job } from "./jobs";
-import { readBindings } from "./policy";
+} from "../../preflight/iam.ts";
+import { TOKEN_CREATOR_ROLE } from "../../preflight/needs.ts";
+import type { Action } from "../action.ts";
+import { createAccount, listAccounts } from "../serviceAccounts.ts";
+import type { GitHubGoal } from "./goal.ts";
+import { accountOf, environmentOf, JOBS, type Job } from "./jobs.ts";
+import { readBindings } from "./policy.ts";
 
 export const GRANTS = "Grants";
 const LOG_IN_ROLE = "roles/iam.workloadIdentityUser";

@@ -1,9 +1,9 @@
-import { ghCommand, ghFind, ghList } from "../../gh";
-import { type CheckResult, notChecked, problem, warning } from "../../preflight/checkResult";
-import type { Action } from "../action";
-import type { Repository } from "./repository";
-import { type Reviewer, withoutRepeats } from "./reviewers";
-import { IF_ON_TEAM, NO_REVIEWERS_ON_PLAN, type Safeguard } from "./safeguard";
+import { ghCommand, ghFind, ghList } from "../../gh.ts";
+import { type CheckResult, notChecked, problem, warning } from "../../preflight/checkResult.ts";
+import type { Action } from "../action.ts";
+import type { Repository } from "./repository.ts";
+import { type Reviewer, withoutRepeats } from "./reviewers.ts";
+import { IF_ON_TEAM, NO_REVIEWERS_ON_PLAN, type Safeguard } from "./safeguard.ts";
 
 const CHECK = "Environments";
 const MAX_REVIEWERS = 6;

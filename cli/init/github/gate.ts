@@ -1,11 +1,11 @@
-import { GhError, ghAdvice } from "../../gh";
-import { problemsIn } from "../../preflight/checkResult";
-import type { Action } from "../action";
-import type { GitHubGoal } from "./goal";
-import type { Job } from "./jobs";
-import { inspectProtection, type People, type Protection } from "./protection";
-import { type Repository, readRepository } from "./repository";
-import { NO_REVIEWERS_ON_PLAN } from "./safeguard";
+import { GhError, ghAdvice } from "../../gh.ts";
+import { problemsIn } from "../../preflight/checkResult.ts";
+import type { Action } from "../action.ts";
+import type { GitHubGoal } from "./goal.ts";
+import type { Job } from "./jobs.ts";
+import { inspectProtection, type People, type Protection } from "./protection.ts";
+import { type Repository, readRepository } from "./repository.ts";
+import { NO_REVIEWERS_ON_PLAN } from "./safeguard.ts";
 
 /** An action, and the jobs that could use their accounts once it has run. */
 export type Step = readonly [action: Action | undefined, admits: readonly Job[]];

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { recordedBackend } from "../../stack/envFile";
-import { findProject } from "../../stack/projectFiles";
+import { recordedBackend } from "../../stack/envFile.ts";
+import { findProject } from "../../stack/projectFiles.ts";
 import {
   deployedIn,
   findRepository,
@@ -9,10 +9,10 @@ import {
   LISTED_NAME,
   readStackList,
   type StackList,
-} from "../../workflows/stackList";
-import { type Backend, type BucketBackend, secretsProviderOf } from "../backend";
-import { type LocalProject, readLocalProject, STACK_NAME } from "../localProject";
-import { JOBS, type Job } from "./jobs";
+} from "../../workflows/stackList.ts";
+import { type Backend, type BucketBackend, secretsProviderOf } from "../backend.ts";
+import { type LocalProject, readLocalProject, STACK_NAME } from "../localProject.ts";
+import { JOBS, type Job } from "./jobs.ts";
 
 export const REPOSITORY_NAME = /^\w[\w-]*\/(?!\.\.?$)[\w.-]+$/;
 const REVIEWER_NAME = /^\w[\w-]*(\/\w[\w.-]*)?$/;

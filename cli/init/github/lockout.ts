@@ -1,9 +1,9 @@
-import { ghGet } from "../../gh";
-import { type CheckResult, warning } from "../../preflight/checkResult";
-import { type Environment, type EnvironmentRules, withRules } from "./environments";
-import type { MainRules } from "./mainBranch";
-import type { Repository } from "./repository";
-import { type Reviewer, withoutRepeats } from "./reviewers";
+import { ghGet } from "../../gh.ts";
+import { type CheckResult, warning } from "../../preflight/checkResult.ts";
+import { type Environment, type EnvironmentRules, withRules } from "./environments.ts";
+import type { MainRules } from "./mainBranch.ts";
+import type { Repository } from "./repository.ts";
+import { type Reviewer, withoutRepeats } from "./reviewers.ts";
 
 // Rules that nobody can satisfy expose nothing, so they are only warnings.
 

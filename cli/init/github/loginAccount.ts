@@ -1,9 +1,9 @@
-import { onServiceAccount } from "../../preflight/iam";
-import { TOKEN_CREATOR_ROLE } from "../../preflight/needs";
-import type { Part } from "../action";
-import { inspectGrant } from "../grant";
-import { accountExists } from "../serviceAccounts";
-import { accountOf } from "./jobs";
+import { onServiceAccount } from "../../preflight/iam.ts";
+import { TOKEN_CREATOR_ROLE } from "../../preflight/needs.ts";
+import type { Part } from "../action.ts";
+import { inspectGrant } from "../grant.ts";
+import { accountExists } from "../serviceAccounts.ts";
+import { accountOf } from "./jobs.ts";
 
 /**
  * Lets `etcd-up` impersonate `osLoginServiceAccount`, as every `pulumi up` must. Whichever of `--github` and `--os-login`

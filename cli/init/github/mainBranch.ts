@@ -1,7 +1,7 @@
-import { ghCommand, ghFind, ghGet, ghList } from "../../gh";
-import type { Action } from "../action";
-import type { Repository } from "./repository";
-import type { Safeguard } from "./safeguard";
+import { ghCommand, ghFind, ghGet, ghList } from "../../gh.ts";
+import type { Action } from "../action.ts";
+import type { Repository } from "./repository.ts";
+import type { Safeguard } from "./safeguard.ts";
 
 const RULESET = "etcd-on-gce";
 

@@ -1,6 +1,6 @@
-import { type Binding, bindingsIn } from "../../iamPolicy";
-import { isNotFound } from "../../preflight/googleErrors";
-import { type IamResource, readPolicy } from "../../preflight/iam";
+import { type Binding, bindingsIn } from "../../iamPolicy.ts";
+import { isNotFound } from "../../preflight/googleErrors.ts";
+import { type IamResource, readPolicy } from "../../preflight/iam.ts";
 
 /** A resource that is yet to be created has no bindings. */
 export async function readBindings(resource: IamResource): Promise<Binding[]> {

@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from "node:util";
-import { shellQuote } from "../../../core/controller/shell";
-import { baseName, gcloudJson } from "../../gcloud";
-import { type CheckResult, ok, problem } from "../../preflight/checkResult";
-import { isNotFound } from "../../preflight/googleErrors";
-import { onProject } from "../../preflight/iam";
-import type { Need } from "../../preflight/permissions";
-import type { Action } from "../action";
-import type { Repository } from "./repository";
+import { shellQuote } from "../../../core/controller/shell.ts";
+import { baseName, gcloudJson } from "../../gcloud.ts";
+import { type CheckResult, ok, problem } from "../../preflight/checkResult.ts";
+import { isNotFound } from "../../preflight/googleErrors.ts";
+import { onProject } from "../../preflight/iam.ts";
+import type { Need } from "../../preflight/permissions.ts";
+import type { Action } from "../action.ts";
+import type { Repository } from "./repository.ts";
 
 export const POOL_ADMIN_ROLE = "roles/iam.workloadIdentityPoolAdmin";
 const CHECK = "Identity pool";

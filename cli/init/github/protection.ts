@@ -1,14 +1,14 @@
-import { type CheckResult, notChecked, ok, problem, warning } from "../../preflight/checkResult";
-import type { Action } from "../action";
-import { type Environment, inspectEnvironment, readEnvironment } from "./environments";
-import type { GitHubGoal } from "./goal";
-import type { Job } from "./jobs";
-import { checkJobLockout, checkMergeLockout, checkTeamLockout } from "./lockout";
-import { inspectMain, readMainRules, requireCheckCommand } from "./mainBranch";
-import type { Repository } from "./repository";
-import { isSameReviewer, type Reviewer } from "./reviewers";
-import { IF_ON_TEAM, NO_REVIEWERS_ON_PLAN, type Safeguard } from "./safeguard";
-import { describeSafeOnly } from "./safeOnly";
+import { type CheckResult, notChecked, ok, problem, warning } from "../../preflight/checkResult.ts";
+import type { Action } from "../action.ts";
+import { type Environment, inspectEnvironment, readEnvironment } from "./environments.ts";
+import type { GitHubGoal } from "./goal.ts";
+import type { Job } from "./jobs.ts";
+import { checkJobLockout, checkMergeLockout, checkTeamLockout } from "./lockout.ts";
+import { inspectMain, readMainRules, requireCheckCommand } from "./mainBranch.ts";
+import type { Repository } from "./repository.ts";
+import { isSameReviewer, type Reviewer } from "./reviewers.ts";
+import { IF_ON_TEAM, NO_REVIEWERS_ON_PLAN, type Safeguard } from "./safeguard.ts";
+import { describeSafeOnly } from "./safeOnly.ts";
 
 const CHECK = "Reviews";
 const OR_UNREVIEWED = "For a stack whose keys everyone who can push may read, such as dev, give --unreviewed";

@@ -3,14 +3,14 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join, relative } from "node:path";
-import { shellQuote } from "../../../core/controller/shell";
-import { findProject } from "../../stack/projectFiles";
-import { LIST_FILE, renderStackList } from "../../workflows/stackList";
-import { isUpWorkflowCurrent, renderUpWorkflow, UP_WORKFLOW } from "../../workflows/upWorkflow";
-import type { Action, Part } from "../action";
-import type { GitHubGoal } from "./goal";
-import { requireCheckCommand } from "./mainBranch";
-import type { Repository } from "./repository";
+import { shellQuote } from "../../../core/controller/shell.ts";
+import { findProject } from "../../stack/projectFiles.ts";
+import { LIST_FILE, renderStackList } from "../../workflows/stackList.ts";
+import { isUpWorkflowCurrent, renderUpWorkflow, UP_WORKFLOW } from "../../workflows/upWorkflow.ts";
+import type { Action, Part } from "../action.ts";
+import type { GitHubGoal } from "./goal.ts";
+import { requireCheckCommand } from "./mainBranch.ts";
+import type { Repository } from "./repository.ts";
 
 const CODEOWNERS = ".github/CODEOWNERS";
 

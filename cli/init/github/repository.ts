@@ -1,5 +1,5 @@
-import { GhError, ghGet } from "../../gh";
-import { REPOSITORY_NAME } from "./goal";
+import { GhError, ghGet } from "../../gh.ts";
+import { REPOSITORY_NAME } from "./goal.ts";
 
 /** The part of GitHub's repository that is used here. */
 interface Description {
@@ -31,11 +31,10 @@ export interface Repository {
 
 /** A reason why `init` cannot work with a repository. */
 export class Unusable extends Error {
-  constructor(
-    detail: string,
-    readonly fix: string,
-  ) {
+  readonly fix: string;
+  constructor(detail: string, fix: string) {
     super(detail);
+    this.fix = fix;
   }
 }
 

@@ -1,5 +1,5 @@
-import { ghFind, ghGet } from "../../gh";
-import { type Repository, Unusable } from "./repository";
+import { ghFind, ghGet } from "../../gh.ts";
+import { type Repository, Unusable } from "./repository.ts";
 
 export interface Reviewer {
   readonly type: "User" | "Team";

@@ -1,5 +1,5 @@
-import type { Binding } from "../../iamPolicy";
-import { ACCOUNT_NOT_PROPAGATED } from "../../preflight/googleErrors";
+import type { Binding } from "../../iamPolicy.ts";
+import { ACCOUNT_NOT_PROPAGATED } from "../../preflight/googleErrors.ts";
 import {
   grantCommand,
   type IamResource,
@@ -7,13 +7,13 @@ import {
   onKey,
   onProject,
   onServiceAccount,
-} from "../../preflight/iam";
-import type { Action } from "../action";
-import { ACT_AS_ROLE } from "../serviceAccounts";
-import type { VmAccount } from "../vmAccount";
-import type { GitHubGoal } from "./goal";
-import { accountOf, type Job } from "./jobs";
-import { readBindings } from "./policy";
+} from "../../preflight/iam.ts";
+import type { Action } from "../action.ts";
+import { ACT_AS_ROLE } from "../serviceAccounts.ts";
+import type { VmAccount } from "../vmAccount.ts";
+import type { GitHubGoal } from "./goal.ts";
+import { accountOf, type Job } from "./jobs.ts";
+import { readBindings } from "./policy.ts";
 
 type Place = "project" | "bucket" | "key" | "vmAccount";
 type Roles = readonly (readonly [Place, role: string])[];

@@ -1,6 +1,6 @@
-import { type CheckResult, warning } from "../../preflight/checkResult";
-import type { GitHubGoal } from "./goal";
-import { type Repository, Unusable } from "./repository";
+import { type CheckResult, warning } from "../../preflight/checkResult.ts";
+import type { GitHubGoal } from "./goal.ts";
+import { type Repository, Unusable } from "./repository.ts";
 
 // On Pro and Team, a private repository can protect `main`, but cannot make a job wait for an approval. A preview would
 // give the stack's keys to every branch, so there is none, and `up` deploys only what the guard calls safe, or a

@@ -1,5 +1,5 @@
-import type { CheckResult } from "../../preflight/checkResult";
-import type { Action } from "../action";
+import type { CheckResult } from "../../preflight/checkResult.ts";
+import type { Action } from "../action.ts";
 
 export const NO_REVIEWERS_ON_PLAN =
   'a private repository needs GitHub Enterprise for reviewers. See "Without required reviewers": docs/operate/github-actions.md#without-required-reviewers';

@@ -1,10 +1,10 @@
-import { type GhError, ghAdvice, ghCommand, ghList } from "../../gh";
-import { asWarning, type CheckResult, notChecked, problem, warning } from "../../preflight/checkResult";
-import { LIST_FILE } from "../../workflows/stackList";
-import type { Action, Part } from "../action";
-import { type GitHubGoal, OWN_PROJECT } from "./goal";
-import { accountOf, environmentOf, JOBS, type Job } from "./jobs";
-import { type Repository, Unusable } from "./repository";
+import { type GhError, ghAdvice, ghCommand, ghList } from "../../gh.ts";
+import { asWarning, type CheckResult, notChecked, problem, warning } from "../../preflight/checkResult.ts";
+import { LIST_FILE } from "../../workflows/stackList.ts";
+import type { Action, Part } from "../action.ts";
+import { type GitHubGoal, OWN_PROJECT } from "./goal.ts";
+import { accountOf, environmentOf, JOBS, type Job } from "./jobs.ts";
+import { type Repository, Unusable } from "./repository.ts";
 
 const CHECK = "Variables";
 const PROVIDER = "GCP_WORKLOAD_IDENTITY_PROVIDER";

@@ -1,9 +1,9 @@
-import { ghCommand, ghGet, ghList } from "../../gh";
-import { type CheckResult, notChecked, warning } from "../../preflight/checkResult";
-import type { Action, Part } from "../action";
-import type { GitHubGoal } from "./goal";
-import { WORKFLOW_OF } from "./jobs";
-import type { Repository } from "./repository";
+import { ghCommand, ghGet, ghList } from "../../gh.ts";
+import { type CheckResult, notChecked, warning } from "../../preflight/checkResult.ts";
+import type { Action, Part } from "../action.ts";
+import type { GitHubGoal } from "./goal.ts";
+import { WORKFLOW_OF } from "./jobs.ts";
+import type { Repository } from "./repository.ts";
 
 const CHECK = "Workflows";
 /** GitHub itself disables a scheduled workflow in a new fork, and after 60 days without activity. */

@@ -1,5 +1,5 @@
 import type { FastifyInstance } from "fastify";
-import type { Resource, Store } from "../store";
+import type { Resource, Store } from "../store.ts";
 
 /** A zone that is out of capacity, for one machine series or for all. */
 export interface Stockout {

@@ -1,8 +1,8 @@
-import { ApiError } from "../errors";
-import type { Target } from "../kind";
-import { selfLink, toPath } from "../paths";
-import type { Resource, Store } from "../store";
-import { conditionsOf } from "./conditions";
+import { ApiError } from "../errors.ts";
+import type { Target } from "../kind.ts";
+import { selfLink, toPath } from "../paths.ts";
+import type { Resource, Store } from "../store.ts";
+import { conditionsOf } from "./conditions.ts";
 
 /** A request that a policy can forbid. */
 export interface Request {

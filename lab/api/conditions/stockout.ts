@@ -1,8 +1,8 @@
-import type { Target } from "../kind";
-import type { OperationError } from "../operations";
-import { baseName } from "../paths";
-import type { Resource, Store } from "../store";
-import { conditionsOf } from "./conditions";
+import type { Target } from "../kind.ts";
+import type { OperationError } from "../operations.ts";
+import { baseName } from "../paths.ts";
+import type { Resource, Store } from "../store.ts";
+import { conditionsOf } from "./conditions.ts";
 
 /**
  * Returns the error with which an insert or start fails if the zone has no capacity for the instance.

@@ -1,6 +1,6 @@
 import { execa } from "execa";
-import { LabError } from "./labError";
-import { inNetnsSameMounts } from "./netns";
+import { LabError } from "./labError.ts";
+import { inNetnsSameMounts } from "./netns.ts";
 
 /** The compute API's address inside the lab. */
 export const API_URL = "http://127.0.0.1:8700";

@@ -1,8 +1,8 @@
-import { type BootFailure, readBootFailures } from "../../hosts/bootFailures";
-import { knownHosts, openMachine } from "../../hosts/nspawnBackend";
-import { killEngines } from "./engine";
-import { LabError } from "./labError";
-import { LAB_DIR } from "./paths";
+import { type BootFailure, readBootFailures } from "../../hosts/bootFailures.ts";
+import { knownHosts, openMachine } from "../../hosts/nspawnBackend.ts";
+import { killEngines } from "./engine.ts";
+import { LabError } from "./labError.ts";
+import { LAB_DIR } from "./paths.ts";
 
 const POLL_MS = 500;
 /** A host boots in a few seconds. The rest is for a slow or busy machine. */

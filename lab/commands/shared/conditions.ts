@@ -1,6 +1,6 @@
-import { CONDITIONS_URL, type Conditions } from "../../api/conditions/conditions";
-import { API_URL, request } from "./api";
-import { LabError } from "./labError";
+import { CONDITIONS_URL, type Conditions } from "../../api/conditions/conditions.ts";
+import { API_URL, request } from "./api.ts";
+import { LabError } from "./labError.ts";
 
 /** Reads the simulated conditions. @throws LabError if the API does not respond. */
 export function readConditions(): Promise<Conditions> {

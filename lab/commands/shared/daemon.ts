@@ -1,13 +1,20 @@
 import { spawn, spawnSync } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { createLabNetwork } from "../../hosts/network";
-import { apiAnswers } from "./api";
-import { LabError } from "./labError";
-import { inNetnsSameMounts, writeResolverFiles } from "./netns";
-import { LAB_DIR, labDirectory, labPath, ROOT } from "./paths";
-import { dropRecord, type ProcessRecord, runningProcess, saveRecord, signal, waitForExit } from "./processes";
-import { readToolchain } from "./toolchain";
+import { createLabNetwork } from "../../hosts/network.ts";
+import { apiAnswers } from "./api.ts";
+import { LabError } from "./labError.ts";
+import { inNetnsSameMounts, writeResolverFiles } from "./netns.ts";
+import { LAB_DIR, labDirectory, labPath, ROOT } from "./paths.ts";
+import {
+  dropRecord,
+  type ProcessRecord,
+  runningProcess,
+  saveRecord,
+  signal,
+  waitForExit,
+} from "./processes.ts";
+import { readToolchain } from "./toolchain.ts";
 
 const RECORD = labPath("daemon.json");
 const LOG = labPath("daemon.log");

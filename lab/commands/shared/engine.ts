@@ -1,10 +1,10 @@
 import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { LAB_DIR, labDirectory, labPath, ROOT } from "./paths";
-import { processesWith, signal } from "./processes";
-import { chooseProviders } from "./providers";
-import { readToolchain } from "./toolchain";
+import { LAB_DIR, labDirectory, labPath, ROOT } from "./paths.ts";
+import { processesWith, signal } from "./processes.ts";
+import { chooseProviders } from "./providers.ts";
+import { readToolchain } from "./toolchain.ts";
 
 const STATE = "state";
 

@@ -1,7 +1,7 @@
-import { inHost } from "../../hosts/namespaces";
-import { knownHosts, openMachine } from "../../hosts/nspawnBackend";
-import { LabError } from "./labError";
-import { LAB_DIR } from "./paths";
+import { inHost } from "../../hosts/namespaces.ts";
+import { knownHosts, openMachine } from "../../hosts/nspawnBackend.ts";
+import { LabError } from "./labError.ts";
+import { LAB_DIR } from "./paths.ts";
 
 /**
  * The pid of a running host's init.

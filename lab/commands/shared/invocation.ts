@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { LabError } from "./labError";
-import { ROOT } from "./paths";
-import { readYaml } from "./yamlFile";
+import { LabError } from "./labError.ts";
+import { ROOT } from "./paths.ts";
+import { readYaml } from "./yamlFile.ts";
 
 /** What a `lab pulumi` command line asks for. */
 export interface Invocation {

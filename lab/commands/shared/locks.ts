@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
-import { STATE_DIR } from "./engine";
-import { recordOf } from "./processes";
+import { STATE_DIR } from "./engine.ts";
+import { recordOf } from "./processes.ts";
 
 const Lock = z.object({ pid: z.number() });
 

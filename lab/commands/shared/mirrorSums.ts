@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { readToolchain } from "./toolchain";
+import { readToolchain } from "./toolchain.ts";
 
 /** sha256 of each etcd tarball in the lab's mirror, by version. */
 export function mirrorSums(): Map<string, string> {

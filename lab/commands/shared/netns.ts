@@ -1,9 +1,9 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { LAB_NETNS, netnsOf } from "../../hosts/names";
-import { inNetwork } from "../../hosts/namespaces";
-import { LabError } from "./labError";
-import { LAB_DIR } from "./paths";
+import { LAB_NETNS, netnsOf } from "../../hosts/names.ts";
+import { inNetwork } from "../../hosts/namespaces.ts";
+import { LabError } from "./labError.ts";
+import { LAB_DIR } from "./paths.ts";
 
 // `ip netns exec` mounts the files in a namespace's folder here over those in /etc.
 const NAMES = "/etc/netns";

@@ -1,8 +1,8 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { LAB_DIR, ROOT } from "../../checkout";
-import { mountPoints } from "../../hosts/mounts";
-import { LabError } from "./labError";
+import { LAB_DIR, ROOT } from "../../checkout.ts";
+import { mountPoints } from "../../hosts/mounts.ts";
+import { LabError } from "./labError.ts";
 
 export { LAB_DIR, ROOT };
 

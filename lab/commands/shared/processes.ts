@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 
-export { signal } from "../../hosts/signal";
+export { signal } from "../../hosts/signal.ts";
 
 /** Identifies a process. The start time distinguishes it from a later process with the same PID. */
 export interface ProcessRecord {

@@ -2,8 +2,8 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { type InstalledPackage, isSupported } from "../../../core/pulumiPackages";
-import { ROOT } from "./paths";
+import { type InstalledPackage, isSupported } from "../../../core/pulumiPackages.ts";
+import { ROOT } from "./paths.ts";
 
 const PLUGINS = ["command", "gcp", "tls"] as const;
 

@@ -1,9 +1,9 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, readlinkSync, renameSync, symlinkSync } from "node:fs";
 import { basename, join } from "node:path";
-import { LabError } from "./labError";
-import { labDirectory, labPath, ROOT } from "./paths";
-import { pluginKinds } from "./toolchain";
+import { LabError } from "./labError.ts";
+import { labDirectory, labPath, ROOT } from "./paths.ts";
+import { pluginKinds } from "./toolchain.ts";
 
 /** The plugins that a Terraform provider can replace. */
 const REPLACED = ["gcp", "tls"] as const;

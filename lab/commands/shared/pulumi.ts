@@ -1,21 +1,21 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { execa } from "execa";
-import { engineEnvironment, STATE_DIR } from "./engine";
-import { foreground } from "./foreground";
-import { engineArguments, type Invocation, parseInvocation, runsProgram } from "./invocation";
-import { hasStaleLock } from "./locks";
-import { inNetns } from "./netns";
-import { ROOT } from "./paths";
-import { addPluginsOf } from "./projectPlugins";
+import { engineEnvironment, STATE_DIR } from "./engine.ts";
+import { foreground } from "./foreground.ts";
+import { engineArguments, type Invocation, parseInvocation, runsProgram } from "./invocation.ts";
+import { hasStaleLock } from "./locks.ts";
+import { inNetns } from "./netns.ts";
+import { ROOT } from "./paths.ts";
+import { addPluginsOf } from "./projectPlugins.ts";
 import {
   refreshFromTracked,
   refreshTemporaryCopy,
   type StackConfig,
   setMirrorChecksum,
   stackConfig,
-} from "./stackConfig";
-import { readToolchain } from "./toolchain";
+} from "./stackConfig.ts";
+import { readToolchain } from "./toolchain.ts";
 
 /**
  * Runs the engine on this terminal, inside the lab's network, and returns its exit code.

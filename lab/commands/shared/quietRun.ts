@@ -1,6 +1,6 @@
 import { appendFileSync, writeFileSync } from "node:fs";
-import { labPath } from "./paths";
-import { runPulumi } from "./pulumi";
+import { labPath } from "./paths.ts";
+import { runPulumi } from "./pulumi.ts";
 
 /** A finished step of a VM, or one that starts a member. */
 const MILESTONE =

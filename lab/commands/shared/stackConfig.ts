@@ -2,12 +2,12 @@ import { createHash } from "node:crypto";
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { SETTINGS } from "../../../core/settings";
-import type { Invocation } from "./invocation";
-import { LabError } from "./labError";
-import { mirrorSums } from "./mirrorSums";
-import { labDirectory } from "./paths";
-import { readYaml } from "./yamlFile";
+import { SETTINGS } from "../../../core/settings/index.ts";
+import type { Invocation } from "./invocation.ts";
+import { LabError } from "./labError.ts";
+import { mirrorSums } from "./mirrorSums.ts";
+import { labDirectory } from "./paths.ts";
+import { readYaml } from "./yamlFile.ts";
 
 /** The settings of one stack in the lab: a copy of the tracked file that runs may change. */
 export interface StackConfig {

@@ -1,10 +1,10 @@
 import { existsSync, readdirSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
-import { engineEnvironment } from "./engine";
-import { foreground } from "./foreground";
-import { inNetns } from "./netns";
-import { ROOT } from "./paths";
-import { readToolchain } from "./toolchain";
+import { engineEnvironment } from "./engine.ts";
+import { foreground } from "./foreground.ts";
+import { inNetns } from "./netns.ts";
+import { ROOT } from "./paths.ts";
+import { readToolchain } from "./toolchain.ts";
 
 // The tool is not bundled with the lab, because it reads files next to its sources.
 const TOOL = [process.execPath, join(ROOT, "cli/bin.js")];

@@ -2,8 +2,8 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
-import { LabError } from "./labError";
-import { ROOT } from "./paths";
+import { LabError } from "./labError.ts";
+import { ROOT } from "./paths.ts";
 
 const Manifest = z.object({
   cacheDir: z.string(),

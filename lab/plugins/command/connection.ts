@@ -1,4 +1,4 @@
-import { type PropertyMap, Secret, UNKNOWN, type Value } from "../framework";
+import { type PropertyMap, Secret, UNKNOWN, type Value } from "../framework/index.ts";
 
 /** How to reach one SSH server, with the plugin's defaults filled in. */
 export interface Endpoint {

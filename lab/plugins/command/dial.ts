@@ -1,9 +1,9 @@
 import type { Duplex } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "ssh2";
-import type { Connection, Endpoint } from "./connection";
-import { type Handshake, prepareHandshake } from "./handshake";
-import { connectTcp } from "./tcp";
+import type { Connection, Endpoint } from "./connection.ts";
+import { type Handshake, prepareHandshake } from "./handshake.ts";
+import { connectTcp } from "./tcp.ts";
 
 /** The waits of the official plugin's retry loop: 10 retries take about 11 s, 60 about 4.4 minutes. */
 const BACKOFF = { firstMs: 100, factor: 1.5, maxMs: 5_000 };

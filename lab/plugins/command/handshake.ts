@@ -1,7 +1,7 @@
 import type { Duplex } from "node:stream";
 import { type AnyAuthMethod, Client, type ServerHostKeyAlgorithm, utils } from "ssh2";
-import type { Endpoint } from "./connection";
-import { type HostKey, parseHostKey } from "./hostKey";
+import type { Endpoint } from "./connection.ts";
+import { type HostKey, parseHostKey } from "./hostKey.ts";
 
 /** Opens an SSH connection over a stream. To retry, call it again with a new stream. */
 export type Handshake = (stream: Duplex) => Promise<Client>;

@@ -5,10 +5,13 @@ const MAX_LINE_BYTES = 64 * 1024;
 
 /** Splits output into lines as it arrives. */
 export class LineLog {
+  private readonly onLine: (line: string) => void;
   private readonly decoder = new StringDecoder();
   private rest = "";
 
-  constructor(private readonly onLine: (line: string) => void) {}
+  constructor(onLine: (line: string) => void) {
+    this.onLine = onLine;
+  }
 
   /**
    * Accepts a chunk of output. It throws on a line that would hang the official plugin, because a failing test is more

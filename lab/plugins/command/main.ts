@@ -1,5 +1,5 @@
-import { REQUESTED_VERSION, servePlugin } from "../framework";
-import { remoteCommand } from "./remoteCommand";
+import { REQUESTED_VERSION, servePlugin } from "../framework/index.ts";
+import { remoteCommand } from "./remoteCommand.ts";
 
 void servePlugin({
   name: "command",

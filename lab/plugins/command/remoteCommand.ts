@@ -9,9 +9,9 @@ import {
   plain,
   type ResourceHandler,
   UNKNOWN,
-} from "../framework";
-import { asSecret, type Connection, completed, unknownIn } from "./connection";
-import { execute } from "./run";
+} from "../framework/index.ts";
+import { asSecret, type Connection, completed, unknownIn } from "./connection.ts";
+import { execute } from "./run.ts";
 
 interface Inputs {
   readonly connection: Connection;

@@ -1,8 +1,8 @@
 import { constants } from "node:os";
 import type { ClientChannel } from "ssh2";
-import type { Connection } from "./connection";
-import { dial } from "./dial";
-import { LineLog } from "./lineLog";
+import type { Connection } from "./connection.ts";
+import { dial } from "./dial.ts";
+import { LineLog } from "./lineLog.ts";
 
 /** A command to run over SSH, with its connection and input. */
 export interface RunRequest {

@@ -1,5 +1,5 @@
 import { connect, type Socket } from "node:net";
-import type { Endpoint } from "./connection";
+import type { Endpoint } from "./connection.ts";
 
 /** Go's net package sets this on every connection, so that a dead peer is eventually noticed. */
 const KEEP_ALIVE_MS = 15_000;

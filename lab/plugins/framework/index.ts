@@ -9,7 +9,7 @@ export {
   type PluginDefinition,
   type ResourceHandler,
   type Saved,
-} from "./plugin";
-export { refreshedInputs } from "./refreshedInputs";
-export { REQUESTED_VERSION, servePlugin } from "./serve";
-export { encode, isMap, type PropertyMap, plain, Secret, UNKNOWN, type Value } from "./values";
+} from "./plugin.ts";
+export { refreshedInputs } from "./refreshedInputs.ts";
+export { REQUESTED_VERSION, servePlugin } from "./serve.ts";
+export { encode, isMap, type PropertyMap, plain, Secret, UNKNOWN, type Value } from "./values.ts";

@@ -1,4 +1,4 @@
-import type { PropertyMap } from "./values";
+import type { PropertyMap } from "./values.ts";
 
 /** A resource as it is stored in the state. */
 export interface Saved {
@@ -69,11 +69,10 @@ export interface FunctionHandler {
 
 /** A create or update that failed and left something behind: the engine saves it, marked as not ready. */
 export class PartialError extends Error {
-  constructor(
-    message: string,
-    readonly partial: Omit<Saved, "inputs">,
-  ) {
+  readonly partial: Omit<Saved, "inputs">;
+  constructor(message: string, partial: Omit<Saved, "inputs">) {
     super(message);
+    this.partial = partial;
   }
 }
 

@@ -1,4 +1,4 @@
-import { isMap, type PropertyMap, type Value } from "./values";
+import { isMap, type PropertyMap, type Value } from "./values.ts";
 
 /**
  * The inputs after a refresh, as Pulumi's bridge to Terraform computes them: those that were set, with their live values.

@@ -1,10 +1,10 @@
 import * as grpc from "@grpc/grpc-js";
-import { EngineClient } from "@pulumi/pulumi/proto/engine_grpc_pb";
-import { LogRequest, LogSeverity } from "@pulumi/pulumi/proto/engine_pb";
-import { ResourceProviderService } from "@pulumi/pulumi/proto/provider_grpc_pb";
-import type { PluginDefinition } from "./plugin";
-import { serveEngine } from "./serveEngine";
-import { providerService } from "./service";
+import { EngineClient } from "@pulumi/pulumi/proto/engine_grpc_pb.js";
+import { LogRequest, LogSeverity } from "@pulumi/pulumi/proto/engine_pb.js";
+import { ResourceProviderService } from "@pulumi/pulumi/proto/provider_grpc_pb.js";
+import type { PluginDefinition } from "./plugin.ts";
+import { serveEngine } from "./serveEngine.ts";
+import { providerService } from "./service.ts";
 
 /** The version that the engine asked for, which lab/toolchain/steps/plugins.sh passes on. */
 export const REQUESTED_VERSION = process.env.ETCD_LAB_PLUGIN_VERSION;

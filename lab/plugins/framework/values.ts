@@ -6,7 +6,10 @@ export type PropertyMap = { [key: string]: Value };
 
 /** A value that the engine keeps encrypted. */
 export class Secret {
-  constructor(readonly value: Value) {}
+  readonly value: Value;
+  constructor(value: Value) {
+    this.value = value;
+  }
 }
 
 /** A value that a preview does not know yet. */

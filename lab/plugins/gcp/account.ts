@@ -1,5 +1,5 @@
-import { ignoreNotFound, prefix } from "./api";
-import type { Kind } from "./kind";
+import { ignoreNotFound, prefix } from "./api.ts";
+import type { Kind } from "./kind.ts";
 
 /** A service account. It belongs to the IAM API, not the compute API. */
 export const account: Kind = {

@@ -1,6 +1,6 @@
-import { type Api, ignoreNotFound, prefix } from "./api";
-import type { Props } from "./fields";
-import type { Kind } from "./kind";
+import { type Api, ignoreNotFound, prefix } from "./api.ts";
+import type { Props } from "./fields.ts";
+import type { Kind } from "./kind.ts";
 
 type Binding = { role: string; members: string[] };
 

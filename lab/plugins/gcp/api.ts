@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { JsonObject } from "./fields";
-import { baseName } from "./links";
+import type { JsonObject } from "./fields.ts";
+import { baseName } from "./links.ts";
 
 /** The official plugin's interval for polling an operation. */
 const POLL_MS = 10_000;
@@ -23,14 +23,16 @@ export interface Mutation {
 
 /** A JSON client for one endpoint. */
 export class Api {
+  private readonly endpoint: string;
+  private readonly accessToken: string | (() => Promise<string>);
   /**
    * @param endpoint ends in a slash
    * @param accessToken a token, or a function that fetches one for each request
    */
-  constructor(
-    private readonly endpoint: string,
-    private readonly accessToken: string | (() => Promise<string>),
-  ) {}
+  constructor(endpoint: string, accessToken: string | (() => Promise<string>)) {
+    this.endpoint = endpoint;
+    this.accessToken = accessToken;
+  }
 
   get(path: string, query: Query = {}): Promise<JsonObject> {
     return this.send("GET", path, undefined, query);
@@ -82,11 +84,10 @@ export class Api {
 
 /** An API error, formatted as Google's Go client prints it. */
 export class ApiError extends Error {
-  constructor(
-    readonly status: number,
-    body: string,
-  ) {
+  readonly status: number;
+  constructor(status: number, body: string) {
     super(wordsOf(status, body));
+    this.status = status;
   }
 }
 

@@ -1,8 +1,8 @@
-import { type Api, ignoreNotFound } from "./api";
-import type { Changes } from "./diff";
-import { fromRest, type JsonObject, type Plain, type Props, toRest } from "./fields";
-import type { Kind, Operations } from "./kind";
-import { baseName, type Place } from "./links";
+import { type Api, ignoreNotFound } from "./api.ts";
+import type { Changes } from "./diff.ts";
+import { fromRest, type JsonObject, type Plain, type Props, toRest } from "./fields.ts";
+import type { Kind, Operations } from "./kind.ts";
+import { baseName, type Place } from "./links.ts";
 
 /** A kind's operations: its own where it has them, and otherwise the standard ones for a compute resource. */
 export function operationsOf(kind: Kind): Operations {

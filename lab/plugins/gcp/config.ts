@@ -1,4 +1,4 @@
-import { type PropertyMap, plain } from "../framework";
+import { type PropertyMap, plain } from "../framework/index.ts";
 
 /** The stack's `gcp:` settings. */
 export interface Config {

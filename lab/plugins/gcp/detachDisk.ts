@@ -1,6 +1,6 @@
-import type { Api } from "./api";
-import type { JsonObject } from "./fields";
-import { relativeLink, sameLink } from "./links";
+import type { Api } from "./api.ts";
+import type { JsonObject } from "./fields.ts";
+import { relativeLink, sameLink } from "./links.ts";
 
 /** Before it deletes a disk, the official plugin detaches it from every VM, even from one that is running. */
 export async function detachFromVms(compute: Api, id: string): Promise<void> {

@@ -1,4 +1,4 @@
-import type { Field, Fields, Plain, Props } from "./fields";
+import type { Field, Fields, Plain, Props } from "./fields.ts";
 
 /** Changes by property path, as Pulumi writes it. */
 export type Changes = { [path: string]: "ADD" | "DELETE" | "UPDATE" };

@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import { baseName, fullLink, linkTo, type Place, sameLink } from "./links";
+import { baseName, fullLink, linkTo, type Place, sameLink } from "./links.ts";
 
 /** A value with its secret wrappers removed. A value that is unknown in a preview is a symbol. */
 export type Plain = null | boolean | number | string | symbol | undefined | Plain[] | Props;

@@ -6,14 +6,14 @@ import {
   plain,
   type ResourceHandler,
   refreshedInputs,
-} from "../framework";
-import { operationsOf, placeOf } from "./compute";
-import type { Config } from "./config";
-import { type Changes, changesOf, previewOf } from "./diff";
-import { type Props, settable, unknownIn } from "./fields";
-import type { Apis, Kind } from "./kind";
-import { plannedLabels } from "./labels";
-import { baseName, inPlace } from "./links";
+} from "../framework/index.ts";
+import { operationsOf, placeOf } from "./compute.ts";
+import type { Config } from "./config.ts";
+import { type Changes, changesOf, previewOf } from "./diff.ts";
+import { type Props, settable, unknownIn } from "./fields.ts";
+import type { Apis, Kind } from "./kind.ts";
+import { plannedLabels } from "./labels.ts";
+import { baseName, inPlace } from "./links.ts";
 
 /** What the plugin was configured with. */
 export interface Provider extends Apis {

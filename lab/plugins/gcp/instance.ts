@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Api, ignoreNotFound, TIMEOUT_MS } from "./api";
-import { labelsOf, placeOf, seen } from "./compute";
-import { type JsonObject, type Props, toRest } from "./fields";
-import { disksFromRest, disksToRest, FIELDS } from "./instanceFields";
-import { updateInstance } from "./instanceUpdate";
-import type { Kind } from "./kind";
-import { withEmptiedKept } from "./labels";
-import { relativeLink } from "./links";
+import { type Api, ignoreNotFound, TIMEOUT_MS } from "./api.ts";
+import { labelsOf, placeOf, seen } from "./compute.ts";
+import { type JsonObject, type Props, toRest } from "./fields.ts";
+import { disksFromRest, disksToRest, FIELDS } from "./instanceFields.ts";
+import { updateInstance } from "./instanceUpdate.ts";
+import type { Kind } from "./kind.ts";
+import { withEmptiedKept } from "./labels.ts";
+import { relativeLink } from "./links.ts";
 
 const STATUS_POLL_MS = 200;
 const FULL = { view: "FULL" };

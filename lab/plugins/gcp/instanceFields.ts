@@ -11,9 +11,9 @@ import {
   type Props,
   texts,
   toRest,
-} from "./fields";
-import { type Place, relativeLink } from "./links";
-import { sameImage } from "./sameImage";
+} from "./fields.ts";
+import { type Place, relativeLink } from "./links.ts";
+import { sameImage } from "./sameImage.ts";
 
 /** For a disk attached to a VM, the key is in a nested object. */
 const diskKey: Field = {

@@ -1,10 +1,10 @@
-import type { Api } from "./api";
-import { placeOf, refuseOthers, setLabels } from "./compute";
-import type { Changes } from "./diff";
-import { type Json, type JsonObject, type Props, toRest } from "./fields";
-import { FIELDS } from "./instanceFields";
-import type { Change, Operations } from "./kind";
-import { relativeLink } from "./links";
+import type { Api } from "./api.ts";
+import { placeOf, refuseOthers, setLabels } from "./compute.ts";
+import type { Changes } from "./diff.ts";
+import { type Json, type JsonObject, type Props, toRest } from "./fields.ts";
+import { FIELDS } from "./instanceFields.ts";
+import type { Change, Operations } from "./kind.ts";
+import { relativeLink } from "./links.ts";
 
 const FULL = { view: "FULL" };
 

@@ -1,6 +1,6 @@
-import type { Api } from "./api";
-import type { Changes } from "./diff";
-import type { Fields, JsonObject, Props } from "./fields";
+import type { Api } from "./api.ts";
+import type { Changes } from "./diff.ts";
+import type { Fields, JsonObject, Props } from "./fields.ts";
 
 /** The API clients that every operation gets. */
 export interface Apis {

@@ -1,7 +1,7 @@
-import { containsRange } from "../../../core/cidr";
-import { account } from "./account";
-import { accountMember } from "./accountMember";
-import { detachFromVms } from "./detachDisk";
+import { containsRange } from "../../../core/cidr.ts";
+import { account } from "./account.ts";
+import { accountMember } from "./accountMember.ts";
+import { detachFromVms } from "./detachDisk.ts";
 import {
   byHand,
   type Field,
@@ -14,11 +14,11 @@ import {
   type Props,
   texts,
   toRest,
-} from "./fields";
-import { instance } from "./instance";
-import type { Kind } from "./kind";
-import { routerNat } from "./routerNat";
-import { sshPublicKey } from "./sshPublicKey";
+} from "./fields.ts";
+import { instance } from "./instance.ts";
+import type { Kind } from "./kind.ts";
+import { routerNat } from "./routerNat.ts";
+import { sshPublicKey } from "./sshPublicKey.ts";
 
 const name = {};
 const project = { rest: false, computed: true } as const;

@@ -1,6 +1,6 @@
-import { labelsOf } from "./compute";
-import type { Config } from "./config";
-import type { Plain, Props } from "./fields";
+import { labelsOf } from "./compute.ts";
+import type { Config } from "./config.ts";
+import type { Plain, Props } from "./fields.ts";
 
 const ATTRIBUTION_LABEL = "goog-pulumi-provisioned";
 

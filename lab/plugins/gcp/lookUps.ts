@@ -1,10 +1,10 @@
-import { type FunctionHandler, type PropertyMap, plain } from "../framework";
-import { type Api, ApiError, prefix } from "./api";
-import type { Config } from "./config";
-import { fromRest, type JsonObject, type Props, unknownIn } from "./fields";
-import { explain, type Provider } from "./handler";
-import { FIELDS } from "./instanceFields";
-import { baseName, relativeLink } from "./links";
+import { type FunctionHandler, type PropertyMap, plain } from "../framework/index.ts";
+import { type Api, ApiError, prefix } from "./api.ts";
+import type { Config } from "./config.ts";
+import { fromRest, type JsonObject, type Props, unknownIn } from "./fields.ts";
+import { explain, type Provider } from "./handler.ts";
+import { FIELDS } from "./instanceFields.ts";
+import { baseName, relativeLink } from "./links.ts";
 
 type Asked = Readonly<Record<string, string>>;
 

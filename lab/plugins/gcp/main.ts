@@ -1,4 +1,4 @@
-import { REQUESTED_VERSION, servePlugin } from "../framework";
-import { gcpPlugin } from "./plugin";
+import { REQUESTED_VERSION, servePlugin } from "../framework/index.ts";
+import { gcpPlugin } from "./plugin.ts";
 
 void servePlugin(gcpPlugin(REQUESTED_VERSION));

@@ -1,10 +1,10 @@
-import type { PluginDefinition } from "../framework";
-import { Api } from "./api";
-import { parseConfig } from "./config";
-import { handlerOf, type Provider } from "./handler";
-import { kindsOf } from "./kinds";
-import { lookUps } from "./lookUps";
-import { osLoginApi } from "./sshPublicKey";
+import type { PluginDefinition } from "../framework/index.ts";
+import { Api } from "./api.ts";
+import { parseConfig } from "./config.ts";
+import { handlerOf, type Provider } from "./handler.ts";
+import { kindsOf } from "./kinds.ts";
+import { lookUps } from "./lookUps.ts";
+import { osLoginApi } from "./sshPublicKey.ts";
 
 /** The stand-in for the official gcp plugin. The default version is the one that was recorded. */
 export function gcpPlugin(version = "9.35.0"): PluginDefinition {

@@ -1,8 +1,8 @@
-import type { Api } from "./api";
-import { placeOf } from "./compute";
-import { type Fields, fromRest, type JsonObject, link, toRest } from "./fields";
-import type { Kind } from "./kind";
-import { baseName } from "./links";
+import type { Api } from "./api.ts";
+import { placeOf } from "./compute.ts";
+import { type Fields, fromRest, type JsonObject, link, toRest } from "./fields.ts";
+import type { Kind } from "./kind.ts";
+import { baseName } from "./links.ts";
 
 const FIELDS: Fields = {
   name: {},

@@ -1,4 +1,4 @@
-import type { Plain } from "./fields";
+import type { Plain } from "./fields.ts";
 
 /**
  * True if a disk made from the live image matches the wanted image. The official plugin compares only names. So a

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
-import { Api, ignoreNotFound, prefix } from "./api";
-import type { Config } from "./config";
-import type { Kind } from "./kind";
+import { Api, ignoreNotFound, prefix } from "./api.ts";
+import type { Config } from "./config.ts";
+import type { Kind } from "./kind.ts";
 
 /** An SSH key in an OS Login profile. */
 export const sshPublicKey: Kind = {

@@ -1,5 +1,5 @@
-import { isMap, type PropertyMap, Secret, UNKNOWN, type Value } from "../framework";
-import type { ObjectType, Type } from "./shapes";
+import { isMap, type PropertyMap, Secret, UNKNOWN, type Value } from "../framework/index.ts";
+import type { ObjectType, Type } from "./shapes.ts";
 
 // Converts between Pulumi's values and Terraform's.
 

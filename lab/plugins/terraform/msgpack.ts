@@ -1,4 +1,4 @@
-import { UNKNOWN, type Value } from "../framework";
+import { UNKNOWN, type Value } from "../framework/index.ts";
 
 // MessagePack as Terraform uses it for values: https://github.com/msgpack/msgpack/blob/master/spec.md
 // An unknown value is an extension. This is not a library because every `npm ci` would have to download it.

@@ -1,6 +1,6 @@
-import { type DiffKind, isMap, type PropertyMap, UNKNOWN, type Value } from "../framework";
-import { mapValues } from "./convert";
-import type { ObjectType, Type } from "./shapes";
+import { type DiffKind, isMap, type PropertyMap, UNKNOWN, type Value } from "../framework/index.ts";
+import { mapValues } from "./convert.ts";
+import type { ObjectType, Type } from "./shapes.ts";
 
 // The parts of planning that are Terraform's job and not the provider's. They work on Terraform's values.
 

@@ -1,9 +1,9 @@
-import { type FunctionHandler, type PluginDefinition, type PropertyMap, plain } from "../framework";
-import { mapValues, toPulumi, toTerraform } from "./convert";
-import { type Call, startProvider } from "./provider";
-import { orThrow, Resource } from "./resource";
-import { type Shape, shapesOf } from "./shapes";
-import { type PluginName, TOKENS } from "./tokens";
+import { type FunctionHandler, type PluginDefinition, type PropertyMap, plain } from "../framework/index.ts";
+import { mapValues, toPulumi, toTerraform } from "./convert.ts";
+import { type Call, startProvider } from "./provider.ts";
+import { orThrow, Resource } from "./resource.ts";
+import { type Shape, shapesOf } from "./shapes.ts";
+import { type PluginName, TOKENS } from "./tokens.ts";
 
 /** Where a provider is, and a directory in which the plugin may keep what it has learned about it. */
 export interface ProviderFiles {

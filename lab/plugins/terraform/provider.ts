@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import * as grpc from "@grpc/grpc-js";
-import type { PropertyMap } from "../framework";
-import { pack, unpack } from "./msgpack";
-import { decodeMessage, encodeMessage, type Method, type Response } from "./protocol";
+import type { PropertyMap } from "../framework/index.ts";
+import { pack, unpack } from "./msgpack.ts";
+import { decodeMessage, encodeMessage, type Method, type Response } from "./protocol.ts";
 
 /** Terraform's providers refuse to start without this. It is a public constant, not a secret. */
 const MAGIC_COOKIE = "d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca9872b2";

@@ -10,12 +10,12 @@ import {
   type Saved,
   UNKNOWN,
   type Value,
-} from "../framework";
-import { mapValues, toPulumi, toTerraform, withDefaults } from "./convert";
-import { changesOf, ignoring, isSame, proposed } from "./planning";
-import type { Method } from "./protocol";
-import type { Answer, Call, Request, State } from "./provider";
-import type { ObjectType, Shape } from "./shapes";
+} from "../framework/index.ts";
+import { mapValues, toPulumi, toTerraform, withDefaults } from "./convert.ts";
+import { changesOf, ignoring, isSame, proposed } from "./planning.ts";
+import type { Method } from "./protocol.ts";
+import type { Answer, Call, Request, State } from "./provider.ts";
+import type { ObjectType, Shape } from "./shapes.ts";
 
 interface Plan {
   readonly prior: State;
@@ -37,17 +37,19 @@ export function orThrow(answer: Answer, doing: string): Answer {
 
 /** Does for one type of resource what Pulumi's bridge does around a Terraform provider. */
 export class Resource implements ResourceHandler {
+  readonly type: string;
+  private readonly shape: Shape;
+  private readonly provider: Call;
   /**
    * Google's provider is built on Terraform's older SDK, and the tls provider on its plugin framework. The bridge has
    * separate code for each.
    */
   private readonly usesOlderSdk: boolean;
 
-  constructor(
-    readonly type: string,
-    private readonly shape: Shape,
-    private readonly provider: Call,
-  ) {
+  constructor(type: string, shape: Shape, provider: Call) {
+    this.type = type;
+    this.shape = shape;
+    this.provider = provider;
     this.usesOlderSdk = type.startsWith("gcp:");
   }
 

@@ -1,9 +1,9 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../checkout";
-import { type Block, decodeMessage, type Schema } from "./protocol";
-import type { Call } from "./provider";
-import { type PluginName, TOKENS, type Tokens } from "./tokens";
+import { ROOT } from "../../checkout.ts";
+import { type Block, decodeMessage, type Schema } from "./protocol.ts";
+import type { Call } from "./provider.ts";
+import { type PluginName, TOKENS, type Tokens } from "./tokens.ts";
 
 // Joins the provider's schema with the names in the type declarations of Pulumi's npm package.
 

@@ -1,8 +1,8 @@
 import { createHash, createPrivateKey, randomBytes, X509Certificate } from "node:crypto";
 import * as x509 from "@peculiar/x509";
-import type { PropertyMap } from "../framework";
-import type { Kind } from "./kind";
-import { nameOf, type SigningKey, signingKey, usesOf } from "./x509";
+import type { PropertyMap } from "../framework/index.ts";
+import type { Kind } from "./kind.ts";
+import { nameOf, type SigningKey, signingKey, usesOf } from "./x509.ts";
 
 const HOUR_MS = 3_600_000;
 

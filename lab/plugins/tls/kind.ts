@@ -1,5 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
-import { type Difference, type PropertyMap, plain, type ResourceHandler, Secret } from "../framework";
+import {
+  type Difference,
+  type PropertyMap,
+  plain,
+  type ResourceHandler,
+  Secret,
+} from "../framework/index.ts";
 
 const HOUR_MS = 3_600_000;
 /** Only certificates have this property, and it is the only one that can change in place. */

@@ -1,4 +1,4 @@
-import { REQUESTED_VERSION, servePlugin } from "../framework";
-import { tlsPlugin } from "./plugin";
+import { REQUESTED_VERSION, servePlugin } from "../framework/index.ts";
+import { tlsPlugin } from "./plugin.ts";
 
 void servePlugin(tlsPlugin(REQUESTED_VERSION));

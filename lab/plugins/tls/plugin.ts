@@ -1,8 +1,8 @@
 import "reflect-metadata";
-import type { PluginDefinition } from "../framework";
-import { certRequest, locallySignedCert, selfSignedCert } from "./certificates";
-import { handlerOf, type Kind } from "./kind";
-import { privateKey } from "./privateKey";
+import type { PluginDefinition } from "../framework/index.ts";
+import { certRequest, locallySignedCert, selfSignedCert } from "./certificates.ts";
+import { handlerOf, type Kind } from "./kind.ts";
+import { privateKey } from "./privateKey.ts";
 
 /** Every kind of resource that this program creates. */
 export const KINDS: readonly Kind[] = [privateKey, selfSignedCert, certRequest, locallySignedCert];

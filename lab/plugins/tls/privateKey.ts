@@ -1,6 +1,6 @@
 import { createHash, generateKeyPairSync, type KeyObject } from "node:crypto";
 import { parsePrivateKey } from "sshpk";
-import type { Kind } from "./kind";
+import type { Kind } from "./kind.ts";
 
 interface Inputs {
   readonly algorithm: string;

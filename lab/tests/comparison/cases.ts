@@ -1,7 +1,7 @@
-import { localSsd } from "../../api/disks";
-import { UNKNOWN, type WireMap } from "../conformance/harness/wire";
-import { type Edits, valuesByPath } from "./paths";
-import { ACCOUNT, LABELS, LINK, PROJECT, RESOURCES, type ResourceName } from "./resources";
+import { localSsd } from "../../api/disks.ts";
+import { UNKNOWN, type WireMap } from "../conformance/harness/wire.ts";
+import { type Edits, valuesByPath } from "./paths.ts";
+import { ACCOUNT, LABELS, LINK, PROJECT, RESOURCES, type ResourceName } from "./resources.ts";
 
 /** Something that happens to one resource. By default, it is planned, and an update is carried out. */
 export interface ResourceCase {

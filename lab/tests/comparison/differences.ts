@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
-import { UNKNOWN, type Wire, type WireMap } from "../conformance/harness/wire";
-import { leavesOf } from "./paths";
-import type { Observed } from "./side";
+import { UNKNOWN, type Wire, type WireMap } from "../conformance/harness/wire.ts";
+import { leavesOf } from "./paths.ts";
+import type { Observed } from "./side.ts";
 
 /** Values that differ from one run to the next. Only whether they are present and known is compared. */
 const VOLATILE = /fingerprint|timestamp|time$|etag|Pem|Openssh/i;

@@ -4,12 +4,12 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { gcpPlugin } from "../../plugins/gcp/plugin";
-import { terraformPlugin } from "../../plugins/terraform/plugin";
-import { tlsPlugin } from "../../plugins/tls/plugin";
-import { CASES, titleOf } from "./cases";
-import { differencesBetween } from "./differences";
-import { Side } from "./side";
+import { gcpPlugin } from "../../plugins/gcp/plugin.ts";
+import { terraformPlugin } from "../../plugins/terraform/plugin.ts";
+import { tlsPlugin } from "../../plugins/tls/plugin.ts";
+import { CASES, titleOf } from "./cases.ts";
+import { differencesBetween } from "./differences.ts";
+import { Side } from "./side.ts";
 
 async function compare(
   gcpBinary: string,

@@ -1,4 +1,4 @@
-import type { Wire, WireMap } from "../conformance/harness/wire";
+import type { Wire, WireMap } from "../conformance/harness/wire.ts";
 
 // Paths in these cases have a dot before each key or index, such as `networkInterfaces.0.networkIp`.
 

@@ -1,5 +1,5 @@
-import { gcpProgram } from "../conformance/harness/gcpProgram";
-import type { WireMap } from "../conformance/harness/wire";
+import { gcpProgram } from "../conformance/harness/gcpProgram.ts";
+import type { WireMap } from "../conformance/harness/wire.ts";
 
 // One resource of each type that the program creates, with every property that it sets. The cases start from these.
 

@@ -2,16 +2,16 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import type { Policy } from "../../api/iamPolicies";
-import { type Resource as ApiResource, Store } from "../../api/store";
-import type { PluginDefinition } from "../../plugins/framework";
-import { tokenOf } from "../../storage/token";
-import { type OperationFailed, Provider, type Resource } from "../conformance/harness/provider";
-import { labApp, RecordedApi } from "../conformance/harness/recordedApi";
-import { UNKNOWN, type Wire, type WireMap } from "../conformance/harness/wire";
-import type { Case, LookUpCase, ResourceCase } from "./cases";
-import { edited, leavesOf } from "./paths";
-import { ACCOUNT, RESOURCES, type ResourceName } from "./resources";
+import type { Policy } from "../../api/iamPolicies.ts";
+import { type Resource as ApiResource, Store } from "../../api/store.ts";
+import type { PluginDefinition } from "../../plugins/framework/index.ts";
+import { tokenOf } from "../../storage/token.ts";
+import { type OperationFailed, Provider, type Resource } from "../conformance/harness/provider.ts";
+import { labApp, RecordedApi } from "../conformance/harness/recordedApi.ts";
+import { UNKNOWN, type Wire, type WireMap } from "../conformance/harness/wire.ts";
+import type { Case, LookUpCase, ResourceCase } from "./cases.ts";
+import { edited, leavesOf } from "./paths.ts";
+import { ACCOUNT, RESOURCES, type ResourceName } from "./resources.ts";
 
 /** What a plugin did in one case. A part is missing if the case did not get that far. */
 export interface Observed {
@@ -32,13 +32,16 @@ export interface Observed {
 
 /** One set of plugins, with an API of its own that has no hosts. */
 export class Side {
+  private readonly plugins: Readonly<Record<"gcp" | "tls", PluginDefinition>>;
   private readonly directory = mkdtempSync(join(tmpdir(), "comparison-"));
   private readonly store = new Store(join(this.directory, "state.json"));
   private readonly api = new RecordedApi(labApp(this.store));
   private readonly made = new Map<string, { resource: Resource; preview: WireMap }>();
   private readonly records = new Map<string, ApiResource>();
 
-  constructor(private readonly plugins: Readonly<Record<"gcp" | "tls", PluginDefinition>>) {}
+  constructor(plugins: Readonly<Record<"gcp" | "tls", PluginDefinition>>) {
+    this.plugins = plugins;
+  }
 
   /** Creates the resources that every case starts from. */
   async start(): Promise<void> {

@@ -1,11 +1,11 @@
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { needs } from "../../../tests/needs";
-import { misbehaving } from "./harness/misbehaving";
-import { Provider } from "./harness/provider";
-import { freePort, SSHD_NEEDS, type SshServer, startSshServer } from "./harness/sshServer";
-import type { WireMap } from "./harness/wire";
+import { needs } from "../../../tests/needs.ts";
+import { misbehaving } from "./harness/misbehaving.ts";
+import { Provider } from "./harness/provider.ts";
+import { freePort, SSHD_NEEDS, type SshServer, startSshServer } from "./harness/sshServer.ts";
+import type { WireMap } from "./harness/wire.ts";
 
 const { test } = needs(...SSHD_NEEDS);
 

@@ -1,10 +1,10 @@
 import { homedir, userInfo } from "node:os";
 import { basename } from "node:path";
-import { needs } from "../../../tests/needs";
-import { Provider } from "./harness/provider";
-import { type MakeRecording, readRecordings } from "./harness/recordings";
-import { freePort, SSHD_NEEDS, type SshServer, startSshServer } from "./harness/sshServer";
-import { mapStrings, secret, UNKNOWN, unsecret, type WireMap } from "./harness/wire";
+import { needs } from "../../../tests/needs.ts";
+import { Provider } from "./harness/provider.ts";
+import { type MakeRecording, readRecordings } from "./harness/recordings.ts";
+import { freePort, SSHD_NEEDS, type SshServer, startSshServer } from "./harness/sshServer.ts";
+import { mapStrings, secret, UNKNOWN, unsecret, type WireMap } from "./harness/wire.ts";
 
 const { test } = needs(...SSHD_NEEDS);
 

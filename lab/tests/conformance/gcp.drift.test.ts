@@ -1,6 +1,6 @@
-import { Provider, type Resource } from "./harness/provider";
-import { labApp, RecordedApi } from "./harness/recordedApi";
-import type { WireMap } from "./harness/wire";
+import { Provider, type Resource } from "./harness/provider.ts";
+import { labApp, RecordedApi } from "./harness/recordedApi.ts";
+import type { WireMap } from "./harness/wire.ts";
 
 // What the plugin does after a change outside the program. This follows the provider's source; it was not recorded.
 

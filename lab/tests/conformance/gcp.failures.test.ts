@@ -1,6 +1,6 @@
-import { OperationFailed, Provider, type Resource } from "./harness/provider";
-import { labApp, RecordedApi } from "./harness/recordedApi";
-import { secret, UNKNOWN, type WireMap } from "./harness/wire";
+import { OperationFailed, Provider, type Resource } from "./harness/provider.ts";
+import { labApp, RecordedApi } from "./harness/recordedApi.ts";
+import { secret, UNKNOWN, type WireMap } from "./harness/wire.ts";
 
 /* What a failed run leaves in the state, and what stays secret. The lab's API rejects requests on demand. */
 

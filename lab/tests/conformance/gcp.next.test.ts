@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { Provider } from "./harness/provider";
-import { type ApiRequest, labApp, RecordedApi } from "./harness/recordedApi";
-import type { WireMap } from "./harness/wire";
+import { Provider } from "./harness/provider.ts";
+import { type ApiRequest, labApp, RecordedApi } from "./harness/recordedApi.ts";
+import type { WireMap } from "./harness/wire.ts";
 
 /**
  * The requests that the official plugin 9.35.0 sent for each of the program's lookups, and for an address with labels.
@@ -15,7 +15,7 @@ interface Recording {
   readonly requests: ApiRequest[];
 }
 
-const recordings = readFileSync(join(__dirname, "cases/gcp-next.jsonl"), "utf8")
+const recordings = readFileSync(join(import.meta.dirname, "cases/gcp-next.jsonl"), "utf8")
   .trim()
   .split("\n")
   .map((line) => JSON.parse(line) as Recording);

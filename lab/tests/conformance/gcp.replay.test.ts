@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type ApiRequest, labApp, RecordedApi } from "./harness/recordedApi";
+import { type ApiRequest, labApp, RecordedApi } from "./harness/recordedApi.ts";
 
 /*
  * Replays the requests of the official plugin 9.35.0 against the lab's API, in order. This checks that the lab works
@@ -22,7 +22,7 @@ const READ: Readonly<Record<string, string>> = {
   subnetworks: "gatewayAddress fingerprint purpose stackType privateIpGoogleAccess region",
 };
 
-const steps = readFileSync(join(__dirname, "cases/gcp-requests.jsonl"), "utf8")
+const steps = readFileSync(join(import.meta.dirname, "cases/gcp-requests.jsonl"), "utf8")
   .split(/^\{"step":"(.*)"\}\n/m)
   .slice(1);
 const titled = steps.flatMap((title, index) => (index % 2 ? [] : [[title, steps[index + 1] ?? ""] as const]));

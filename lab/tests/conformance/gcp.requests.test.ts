@@ -1,16 +1,16 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { gcpProgram, type Settings } from "./harness/gcpProgram";
-import { Provider } from "./harness/provider";
-import { type ApiRequest, labApp, RecordedApi, requestsByResource } from "./harness/recordedApi";
-import { SmallEngine } from "./harness/smallEngine";
+import { gcpProgram, type Settings } from "./harness/gcpProgram.ts";
+import { Provider } from "./harness/provider.ts";
+import { type ApiRequest, labApp, RecordedApi, requestsByResource } from "./harness/recordedApi.ts";
+import { SmallEngine } from "./harness/smallEngine.ts";
 
 /*
  * Compares the stand-in with the requests that the official plugin 9.35.0 sent for one controller's resources. Each
  * resource must get the same requests in the same order, with the same queries and bodies. README.md lists where the
  * stand-in differs, and why.
  */
-const recorded = readSteps(join(__dirname, "cases/gcp-requests.jsonl"));
+const recorded = readSteps(join(import.meta.dirname, "cases/gcp-requests.jsonl"));
 
 /** What each recorded step changed, on top of those before it. `fails` marks a step that failed. */
 const STEPS: [title: string, changes: Settings, how?: { refresh?: boolean; fails?: boolean }][] = [

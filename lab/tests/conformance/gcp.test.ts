@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { Provider } from "./harness/provider";
-import type { WireMap } from "./harness/wire";
+import { Provider } from "./harness/provider.ts";
+import type { WireMap } from "./harness/wire.ts";
 
 /** One line of the recordings of the official plugin 9.35.0. */
 interface Recording {
@@ -21,7 +21,7 @@ interface Recording {
  */
 const REPLACED_BY_RULE = 'gcp:compute/disk:Disk {"size":10}';
 
-const recordings = readFileSync(join(__dirname, "cases/gcp.jsonl"), "utf8")
+const recordings = readFileSync(join(import.meta.dirname, "cases/gcp.jsonl"), "utf8")
   .trim()
   .split("\n")
   .map((line) => JSON.parse(line) as Recording);

@@ -1,8 +1,8 @@
 import { X509Certificate } from "node:crypto";
-import { blank, makeLeaf, makePki, type Pki, TLS } from "./harness/pem";
-import { Provider } from "./harness/provider";
-import { type DiffRecording, type MakeRecording, readRecordings } from "./harness/recordings";
-import { mapStrings, type WireMap } from "./harness/wire";
+import { blank, makeLeaf, makePki, type Pki, TLS } from "./harness/pem.ts";
+import { Provider } from "./harness/provider.ts";
+import { type DiffRecording, type MakeRecording, readRecordings } from "./harness/recordings.ts";
+import { mapStrings, type WireMap } from "./harness/wire.ts";
 
 const { makes, diffs, baseOf } = readRecordings("tls");
 const tls = Provider.start("tls");

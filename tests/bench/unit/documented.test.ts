@@ -2,11 +2,11 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { planOf } from "../../../core/plan/plan";
-import { NOTHING, runningCluster, settingsOf } from "../../unit/core/plan/cases";
-import { ROOT, read } from "../../unit/repository";
-import { BENCHMARKS, parseOptions } from "../options";
-import { SETTINGS } from "../settings";
+import { planOf } from "../../../core/plan/plan.ts";
+import { NOTHING, runningCluster, settingsOf } from "../../unit/core/plan/cases.ts";
+import { ROOT, read } from "../../unit/repository.ts";
+import { BENCHMARKS, parseOptions } from "../options.ts";
+import { SETTINGS } from "../settings.ts";
 
 // The benchmarks take too long for CI. These checks catch the ways in which they break unnoticed.
 

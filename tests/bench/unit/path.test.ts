@@ -1,4 +1,4 @@
-import { longestChain, withHostKeyWaits } from "../path";
+import { longestChain, withHostKeyWaits } from "../path.ts";
 
 const link = (name: string, ms: number, ...after: string[]) => ({ name, ms, after });
 

@@ -1,17 +1,21 @@
-import { type Cloud, homeOf, type Json, memberOf, type Project, Refusal, type Resource } from "../cloud";
+import { type Cloud, homeOf, type Json, memberOf, type Project, Refusal, type Resource } from "../cloud.ts";
 
 /** `METHOD /path`, and the answer to it. The pattern's groups follow the call. */
 export type Route = readonly [RegExp, (call: Call, ...groups: string[]) => unknown];
 
 /** One request, with the checks that Google makes before it answers. */
 export class Call {
-  constructor(
-    readonly cloud: Cloud,
-    /** The caller's email address, which is also its access token. */
-    readonly account: string,
-    readonly url: URL,
-    readonly body: Json,
-  ) {}
+  readonly cloud: Cloud;
+  /** The caller's email address, which is also its access token. */
+  readonly account: string;
+  readonly url: URL;
+  readonly body: Json;
+  constructor(cloud: Cloud, account: string, url: URL, body: Json) {
+    this.cloud = cloud;
+    this.account = account;
+    this.url = url;
+    this.body = body;
+  }
 
   get query(): URLSearchParams {
     return this.url.searchParams;

@@ -1,4 +1,4 @@
-import type { Call, Route } from "./call";
+import type { Call, Route } from "./call.ts";
 
 const LINK = "https://www.googleapis.com/compute/v1/projects";
 const ZONES = { "europe-west1": ["b", "c", "d"], "us-west1": ["a", "b", "c"] };

@@ -1,5 +1,5 @@
-import { type Json, Refusal } from "../cloud";
-import { type Call, type Route, requireAllowed } from "./call";
+import { type Json, Refusal } from "../cloud.ts";
+import { type Call, type Route, requireAllowed } from "./call.ts";
 
 const route = (pattern: string) => new RegExp(`^${pattern.replace(" ", " /iam/v1/projects/([^/]+)/")}$`);
 const POOLS = "locations/global/workloadIdentityPools";

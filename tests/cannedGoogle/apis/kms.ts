@@ -1,4 +1,4 @@
-import { type Call, type Route, requireAllowed } from "./call";
+import { type Call, type Route, requireAllowed } from "./call.ts";
 
 const route = (pattern: string) => new RegExp(`^${pattern.replace(" ", " /cloudkms/v1/")}$`);
 const LOCATION = "projects/[^/]+/locations/[^/]+";

@@ -3,9 +3,9 @@ import {
   MonitoringError,
   type MonitoringState,
   methodFor,
-} from "../../../lab/monitoring/project";
-import { type Cloud, Refusal } from "../cloud";
-import type { Route } from "./call";
+} from "../../../lab/monitoring/project.ts";
+import { type Cloud, Refusal } from "../cloud.ts";
+import type { Route } from "./call.ts";
 
 /** A project's policies, channels and time series, which a test may read and edit. */
 export function monitoringOf(cloud: Cloud, id: string): MonitoringState {

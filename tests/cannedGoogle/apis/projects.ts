@@ -1,5 +1,5 @@
-import { accountName, homeOf, Refusal } from "../cloud";
-import type { Call, Route } from "./call";
+import { accountName, homeOf, Refusal } from "../cloud.ts";
+import type { Call, Route } from "./call.ts";
 
 function projectFor(call: Call, api: string, id: string, permission?: string) {
   call.requireApiAtHome(api);

@@ -1,5 +1,5 @@
-import { type Cloud, type Json, Refusal, type Resource } from "../cloud";
-import { type Call, type Route, requireAllowed } from "./call";
+import { type Cloud, type Json, Refusal, type Resource } from "../cloud.ts";
+import { type Call, type Route, requireAllowed } from "./call.ts";
 
 const DEFAULT_SOFT_DELETE_SECONDS = 604_800;
 

@@ -1,7 +1,7 @@
-import { Cluster, controllers } from "../harness/cluster";
-import type { Lab } from "../harness/lab";
-import { expectNothingLost, startClients } from "../harness/watched";
-import type { Workload } from "../harness/workload";
+import { Cluster, controllers } from "../harness/cluster.ts";
+import type { Lab } from "../harness/lab.ts";
+import { expectNothingLost, startClients } from "../harness/watched.ts";
+import type { Workload } from "../harness/workload.ts";
 
 const HOSTS = controllers(3);
 const CA_1_AND_2 = { "caTrusted[0]": "1", "caTrusted[1]": "2" };

@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { manualBlock } from "../../manual/blocks";
-import { Cluster, controllers } from "../harness/cluster";
-import type { Lab } from "../harness/lab";
-import { Prometheus } from "../harness/prometheus";
+import { manualBlock } from "../../manual/blocks.ts";
+import { Cluster, controllers } from "../harness/cluster.ts";
+import type { Lab } from "../harness/lab.ts";
+import { Prometheus } from "../harness/prometheus.ts";
 
 const HOSTS = controllers(3);
 
@@ -60,7 +60,7 @@ export function testMonitoring(lab: Lab): void {
   });
 
   test("each alert has a row in incidents.md", async () => {
-    const guide = readFileSync(join(__dirname, "../../../docs/operate/incidents.md"), "utf8");
+    const guide = readFileSync(join(import.meta.dirname, "../../../docs/operate/incidents.md"), "utf8");
     const alerts = prometheus.alerts();
     expect(alerts.length).toBeGreaterThan(10);
     expect(alerts.filter((name) => !guide.includes(`\`${name}\``))).toEqual([]);

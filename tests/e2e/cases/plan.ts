@@ -1,6 +1,6 @@
-import { Cluster, controllers } from "../harness/cluster";
-import type { Lab } from "../harness/lab";
-import { commentOnPreview } from "../harness/pullRequest";
+import { Cluster, controllers } from "../harness/cluster.ts";
+import type { Lab } from "../harness/lab.ts";
+import { commentOnPreview } from "../harness/pullRequest.ts";
 
 const HOSTS = controllers(3);
 const PREVIEW = ["pulumi", "preview", "--non-interactive"] as const;

@@ -1,10 +1,10 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { installInto } from "../../installed";
-import { manualBlock } from "../../manual/blocks";
-import { controllers } from "../harness/cluster";
-import { type Lab, UP } from "../harness/lab";
-import { keyLines, leaks } from "../harness/secrets";
+import { installInto } from "../../installed.ts";
+import { manualBlock } from "../../manual/blocks.ts";
+import { controllers } from "../harness/cluster.ts";
+import { type Lab, UP } from "../harness/lab.ts";
+import { keyLines, leaks } from "../harness/secrets.ts";
 
 const HOSTS = controllers(3);
 

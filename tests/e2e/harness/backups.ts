@@ -1,19 +1,21 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { manualBlock } from "../../manual/blocks";
-import { etcdctlFor } from "./cluster";
-import type { Lab } from "./lab";
-import { mustType } from "./typePage";
+import { manualBlock } from "../../manual/blocks.ts";
+import { etcdctlFor } from "./cluster.ts";
+import type { Lab } from "./lab.ts";
+import { mustType } from "./typePage.ts";
 
 type Role = "objectCreator" | "objectViewer";
 
 /** A lab with Cloud Storage and one bucket, and helpers for testing a cluster's backups. */
 export class Backups {
+  private readonly lab: Lab;
   readonly bucket = "etcd-backups";
   private readonly dir: string;
 
-  constructor(private readonly lab: Lab) {
+  constructor(lab: Lab) {
+    this.lab = lab;
     this.dir = join(lab.dir, "buckets", this.bucket);
   }
 

@@ -1,9 +1,9 @@
 import { webcrypto } from "node:crypto";
 import "reflect-metadata";
 import * as x509 from "@peculiar/x509";
-import { readStackExport } from "../../../core/stackExport";
-import { addressOf } from "./cluster";
-import type { Lab } from "./lab";
+import { readStackExport } from "../../../core/stackExport.ts";
+import { addressOf } from "./cluster.ts";
+import type { Lab } from "./lab.ts";
 
 export const DAY_MS = 86_400_000;
 export const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;

@@ -1,5 +1,5 @@
-import { readStackExport } from "../../../core/stackExport";
-import type { Lab } from "./lab";
+import { readStackExport } from "../../../core/stackExport.ts";
+import type { Lab } from "./lab.ts";
 
 /** The source range of Pulumi's connections to public addresses. */
 export const ENGINE_RANGE = "192.0.2.1/32";

@@ -1,4 +1,4 @@
-import type { Lab } from "./lab";
+import type { Lab } from "./lab.ts";
 
 // This must sort after the program's own drop-in, which resets ExecStartPre.
 const DROP_IN = "/etc/systemd/system/etcd.service.d/zz-broken.conf";

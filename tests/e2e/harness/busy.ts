@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { Cluster } from "./cluster";
-import type { Lab } from "./lab";
-import { Workload, type WorkloadOptions } from "./workload";
+import { Cluster } from "./cluster.ts";
+import type { Lab } from "./lab.ts";
+import { Workload, type WorkloadOptions } from "./workload.ts";
 
 /** The load of a busy control plane. At a tenth of this rate, an election seldom drops a request. */
 const BUSY: WorkloadOptions = { clients: 24, rate: 600, keys: 24 };

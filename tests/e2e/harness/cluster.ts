@@ -1,4 +1,4 @@
-import type { Lab } from "./lab";
+import type { Lab } from "./lab.ts";
 
 /** The member IDs from Kubernetes The Hard Way, by controller. etcd hashes them from the peer URLs and the token. */
 export const SEED_IDS = ["f98dc20bce6225a0", "ffed16798470cab5", "3a57933972cb5131"];
@@ -14,7 +14,10 @@ export function etcdctlFor(addresses = ["127.0.0.1"]): string {
 
 /** Queries the live cluster through its controllers. */
 export class Cluster {
-  constructor(private readonly lab: Lab) {}
+  private readonly lab: Lab;
+  constructor(lab: Lab) {
+    this.lab = lab;
+  }
 
   /** Returns the member IDs by name, sorted by name. */
   async memberIds(askOn = "controller-0"): Promise<Record<string, string>> {

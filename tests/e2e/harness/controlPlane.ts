@@ -2,10 +2,10 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { execa } from "execa";
 import { z } from "zod";
-import { type Lab, type Ran, UP } from "./lab";
-import type { TextProcess } from "./textProcess";
+import { type Lab, type Ran, UP } from "./lab.ts";
+import type { TextProcess } from "./textProcess.ts";
 
-const ROOT = resolve(__dirname, "../../..");
+const ROOT = resolve(import.meta.dirname, "../../..");
 
 const Outputs = z.object({ apiServers: z.array(z.string()), adminKubeconfig: z.string() });
 
@@ -24,11 +24,13 @@ const Summary = z.object({
 
 /** The stack of examples/control-plane in a lab. */
 export class ControlPlane {
+  private readonly lab: Lab;
+  readonly project: any;
   /** @param project the example's directory, which may be that of an earlier release. */
-  constructor(
-    private readonly lab: Lab,
-    readonly project = join(ROOT, "examples/control-plane"),
-  ) {}
+  constructor(lab: Lab, project = join(ROOT, "examples/control-plane")) {
+    this.lab = lab;
+    this.project = project;
+  }
 
   /** Builds kube-apiserver if necessary, and sets its checksum. */
   async build(): Promise<void> {
@@ -72,18 +74,29 @@ export class ControlPlane {
 
 /** Sends API requests continuously, using only the control plane's outputs. */
 export class ApiClient {
+  private readonly lab: Lab;
+  private readonly controlPlane: ControlPlane;
+  private readonly dir: string;
+  private readonly server: string;
+  private readonly process: TextProcess;
   private constructor(
-    private readonly lab: Lab,
-    private readonly controlPlane: ControlPlane,
-    private readonly dir: string,
-    private readonly server: string,
-    private readonly process: TextProcess,
-  ) {}
+    lab: Lab,
+    controlPlane: ControlPlane,
+    dir: string,
+    server: string,
+    process: TextProcess,
+  ) {
+    this.lab = lab;
+    this.controlPlane = controlPlane;
+    this.dir = dir;
+    this.server = server;
+    this.process = process;
+  }
 
   static async start(lab: Lab, controlPlane: ControlPlane): Promise<ApiClient> {
     const dir = mkdtempSync(join(lab.dir, "api-client-"));
     const { apiServers } = await refresh(controlPlane, dir);
-    const argv = ["--import", "tsx", join(__dirname, "apiClient.ts"), dir, ...apiServers];
+    const argv = ["--import", "tsx", join(import.meta.dirname, "apiClient.ts"), dir, ...apiServers];
     const child = lab.inNetwork(["node", ...argv], { cwd: ROOT, stdin: "pipe", reject: false });
     return new ApiClient(lab, controlPlane, dir, apiServers[0] ?? "", child);
   }

@@ -1,6 +1,6 @@
-import { addressOf, controllers } from "./cluster";
-import { type Fault, repair, untilPeersAreReconnected } from "./faults";
-import type { Lab } from "./lab";
+import { addressOf, controllers } from "./cluster.ts";
+import { type Fault, repair, untilPeersAreReconnected } from "./faults.ts";
+import type { Lab } from "./lab.ts";
 
 /** A change that can be repeated any number of times. */
 export interface Change {

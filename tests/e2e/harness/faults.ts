@@ -1,5 +1,5 @@
-import { layBadCertificate } from "./badCertificate";
-import type { Lab } from "./lab";
+import { layBadCertificate } from "./badCertificate.ts";
+import type { Lab } from "./lab.ts";
 
 /** A fault that hits one controller, and how to end it. */
 export interface Fault {

@@ -1,5 +1,5 @@
-import type { Lab } from "./lab";
-import type { Sample } from "./sample";
+import type { Lab } from "./lab.ts";
+import type { Sample } from "./sample.ts";
 
 /** When to kill the engine during a Command: `afterMs` after the output shows one of the words. */
 const MOMENTS = {

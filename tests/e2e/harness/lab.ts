@@ -3,19 +3,19 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { execa, type Options } from "execa";
 import { type Document, parseDocument } from "yaml";
-import { recovered } from "../../../cli/commands/recover";
-import type { Conditions } from "../../../lab/api/conditions/conditions";
-import { killEngines } from "../../../lab/commands/shared/engine";
-import { processesWith, procList, signal } from "../../../lab/commands/shared/processes";
-import { machinesWithCgroups, processesOf } from "../../../lab/hosts/cgroups";
-import { netnsOf } from "../../../lab/hosts/names";
-import { inNetwork } from "../../../lab/hosts/namespaces";
-import type { Stop } from "../../../lab/watch/stops";
-import { type SecretWatcher, watchSecrets } from "./secretWatcher";
-import { type StopWatcher, watchStops } from "./stopWatcher";
-import { startProcess, stopReadingAfter, type TextProcess } from "./textProcess";
+import { recovered } from "../../../cli/commands/recover.ts";
+import type { Conditions } from "../../../lab/api/conditions/conditions.ts";
+import { killEngines } from "../../../lab/commands/shared/engine.ts";
+import { processesWith, procList, signal } from "../../../lab/commands/shared/processes.ts";
+import { machinesWithCgroups, processesOf } from "../../../lab/hosts/cgroups.ts";
+import { netnsOf } from "../../../lab/hosts/names.ts";
+import { inNetwork } from "../../../lab/hosts/namespaces.ts";
+import type { Stop } from "../../../lab/watch/stops.ts";
+import { type SecretWatcher, watchSecrets } from "./secretWatcher.ts";
+import { type StopWatcher, watchStops } from "./stopWatcher.ts";
+import { startProcess, stopReadingAfter, type TextProcess } from "./textProcess.ts";
 
-const ROOT = resolve(__dirname, "../../..");
+const ROOT = resolve(import.meta.dirname, "../../..");
 const LAB = join(ROOT, "lab/bin/lab");
 /** The arguments for an `up` that skips the preview. */
 export const UP = ["pulumi", "up", "--yes", "--skip-preview", "--non-interactive"] as const;
@@ -44,6 +44,8 @@ export interface Running {
 
 /** A test's own lab, in the system's temporary directory or wherever `lab/bin/test` expects it. */
 export class Lab {
+  private readonly runTimeoutMs: any;
+  readonly dir: any;
   private readonly netns: string;
   private readonly settingsFile: string;
   private readonly watcher: StopWatcher;
@@ -56,9 +58,11 @@ export class Lab {
 
   /** @param runTimeoutMs the timeout for each command. */
   constructor(
-    private readonly runTimeoutMs = RUN_TIMEOUT_MS,
-    readonly dir = mkdtempSync(join(process.env.ETCD_LAB_TESTS ?? tmpdir(), "etcd-lab-test-")),
+    runTimeoutMs = RUN_TIMEOUT_MS,
+    dir = mkdtempSync(join(process.env.ETCD_LAB_TESTS ?? tmpdir(), "etcd-lab-test-")),
   ) {
+    this.runTimeoutMs = runTimeoutMs;
+    this.dir = dir;
     this.netns = netnsOf(dir);
     this.watcher = watchStops(dir);
     this.secrets = watchSecrets(dir);

@@ -1,5 +1,5 @@
-import { Cluster, controllers } from "./cluster";
-import type { Lab } from "./lab";
+import { Cluster, controllers } from "./cluster.ts";
+import type { Lab } from "./lab.ts";
 
 /** The resource types whose replacement a user would notice or pay for. */
 const LASTING = /^(gcp:compute\/(instance|disk|address|network|subnetwork):|gcp:serviceaccount\/|tls:)/;

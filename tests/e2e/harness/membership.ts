@@ -1,5 +1,5 @@
-import { Cluster } from "./cluster";
-import type { Lab } from "./lab";
+import { Cluster } from "./cluster.ts";
+import type { Lab } from "./lab.ts";
 
 /** What etcd logs when a member panics or is treated as removed. */
 const BAD = /permanently removed|panic/;

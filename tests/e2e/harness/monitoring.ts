@@ -1,14 +1,17 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { MEMBERS_METRIC, OK_METRIC, REPORTER_ROLE } from "../../../core/alerts/reports";
-import type { TimeSeries } from "../../../lab/monitoring/schemas";
-import type { Lab } from "./lab";
+import { MEMBERS_METRIC, OK_METRIC, REPORTER_ROLE } from "../../../core/alerts/reports.ts";
+import type { TimeSeries } from "../../../lab/monitoring/schemas.ts";
+import type { Lab } from "./lab.ts";
 
 /** From where {@link Lab.api} begins its paths to the root of the lab's API. */
 const ROOT = "../../../..";
 
 /** The lab's Cloud Monitoring, as a test uses it. */
 export class LabMonitoring {
-  constructor(private readonly lab: Lab) {}
+  private readonly lab: Lab;
+  constructor(lab: Lab) {
+    this.lab = lab;
+  }
 
   /** Makes the grant that `init` would. */
   async letControllersReport(): Promise<void> {

@@ -1,6 +1,6 @@
-import { asksForProviders } from "../../../lab/commands/shared/providers";
-import { pluginKinds } from "../../../lab/commands/shared/toolchain";
-import { needs } from "../../needs";
+import { asksForProviders } from "../../../lab/commands/shared/providers.ts";
+import { pluginKinds } from "../../../lab/commands/shared/toolchain.ts";
+import { needs } from "../../needs.ts";
 
 /**
  * `describe` for tests that use OS Login. Google's provider impersonates an account through a fixed Google address,

@@ -1,5 +1,5 @@
-import { IAP_TUNNEL_GID } from "../../../lab/hosts/names";
-import type { Lab } from "./lab";
+import { IAP_TUNNEL_GID } from "../../../lab/hosts/names.ts";
+import type { Lab } from "./lab.ts";
 
 /**
  * Treats the lab's engine and command-line tool like a laptop outside the VPC: from now on, only the IAP tunnel can

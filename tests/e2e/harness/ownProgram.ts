@@ -1,8 +1,8 @@
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Lab } from "./lab";
+import type { Lab } from "./lab.ts";
 
-const ROOT = join(__dirname, "../../..");
+const ROOT = join(import.meta.dirname, "../../..");
 const SHARED = [
   "client",
   "components",

@@ -1,5 +1,5 @@
-import { zoneOf } from "./cluster";
-import type { Lab } from "./lab";
+import { zoneOf } from "./cluster.ts";
+import type { Lab } from "./lab.ts";
 
 /** A line that gives a variable a constant value, such as `CLUSTER=etcd`. */
 const CONSTANT = /^(\w+)=([\w.-]*)$/gm;

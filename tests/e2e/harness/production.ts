@@ -1,12 +1,12 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, parseDocument } from "yaml";
-import { NEW_IMAGE } from "../../../cli/init/goal";
-import { SHIPPED_STACKS } from "../../stacks";
-import type { Backups } from "./backups";
-import { CLIENTS_MAY_REACH } from "./cluster";
-import type { Lab } from "./lab";
-import { sumOf } from "./releasedProgram";
+import { NEW_IMAGE } from "../../../cli/init/goal.ts";
+import { SHIPPED_STACKS } from "../../stacks/index.ts";
+import type { Backups } from "./backups.ts";
+import { CLIENTS_MAY_REACH } from "./cluster.ts";
+import type { Lab } from "./lab.ts";
+import { sumOf } from "./releasedProgram.ts";
 
 /**
  * Boots the lab, and gives its stack every setting of the shipped Pulumi.prod.yaml, with a backup bucket. It adds only

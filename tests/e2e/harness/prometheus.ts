@@ -2,12 +2,12 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { manualBlock } from "../../manual/blocks";
-import type { Lab } from "./lab";
-import { commandsOf } from "./page";
-import type { TextProcess } from "./textProcess";
+import { manualBlock } from "../../manual/blocks.ts";
+import type { Lab } from "./lab.ts";
+import { commandsOf } from "./page.ts";
+import type { TextProcess } from "./textProcess.ts";
 
-const ROOT = resolve(__dirname, "../../..");
+const ROOT = resolve(import.meta.dirname, "../../..");
 const ADDRESS = "127.0.0.1:9090";
 const LIMIT_MS = 240_000;
 /** etcd records the round-trip time to its peers only every 30 s, and a rate needs two records. */
@@ -27,11 +27,14 @@ type Panel = readonly [title: string, expression: string];
 
 /** A Prometheus that scrapes a lab's members as docs/operate/monitoring.md describes, with time sped up 60 times. */
 export class Prometheus {
-  private constructor(
-    private readonly lab: Lab,
-    private readonly dir: string,
-    private readonly process: TextProcess,
-  ) {}
+  private readonly lab: Lab;
+  private readonly dir: string;
+  private readonly process: TextProcess;
+  private constructor(lab: Lab, dir: string, process: TextProcess) {
+    this.lab = lab;
+    this.dir = dir;
+    this.process = process;
+  }
 
   static async start(lab: Lab): Promise<Prometheus> {
     const dir = join(lab.dir, "prometheus");

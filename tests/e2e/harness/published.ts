@@ -1,6 +1,6 @@
-import { zoneOf } from "./cluster";
-import type { Lab } from "./lab";
-import { keyLines, leaks, privateKeyIn } from "./secrets";
+import { zoneOf } from "./cluster.ts";
+import type { Lab } from "./lab.ts";
+import { keyLines, leaks, privateKeyIn } from "./secrets.ts";
 
 /** Expects that a Viewer of the project finds none of the state's private keys, in a VM's metadata or on its console. */
 export async function expectNoKeyPublished(lab: Lab, hosts: readonly string[]): Promise<void> {

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { execa } from "execa";
-import type { Lab } from "./lab";
+import type { Lab } from "./lab.ts";
 
 /** Previews the stack as the workflows do, and returns the guard's exit code and comment. */
 export async function commentOnPreview(
@@ -8,7 +8,7 @@ export async function commentOnPreview(
   { pulumiFlags = [] }: { pulumiFlags?: string[] } = {},
 ): Promise<[number | undefined, string]> {
   const preview = await lab.run("pulumi", "preview", "--json", "--non-interactive", ...pulumiFlags);
-  const { exitCode, stdout } = await execa(join(__dirname, "../../../cli/bin.js"), ["guard"], {
+  const { exitCode, stdout } = await execa(join(import.meta.dirname, "../../../cli/bin.js"), ["guard"], {
     input: preview.stdout,
     reject: false,
   });

@@ -1,9 +1,9 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { recommendedRelease } from "../../../core/etcd/upgrades";
+import { recommendedRelease } from "../../../core/etcd/upgrades.ts";
 
-const LAB = join(__dirname, "../../../lab/bin/lab");
+const LAB = join(import.meta.dirname, "../../../lab/bin/lab");
 const BUILD_LIMIT_MS = 30 * 60_000;
 
 /** The etcd release for new clusters. A suite runs this one unless it has a reason of its own for another. */

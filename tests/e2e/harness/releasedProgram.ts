@@ -1,10 +1,10 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { mirrorSums } from "../../../lab/commands/shared/mirrorSums";
-import type { Lab } from "./lab";
+import { mirrorSums } from "../../../lab/commands/shared/mirrorSums.ts";
+import type { Lab } from "./lab.ts";
 
-const ROOT = join(__dirname, "../../..");
+const ROOT = join(import.meta.dirname, "../../..");
 const PROVIDERS = ["@pulumi/gcp", "@pulumi/tls"];
 /** The tools of the releases before 0.13.0 cannot load the checkout's version of these packages. */
 const RELEASED_PACKAGES: Readonly<Record<string, string>> = { execa: "execa-5" };

@@ -1,8 +1,8 @@
-import { filledIn, manualBlock } from "../../manual/blocks";
-import { addressOf } from "./cluster";
-import type { Lab } from "./lab";
-import { commandsOf, wordsOf } from "./page";
-import { mustType } from "./typePage";
+import { filledIn, manualBlock } from "../../manual/blocks.ts";
+import { addressOf } from "./cluster.ts";
+import type { Lab } from "./lab.ts";
+import { commandsOf, wordsOf } from "./page.ts";
+import { mustType } from "./typePage.ts";
 
 export const RESTORE_DB = "/mnt/disks/etcd/restore.db";
 const OPERATOR_STOPS_ALL = "a restore stops every member";

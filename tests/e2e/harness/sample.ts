@@ -2,10 +2,12 @@ import { createHash, randomInt } from "node:crypto";
 
 /** Chooses which part of a large matrix of cases a soak suite runs. The same seed gives the same cases. */
 export class Sample {
-  constructor(
-    private readonly seed: string,
-    private readonly isWholeMatrix = false,
-  ) {}
+  private readonly seed: string;
+  private readonly isWholeMatrix: boolean;
+  constructor(seed: string, isWholeMatrix = false) {
+    this.seed = seed;
+    this.isWholeMatrix = isWholeMatrix;
+  }
 
   /** Takes the choice that `npm run test:soak` was given, and prints the command that repeats it. */
   static forSuite(suite: string): Sample {

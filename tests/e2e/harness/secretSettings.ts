@@ -1,5 +1,5 @@
 import { createDecipheriv, pbkdf2Sync } from "node:crypto";
-import { privateKeyIn } from "./secrets";
+import { privateKeyIn } from "./secrets.ts";
 
 /** A shorter secret could appear in the state by chance. */
 const MIN_SECRET_CHARS = 8;

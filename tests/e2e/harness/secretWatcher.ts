@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { at, jsonOf } from "../../../core/json";
-import { secretSettingsIn } from "./secretSettings";
-import { gunzipped, leaks, privateKeyIn } from "./secrets";
+import { at, jsonOf } from "../../../core/json.ts";
+import { secretSettingsIn } from "./secretSettings.ts";
+import { gunzipped, leaks, privateKeyIn } from "./secrets.ts";
 
 /** A secret that can be read without the state's key. It never contains the secret itself. */
 export interface PlainSecret {
@@ -15,6 +15,7 @@ export interface PlainSecret {
 
 /** Checks the promise that no private key and no secret setting is in the plain state, its history or its backups. */
 export class SecretWatcher {
+  private readonly labDir: string;
   private readonly backends: Set<string>;
   private readonly settings = new Set<string>();
   /** Each version of a file is read once, and each distinct string is searched, and so reported, once. */
@@ -22,7 +23,8 @@ export class SecretWatcher {
   private readonly seenStrings = new Set<string>();
   private found: PlainSecret[] = [];
 
-  constructor(private readonly labDir: string) {
+  constructor(labDir: string) {
+    this.labDir = labDir;
     this.backends = new Set([join(labDir, "state")]);
   }
 

@@ -1,5 +1,5 @@
-import { readEvents } from "../../../lab/watch/record";
-import { type Outage, type Stop, stopsOf } from "../../../lab/watch/stops";
+import { readEvents } from "../../../lab/watch/record.ts";
+import { type Outage, type Stop, stopsOf } from "../../../lab/watch/stops.ts";
 
 /** A test's command on a host only accounts for a stop if it could cause one: tests also poll hosts during an `up`. */
 const STOPS_SOMETHING = /\b(stop|restart|p?kill|reboot|poweroff|halt|shutdown|disable|mask)\b/;
@@ -18,11 +18,14 @@ interface Activity {
 
 /** Checks the promise that the product never takes a member down while another is down. */
 export class StopWatcher {
+  private readonly labDir: string;
   private readonly activities: Activity[] = [];
   private allowed: ((stop: Stop) => boolean)[] = [];
   private testBeganAt = 0;
 
-  constructor(private readonly labDir: string) {}
+  constructor(labDir: string) {
+    this.labDir = labDir;
+  }
 
   /** Records the start of a lab command. Call the returned function when the command ends. */
   labCommand([command, ...args]: readonly string[]): () => void {

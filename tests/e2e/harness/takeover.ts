@@ -1,14 +1,14 @@
 import { X509Certificate } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { programFiles } from "../../../client/remoteFiles";
-import { procList } from "../../../lab/commands/shared/processes";
-import { Backups } from "./backups";
-import { Cluster, controllers } from "./cluster";
-import { Lab, UP } from "./lab";
-import { lastingParts } from "./lasting";
-import { expectNoKeyPublished } from "./published";
-import { commitOf, programOf, sumOf } from "./releasedProgram";
+import { programFiles } from "../../../client/remoteFiles.ts";
+import { procList } from "../../../lab/commands/shared/processes.ts";
+import { Backups } from "./backups.ts";
+import { Cluster, controllers } from "./cluster.ts";
+import { Lab, UP } from "./lab.ts";
+import { lastingParts } from "./lasting.ts";
+import { expectNoKeyPublished } from "./published.ts";
+import { commitOf, programOf, sumOf } from "./releasedProgram.ts";
 
 export const HOSTS = controllers(3);
 /** Where a controller keeps the records of restores, and those of backups. */
@@ -27,6 +27,7 @@ const LATER = "after the old release's last run";
  * which builds on those before it. A suite adds the checks for its own format between them.
  */
 export class Takeover {
+  private readonly release: string;
   readonly lab = new Lab();
   readonly cluster = new Cluster(this.lab);
   readonly backups = new Backups(this.lab);
@@ -36,7 +37,9 @@ export class Takeover {
   upOutput = "";
   private project = "";
 
-  constructor(private readonly release: string) {}
+  constructor(release: string) {
+    this.release = release;
+  }
 
   /** Boots the lab, and has the old release create a cluster with backups. */
   async createWithBackups(settings: Record<string, string> = {}): Promise<void> {

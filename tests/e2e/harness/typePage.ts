@@ -1,10 +1,10 @@
 import { join, resolve } from "node:path";
 import { execa } from "execa";
-import { netnsOf } from "../../../lab/hosts/names";
-import { filledIn } from "../../manual/blocks";
-import type { Ran } from "./lab";
+import { netnsOf } from "../../../lab/hosts/names.ts";
+import { filledIn } from "../../manual/blocks.ts";
+import type { Ran } from "./lab.ts";
 
-const ROOT = resolve(__dirname, "../../..");
+const ROOT = resolve(import.meta.dirname, "../../..");
 const LAB = join(ROOT, "lab/bin/lab");
 
 type Values = Readonly<Record<string, string>>;
@@ -69,7 +69,7 @@ export async function mustTypeAndConfirm(
 }
 
 function scriptOf(blocks: readonly string[], values: Values): string {
-  return `. "${__dirname}/pageShell.sh"\n${filledIn(blocks.join(""), values)}`;
+  return `. "${import.meta.dirname}/pageShell.sh"\n${filledIn(blocks.join(""), values)}`;
 }
 
 function shellOptions(

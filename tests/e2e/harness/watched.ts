@@ -1,5 +1,5 @@
-import type { Lab } from "./lab";
-import { Workload, type WorkloadOptions } from "./workload";
+import type { Lab } from "./lab.ts";
+import { Workload, type WorkloadOptions } from "./workload.ts";
 
 /**
  * Stops the clients, prints their summary, and expects that no acknowledged write was lost: the history is

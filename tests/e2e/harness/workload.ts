@@ -1,8 +1,8 @@
 import { mkdtempSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { readToolchain } from "../../../lab/commands/shared/toolchain";
-import type { Lab } from "./lab";
-import type { TextProcess } from "./textProcess";
+import { readToolchain } from "../../../lab/commands/shared/toolchain.ts";
+import type { Lab } from "./lab.ts";
+import type { TextProcess } from "./textProcess.ts";
 
 /** Options for a run; see `tests/workload/main.go`. */
 export interface WorkloadOptions {
@@ -70,11 +70,14 @@ const CHECK_TIMEOUT_S = 60;
  * it. Call `lab.set({ "apiServerSourceRanges[0]": "10.240.0.1/32" })` before an `up`.
  */
 export class Workload {
-  private constructor(
-    private readonly lab: Lab,
-    private readonly dir: string,
-    private readonly process: TextProcess,
-  ) {}
+  private readonly lab: Lab;
+  private readonly dir: string;
+  private readonly process: TextProcess;
+  private constructor(lab: Lab, dir: string, process: TextProcess) {
+    this.lab = lab;
+    this.dir = dir;
+    this.process = process;
+  }
 
   /**
    * Starts the clients with the stack's outputs, and returns once the cluster answers them.

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Backups } from "../../e2e/harness/backups";
-import { addressOf, Cluster, controllers } from "../../e2e/harness/cluster";
-import type { Lab } from "../../e2e/harness/lab";
-import { mustType } from "../../e2e/harness/typePage";
-import { manualBlock } from "../../manual/blocks";
+import type { Backups } from "../../e2e/harness/backups.ts";
+import { addressOf, Cluster, controllers } from "../../e2e/harness/cluster.ts";
+import type { Lab } from "../../e2e/harness/lab.ts";
+import { mustType } from "../../e2e/harness/typePage.ts";
+import { manualBlock } from "../../manual/blocks.ts";
 
 const HOSTS = controllers(3);
 const DISK = "/mnt/disks/etcd";

@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { execa } from "execa";
-import { manualBlock } from "../../manual/blocks";
-import type { Repository } from "../harness/repository";
+import { manualBlock } from "../../manual/blocks.ts";
+import type { Repository } from "../harness/repository.ts";
 
 /**
  * Follows docs/operate/control-plane.md from an empty folder to a stack that reads prod's outputs.

@@ -1,10 +1,10 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Backups } from "../../e2e/harness/backups";
-import { addressOf, Cluster, controllers } from "../../e2e/harness/cluster";
-import type { Lab } from "../../e2e/harness/lab";
-import { commentOnPreview } from "../../e2e/harness/pullRequest";
-import { changedProgram } from "../../previews/changedProgram";
+import type { Backups } from "../../e2e/harness/backups.ts";
+import { addressOf, Cluster, controllers } from "../../e2e/harness/cluster.ts";
+import type { Lab } from "../../e2e/harness/lab.ts";
+import { commentOnPreview } from "../../e2e/harness/pullRequest.ts";
+import { changedProgram } from "../../previews/changedProgram.ts";
 
 const HOSTS = controllers(3);
 const CLIENTS = ["kubernetes", "etcdClient"];

@@ -1,7 +1,7 @@
-import type { Lab } from "../../e2e/harness/lab";
-import { commentOnPreview } from "../../e2e/harness/pullRequest";
-import { mustType } from "../../e2e/harness/typePage";
-import { manualBlock } from "../../manual/blocks";
+import type { Lab } from "../../e2e/harness/lab.ts";
+import { commentOnPreview } from "../../e2e/harness/pullRequest.ts";
+import { mustType } from "../../e2e/harness/typePage.ts";
+import { manualBlock } from "../../manual/blocks.ts";
 
 const zonesOf = (letters: string) =>
   Object.fromEntries([...letters].map((letter, index) => [`zones[${index}]`, `us-west1-${letter}`]));

@@ -1,9 +1,9 @@
-import type { Backups } from "../../e2e/harness/backups";
-import { Cluster, controllers, zoneOf } from "../../e2e/harness/cluster";
-import type { Lab } from "../../e2e/harness/lab";
-import { commentOnPreview } from "../../e2e/harness/pullRequest";
-import { mustType } from "../../e2e/harness/typePage";
-import { manualBlock } from "../../manual/blocks";
+import type { Backups } from "../../e2e/harness/backups.ts";
+import { Cluster, controllers, zoneOf } from "../../e2e/harness/cluster.ts";
+import type { Lab } from "../../e2e/harness/lab.ts";
+import { commentOnPreview } from "../../e2e/harness/pullRequest.ts";
+import { mustType } from "../../e2e/harness/typePage.ts";
+import { manualBlock } from "../../manual/blocks.ts";
 
 const HOSTS = controllers(3);
 const UNPROTECT_VM = manualBlock("unprotect-vm");

@@ -1,9 +1,9 @@
-import { Cluster } from "../../e2e/harness/cluster";
-import { type Lab, UP } from "../../e2e/harness/lab";
-import { RECOMMENDED } from "../../e2e/harness/recommended";
-import { commitOf, programOf, sumOf } from "../../e2e/harness/releasedProgram";
-import { mustType } from "../../e2e/harness/typePage";
-import { manualBlock } from "../../manual/blocks";
+import { Cluster } from "../../e2e/harness/cluster.ts";
+import { type Lab, UP } from "../../e2e/harness/lab.ts";
+import { RECOMMENDED } from "../../e2e/harness/recommended.ts";
+import { commitOf, programOf, sumOf } from "../../e2e/harness/releasedProgram.ts";
+import { mustType } from "../../e2e/harness/typePage.ts";
+import { manualBlock } from "../../manual/blocks.ts";
 
 const UNPROTECT_VM = manualBlock("unprotect-vm");
 const APPLY = manualBlock("apply-unprotected");

@@ -1,7 +1,7 @@
-import type { Backups } from "../../e2e/harness/backups";
-import { Cluster, controllers } from "../../e2e/harness/cluster";
-import type { Lab } from "../../e2e/harness/lab";
-import { mustType, typeBlocks } from "../../e2e/harness/typePage";
+import type { Backups } from "../../e2e/harness/backups.ts";
+import { Cluster, controllers } from "../../e2e/harness/cluster.ts";
+import type { Lab } from "../../e2e/harness/lab.ts";
+import { mustType, typeBlocks } from "../../e2e/harness/typePage.ts";
 
 const HOSTS = controllers(3);
 const VM = "zones/us-west1-a/instances/controller-0";

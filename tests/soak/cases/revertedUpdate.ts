@@ -1,8 +1,8 @@
-import type { Backups } from "../../e2e/harness/backups";
-import { Cluster, controllers, zoneOf } from "../../e2e/harness/cluster";
-import { untilWell } from "../../e2e/harness/faults";
-import type { Lab } from "../../e2e/harness/lab";
-import { commentOnPreview } from "../../e2e/harness/pullRequest";
+import type { Backups } from "../../e2e/harness/backups.ts";
+import { Cluster, controllers, zoneOf } from "../../e2e/harness/cluster.ts";
+import { untilWell } from "../../e2e/harness/faults.ts";
+import type { Lab } from "../../e2e/harness/lab.ts";
+import { commentOnPreview } from "../../e2e/harness/pullRequest.ts";
 
 const HOSTS = controllers(3);
 const [DEPLOYED, TRIED] = ["n2-standard-4", "n2d-standard-4"];

@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Backups } from "../../e2e/harness/backups";
-import { controllers } from "../../e2e/harness/cluster";
-import { untilWell } from "../../e2e/harness/faults";
-import type { Lab } from "../../e2e/harness/lab";
+import type { Backups } from "../../e2e/harness/backups.ts";
+import { controllers } from "../../e2e/harness/cluster.ts";
+import { untilWell } from "../../e2e/harness/faults.ts";
+import type { Lab } from "../../e2e/harness/lab.ts";
 
 const MEMBER = "controller-0";
 const OTHERS = ["controller-1", "controller-2"];

@@ -1,6 +1,6 @@
 import { parse, stringify } from "yaml";
-import type { StateResource } from "../../e2e/harness/lab";
-import type { Repository } from "../harness/repository";
+import type { StateResource } from "../../e2e/harness/lab.ts";
+import type { Repository } from "../harness/repository.ts";
 
 const FILE = "Pulumi.prod.yaml";
 const UP = "pulumi up --yes --skip-preview --stack prod";

@@ -1,12 +1,15 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { FindingId } from "../../../cli/health/catalogue";
-import type { StatusReport } from "../../../cli/status/report";
-import type { VerifyReport } from "../../../cli/verify/report";
-import type { Lab } from "../../e2e/harness/lab";
+import type { FindingId } from "../../../cli/health/catalogue.ts";
+import type { StatusReport } from "../../../cli/status/report.ts";
+import type { VerifyReport } from "../../../cli/verify/report.ts";
+import type { Lab } from "../../e2e/harness/lab.ts";
 
 /** Reads what `status` and `verify` advise, and does it. */
 export class Advice {
-  constructor(private readonly lab: Lab) {}
+  private readonly lab: Lab;
+  constructor(lab: Lab) {
+    this.lab = lab;
+  }
 
   async status(): Promise<StatusReport> {
     return JSON.parse((await this.lab.run("tool", "status", "--format=json")).stdout);

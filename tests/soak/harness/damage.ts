@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from "node:fs";
-import type { Lab } from "../../e2e/harness/lab";
+import type { Lab } from "../../e2e/harness/lab.ts";
 
 // Damages a member's database file in the ways that a disk or a bug in etcd can. The offsets are bbolt's.
 

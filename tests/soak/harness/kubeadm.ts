@@ -2,9 +2,9 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { execa } from "execa";
 import { parse, stringify } from "yaml";
-import type { Lab } from "../../e2e/harness/lab";
-import type { TextProcess } from "../../e2e/harness/textProcess";
-import { ROOT } from "./laptop";
+import type { Lab } from "../../e2e/harness/lab.ts";
+import type { TextProcess } from "../../e2e/harness/textProcess.ts";
+import { ROOT } from "./laptop.ts";
 
 const STEP = join(ROOT, "lab/toolchain/steps/kubeadm.sh");
 export const API_VERSION = "kubeadm.k8s.io/v1beta4";
@@ -30,15 +30,14 @@ async function binaries(): Promise<string> {
  * that it finds, so it runs in the lab's network, with an otherwise empty directory as its root.
  */
 export class KubeadmNode {
+  private readonly lab: Lab;
   readonly root: string;
   /** The `nodeRegistration` of its configuration. Nothing listens on that socket, so kubeadm can reach no runtime. */
   readonly registration: object;
   private apiServer: TextProcess | undefined;
 
-  constructor(
-    private readonly lab: Lab,
-    name: string,
-  ) {
+  constructor(lab: Lab, name: string) {
+    this.lab = lab;
     this.root = join(lab.dir, name);
     this.registration = { name, criSocket: "unix:///no-runtime.sock" };
   }

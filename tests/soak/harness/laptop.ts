@@ -1,11 +1,11 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { execa } from "execa";
-import { readToolchain } from "../../../lab/commands/shared/toolchain";
-import { netnsOf } from "../../../lab/hosts/names";
-import type { Lab } from "../../e2e/harness/lab";
+import { readToolchain } from "../../../lab/commands/shared/toolchain.ts";
+import { netnsOf } from "../../../lab/hosts/names.ts";
+import type { Lab } from "../../e2e/harness/lab.ts";
 
-export const ROOT = resolve(__dirname, "../../..");
+export const ROOT = resolve(import.meta.dirname, "../../..");
 
 /**
  * Runs a shell command in the lab's network, as on a new user's laptop: with Pulumi, its plugins and the lab's gcloud,

@@ -6,12 +6,12 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { SecureContextOptions } from "node:tls";
 import { execa } from "execa";
-import { renderAdvisedFlags } from "../../../core/controller/advisedFlags";
-import { renderEtcdEnv } from "../../../core/controller/etcdEnv";
-import { resolveSettings, type SettingsArgs } from "../../../core/settings";
-import { readToolchain } from "../../../lab/commands/shared/toolchain";
-import { issue, type KeyPair, LEAF_EXTENSIONS } from "../../companyPki";
-import { REQUIRED } from "../../unit/core/settings/parsed";
+import { renderAdvisedFlags } from "../../../core/controller/advisedFlags.ts";
+import { renderEtcdEnv } from "../../../core/controller/etcdEnv.ts";
+import { resolveSettings, type SettingsArgs } from "../../../core/settings/index.ts";
+import { readToolchain } from "../../../lab/commands/shared/toolchain.ts";
+import { issue, type KeyPair, LEAF_EXTENSIONS } from "../../companyPki.ts";
+import { REQUIRED } from "../../unit/core/settings/parsed.ts";
 
 /** A running member. */
 export interface LocalEtcd {

@@ -1,8 +1,8 @@
 import { networkInterfaces } from "node:os";
 import type { Options } from "execa";
-import { ROOT } from "../../../lab/checkout";
-import { startProcess, type TextProcess } from "../../e2e/harness/textProcess";
-import { JEST, JEST_FLAGS } from "../runner/runSuite";
+import { ROOT } from "../../../lab/checkout.ts";
+import { startProcess, type TextProcess } from "../../e2e/harness/textProcess.ts";
+import { JEST, JEST_FLAGS } from "../runner/runSuite.ts";
 
 /** Tells the Jest process inside the namespace which group of tests to run. */
 const GROUP_VARIABLE = "SOAK_GROUP_IN_OWN_NETWORK";

@@ -3,18 +3,18 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSyn
 import { join } from "node:path";
 import { execa } from "execa";
 import { parse, stringify } from "yaml";
-import { goalOf } from "../../../cli/init/goal";
-import { readLocalProject } from "../../../cli/init/localProject";
-import { stackActions } from "../../../cli/init/stackActions";
-import { readYaml } from "../../../cli/preflight/stackFile";
-import { readToolchain } from "../../../lab/commands/shared/toolchain";
-import type { Backups } from "../../e2e/harness/backups";
-import type { Lab } from "../../e2e/harness/lab";
-import { RECOMMENDED } from "../../e2e/harness/recommended";
-import { sumOf } from "../../e2e/harness/releasedProgram";
-import type { TextProcess } from "../../e2e/harness/textProcess";
-import { SHIPPED_STACKS } from "../../stacks";
-import { expectExit, onLaptop, ROOT } from "./laptop";
+import { goalOf } from "../../../cli/init/goal.ts";
+import { readLocalProject } from "../../../cli/init/localProject.ts";
+import { stackActions } from "../../../cli/init/stackActions.ts";
+import { readYaml } from "../../../cli/preflight/stackFile.ts";
+import { readToolchain } from "../../../lab/commands/shared/toolchain.ts";
+import type { Backups } from "../../e2e/harness/backups.ts";
+import type { Lab } from "../../e2e/harness/lab.ts";
+import { RECOMMENDED } from "../../e2e/harness/recommended.ts";
+import { sumOf } from "../../e2e/harness/releasedProgram.ts";
+import type { TextProcess } from "../../e2e/harness/textProcess.ts";
+import { SHIPPED_STACKS } from "../../stacks/index.ts";
+import { expectExit, onLaptop, ROOT } from "./laptop.ts";
 
 const SOURCES = [
   ...["cli", "client", "components", "core", "remote", "scripts", ".github"],
@@ -45,16 +45,15 @@ export const keyOf = (project: string, name = "etcd") =>
 
 /** A team's repository with its state in buckets, under KMS keys. It uses Pulumi without the lab's wrapper. */
 export class Repository {
+  private readonly lab: Lab;
   readonly dir: string;
   private readonly home: string;
   private servers: TextProcess | undefined;
   private certificateFile = "";
   private readonly searched = new Set<string>();
 
-  constructor(
-    private readonly lab: Lab,
-    name: string,
-  ) {
+  constructor(lab: Lab, name: string) {
+    this.lab = lab;
     this.home = join(lab.dir, "home");
     this.dir = join(this.home, name);
   }

@@ -2,12 +2,12 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { execa } from "execa";
-import { accessOf } from "../../../cli/ssh/access";
-import { withSsh } from "../../../client/ssh/client";
-import { readStackExport } from "../../../core/stackExport";
-import { readToolchain } from "../../../lab/commands/shared/toolchain";
-import { addressOf } from "../../e2e/harness/cluster";
-import type { Lab } from "../../e2e/harness/lab";
+import { accessOf } from "../../../cli/ssh/access.ts";
+import { withSsh } from "../../../client/ssh/client.ts";
+import { readStackExport } from "../../../core/stackExport.ts";
+import { readToolchain } from "../../../lab/commands/shared/toolchain.ts";
+import { addressOf } from "../../e2e/harness/cluster.ts";
+import type { Lab } from "../../e2e/harness/lab.ts";
 
 /** Helpers that try to use stolen keys. */
 

@@ -1,13 +1,16 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Lab, type Ran, UP } from "../../e2e/harness/lab";
+import { type Lab, type Ran, UP } from "../../e2e/harness/lab.ts";
 
 /** Runs commands in a lab, and records them as a shell script that replays them in another lab. */
 export class Transcript {
+  private readonly lab: Lab;
   private readonly lines: string[] = [];
   /** What the last `up` printed. */
   lastUp = "";
 
-  constructor(private readonly lab: Lab) {}
+  constructor(lab: Lab) {
+    this.lab = lab;
+  }
 
   /** The script. Files that were in the lab's directory go into the current one. */
   get script(): string {

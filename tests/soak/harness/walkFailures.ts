@@ -1,5 +1,5 @@
-import type { Transcript } from "./transcript";
-import type { Failure } from "./walkSteps";
+import type { Transcript } from "./transcript.ts";
+import type { Failure } from "./walkSteps.ts";
 
 /** The path of a controller's VM or boot disk in the compute API. */
 export function pathOf(collection: "instances" | "disks", member: number): string {

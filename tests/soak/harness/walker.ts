@@ -1,12 +1,12 @@
 import { join } from "node:path";
-import { mayGrowFileSystems } from "../../../lab/hosts/capabilities";
-import { CLIENTS_MAY_REACH } from "../../e2e/harness/cluster";
-import type { Lab, Ran } from "../../e2e/harness/lab";
-import { RECOMMENDED } from "../../e2e/harness/recommended";
-import { describeStop } from "../../e2e/harness/stopWatcher";
-import type { Transcript } from "./transcript";
-import { pathOf, withFailure } from "./walkFailures";
-import { type Change, SETTINGS, type Setting, type Step } from "./walkSteps";
+import { mayGrowFileSystems } from "../../../lab/hosts/capabilities.ts";
+import { CLIENTS_MAY_REACH } from "../../e2e/harness/cluster.ts";
+import type { Lab, Ran } from "../../e2e/harness/lab.ts";
+import { RECOMMENDED } from "../../e2e/harness/recommended.ts";
+import { describeStop } from "../../e2e/harness/stopWatcher.ts";
+import type { Transcript } from "./transcript.ts";
+import { pathOf, withFailure } from "./walkFailures.ts";
+import { type Change, SETTINGS, type Setting, type Step } from "./walkSteps.ts";
 
 const VM = "**gcp:compute/instance:Instance::controller-";
 const DATA_DISK = "**gcp:compute/disk:Disk::controller-";
@@ -16,6 +16,8 @@ const REPAIR_ATTEMPTS = 4;
 
 /** Takes the steps of a walk, and repairs the cluster with the commands in docs/operate. */
 export class Walker {
+  private readonly lab: Lab;
+  private readonly transcript: Transcript;
   /** The settings that the walk has switched from their first value to their second. */
   private readonly switched = new Set<Setting>();
   /** Files with the states of earlier repairs, newest first. */
@@ -29,10 +31,10 @@ export class Walker {
   private hasDrifted = false;
   private needsRefresh = false;
 
-  constructor(
-    private readonly lab: Lab,
-    private readonly transcript: Transcript,
-  ) {}
+  constructor(lab: Lab, transcript: Transcript) {
+    this.lab = lab;
+    this.transcript = transcript;
+  }
 
   /** Starts the lab and creates three members. */
   async begin(): Promise<void> {

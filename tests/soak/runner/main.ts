@@ -3,13 +3,13 @@
 import { readdirSync } from "node:fs";
 import { Command } from "@commander-js/extra-typings";
 import { execa, execaSync } from "execa";
-import { asksForProviders } from "../../../lab/commands/shared/providers";
-import { pluginKinds } from "../../../lab/commands/shared/toolchain";
-import { RELEASE_SET } from "./releaseSet";
-import { type Result, Results } from "./results";
-import { JEST, JEST_FLAGS, runSuite } from "./runSuite";
-import { schedule } from "./schedule";
-import { sourceTree } from "./sourceTree";
+import { asksForProviders } from "../../../lab/commands/shared/providers.ts";
+import { pluginKinds } from "../../../lab/commands/shared/toolchain.ts";
+import { RELEASE_SET } from "./releaseSet.ts";
+import { type Result, Results } from "./results.ts";
+import { JEST, JEST_FLAGS, runSuite } from "./runSuite.ts";
+import { schedule } from "./schedule.ts";
+import { sourceTree } from "./sourceTree.ts";
 
 const MAX_LABS = 2;
 const SUITES = readdirSync("tests/soak").flatMap((file) => /^(.+)\.test\.ts$/.exec(file)?.[1] ?? []);

@@ -20,7 +20,9 @@ export interface Result {
 
 /** The results and logs of a soak run, with files for each suite. They outlive the process, so that it can continue. */
 export class Results {
-  constructor(private readonly dir: string) {
+  private readonly dir: string;
+  constructor(dir: string) {
+    this.dir = dir;
     mkdirSync(dir, { recursive: true });
   }
 

@@ -11,9 +11,9 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa, execaSync } from "execa";
-import { signal } from "../../../lab/hosts/signal";
-import type { Result } from "./results";
-import { sourceTree } from "./sourceTree";
+import { signal } from "../../../lab/hosts/signal.ts";
+import type { Result } from "./results.ts";
+import { sourceTree } from "./sourceTree.ts";
 
 export const JEST = "node_modules/.bin/jest";
 export const JEST_FLAGS = ["--selectProjects", "soak", "--runInBand", "--verbose"] as const;

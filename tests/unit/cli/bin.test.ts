@@ -2,7 +2,7 @@ import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
-import { ROOT } from "../repository";
+import { ROOT } from "../repository.ts";
 
 // What cli/bin.js says where the tool cannot start.
 

@@ -1,6 +1,6 @@
-import { clusterIn } from "../../../cli/clusterState";
-import { readStackExport, type StateResource } from "../../../core/stackExport";
-import { stackExport } from "./verify/cluster";
+import { clusterIn } from "../../../cli/clusterState.ts";
+import { readStackExport, type StateResource } from "../../../core/stackExport.ts";
+import { stackExport } from "./verify/cluster.ts";
 
 const stateWith = (bucket: string) => readStackExport(JSON.stringify(stackExport(3, bucket)));
 const isConverge = ({ name }: StateResource) => name.endsWith("-converge");

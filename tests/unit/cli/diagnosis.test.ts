@@ -1,8 +1,8 @@
-import { healthWarnings } from "../../../cli/commands/preview";
-import { sshFailure } from "../../../client/ssh/failure";
-import { EditedAnswers, NAMES } from "../../screens/editedAnswers";
-import { FAULTS } from "../../screens/faults";
-import { capturedOutput } from "./commands/fakeControllers";
+import { healthWarnings } from "../../../cli/commands/preview.ts";
+import { sshFailure } from "../../../client/ssh/failure.ts";
+import { EditedAnswers, NAMES } from "../../screens/editedAnswers.ts";
+import { FAULTS } from "../../screens/faults.ts";
+import { capturedOutput } from "./commands/fakeControllers.ts";
 
 // What the three commands say in states where the likeliest explanation is the wrong one.
 

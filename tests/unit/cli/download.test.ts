@@ -2,10 +2,10 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
-import { withDownload } from "../../../cli/backups/download";
-import type { StackController } from "../../../cli/members/stackController";
-import { ROOT } from "../repository";
-import { fakeControllers } from "./commands/fakeControllers";
+import { withDownload } from "../../../cli/backups/download.ts";
+import type { StackController } from "../../../cli/members/stackController.ts";
+import { ROOT } from "../repository.ts";
+import { fakeControllers } from "./commands/fakeControllers.ts";
 
 let directory: string;
 beforeEach(() => {

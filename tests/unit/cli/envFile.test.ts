@@ -1,14 +1,14 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { goalOf } from "../../../cli/init/goal";
-import { readLocalProject } from "../../../cli/init/localProject";
-import { stackActions } from "../../../cli/init/stackActions";
-import type { ListedStack } from "../../../cli/init/stacks";
-import { exportsOf } from "../../../cli/stack/envFile";
-import { needs } from "../../needs";
-import { SHIPPED_STACKS } from "../../stacks";
-import { ROOT } from "../repository";
+import { goalOf } from "../../../cli/init/goal.ts";
+import { readLocalProject } from "../../../cli/init/localProject.ts";
+import { stackActions } from "../../../cli/init/stackActions.ts";
+import type { ListedStack } from "../../../cli/init/stacks.ts";
+import { exportsOf } from "../../../cli/stack/envFile.ts";
+import { needs } from "../../needs.ts";
+import { SHIPPED_STACKS } from "../../stacks/index.ts";
+import { ROOT } from "../repository.ts";
 
 const PROJECT = "my-dev-project";
 const local = { ...readLocalProject(ROOT, "new"), envFile: "" };
@@ -78,8 +78,8 @@ for (const [shell, test] of SHELLS) {
     ["in a variable", { PULUMI_CONFIG_PASSPHRASE: "mine" }, "mine"],
     [
       "in a file",
-      { PULUMI_CONFIG_PASSPHRASE_FILE: __filename },
-      readFileSync(__filename, "utf8").split("\n")[0],
+      { PULUMI_CONFIG_PASSPHRASE_FILE: import.meta.filename },
+      readFileSync(import.meta.filename, "utf8").split("\n")[0],
     ],
   ])(
     `in ${shell}, a stack gets its passphrase %s after another stack's file was sourced`,

@@ -1,7 +1,7 @@
-import type { StatusReport } from "../../../cli/status/report";
-import { EditedAnswers, NAMES } from "../../screens/editedAnswers";
-import { FAULTS, type Fault } from "../../screens/faults";
-import { capturedOutput } from "./commands/fakeControllers";
+import type { StatusReport } from "../../../cli/status/report.ts";
+import { EditedAnswers, NAMES } from "../../screens/editedAnswers.ts";
+import { FAULTS, type Fault } from "../../screens/faults.ts";
+import { capturedOutput } from "./commands/fakeControllers.ts";
 
 // The screens in tests/screens have one fault each. This test has every pair, on one member and on two.
 

@@ -1,13 +1,13 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { goalOf } from "../../../cli/init/goal";
-import { readLocalProject } from "../../../cli/init/localProject";
-import { stackActions } from "../../../cli/init/stackActions";
-import { chooseZones } from "../../../cli/preflight/capacity";
-import { verdictOf } from "../../../cli/preflight/policies";
-import { OLDEST_PULUMI } from "../../../cli/preflight/tools";
-import { ROOT, read } from "../repository";
+import { goalOf } from "../../../cli/init/goal.ts";
+import { readLocalProject } from "../../../cli/init/localProject.ts";
+import { stackActions } from "../../../cli/init/stackActions.ts";
+import { chooseZones } from "../../../cli/preflight/capacity.ts";
+import { verdictOf } from "../../../cli/preflight/policies.ts";
+import { OLDEST_PULUMI } from "../../../cli/preflight/tools.ts";
+import { ROOT, read } from "../repository.ts";
 
 const project = "my-project";
 const fork = { ...readLocalProject(ROOT, "new"), settings: { machineType: "e2-medium" } };

@@ -1,12 +1,12 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { checkAlertPolicies } from "../../../cli/verify/alertPolicies";
-import { methodFor } from "../../../lab/monitoring/project";
-import { monitoringOf } from "../../cannedGoogle/apis/monitoring";
-import { BackupWorld, CONTROLLERS, NIGHTLY } from "../../cannedGoogle/backupBucket";
-import { nextCommands } from "../../cannedGoogle/backups";
-import { memberOf } from "../../cannedGoogle/cloud";
-import { INIT, PROJECT, YOU } from "../../cannedGoogle/world";
+import { checkAlertPolicies } from "../../../cli/verify/alertPolicies.ts";
+import { methodFor } from "../../../lab/monitoring/project.ts";
+import { monitoringOf } from "../../cannedGoogle/apis/monitoring.ts";
+import { BackupWorld, CONTROLLERS, NIGHTLY } from "../../cannedGoogle/backupBucket.ts";
+import { nextCommands } from "../../cannedGoogle/backups.ts";
+import { memberOf } from "../../cannedGoogle/cloud.ts";
+import { INIT, PROJECT, YOU } from "../../cannedGoogle/world.ts";
 
 const world = new BackupWorld("quick");
 const [GROUP, ZOE] = ["group:oncall@example.com", "zoe@example.com"];
@@ -316,7 +316,10 @@ describe("a running stack with alerts", () => {
     /** Replaces the policies with those that the code of 0.15.0 sent to Google for this stack. */
     beforeEach(() => {
       current = monitoring().alertPolicies.splice(0);
-      const recorded = readFileSync(join(__dirname, "../../cannedGoogle/alertPoliciesOf0.15.0.json"), "utf8");
+      const recorded = readFileSync(
+        join(import.meta.dirname, "../../cannedGoogle/alertPoliciesOf0.15.0.json"),
+        "utf8",
+      );
       const mailbox = String(monitoring().notificationChannels[0]?.name);
       for (const body of JSON.parse(recorded.replaceAll("CHANNEL", mailbox))) create("alertPolicies", body);
     });

@@ -1,6 +1,6 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { softDeleteBucket } from "../../cannedGoogle/apis/storage";
+import { softDeleteBucket } from "../../cannedGoogle/apis/storage.ts";
 import {
   BACKUP_FLAGS,
   BACKUP_PROJECT,
@@ -9,9 +9,9 @@ import {
   CONTROLLERS,
   NIGHTLY,
   testBackupBucket,
-} from "../../cannedGoogle/backupBucket";
-import { accountName, memberOf } from "../../cannedGoogle/cloud";
-import { INIT, PROJECT, YOU } from "../../cannedGoogle/world";
+} from "../../cannedGoogle/backupBucket.ts";
+import { accountName, memberOf } from "../../cannedGoogle/cloud.ts";
+import { INIT, PROJECT, YOU } from "../../cannedGoogle/world.ts";
 
 const world = new BackupWorld("quick");
 const YOU_ADMINISTER = `roles/storage.admin ${memberOf(YOU)}`;

@@ -1,7 +1,7 @@
-import { BACKUP_FLAGS, BackupWorld, CONTROLLERS } from "../../cannedGoogle/backupBucket";
-import { nextCommands } from "../../cannedGoogle/backups";
-import { memberOf } from "../../cannedGoogle/cloud";
-import { ADMIN, INIT, PROJECT, YOU } from "../../cannedGoogle/world";
+import { BACKUP_FLAGS, BackupWorld, CONTROLLERS } from "../../cannedGoogle/backupBucket.ts";
+import { nextCommands } from "../../cannedGoogle/backups.ts";
+import { memberOf } from "../../cannedGoogle/cloud.ts";
+import { ADMIN, INIT, PROJECT, YOU } from "../../cannedGoogle/world.ts";
 
 // A backup bucket belongs to one cluster.
 

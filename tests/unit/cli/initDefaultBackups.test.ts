@@ -1,10 +1,10 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { softDeleteBucket } from "../../cannedGoogle/apis/storage";
-import { BACKUP_FLAGS, BackupWorld, CONTROLLERS } from "../../cannedGoogle/backupBucket";
-import { accountName, type Json, memberOf } from "../../cannedGoogle/cloud";
-import { QuickPulumi } from "../../cannedGoogle/quickPulumi";
-import { ADMIN, INIT, PROJECT, YOU } from "../../cannedGoogle/world";
+import { softDeleteBucket } from "../../cannedGoogle/apis/storage.ts";
+import { BACKUP_FLAGS, BackupWorld, CONTROLLERS } from "../../cannedGoogle/backupBucket.ts";
+import { accountName, type Json, memberOf } from "../../cannedGoogle/cloud.ts";
+import { QuickPulumi } from "../../cannedGoogle/quickPulumi.ts";
+import { ADMIN, INIT, PROJECT, YOU } from "../../cannedGoogle/world.ts";
 
 // The backups that `init` gives a new protected stack without any flag.
 

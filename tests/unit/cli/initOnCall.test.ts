@@ -1,10 +1,10 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { BACKUP_FLAGS, BackupWorld, CONTROLLERS } from "../../cannedGoogle/backupBucket";
-import { nextCommands } from "../../cannedGoogle/backups";
-import { accountName, memberOf } from "../../cannedGoogle/cloud";
-import { permissionsMissingFor } from "../../cannedGoogle/documentedPermissions";
-import { ADMIN, INIT, PROJECT, YOU } from "../../cannedGoogle/world";
+import { BACKUP_FLAGS, BackupWorld, CONTROLLERS } from "../../cannedGoogle/backupBucket.ts";
+import { nextCommands } from "../../cannedGoogle/backups.ts";
+import { accountName, memberOf } from "../../cannedGoogle/cloud.ts";
+import { permissionsMissingFor } from "../../cannedGoogle/documentedPermissions.ts";
+import { ADMIN, INIT, PROJECT, YOU } from "../../cannedGoogle/world.ts";
 
 const world = new BackupWorld("quick");
 const [GROUP, ZOE] = ["group:oncall@example.com", "zoe@example.com"];

@@ -1,11 +1,11 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { inNamespace, requireValidSettings } from "../../../cli/preflight/stackFile";
-import { knownSha256, releaseOf } from "../../../core/etcd/releases";
-import { recommendedRelease } from "../../../core/etcd/upgrades";
-import { checksumLine } from "../../cannedGoogle/etcdReleases";
-import { INIT, World } from "../../cannedGoogle/world";
+import { inNamespace, requireValidSettings } from "../../../cli/preflight/stackFile.ts";
+import { knownSha256, releaseOf } from "../../../core/etcd/releases.ts";
+import { recommendedRelease } from "../../../core/etcd/upgrades.ts";
+import { checksumLine } from "../../cannedGoogle/etcdReleases.ts";
+import { INIT, World } from "../../cannedGoogle/world.ts";
 
 // The release of etcd that `init` chooses for a new cluster, and the checksum that it pins.
 

@@ -1,10 +1,10 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Call } from "../../cannedGoogle/apis/call";
-import { BackupWorld, CONTROLLERS } from "../../cannedGoogle/backupBucket";
-import { nextCommands } from "../../cannedGoogle/backups";
-import { accountName, memberOf } from "../../cannedGoogle/cloud";
-import { INIT, PROJECT } from "../../cannedGoogle/world";
+import { Call } from "../../cannedGoogle/apis/call.ts";
+import { BackupWorld, CONTROLLERS } from "../../cannedGoogle/backupBucket.ts";
+import { nextCommands } from "../../cannedGoogle/backups.ts";
+import { accountName, memberOf } from "../../cannedGoogle/cloud.ts";
+import { INIT, PROJECT } from "../../cannedGoogle/world.ts";
 
 // The controllers' account that `init` creates for a new stack with backups.
 

@@ -1,18 +1,18 @@
-import { defectsOf, releaseAdvice } from "../../../core/etcd/defects";
-import { knownSha256, releaseOf } from "../../../core/etcd/releases";
-import { recommendedRelease } from "../../../core/etcd/upgrades";
-import { parseVersion, type Version } from "../../../core/etcd/version";
-import { INIT, World } from "../../cannedGoogle/world";
-import { parseSettings } from "../core/settings/parsed";
-import { stackExport } from "./verify/cluster";
-import { verified } from "./verify/verified";
+import { defectsOf, releaseAdvice } from "../../../core/etcd/defects.ts";
+import { knownSha256, releaseOf } from "../../../core/etcd/releases.ts";
+import { recommendedRelease } from "../../../core/etcd/upgrades.ts";
+import { parseVersion, type Version } from "../../../core/etcd/version.ts";
+import { INIT, World } from "../../cannedGoogle/world.ts";
+import { parseSettings } from "../core/settings/parsed.ts";
+import { stackExport } from "./verify/cluster.ts";
+import { verified } from "./verify/verified.ts";
 
 // `up`, `init` and `verify` all name the known defects of a release.
 
 // The tool's modules load before World does, which would replace this module too late.
-jest.mock("../../../client/runProgram", () => require("../../cannedGoogle/shortcuts").mockRunProgram());
+jest.mock("../../../client/runProgram", () => require("../../cannedGoogle/shortcuts.ts").mockRunProgram());
 // `init` pauses while a change propagates.
-jest.mock("../../../cli/clock", () => require("../../fakeClock"));
+jest.mock("../../../cli/clock", () => require("../../fakeClock.ts"));
 
 const ADVICE = /etcdVersion 3\.6\.17 has known defects: a power loss .* Plan the upgrade to 3\.6\.\d+\./;
 const WITHOUT_DEFECTS = "3.6.9999";

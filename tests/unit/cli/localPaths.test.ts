@@ -1,10 +1,10 @@
 import { homedir } from "node:os";
-import { credentials } from "../../../cli/commands/credentials";
-import { guard } from "../../../cli/commands/guard";
-import { preview } from "../../../cli/commands/preview";
-import { restore } from "../../../cli/commands/restore";
-import { ssh } from "../../../cli/commands/ssh";
-import { COMMANDS } from "../../../cli/main";
+import { credentials } from "../../../cli/commands/credentials.ts";
+import { guard } from "../../../cli/commands/guard.ts";
+import { preview } from "../../../cli/commands/preview.ts";
+import { restore } from "../../../cli/commands/restore.ts";
+import { ssh } from "../../../cli/commands/ssh.ts";
+import { COMMANDS } from "../../../cli/main.ts";
 
 const IN_HOME = `${homedir()}/keys`;
 

@@ -1,6 +1,6 @@
-import { testLogins } from "../../cannedGoogle/logins";
+import { testLogins } from "../../cannedGoogle/logins.ts";
 
 // `init` pauses while a change propagates.
-jest.mock("../../../cli/clock", () => require("../../fakeClock"));
+jest.mock("../../../cli/clock", () => require("../../fakeClock.ts"));
 
 testLogins("quick");

@@ -2,10 +2,13 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
-import { COMMANDS, main } from "../../../cli/main";
-import { confirm } from "../../../cli/terminal";
-import { version } from "../../../package.json";
-import { ROOT } from "../repository";
+import { COMMANDS, main } from "../../../cli/main.ts";
+import { confirm } from "../../../cli/terminal.ts";
+import manifestJson from "../../../package.json" with { type: "json" };
+
+const { version } = manifestJson;
+
+import { ROOT } from "../repository.ts";
 
 // The only `pulumi` on the PATH leaves a file behind, prints its arguments and fails.
 const bin = mkdtempSync(join(tmpdir(), "etcd-cli-"));

@@ -1,9 +1,9 @@
-import type { MemberStatus } from "../../../client/requests";
-import { at } from "../../../core/json";
-import { EditedAnswers, NAMES } from "../../screens/editedAnswers";
-import { crashEvery, FAULTS } from "../../screens/faults";
-import { firstCommand } from "../../screens/firstCommand";
-import { capturedOutput } from "./commands/fakeControllers";
+import type { MemberStatus } from "../../../client/requests.ts";
+import { at } from "../../../core/json.ts";
+import { EditedAnswers, NAMES } from "../../screens/editedAnswers.ts";
+import { crashEvery, FAULTS } from "../../screens/faults.ts";
+import { firstCommand } from "../../screens/firstCommand.ts";
+import { capturedOutput } from "./commands/fakeControllers.ts";
 
 // States in which the obvious advice would lead nowhere, or do harm.
 

@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { OLDER_CHECKOUT, olderCheckoutWarning, PROGRAM_RELEASE } from "../../../core/programRelease";
-import { captureOutput } from "../../captureOutput";
-import { preview, stack } from "./guard/steps";
+import { OLDER_CHECKOUT, olderCheckoutWarning, PROGRAM_RELEASE } from "../../../core/programRelease.ts";
+import { captureOutput } from "../../captureOutput.ts";
+import { preview, stack } from "./guard/steps.ts";
 
 const STACK_URN = "urn:pulumi:dev::etcd-on-gce::pulumi:pulumi:Stack::etcd-on-gce-dev";
 const SECRET = { "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270" };

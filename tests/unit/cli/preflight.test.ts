@@ -1,18 +1,18 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { useOwnAccount } from "../../../cli/selftest/isolation";
-import { recommendedRelease } from "../../../core/etcd/upgrades";
-import { memberOf } from "../../cannedGoogle/cloud";
-import { PULUMI_CLOUD } from "../../cannedGoogle/quickPulumi";
-import { ADMIN, INIT, PROJECT, World, YOU } from "../../cannedGoogle/world";
-import { manualBlock } from "../../manual/blocks";
+import { useOwnAccount } from "../../../cli/selftest/isolation.ts";
+import { recommendedRelease } from "../../../core/etcd/upgrades.ts";
+import { memberOf } from "../../cannedGoogle/cloud.ts";
+import { PULUMI_CLOUD } from "../../cannedGoogle/quickPulumi.ts";
+import { ADMIN, INIT, PROJECT, World, YOU } from "../../cannedGoogle/world.ts";
+import { manualBlock } from "../../manual/blocks.ts";
 
 // Runs `init` and the selftest's checks against the canned Google. logins.test.ts follows the docs as each kind of user.
 
 // The tool's modules load before World does, which would replace this module too late.
-jest.mock("../../../client/runProgram", () => require("../../cannedGoogle/shortcuts").mockRunProgram());
+jest.mock("../../../client/runProgram", () => require("../../cannedGoogle/shortcuts.ts").mockRunProgram());
 // `init` pauses while a change propagates.
-jest.mock("../../../cli/clock", () => require("../../fakeClock"));
+jest.mock("../../../cli/clock", () => require("../../fakeClock.ts"));
 
 const world = new World("quick");
 beforeEach(() => world.enableApis());

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { runPulumi } from "../../../cli/pulumi";
+import { runPulumi } from "../../../cli/pulumi.ts";
 
 test("settings that change what we parse do not reach Pulumi, but their other options do", async () => {
   const bin = mkdtempSync(join(tmpdir(), "etcd-pulumi-"));

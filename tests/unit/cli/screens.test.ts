@@ -1,12 +1,12 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { runVerify } from "../../../cli/commands/verify";
-import { gatherEvidence } from "../../../cli/health/gatherEvidence";
-import { renderStatus } from "../../../cli/status/render";
-import { statusReport } from "../../../cli/status/report";
-import { firstCommand } from "../../screens/firstCommand";
-import { ANSWERS_DIR, readRecording, replay } from "../../screens/recording";
-import { capturedOutput } from "./commands/fakeControllers";
+import { runVerify } from "../../../cli/commands/verify.ts";
+import { gatherEvidence } from "../../../cli/health/gatherEvidence.ts";
+import { renderStatus } from "../../../cli/status/render.ts";
+import { statusReport } from "../../../cli/status/report.ts";
+import { firstCommand } from "../../screens/firstCommand.ts";
+import { ANSWERS_DIR, readRecording, replay } from "../../screens/recording.ts";
+import { capturedOutput } from "./commands/fakeControllers.ts";
 
 // If you meant to change a screen, update the files: docs/develop/testing.md#the-screens-of-status-and-verify
 

@@ -1,12 +1,12 @@
 import { join } from "node:path";
-import { expectAcknowledged, expectData } from "../../../cli/selftest/keys";
-import { diskLatencies, redacted, renderReport } from "../../../cli/selftest/report";
-import { scenarioOf } from "../../../cli/selftest/scenario";
-import { writesBetween } from "../../../cli/selftest/writer";
-import type { StatusReport } from "../../../cli/status/report";
-import { recommendedRelease } from "../../../core/etcd/upgrades";
-import { PROJECT, World } from "../../cannedGoogle/world";
-import { SHIPPED_STACKS } from "../../stacks";
+import { expectAcknowledged, expectData } from "../../../cli/selftest/keys.ts";
+import { diskLatencies, redacted, renderReport } from "../../../cli/selftest/report.ts";
+import { scenarioOf } from "../../../cli/selftest/scenario.ts";
+import { writesBetween } from "../../../cli/selftest/writer.ts";
+import type { StatusReport } from "../../../cli/status/report.ts";
+import { recommendedRelease } from "../../../core/etcd/upgrades.ts";
+import { PROJECT, World } from "../../cannedGoogle/world.ts";
+import { SHIPPED_STACKS } from "../../stacks/index.ts";
 
 const project = "my-project";
 

@@ -1,13 +1,13 @@
-import { backup } from "../../../cli/commands/backup";
-import { restore } from "../../../cli/commands/restore";
-import { Backups } from "../../../cli/selftest/backups";
-import { CommandError } from "../../../cli/selftest/runChild";
-import { scenarioOf } from "../../../cli/selftest/scenario";
-import { ScenarioRun } from "../../../cli/selftest/steps";
-import type { Workspace } from "../../../cli/selftest/workspace";
-import type { Writer } from "../../../cli/selftest/writer";
-import { statusReport } from "../../../cli/status/report";
-import { backupAt, evidenceOf, OWN_BACKUPS } from "./health/evidence";
+import { backup } from "../../../cli/commands/backup.ts";
+import { restore } from "../../../cli/commands/restore.ts";
+import { Backups } from "../../../cli/selftest/backups.ts";
+import { CommandError } from "../../../cli/selftest/runChild.ts";
+import { scenarioOf } from "../../../cli/selftest/scenario.ts";
+import { ScenarioRun } from "../../../cli/selftest/steps.ts";
+import type { Workspace } from "../../../cli/selftest/workspace.ts";
+import type { Writer } from "../../../cli/selftest/writer.ts";
+import { statusReport } from "../../../cli/status/report.ts";
+import { backupAt, evidenceOf, OWN_BACKUPS } from "./health/evidence.ts";
 
 const scenario = scenarioOf({ project: "my-project" });
 const MEMBER = `serviceAccount:${scenario.prefix}-etcd-controller@my-project.iam.gserviceaccount.com`;

@@ -2,12 +2,12 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { gcloudJson } from "../../../cli/gcloud";
-import { checkIsolation } from "../../../cli/selftest/isolation";
-import { loginKeys } from "../../../cli/selftest/leftovers";
-import { describeScenario, scenarioOf } from "../../../cli/selftest/scenario";
-import { recommendedRelease } from "../../../core/etcd/upgrades";
-import { issue, makeRoot, ownCaSettings } from "../../companyPki";
+import { gcloudJson } from "../../../cli/gcloud.ts";
+import { checkIsolation } from "../../../cli/selftest/isolation.ts";
+import { loginKeys } from "../../../cli/selftest/leftovers.ts";
+import { describeScenario, scenarioOf } from "../../../cli/selftest/scenario.ts";
+import { recommendedRelease } from "../../../core/etcd/upgrades.ts";
+import { issue, makeRoot, ownCaSettings } from "../../companyPki.ts";
 
 // `selftest --settings` with the stack file of a real cluster.
 

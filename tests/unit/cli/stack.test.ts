@@ -2,11 +2,11 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { COMMANDS, main } from "../../../cli/main";
-import { keyMismatch } from "../../../cli/stack/secretsKey";
-import { captureOutput } from "../../captureOutput";
-import { SHIPPED_STACKS } from "../../stacks";
-import { stackExport } from "./verify/cluster";
+import { COMMANDS, main } from "../../../cli/main.ts";
+import { keyMismatch } from "../../../cli/stack/secretsKey.ts";
+import { captureOutput } from "../../captureOutput.ts";
+import { SHIPPED_STACKS } from "../../stacks/index.ts";
+import { stackExport } from "./verify/cluster.ts";
 
 // Which stack the commands open, and under which key. tests/soak/stateInBucket.test.ts does this with the real Pulumi.
 

@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { readLocalProject } from "../../../cli/init/localProject";
-import { envFileOf } from "../../../cli/stack/environment";
-import { keyMismatch, keyWarning } from "../../../cli/stack/secretsKey";
+import { readLocalProject } from "../../../cli/init/localProject.ts";
+import { envFileOf } from "../../../cli/stack/environment.ts";
+import { keyMismatch, keyWarning } from "../../../cli/stack/secretsKey.ts";
 
 const KEY_URL = "gcpkms://projects/acme/locations/us-west1/keyRings/pulumi/cryptoKeys/etcd";
 const KEY = `secretsprovider: ${KEY_URL}\nencryptedkey: Zmlyc3Q=\n`;

@@ -1,8 +1,8 @@
-import { retry, Wait } from "../../../cli/wait";
-import { FakeClock, systemClock } from "../../fakeClock";
-import { capturedOutput, progressLines } from "./commands/fakeControllers";
+import { retry, Wait } from "../../../cli/wait.ts";
+import { FakeClock, systemClock } from "../../fakeClock.ts";
+import { capturedOutput, progressLines } from "./commands/fakeControllers.ts";
 
-jest.mock("../../../cli/clock", () => require("../../fakeClock"));
+jest.mock("../../../cli/clock", () => require("../../fakeClock.ts"));
 capturedOutput();
 
 /** When each attempt begins, in a wait of one minute that never succeeds. */

@@ -12,9 +12,9 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { execa } from "execa";
-import { needs } from "../../needs";
-import { ROOT } from "../repository";
-import { sshKeyPair } from "./keys";
+import { needs } from "../../needs.ts";
+import { ROOT } from "../repository.ts";
+import { sshKeyPair } from "./keys.ts";
 
 const { test } = needs("ssh");
 

@@ -6,12 +6,12 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { Server, type ServerChannel } from "ssh2";
-import { SshController } from "../../../client/controller";
-import { accessTo, type Destination } from "../../../client/ssh/access";
-import { sshFailure } from "../../../client/ssh/failure";
-import { OUTPUT_BEGINS, skipLoginOutput } from "../../../client/ssh/loginOutput";
-import { needs } from "../../needs";
-import { sshKeyPair } from "./keys";
+import { SshController } from "../../../client/controller.ts";
+import { accessTo, type Destination } from "../../../client/ssh/access.ts";
+import { sshFailure } from "../../../client/ssh/failure.ts";
+import { OUTPUT_BEGINS, skipLoginOutput } from "../../../client/ssh/loginOutput.ts";
+import { needs } from "../../needs.ts";
+import { sshKeyPair } from "./keys.ts";
 
 // The real ssh connects to a server on loopback, which is both the controller and the bastion.
 

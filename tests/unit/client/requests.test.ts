@@ -1,10 +1,10 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { z } from "zod";
-import { checksWhere } from "../../../cli/verify/checkTable";
-import type { Identity } from "../../../client/controller";
-import { Failure, REQUESTS } from "../../../client/requests";
-import { needs } from "../../needs";
+import { checksWhere } from "../../../cli/verify/checkTable.ts";
+import type { Identity } from "../../../client/controller.ts";
+import { Failure, REQUESTS } from "../../../client/requests.ts";
+import { needs } from "../../needs.ts";
 
 const IDENTITY = { name: z.string(), version: z.string(), members: z.string() } satisfies Record<
   keyof Identity,
@@ -31,7 +31,7 @@ function typeOf(schema: unknown): unknown {
 needs("Linux", "python3").test(
   "the client and the controllers have the same requests, with the same fields and types",
   () => {
-    const script = join(__dirname, "../../python/describe_requests.py");
+    const script = join(import.meta.dirname, "../../python/describe_requests.py");
     expect(JSON.parse(execFileSync("python3", ["-B", script], { encoding: "utf8" }))).toEqual({
       requests: mapValues(REQUESTS, ({ input, answer }) => ({
         input: mapValues({ ...IDENTITY, ...input.shape }, typeOf),
@@ -46,7 +46,7 @@ needs("Linux", "python3").test(
   "each check that a controller makes has its row in the table of `verify`",
   () => {
     const script = "import json; from requests.check import CHECKS; print(json.dumps(list(CHECKS)))";
-    const options = { cwd: join(__dirname, "../../../remote"), encoding: "utf8" } as const;
+    const options = { cwd: join(import.meta.dirname, "../../../remote"), encoding: "utf8" } as const;
     const names = JSON.parse(execFileSync("python3", ["-B", "-c", script], options));
     expect(names).toEqual(checksWhere(({ by }) => by === "node"));
   },

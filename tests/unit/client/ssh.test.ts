@@ -2,10 +2,10 @@ import { generateKeyPairSync } from "node:crypto";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { execa } from "execa";
-import type { Access } from "../../../client/ssh/access";
-import { withSsh } from "../../../client/ssh/client";
-import { needs } from "../../needs";
-import { sshKeyPair } from "./keys";
+import type { Access } from "../../../client/ssh/access.ts";
+import { withSsh } from "../../../client/ssh/client.ts";
+import { needs } from "../../needs.ts";
+import { sshKeyPair } from "./keys.ts";
 
 const { test } = needs("ssh");
 

@@ -1,11 +1,19 @@
-import { EtcdCluster, type EtcdClusterArgs } from "../../../components/etcdCluster";
-import { HOST_KEY_METADATA } from "../../../core/controller/startupScript";
-import { controllersOf } from "../../../core/etcd/topology";
-import { declaredSettings } from "../../../core/plan/changes";
-import { declaredDisk, FINGERPRINT_KEY, vmFingerprint } from "../../../core/plan/vmShape";
-import { settingsArgs } from "../../../core/settings";
-import { parseSettings, REQUIRED } from "../core/settings/parsed";
-import { CLOUD, type Cloud, DISK_CREATED_AT, type Graph, graphOf, MEMBER_LIST, type Scenario } from "./mocks";
+import { EtcdCluster, type EtcdClusterArgs } from "../../../components/etcdCluster.ts";
+import { HOST_KEY_METADATA } from "../../../core/controller/startupScript.ts";
+import { controllersOf } from "../../../core/etcd/topology.ts";
+import { declaredSettings } from "../../../core/plan/changes.ts";
+import { declaredDisk, FINGERPRINT_KEY, vmFingerprint } from "../../../core/plan/vmShape.ts";
+import { settingsArgs } from "../../../core/settings/index.ts";
+import { parseSettings, REQUIRED } from "../core/settings/parsed.ts";
+import {
+  CLOUD,
+  type Cloud,
+  DISK_CREATED_AT,
+  type Graph,
+  graphOf,
+  MEMBER_LIST,
+  type Scenario,
+} from "./mocks.ts";
 
 type Raw = Record<string, string>;
 

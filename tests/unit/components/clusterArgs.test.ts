@@ -1,12 +1,12 @@
-import { Image } from "@pulumi/gcp/compute";
+import { Image } from "@pulumi/gcp/compute/index.js";
 import * as pulumi from "@pulumi/pulumi";
-import { type EtcdClusterArgs, splitArgs } from "../../../components/clusterArgs";
-import { settled } from "../../../components/engine/settled";
-import { EtcdCluster } from "../../../components/etcdCluster";
-import { REQUIRED } from "../core/settings/parsed";
-import { build, cloudOf, outputsOf, withSubnet } from "./build";
-import { CLOUD, type Cloud, type Graph, graphOf } from "./mocks";
-import { previewOf } from "./preview";
+import { type EtcdClusterArgs, splitArgs } from "../../../components/clusterArgs.ts";
+import { settled } from "../../../components/engine/settled.ts";
+import { EtcdCluster } from "../../../components/etcdCluster.ts";
+import { REQUIRED } from "../core/settings/parsed.ts";
+import { build, cloudOf, outputsOf, withSubnet } from "./build.ts";
+import { CLOUD, type Cloud, type Graph, graphOf } from "./mocks.ts";
+import { previewOf } from "./preview.ts";
 
 test("labels and extra SANs may be outputs of other resources", async () => {
   const graph = await graphOf(() => {

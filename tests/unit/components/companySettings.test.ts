@@ -1,11 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
-import { EtcdCluster } from "../../../components/etcdCluster";
-import { RESERVED_METADATA_KEYS } from "../../../core/settings/vmAttributes";
-import { issue, makeRoot, ownCaSettings } from "../../companyPki";
-import { REQUIRED } from "../core/settings/parsed";
-import { problemsOf } from "../core/settings/problemsOf";
-import { build, marksOf } from "./build";
-import { graphOf } from "./mocks";
+import { EtcdCluster } from "../../../components/etcdCluster.ts";
+import { RESERVED_METADATA_KEYS } from "../../../core/settings/vmAttributes.ts";
+import { issue, makeRoot, ownCaSettings } from "../../companyPki.ts";
+import { REQUIRED } from "../core/settings/parsed.ts";
+import { problemsOf } from "../core/settings/problemsOf.ts";
+import { build, marksOf } from "./build.ts";
+import { graphOf } from "./mocks.ts";
 
 /** The mocks get a secret, or a map that contains one, wrapped in an object. */
 const unwrapped = (input: unknown) => (input as { value: unknown }).value;

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
-import { build, commandsBefore } from "./build";
-import type { Graph } from "./mocks";
+import { build, commandsBefore } from "./build.ts";
+import type { Graph } from "./mocks.ts";
 
 // These tests state the rules that the resources must follow. The snapshots in declared/ have every value.
 

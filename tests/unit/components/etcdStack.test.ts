@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
-import { EtcdCluster, readEtcdStack, runWithMocks } from "../../../components";
-import { settled } from "../../../components/engine/settled";
-import { etcdOutputs } from "./etcdOutputs";
-import { CLOUD, graphOf, stackGraphOf } from "./mocks";
+import { settled } from "../../../components/engine/settled.ts";
+import { EtcdCluster, readEtcdStack, runWithMocks } from "../../../components/index.ts";
+import { etcdOutputs } from "./etcdOutputs.ts";
+import { CLOUD, graphOf, stackGraphOf } from "./mocks.ts";
 
 const REFERENCE = "pulumi:pulumi:StackReference";
 const STACKS: Record<string, object> = {

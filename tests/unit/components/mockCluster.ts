@@ -1,6 +1,6 @@
-import type { Request } from "../../../client/requests";
-import { build, cloudOf } from "./build";
-import type { Cloud, Graph, Registered, Scenario } from "./mocks";
+import type { Request } from "../../../client/requests.ts";
+import { build, cloudOf } from "./build.ts";
+import type { Cloud, Graph, Registered, Scenario } from "./mocks.ts";
 
 type Raw = Record<string, string>;
 
@@ -12,6 +12,7 @@ type Surprise = "restarted" | "replaced";
  * so. Its member is then down until the program has waited for it, and the other controllers refuse to stop meanwhile.
  */
 export class MockCluster {
+  private readonly last: Raw;
   /** What happened, in order: `apply NAME`, `stop NAME`, `serving NAME`, `may-stop NAME: ANSWER` and `unlock NAME`. */
   readonly events: string[] = [];
   readonly surprises = new Map<string, Surprise>();
@@ -25,7 +26,9 @@ export class MockCluster {
   private readonly booting = new Set<string>();
 
   /** @param last the settings of the last successful run. */
-  constructor(private readonly last: Raw = {}) {}
+  constructor(last: Raw = {}) {
+    this.last = last;
+  }
 
   /** Runs an `up`, which may fail. Where `scenario` gives a step or an answer, it takes the place of the cluster's. */
   async up(raw: Raw = this.last, scenario: Scenario = {}): Promise<Graph> {

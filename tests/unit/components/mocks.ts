@@ -1,10 +1,10 @@
 import { setImmediate } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
-import * as state from "@pulumi/pulumi/runtime/state";
-import { readAnswer, SshController } from "../../../client/controller";
-import type { Request } from "../../../client/requests";
-import { parsePhase } from "../../../core/controller/phases";
-import { turnOffStackTraces } from "./stackTraces";
+import * as state from "@pulumi/pulumi/runtime/state.js";
+import { readAnswer, SshController } from "../../../client/controller.ts";
+import type { Request } from "../../../client/requests.ts";
+import { parsePhase } from "../../../core/controller/phases.ts";
+import { turnOffStackTraces } from "./stackTraces.ts";
 
 /** One resource as the program registered it. */
 export interface Registered {

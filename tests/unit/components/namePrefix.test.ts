@@ -1,8 +1,8 @@
-import { endRun } from "../../../components/engine/endRun";
-import { EtcdCluster } from "../../../components/etcdCluster";
-import { REQUIRED } from "../core/settings/parsed";
-import { cloudOf, outputsOf } from "./build";
-import { graphOf } from "./mocks";
+import { endRun } from "../../../components/engine/endRun.ts";
+import { EtcdCluster } from "../../../components/etcdCluster.ts";
+import { REQUIRED } from "../core/settings/parsed.ts";
+import { cloudOf, outputsOf } from "./build.ts";
+import { graphOf } from "./mocks.ts";
 
 jest.mock("../../../components/engine/endRun", () => ({
   ...jest.requireActual("../../../components/engine/endRun"),

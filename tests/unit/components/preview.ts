@@ -1,4 +1,4 @@
-import { CLOUD, type Cloud, type Graph, stackGraphOf } from "./mocks";
+import { CLOUD, type Cloud, type Graph, stackGraphOf } from "./mocks.ts";
 
 /**
  * Previews a whole stack, whose exports are what `program` returns. The preview may be refused.

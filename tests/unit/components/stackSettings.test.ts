@@ -1,6 +1,6 @@
-import { setAllConfig } from "@pulumi/pulumi/runtime/config";
-import { stackSettings } from "../../../components/stackSettings";
-import { makeRoot, ownCaSettings } from "../../companyPki";
+import { setAllConfig } from "@pulumi/pulumi/runtime/config.js";
+import { stackSettings } from "../../../components/stackSettings.ts";
+import { makeRoot, ownCaSettings } from "../../companyPki.ts";
 
 let project = "";
 jest.mock("@pulumi/pulumi/metadata", () => ({ getProject: () => project, getStack: () => "dev" }));

@@ -1,5 +1,5 @@
 import * as fc from "fast-check";
-import { addressAt, overlaps, parseCidr, parseIpv4, uncoveredRanges } from "../../../core/cidr";
+import { addressAt, overlaps, parseCidr, parseIpv4, uncoveredRanges } from "../../../core/cidr.ts";
 
 test.each([
   ["0.0.0.0/0", { base: 0, prefixLength: 0 }],

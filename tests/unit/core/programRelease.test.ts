@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { olderCheckoutWarning, PROGRAM_RELEASE } from "../../../core/programRelease";
-import { ROOT } from "../repository";
+import { olderCheckoutWarning, PROGRAM_RELEASE } from "../../../core/programRelease.ts";
+import { ROOT } from "../repository.ts";
 
 const [major = 0, minor = 0, patch = 0] = PROGRAM_RELEASE.split(".").map(Number);
 

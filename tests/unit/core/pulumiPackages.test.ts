@@ -1,4 +1,4 @@
-import { type PulumiPackage, packageWarnings, unsupportedPackages } from "../../../core/pulumiPackages";
+import { type PulumiPackage, packageWarnings, unsupportedPackages } from "../../../core/pulumiPackages.ts";
 
 test.each<[PulumiPackage, string, boolean]>([
   ["@pulumi/command", "1.2.0", false],

@@ -1,4 +1,4 @@
-import { readStackExport } from "../../../core/stackExport";
+import { readStackExport } from "../../../core/stackExport.ts";
 
 const urn = (type: string, name: string) => `urn:pulumi:dev::infra::${type}::${name}`;
 const CLUSTER = "etcd-on-gce:index:EtcdCluster";

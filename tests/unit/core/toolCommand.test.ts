@@ -1,4 +1,4 @@
-import { pulumiCommand, toolCommand } from "../../../core/toolCommand";
+import { pulumiCommand, toolCommand } from "../../../core/toolCommand.ts";
 
 test("the target's flags come before the command's own arguments, quoted for the shell", () => {
   expect(toolCommand("verify")).toBe("npx --no etcd-on-gce verify");

@@ -1,10 +1,10 @@
 import { tmpdir } from "node:os";
-import { setUpBackups } from "../../cannedGoogle/backups";
-import { accountName, memberOf } from "../../cannedGoogle/cloud";
-import { INIT, PROJECT, World, YOU } from "../../cannedGoogle/world";
-import { typeBlocks } from "../../e2e/harness/typePage";
-import { manualBlock } from "../../manual/blocks";
-import { needs } from "../../needs";
+import { setUpBackups } from "../../cannedGoogle/backups.ts";
+import { accountName, memberOf } from "../../cannedGoogle/cloud.ts";
+import { INIT, PROJECT, World, YOU } from "../../cannedGoogle/world.ts";
+import { typeBlocks } from "../../e2e/harness/typePage.ts";
+import { manualBlock } from "../../manual/blocks.ts";
+import { needs } from "../../needs.ts";
 
 describe("the commands of backup.md, typed by an Owner", () => {
   const world = new World("quick");

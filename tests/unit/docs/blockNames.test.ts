@@ -1,5 +1,5 @@
-import { manualBlock as blockNamed } from "../../manual/blocks";
-import { FILES, read } from "../repository";
+import { manualBlock as blockNamed } from "../../manual/blocks.ts";
+import { FILES, read } from "../repository.ts";
 
 // Many tests that type the manual's commands run only before a release, so a missing block would go unnoticed until then.
 

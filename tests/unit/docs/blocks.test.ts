@@ -1,8 +1,8 @@
 import { spawnSync } from "node:child_process";
-import { needs } from "../../needs";
-import { SHIPPED_STACKS } from "../../stacks";
-import { FILES, GIT, ROOT, read } from "../repository";
-import { ignoredFailures } from "./ignoredFailures";
+import { needs } from "../../needs.ts";
+import { SHIPPED_STACKS } from "../../stacks/index.ts";
+import { FILES, GIT, ROOT, read } from "../repository.ts";
+import { ignoredFailures } from "./ignoredFailures.ts";
 
 /** A `sh` block of a page: what a person pastes into bash or zsh, on Linux or macOS. */
 interface Block {

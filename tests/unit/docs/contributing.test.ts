@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
-import { FILES, ROOT, read } from "../repository";
+import { FILES, ROOT, read } from "../repository.ts";
 
 test.each([
   ["docs/operate/", "docs/README.md"],

@@ -5,11 +5,11 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
-import { issue, makeRoot } from "../../companyPki";
-import { filledIn, manualBlock } from "../../manual/blocks";
-import { needs } from "../../needs";
-import { exportOf, filesOf, outputsSignedBy } from "../cli/commands/credentialsStack";
-import { checkoutWithCompiledTool } from "../compiled";
+import { issue, makeRoot } from "../../companyPki.ts";
+import { filledIn, manualBlock } from "../../manual/blocks.ts";
+import { needs } from "../../needs.ts";
+import { exportOf, filesOf, outputsSignedBy } from "../cli/commands/credentialsStack.ts";
+import { checkoutWithCompiledTool } from "../compiled.ts";
 
 const NODE = { NODE: "cp-1", NODE_PROJECT: "acme-nodes", NODE_ZONE: "us-west1-b" };
 const COPIES = {

@@ -2,10 +2,10 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { CREATED_BY_INIT } from "../../../cli/init/vmAccount";
-import { backupName, COPIES_FOLDER, ORIGINS_FOLDER, SURVIVORS_FOLDER } from "../../../core/etcd/backup";
-import { filledIn, manualBlock } from "../../manual/blocks";
-import { needs } from "../../needs";
+import { CREATED_BY_INIT } from "../../../cli/init/vmAccount.ts";
+import { backupName, COPIES_FOLDER, ORIGINS_FOLDER, SURVIVORS_FOLDER } from "../../../core/etcd/backup.ts";
+import { filledIn, manualBlock } from "../../manual/blocks.ts";
+import { needs } from "../../needs.ts";
 
 const EMAIL = "etcd-controller@acme.iam.gserviceaccount.com";
 const BLOCKS = {

@@ -1,5 +1,5 @@
-import { CATALOGUE } from "../../../cli/health/catalogue";
-import { read } from "../repository";
+import { CATALOGUE } from "../../../cli/health/catalogue.ts";
+import { read } from "../repository.ts";
 
 const idsIn = (text: string, pattern: RegExp) => [...text.matchAll(pattern)].map(([, id]) => id);
 

@@ -1,6 +1,6 @@
-import { shippedSettings } from "../../stacks";
-import { build } from "../components/build";
-import { read } from "../repository";
+import { shippedSettings } from "../../stacks/index.ts";
+import { build } from "../components/build.ts";
+import { read } from "../repository.ts";
 
 // The real check would run this machine's gcloud.
 jest.mock("../../../components/resources/iapTunnel", () => ({

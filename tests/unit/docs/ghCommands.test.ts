@@ -1,4 +1,4 @@
-import { FILES, read } from "../repository";
+import { FILES, read } from "../repository.ts";
 
 // In a fork, gh asks for a default repository. Without a terminal, it prefers the remote `upstream` to `origin`.
 test("every gh command in the manual that acts on a repository names the reader's own", () => {

@@ -1,7 +1,7 @@
-import { TEAM } from "../../cannedGitHub/state";
-import { accountOf, Workplace } from "../../cannedGitHub/workplace";
-import { memberOf } from "../../cannedGoogle/cloud";
-import { read } from "../repository";
+import { TEAM } from "../../cannedGitHub/state.ts";
+import { accountOf, Workplace } from "../../cannedGitHub/workplace.ts";
+import { memberOf } from "../../cannedGoogle/cloud.ts";
+import { read } from "../repository.ts";
 
 const page = read("docs/operate/github-actions.md");
 const world = new Workplace("quick");

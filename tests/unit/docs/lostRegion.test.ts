@@ -1,14 +1,14 @@
 import { parse } from "yaml";
-import { restore } from "../../../cli/commands/restore";
-import { inNamespace, requireValidSettings } from "../../../cli/preflight/stackFile";
-import { parseBackup } from "../../../core/etcd/backup";
-import { CONTROLLER_TAG, controllersOf } from "../../../core/etcd/topology";
-import { monitoringOf } from "../../cannedGoogle/apis/monitoring";
-import { BACKUP_FLAGS, CONTROLLERS } from "../../cannedGoogle/backupBucket";
-import { nextCommands } from "../../cannedGoogle/backups";
-import { memberOf } from "../../cannedGoogle/cloud";
-import { INIT, World, YOU } from "../../cannedGoogle/world";
-import { filledIn, manualBlock } from "../../manual/blocks";
+import { restore } from "../../../cli/commands/restore.ts";
+import { inNamespace, requireValidSettings } from "../../../cli/preflight/stackFile.ts";
+import { parseBackup } from "../../../core/etcd/backup.ts";
+import { CONTROLLER_TAG, controllersOf } from "../../../core/etcd/topology.ts";
+import { monitoringOf } from "../../cannedGoogle/apis/monitoring.ts";
+import { BACKUP_FLAGS, CONTROLLERS } from "../../cannedGoogle/backupBucket.ts";
+import { nextCommands } from "../../cannedGoogle/backups.ts";
+import { memberOf } from "../../cannedGoogle/cloud.ts";
+import { INIT, World, YOU } from "../../cannedGoogle/world.ts";
+import { filledIn, manualBlock } from "../../manual/blocks.ts";
 
 // The runbook for a lost region. tests/soak/moveIn.test.ts restores onto a new stack in the lab.
 

@@ -1,4 +1,4 @@
-import { read } from "../repository";
+import { read } from "../repository.ts";
 
 /** The anchors of a page, which GitHub makes from its headings. */
 export function anchorsOf(page: string): string[] {

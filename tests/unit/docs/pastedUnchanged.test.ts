@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
-import { BLOCKS, type Block, filledIn } from "../../manual/blocks";
-import { needs } from "../../needs";
-import { read } from "../repository";
+import { BLOCKS, type Block, filledIn } from "../../manual/blocks.ts";
+import { needs } from "../../needs.ts";
+import { read } from "../repository.ts";
 
 // Under stress, people paste a block without reading the text around it. It must then do the right thing, or nothing.
 

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { read } from "../repository";
+import { read } from "../repository.ts";
 
 const page = read("docs/operate/security.md");
 const [up = "", preview = ""] = page.split(/## What a preview calls|## On the backup bucket/);

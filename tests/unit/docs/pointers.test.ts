@@ -1,5 +1,5 @@
-import { FILES, read } from "../repository";
-import { anchorsOf } from "./pages";
+import { FILES, read } from "../repository.ts";
+import { anchorsOf } from "./pages.ts";
 
 function exists(reference: string): boolean {
   const [page = "", anchor] = reference.split("#");

@@ -1,5 +1,5 @@
-import { RULES } from "../../../cli/guard/violation";
-import { read } from "../repository";
+import { RULES } from "../../../cli/guard/violation.ts";
+import { read } from "../repository.ts";
 
 const page = read("docs/operate/changes.md");
 const namedIn = (text = "") => [...text.matchAll(/`([a-z]+(?:-[a-z]+)+)`/g)].map(([, name]) => name);

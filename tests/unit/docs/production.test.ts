@@ -1,19 +1,19 @@
 import { appendFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { inNamespace, requireValidSettings } from "../../../cli/preflight/stackFile";
-import { recommendedRelease } from "../../../core/etcd/upgrades";
-import { accountOf, Workplace } from "../../cannedGitHub/workplace";
-import { nextCommands } from "../../cannedGoogle/backups";
-import { accountName, memberOf } from "../../cannedGoogle/cloud";
-import { permissionsMissingFor } from "../../cannedGoogle/documentedPermissions";
-import { checksumLine } from "../../cannedGoogle/etcdReleases";
-import { installPrograms, type Program } from "../../cannedGoogle/programs";
-import { YOU } from "../../cannedGoogle/world";
-import { generateInto } from "../../generated";
-import { filledIn, manualBlock } from "../../manual/blocks";
-import { needs } from "../../needs";
-import { shippedSettings } from "../../stacks";
+import { inNamespace, requireValidSettings } from "../../../cli/preflight/stackFile.ts";
+import { recommendedRelease } from "../../../core/etcd/upgrades.ts";
+import { accountOf, Workplace } from "../../cannedGitHub/workplace.ts";
+import { nextCommands } from "../../cannedGoogle/backups.ts";
+import { accountName, memberOf } from "../../cannedGoogle/cloud.ts";
+import { permissionsMissingFor } from "../../cannedGoogle/documentedPermissions.ts";
+import { checksumLine } from "../../cannedGoogle/etcdReleases.ts";
+import { installPrograms, type Program } from "../../cannedGoogle/programs.ts";
+import { YOU } from "../../cannedGoogle/world.ts";
+import { generateInto } from "../../generated.ts";
+import { filledIn, manualBlock } from "../../manual/blocks.ts";
+import { needs } from "../../needs.ts";
+import { shippedSettings } from "../../stacks/index.ts";
 
 // Follows production.md, and then github-actions.md, in a generated repository, with the canned Google and GitHub.
 // tests/soak/productionGuide.test.ts runs the commands that need a real cluster.

@@ -1,14 +1,14 @@
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
-import { CONTRACT_OUTPUTS } from "../../../core/contract/outputs";
-import { SETTING_NAMES } from "../../../core/settings";
-import { GENERATED } from "../../../scripts/generate";
-import { updatedText } from "../../../scripts/generatedParts";
-import { EXAMPLES } from "../../manual/examples";
-import { needs } from "../../needs";
-import { FILES, ROOT, read } from "../repository";
-import { anchorsOf } from "./pages";
+import { CONTRACT_OUTPUTS } from "../../../core/contract/outputs.ts";
+import { SETTING_NAMES } from "../../../core/settings/index.ts";
+import { GENERATED } from "../../../scripts/generate.ts";
+import { updatedText } from "../../../scripts/generatedParts.ts";
+import { EXAMPLES } from "../../manual/examples.ts";
+import { needs } from "../../needs.ts";
+import { FILES, ROOT, read } from "../repository.ts";
+import { anchorsOf } from "./pages.ts";
 
 // The API reports are generated code listings. What looks like a link in them is a string literal.
 const PAGES = FILES.filter((file) => file.endsWith(".md") && !file.endsWith(".api.md"));

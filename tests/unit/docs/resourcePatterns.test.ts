@@ -1,14 +1,14 @@
 import { execFileSync } from "node:child_process";
 import * as pulumi from "@pulumi/pulumi";
-import type { MockMonitor } from "@pulumi/pulumi/runtime/mocks";
-import { EtcdCluster } from "../../../components/etcdCluster";
-import { parseUrn } from "../../../core/urn";
-import { commandsOf, wordsOf } from "../../e2e/harness/page";
-import { filledIn, manualBlock } from "../../manual/blocks";
-import { needs } from "../../needs";
-import { graphOf } from "../components/mocks";
-import { REQUIRED } from "../core/settings/parsed";
-import { FILES, read } from "../repository";
+import type { MockMonitor } from "@pulumi/pulumi/runtime/mocks.js";
+import { EtcdCluster } from "../../../components/etcdCluster.ts";
+import { parseUrn } from "../../../core/urn.ts";
+import { commandsOf, wordsOf } from "../../e2e/harness/page.ts";
+import { filledIn, manualBlock } from "../../manual/blocks.ts";
+import { needs } from "../../needs.ts";
+import { graphOf } from "../components/mocks.ts";
+import { REQUIRED } from "../core/settings/parsed.ts";
+import { FILES, read } from "../repository.ts";
 
 // Pulumi ignores a pattern that matches nothing, and exits with code 0. A pattern that matches too much also changes
 // the stack's other cluster. So every pattern in the manual is matched here against the URNs of the real program.

@@ -1,8 +1,8 @@
 import { execFileSync } from "node:child_process";
 import { mkdtempDisposableSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { parseOriginMarker } from "../../../core/etcd/backup";
-import { filledIn, manualBlock } from "../../manual/blocks";
+import { parseOriginMarker } from "../../../core/etcd/backup.ts";
+import { filledIn, manualBlock } from "../../manual/blocks.ts";
 
 /** Of the commands that need root, only the one that writes a file runs. tests/e2e runs them all on a controller. */
 const CONTROLLER = `REVISION=1000

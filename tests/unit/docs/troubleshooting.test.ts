@@ -1,5 +1,5 @@
-import { SSHD_CONFIG_INVALID } from "../../../core/controller/startupScript";
-import { FILES, read } from "../repository";
+import { SSHD_CONFIG_INVALID } from "../../../core/controller/startupScript.ts";
+import { FILES, read } from "../repository.ts";
 
 /** A refusal's first argument is its code; the start guard and the bundle log theirs themselves. */
 const SOURCES = [

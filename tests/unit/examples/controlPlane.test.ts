@@ -1,10 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { ClusterOutputs, OtherOutputs } from "../../../core/contract/outputs";
-import { SETTINGS } from "../../../core/settings";
-import { renderEncryption } from "../../../examples/control-plane/encryption";
-import { renderKubeconfig } from "../../../examples/control-plane/kubeconfig";
-import { renderUnit } from "../../../examples/control-plane/unit";
-import { type Graph, graphOf } from "../components/mocks";
+import type { ClusterOutputs, OtherOutputs } from "../../../core/contract/outputs.ts";
+import { SETTINGS } from "../../../core/settings/index.ts";
+import { renderEncryption } from "../../../examples/control-plane/encryption.ts";
+import { renderKubeconfig } from "../../../examples/control-plane/kubeconfig.ts";
+import { renderUnit } from "../../../examples/control-plane/unit.ts";
+import { type Graph, graphOf } from "../components/mocks.ts";
 
 jest.mock("../../../components/resources/iapTunnel", () => ({
   throughIap: (slot: number, { zone }: { zone: string }) => ({ host: `through ${zone}`, port: slot }),
@@ -59,7 +59,7 @@ function build(settings: Record<string, string> = {}, outputs: Record<string, un
     pulumi.runtime.setAllConfig(
       Object.fromEntries(Object.entries(all).map(([name, value]) => [`etcd-on-gce:${name}`, value])),
     );
-    const main = require("../../../examples/control-plane/index") as () => Promise<unknown>;
+    const main = require("../../../examples/control-plane/index.ts") as () => Promise<unknown>;
     return main();
   }, outputs);
 }

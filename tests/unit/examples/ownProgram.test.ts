@@ -1,10 +1,10 @@
-import { runWithMocks } from "../../../components";
-import { CONTRACT_OUTPUTS } from "../../../core/contract/outputs";
-import { recommendedRelease } from "../../../core/etcd/upgrades";
+import { runWithMocks } from "../../../components/index.ts";
+import { CONTRACT_OUTPUTS } from "../../../core/contract/outputs.ts";
+import { recommendedRelease } from "../../../core/etcd/upgrades.ts";
 
 test("the example runs the recommended release without a warning, and exports what its next run reads", async () => {
   const warn = jest.spyOn(console, "warn");
-  const { outputs } = await runWithMocks(() => import("../../../examples/own-program/index"), {
+  const { outputs } = await runWithMocks(() => import("../../../examples/own-program/index.ts"), {
     config: { team: "platform" },
   });
   expect(outputs.etcdVersion).toBe(recommendedRelease());

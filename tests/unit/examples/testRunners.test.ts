@@ -2,10 +2,10 @@ import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
-import { installInto } from "../../installed";
-import { manualBlock } from "../../manual/blocks";
-import { needs } from "../../needs";
-import { ROOT, read } from "../repository";
+import { installInto } from "../../installed.ts";
+import { manualBlock } from "../../manual/blocks.ts";
+import { needs } from "../../needs.ts";
+import { ROOT, read } from "../repository.ts";
 
 // A user's unit tests, run by real test runners against the packed package, outside the checkout.
 

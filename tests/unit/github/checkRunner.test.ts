@@ -2,11 +2,11 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { needs } from "../../needs";
+import { needs } from "../../needs.ts";
 
 const { test } = needs("Linux");
 
-const SCRIPT = join(__dirname, "../../../.github/scripts/check-runner.sh");
+const SCRIPT = join(import.meta.dirname, "../../../.github/scripts/check-runner.sh");
 
 let root: string;
 beforeEach(() => {

@@ -2,14 +2,14 @@ import { spawnSync } from "node:child_process";
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { judgePreview } from "../../../cli/guard/judge";
-import { renderMarkdown } from "../../../cli/guard/markdown";
-import { needs } from "../../needs";
-import { preview, stack } from "../cli/guard/steps";
+import { judgePreview } from "../../../cli/guard/judge.ts";
+import { renderMarkdown } from "../../../cli/guard/markdown.ts";
+import { needs } from "../../needs.ts";
+import { preview, stack } from "../cli/guard/steps.ts";
 
 const { test } = needs("Linux", "jq");
 
-const SCRIPT = join(__dirname, "../../../.github/scripts/comment.sh");
+const SCRIPT = join(import.meta.dirname, "../../../.github/scripts/comment.sh");
 const DEV = renderMarkdown(judgePreview(preview([stack()])));
 const PROD = DEV.replace(/`dev`/, "`prod`");
 

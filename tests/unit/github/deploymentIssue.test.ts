@@ -1,7 +1,7 @@
-import { needs } from "../../needs";
-import { read } from "../repository";
-import { BOT, type Issue, runSteps, stepsOf } from "./fakeGitHub";
-import { Runner, type Trigger } from "./runner";
+import { needs } from "../../needs.ts";
+import { read } from "../repository.ts";
+import { BOT, type Issue, runSteps, stepsOf } from "./fakeGitHub.ts";
+import { Runner, type Trigger } from "./runner.ts";
 
 const { test } = needs("Linux", "jq");
 const runner = new Runner(["dev", "prod"]);

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runInNewContext } from "node:vm";
 import { parse } from "yaml";
-import { ROOT, read } from "../repository";
+import { ROOT, read } from "../repository.ts";
 
 type Strings = Readonly<Record<string, string>>;
 
@@ -80,7 +80,7 @@ export function installGh(directory: string, github: GitHub): () => string[] {
   const file = join(directory, "github.json");
   writeFileSync(file, JSON.stringify({ upState: "active", runs: [], issues: [], ...github }));
   writeFileSync(`${file}.changes`, "");
-  symlinkSync(join(__dirname, "fakeGh.sh"), join(directory, "gh"));
+  symlinkSync(join(import.meta.dirname, "fakeGh.sh"), join(directory, "gh"));
   return () => readFileSync(`${file}.changes`, "utf8").split("\n").slice(0, -1);
 }
 

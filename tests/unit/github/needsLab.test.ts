@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { needs } from "../../needs";
-import { ROOT, read } from "../repository";
-import { evaluate, stepsOf } from "./fakeGitHub";
+import { needs } from "../../needs.ts";
+import { ROOT, read } from "../repository.ts";
+import { evaluate, stepsOf } from "./fakeGitHub.ts";
 
 const onLinux = needs("Linux");
 const STEP = stepsOf("test.yml", "test").find(({ id }) => id === "changes");

@@ -1,5 +1,5 @@
-import { needs } from "../../needs";
-import { runSteps, stepsOf } from "./fakeGitHub";
+import { needs } from "../../needs.ts";
+import { runSteps, stepsOf } from "./fakeGitHub.ts";
 
 const { test } = needs("Linux");
 

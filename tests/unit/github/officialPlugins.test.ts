@@ -3,9 +3,12 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { devDependencies } from "../../../package.json";
-import { needs } from "../../needs";
-import { FILES, ROOT, read } from "../repository";
+import manifestJson from "../../../package.json" with { type: "json" };
+
+const { devDependencies } = manifestJson;
+
+import { needs } from "../../needs.ts";
+import { FILES, ROOT, read } from "../repository.ts";
 
 const CHECK = ".github/scripts/check-official-plugins.sh";
 

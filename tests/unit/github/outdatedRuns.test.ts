@@ -1,6 +1,6 @@
-import { manualBlock } from "../../manual/blocks";
-import { needs } from "../../needs";
-import { LOGIN, type Outcome, type Run, runSteps, stepsOf } from "./fakeGitHub";
+import { manualBlock } from "../../manual/blocks.ts";
+import { needs } from "../../needs.ts";
+import { LOGIN, type Outcome, type Run, runSteps, stepsOf } from "./fakeGitHub.ts";
 
 const { test } = needs("Linux", "jq");
 

@@ -1,5 +1,5 @@
-import { needs } from "../../needs";
-import { BOT, type Issue, runSteps } from "./fakeGitHub";
+import { needs } from "../../needs.ts";
+import { BOT, type Issue, runSteps } from "./fakeGitHub.ts";
 
 const { test } = needs("Linux", "jq");
 

@@ -1,6 +1,6 @@
-import { needs } from "../../needs";
-import { FILES, read } from "../repository";
-import { Runner } from "./runner";
+import { needs } from "../../needs.ts";
+import { FILES, read } from "../repository.ts";
+import { Runner } from "./runner.ts";
 
 // Anyone with write access can set a repository variable, so none may choose a job's state or its machine.
 

@@ -13,11 +13,11 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { LIST_FILE, renderStackList, type StackList } from "../../../cli/workflows/stackList";
-import { renderUpWorkflow, UP_WORKFLOW } from "../../../cli/workflows/upWorkflow";
-import { checkoutWithCompiledTool, compiled, QUICK_NPX } from "../compiled";
-import { ROOT } from "../repository";
-import { evaluate, type GitHub, installGh, LOGIN, type Step } from "./fakeGitHub";
+import { LIST_FILE, renderStackList, type StackList } from "../../../cli/workflows/stackList.ts";
+import { renderUpWorkflow, UP_WORKFLOW } from "../../../cli/workflows/upWorkflow.ts";
+import { checkoutWithCompiledTool, compiled, QUICK_NPX } from "../compiled.ts";
+import { ROOT } from "../repository.ts";
+import { evaluate, type GitHub, installGh, LOGIN, type Step } from "./fakeGitHub.ts";
 
 type Strings = Readonly<Record<string, string>>;
 type Result = "success" | "failure" | "cancelled" | "skipped";
@@ -84,14 +84,13 @@ const parsed = new Map<string, ReturnType<typeof parse>>();
 
 /** Runs a workflow's jobs for one stack as run 100 of the commit `ours`, with the real guard and scripts. */
 export class Runner {
+  private readonly installedIn: string | undefined;
   private directory = "";
   private readonly backendScript = compiled(join(ROOT, BACKEND_SOURCE));
 
   /** Call this where `beforeEach` may be called. Each of these stacks is listed, and gets a project and an env file. */
-  constructor(
-    stacks: readonly string[],
-    private readonly installedIn?: string,
-  ) {
+  constructor(stacks: readonly string[], installedIn?: string) {
+    this.installedIn = installedIn;
     const repository = installedIn ?? checkoutWithCompiledTool();
     beforeEach(() => {
       this.directory = mkdtempSync(join(tmpdir(), "workflow-"));
@@ -168,7 +167,7 @@ export class Runner {
     writeFileSync(join(temp, "state"), "{}");
     mkdirSync(join(temp, "stand-ins"));
     for (const name of ["pulumi", "stand-ins/npx"])
-      symlinkSync(join(__dirname, "fakePulumi.sh"), join(temp, name));
+      symlinkSync(join(import.meta.dirname, "fakePulumi.sh"), join(temp, name));
     if (!this.installedIn) writeFileSync(join(temp, "npx"), QUICK_NPX, { mode: 0o755 });
     // with-warnings.sh starts Node.js to read Pulumi's events. summary.test.ts tests that.
     writeFileSync(join(temp, "stand-ins/node"), "#!/bin/sh\ncat >/dev/null\n", { mode: 0o755 });

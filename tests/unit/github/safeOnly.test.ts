@@ -1,12 +1,12 @@
 import { parse } from "yaml";
-import { TYPES } from "../../../cli/guard/changes";
-import { DELETES_ALL_DATA, REMOVES_MEMBERS } from "../../../core/plan/losses";
-import { MAY_STAY_DOWN } from "../../../core/plan/messages";
-import { WRITES_LOST } from "../../../core/plan/restore";
-import { needs } from "../../needs";
-import { changes, type Diagnostic, ownStep, preview, refusal, stack, step } from "../cli/guard/steps";
-import { read } from "../repository";
-import { type Ran, Runner, type Trigger } from "./runner";
+import { TYPES } from "../../../cli/guard/changes.ts";
+import { DELETES_ALL_DATA, REMOVES_MEMBERS } from "../../../core/plan/losses.ts";
+import { MAY_STAY_DOWN } from "../../../core/plan/messages.ts";
+import { WRITES_LOST } from "../../../core/plan/restore.ts";
+import { needs } from "../../needs.ts";
+import { changes, type Diagnostic, ownStep, preview, refusal, stack, step } from "../cli/guard/steps.ts";
+import { read } from "../repository.ts";
+import { type Ran, Runner, type Trigger } from "./runner.ts";
 
 // Runs the jobs that preview and deploy a stack, with the real guard, in a repository without required reviewers.
 

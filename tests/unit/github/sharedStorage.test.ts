@@ -1,6 +1,6 @@
 import { stringify } from "yaml";
-import { FILES, read } from "../repository";
-import { type Files, sharedStorageReads } from "./sharedStorage";
+import { FILES, read } from "../repository.ts";
+import { type Files, sharedStorageReads } from "./sharedStorage.ts";
 
 const SETUP_NODE = "actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38";
 const PULUMI = "pulumi/actions@8e5e406f4007fca908480587cb9893c07090f58d";

@@ -11,10 +11,10 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { needs } from "../../needs";
-import { changes, preview, stack, step } from "../cli/guard/steps";
-import { checkoutWithCompiledTool, QUICK_NPX } from "../compiled";
-import { ROOT, read } from "../repository";
+import { needs } from "../../needs.ts";
+import { changes, preview, stack, step } from "../cli/guard/steps.ts";
+import { checkoutWithCompiledTool, QUICK_NPX } from "../compiled.ts";
+import { ROOT, read } from "../repository.ts";
 
 const { test } = needs("Linux", "jq");
 const CHECKOUT = checkoutWithCompiledTool();

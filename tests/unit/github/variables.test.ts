@@ -1,7 +1,7 @@
 import { parse } from "yaml";
-import { needs } from "../../needs";
-import { read } from "../repository";
-import { LOGIN, type Outcome, runSteps, type Step, stepsOf } from "./fakeGitHub";
+import { needs } from "../../needs.ts";
+import { read } from "../repository.ts";
+import { LOGIN, type Outcome, runSteps, type Step, stepsOf } from "./fakeGitHub.ts";
 
 const { test } = needs("Linux");
 

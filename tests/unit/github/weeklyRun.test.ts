@@ -1,6 +1,6 @@
-import { TYPES } from "../../../cli/guard/changes";
-import { type PreviewStep, UNKNOWN_VALUE } from "../../../cli/guard/preview";
-import { needs } from "../../needs";
+import { TYPES } from "../../../cli/guard/changes.ts";
+import { type PreviewStep, UNKNOWN_VALUE } from "../../../cli/guard/preview.ts";
+import { needs } from "../../needs.ts";
 import {
   changes,
   type Diagnostic,
@@ -10,9 +10,9 @@ import {
   refusal,
   stack,
   step,
-} from "../cli/guard/steps";
-import { read } from "../repository";
-import { Runner, type Trigger } from "./runner";
+} from "../cli/guard/steps.ts";
+import { read } from "../repository.ts";
+import { Runner, type Trigger } from "./runner.ts";
 
 // Runs the job of a scheduled `up` with the real guard. tests/soak/cases/weeklyRun.ts runs its steps with Pulumi.
 

@@ -2,13 +2,13 @@ import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { OLDEST_PULUMI } from "../../../cli/preflight/tools";
-import { PHASES } from "../../../core/controller/phases";
-import { isOlderThan, parseVersion, type Version } from "../../../core/etcd/version";
-import { needs } from "../../needs";
-import { SHIPPED_STACKS } from "../../stacks";
+import { OLDEST_PULUMI } from "../../../cli/preflight/tools.ts";
+import { PHASES } from "../../../core/controller/phases.ts";
+import { isOlderThan, parseVersion, type Version } from "../../../core/etcd/version.ts";
+import { needs } from "../../needs.ts";
+import { SHIPPED_STACKS } from "../../stacks/index.ts";
 
-const ROOT = join(__dirname, "../../..");
+const ROOT = join(import.meta.dirname, "../../..");
 const WORKFLOWS = join(ROOT, ".github/workflows");
 const ACTION = readFileSync(join(ROOT, ".github/actions/pulumi/action.yml"), "utf8");
 

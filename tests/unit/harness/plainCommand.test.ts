@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
-import { shellQuote } from "../../../core/controller/shell";
-import { parsePlainCommand } from "../../cannedGoogle/plainCommand";
+import { shellQuote } from "../../../core/controller/shell.ts";
+import { parsePlainCommand } from "../../cannedGoogle/plainCommand.ts";
 
 // The tests of `init` use this parser in place of a shell, so a mistake in it could hide a badly quoted command.
 

@@ -4,11 +4,11 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { sentFiles } from "../../../components/resources/sentFiles";
-import { compressedBundle } from "../../../core/controller/nodeBundle";
-import { renderKeyInstall } from "../../../core/controller/startupScript";
-import { SecretWatcher } from "../../e2e/harness/secretWatcher";
-import { sshKeyPair } from "../client/keys";
+import { sentFiles } from "../../../components/resources/sentFiles.ts";
+import { compressedBundle } from "../../../core/controller/nodeBundle.ts";
+import { renderKeyInstall } from "../../../core/controller/startupScript.ts";
+import { SecretWatcher } from "../../e2e/harness/secretWatcher.ts";
+import { sshKeyPair } from "../client/keys.ts";
 
 const STATE = "state/.pulumi/stacks/etcd-on-gce/lab.json";
 const SETTINGS = "config/etcd-on-gce/Pulumi.lab.yaml";

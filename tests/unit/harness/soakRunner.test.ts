@@ -3,11 +3,11 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setImmediate, setTimeout } from "node:timers/promises";
 import { execa, execaSync } from "execa";
-import { needs } from "../../needs";
-import { RELEASE_SET } from "../../soak/runner/releaseSet";
-import { LONGEST, NEED_THE_MACHINE_ALONE, schedule } from "../../soak/runner/schedule";
-import { compiled } from "../compiled";
-import { FILES, ROOT } from "../repository";
+import { needs } from "../../needs.ts";
+import { RELEASE_SET } from "../../soak/runner/releaseSet.ts";
+import { LONGEST, NEED_THE_MACHINE_ALONE, schedule } from "../../soak/runner/schedule.ts";
+import { compiled } from "../compiled.ts";
+import { FILES, ROOT } from "../repository.ts";
 
 test("two suites run at a time, the longest first, and nothing runs beside one that needs the machine alone", async () => {
   const running = new Set<string>();

@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { recordEvent } from "../../../lab/watch/record";
-import { StopWatcher } from "../../e2e/harness/stopWatcher";
+import { recordEvent } from "../../../lab/watch/record.ts";
+import { StopWatcher } from "../../e2e/harness/stopWatcher.ts";
 
 let dir: string;
 let watcher: StopWatcher;

@@ -1,9 +1,9 @@
 import { posix } from "node:path";
 import { parse } from "yaml";
-import { ourFiles, usersFiles } from "../../../scripts/newRepository/files";
-import { stepsAddedTo, stepsSince, withoutDeadLinks } from "../../../scripts/newRepository/manual";
-import { webAddressOf } from "../../../scripts/newRepository/origin";
-import { FILES, read } from "../repository";
+import { ourFiles, usersFiles } from "../../../scripts/newRepository/files.ts";
+import { stepsAddedTo, stepsSince, withoutDeadLinks } from "../../../scripts/newRepository/manual.ts";
+import { webAddressOf } from "../../../scripts/newRepository/origin.ts";
+import { FILES, read } from "../repository.ts";
 
 const GENERATED = { ...usersFiles(), ...ourFiles() };
 const PATHS = Object.keys(GENERATED);

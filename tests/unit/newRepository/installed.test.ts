@@ -3,12 +3,12 @@ import { randomUUID } from "node:crypto";
 import { readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { writeFiles } from "../../../scripts/newRepository/write";
-import { generateInto } from "../../generated";
-import { installInto } from "../../installed";
-import { needs } from "../../needs";
-import { Runner } from "../github/runner";
-import { read } from "../repository";
+import { writeFiles } from "../../../scripts/newRepository/write.ts";
+import { generateInto } from "../../generated.ts";
+import { installInto } from "../../installed.ts";
+import { needs } from "../../needs.ts";
+import { Runner } from "../github/runner.ts";
+import { read } from "../repository.ts";
 
 // Runs the jobs in a generated repository, which has the built package, and neither our sources nor tsx.
 

@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { pack } from "../../../scripts/newRepository/pack";
+import { pack } from "../../../scripts/newRepository/pack.ts";
 
 /** Clones and builds a small package under this umask, and packs it. */
 function packedUnder(umask: string): Buffer {

@@ -12,13 +12,13 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
-import type { StackList } from "../../../cli/workflows/stackList";
-import { renderUpWorkflow } from "../../../cli/workflows/upWorkflow";
-import { PROGRAM_RELEASE } from "../../../core/programRelease";
-import ours from "../../../package.json";
-import { usersFiles } from "../../../scripts/newRepository/files";
-import { writeFiles, writeRepository } from "../../../scripts/newRepository/write";
-import { ROOT, read } from "../repository";
+import type { StackList } from "../../../cli/workflows/stackList.ts";
+import { renderUpWorkflow } from "../../../cli/workflows/upWorkflow.ts";
+import { PROGRAM_RELEASE } from "../../../core/programRelease.ts";
+import ours from "../../../package.json" with { type: "json" };
+import { usersFiles } from "../../../scripts/newRepository/files.ts";
+import { writeFiles, writeRepository } from "../../../scripts/newRepository/write.ts";
+import { ROOT, read } from "../repository.ts";
 
 // These tests run the real npm and git. The package has our package.json, but no code, so that nothing is built.
 

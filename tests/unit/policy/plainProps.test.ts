@@ -1,4 +1,4 @@
-import { plainProps } from "../../../policy/plainProps";
+import { plainProps } from "../../../policy/plainProps.ts";
 
 /** Imitates an object from the policy SDK, which throws when an unknown property is read. */
 function withUnknown(known: Record<string, unknown>, unknown: string): Record<string, unknown> {

@@ -1,5 +1,5 @@
-import { UNKNOWN } from "../../../policy/plainProps";
-import { connectsOverSsh, unpinnedHostKeys } from "../../../policy/sshHostKey";
+import { UNKNOWN } from "../../../policy/plainProps.ts";
+import { connectsOverSsh, unpinnedHostKeys } from "../../../policy/sshHostKey.ts";
 
 const pinned = { host: "10.240.0.10", hostKey: "ssh-ed25519 AAAA" };
 const problem = (property: string) =>

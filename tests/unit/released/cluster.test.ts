@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
-import { EtcdCluster, type EtcdClusterArgs } from "../../../components/etcdCluster";
-import { runWithMocks } from "../../../components/testing/runWithMocks";
-import { type Graph, graphOf } from "../components/mocks";
-import { REQUIRED } from "../core/settings/parsed";
+import { EtcdCluster, type EtcdClusterArgs } from "../../../components/etcdCluster.ts";
+import { runWithMocks } from "../../../components/testing/runWithMocks.ts";
+import { type Graph, graphOf } from "../components/mocks.ts";
+import { REQUIRED } from "../core/settings/parsed.ts";
 
 // What stack files, and programs that follow the manual, rely on. Changing a line here needs an upgrade step.
 
@@ -101,7 +101,7 @@ const withStack = (settings: Readonly<Record<string, unknown>>, program: () => u
     return program();
   });
 const index = () => {
-  const program = require("../../../index");
+  const program = require("../../../index.ts");
   return typeof program === "function" ? program() : program;
 };
 

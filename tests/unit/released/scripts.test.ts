@@ -4,9 +4,9 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
-import { RULES } from "../../../cli/guard/violation";
-import { checkoutWithCompiledTool } from "../compiled";
-import { ROOT } from "../repository";
+import { RULES } from "../../../cli/guard/violation.ts";
+import { checkoutWithCompiledTool } from "../compiled.ts";
+import { ROOT } from "../repository.ts";
 
 // The npm scripts, as the manual and the workflows run them.
 

@@ -1,12 +1,12 @@
-import { NODE_LIB_DIR } from "../../../core/controller/layout";
-import { phaseDocument } from "../../../core/controller/phases";
-import { warningsIn } from "../../../core/controller/warnings";
-import { needs } from "../../needs";
-import { declaredMembers } from "./harness/cluster";
-import { asTemplate, type TestNode } from "./harness/node";
-import { converge, expectSuccess, LISTENING, runningNode, VERSION } from "./harness/phases";
-import { makeAuthority } from "./harness/pki";
-import { addStorage, runWithStorage } from "./harness/storage";
+import { NODE_LIB_DIR } from "../../../core/controller/layout.ts";
+import { phaseDocument } from "../../../core/controller/phases.ts";
+import { warningsIn } from "../../../core/controller/warnings.ts";
+import { needs } from "../../needs.ts";
+import { declaredMembers } from "./harness/cluster.ts";
+import { asTemplate, type TestNode } from "./harness/node.ts";
+import { converge, expectSuccess, LISTENING, runningNode, VERSION } from "./harness/phases.ts";
+import { makeAuthority } from "./harness/pki.ts";
+import { addStorage, runWithStorage } from "./harness/storage.ts";
 
 const { test } = needs("Linux", "root");
 

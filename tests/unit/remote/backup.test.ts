@@ -1,12 +1,12 @@
 import { statSync, utimesSync } from "node:fs";
-import { NODE_LIB_DIR } from "../../../core/controller/layout";
-import { parseBackup, parseOriginMarker } from "../../../core/etcd/backup";
-import { needs } from "../../needs";
-import { actions } from "./harness/actions";
-import { asTemplate, type RunOptions, type TestNode } from "./harness/node";
-import { converge, expectFailure, expectSuccess, runningNode } from "./harness/phases";
-import { makeAuthority } from "./harness/pki";
-import { addStorage, runWithStorage, TOKEN } from "./harness/storage";
+import { NODE_LIB_DIR } from "../../../core/controller/layout.ts";
+import { parseBackup, parseOriginMarker } from "../../../core/etcd/backup.ts";
+import { needs } from "../../needs.ts";
+import { actions } from "./harness/actions.ts";
+import { asTemplate, type RunOptions, type TestNode } from "./harness/node.ts";
+import { converge, expectFailure, expectSuccess, runningNode } from "./harness/phases.ts";
+import { makeAuthority } from "./harness/pki.ts";
+import { addStorage, runWithStorage, TOKEN } from "./harness/storage.ts";
 
 const { test } = needs("Linux", "root");
 

@@ -1,9 +1,16 @@
 import { execFileSync } from "node:child_process";
-import { needs } from "../../needs";
-import { setCluster } from "./harness/cluster";
-import { ETCD_ENV, type TestNode } from "./harness/node";
-import { bootstrap, converge, expectFailure, expectSuccess, installedNode, OTHERS } from "./harness/phases";
-import { type Authority, type Certificates, makeAuthority } from "./harness/pki";
+import { needs } from "../../needs.ts";
+import { setCluster } from "./harness/cluster.ts";
+import { ETCD_ENV, type TestNode } from "./harness/node.ts";
+import {
+  bootstrap,
+  converge,
+  expectFailure,
+  expectSuccess,
+  installedNode,
+  OTHERS,
+} from "./harness/phases.ts";
+import { type Authority, type Certificates, makeAuthority } from "./harness/pki.ts";
 
 const { test } = needs("Linux", "root");
 

@@ -1,8 +1,8 @@
-import { needs } from "../../needs";
-import { starts } from "./harness/actions";
-import { asTemplate, type TestNode } from "./harness/node";
-import { runningNode } from "./harness/phases";
-import { type Certificates, makeAuthority } from "./harness/pki";
+import { needs } from "../../needs.ts";
+import { starts } from "./harness/actions.ts";
+import { asTemplate, type TestNode } from "./harness/node.ts";
+import { runningNode } from "./harness/phases.ts";
+import { type Certificates, makeAuthority } from "./harness/pki.ts";
 
 const { test } = needs("Linux", "root");
 

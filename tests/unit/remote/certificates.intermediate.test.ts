@@ -1,6 +1,6 @@
-import { issue, type KeyPair, LEAF_EXTENSIONS, makeRoot } from "../../companyPki";
-import { needs } from "../../needs";
-import { bootstrap, converge, expectFailure, expectSuccess, runningNode } from "./harness/phases";
+import { issue, type KeyPair, LEAF_EXTENSIONS, makeRoot } from "../../companyPki.ts";
+import { needs } from "../../needs.ts";
+import { bootstrap, converge, expectFailure, expectSuccess, runningNode } from "./harness/phases.ts";
 
 const { test } = needs("Linux", "root");
 

@@ -1,12 +1,12 @@
-import { checkInput } from "../../../cli/verify/runChecks";
-import { readAnswer, requestScript } from "../../../client/controller";
-import { sentFiles } from "../../../components/resources/sentFiles";
-import { NODE_LIB_DIR } from "../../../core/controller/layout";
-import { needs } from "../../needs";
-import { declaredMembers } from "./harness/cluster";
-import { asTemplate, ETCD_ENV, type TestNode } from "./harness/node";
-import { LISTENING, runningNode, VERSION } from "./harness/phases";
-import { type Certificates, makeAuthority } from "./harness/pki";
+import { checkInput } from "../../../cli/verify/runChecks.ts";
+import { readAnswer, requestScript } from "../../../client/controller.ts";
+import { sentFiles } from "../../../components/resources/sentFiles.ts";
+import { NODE_LIB_DIR } from "../../../core/controller/layout.ts";
+import { needs } from "../../needs.ts";
+import { declaredMembers } from "./harness/cluster.ts";
+import { asTemplate, ETCD_ENV, type TestNode } from "./harness/node.ts";
+import { LISTENING, runningNode, VERSION } from "./harness/phases.ts";
+import { type Certificates, makeAuthority } from "./harness/pki.ts";
 
 const { test } = needs("Linux", "root");
 

@@ -1,11 +1,11 @@
-import { sentFiles } from "../../../components/resources/sentFiles";
-import { NODE_LIB_DIR } from "../../../core/controller/layout";
-import { compressedBundle } from "../../../core/controller/nodeBundle";
-import { type PhaseValues, phaseDocument, renderSentRun } from "../../../core/controller/phases";
-import { needs } from "../../needs";
-import { ETCD_ENV, newNode, type RunOptions, type RunResult, type TestNode } from "./harness/node";
-import { expectFailure } from "./harness/phases";
-import { offerRelease } from "./harness/release";
+import { sentFiles } from "../../../components/resources/sentFiles.ts";
+import { NODE_LIB_DIR } from "../../../core/controller/layout.ts";
+import { compressedBundle } from "../../../core/controller/nodeBundle.ts";
+import { type PhaseValues, phaseDocument, renderSentRun } from "../../../core/controller/phases.ts";
+import { needs } from "../../needs.ts";
+import { ETCD_ENV, newNode, type RunOptions, type RunResult, type TestNode } from "./harness/node.ts";
+import { expectFailure } from "./harness/phases.ts";
+import { offerRelease } from "./harness/release.ts";
 
 const { test } = needs("Linux", "root");
 

@@ -1,5 +1,5 @@
-import { needs } from "../../needs";
-import { newNode, type RunOptions, type TestNode } from "./harness/node";
+import { needs } from "../../needs.ts";
+import { newNode, type RunOptions, type TestNode } from "./harness/node.ts";
 
 const { test } = needs("Linux", "root");
 

@@ -1,12 +1,12 @@
-import { readAnswer, requestScript } from "../../../client/controller";
-import type { Request } from "../../../client/requests";
-import { NODE_LIB_DIR } from "../../../core/controller/layout";
-import { needs } from "../../needs";
-import { actions } from "./harness/actions";
-import { declaredMembers } from "./harness/cluster";
-import { asTemplate, type TestNode } from "./harness/node";
-import { expectSuccess, LISTENING, OTHERS, runningNode, VERSION } from "./harness/phases";
-import { makeAuthority } from "./harness/pki";
+import { readAnswer, requestScript } from "../../../client/controller.ts";
+import type { Request } from "../../../client/requests.ts";
+import { NODE_LIB_DIR } from "../../../core/controller/layout.ts";
+import { needs } from "../../needs.ts";
+import { actions } from "./harness/actions.ts";
+import { declaredMembers } from "./harness/cluster.ts";
+import { asTemplate, type TestNode } from "./harness/node.ts";
+import { expectSuccess, LISTENING, OTHERS, runningNode, VERSION } from "./harness/phases.ts";
+import { makeAuthority } from "./harness/pki.ts";
 
 // The program's questions, and the lock, through etcdctl and systemctl. tests/python has the rule's own cases.
 

@@ -1,9 +1,9 @@
-import { readAnswer, requestScript } from "../../../client/controller";
-import { needs } from "../../needs";
-import { declaredMembers } from "./harness/cluster";
-import { asTemplate, type RunResult, type TestNode } from "./harness/node";
-import { expectSuccess, LISTENING, runningNode, VERSION } from "./harness/phases";
-import { type Certificates, makeAuthority } from "./harness/pki";
+import { readAnswer, requestScript } from "../../../client/controller.ts";
+import { needs } from "../../needs.ts";
+import { declaredMembers } from "./harness/cluster.ts";
+import { asTemplate, type RunResult, type TestNode } from "./harness/node.ts";
+import { expectSuccess, LISTENING, runningNode, VERSION } from "./harness/phases.ts";
+import { type Certificates, makeAuthority } from "./harness/pki.ts";
 
 const { test } = needs("Linux", "root");
 

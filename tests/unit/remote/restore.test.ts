@@ -1,12 +1,12 @@
-import { NODE_LIB_DIR } from "../../../core/controller/layout";
-import { phaseDocument } from "../../../core/controller/phases";
-import { needs } from "../../needs";
-import { actions } from "./harness/actions";
-import { declaredMembers } from "./harness/cluster";
-import { asTemplate, type TestNode } from "./harness/node";
-import { bootstrap, expectSuccess, runningNode, VERSION } from "./harness/phases";
-import { type Certificates, makeAuthority } from "./harness/pki";
-import { addStorage, runWithStorage } from "./harness/storage";
+import { NODE_LIB_DIR } from "../../../core/controller/layout.ts";
+import { phaseDocument } from "../../../core/controller/phases.ts";
+import { needs } from "../../needs.ts";
+import { actions } from "./harness/actions.ts";
+import { declaredMembers } from "./harness/cluster.ts";
+import { asTemplate, type TestNode } from "./harness/node.ts";
+import { bootstrap, expectSuccess, runningNode, VERSION } from "./harness/phases.ts";
+import { type Certificates, makeAuthority } from "./harness/pki.ts";
+import { addStorage, runWithStorage } from "./harness/storage.ts";
 
 const { test } = needs("Linux", "root");
 

@@ -1,8 +1,8 @@
-import { needs } from "../../needs";
-import { starts } from "./harness/actions";
-import { asTemplate, type RunResult, type TestNode } from "./harness/node";
-import { converge, expectFailure, expectSuccess, runningNode } from "./harness/phases";
-import { makeAuthority } from "./harness/pki";
+import { needs } from "../../needs.ts";
+import { starts } from "./harness/actions.ts";
+import { asTemplate, type RunResult, type TestNode } from "./harness/node.ts";
+import { converge, expectFailure, expectSuccess, runningNode } from "./harness/phases.ts";
+import { makeAuthority } from "./harness/pki.ts";
 
 const { test } = needs("Linux", "root");
 

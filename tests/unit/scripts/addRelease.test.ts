@@ -5,8 +5,8 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
-import { GENERATED } from "../../../scripts/generate";
-import { ROOT } from "../repository";
+import { GENERATED } from "../../../scripts/generate.ts";
+import { ROOT } from "../repository.ts";
 
 const VERSION = "3.5.9999";
 const FILES = [...new Set(GENERATED.map(({ file }) => file))];

@@ -1,5 +1,5 @@
-import { updatedText } from "../../../scripts/generatedParts";
-import { read } from "../repository";
+import { updatedText } from "../../../scripts/generatedParts.ts";
+import { read } from "../repository.ts";
 
 const part = { file: "tests/stacks/Pulumi.prod.yaml", render: () => "east4" };
 

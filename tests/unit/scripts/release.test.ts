@@ -2,8 +2,8 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { needs } from "../../needs";
-import { QUIET_NPM, ROOT } from "../repository";
+import { needs } from "../../needs.ts";
+import { QUIET_NPM, ROOT } from "../repository.ts";
 
 const { test } = needs("Linux");
 

@@ -3,7 +3,7 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { run } from "../../../scripts/releases";
+import { run } from "../../../scripts/releases.ts";
 
 const [A, B, C] = ["a", "b", "c"].map((digit) => digit.repeat(64)) as [string, string, string];
 const KNOWN = { "3.5.33": { amd64: A, arm64: B }, "3.6.14": { amd64: B, arm64: C } };

@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { ROOT } from "../repository";
+import { ROOT } from "../repository.ts";
 
 test("with only Node.js, it shows what the program would create, and nothing that the mocks invent", () => {
   const args = ["--require", "tsx/cjs", "scripts/showResources.ts"];

@@ -1,8 +1,8 @@
-import { needs } from "../../needs";
-import { IS_SAMPLE } from "../../sample";
-import { type Scenario, scenariosOf } from "../../simulation/changes";
-import { stopPython } from "../../simulation/phases";
-import { type Bounds, sample, searchAll } from "../../simulation/search";
+import { needs } from "../../needs.ts";
+import { IS_SAMPLE } from "../../sample.ts";
+import { type Scenario, scenariosOf } from "../../simulation/changes.ts";
+import { stopPython } from "../../simulation/phases.ts";
+import { type Bounds, sample, searchAll } from "../../simulation/search.ts";
 
 // The part of the simulation that fits into a minute. `npm run simulate` has the rest: docs/develop/simulation.md.
 // scripts/break_safety_conditions.py shows that even its sample can fail, and selects these tests by name.

@@ -1,4 +1,4 @@
-import type { WireMap } from "./wire";
+import type { WireMap } from "./wire.ts";
 
 /** A resource's name, type and inputs. A program lists each resource after its dependencies. */
 export type Declared = readonly [name: string, type: string, inputs: WireMap];

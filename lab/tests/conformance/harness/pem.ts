@@ -1,5 +1,5 @@
-import type { Provider, Resource } from "./provider";
-import { mapStrings, unsecret, type WireMap } from "./wire";
+import type { Provider, Resource } from "./provider.ts";
+import { mapStrings, unsecret, type WireMap } from "./wire.ts";
 
 /** The tls plugin's types. */
 export const TLS = {

@@ -1,4 +1,4 @@
-import { remoteCommand } from "../../../plugins/command/remoteCommand";
+import { remoteCommand } from "../../../plugins/command/remoteCommand.ts";
 import {
   type Context,
   type Difference as Differences,
@@ -8,11 +8,11 @@ import {
   type PropertyMap,
   type ResourceHandler,
   type Saved,
-} from "../../../plugins/framework";
-import { decodeMap } from "../../../plugins/framework/values";
-import { gcpPlugin } from "../../../plugins/gcp/plugin";
-import { tlsPlugin } from "../../../plugins/tls/plugin";
-import { secretLike, type WireMap, withoutSecrets } from "./wire";
+} from "../../../plugins/framework/index.ts";
+import { decodeMap } from "../../../plugins/framework/values.ts";
+import { gcpPlugin } from "../../../plugins/gcp/plugin.ts";
+import { tlsPlugin } from "../../../plugins/tls/plugin.ts";
+import { secretLike, type WireMap, withoutSecrets } from "./wire.ts";
 
 const STAND_INS = {
   command: (): PluginDefinition => ({
@@ -40,22 +40,24 @@ export interface Resource {
 
 /** A failed operation, with the partial resource that the engine should keep, if any. */
 export class OperationFailed extends Error {
-  constructor(
-    message: string,
-    readonly partial?: Omit<Resource, "inputs">,
-  ) {
+  readonly partial: Omit<Resource, "inputs"> | undefined;
+  constructor(message: string, partial?: Omit<Resource, "inputs">) {
     super(message);
+    this.partial = partial;
   }
 }
 
 /** Calls a plugin as the engine does, with values in wire format. */
 export class Provider {
+  private readonly plugin: PluginDefinition;
   /** What it has logged so far. */
   readonly log: string[] = [];
   private readonly cancelled = new AbortController();
 
   /** @param plugin must be configured already */
-  constructor(private readonly plugin: PluginDefinition) {}
+  constructor(plugin: PluginDefinition) {
+    this.plugin = plugin;
+  }
 
   /** Starts one of the stand-ins. */
   static start(name: keyof typeof STAND_INS, config: WireMap = {}): Provider {

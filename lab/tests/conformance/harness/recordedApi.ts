@@ -3,9 +3,9 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import { createApi } from "../../../api/server";
-import { Store } from "../../../api/store";
-import type { HostBackend } from "../../../hosts/backend";
+import { createApi } from "../../../api/server.ts";
+import { Store } from "../../../api/store.ts";
+import type { HostBackend } from "../../../hosts/backend.ts";
 
 /** One request that a plugin sent; `status` is set if it was rejected. */
 export interface ApiRequest {
@@ -18,12 +18,14 @@ export interface ApiRequest {
 
 /** An API that records its requests. Operations finish at once, so none is polled. */
 export class RecordedApi {
+  private readonly app: FastifyInstance;
   private taken: ApiRequest[] = [];
   /** Maps `METHOD path` to an error status, overriding the lab's response. */
   refusals: ReadonlyMap<string, number> = new Map();
   url = "";
 
-  constructor(private readonly app: FastifyInstance) {
+  constructor(app: FastifyInstance) {
+    this.app = app;
     this.app.addHook("preHandler", async (request, reply) => {
       const seen = describe(request);
       const code = this.refusals.get(`${seen.method} ${seen.path}`);

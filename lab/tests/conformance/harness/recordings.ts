@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Difference } from "./provider";
-import type { WireMap } from "./wire";
+import type { Difference } from "./provider.ts";
+import type { WireMap } from "./wire.ts";
 
 /** The official plugin's response to some inputs. */
 export interface MakeRecording {
@@ -33,7 +33,7 @@ export interface Recordings {
 
 /** Reads `cases/<name>.jsonl`: one JSON object per line, recorded from the official plugin's gRPC calls. */
 export function readRecordings(name: string): Recordings {
-  const lines = readFileSync(join(__dirname, "../cases", `${name}.jsonl`), "utf8")
+  const lines = readFileSync(join(import.meta.dirname, "../cases", `${name}.jsonl`), "utf8")
     .trim()
     .split("\n")
     .map((line) => JSON.parse(line) as MakeRecording | DiffRecording);

@@ -1,5 +1,5 @@
-import type { Declared } from "./gcpProgram";
-import { OperationFailed, type Provider, type Resource } from "./provider";
+import type { Declared } from "./gcpProgram.ts";
+import { OperationFailed, type Provider, type Resource } from "./provider.ts";
 
 /** A resource in the state of a stack. */
 interface Kept extends Resource {
@@ -10,9 +10,12 @@ interface Kept extends Resource {
 
 /** Calls a plugin as the engine does in `up`, `refresh` and `destroy`, one resource at a time. */
 export class SmallEngine {
+  private readonly provider: Provider;
   private readonly state = new Map<string, Kept>();
 
-  constructor(private readonly provider: Provider) {}
+  constructor(provider: Provider) {
+    this.provider = provider;
+  }
 
   /** Stops at the first failure, as the engine does for dependent resources. Returns true if there was none. */
   async up(program: Declared[]): Promise<boolean> {

@@ -4,9 +4,9 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:
 import { connect, createServer, type Socket } from "node:net";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
-import type { Need } from "../../../../tests/needs";
-import { makeSshKey } from "./sshKey";
-import type { WireMap } from "./wire";
+import type { Need } from "../../../../tests/needs.ts";
+import { makeSshKey } from "./sshKey.ts";
+import type { WireMap } from "./wire.ts";
 
 const SSHD = "/usr/sbin/sshd";
 const READY_TIMEOUT_MS = 120_000;

@@ -1,5 +1,5 @@
-import type { Resource } from "../../../api/store";
-import { IMAGE, INSTANCE, LabApi, prepare, REGION, VM, ZONE } from "./labApi";
+import type { Resource } from "../../../api/store.ts";
+import { IMAGE, INSTANCE, LabApi, prepare, REGION, VM, ZONE } from "./labApi.ts";
 
 // The calls that the API makes to the host backend for VMs, disks, firewall rules and external addresses.
 

@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { FastifyInstance } from "fastify";
-import { createApi } from "../../../api/server";
-import { type Resource, Store } from "../../../api/store";
-import type { HostBackend } from "../../../hosts/backend";
-import type { ApiEvent } from "../../../watch/record";
+import { createApi } from "../../../api/server.ts";
+import { type Resource, Store } from "../../../api/store.ts";
+import type { HostBackend } from "../../../hosts/backend.ts";
+import type { ApiEvent } from "../../../watch/record.ts";
 
 export const REGION = "regions/us-west1";
 export const ZONE = "zones/us-west1-c";

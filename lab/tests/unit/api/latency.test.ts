@@ -1,4 +1,4 @@
-import { INSTANCE, LabApi, prepare, REGION, SUBNETWORK, VM, ZONE } from "./labApi";
+import { INSTANCE, LabApi, prepare, REGION, SUBNETWORK, VM, ZONE } from "./labApi.ts";
 
 // Operations with Google's latencies, on a fake clock.
 

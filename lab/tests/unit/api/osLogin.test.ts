@@ -1,6 +1,6 @@
-import type { Resource } from "../../../api/store";
-import { osLoginAnswer } from "../../../metadata/osLogin";
-import { LabApi } from "./labApi";
+import type { Resource } from "../../../api/store.ts";
+import { osLoginAnswer } from "../../../metadata/osLogin.ts";
+import { LabApi } from "./labApi.ts";
 
 const SSH = "etcd-ssh@p1.iam.gserviceaccount.com";
 const VMS = "etcd-vms@p1.iam.gserviceaccount.com";

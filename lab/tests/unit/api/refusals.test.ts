@@ -1,5 +1,5 @@
-import type { Resource } from "../../../api/store";
-import { IMAGE, INSTANCE, LabApi, prepare, REGION, SUBNETWORK, VM, ZONE } from "./labApi";
+import type { Resource } from "../../../api/store.ts";
+import { IMAGE, INSTANCE, LabApi, prepare, REGION, SUBNETWORK, VM, ZONE } from "./labApi.ts";
 
 // The errors from Google that a user of this program can run into, as the lab words them. Stockouts and resources that
 // are still being created are in latency.test.ts.

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-type Paths = typeof import("../../../commands/shared/paths");
+type Paths = typeof import("../../../commands/shared/paths.ts");
 
 let directory: string;
 let labDir: string;

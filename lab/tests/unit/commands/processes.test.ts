@@ -2,8 +2,8 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { needs } from "../../../../tests/needs";
-import { processesWith, recordOf, runningProcess, saveRecord } from "../../../commands/shared/processes";
+import { needs } from "../../../../tests/needs.ts";
+import { processesWith, recordOf, runningProcess, saveRecord } from "../../../commands/shared/processes.ts";
 
 // The lab uses these functions to choose which processes to kill, so they must never match another process.
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-const ROOT = join(__dirname, "../../../..");
+const ROOT = join(import.meta.dirname, "../../../..");
 
 test("with the checkout's tsconfig.json, a program starts without type checking", () => {
   const directory = mkdtempSync(join(tmpdir(), "program-"));

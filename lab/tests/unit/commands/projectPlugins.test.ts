@@ -2,8 +2,8 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { needs } from "../../../../tests/needs";
-import { addPluginsOf } from "../../../commands/shared/projectPlugins";
+import { needs } from "../../../../tests/needs.ts";
+import { addPluginsOf } from "../../../commands/shared/projectPlugins.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "project-plugins-"));
 afterAll(() => rmSync(dir, { recursive: true }));

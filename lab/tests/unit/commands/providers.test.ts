@@ -2,8 +2,8 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { needs } from "../../../../tests/needs";
-import { ROOT } from "../../../checkout";
+import { needs } from "../../../../tests/needs.ts";
+import { ROOT } from "../../../checkout.ts";
 
 const { test } = needs("Linux");
 

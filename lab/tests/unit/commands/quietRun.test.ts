@@ -1,10 +1,10 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { foreground } from "../../../commands/shared/foreground";
-import { labPath } from "../../../commands/shared/paths";
-import { runPulumi } from "../../../commands/shared/pulumi";
-import { runQuietly } from "../../../commands/shared/quietRun";
+import { foreground } from "../../../commands/shared/foreground.ts";
+import { labPath } from "../../../commands/shared/paths.ts";
+import { runPulumi } from "../../../commands/shared/pulumi.ts";
+import { runQuietly } from "../../../commands/shared/quietRun.ts";
 
 jest.mock("../../../commands/shared/paths", () => ({ labPath: jest.fn() }));
 jest.mock("../../../commands/shared/pulumi", () => ({ runPulumi: jest.fn() }));

@@ -6,7 +6,7 @@ import {
   refreshTemporaryCopy,
   scalarSettings,
   setMirrorChecksum,
-} from "../../../commands/shared/stackConfig";
+} from "../../../commands/shared/stackConfig.ts";
 
 const SUMS = new Map([
   ["3.4.10", "a".repeat(64)],

@@ -1,7 +1,7 @@
-import { runPulumi } from "../../../commands/shared/pulumi";
-import { runQuietly } from "../../../commands/shared/quietRun";
-import { pluginKinds } from "../../../commands/shared/toolchain";
-import { start } from "../../../commands/start";
+import { runPulumi } from "../../../commands/shared/pulumi.ts";
+import { runQuietly } from "../../../commands/shared/quietRun.ts";
+import { pluginKinds } from "../../../commands/shared/toolchain.ts";
+import { start } from "../../../commands/start.ts";
 
 jest.mock("../../../commands/boot", () => ({ boot: { run: jest.fn() } }));
 // This keeps the tests from looking at the hosts of a lab that is running in this checkout.

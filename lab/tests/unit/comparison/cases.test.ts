@@ -1,11 +1,11 @@
-import type { Fields } from "../../../plugins/gcp/fields";
-import { kindsOf } from "../../../plugins/gcp/kinds";
-import { gcpPlugin } from "../../../plugins/gcp/plugin";
-import { TOKENS } from "../../../plugins/terraform/tokens";
-import { KINDS, tlsPlugin } from "../../../plugins/tls/plugin";
-import { CASES, titleOf } from "../../comparison/cases";
-import { HARMLESS } from "../../comparison/harmless";
-import { RESOURCES } from "../../comparison/resources";
+import type { Fields } from "../../../plugins/gcp/fields.ts";
+import { kindsOf } from "../../../plugins/gcp/kinds.ts";
+import { gcpPlugin } from "../../../plugins/gcp/plugin.ts";
+import { TOKENS } from "../../../plugins/terraform/tokens.ts";
+import { KINDS, tlsPlugin } from "../../../plugins/tls/plugin.ts";
+import { CASES, titleOf } from "../../comparison/cases.ts";
+import { HARMLESS } from "../../comparison/harmless.ts";
+import { RESOURCES } from "../../comparison/resources.ts";
 
 // The stand-ins reject whatever they do not have, so cases for all that they have cover all that the program uses.
 

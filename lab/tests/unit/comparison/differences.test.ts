@@ -1,6 +1,6 @@
-import { differencesBetween } from "../../comparison/differences";
-import type { Observed } from "../../comparison/side";
-import { UNKNOWN } from "../../conformance/harness/wire";
+import { differencesBetween } from "../../comparison/differences.ts";
+import type { Observed } from "../../comparison/side.ts";
+import { UNKNOWN } from "../../conformance/harness/wire.ts";
 
 const REFUSED = "the lab does not support changing description in place";
 

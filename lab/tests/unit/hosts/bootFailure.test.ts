@@ -1,18 +1,18 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { needs } from "../../../../tests/needs";
-import { LAB_DIR } from "../../../checkout";
-import { killEngines } from "../../../commands/shared/engine";
-import { runQuietly } from "../../../commands/shared/quietRun";
-import { start } from "../../../commands/start";
-import type { HostSpec } from "../../../hosts/backend";
-import { readBootFailures } from "../../../hosts/bootFailures";
-import { powerOff } from "../../../hosts/faults";
-import { checkInotify } from "../../../hosts/inotify";
-import { Machine } from "../../../hosts/machine";
-import { createLabNetwork } from "../../../hosts/network";
-import { NspawnBackend } from "../../../hosts/nspawnBackend";
+import { needs } from "../../../../tests/needs.ts";
+import { LAB_DIR } from "../../../checkout.ts";
+import { killEngines } from "../../../commands/shared/engine.ts";
+import { runQuietly } from "../../../commands/shared/quietRun.ts";
+import { start } from "../../../commands/start.ts";
+import type { HostSpec } from "../../../hosts/backend.ts";
+import { readBootFailures } from "../../../hosts/bootFailures.ts";
+import { powerOff } from "../../../hosts/faults.ts";
+import { checkInotify } from "../../../hosts/inotify.ts";
+import { Machine } from "../../../hosts/machine.ts";
+import { createLabNetwork } from "../../../hosts/network.ts";
+import { NspawnBackend } from "../../../hosts/nspawnBackend.ts";
 
 // `lab start` on the real backend, with a script in place of systemd-nspawn, and without mounts, networks or cgroups.
 

@@ -1,8 +1,8 @@
 import { existsSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Disks } from "../../../hosts/disks";
-import { attempt, run } from "../../../hosts/run";
+import { Disks } from "../../../hosts/disks.ts";
+import { attempt, run } from "../../../hosts/run.ts";
 
 // Loop devices need the kernel, so losetup is faked with a map.
 const devices = new Map<string, string>();

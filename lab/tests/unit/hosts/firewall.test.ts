@@ -1,5 +1,5 @@
-import type { FirewallRule, HostSpec } from "../../../hosts/backend";
-import { renderFirewall } from "../../../hosts/firewall";
+import type { FirewallRule, HostSpec } from "../../../hosts/backend.ts";
+import { renderFirewall } from "../../../hosts/firewall.ts";
 
 const host = (name: string, ip: string, tags: string[]): HostSpec => ({
   name,

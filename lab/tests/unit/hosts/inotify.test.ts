@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { checkInotify } from "../../../hosts/inotify";
+import { checkInotify } from "../../../hosts/inotify.ts";
 
 let proc: string;
 beforeEach(() => {

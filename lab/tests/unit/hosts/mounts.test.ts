@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { mountPoints } from "../../../hosts/mounts";
+import { mountPoints } from "../../../hosts/mounts.ts";
 
 jest.mock("node:fs", () => ({ readFileSync: jest.fn() }));
 

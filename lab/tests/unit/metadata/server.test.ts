@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Store } from "../../../api/store";
-import { createMetadataServer } from "../../../metadata/server";
+import { Store } from "../../../api/store.ts";
+import { createMetadataServer } from "../../../metadata/server.ts";
 
 // Tests access control and the guest agent's long poll. Every end-to-end test covers the metadata itself.
 

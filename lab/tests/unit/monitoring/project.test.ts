@@ -1,4 +1,4 @@
-import { emptyState, methodFor } from "../../../monitoring/project";
+import { emptyState, methodFor } from "../../../monitoring/project.ts";
 
 // What the lab's Cloud Monitoring refuses. tests/soak/alerts.test.ts has a VM without the role.
 

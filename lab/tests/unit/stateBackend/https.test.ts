@@ -5,8 +5,8 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { createHttpsServer } from "../../../stateBackend/https";
-import { certificateFile, makeCertificate } from "../../../storage/server";
+import { createHttpsServer } from "../../../stateBackend/https.ts";
+import { certificateFile, makeCertificate } from "../../../storage/server.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "state-backend-"));
 afterAll(() => rmSync(dir, { recursive: true }));

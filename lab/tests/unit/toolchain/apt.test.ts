@@ -2,8 +2,8 @@ import { spawnSync } from "node:child_process";
 import { appendFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { needs } from "../../../../tests/needs";
-import { ROOT } from "../../../checkout";
+import { needs } from "../../../../tests/needs.ts";
+import { ROOT } from "../../../checkout.ts";
 
 // Setup on a VM whose automatic upgrades hold apt's locks. The fake apt-get prints the messages of apt 2.6.
 

@@ -2,8 +2,8 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { needs } from "../../../../tests/needs";
-import { ROOT } from "../../../checkout";
+import { needs } from "../../../../tests/needs.ts";
+import { ROOT } from "../../../checkout.ts";
 
 // lab/bin/check-scripts with fake linters, in an unpacked archive whose path has a space.
 

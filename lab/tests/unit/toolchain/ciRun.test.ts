@@ -2,13 +2,13 @@ import { spawnSync } from "node:child_process";
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { needs } from "../../../../tests/needs";
+import { needs } from "../../../../tests/needs.ts";
 
 // How .ci/run summarises the output of a fake `npm run test:all`.
 
 const { test } = needs("Linux");
 
-const RUN = resolve(__dirname, "../../../../.ci/run");
+const RUN = resolve(import.meta.dirname, "../../../../.ci/run");
 
 function ci(output: string, status: number) {
   const directory = mkdtempSync(join(tmpdir(), "ci-run-"));

@@ -2,9 +2,9 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { needs } from "../../../../tests/needs";
-import { ROOT } from "../../../checkout";
-import { machineOfSize } from "./machineOfSize";
+import { needs } from "../../../../tests/needs.ts";
+import { ROOT } from "../../../checkout.ts";
+import { machineOfSize } from "./machineOfSize.ts";
 
 // How setup gets Pulumi, with a fake curl, installer and Go.
 

@@ -11,8 +11,8 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { needs } from "../../../../tests/needs";
-import { ROOT } from "../../../checkout";
+import { needs } from "../../../../tests/needs.ts";
+import { ROOT } from "../../../checkout.ts";
 
 // The scripts behind `npm start` and `npm test`, in a copy of the checkout where everything that they call is a fake.
 

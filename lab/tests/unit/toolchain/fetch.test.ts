@@ -2,11 +2,11 @@ import { spawnSync } from "node:child_process";
 import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { type Need, needs } from "../../../../tests/needs";
+import { type Need, needs } from "../../../../tests/needs.ts";
 
 // Setup's steps on an unreliable network, simulated by fake programs that fail.
 
-const ROOT = resolve(__dirname, "../../../..");
+const ROOT = resolve(import.meta.dirname, "../../../..");
 
 let checkout: string;
 beforeEach(() => {

@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { needs } from "../../../../tests/needs";
-import { ROOT } from "../../../checkout";
+import { needs } from "../../../../tests/needs.ts";
+import { ROOT } from "../../../checkout.ts";
 
 const { test } = needs("Linux");
 

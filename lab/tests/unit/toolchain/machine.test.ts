@@ -2,12 +2,12 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { needs } from "../../../../tests/needs";
-import { machineOfSize } from "./machineOfSize";
+import { needs } from "../../../../tests/needs.ts";
+import { machineOfSize } from "./machineOfSize.ts";
 
 // Tests machine.sh on this machine, minus whatever each test takes away.
 
-const ROOT = resolve(__dirname, "../../../..");
+const ROOT = resolve(import.meta.dirname, "../../../..");
 const MACHINE = join(ROOT, "lab/toolchain/machine.sh");
 const SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin";
 

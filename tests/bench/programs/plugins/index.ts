@@ -1,6 +1,6 @@
-import { Provider as CommandProvider } from "@pulumi/command/provider";
-import { Provider as GcpProvider } from "@pulumi/gcp/provider";
-import { Provider as TlsProvider } from "@pulumi/tls/provider";
+import { Provider as CommandProvider } from "@pulumi/command/provider.js";
+import { Provider as GcpProvider } from "@pulumi/gcp/provider.js";
+import { Provider as TlsProvider } from "@pulumi/tls/provider.js";
 
 // Declaring a provider is enough to start its plugin. The Google provider gets the same settings as the lab's stacks.
 new CommandProvider("command");

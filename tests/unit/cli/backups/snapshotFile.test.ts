@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { inspectSnapshotFile, type SnapshotFile } from "../../../../cli/backups/snapshotFile";
-import { database } from "./database";
+import { inspectSnapshotFile, type SnapshotFile } from "../../../../cli/backups/snapshotFile.ts";
+import { database } from "./database.ts";
 
 // Both headers of a snapshot record the size of its file. In a copy of a member's database, all three can differ.
 

@@ -2,12 +2,12 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { makeBackup } from "../../../../cli/commands/backup";
-import { formatTable } from "../../../../cli/format";
-import { commandFailure } from "../../../../client/ssh/failure";
-import { GIT } from "../../repository";
-import { snapshot } from "../restore/world";
-import { capturedOutput, fakeControllers } from "./fakeControllers";
+import { makeBackup } from "../../../../cli/commands/backup.ts";
+import { formatTable } from "../../../../cli/format.ts";
+import { commandFailure } from "../../../../client/ssh/failure.ts";
+import { GIT } from "../../repository.ts";
+import { snapshot } from "../restore/world.ts";
+import { capturedOutput, fakeControllers } from "./fakeControllers.ts";
 
 const printed = capturedOutput();
 

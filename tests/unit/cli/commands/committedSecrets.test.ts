@@ -2,10 +2,10 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { makeBackup } from "../../../../cli/commands/backup";
-import { credentials } from "../../../../cli/commands/credentials";
-import { snapshot } from "../restore/world";
-import { capturedOutput, fakeControllers } from "./fakeControllers";
+import { makeBackup } from "../../../../cli/commands/backup.ts";
+import { credentials } from "../../../../cli/commands/credentials.ts";
+import { snapshot } from "../restore/world.ts";
+import { capturedOutput, fakeControllers } from "./fakeControllers.ts";
 
 capturedOutput();
 let home: string;

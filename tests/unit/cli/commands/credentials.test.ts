@@ -3,11 +3,11 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { main } from "../../../../cli/main";
-import { captureOutput } from "../../../captureOutput";
-import { issue, makeRoot } from "../../../companyPki";
-import { manualBlock } from "../../../manual/blocks";
-import { clusterUrn, exportOf, filesOf, outputsSignedBy, secret } from "./credentialsStack";
+import { main } from "../../../../cli/main.ts";
+import { captureOutput } from "../../../captureOutput.ts";
+import { issue, makeRoot } from "../../../companyPki.ts";
+import { manualBlock } from "../../../manual/blocks.ts";
+import { clusterUrn, exportOf, filesOf, outputsSignedBy, secret } from "./credentialsStack.ts";
 
 // The tests may run as root, whom no permission stops, so a failing disk has to be simulated.
 jest.mock("node:fs", () => {
@@ -194,9 +194,12 @@ test("it does not write the key through a symbolic link", async () => {
   expect(written()).toEqual({ "ca.pem": "old CA", shared: "public", "client-key.pem": "public" });
 });
 
-test.each(["", "-", "--cluster", __filename])("--output '%s' is refused before Pulumi runs", async (path) => {
-  output = path;
-  const stderr = `error: --output: got "${path}"; give a directory\n`;
-  expect(await run()).toEqual({ result: 1, stdout: "", stderr });
-  expect(fs.existsSync(join(dir, "calls"))).toBe(false);
-});
+test.each(["", "-", "--cluster", import.meta.filename])(
+  "--output '%s' is refused before Pulumi runs",
+  async (path) => {
+    output = path;
+    const stderr = `error: --output: got "${path}"; give a directory\n`;
+    expect(await run()).toEqual({ result: 1, stdout: "", stderr });
+    expect(fs.existsSync(join(dir, "calls"))).toBe(false);
+  },
+);

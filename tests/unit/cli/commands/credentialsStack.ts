@@ -1,5 +1,5 @@
-import { type ClusterOutputs, CONTRACT_VERSION } from "../../../../core/contract/outputs";
-import { issue, type KeyPair, LEAF_EXTENSIONS } from "../../../companyPki";
+import { type ClusterOutputs, CONTRACT_VERSION } from "../../../../core/contract/outputs.ts";
+import { issue, type KeyPair, LEAF_EXTENSIONS } from "../../../companyPki.ts";
 
 // The state of a stack, for the tests of `credentials` and of the page that uses it.
 

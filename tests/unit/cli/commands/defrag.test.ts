@@ -1,7 +1,7 @@
-import { runDefrag } from "../../../../cli/commands/defrag";
-import type { StackController } from "../../../../cli/members/stackController";
-import { ControllerError } from "../../../../client/errors";
-import { FakeClock } from "../../../fakeClock";
+import { runDefrag } from "../../../../cli/commands/defrag.ts";
+import type { StackController } from "../../../../cli/members/stackController.ts";
+import { ControllerError } from "../../../../client/errors.ts";
+import { FakeClock } from "../../../fakeClock.ts";
 import {
   capturedOutput,
   changingControllers,
@@ -11,7 +11,7 @@ import {
   progressLines,
   refusing,
   slowBy,
-} from "./fakeControllers";
+} from "./fakeControllers.ts";
 
 const printed = capturedOutput();
 const ALL = ["defrag 0", "defrag 1", "defrag 2"];

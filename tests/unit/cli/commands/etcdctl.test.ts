@@ -1,6 +1,6 @@
-import { etcdctl } from "../../../../cli/commands/etcdctl";
-import { runSsh } from "../../../../client/ssh/client";
-import { captureOutput } from "../../../captureOutput";
+import { etcdctl } from "../../../../cli/commands/etcdctl.ts";
+import { runSsh } from "../../../../client/ssh/client.ts";
+import { captureOutput } from "../../../captureOutput.ts";
 
 jest.mock("../../../../client/ssh/client");
 jest.mock("../../../../cli/stack", () => ({ openStack: () => [] }));

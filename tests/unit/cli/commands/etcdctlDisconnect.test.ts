@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { etcdctl } from "../../../../cli/commands/etcdctl";
-import { sshSession } from "../../../../cli/ssh/session";
+import { etcdctl } from "../../../../cli/commands/etcdctl.ts";
+import { sshSession } from "../../../../cli/ssh/session.ts";
 
 // Runs the command that the tool sends to a controller, with stand-ins for sshd, sudo and etcdctl.
 

@@ -1,8 +1,8 @@
-import type { Clock } from "../../../../cli/clock";
-import type { StackController } from "../../../../cli/members/stackController";
-import { readAnswer } from "../../../../client/controller";
-import { ControllerError } from "../../../../client/errors";
-import type { MemberStatus } from "../../../../client/requests";
+import type { Clock } from "../../../../cli/clock.ts";
+import type { StackController } from "../../../../cli/members/stackController.ts";
+import { readAnswer } from "../../../../client/controller.ts";
+import { ControllerError } from "../../../../client/errors.ts";
+import type { MemberStatus } from "../../../../client/requests.ts";
 
 /** The same value for every controller that a test can have. */
 export function forEachController<Value>(value: Value): Record<string, Value> {

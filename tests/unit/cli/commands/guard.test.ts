@@ -1,5 +1,5 @@
-import { guard, runGuard } from "../../../../cli/commands/guard";
-import { preview, stack, step } from "../guard/steps";
+import { guard, runGuard } from "../../../../cli/commands/guard.ts";
+import { preview, stack, step } from "../guard/steps.ts";
 
 function run(args: string[], files: Record<string, string>) {
   const said = { out: "", err: "" };

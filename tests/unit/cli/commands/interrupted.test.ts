@@ -1,7 +1,7 @@
-import { runDefrag } from "../../../../cli/commands/defrag";
-import type { StackController } from "../../../../cli/members/stackController";
-import { FakeClock } from "../../../fakeClock";
-import { capturedOutput, fakeControllers } from "./fakeControllers";
+import { runDefrag } from "../../../../cli/commands/defrag.ts";
+import type { StackController } from "../../../../cli/members/stackController.ts";
+import { FakeClock } from "../../../fakeClock.ts";
+import { capturedOutput, fakeControllers } from "./fakeControllers.ts";
 
 capturedOutput();
 

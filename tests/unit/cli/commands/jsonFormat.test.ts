@@ -1,9 +1,9 @@
-import { gcloudStorage } from "../../../../cli/backups/storage";
-import { backup } from "../../../../cli/commands/backup";
-import { status } from "../../../../cli/commands/status";
-import { controllersIn, type StackController } from "../../../../cli/members/stackController";
-import { readAnswer } from "../../../../client/controller";
-import { capturedOutput, fakeControllers } from "./fakeControllers";
+import { gcloudStorage } from "../../../../cli/backups/storage.ts";
+import { backup } from "../../../../cli/commands/backup.ts";
+import { status } from "../../../../cli/commands/status.ts";
+import { controllersIn, type StackController } from "../../../../cli/members/stackController.ts";
+import { readAnswer } from "../../../../client/controller.ts";
+import { capturedOutput, fakeControllers } from "./fakeControllers.ts";
 
 jest.mock("../../../../cli/stack", () => ({ openStack: () => [], openAndAnnounce: () => [] }));
 jest.mock("../../../../cli/members/stackController", () => ({

@@ -1,9 +1,9 @@
 import { generateKeyPairSync } from "node:crypto";
-import { type LogsIo, logs, runLogs } from "../../../../cli/commands/logs";
-import { readJournal } from "../../../../cli/ssh/readJournal";
-import { exportStack } from "../../../../cli/stack";
-import { captureOutput } from "../../../captureOutput";
-import { stackExport } from "../verify/cluster";
+import { type LogsIo, logs, runLogs } from "../../../../cli/commands/logs.ts";
+import { readJournal } from "../../../../cli/ssh/readJournal.ts";
+import { exportStack } from "../../../../cli/stack/index.ts";
+import { captureOutput } from "../../../captureOutput.ts";
+import { stackExport } from "../verify/cluster.ts";
 
 jest.mock("../../../../cli/stack");
 jest.mock("../../../../cli/ssh/readJournal");

@@ -1,11 +1,11 @@
-import { makeBackup } from "../../../../cli/commands/backup";
-import { runDefrag } from "../../../../cli/commands/defrag";
-import { runReboot } from "../../../../cli/commands/reboot";
-import type { StackController } from "../../../../cli/members/stackController";
-import { ControllerError } from "../../../../client/errors";
-import { FakeClock } from "../../../fakeClock";
-import { OLD, World } from "../restore/world";
-import { capturedOutput, fakeControllers } from "./fakeControllers";
+import { makeBackup } from "../../../../cli/commands/backup.ts";
+import { runDefrag } from "../../../../cli/commands/defrag.ts";
+import { runReboot } from "../../../../cli/commands/reboot.ts";
+import type { StackController } from "../../../../cli/members/stackController.ts";
+import { ControllerError } from "../../../../client/errors.ts";
+import { FakeClock } from "../../../fakeClock.ts";
+import { OLD, World } from "../restore/world.ts";
+import { capturedOutput, fakeControllers } from "./fakeControllers.ts";
 
 // A controller that does not answer may have a healthy member, as it does when the operator's own login has expired.
 

@@ -1,5 +1,5 @@
-import { backupsIn } from "../../../../cli/backups/storage";
-import { renderBackups } from "../../../../cli/commands/backup";
+import { backupsIn } from "../../../../cli/backups/storage.ts";
+import { renderBackups } from "../../../../cli/commands/backup.ts";
 
 test("a bucket's listing is sorted by the time in the names, and other objects are skipped", () => {
   const listing = `     20512  2026-02-01T00:00:00Z  gs://b/20260131T120000Z-controller-0-3.5.33.db

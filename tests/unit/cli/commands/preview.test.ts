@@ -2,14 +2,14 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { preview as command, healthWarnings, runPreview } from "../../../../cli/commands/preview";
-import { readStackExport } from "../../../../core/stackExport";
-import { ROOT } from "../../repository";
-import { changes, preview, refusal, stack, step } from "../guard/steps";
-import { NO_QUORUM, STOPPED } from "../health/evidence";
-import { stackExport } from "../verify/cluster";
-import { resource } from "../verify/computeResources";
-import { type FakeMember, fakeControllers } from "./fakeControllers";
+import { preview as command, healthWarnings, runPreview } from "../../../../cli/commands/preview.ts";
+import { readStackExport } from "../../../../core/stackExport.ts";
+import { ROOT } from "../../repository.ts";
+import { changes, preview, refusal, stack, step } from "../guard/steps.ts";
+import { NO_QUORUM, STOPPED } from "../health/evidence.ts";
+import { stackExport } from "../verify/cluster.ts";
+import { resource } from "../verify/computeResources.ts";
+import { type FakeMember, fakeControllers } from "./fakeControllers.ts";
 
 async function run(args: string[], printed: string | undefined, isColoured = false) {
   const said = { out: "", err: "", asked: [] as readonly string[] };

@@ -1,7 +1,7 @@
-import { runReboot } from "../../../../cli/commands/reboot";
-import type { StackController } from "../../../../cli/members/stackController";
-import { ControllerError } from "../../../../client/errors";
-import { FakeClock } from "../../../fakeClock";
+import { runReboot } from "../../../../cli/commands/reboot.ts";
+import type { StackController } from "../../../../cli/members/stackController.ts";
+import { ControllerError } from "../../../../client/errors.ts";
+import { FakeClock } from "../../../fakeClock.ts";
 import {
   capturedOutput,
   changingControllers,
@@ -10,7 +10,7 @@ import {
   progressLines,
   refusing,
   slowBy,
-} from "./fakeControllers";
+} from "./fakeControllers.ts";
 
 const printed = capturedOutput();
 const DUE = { rebootReasons: ["a new kernel"] };

@@ -1,8 +1,8 @@
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { recovered, runRecover } from "../../../../cli/commands/recover";
-import { capturedOutput } from "./fakeControllers";
+import { recovered, runRecover } from "../../../../cli/commands/recover.ts";
+import { capturedOutput } from "./fakeControllers.ts";
 
 const PROVIDER = {
   urn: "urn:pulumi:dev::etcd-on-gce::pulumi:providers:gcp::default_9_35_0",

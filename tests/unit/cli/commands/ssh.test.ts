@@ -1,6 +1,6 @@
-import { etcdctl } from "../../../../cli/commands/etcdctl";
-import { ssh } from "../../../../cli/commands/ssh";
-import { etcdctlCommand } from "../../../../cli/ssh/etcdctl";
+import { etcdctl } from "../../../../cli/commands/etcdctl.ts";
+import { ssh } from "../../../../cli/commands/ssh.ts";
+import { etcdctlCommand } from "../../../../cli/ssh/etcdctl.ts";
 
 const FLAGS =
   "--endpoints=https://127.0.0.1:2379 --cacert=/etc/etcd/ca.pem --cert=/etc/etcd/kubernetes.pem --key=/etc/etcd/kubernetes-key.pem";

@@ -1,5 +1,5 @@
-import { ssh } from "../../../../cli/commands/ssh";
-import { runSsh } from "../../../../client/ssh/client";
+import { ssh } from "../../../../cli/commands/ssh.ts";
+import { runSsh } from "../../../../client/ssh/client.ts";
 
 jest.mock("../../../../client/ssh/client");
 jest.mock("../../../../cli/stack", () => ({ openStack: () => [] }));

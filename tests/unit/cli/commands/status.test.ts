@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
-import { renderStatus } from "../../../../cli/status/render";
-import { statusReport } from "../../../../cli/status/report";
+import { renderStatus } from "../../../../cli/status/render.ts";
+import { statusReport } from "../../../../cli/status/report.ts";
 import {
   ALL_GONE,
   backupAt,
@@ -11,7 +11,7 @@ import {
   OWN_BACKUPS,
   type Situation,
   STOPPED,
-} from "../health/evidence";
+} from "../health/evidence.ts";
 
 const screen = (situation: Situation, wide = false) =>
   renderStatus(statusReport(evidenceOf(situation)), NOW, { stack: "prod", wide });

@@ -1,8 +1,8 @@
-import { runVerify, verify } from "../../../../cli/commands/verify";
-import type { StackController } from "../../../../cli/members/stackController";
-import { readStackExport } from "../../../../core/stackExport";
-import { differing, report, stackExport } from "../verify/cluster";
-import { capturedOutput, fakeControllers, forEachController } from "./fakeControllers";
+import { runVerify, verify } from "../../../../cli/commands/verify.ts";
+import type { StackController } from "../../../../cli/members/stackController.ts";
+import { readStackExport } from "../../../../core/stackExport.ts";
+import { differing, report, stackExport } from "../verify/cluster.ts";
+import { capturedOutput, fakeControllers, forEachController } from "./fakeControllers.ts";
 
 jest.mock("node:timers/promises");
 

@@ -1,6 +1,6 @@
-import { TEAM } from "../../../cannedGitHub/state";
-import { accountOf, NO_BACKUPS, Workplace } from "../../../cannedGitHub/workplace";
-import { memberOf } from "../../../cannedGoogle/cloud";
+import { TEAM } from "../../../cannedGitHub/state.ts";
+import { accountOf, NO_BACKUPS, Workplace } from "../../../cannedGitHub/workplace.ts";
+import { memberOf } from "../../../cannedGoogle/cloud.ts";
 
 // The default bucket is in the project in which the workflows' accounts have their roles.
 

@@ -1,9 +1,9 @@
-import { IMPERSONATE } from "../../../../cli/preflight/needs";
-import { setUpByHand } from "../../../cannedGitHub/byHand";
-import { REPOSITORY, TEAM } from "../../../cannedGitHub/state";
-import { accountOf, Workplace } from "../../../cannedGitHub/workplace";
-import { accountName, type Json, memberOf } from "../../../cannedGoogle/cloud";
-import { ADMIN } from "../../../cannedGoogle/world";
+import { IMPERSONATE } from "../../../../cli/preflight/needs.ts";
+import { setUpByHand } from "../../../cannedGitHub/byHand.ts";
+import { REPOSITORY, TEAM } from "../../../cannedGitHub/state.ts";
+import { accountOf, Workplace } from "../../../cannedGitHub/workplace.ts";
+import { accountName, type Json, memberOf } from "../../../cannedGoogle/cloud.ts";
+import { ADMIN } from "../../../cannedGoogle/world.ts";
 
 const world = new Workplace("quick");
 const PROJECT = "projects/my-prod-project";

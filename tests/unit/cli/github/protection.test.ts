@@ -1,7 +1,7 @@
-import { setUpByHand } from "../../../cannedGitHub/byHand";
-import { CALLER, Failure, TEAM } from "../../../cannedGitHub/state";
-import { accountOf, Workplace } from "../../../cannedGitHub/workplace";
-import { accountName, type Json } from "../../../cannedGoogle/cloud";
+import { setUpByHand } from "../../../cannedGitHub/byHand.ts";
+import { CALLER, Failure, TEAM } from "../../../cannedGitHub/state.ts";
+import { accountOf, Workplace } from "../../../cannedGitHub/workplace.ts";
+import { accountName, type Json } from "../../../cannedGoogle/cloud.ts";
 
 const world = new Workplace("quick");
 beforeEach(() => world.logInAsOwner());

@@ -1,12 +1,12 @@
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setUpByHand } from "../../../cannedGitHub/byHand";
-import { CALLER, Failure, REPOSITORY } from "../../../cannedGitHub/state";
-import { accountOf, Workplace } from "../../../cannedGitHub/workplace";
-import { PULUMI_CLOUD } from "../../../cannedGoogle/quickPulumi";
-import { shortcuts } from "../../../cannedGoogle/shortcuts";
-import { INIT } from "../../../cannedGoogle/world";
-import { ROOT, read } from "../../repository";
+import { setUpByHand } from "../../../cannedGitHub/byHand.ts";
+import { CALLER, Failure, REPOSITORY } from "../../../cannedGitHub/state.ts";
+import { accountOf, Workplace } from "../../../cannedGitHub/workplace.ts";
+import { PULUMI_CLOUD } from "../../../cannedGoogle/quickPulumi.ts";
+import { shortcuts } from "../../../cannedGoogle/shortcuts.ts";
+import { INIT } from "../../../cannedGoogle/world.ts";
+import { ROOT, read } from "../../repository.ts";
 
 const world = new Workplace("quick");
 beforeEach(() => world.logInAsOwner());

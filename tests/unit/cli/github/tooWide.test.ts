@@ -1,8 +1,8 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { setUpAsOf050, setUpByHand } from "../../../cannedGitHub/byHand";
-import { TEAM } from "../../../cannedGitHub/state";
-import { Workplace } from "../../../cannedGitHub/workplace";
+import { setUpAsOf050, setUpByHand } from "../../../cannedGitHub/byHand.ts";
+import { TEAM } from "../../../cannedGitHub/state.ts";
+import { Workplace } from "../../../cannedGitHub/workplace.ts";
 
 // An existing setup that lets in more than it should, and the order of the commands that repair it.
 

@@ -1,10 +1,10 @@
 import { mkdtempSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { runGuard } from "../../../../cli/commands/guard";
-import { readInput } from "../../../../cli/guard/input";
-import { PROBLEMS_TITLE_END } from "../../../../core/settings/problems";
-import { preview, stack, step } from "./steps";
+import { runGuard } from "../../../../cli/commands/guard.ts";
+import { readInput } from "../../../../cli/guard/input.ts";
+import { PROBLEMS_TITLE_END } from "../../../../core/settings/problems.ts";
+import { preview, stack, step } from "./steps.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "etcd-guard-"));
 const file = join(dir, "input");

@@ -1,9 +1,9 @@
-import { judgePreview } from "../../../../cli/guard/judge";
-import type { PreviewStep } from "../../../../cli/guard/preview";
-import { renderTerminal } from "../../../../cli/guard/terminal";
-import { REMOVES_MEMBERS } from "../../../../core/plan/losses";
-import { DISK_REPLACED } from "../../../../core/plan/messages";
-import { changes, type Inputs, machines, preview, refusedIn, stack, step } from "./steps";
+import { judgePreview } from "../../../../cli/guard/judge.ts";
+import type { PreviewStep } from "../../../../cli/guard/preview.ts";
+import { renderTerminal } from "../../../../cli/guard/terminal.ts";
+import { REMOVES_MEMBERS } from "../../../../core/plan/losses.ts";
+import { DISK_REPLACED } from "../../../../core/plan/messages.ts";
+import { changes, type Inputs, machines, preview, refusedIn, stack, step } from "./steps.ts";
 
 const all = [0, 1, 2];
 

@@ -1,6 +1,6 @@
-import type { PreviewStep } from "../../../../cli/guard/preview";
-import { renderPhase, withTimeLimit } from "../../../../core/controller/phases";
-import { type Inputs, refusedIn, step } from "./steps";
+import type { PreviewStep } from "../../../../cli/guard/preview.ts";
+import { renderPhase, withTimeLimit } from "../../../../core/controller/phases.ts";
+import { type Inputs, refusedIn, step } from "./steps.ts";
 
 const CONVERGE = renderPhase("converge", {
   name: "controller-1",

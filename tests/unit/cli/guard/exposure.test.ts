@@ -1,5 +1,5 @@
-import { exposuresOf } from "../../../../cli/guard/rules/exposure";
-import { step } from "./steps";
+import { exposuresOf } from "../../../../cli/guard/rules/exposure.ts";
+import { step } from "./steps.ts";
 
 const exposures = (range: string, ...ports: string[]) =>
   exposuresOf(

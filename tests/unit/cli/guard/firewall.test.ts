@@ -1,4 +1,4 @@
-import { type Inputs, refusedIn, step } from "./steps";
+import { type Inputs, refusedIn, step } from "./steps.ts";
 
 const tcp = (...ports: string[]) => [{ protocol: "tcp", ports }];
 

@@ -1,6 +1,6 @@
-import { GuardInputError } from "../../../../cli/guard/input";
-import { judgePreview } from "../../../../cli/guard/judge";
-import { step } from "./steps";
+import { GuardInputError } from "../../../../cli/guard/input.ts";
+import { judgePreview } from "../../../../cli/guard/judge.ts";
+import { step } from "./steps.ts";
 
 const SECRET = "hunter2-planted";
 

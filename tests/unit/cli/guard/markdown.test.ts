@@ -1,8 +1,8 @@
-import { judgePreview } from "../../../../cli/guard/judge";
-import { pageUrlIn } from "../../../../cli/guard/manualLinks";
-import { renderKeyMismatch, renderMarkdown } from "../../../../cli/guard/markdown";
-import { ROOT } from "../../repository";
-import { changes, preview, stack } from "./steps";
+import { judgePreview } from "../../../../cli/guard/judge.ts";
+import { pageUrlIn } from "../../../../cli/guard/manualLinks.ts";
+import { renderKeyMismatch, renderMarkdown } from "../../../../cli/guard/markdown.ts";
+import { ROOT } from "../../repository.ts";
+import { changes, preview, stack } from "./steps.ts";
 
 const JOB = {
   GITHUB_SERVER_URL: "https://github.com",
@@ -27,7 +27,7 @@ test("the comment about a wrong key links its page outside the code block", () =
 
 test.each([
   ["outside GitHub Actions", PAGE, {}],
-  ["in a repository without the manual", PAGE, { ...JOB, GITHUB_WORKSPACE: __dirname }],
+  ["in a repository without the manual", PAGE, { ...JOB, GITHUB_WORKSPACE: import.meta.dirname }],
   ["in a code span", `\`cat ${PAGE}\``, JOB],
   ["where it would be an image", `!${PAGE}`, JOB],
   ["as part of another path", `gs://bucket/${PAGE}`, JOB],

@@ -1,4 +1,4 @@
-import { overridesFor } from "../../../../cli/guard/overrides";
+import { overridesFor } from "../../../../cli/guard/overrides.ts";
 
 const OVERRIDE = "data-disk-replaced:controller-1";
 

@@ -1,6 +1,6 @@
-import { judgePreview } from "../../../../cli/guard/judge";
-import { overridesInBody } from "../../../../cli/guard/overrides";
-import { preview, stack, step } from "./steps";
+import { judgePreview } from "../../../../cli/guard/judge.ts";
+import { overridesInBody } from "../../../../cli/guard/overrides.ts";
+import { preview, stack, step } from "./steps.ts";
 
 const replaced = preview([stack(), step("replace", "disk", "controller-1-data")]);
 const renamed = preview([stack(), step("delete", "disk", "controller-1-data")]);

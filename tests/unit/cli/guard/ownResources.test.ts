@@ -1,8 +1,8 @@
-import { TYPES } from "../../../../cli/guard/changes";
-import { judgePreview } from "../../../../cli/guard/judge";
-import { type PreviewStep, UNKNOWN_VALUE } from "../../../../cli/guard/preview";
-import { renderTerminal } from "../../../../cli/guard/terminal";
-import { type Inputs, ownStep, preview, stack, step } from "./steps";
+import { TYPES } from "../../../../cli/guard/changes.ts";
+import { judgePreview } from "../../../../cli/guard/judge.ts";
+import { type PreviewStep, UNKNOWN_VALUE } from "../../../../cli/guard/preview.ts";
+import { renderTerminal } from "../../../../cli/guard/terminal.ts";
+import { type Inputs, ownStep, preview, stack, step } from "./steps.ts";
 
 // The resources that a team has added to the program.
 

@@ -1,9 +1,9 @@
-import { judgePreview } from "../../../../cli/guard/judge";
-import { renderMarkdown } from "../../../../cli/guard/markdown";
-import { renderTerminal } from "../../../../cli/guard/terminal";
-import { ENDED_EARLY, STOPPED_TITLE } from "../../../../core/plan/messages";
-import { SettingsError } from "../../../../core/settings";
-import { changes, preview, refusal, stack, step } from "./steps";
+import { judgePreview } from "../../../../cli/guard/judge.ts";
+import { renderMarkdown } from "../../../../cli/guard/markdown.ts";
+import { renderTerminal } from "../../../../cli/guard/terminal.ts";
+import { ENDED_EARLY, STOPPED_TITLE } from "../../../../core/plan/messages.ts";
+import { SettingsError } from "../../../../core/settings/index.ts";
+import { changes, preview, refusal, stack, step } from "./steps.ts";
 
 const QUOTA = "quotaBackendBytes 2 GiB → 4 GiB: rolling restart";
 const NETWORK = [

@@ -1,7 +1,7 @@
-import { TYPES } from "../../../../cli/guard/changes";
-import { judgePreview } from "../../../../cli/guard/judge";
-import { renderMarkdown } from "../../../../cli/guard/markdown";
-import { preview, stack, step } from "./steps";
+import { TYPES } from "../../../../cli/guard/changes.ts";
+import { judgePreview } from "../../../../cli/guard/judge.ts";
+import { renderMarkdown } from "../../../../cli/guard/markdown.ts";
+import { preview, stack, step } from "./steps.ts";
 
 // tests/e2e/prodStack.test.ts gets these previews from the real engine.
 

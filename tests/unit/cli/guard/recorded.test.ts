@@ -1,8 +1,8 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { judgePreview } from "../../../../cli/guard/judge";
-import { RULES } from "../../../../cli/guard/violation";
-import { ROOT, read } from "../../repository";
+import { judgePreview } from "../../../../cli/guard/judge.ts";
+import { RULES } from "../../../../cli/guard/violation.ts";
+import { ROOT, read } from "../../repository.ts";
 
 /** Previews of a real engine, made by tests/previews/record.ts. */
 const judge = (name: string) => judgePreview(JSON.parse(read(`tests/previews/${name}.json`)));

@@ -1,7 +1,7 @@
-import { judgePreview } from "../../../../cli/guard/judge";
-import type { PreviewStep, ResourceState } from "../../../../cli/guard/preview";
-import { declareControllers } from "../../../../core/etcd/topology";
-import { CHANGES_TITLE, REFUSED_TITLE } from "../../../../core/plan/messages";
+import { judgePreview } from "../../../../cli/guard/judge.ts";
+import type { PreviewStep, ResourceState } from "../../../../cli/guard/preview.ts";
+import { declareControllers } from "../../../../core/etcd/topology.ts";
+import { CHANGES_TITLE, REFUSED_TITLE } from "../../../../core/plan/messages.ts";
 
 const TYPES = {
   vm: "gcp:compute/instance:Instance",

@@ -1,10 +1,10 @@
-import { judgePreview } from "../../../../cli/guard/judge";
-import type { PreviewStep } from "../../../../cli/guard/preview";
-import { renderTerminal } from "../../../../cli/guard/terminal";
-import { planOf } from "../../../../core/plan/plan";
-import { restoreLine } from "../../../../core/plan/restore";
-import { runningCluster, settingsOf, withVm } from "../../core/plan/cases";
-import { changes, type Diagnostic, type Inputs, preview, stack, step } from "./steps";
+import { judgePreview } from "../../../../cli/guard/judge.ts";
+import type { PreviewStep } from "../../../../cli/guard/preview.ts";
+import { renderTerminal } from "../../../../cli/guard/terminal.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { restoreLine } from "../../../../core/plan/restore.ts";
+import { runningCluster, settingsOf, withVm } from "../../core/plan/cases.ts";
+import { changes, type Diagnostic, type Inputs, preview, stack, step } from "./steps.ts";
 
 const PLAN = changes(...planOf(withVm(runningCluster(), 1, { isStopped: true }), settingsOf()).changes);
 const VM = { machineType: "e2-standard-2", desiredStatus: "RUNNING" };

@@ -1,9 +1,9 @@
-import { judgePreview } from "../../../../cli/guard/judge";
-import { renderMarkdown } from "../../../../cli/guard/markdown";
-import { renderTerminal } from "../../../../cli/guard/terminal";
-import { CHANGES_TITLE, listed, MAY_STAY_DOWN } from "../../../../core/plan/messages";
-import { restoreLine } from "../../../../core/plan/restore";
-import { machines, preview, stack } from "./steps";
+import { judgePreview } from "../../../../cli/guard/judge.ts";
+import { renderMarkdown } from "../../../../cli/guard/markdown.ts";
+import { renderTerminal } from "../../../../cli/guard/terminal.ts";
+import { CHANGES_TITLE, listed, MAY_STAY_DOWN } from "../../../../core/plan/messages.ts";
+import { restoreLine } from "../../../../core/plan/restore.ts";
+import { machines, preview, stack } from "./steps.ts";
 
 const warning = (message: string, type: string) => ({
   severity: "warning",

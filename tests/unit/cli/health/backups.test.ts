@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { backupFindings } from "../../../../cli/health/backups";
-import { backupAt, evidenceOf, OWN_BACKUPS } from "./evidence";
+import { backupFindings } from "../../../../cli/health/backups.ts";
+import { backupAt, evidenceOf, OWN_BACKUPS } from "./evidence.ts";
 
 const PRINT_REFUSAL = `
 from types import SimpleNamespace
@@ -13,7 +13,7 @@ print(refusal)
 `;
 
 test("the controllers' own text for a denied upload is recognized, and loses its command", () => {
-  const cwd = join(__dirname, "../../../../remote");
+  const cwd = join(import.meta.dirname, "../../../../remote");
   const failure = execFileSync("python3", ["-B", "-c", PRINT_REFUSAL], { cwd, encoding: "utf8" }).trim();
   const evidence = evidenceOf({
     members: [{ backups: { ...OWN_BACKUPS, failure } }],

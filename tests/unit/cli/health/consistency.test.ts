@@ -1,12 +1,12 @@
-import { withHashes } from "../../../../cli/health/gatherHashes";
-import { assess } from "../../../../cli/health/health";
-import { ControllerError } from "../../../../client/errors";
-import type { DataHash } from "../../../../client/requests";
-import { MAX_HASHED_BYTES } from "../../../../core/limits";
-import { FakeClock } from "../../../fakeClock";
-import { type FakeMember, HEALTHY } from "../commands/fakeControllers";
-import { verified } from "../verify/verified";
-import { evidenceOf, STOPPED } from "./evidence";
+import { withHashes } from "../../../../cli/health/gatherHashes.ts";
+import { assess } from "../../../../cli/health/health.ts";
+import { ControllerError } from "../../../../client/errors.ts";
+import type { DataHash } from "../../../../client/requests.ts";
+import { MAX_HASHED_BYTES } from "../../../../core/limits.ts";
+import { FakeClock } from "../../../fakeClock.ts";
+import { type FakeMember, HEALTHY } from "../commands/fakeControllers.ts";
+import { verified } from "../verify/verified.ts";
+import { evidenceOf, STOPPED } from "./evidence.ts";
 
 const A = { revision: 52, compactRevision: 0, hash: 1 };
 const B = { ...A, hash: 2 };

@@ -1,12 +1,12 @@
-import type { Evidence } from "../../../../cli/health/evidence";
-import type { Machine } from "../../../../cli/members/machines";
-import type { StackController } from "../../../../cli/members/stackController";
-import type { Surveyed } from "../../../../cli/members/survey";
-import { restoreProgress } from "../../../../cli/restore/stage";
-import { stateRecordsIn } from "../../../../cli/restore/stateRecords";
-import { ControllerError } from "../../../../client/errors";
-import { backupName, backupTime } from "../../../../core/etcd/backup";
-import { type FakeMember, fakeControllers, HEALTHY } from "../commands/fakeControllers";
+import type { Evidence } from "../../../../cli/health/evidence.ts";
+import type { Machine } from "../../../../cli/members/machines.ts";
+import type { StackController } from "../../../../cli/members/stackController.ts";
+import type { Surveyed } from "../../../../cli/members/survey.ts";
+import { restoreProgress } from "../../../../cli/restore/stage.ts";
+import { stateRecordsIn } from "../../../../cli/restore/stateRecords.ts";
+import { ControllerError } from "../../../../client/errors.ts";
+import { backupName, backupTime } from "../../../../core/etcd/backup.ts";
+import { type FakeMember, fakeControllers, HEALTHY } from "../commands/fakeControllers.ts";
 
 export const NOW = new Date("2030-01-01T12:00:00Z");
 export const HOUR_MS = 3_600_000;

@@ -1,6 +1,6 @@
-import { isDefragDue } from "../../../../cli/health/database";
-import { assess } from "../../../../cli/health/health";
-import { ControllerError, type FailureKind } from "../../../../client/errors";
+import { isDefragDue } from "../../../../cli/health/database.ts";
+import { assess } from "../../../../cli/health/health.ts";
+import { ControllerError, type FailureKind } from "../../../../client/errors.ts";
 import {
   ALL_GONE,
   backupAt,
@@ -12,7 +12,7 @@ import {
   type Situation,
   STOPPED,
   VM_GONE,
-} from "./evidence";
+} from "./evidence.ts";
 
 const TOOL = "npx --no etcd-on-gce";
 const MIB = 2 ** 20;

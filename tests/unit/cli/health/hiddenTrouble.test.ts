@@ -1,9 +1,9 @@
-import { renderStatus } from "../../../../cli/status/render";
-import { statusReport } from "../../../../cli/status/report";
-import type { FakeMember } from "../commands/fakeControllers";
-import { MEMBER_LIST, report } from "../verify/cluster";
-import { verified } from "../verify/verified";
-import { backupAt, evidenceOf, NO_QUORUM, NOW, OWN_BACKUPS, type Situation, STOPPED } from "./evidence";
+import { renderStatus } from "../../../../cli/status/render.ts";
+import { statusReport } from "../../../../cli/status/report.ts";
+import type { FakeMember } from "../commands/fakeControllers.ts";
+import { MEMBER_LIST, report } from "../verify/cluster.ts";
+import { verified } from "../verify/verified.ts";
+import { backupAt, evidenceOf, NO_QUORUM, NOW, OWN_BACKUPS, type Situation, STOPPED } from "./evidence.ts";
 
 // What `status` and `verify` say about members that pass etcd's own health check.
 

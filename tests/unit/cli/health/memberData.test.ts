@@ -1,7 +1,7 @@
-import { assess } from "../../../../cli/health/health";
-import { ControllerError } from "../../../../client/errors";
-import type { FakeMember } from "../commands/fakeControllers";
-import { ALL_GONE, evidenceOf, NO_QUORUM, STOPPED } from "./evidence";
+import { assess } from "../../../../cli/health/health.ts";
+import { ControllerError } from "../../../../client/errors.ts";
+import type { FakeMember } from "../commands/fakeControllers.ts";
+import { ALL_GONE, evidenceOf, NO_QUORUM, STOPPED } from "./evidence.ts";
 
 const SSH = "npx --no etcd-on-gce ssh --stack prod controller-1 sudo";
 const UNREADABLE = { ...STOPPED, data: "unreadable" } as const;

@@ -1,13 +1,13 @@
-import { consistencyFindings, hasMemberBehind } from "../../../../cli/health/consistency";
-import { withHashes } from "../../../../cli/health/gatherHashes";
-import { assess } from "../../../../cli/health/health";
-import { convergeAgain } from "../../../../cli/health/memberData";
-import { requireQuorumWithout } from "../../../../cli/health/paths";
-import { hasQuorum, isNeverStarted } from "../../../../cli/health/service";
-import { countMembers } from "../../../../cli/members/membership";
-import { MAX_HASHED_BYTES } from "../../../../core/limits";
-import { type FakeMember, forEachController, HEALTHY } from "../commands/fakeControllers";
-import { evidenceOf, NO_QUORUM, STOPPED } from "./evidence";
+import { consistencyFindings, hasMemberBehind } from "../../../../cli/health/consistency.ts";
+import { withHashes } from "../../../../cli/health/gatherHashes.ts";
+import { assess } from "../../../../cli/health/health.ts";
+import { convergeAgain } from "../../../../cli/health/memberData.ts";
+import { requireQuorumWithout } from "../../../../cli/health/paths.ts";
+import { hasQuorum, isNeverStarted } from "../../../../cli/health/service.ts";
+import { countMembers } from "../../../../cli/members/membership.ts";
+import { MAX_HASHED_BYTES } from "../../../../core/limits.ts";
+import { type FakeMember, forEachController, HEALTHY } from "../commands/fakeControllers.ts";
+import { evidenceOf, NO_QUORUM, STOPPED } from "./evidence.ts";
 
 // In these states, something holds for some members and not for others. Only such a state tells "all" from "any".
 

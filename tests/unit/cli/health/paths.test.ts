@@ -1,13 +1,13 @@
-import { gatherEvidence } from "../../../../cli/health/gatherEvidence";
-import { assess } from "../../../../cli/health/health";
-import { hasBlockedPath, requireQuorumWithout, uncheckedPaths } from "../../../../cli/health/paths";
-import { renderStatus } from "../../../../cli/status/render";
-import { statusReport } from "../../../../cli/status/report";
-import { readStackExport } from "../../../../core/stackExport";
-import { changingControllers, type FakeMember, HEALTHY } from "../commands/fakeControllers";
-import { stackExport } from "../verify/cluster";
-import { verified } from "../verify/verified";
-import { evidenceOf, NO_QUORUM, NOW, STOPPED } from "./evidence";
+import { gatherEvidence } from "../../../../cli/health/gatherEvidence.ts";
+import { assess } from "../../../../cli/health/health.ts";
+import { hasBlockedPath, requireQuorumWithout, uncheckedPaths } from "../../../../cli/health/paths.ts";
+import { renderStatus } from "../../../../cli/status/render.ts";
+import { statusReport } from "../../../../cli/status/report.ts";
+import { readStackExport } from "../../../../core/stackExport.ts";
+import { changingControllers, type FakeMember, HEALTHY } from "../commands/fakeControllers.ts";
+import { stackExport } from "../verify/cluster.ts";
+import { verified } from "../verify/verified.ts";
+import { evidenceOf, NO_QUORUM, NOW, STOPPED } from "./evidence.ts";
 
 const BOTH = { client: false, peer: false };
 const PEER = { client: true, peer: false };

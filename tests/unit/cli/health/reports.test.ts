@@ -1,8 +1,8 @@
-import { assess } from "../../../../cli/health/health";
-import type { ReportCause } from "../../../../client/requests";
-import { EditedAnswers, NAMES } from "../../../screens/editedAnswers";
-import { capturedOutput } from "../commands/fakeControllers";
-import { evidenceOf } from "./evidence";
+import { assess } from "../../../../cli/health/health.ts";
+import type { ReportCause } from "../../../../client/requests.ts";
+import { EditedAnswers, NAMES } from "../../../screens/editedAnswers.ts";
+import { capturedOutput } from "../commands/fakeControllers.ts";
+import { evidenceOf } from "./evidence.ts";
 
 // What `status` and `verify` say about reports that do not reach Cloud Monitoring.
 

@@ -1,5 +1,5 @@
-import { assess } from "../../../../cli/health/health";
-import { backupAt, evidenceOf, STOPPED } from "./evidence";
+import { assess } from "../../../../cli/health/health.ts";
+import { backupAt, evidenceOf, STOPPED } from "./evidence.ts";
 
 const FROM_SNAPSHOT = { ...STOPPED, isRolledBack: true };
 

@@ -1,5 +1,5 @@
-import { EditedAnswers } from "../../../screens/editedAnswers";
-import { capturedOutput } from "../commands/fakeControllers";
+import { EditedAnswers } from "../../../screens/editedAnswers.ts";
+import { capturedOutput } from "../commands/fakeControllers.ts";
 
 const printed = capturedOutput();
 beforeEach(() => jest.useFakeTimers());

@@ -2,21 +2,21 @@ import { execFileSync } from "node:child_process";
 import { mkdtempDisposableSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { CATALOGUE } from "../../../../cli/health/catalogue";
-import { isInCrashLoop } from "../../../../cli/health/crashes";
-import { findingsIn } from "../../../../cli/health/health";
-import { readAnswer } from "../../../../client/controller";
-import type { MemberStatus } from "../../../../client/requests";
-import { reportsOption } from "../../../../core/alerts/reports";
-import { backupName } from "../../../../core/etcd/backup";
-import { defaultSettings } from "../../../../core/settings";
-import { needs } from "../../../needs";
-import { evidenceOf } from "./evidence";
+import { CATALOGUE } from "../../../../cli/health/catalogue.ts";
+import { isInCrashLoop } from "../../../../cli/health/crashes.ts";
+import { findingsIn } from "../../../../cli/health/health.ts";
+import { readAnswer } from "../../../../client/controller.ts";
+import type { MemberStatus } from "../../../../client/requests.ts";
+import { reportsOption } from "../../../../core/alerts/reports.ts";
+import { backupName } from "../../../../core/etcd/backup.ts";
+import { defaultSettings } from "../../../../core/settings/index.ts";
+import { needs } from "../../../needs.ts";
+import { evidenceOf } from "./evidence.ts";
 
 // An email names a check of remote/alerts/verdicts.py, and tells its reader to run `status`. Here both judge the same
 // fake controller, in each state of tests/python/judged_cases.py.
 
-const ROOT = join(__dirname, "../../../..");
+const ROOT = join(import.meta.dirname, "../../../..");
 const SETTINGS = { ...defaultSettings(), alerts: true };
 
 /** `status` shows one finding for one fault. In these states, a more specific one takes the place of the check's own. */

@@ -4,11 +4,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
 import { execa } from "execa";
-import { needs } from "../../../needs";
-import { compiled } from "../../compiled";
-import { ROOT } from "../../repository";
+import { needs } from "../../../needs.ts";
+import { compiled } from "../../compiled.ts";
+import { ROOT } from "../../repository.ts";
 
-const TOOL = [process.execPath, compiled(join(__dirname, "tool.ts"))];
+const TOOL = [process.execPath, compiled(join(import.meta.dirname, "tool.ts"))];
 const directory = mkdtempSync(join(tmpdir(), "etcd-output-"));
 const file = join(directory, "last-step");
 const options = { cwd: ROOT, env: { PATH: `${directory}:${process.env.PATH}` }, reject: false };
@@ -58,7 +58,7 @@ needs("Linux", "python3").test.each([
   ["question", "disowned", 1],
   ["work", "disowned", 0],
 ])("when the terminal closes, %s (%s) cleans up and exits with code %i", async (name, job, exitCode) => {
-  const terminal = [join(__dirname, "closing_terminal.py"), job];
+  const terminal = [join(import.meta.dirname, "closing_terminal.py"), job];
   const { stdout } = await execa("python3", [...terminal, ...TOOL, name, file], options);
   expect([lastStep(), stdout]).toEqual(["done", String(exitCode)]);
 });

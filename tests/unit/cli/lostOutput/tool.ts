@@ -3,13 +3,13 @@
 
 import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { defineCommand, type ToolCommand } from "../../../../cli/command";
-import { COMMANDS, start } from "../../../../cli/main";
-import { handleInterrupts, type Interrupted } from "../../../../cli/restore/interrupts";
-import { Interruption } from "../../../../cli/selftest/interruption";
-import { confirm, out, progress, sayIfInterrupted } from "../../../../cli/terminal";
-import { withCleanUp } from "../../../../client/interruption";
-import { runProgram } from "../../../../client/runProgram";
+import { defineCommand, type ToolCommand } from "../../../../cli/command.ts";
+import { COMMANDS, start } from "../../../../cli/main.ts";
+import { handleInterrupts, type Interrupted } from "../../../../cli/restore/interrupts.ts";
+import { Interruption } from "../../../../cli/selftest/interruption.ts";
+import { confirm, out, progress, sayIfInterrupted } from "../../../../cli/terminal.ts";
+import { withCleanUp } from "../../../../client/interruption.ts";
+import { runProgram } from "../../../../client/runProgram.ts";
 
 function addCommand(name: string, run: (file: string, exitCode: number) => Promise<number>): void {
   (COMMANDS as ToolCommand[]).push(

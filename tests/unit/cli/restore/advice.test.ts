@@ -1,8 +1,8 @@
-import { assess } from "../../../../cli/health/health";
-import { capturedOutput } from "../commands/fakeControllers";
-import { evidenceOf } from "../health/evidence";
-import { type Member, OWN_DATA } from "./member";
-import { NEW, OLD, World } from "./world";
+import { assess } from "../../../../cli/health/health.ts";
+import { capturedOutput } from "../commands/fakeControllers.ts";
+import { evidenceOf } from "../health/evidence.ts";
+import { type Member, OWN_DATA } from "./member.ts";
+import { NEW, OLD, World } from "./world.ts";
 
 // In every state of three VMs and their disks, one operator asks `status` and another types `restore latest`. Both must be
 // offered the same first step, and the steps must lead to a serving cluster without losing a disk's data.

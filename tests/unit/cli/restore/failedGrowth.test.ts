@@ -1,10 +1,10 @@
-import { assess } from "../../../../cli/health/health";
-import { restoreName } from "../../../../core/controller/phases";
-import { capturedOutput } from "../commands/fakeControllers";
-import { step } from "../guard/steps";
-import { evidenceOf } from "../health/evidence";
-import type { Member } from "./member";
-import { OLD, urnOf, World } from "./world";
+import { assess } from "../../../../cli/health/health.ts";
+import { restoreName } from "../../../../core/controller/phases.ts";
+import { capturedOutput } from "../commands/fakeControllers.ts";
+import { step } from "../guard/steps.ts";
+import { evidenceOf } from "../health/evidence.ts";
+import type { Member } from "./member.ts";
+import { OLD, urnOf, World } from "./world.ts";
 
 // Growing from three members to five has failed, and was reverted. The state still has the VM of controller-3.
 

@@ -1,8 +1,8 @@
-import { restoreFindings } from "../../../../cli/health/service";
-import { capturedOutput, progressLines } from "../commands/fakeControllers";
-import { evidenceOf } from "../health/evidence";
-import { OWN_DATA } from "./member";
-import { NEW, OLD, World } from "./world";
+import { restoreFindings } from "../../../../cli/health/service.ts";
+import { capturedOutput, progressLines } from "../commands/fakeControllers.ts";
+import { evidenceOf } from "../health/evidence.ts";
+import { OWN_DATA } from "./member.ts";
+import { NEW, OLD, World } from "./world.ts";
 
 // Kills the command before each thing that it or `pulumi up` does, and then continues the restore or aborts it.
 

@@ -1,9 +1,9 @@
-import { assess } from "../../../../cli/health/health";
-import { withWayOut } from "../../../../cli/restore/advice";
-import { capturedOutput } from "../commands/fakeControllers";
-import { step } from "../guard/steps";
-import { evidenceOf } from "../health/evidence";
-import { NEW, OLD, World } from "./world";
+import { assess } from "../../../../cli/health/health.ts";
+import { withWayOut } from "../../../../cli/restore/advice.ts";
+import { capturedOutput } from "../commands/fakeControllers.ts";
+import { step } from "../guard/steps.ts";
+import { evidenceOf } from "../health/evidence.ts";
+import { NEW, OLD, World } from "./world.ts";
 
 // What an unfinished restore leaves behind must not change the meaning of what happens later.
 

@@ -1,7 +1,7 @@
-import type { Machine } from "../../../../cli/members/machines";
-import { ControllerError, type FailureKind } from "../../../../client/errors";
-import type { AnswerTo, MemberStatus, Request, RestoreState } from "../../../../client/requests";
-import { withBackup } from "../../../../core/etcd/backup";
+import type { Machine } from "../../../../cli/members/machines.ts";
+import { ControllerError, type FailureKind } from "../../../../client/errors.ts";
+import type { AnswerTo, MemberStatus, Request, RestoreState } from "../../../../client/requests.ts";
+import { withBackup } from "../../../../core/etcd/backup.ts";
 
 export const OWN_DATA = "the data from before";
 
@@ -12,6 +12,8 @@ export function refuse(message: string): never {
 
 /** One controller. tests/python/test_restore_requests.py shows that the real requests do what they do here. */
 export class Member {
+  readonly status: Partial<MemberStatus>;
+  public isLost: boolean;
   isRunning: boolean;
   /** It does not answer over SSH, and `pulumi up` cannot repair that. */
   isSilent = false;
@@ -41,10 +43,9 @@ export class Member {
   private claimedBy = "";
 
   /** @param isLost its VM and data disk are gone until `pulumi up` recreates them. */
-  constructor(
-    readonly status: Partial<MemberStatus>,
-    public isLost: boolean,
-  ) {
+  constructor(status: Partial<MemberStatus>, isLost: boolean) {
+    this.status = status;
+    this.isLost = isLost;
     this.isRunning = !isLost && status.state !== "stopped";
     this.data = isLost ? "" : OWN_DATA;
     this.hasEtcdUnit = !isLost && status.version !== "";

@@ -1,16 +1,16 @@
-import { reached } from "../../../../cli/members/survey";
-import { commandTo } from "../../../../cli/restore/advice";
-import type { RestoreContext } from "../../../../cli/restore/context";
-import { describeNextSteps } from "../../../../cli/restore/describe";
-import { finishRestore } from "../../../../cli/restore/finish";
-import { unrecordedBackupRefusal } from "../../../../cli/restore/latest";
-import type { ReadAccess } from "../../../../cli/restore/readAccess";
-import { hasStartedOn, restoreProgress } from "../../../../cli/restore/stage";
-import { stateRecordsIn } from "../../../../cli/restore/stateRecords";
-import { restoreName } from "../../../../core/controller/phases";
-import { capturedOutput, type FakeMember, fakeControllers, HEALTHY } from "../commands/fakeControllers";
-import { backupAt, evidenceOf, OWN_BACKUPS, STOPPED } from "../health/evidence";
-import { OLD, World } from "./world";
+import { reached } from "../../../../cli/members/survey.ts";
+import { commandTo } from "../../../../cli/restore/advice.ts";
+import type { RestoreContext } from "../../../../cli/restore/context.ts";
+import { describeNextSteps } from "../../../../cli/restore/describe.ts";
+import { finishRestore } from "../../../../cli/restore/finish.ts";
+import { unrecordedBackupRefusal } from "../../../../cli/restore/latest.ts";
+import type { ReadAccess } from "../../../../cli/restore/readAccess.ts";
+import { hasStartedOn, restoreProgress } from "../../../../cli/restore/stage.ts";
+import { stateRecordsIn } from "../../../../cli/restore/stateRecords.ts";
+import { restoreName } from "../../../../core/controller/phases.ts";
+import { capturedOutput, type FakeMember, fakeControllers, HEALTHY } from "../commands/fakeControllers.ts";
+import { backupAt, evidenceOf, OWN_BACKUPS, STOPPED } from "../health/evidence.ts";
+import { OLD, World } from "./world.ts";
 
 // In these states, something holds for some members and not for others. Only such a state tells "all" from "any".
 

@@ -1,13 +1,13 @@
-import { assess } from "../../../../cli/health/health";
-import { stateRecordsIn } from "../../../../cli/restore/stateRecords";
-import { COMMAND_TYPE, renderPhase } from "../../../../core/controller/phases";
-import { GENERATION_LABEL } from "../../../../core/plan/generation";
-import { capturedOutput } from "../commands/fakeControllers";
-import { evidenceOf } from "../health/evidence";
-import { resource } from "../verify/computeResources";
-import type { Member } from "./member";
-import { Operator } from "./operator";
-import { NEW, OLD, World } from "./world";
+import { assess } from "../../../../cli/health/health.ts";
+import { stateRecordsIn } from "../../../../cli/restore/stateRecords.ts";
+import { COMMAND_TYPE, renderPhase } from "../../../../core/controller/phases.ts";
+import { GENERATION_LABEL } from "../../../../core/plan/generation.ts";
+import { capturedOutput } from "../commands/fakeControllers.ts";
+import { evidenceOf } from "../health/evidence.ts";
+import { resource } from "../verify/computeResources.ts";
+import type { Member } from "./member.ts";
+import { Operator } from "./operator.ts";
+import { NEW, OLD, World } from "./world.ts";
 
 // Every disk is lost, so no controller can record the restore. Its `pulumi up` creates new disks, and then fails.
 

@@ -1,8 +1,8 @@
-import { capturedOutput } from "../commands/fakeControllers";
-import { step } from "../guard/steps";
-import { OWN_BACKUPS } from "../health/evidence";
-import { OWN_DATA } from "./member";
-import { NEW, OLD, World } from "./world";
+import { capturedOutput } from "../commands/fakeControllers.ts";
+import { step } from "../guard/steps.ts";
+import { OWN_BACKUPS } from "../health/evidence.ts";
+import { OWN_DATA } from "./member.ts";
+import { NEW, OLD, World } from "./world.ts";
 
 // The operator ends up with the data that they meant, although a newer backup or a newer survivor turns up.
 

@@ -1,14 +1,14 @@
 import { writeFileSync } from "node:fs";
-import { backupsIn } from "../../../../cli/backups/storage";
-import type { StackController } from "../../../../cli/members/stackController";
-import { abortRestore } from "../../../../cli/restore/abort";
-import { type RestoreIo, type RestoreOptions, readContext } from "../../../../cli/restore/context";
-import { dryRunRestore } from "../../../../cli/restore/dryRun";
-import { argumentToContinue, runRestore } from "../../../../cli/restore/run";
-import { parseOriginMarker } from "../../../../core/etcd/backup";
-import { FakeClock } from "../../../fakeClock";
-import type { Member } from "./member";
-import type { World } from "./world";
+import { backupsIn } from "../../../../cli/backups/storage.ts";
+import type { StackController } from "../../../../cli/members/stackController.ts";
+import { abortRestore } from "../../../../cli/restore/abort.ts";
+import { type RestoreIo, type RestoreOptions, readContext } from "../../../../cli/restore/context.ts";
+import { dryRunRestore } from "../../../../cli/restore/dryRun.ts";
+import { argumentToContinue, runRestore } from "../../../../cli/restore/run.ts";
+import { parseOriginMarker } from "../../../../core/etcd/backup.ts";
+import { FakeClock } from "../../../fakeClock.ts";
+import type { Member } from "./member.ts";
+import type { World } from "./world.ts";
 
 /** Takes one step that changes something, or is meant to. */
 export type Step = <T>(call: string, effect: () => T) => Promise<T>;
@@ -17,6 +17,7 @@ const KILLED = new Error("killed");
 
 /** Someone who runs the command in a checkout of their own. */
 export class Operator {
+  private readonly world: World;
   /** `restoreFrom` in their stack file. */
   configured = "";
   /** A killed process does not handle errors either, so nothing that it attempts afterwards has any effect. */
@@ -29,7 +30,9 @@ export class Operator {
   readonly interrupt = new AbortController();
   private lastStep: Promise<unknown> = Promise.resolve();
 
-  constructor(private readonly world: World) {}
+  constructor(world: World) {
+    this.world = world;
+  }
 
   async restore(source?: string, options: Partial<RestoreOptions> = {}): Promise<void> {
     const context = await this.context({ continue: !source, ...options });

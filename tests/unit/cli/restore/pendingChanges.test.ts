@@ -1,12 +1,12 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { TYPES } from "../../../../cli/guard/changes";
-import { type PreviewStep, readPreview, UNKNOWN_VALUE } from "../../../../cli/guard/preview";
-import { withStackFileCopy } from "../../../../cli/restore/stackFileCopy";
-import { CHANGES_TITLE, listed } from "../../../../core/plan/messages";
-import { capturedOutput } from "../commands/fakeControllers";
-import { NEW, OLD, urnOf, World } from "./world";
+import { TYPES } from "../../../../cli/guard/changes.ts";
+import { type PreviewStep, readPreview, UNKNOWN_VALUE } from "../../../../cli/guard/preview.ts";
+import { withStackFileCopy } from "../../../../cli/restore/stackFileCopy.ts";
+import { CHANGES_TITLE, listed } from "../../../../core/plan/messages.ts";
+import { capturedOutput } from "../commands/fakeControllers.ts";
+import { NEW, OLD, urnOf, World } from "./world.ts";
 
 const printed = capturedOutput();
 const BUCKET = "gcp:storage/bucket:Bucket";

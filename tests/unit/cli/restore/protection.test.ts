@@ -1,7 +1,7 @@
-import { type PreviewStep, UNKNOWN_VALUE } from "../../../../cli/guard/preview";
-import { capturedOutput } from "../commands/fakeControllers";
-import { step } from "../guard/steps";
-import { OLD, World } from "./world";
+import { type PreviewStep, UNKNOWN_VALUE } from "../../../../cli/guard/preview.ts";
+import { capturedOutput } from "../commands/fakeControllers.ts";
+import { step } from "../guard/steps.ts";
+import { OLD, World } from "./world.ts";
 
 // tests/soak/cases/protectedRestore.ts gets such previews from the real engine, and types the commands.
 

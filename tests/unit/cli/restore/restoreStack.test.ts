@@ -1,11 +1,11 @@
-import { runPulumi } from "../../../../cli/pulumi";
-import { pulumiStack } from "../../../../cli/restore/restoreStack";
-import { ENDED_EARLY } from "../../../../core/plan/messages";
-import { CONFIRMED_BACKUP_VARIABLE } from "../../../../core/plan/restore";
-import { captureOutput } from "../../../captureOutput";
-import { ROOT } from "../../repository";
-import { preview, stack } from "../guard/steps";
-import { OLD } from "./world";
+import { runPulumi } from "../../../../cli/pulumi.ts";
+import { pulumiStack } from "../../../../cli/restore/restoreStack.ts";
+import { ENDED_EARLY } from "../../../../core/plan/messages.ts";
+import { CONFIRMED_BACKUP_VARIABLE } from "../../../../core/plan/restore.ts";
+import { captureOutput } from "../../../captureOutput.ts";
+import { ROOT } from "../../repository.ts";
+import { preview, stack } from "../guard/steps.ts";
+import { OLD } from "./world.ts";
 
 jest.mock("../../../../cli/pulumi", () => ({ pulumi: () => "test\n", runPulumi: jest.fn() }));
 

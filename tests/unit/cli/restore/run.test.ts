@@ -1,7 +1,7 @@
-import { readersIn } from "../../../../cli/backups/storage";
-import { COMMAND_TYPE, restoreName, restoreStashName } from "../../../../core/controller/phases";
-import { capturedOutput } from "../commands/fakeControllers";
-import { denialBy, OLD, snapshot, urnOf, World } from "./world";
+import { readersIn } from "../../../../cli/backups/storage.ts";
+import { COMMAND_TYPE, restoreName, restoreStashName } from "../../../../core/controller/phases.ts";
+import { capturedOutput } from "../commands/fakeControllers.ts";
+import { denialBy, OLD, snapshot, urnOf, World } from "./world.ts";
 
 const printed = capturedOutput();
 const notes = () => jest.mocked(process.stderr.write).mock.calls.join("");

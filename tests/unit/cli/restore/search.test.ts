@@ -1,9 +1,9 @@
-import { assess, type Health } from "../../../../cli/health/health";
-import { IS_SAMPLE } from "../../../sample";
-import { evidenceOf } from "../health/evidence";
-import { type Member, OWN_DATA } from "./member";
-import { Operator } from "./operator";
-import { NEW, OLD, World } from "./world";
+import { assess, type Health } from "../../../../cli/health/health.ts";
+import { IS_SAMPLE } from "../../../sample.ts";
+import { evidenceOf } from "../health/evidence.ts";
+import { type Member, OWN_DATA } from "./member.ts";
+import { Operator } from "./operator.ts";
+import { NEW, OLD, World } from "./world.ts";
 
 // At every step of a command, its process is killed or merely slow, a controller may fall silent, and a second operator
 // runs a command from another checkout. Then comes one of the sequels, and a third operator does what `status` says.
@@ -67,6 +67,7 @@ interface Disturbance {
 
 /** One run of a scenario, and the promises that it has broken. */
 class Trial {
+  private readonly scenario: Scenario;
   readonly world = new World({}, {}, {});
   readonly broken = new Set<string>();
   /** How many steps the first operator's command has taken. */
@@ -77,7 +78,8 @@ class Trial {
   private hasServedBackup = false;
   private lastError = "";
 
-  constructor(private readonly scenario: Scenario) {
+  constructor(scenario: Scenario) {
+    this.scenario = scenario;
     this.world.canRead = scenario.hasOwnGrant;
   }
 

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { backupSource } from "../../../../core/etcd/backup";
-import { capturedOutput } from "../commands/fakeControllers";
-import { NEW, OLD, snapshot, World } from "./world";
+import { backupSource } from "../../../../core/etcd/backup.ts";
+import { capturedOutput } from "../commands/fakeControllers.ts";
+import { NEW, OLD, snapshot, World } from "./world.ts";
 
 const printed = capturedOutput();
 const STOPPED = { state: "stopped" } as const;
@@ -181,7 +181,7 @@ test("disks that were recreated from snapshots are restored from, and nothing ad
 
 test("a controller's marker cannot name a file on this machine", async () => {
   const world = new World({});
-  const marker = { backup: OLD, source: __filename, beganMs: 1, configKey: "--help", grant: true };
+  const marker = { backup: OLD, source: import.meta.filename, beganMs: 1, configKey: "--help", grant: true };
   Object.assign(world.members[0] ?? {}, { marker });
   await expect(world.restore()).rejects.toThrow("no restore is in progress");
   expect(world.calls).toEqual([]);

@@ -1,9 +1,9 @@
-import { backupsIn } from "../../../../cli/backups/storage";
-import { stateRecordsIn } from "../../../../cli/restore/stateRecords";
-import { backupSource } from "../../../../core/etcd/backup";
-import { readStackExport } from "../../../../core/stackExport";
-import { capturedOutput } from "../commands/fakeControllers";
-import { urnOf, World } from "./world";
+import { backupsIn } from "../../../../cli/backups/storage.ts";
+import { stateRecordsIn } from "../../../../cli/restore/stateRecords.ts";
+import { backupSource } from "../../../../core/etcd/backup.ts";
+import { readStackExport } from "../../../../core/stackExport.ts";
+import { capturedOutput } from "../commands/fakeControllers.ts";
+import { urnOf, World } from "./world.ts";
 
 const printed = capturedOutput();
 

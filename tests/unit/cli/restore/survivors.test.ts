@@ -1,8 +1,8 @@
-import { assess } from "../../../../cli/health/health";
-import { capturedOutput } from "../commands/fakeControllers";
-import { step } from "../guard/steps";
-import { evidenceOf } from "../health/evidence";
-import { NEW, OLD, World } from "./world";
+import { assess } from "../../../../cli/health/health.ts";
+import { capturedOutput } from "../commands/fakeControllers.ts";
+import { step } from "../guard/steps.ts";
+import { evidenceOf } from "../health/evidence.ts";
+import { NEW, OLD, World } from "./world.ts";
 
 const printed = capturedOutput();
 const DOWN = { state: "stopped", revision: null } as const;

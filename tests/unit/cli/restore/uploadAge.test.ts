@@ -1,5 +1,5 @@
-import { capturedOutput } from "../commands/fakeControllers";
-import { World } from "./world";
+import { capturedOutput } from "../commands/fakeControllers.ts";
+import { World } from "./world.ts";
 
 // The time in an upload's URL says when the data was copied. A survivor may have been down for days by then.
 

@@ -1,9 +1,9 @@
-import { assess } from "../../../../cli/health/health";
-import type { FailureKind } from "../../../../client/errors";
-import { capturedOutput } from "../commands/fakeControllers";
-import { evidenceOf } from "../health/evidence";
-import { type Member, OWN_DATA } from "./member";
-import { NEW, OLD, World } from "./world";
+import { assess } from "../../../../cli/health/health.ts";
+import type { FailureKind } from "../../../../client/errors.ts";
+import { capturedOutput } from "../commands/fakeControllers.ts";
+import { evidenceOf } from "../health/evidence.ts";
+import { type Member, OWN_DATA } from "./member.ts";
+import { NEW, OLD, World } from "./world.ts";
 
 // `status` and `restore` give the same advice for a VM that does not come back.
 

@@ -1,21 +1,21 @@
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { bucketOf } from "../../../../cli/backups/storage";
-import type { Preview, PreviewStep } from "../../../../cli/guard/preview";
-import type { Machines } from "../../../../cli/members/machines";
-import type { JoinRecords } from "../../../../cli/members/membership";
-import { PreviewFailed, type StackFacts } from "../../../../cli/restore/restoreStack";
-import { ControllerError } from "../../../../client/errors";
-import type { AnswerTo, InputOf, MemberStatus, Request } from "../../../../client/requests";
-import { consentRefusal, missingConsent } from "../../../../components/rollout/restoreConsent";
-import { COMMAND_TYPE, restoreName, restoreStashName } from "../../../../core/controller/phases";
-import { withBackup } from "../../../../core/etcd/backup";
-import { parseUrn } from "../../../../core/urn";
-import { database } from "../backups/database";
-import { HEALTHY } from "../commands/fakeControllers";
-import { Member, refuse } from "./member";
-import { Operator, type Step } from "./operator";
+import { bucketOf } from "../../../../cli/backups/storage.ts";
+import type { Preview, PreviewStep } from "../../../../cli/guard/preview.ts";
+import type { Machines } from "../../../../cli/members/machines.ts";
+import type { JoinRecords } from "../../../../cli/members/membership.ts";
+import { PreviewFailed, type StackFacts } from "../../../../cli/restore/restoreStack.ts";
+import { ControllerError } from "../../../../client/errors.ts";
+import type { AnswerTo, InputOf, MemberStatus, Request } from "../../../../client/requests.ts";
+import { consentRefusal, missingConsent } from "../../../../components/rollout/restoreConsent.ts";
+import { COMMAND_TYPE, restoreName, restoreStashName } from "../../../../core/controller/phases.ts";
+import { withBackup } from "../../../../core/etcd/backup.ts";
+import { parseUrn } from "../../../../core/urn.ts";
+import { database } from "../backups/database.ts";
+import { HEALTHY } from "../commands/fakeControllers.ts";
+import { Member, refuse } from "./member.ts";
+import { Operator, type Step } from "./operator.ts";
 
 export const OLD = "gs://bucket/20260131T110000Z-controller-0-3.5.33.db";
 export const NEW = "gs://bucket/20260131T120000Z-controller-1-3.5.33.db";
@@ -27,7 +27,7 @@ export function snapshot(clusterVersion = "3.5.0"): Buffer {
   return Buffer.concat([content, createHash("sha256").update(content).digest()]);
 }
 
-const STORAGE_CLIENT = readFileSync(join(__dirname, "../../../../remote/host/storage.py"), "utf8");
+const STORAGE_CLIENT = readFileSync(join(import.meta.dirname, "../../../../remote/host/storage.py"), "utf8");
 
 /** A controller's error for a 403. The field comes from its source, so that the two sides cannot drift apart. */
 export function denialBy(bucket: string): string {

@@ -1,6 +1,6 @@
-import { type ControllerState, clusterIn } from "../../../../cli/clusterState";
-import { accessOf, controllerNamesIn, pulumiConnectsInside } from "../../../../cli/ssh/access";
-import type { StateResource } from "../../../../core/stackExport";
+import { type ControllerState, clusterIn } from "../../../../cli/clusterState.ts";
+import { accessOf, controllerNamesIn, pulumiConnectsInside } from "../../../../cli/ssh/access.ts";
+import type { StateResource } from "../../../../core/stackExport.ts";
 
 const resource = (type: string, name: string, outputs: object, inputs: object = {}): StateResource => ({
   urn: `urn:pulumi:dev::etcd-on-gce::${type}::${name}`,

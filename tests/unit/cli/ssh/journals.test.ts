@@ -1,5 +1,5 @@
 import { generateKeyPairSync } from "node:crypto";
-import { Journals, withoutKeys } from "../../../../cli/ssh/journals";
+import { Journals, withoutKeys } from "../../../../cli/ssh/journals.ts";
 
 const at = (second: number, text: string) => `2026-01-31T12:00:0${second}.000000+0000 ${text}`;
 

@@ -1,11 +1,11 @@
-import { assess } from "../../../../cli/health/health";
-import { checkCloud } from "../../../../cli/verify/cloud";
-import { metadataDifferences } from "../../../../cli/verify/metadata";
-import type { CheckReport } from "../../../../client/requests";
-import { backupAt, evidenceOf, NO_QUORUM, NOW, OWN_BACKUPS, STOPPED } from "../health/evidence";
-import { differing, report } from "./cluster";
-import { readerOf, STATE } from "./computeResources";
-import { verified } from "./verified";
+import { assess } from "../../../../cli/health/health.ts";
+import { checkCloud } from "../../../../cli/verify/cloud.ts";
+import { metadataDifferences } from "../../../../cli/verify/metadata.ts";
+import type { CheckReport } from "../../../../client/requests.ts";
+import { backupAt, evidenceOf, NO_QUORUM, NOW, OWN_BACKUPS, STOPPED } from "../health/evidence.ts";
+import { differing, report } from "./cluster.ts";
+import { readerOf, STATE } from "./computeResources.ts";
+import { verified } from "./verified.ts";
 
 // The screens in tests/screens have one fault each. These tests add a second one.
 

@@ -1,7 +1,7 @@
-import type { CheckReport } from "../../../../client/requests";
-import { NO_QUORUM, STOPPED } from "../health/evidence";
-import { differing, MEMBER_LIST, report, stackExport } from "./cluster";
-import { verified } from "./verified";
+import type { CheckReport } from "../../../../client/requests.ts";
+import { NO_QUORUM, STOPPED } from "../health/evidence.ts";
+import { differing, MEMBER_LIST, report, stackExport } from "./cluster.ts";
+import { verified } from "./verified.ts";
 
 /** Returns the findings when controller-1 sends this report, and the others report no drift. */
 const found = (said: CheckReport) => verified({ reports: [report(), said, report()] }).findings;

@@ -1,13 +1,13 @@
-import { checksWhere } from "../../../../cli/verify/checkTable";
-import type { CheckReport } from "../../../../client/requests";
-import { sentFiles } from "../../../../components/resources/sentFiles";
-import { renderEtcdEnv } from "../../../../core/controller/etcdEnv";
-import { compressedBundle } from "../../../../core/controller/nodeBundle";
-import { phaseDocument, renderPhase, renderSentRun } from "../../../../core/controller/phases";
-import { declareControllers, initialCluster } from "../../../../core/etcd/topology";
-import { resolveSettings } from "../../../../core/settings";
-import { REQUIRED } from "../../core/settings/parsed";
-import { makeAuthority } from "../../remote/harness/pki";
+import { checksWhere } from "../../../../cli/verify/checkTable.ts";
+import type { CheckReport } from "../../../../client/requests.ts";
+import { sentFiles } from "../../../../components/resources/sentFiles.ts";
+import { renderEtcdEnv } from "../../../../core/controller/etcdEnv.ts";
+import { compressedBundle } from "../../../../core/controller/nodeBundle.ts";
+import { phaseDocument, renderPhase, renderSentRun } from "../../../../core/controller/phases.ts";
+import { declareControllers, initialCluster } from "../../../../core/etcd/topology.ts";
+import { resolveSettings } from "../../../../core/settings/index.ts";
+import { REQUIRED } from "../../core/settings/parsed.ts";
+import { makeAuthority } from "../../remote/harness/pki.ts";
 
 const SECRET = "4dabf18193072939515e22adb298388d";
 const withSentFiles = compressedBundle(sentFiles(renderEtcdEnv(resolveSettings(REQUIRED).settings)));

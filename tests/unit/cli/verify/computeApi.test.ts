@@ -1,15 +1,15 @@
-import { gcloudWith } from "../../../../cli/gcloud";
-import { gatherEvidence } from "../../../../cli/health/gatherEvidence";
-import { renderStatus } from "../../../../cli/status/render";
-import { statusReport } from "../../../../cli/status/report";
-import { checkCloud } from "../../../../cli/verify/cloud";
-import { computeApi } from "../../../../cli/verify/computeApi";
-import { readStackExport } from "../../../../core/stackExport";
-import { companyNetwork } from "../../client/http/companyNetwork";
-import { fakeControllers } from "../commands/fakeControllers";
-import { stackExport } from "./cluster";
-import { resource, STATE } from "./computeResources";
-import { verified } from "./verified";
+import { gcloudWith } from "../../../../cli/gcloud.ts";
+import { gatherEvidence } from "../../../../cli/health/gatherEvidence.ts";
+import { renderStatus } from "../../../../cli/status/render.ts";
+import { statusReport } from "../../../../cli/status/report.ts";
+import { checkCloud } from "../../../../cli/verify/cloud.ts";
+import { computeApi } from "../../../../cli/verify/computeApi.ts";
+import { readStackExport } from "../../../../core/stackExport.ts";
+import { companyNetwork } from "../../client/http/companyNetwork.ts";
+import { fakeControllers } from "../commands/fakeControllers.ts";
+import { stackExport } from "./cluster.ts";
+import { resource, STATE } from "./computeResources.ts";
+import { verified } from "./verified.ts";
 
 jest.mock("../../../../cli/gcloud", () => ({ gcloudWith: jest.fn(async () => "token\n") }));
 

@@ -1,7 +1,7 @@
 // One resource of each type, as the state records it and as Google describes it. The inputs have the defaults that the
 // official provider adds. The answers have the fields that Google adds, and its spelling of links, numbers and keys.
-import type { ReadResource } from "../../../../cli/verify/computeApi";
-import type { StateResource } from "../../../../core/stackExport";
+import type { ReadResource } from "../../../../cli/verify/computeApi.ts";
+import type { StateResource } from "../../../../core/stackExport.ts";
 
 const API = "https://www.googleapis.com/compute/v1/";
 const ZONE = "projects/p/zones/us-west1-b";

@@ -1,6 +1,6 @@
-import { checkCloud } from "../../../../cli/verify/cloud";
-import { type Changes, readerOf, resource, STATE } from "./computeResources";
-import { verified } from "./verified";
+import { checkCloud } from "../../../../cli/verify/cloud.ts";
+import { type Changes, readerOf, resource, STATE } from "./computeResources.ts";
+import { verified } from "./verified.ts";
 
 const POLICY = "Constraint constraints/compute.disableInstanceDataAccessApis violated for project p.";
 const CHECK = "whether the VMs' consoles can be read";

@@ -1,6 +1,6 @@
-import { declaredCluster } from "../../../../cli/verify/declared";
-import { readStackExport } from "../../../../core/stackExport";
-import { CERTIFICATES, CONTROLLERS, stackExport } from "./cluster";
+import { declaredCluster } from "../../../../cli/verify/declared.ts";
+import { readStackExport } from "../../../../core/stackExport.ts";
+import { CERTIFICATES, CONTROLLERS, stackExport } from "./cluster.ts";
 
 const read = (state: unknown) => declaredCluster(readStackExport(JSON.stringify(state)));
 const without = (name: string) => {

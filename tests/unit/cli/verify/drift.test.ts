@@ -1,7 +1,7 @@
-import { checkCloud } from "../../../../cli/verify/cloud";
-import { COMPUTE_KINDS } from "../../../../cli/verify/computeKinds";
-import { ANSWERS, type Changes, readerOf, resource, STATE } from "./computeResources";
-import { reported } from "./verified";
+import { checkCloud } from "../../../../cli/verify/cloud.ts";
+import { COMPUTE_KINDS } from "../../../../cli/verify/computeKinds.ts";
+import { ANSWERS, type Changes, readerOf, resource, STATE } from "./computeResources.ts";
+import { reported } from "./verified.ts";
 
 const check = (changes: Changes = {}, state = STATE) => checkCloud(state, readerOf(changes)).then(reported);
 const withInputs = (name: string, inputs: object) =>

@@ -1,6 +1,6 @@
-import { type Run, withRefreshes } from "../../../../cli/verify/refreshes";
-import { STATE } from "./computeResources";
-import { verified } from "./verified";
+import { type Run, withRefreshes } from "../../../../cli/verify/refreshes.ts";
+import { STATE } from "./computeResources.ts";
+import { verified } from "./verified.ts";
 
 const CLEAN = { differences: [], unchecked: {} };
 const UP: Run = { kind: "update", result: "succeeded", startTime: "2026-01-05T00:00:00.000Z" };

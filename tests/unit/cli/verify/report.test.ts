@@ -1,10 +1,10 @@
-import { assess } from "../../../../cli/health/health";
-import { checkCloud } from "../../../../cli/verify/cloud";
-import { ControllerError } from "../../../../client/errors";
-import { backupAt, evidenceOf, HOUR_MS, NOW, OWN_BACKUPS, STOPPED } from "../health/evidence";
-import { differing, report, stackExport } from "./cluster";
-import { readerOf, STATE } from "./computeResources";
-import { verified } from "./verified";
+import { assess } from "../../../../cli/health/health.ts";
+import { checkCloud } from "../../../../cli/verify/cloud.ts";
+import { ControllerError } from "../../../../client/errors.ts";
+import { backupAt, evidenceOf, HOUR_MS, NOW, OWN_BACKUPS, STOPPED } from "../health/evidence.ts";
+import { differing, report, stackExport } from "./cluster.ts";
+import { readerOf, STATE } from "./computeResources.ts";
+import { verified } from "./verified.ts";
 
 const row = (check: string, cells: string) => new RegExp(`^${check} +${cells.replaceAll(" ", " +")}$`, "m");
 

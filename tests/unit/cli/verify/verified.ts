@@ -1,12 +1,12 @@
-import { inOrder } from "../../../../cli/health/order";
-import type { CloudResult } from "../../../../cli/verify/cloud";
-import { declaredCluster } from "../../../../cli/verify/declared";
-import { renderText } from "../../../../cli/verify/render";
-import { asReported, compare } from "../../../../cli/verify/report";
-import type { CheckReport } from "../../../../client/requests";
-import { readStackExport } from "../../../../core/stackExport";
-import { evidenceOf, type Situation } from "../health/evidence";
-import { EXPIRY, report, stackExport } from "./cluster";
+import { inOrder } from "../../../../cli/health/order.ts";
+import type { CloudResult } from "../../../../cli/verify/cloud.ts";
+import { declaredCluster } from "../../../../cli/verify/declared.ts";
+import { renderText } from "../../../../cli/verify/render.ts";
+import { asReported, compare } from "../../../../cli/verify/report.ts";
+import type { CheckReport } from "../../../../client/requests.ts";
+import { readStackExport } from "../../../../core/stackExport.ts";
+import { evidenceOf, type Situation } from "../health/evidence.ts";
+import { EXPIRY, report, stackExport } from "./cluster.ts";
 
 interface Verified extends Situation {
   /** Each controller's report, or the reason why it sent none. */

@@ -4,7 +4,7 @@ import { createServer as createTlsServer } from "node:https";
 import { type AddressInfo, connect, type Server } from "node:net";
 import type { Duplex } from "node:stream";
 import { text } from "node:stream/consumers";
-import { issue, makeRoot } from "../../../companyPki";
+import { issue, makeRoot } from "../../../companyPki.ts";
 
 const portOf = (server: Server) => (server.address() as AddressInfo).port;
 

@@ -1,4 +1,4 @@
-import { httpRequest } from "../../../../client/http/request";
+import { httpRequest } from "../../../../client/http/request.ts";
 
 // Prints the answer for a URL. Node.js reads NODE_EXTRA_CA_CERTS only when it starts, so a test needs another process.
 

@@ -1,4 +1,4 @@
-import { proxyFor } from "../../../../client/http/proxy";
+import { proxyFor } from "../../../../client/http/proxy.ts";
 
 const API = "https://compute.googleapis.com/compute/v1/";
 const HTTPS_PROXY = "http://proxy.test:3128";

@@ -1,11 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
-import { settled } from "../../../../components/engine/settled";
-import { EtcdCluster, type EtcdClusterArgs } from "../../../../components/etcdCluster";
-import { settingsArgs } from "../../../../core/settings";
-import { REQUIRED } from "../../core/settings/parsed";
-import { type Registered, type Step, stackGraphOf } from "../mocks";
-import { optionsOf } from "./options";
-import type { Stack } from "./stacks";
+import { settled } from "../../../../components/engine/settled.ts";
+import { EtcdCluster, type EtcdClusterArgs } from "../../../../components/etcdCluster.ts";
+import { settingsArgs } from "../../../../core/settings/index.ts";
+import { REQUIRED } from "../../core/settings/parsed.ts";
+import { type Registered, type Step, stackGraphOf } from "../mocks.ts";
+import { optionsOf } from "./options.ts";
+import type { Stack } from "./stacks.ts";
 
 type Fields = Record<string, unknown>;
 

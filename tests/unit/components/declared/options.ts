@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
-import { settled } from "../../../../components/engine/settled";
+import { settled } from "../../../../components/engine/settled.ts";
 
 type Options = Record<string, unknown>;
 

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { stringify } from "yaml";
-import { PROGRAM_RELEASE } from "../../../../core/programRelease";
+import { PROGRAM_RELEASE } from "../../../../core/programRelease.ts";
 
 type Fields = Record<string, unknown>;
 

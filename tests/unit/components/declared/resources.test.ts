@@ -1,7 +1,7 @@
-import { SETTINGS, type SettingsArgs, settingsArgs } from "../../../../core/settings";
-import { declarationsOf } from "./declarations";
-import { render } from "./render";
-import { DEFAULTS, NOW, type Stack, VARIANTS } from "./stacks";
+import { SETTINGS, type SettingsArgs, settingsArgs } from "../../../../core/settings/index.ts";
+import { declarationsOf } from "./declarations.ts";
+import { render } from "./render.ts";
+import { DEFAULTS, NOW, type Stack, VARIANTS } from "./stacks.ts";
 
 // If you meant to change what the program declares, update the snapshots: docs/develop/testing.md#update-the-snapshots
 
@@ -12,7 +12,9 @@ jest.mock("../../../../client/remoteFiles", () => ({
 // The supplied CA is new in every run, so hash its placeholder instead.
 jest.mock("../../../../core/controller/contentHash", () => {
   const { contentHash } = jest.requireActual("../../../../core/controller/contentHash");
-  return { contentHash: (texts: string[]) => contentHash(texts.map(require("./render").withPlaceholders)) };
+  return {
+    contentHash: (texts: string[]) => contentHash(texts.map(require("./render.ts").withPlaceholders)),
+  };
 });
 // As under `runWithMocks`, the program must not run gcloud, open a tunnel or wait for OS Login.
 jest.mock("../../../../components/engine/mockRun", () => ({

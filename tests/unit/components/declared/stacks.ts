@@ -1,7 +1,7 @@
-import { GENERATION_LABEL } from "../../../../core/plan/generation";
-import { issue, ownCaSettings } from "../../../companyPki";
-import { cloudOf, outputsOf, withSubnet } from "../build";
-import { CLOUD, type Cloud } from "../mocks";
+import { GENERATION_LABEL } from "../../../../core/plan/generation.ts";
+import { issue, ownCaSettings } from "../../../companyPki.ts";
+import { cloudOf, outputsOf, withSubnet } from "../build.ts";
+import { CLOUD, type Cloud } from "../mocks.ts";
 
 // These stacks have their own settings and etcd versions, so that neither a fork's stack files nor a newly recommended
 // release changes a snapshot.

@@ -1,7 +1,7 @@
-import { Network } from "@pulumi/gcp/compute";
+import { Network } from "@pulumi/gcp/compute/index.js";
 import * as pulumi from "@pulumi/pulumi";
-import { dependenciesExist } from "../../../../components/engine/resourceOptions";
-import { CLOUD, graphOf } from "../mocks";
+import { dependenciesExist } from "../../../../components/engine/resourceOptions.ts";
+import { CLOUD, graphOf } from "../mocks.ts";
 
 type DependsOn = (resources: {
   parent: pulumi.Resource;

@@ -1,9 +1,9 @@
 import { EventEmitter } from "node:events";
 import { setImmediate } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
-import * as state from "@pulumi/pulumi/runtime/state";
-import { ERROR_ALREADY_REPORTED } from "../../../../components/engine/endRun";
-import type { Registration } from "../../../../components/engine/failClosed";
+import * as state from "@pulumi/pulumi/runtime/state.js";
+import { ERROR_ALREADY_REPORTED } from "../../../../components/engine/endRun.ts";
+import type { Registration } from "../../../../components/engine/failClosed.ts";
 
 // Pulumi deletes what a program has not registered if it exits with code 0. These tests check the exit code, and
 // tests/e2e/endsEarly.test.ts checks what the engine makes of it.
@@ -14,8 +14,8 @@ function startProgram() {
   jest.resetModules();
   jest.doMock("@pulumi/pulumi", () => pulumi);
   jest.doMock("@pulumi/pulumi/runtime/state", () => state);
-  const { failUntilRegistered }: typeof import("../../../../components/engine/failClosed") =
-    require("../../../../components/engine/failClosed");
+  const { failUntilRegistered }: typeof import("../../../../components/engine/failClosed.ts") =
+    require("../../../../components/engine/failClosed.ts");
   jest.spyOn(pulumi.runtime, "getMonitor").mockReturnValue({} as never);
   const listeners = new EventEmitter();
   jest

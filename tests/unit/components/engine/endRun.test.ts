@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
-import { applyCheck, endRun, failAtEnd } from "../../../../components/engine/endRun";
-import { withOwnRuntime } from "../../../../components/engine/ownRuntime";
+import { applyCheck, endRun, failAtEnd } from "../../../../components/engine/endRun.ts";
+import { withOwnRuntime } from "../../../../components/engine/ownRuntime.ts";
 
 afterEach(() => {
   jest.restoreAllMocks();

@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
-import { failUntilRegistered, Registration } from "../../../../components/engine/failClosed";
-import { withOwnRuntime } from "../../../../components/engine/ownRuntime";
-import { EtcdCluster } from "../../../../components/etcdCluster";
-import { CLOUD, graphOf } from "../mocks";
+import { failUntilRegistered, Registration } from "../../../../components/engine/failClosed.ts";
+import { withOwnRuntime } from "../../../../components/engine/ownRuntime.ts";
+import { EtcdCluster } from "../../../../components/etcdCluster.ts";
+import { CLOUD, graphOf } from "../mocks.ts";
 
 // tests/e2e/endsEarly.test.ts tests how the run ends, which needs Pulumi's engine.
 

@@ -1,6 +1,9 @@
-import { EtcdCluster } from "../../../../components";
-import { engines } from "../../../../package.json";
-import { REQUIRED } from "../../core/settings/parsed";
+import { EtcdCluster } from "../../../../components/index.ts";
+import manifestJson from "../../../../package.json" with { type: "json" };
+
+const { engines } = manifestJson;
+
+import { REQUIRED } from "../../core/settings/parsed.ts";
 
 const { node } = process.versions;
 afterEach(() => {

@@ -1,6 +1,6 @@
-import { Provider, type ProviderArgs } from "@pulumi/gcp/provider";
+import { Provider, type ProviderArgs } from "@pulumi/gcp/provider.js";
 import * as pulumi from "@pulumi/pulumi";
-import { providerRegion, providerSetting } from "../../../../components/engine/providerSettings";
+import { providerRegion, providerSetting } from "../../../../components/engine/providerSettings.ts";
 
 type Config = Record<string, string>;
 

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { requirePulumiPackages } from "../../../../components/engine/pulumiVersions";
+import { requirePulumiPackages } from "../../../../components/engine/pulumiVersions.ts";
 
 let mockGcpVersion: string;
 jest.mock("node:fs", () => {

@@ -1,6 +1,6 @@
-import { STOPPED_TITLE } from "../../../../core/plan/messages";
-import { build } from "../build";
-import { CLOUD } from "../mocks";
+import { STOPPED_TITLE } from "../../../../core/plan/messages.ts";
+import { build } from "../build.ts";
+import { CLOUD } from "../mocks.ts";
 
 test.each(["controller-2-host-key", "etcd-deploy-key", "etcd-pki-ca-1", "etcd-pki-controller-2"])(
   "a run whose --target leaves out the new resource %s fails, and the error gives the fix",

@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { Subnetwork } from "@pulumi/gcp/compute";
-import { Provider } from "@pulumi/gcp/provider";
+import { Subnetwork } from "@pulumi/gcp/compute/index.js";
+import { Provider } from "@pulumi/gcp/provider.js";
 import * as pulumi from "@pulumi/pulumi";
-import { settled } from "../../../../components/engine/settled";
-import { EtcdCluster } from "../../../../components/etcdCluster";
-import { REQUIRED } from "../../core/settings/parsed";
-import { cloudOf, outputsOf, withSubnet } from "../build";
-import { CLOUD, type Cloud, graphOf } from "../mocks";
-import { previewOf } from "../preview";
+import { settled } from "../../../../components/engine/settled.ts";
+import { EtcdCluster } from "../../../../components/etcdCluster.ts";
+import { REQUIRED } from "../../core/settings/parsed.ts";
+import { cloudOf, outputsOf, withSubnet } from "../build.ts";
+import { CLOUD, type Cloud, graphOf } from "../mocks.ts";
+import { previewOf } from "../preview.ts";
 
 afterEach(() => jest.restoreAllMocks());
 

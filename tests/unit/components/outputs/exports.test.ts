@@ -1,10 +1,10 @@
-import { settled } from "../../../../components/engine/settled";
-import { EtcdCluster } from "../../../../components/etcdCluster";
-import { readEtcdStack } from "../../../../components/etcdStack";
-import { missingExport } from "../../../../components/outputs/requireExport";
-import { REQUIRED } from "../../core/settings/parsed";
-import { cloudOf, outputsOf } from "../build";
-import { graphOf } from "../mocks";
+import { settled } from "../../../../components/engine/settled.ts";
+import { EtcdCluster } from "../../../../components/etcdCluster.ts";
+import { readEtcdStack } from "../../../../components/etcdStack.ts";
+import { missingExport } from "../../../../components/outputs/requireExport.ts";
+import { REQUIRED } from "../../core/settings/parsed.ts";
+import { cloudOf, outputsOf } from "../build.ts";
+import { graphOf } from "../mocks.ts";
 
 // The fixtures hold only some of the contract's outputs, and validation has its own tests.
 jest.mock("../../../../core/contract/outputs", () => ({

@@ -1,11 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
-import { EtcdCluster, type EtcdClusterArgs } from "../../../../components/etcdCluster";
-import { missingExport } from "../../../../components/outputs/requireExport";
-import { type ClusterOutputs, CONTRACT_OUTPUTS } from "../../../../core/contract/outputs";
-import { PROGRAM_RELEASE } from "../../../../core/programRelease";
-import { REQUIRED } from "../../core/settings/parsed";
-import { marksOf } from "../build";
-import { type Cloud, type Graph, graphOf } from "../mocks";
+import { EtcdCluster, type EtcdClusterArgs } from "../../../../components/etcdCluster.ts";
+import { missingExport } from "../../../../components/outputs/requireExport.ts";
+import { type ClusterOutputs, CONTRACT_OUTPUTS } from "../../../../core/contract/outputs.ts";
+import { PROGRAM_RELEASE } from "../../../../core/programRelease.ts";
+import { REQUIRED } from "../../core/settings/parsed.ts";
+import { marksOf } from "../build.ts";
+import { type Cloud, type Graph, graphOf } from "../mocks.ts";
 
 const HOST_KEY = `ssh-ed25519 ${"A".repeat(68)}`;
 
@@ -22,7 +22,7 @@ describe("index.ts", () => {
     graphOf(
       () => {
         pulumi.runtime.setAllConfig({ "etcd-on-gce:etcdVersion": REQUIRED.etcdVersion, ...settings });
-        return require("../../../../index")();
+        return require("../../../../index.ts")();
       },
       {},
       cloud,

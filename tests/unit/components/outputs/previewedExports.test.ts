@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
-import { EtcdCluster } from "../../../../components/etcdCluster";
-import { REQUIRED } from "../../core/settings/parsed";
-import { cloudOf, outputsOf } from "../build";
-import { previewOf } from "../preview";
+import { EtcdCluster } from "../../../../components/etcdCluster.ts";
+import { REQUIRED } from "../../core/settings/parsed.ts";
+import { cloudOf, outputsOf } from "../build.ts";
+import { previewOf } from "../preview.ts";
 
 const outputs = (name = "main", namePrefix = "") =>
   new EtcdCluster(name, { controllerCount: 1, etcdVersion: "3.5.33", namePrefix }).outputs();

@@ -1,9 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
-import { noteNewEndpoints, noteRenewals } from "../../../../components/outputs/renewalNotice";
-import type { Pki } from "../../../../components/resources/pki";
-import { isRenewalPending } from "../../../../core/etcd/renewalDeadline";
-import type { Plan } from "../../../../core/plan/plan";
-import { issue, LEAF_EXTENSIONS } from "../../../companyPki";
+import { noteNewEndpoints, noteRenewals } from "../../../../components/outputs/renewalNotice.ts";
+import type { Pki } from "../../../../components/resources/pki.ts";
+import { isRenewalPending } from "../../../../core/etcd/renewalDeadline.ts";
+import type { Plan } from "../../../../core/plan/plan.ts";
+import { issue, LEAF_EXTENSIONS } from "../../../companyPki.ts";
 
 const OLD_CA = issue(undefined);
 // A CA that takes the place of a lost one has the same subject, and another key.

@@ -1,9 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
-import { requireExport } from "../../../../components/outputs/requireExport";
-import type { Observed } from "../../../../core/plan/observed";
-import { planOf } from "../../../../core/plan/plan";
-import { NOTHING, runningCluster, settingsOf } from "../../core/plan/cases";
-import { previewOf } from "../preview";
+import { requireExport } from "../../../../components/outputs/requireExport.ts";
+import type { Observed } from "../../../../core/plan/observed.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { NOTHING, runningCluster, settingsOf } from "../../core/plan/cases.ts";
+import { previewOf } from "../preview.ts";
 
 const MISSING = expect.stringContaining("does not export the output vmFingerprints");
 

@@ -1,12 +1,12 @@
-import { specialSecretSig, specialSigKey } from "@pulumi/pulumi/runtime";
-import { settled } from "../../../../components/engine/settled";
-import { EtcdCluster, type EtcdClusterArgs } from "../../../../components/etcdCluster";
-import { PROGRAM_RELEASE } from "../../../../core/programRelease";
-import { settingsArgs } from "../../../../core/settings";
-import type { Raw } from "../../core/plan/cases";
-import { REQUIRED } from "../../core/settings/parsed";
-import { cloudOf, outputsOf } from "../build";
-import { graphOf, type Step } from "../mocks";
+import { specialSecretSig, specialSigKey } from "@pulumi/pulumi/runtime/index.js";
+import { settled } from "../../../../components/engine/settled.ts";
+import { EtcdCluster, type EtcdClusterArgs } from "../../../../components/etcdCluster.ts";
+import { PROGRAM_RELEASE } from "../../../../core/programRelease.ts";
+import { settingsArgs } from "../../../../core/settings/index.ts";
+import type { Raw } from "../../core/plan/cases.ts";
+import { REQUIRED } from "../../core/settings/parsed.ts";
+import { cloudOf, outputsOf } from "../build.ts";
+import { graphOf, type Step } from "../mocks.ts";
 
 const LAST = { controllerCount: "1", etcdVersion: "3.5.33" };
 const CHANGED = { ...LAST, machineType: "e2-standard-4", dataDiskSizeGb: "80" };

@@ -1,9 +1,9 @@
-import { ProjectMetadata } from "@pulumi/gcp/compute";
-import { settled } from "../../../../components/engine/settled";
-import { EtcdCluster, type EtcdClusterArgs } from "../../../../components/etcdCluster";
-import { REQUIRED } from "../../core/settings/parsed";
-import { CLOUD, graphOf } from "../mocks";
-import { previewOf } from "../preview";
+import { ProjectMetadata } from "@pulumi/gcp/compute/index.js";
+import { settled } from "../../../../components/engine/settled.ts";
+import { EtcdCluster, type EtcdClusterArgs } from "../../../../components/etcdCluster.ts";
+import { REQUIRED } from "../../core/settings/parsed.ts";
+import { CLOUD, graphOf } from "../mocks.ts";
+import { previewOf } from "../preview.ts";
 
 const ON_REQUEST = ["caKeyPem", "sshAccess", "metricsTargets"];
 

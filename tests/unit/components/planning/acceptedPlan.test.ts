@@ -1,9 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
-import { acceptedPlan } from "../../../../components/planning/acceptedPlan";
-import { requireGcloud } from "../../../../components/resources/iapTunnel";
-import { type Raw, settingsOf } from "../../core/plan/cases";
-import { cloudOf, outputsOf } from "../build";
-import { CLOUD, type Cloud, graphOf } from "../mocks";
+import { acceptedPlan } from "../../../../components/planning/acceptedPlan.ts";
+import { requireGcloud } from "../../../../components/resources/iapTunnel.ts";
+import { type Raw, settingsOf } from "../../core/plan/cases.ts";
+import { cloudOf, outputsOf } from "../build.ts";
+import { CLOUD, type Cloud, graphOf } from "../mocks.ts";
 
 jest.mock("../../../../components/resources/iapTunnel", () => ({ requireGcloud: jest.fn() }));
 

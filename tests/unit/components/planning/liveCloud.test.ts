@@ -1,13 +1,13 @@
 import * as pulumi from "@pulumi/pulumi";
-import { endRun } from "../../../../components/engine/endRun";
-import { settled } from "../../../../components/engine/settled";
-import { EtcdCluster } from "../../../../components/etcdCluster";
-import { acceptedPlan } from "../../../../components/planning/acceptedPlan";
-import type { AppliedVm } from "../../../../core/plan/lastRun";
-import { REFUSED_TITLE, STOPPED_TITLE } from "../../../../core/plan/messages";
-import { parseSettings, REQUIRED } from "../../core/settings/parsed";
-import { build, cloudOf, outputsOf } from "../build";
-import { CLOUD, type Cloud, DISK_CREATED_AT, graphOf } from "../mocks";
+import { endRun } from "../../../../components/engine/endRun.ts";
+import { settled } from "../../../../components/engine/settled.ts";
+import { EtcdCluster } from "../../../../components/etcdCluster.ts";
+import { acceptedPlan } from "../../../../components/planning/acceptedPlan.ts";
+import type { AppliedVm } from "../../../../core/plan/lastRun.ts";
+import { REFUSED_TITLE, STOPPED_TITLE } from "../../../../core/plan/messages.ts";
+import { parseSettings, REQUIRED } from "../../core/settings/parsed.ts";
+import { build, cloudOf, outputsOf } from "../build.ts";
+import { CLOUD, type Cloud, DISK_CREATED_AT, graphOf } from "../mocks.ts";
 
 jest.mock("../../../../components/engine/endRun", () => ({
   ...jest.requireActual("../../../../components/engine/endRun"),

@@ -1,11 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
-import { observe } from "../../../../components/planning/observe";
-import type { Observed } from "../../../../core/plan/observed";
-import { planOf } from "../../../../core/plan/plan";
-import { STACK_LABEL } from "../../../../core/plan/vmShape";
-import { type Raw, settingsOf } from "../../core/plan/cases";
-import { cloudOf, outputsOf } from "../build";
-import { CLOUD, type Cloud, DISK_CREATED_AT, graphOf } from "../mocks";
+import { observe } from "../../../../components/planning/observe.ts";
+import type { Observed } from "../../../../core/plan/observed.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { STACK_LABEL } from "../../../../core/plan/vmShape.ts";
+import { type Raw, settingsOf } from "../../core/plan/cases.ts";
+import { cloudOf, outputsOf } from "../build.ts";
+import { CLOUD, type Cloud, DISK_CREATED_AT, graphOf } from "../mocks.ts";
 
 interface Stack {
   readonly settings?: Raw;

@@ -1,12 +1,12 @@
 import * as pulumi from "@pulumi/pulumi";
-import { settled } from "../../../../components/engine/settled";
-import { EtcdCluster } from "../../../../components/etcdCluster";
-import { REFUSED_TITLE } from "../../../../core/plan/messages";
-import { OLDER_CHECKOUT, PROGRAM_RELEASE } from "../../../../core/programRelease";
-import { REQUIRED } from "../../core/settings/parsed";
-import { cloudOf, outputsOf } from "../build";
-import { type Cloud, graphOf, type Scenario } from "../mocks";
-import { previewOf } from "../preview";
+import { settled } from "../../../../components/engine/settled.ts";
+import { EtcdCluster } from "../../../../components/etcdCluster.ts";
+import { REFUSED_TITLE } from "../../../../core/plan/messages.ts";
+import { OLDER_CHECKOUT, PROGRAM_RELEASE } from "../../../../core/programRelease.ts";
+import { REQUIRED } from "../../core/settings/parsed.ts";
+import { cloudOf, outputsOf } from "../build.ts";
+import { type Cloud, graphOf, type Scenario } from "../mocks.ts";
+import { previewOf } from "../preview.ts";
 
 const NEWER = { ...outputsOf(), programRelease: "99.0.0" };
 const WARNING = expect.stringMatching(`^${OLDER_CHECKOUT}.*99.0.0`);

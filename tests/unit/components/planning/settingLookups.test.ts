@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
-import { lookUpSettings } from "../../../../components/planning/settingLookups";
-import { settingsOf } from "../../core/plan/cases";
-import { CLOUD, type Cloud, graphOf } from "../mocks";
+import { lookUpSettings } from "../../../../components/planning/settingLookups.ts";
+import { settingsOf } from "../../core/plan/cases.ts";
+import { CLOUD, type Cloud, graphOf } from "../mocks.ts";
 
 const ACCOUNT = "vms@p.iam.gserviceaccount.com";
 const ACT_AS = "iam.serviceAccounts.actAs";

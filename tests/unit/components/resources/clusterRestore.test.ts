@@ -1,10 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { RestoreState } from "../../../../client/requests";
-import { parsePhase } from "../../../../core/controller/phases";
-import { CHANGES_TITLE } from "../../../../core/plan/messages";
-import { CONFIRMED_BACKUP_VARIABLE, WRITES_LOST } from "../../../../core/plan/restore";
-import { build, cloudOf } from "../build";
-import { DISABLED_FOR_RESTORE, type Graph, type Scenario } from "../mocks";
+import type { RestoreState } from "../../../../client/requests.ts";
+import { parsePhase } from "../../../../core/controller/phases.ts";
+import { CHANGES_TITLE } from "../../../../core/plan/messages.ts";
+import { CONFIRMED_BACKUP_VARIABLE, WRITES_LOST } from "../../../../core/plan/restore.ts";
+import { build, cloudOf } from "../build.ts";
+import { DISABLED_FOR_RESTORE, type Graph, type Scenario } from "../mocks.ts";
 
 const restoreFrom = "gs://b/20260131T120000Z-controller-0-3.4.10.db";
 

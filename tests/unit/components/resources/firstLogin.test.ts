@@ -1,13 +1,13 @@
-import { getInstanceSerialPort } from "@pulumi/gcp/compute";
+import { getInstanceSerialPort } from "@pulumi/gcp/compute/index.js";
 import * as pulumi from "@pulumi/pulumi";
-import { ControllerError } from "../../../../client/errors";
-import { sshFailure } from "../../../../client/ssh/failure";
-import { runOnNode } from "../../../../client/ssh/runOnNode";
-import { lookUpVm } from "../../../../components/planning/observe";
-import type { ControllerVm, ControllerVmArgs } from "../../../../components/resources/controllerVm";
-import { VmAccess } from "../../../../components/resources/vmAccess";
-import { renderStartupScript } from "../../../../core/controller/startupScript";
-import type { ObservedVm } from "../../../../core/plan/observed";
+import { ControllerError } from "../../../../client/errors.ts";
+import { sshFailure } from "../../../../client/ssh/failure.ts";
+import { runOnNode } from "../../../../client/ssh/runOnNode.ts";
+import { lookUpVm } from "../../../../components/planning/observe.ts";
+import type { ControllerVm, ControllerVmArgs } from "../../../../components/resources/controllerVm.ts";
+import { VmAccess } from "../../../../components/resources/vmAccess.ts";
+import { renderStartupScript } from "../../../../core/controller/startupScript.ts";
+import type { ObservedVm } from "../../../../core/plan/observed.ts";
 
 jest.mock("@pulumi/gcp/compute", () => ({ getInstanceSerialPort: jest.fn() }));
 jest.mock("../../../../components/engine/endRun", () => ({

@@ -1,12 +1,12 @@
-import { settled } from "../../../../components/engine/settled";
-import { EtcdCluster, type EtcdClusterArgs } from "../../../../components/etcdCluster";
-import { parsePhase } from "../../../../core/controller/phases";
-import { GENERATION_LABEL } from "../../../../core/plan/generation";
-import { CONFIRMED_BACKUP_VARIABLE } from "../../../../core/plan/restore";
-import { settingsArgs } from "../../../../core/settings";
-import { REQUIRED } from "../../core/settings/parsed";
-import { cloudOf, outputsOf } from "../build";
-import { CLOUD, type Cloud, graphOf } from "../mocks";
+import { settled } from "../../../../components/engine/settled.ts";
+import { EtcdCluster, type EtcdClusterArgs } from "../../../../components/etcdCluster.ts";
+import { parsePhase } from "../../../../core/controller/phases.ts";
+import { GENERATION_LABEL } from "../../../../core/plan/generation.ts";
+import { CONFIRMED_BACKUP_VARIABLE } from "../../../../core/plan/restore.ts";
+import { settingsArgs } from "../../../../core/settings/index.ts";
+import { REQUIRED } from "../../core/settings/parsed.ts";
+import { cloudOf, outputsOf } from "../build.ts";
+import { CLOUD, type Cloud, graphOf } from "../mocks.ts";
 
 // Which runs may found the cluster, and which of them restore the backup in `restoreFrom` again.
 

@@ -1,10 +1,10 @@
 import { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
-import { EtcdCluster } from "../../../../components/etcdCluster";
-import type { ControllerVm } from "../../../../components/resources/controllerVm";
-import { REQUIRED } from "../../core/settings/parsed";
-import { build } from "../build";
-import { type Graph, graphOf } from "../mocks";
+import { EtcdCluster } from "../../../../components/etcdCluster.ts";
+import type { ControllerVm } from "../../../../components/resources/controllerVm.ts";
+import { REQUIRED } from "../../core/settings/parsed.ts";
+import { build } from "../build.ts";
+import { type Graph, graphOf } from "../mocks.ts";
 
 jest.mock("../../../../components/resources/iapTunnel", () => ({
   requireGcloud: () => undefined,

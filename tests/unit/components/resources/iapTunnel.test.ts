@@ -4,14 +4,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
-import { withOwnRuntime } from "../../../../components/engine/ownRuntime";
-import { settled } from "../../../../components/engine/settled";
-import { readEtcdStack } from "../../../../components/etcdStack";
-import { requireGcloud, throughIap } from "../../../../components/resources/iapTunnel";
-import { listen } from "../../../../components/resources/tunnelListener";
-import { LOOPBACK, tunnelPort } from "../../../../core/controller/iapTunnel";
-import { freePort } from "../../../../lab/tests/conformance/harness/sshServer";
-import { etcdOutputs } from "../etcdOutputs";
+import { withOwnRuntime } from "../../../../components/engine/ownRuntime.ts";
+import { settled } from "../../../../components/engine/settled.ts";
+import { readEtcdStack } from "../../../../components/etcdStack.ts";
+import { requireGcloud, throughIap } from "../../../../components/resources/iapTunnel.ts";
+import { listen } from "../../../../components/resources/tunnelListener.ts";
+import { LOOPBACK, tunnelPort } from "../../../../core/controller/iapTunnel.ts";
+import { freePort } from "../../../../lab/tests/conformance/harness/sshServer.ts";
+import { etcdOutputs } from "../etcdOutputs.ts";
 
 const mockEnds: string[] = [];
 jest.mock("../../../../components/engine/endRun", () => ({

@@ -1,9 +1,9 @@
-import { EtcdCluster, type EtcdClusterArgs } from "../../../../components/etcdCluster";
-import { settingsArgs } from "../../../../core/settings";
-import { issue, LEAF_EXTENSIONS } from "../../../companyPki";
-import { REQUIRED } from "../../core/settings/parsed";
-import { build, cloudOf, outputsOf } from "../build";
-import { type Graph, graphOf } from "../mocks";
+import { EtcdCluster, type EtcdClusterArgs } from "../../../../components/etcdCluster.ts";
+import { settingsArgs } from "../../../../core/settings/index.ts";
+import { issue, LEAF_EXTENSIONS } from "../../../companyPki.ts";
+import { REQUIRED } from "../../core/settings/parsed.ts";
+import { build, cloudOf, outputsOf } from "../build.ts";
+import { type Graph, graphOf } from "../mocks.ts";
 
 // What makes Pulumi replace the certificates' keys. tests/soak/rotatedKeys.test.ts shows that the real engine does.
 

@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
-import { type Network, requireNetworkKept } from "../../../../components/resources/network";
-import type { Plan } from "../../../../core/plan/plan";
+import { type Network, requireNetworkKept } from "../../../../components/resources/network.ts";
+import type { Plan } from "../../../../core/plan/plan.ts";
 
 /** Whether the keys would go to Pulumi while the network is still waiting for its own turn. */
 async function goesAheadOfNetwork(plan: Pick<Plan, "hasDisks" | "isFounded">): Promise<boolean> {

@@ -1,11 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
-import { endRun } from "../../../../components/engine/endRun";
-import { acceptedPlan } from "../../../../components/planning/acceptedPlan";
-import { VmAccess } from "../../../../components/resources/vmAccess";
-import { OS_LOGIN_USER_KEY } from "../../../../core/controller/login";
-import { parseSettings } from "../../core/settings/parsed";
-import { build, cloudOf, marksOf } from "../build";
-import { CLOUD, type Cloud, type Graph, graphOf } from "../mocks";
+import { endRun } from "../../../../components/engine/endRun.ts";
+import { acceptedPlan } from "../../../../components/planning/acceptedPlan.ts";
+import { VmAccess } from "../../../../components/resources/vmAccess.ts";
+import { OS_LOGIN_USER_KEY } from "../../../../core/controller/login.ts";
+import { parseSettings } from "../../core/settings/parsed.ts";
+import { build, cloudOf, marksOf } from "../build.ts";
+import { CLOUD, type Cloud, type Graph, graphOf } from "../mocks.ts";
 
 jest.mock("../../../../components/engine/endRun", () => ({
   ...jest.requireActual("../../../../components/engine/endRun"),

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
-import { EtcdCluster } from "../../../../components/etcdCluster";
-import { build } from "../build";
-import { CLOUD, type Scenario } from "../mocks";
+import { EtcdCluster } from "../../../../components/etcdCluster.ts";
+import { build } from "../build.ts";
+import { CLOUD, type Scenario } from "../mocks.ts";
 
 const SETTINGS = {
   etcdVersion: "3.5.33",

@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
-import { EtcdCluster } from "../../../../components/etcdCluster";
-import { REQUIRED } from "../../core/settings/parsed";
-import { build, withSubnet } from "../build";
-import { CLOUD, type Cloud, type Graph, graphOf } from "../mocks";
+import { EtcdCluster } from "../../../../components/etcdCluster.ts";
+import { REQUIRED } from "../../core/settings/parsed.ts";
+import { build, withSubnet } from "../build.ts";
+import { CLOUD, type Cloud, type Graph, graphOf } from "../mocks.ts";
 
 // tests/soak/cases/destroy.ts shows with the real engine that `destroy` keeps what a protected resource depends on.
 

@@ -1,8 +1,8 @@
 import type * as pulumi from "@pulumi/pulumi";
-import { EtcdCluster } from "../../../../components/etcdCluster";
-import { REQUIRED } from "../../core/settings/parsed";
-import { build, cloudOf, outputsOf } from "../build";
-import { type Cloud, type Graph, graphOf } from "../mocks";
+import { EtcdCluster } from "../../../../components/etcdCluster.ts";
+import { REQUIRED } from "../../core/settings/parsed.ts";
+import { build, cloudOf, outputsOf } from "../build.ts";
+import { type Cloud, type Graph, graphOf } from "../mocks.ts";
 
 // What keeps Pulumi from replacing the data, the VMs, the network and the CA: resource options in an `up`, and refusals
 // in a preview.

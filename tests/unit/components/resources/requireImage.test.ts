@@ -1,9 +1,9 @@
-import { EtcdCluster } from "../../../../components/etcdCluster";
-import { REFUSED_TITLE } from "../../../../core/plan/messages";
-import { REQUIRED } from "../../core/settings/parsed";
-import { cloudOf, outputsOf } from "../build";
-import type { Cloud } from "../mocks";
-import { previewOf } from "../preview";
+import { EtcdCluster } from "../../../../components/etcdCluster.ts";
+import { REFUSED_TITLE } from "../../../../core/plan/messages.ts";
+import { REQUIRED } from "../../core/settings/parsed.ts";
+import { cloudOf, outputsOf } from "../build.ts";
+import type { Cloud } from "../mocks.ts";
+import { previewOf } from "../preview.ts";
 
 const withoutImage: Cloud = (token, asked) => {
   if (token.endsWith(":getImage"))

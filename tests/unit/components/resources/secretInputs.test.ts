@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
-import { build } from "../build";
-import type { Graph } from "../mocks";
+import { build } from "../build.ts";
+import type { Graph } from "../mocks.ts";
 
 // Pulumi encrypts an input in the state, and hides it in a diff, only if it is marked as a secret.
 

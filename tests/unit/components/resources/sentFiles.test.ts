@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { sentFiles } from "../../../../components/resources/sentFiles";
+import { sentFiles } from "../../../../components/resources/sentFiles.ts";
 
 jest.mock("node:fs", () => {
   const fs = jest.requireActual("node:fs");

@@ -1,9 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
-import { EtcdCluster } from "../../../../components/etcdCluster";
-import { FINGERPRINT_KEY } from "../../../../core/plan/vmShape";
-import { REQUIRED } from "../../core/settings/parsed";
-import { cloudOf, marksOf, outputsOf } from "../build";
-import { type Cloud, graphOf } from "../mocks";
+import { EtcdCluster } from "../../../../components/etcdCluster.ts";
+import { FINGERPRINT_KEY } from "../../../../core/plan/vmShape.ts";
+import { REQUIRED } from "../../core/settings/parsed.ts";
+import { cloudOf, marksOf, outputsOf } from "../build.ts";
+import { type Cloud, graphOf } from "../mocks.ts";
 
 async function scriptOf(outputs?: Record<string, unknown>, cloud?: Cloud): Promise<unknown> {
   const graph = await graphOf(() => new EtcdCluster("etcd", REQUIRED), outputs, cloud);

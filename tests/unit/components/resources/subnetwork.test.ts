@@ -1,11 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
-import { endRun } from "../../../../components/engine/endRun";
-import type { EtcdCluster } from "../../../../components/etcdCluster";
-import { type Network, requireNetworkKept } from "../../../../components/resources/network";
-import { planOf } from "../../../../core/plan/plan";
-import { oneGone, runningCluster, settingsOf } from "../../core/plan/cases";
-import { build } from "../build";
-import { CLOUD, type Cloud } from "../mocks";
+import { endRun } from "../../../../components/engine/endRun.ts";
+import type { EtcdCluster } from "../../../../components/etcdCluster.ts";
+import { type Network, requireNetworkKept } from "../../../../components/resources/network.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { oneGone, runningCluster, settingsOf } from "../../core/plan/cases.ts";
+import { build } from "../build.ts";
+import { CLOUD, type Cloud } from "../mocks.ts";
 
 jest.mock("../../../../components/engine/endRun", () => ({
   ...jest.requireActual("../../../../components/engine/endRun"),

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
-import { EtcdCluster, type EtcdClusterArgs } from "../../../../components";
-import { REQUIRED } from "../../core/settings/parsed";
-import { stackGraphOf } from "../mocks";
+import { EtcdCluster, type EtcdClusterArgs } from "../../../../components/index.ts";
+import { REQUIRED } from "../../core/settings/parsed.ts";
+import { stackGraphOf } from "../mocks.ts";
 
 // A transformation gets a resource's inputs as the program wrote them. Spreading an output into a map silently drops
 // what is added beside it, and spreading one into a list throws.

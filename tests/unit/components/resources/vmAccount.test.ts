@@ -1,5 +1,5 @@
-import { build, cloudOf } from "../build";
-import type { Cloud, Scenario } from "../mocks";
+import { build, cloudOf } from "../build.ts";
+import type { Cloud, Scenario } from "../mocks.ts";
 
 const UNPROTECTED = { deletionProtection: "false" };
 const NEW_VMS = { ...UNPROTECTED, bootDiskSizeGb: "30" };

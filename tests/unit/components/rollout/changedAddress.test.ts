@@ -1,6 +1,6 @@
-import { SshController } from "../../../../client/controller";
-import type { Access } from "../../../../client/ssh/access";
-import { build, cloudOf } from "../build";
+import { SshController } from "../../../../client/controller.ts";
+import type { Access } from "../../../../client/ssh/access.ts";
+import { build, cloudOf } from "../build.ts";
 
 const EXTERNAL = { sshReach: "external", sshSourceRanges: '["203.0.113.7/32"]' };
 

@@ -1,9 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
-import { runOnNode } from "../../../../client/ssh/runOnNode";
-import type { ControllerVm, ControllerVmArgs } from "../../../../components/resources/controllerVm";
-import { VmAccess } from "../../../../components/resources/vmAccess";
-import { readConsole } from "../../../../components/resources/vmConsole";
-import { requireConsoleInPreview, requireConsoleInUp } from "../../../../components/rollout/consoleCheck";
+import { runOnNode } from "../../../../client/ssh/runOnNode.ts";
+import type { ControllerVm, ControllerVmArgs } from "../../../../components/resources/controllerVm.ts";
+import { VmAccess } from "../../../../components/resources/vmAccess.ts";
+import { readConsole } from "../../../../components/resources/vmConsole.ts";
+import { requireConsoleInPreview, requireConsoleInUp } from "../../../../components/rollout/consoleCheck.ts";
 
 jest.mock("../../../../components/engine/endRun", () => ({
   endRun: (message: string) => Promise.reject(new Error(message)),

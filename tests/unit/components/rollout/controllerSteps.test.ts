@@ -2,11 +2,11 @@ import {
   type ControllerDriver,
   DrivenCluster,
   type VmOutcome,
-} from "../../../../components/rollout/controllerSteps";
-import type { ControllerSteps } from "../../../../components/rollout/rollout";
-import type { Observed } from "../../../../core/plan/observed";
-import { planOf } from "../../../../core/plan/plan";
-import { type Raw, runningCluster, settingsOf, withVm } from "../../core/plan/cases";
+} from "../../../../components/rollout/controllerSteps.ts";
+import type { ControllerSteps } from "../../../../components/rollout/rollout.ts";
+import type { Observed } from "../../../../core/plan/observed.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { type Raw, runningCluster, settingsOf, withVm } from "../../core/plan/cases.ts";
 
 // What the simulation takes for granted, or cannot see: the renewal of the lock, `--target`, and the messages.
 

@@ -1,4 +1,4 @@
-import { build } from "../build";
+import { build } from "../build.ts";
 
 const restoreFrom = "gs://b/20260131T120000Z-controller-0-3.4.10.db";
 

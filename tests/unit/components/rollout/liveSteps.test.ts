@@ -1,6 +1,6 @@
-import { type ClusterParts, liveDriver } from "../../../../components/rollout/liveSteps";
-import { planOf } from "../../../../core/plan/plan";
-import { type Raw, runningCluster, settingsOf } from "../../core/plan/cases";
+import { type ClusterParts, liveDriver } from "../../../../components/rollout/liveSteps.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { type Raw, runningCluster, settingsOf } from "../../core/plan/cases.ts";
 
 const MINUTE_MS = 60_000;
 

@@ -1,9 +1,9 @@
 import { setImmediate } from "node:timers/promises";
-import { VmAccess } from "../../../../components/resources/vmAccess";
-import { requireConsoleInPreview, requireConsoleInUp } from "../../../../components/rollout/consoleCheck";
-import { admitRestore } from "../../../../components/rollout/restoreAdmission";
-import { build } from "../build";
-import { MockCluster } from "../mockCluster";
+import { VmAccess } from "../../../../components/resources/vmAccess.ts";
+import { requireConsoleInPreview, requireConsoleInUp } from "../../../../components/rollout/consoleCheck.ts";
+import { admitRestore } from "../../../../components/rollout/restoreAdmission.ts";
+import { build } from "../build.ts";
+import { MockCluster } from "../mockCluster.ts";
 
 jest.mock("../../../../components/rollout/consoleCheck");
 jest.mock("../../../../components/rollout/restoreAdmission");

@@ -1,7 +1,7 @@
-import { ControllerError } from "../../../../client/errors";
-import type { MemberState } from "../../../../components/rollout/queue";
-import { build, cloudOf } from "../build";
-import type { Cloud, Graph } from "../mocks";
+import { ControllerError } from "../../../../client/errors.ts";
+import type { MemberState } from "../../../../components/rollout/queue.ts";
+import { build, cloudOf } from "../build.ts";
+import type { Cloud, Graph } from "../mocks.ts";
 
 type Member = MemberState["state"] | "silent";
 

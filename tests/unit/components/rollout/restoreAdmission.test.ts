@@ -1,11 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { RestoreState } from "../../../../client/requests";
-import { DrivenCluster, type Driver } from "../../../../components/rollout/controllerSteps";
-import { admitRestore, missingRestoredData } from "../../../../components/rollout/restoreAdmission";
-import type { Observed } from "../../../../core/plan/observed";
-import { planOf } from "../../../../core/plan/plan";
-import { CONFIRMED_BACKUP_VARIABLE } from "../../../../core/plan/restore";
-import { oneGone, runningCluster, settingsOf, withControllers } from "../../core/plan/cases";
+import type { RestoreState } from "../../../../client/requests.ts";
+import { DrivenCluster, type Driver } from "../../../../components/rollout/controllerSteps.ts";
+import { admitRestore, missingRestoredData } from "../../../../components/rollout/restoreAdmission.ts";
+import type { Observed } from "../../../../core/plan/observed.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { CONFIRMED_BACKUP_VARIABLE } from "../../../../core/plan/restore.ts";
+import { oneGone, runningCluster, settingsOf, withControllers } from "../../core/plan/cases.ts";
 
 const FILE = "20260131T120000Z-controller-0-3.4.10.db";
 const BACKUP = `gs://b/${FILE}`;

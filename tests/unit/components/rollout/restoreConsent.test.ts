@@ -1,9 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { AnswerTo } from "../../../../client/requests";
-import { consentRefusal, missingConsent } from "../../../../components/rollout/restoreConsent";
-import { CONFIRMED_BACKUP_VARIABLE, WRITES_LOST } from "../../../../core/plan/restore";
-import { build, cloudOf } from "../build";
-import { CLOUD, type Cloud, DISABLED_FOR_RESTORE, type Graph, type Scenario } from "../mocks";
+import type { AnswerTo } from "../../../../client/requests.ts";
+import { consentRefusal, missingConsent } from "../../../../components/rollout/restoreConsent.ts";
+import { CONFIRMED_BACKUP_VARIABLE, WRITES_LOST } from "../../../../core/plan/restore.ts";
+import { build, cloudOf } from "../build.ts";
+import { CLOUD, type Cloud, DISABLED_FOR_RESTORE, type Graph, type Scenario } from "../mocks.ts";
 
 const backup = "gs://b/20260131T120000Z-controller-0-3.4.10.db";
 const OTHER = "gs://b/20260201T120000Z-controller-0-3.4.10.db";

@@ -1,7 +1,7 @@
-import { parsePhase } from "../../../../core/controller/phases";
-import { CONFIRMED_BACKUP_VARIABLE } from "../../../../core/plan/restore";
-import { build, cloudOf } from "../build";
-import { DISABLED_FOR_RESTORE } from "../mocks";
+import { parsePhase } from "../../../../core/controller/phases.ts";
+import { CONFIRMED_BACKUP_VARIABLE } from "../../../../core/plan/restore.ts";
+import { build, cloudOf } from "../build.ts";
+import { DISABLED_FOR_RESTORE } from "../mocks.ts";
 
 const restoreFrom = "gs://b/20260131T120000Z-controller-0-3.4.10.db";
 const OTHER_BACKUP = "gs://b/20260201T120000Z-controller-0-3.4.10.db";

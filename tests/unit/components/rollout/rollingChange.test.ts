@@ -1,11 +1,11 @@
 import { setImmediate } from "node:timers/promises";
-import { ControllerError } from "../../../../client/errors";
-import { EtcdCluster } from "../../../../components/etcdCluster";
-import { repeat } from "../../../../components/rollout/liveSteps";
-import { REQUIRED } from "../../core/settings/parsed";
-import { cloudOf, outputsOf } from "../build";
-import { MockCluster } from "../mockCluster";
-import { type Graph, graphOf, type Scenario } from "../mocks";
+import { ControllerError } from "../../../../client/errors.ts";
+import { EtcdCluster } from "../../../../components/etcdCluster.ts";
+import { repeat } from "../../../../components/rollout/liveSteps.ts";
+import { REQUIRED } from "../../core/settings/parsed.ts";
+import { cloudOf, outputsOf } from "../build.ts";
+import { MockCluster } from "../mockCluster.ts";
+import { type Graph, graphOf, type Scenario } from "../mocks.ts";
 
 // These tests run the real components against controllers that can refuse, and VMs that restart.
 

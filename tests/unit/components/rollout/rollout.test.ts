@@ -1,7 +1,7 @@
-import type { MemberState } from "../../../../components/rollout/queue";
-import { type ControllerSteps, rollOut } from "../../../../components/rollout/rollout";
-import type { Observed } from "../../../../core/plan/observed";
-import { planOf } from "../../../../core/plan/plan";
+import type { MemberState } from "../../../../components/rollout/queue.ts";
+import { type ControllerSteps, rollOut } from "../../../../components/rollout/rollout.ts";
+import type { Observed } from "../../../../core/plan/observed.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
 import {
   NOTHING,
   type Raw,
@@ -9,7 +9,7 @@ import {
   settingsOf,
   withControllers,
   withVm,
-} from "../../core/plan/cases";
+} from "../../core/plan/cases.ts";
 
 const OTHER_TYPE = { machineType: "e2-standard-4" };
 const RESTORE = { restoreFrom: "gs://b/20260131T120000Z-controller-0-3.4.10.db" };

@@ -1,5 +1,5 @@
-import { build, cloudOf, marksOf } from "../build";
-import type { Graph } from "../mocks";
+import { build, cloudOf, marksOf } from "../build.ts";
+import type { Graph } from "../mocks.ts";
 
 // These tests check what the real resources wait for. rollout.test.ts tests the order itself.
 

@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
-import { EtcdCluster } from "../../../../components/etcdCluster";
-import { REQUIRED } from "../../core/settings/parsed";
-import { cloudOf, outputsOf } from "../build";
-import { graphOf } from "../mocks";
+import { EtcdCluster } from "../../../../components/etcdCluster.ts";
+import { REQUIRED } from "../../core/settings/parsed.ts";
+import { cloudOf, outputsOf } from "../build.ts";
+import { graphOf } from "../mocks.ts";
 
 const ADVICE = "controller-1: its VM is still stopped; run `pulumi up --refresh` to start it";
 

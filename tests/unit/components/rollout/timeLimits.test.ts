@@ -1,9 +1,9 @@
-import type { Verdict } from "../../../../client/requests";
-import { type ControllerDriver, DrivenCluster } from "../../../../components/rollout/controllerSteps";
-import type { MemberState } from "../../../../components/rollout/queue";
-import type { ControllerSteps } from "../../../../components/rollout/rollout";
-import { planOf } from "../../../../core/plan/plan";
-import { runningCluster, settingsOf } from "../../core/plan/cases";
+import type { Verdict } from "../../../../client/requests.ts";
+import { type ControllerDriver, DrivenCluster } from "../../../../components/rollout/controllerSteps.ts";
+import type { MemberState } from "../../../../components/rollout/queue.ts";
+import type { ControllerSteps } from "../../../../components/rollout/rollout.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { runningCluster, settingsOf } from "../../core/plan/cases.ts";
 
 const MINUTE_MS = 60_000;
 const BOOT_LIMIT_MINUTES = 8;

@@ -1,9 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
-import { lookUpVm } from "../../../../components/planning/observe";
-import type { VmOutcome } from "../../../../components/rollout/controllerSteps";
-import { watchVm } from "../../../../components/rollout/vmBoots";
-import type { ObservedVm } from "../../../../core/plan/observed";
-import { CLOUD, type Cloud, graphOf, stackGraphOf } from "../mocks";
+import { lookUpVm } from "../../../../components/planning/observe.ts";
+import type { VmOutcome } from "../../../../components/rollout/controllerSteps.ts";
+import { watchVm } from "../../../../components/rollout/vmBoots.ts";
+import type { ObservedVm } from "../../../../core/plan/observed.ts";
+import { CLOUD, type Cloud, graphOf, stackGraphOf } from "../mocks.ts";
 
 const [NAME, ZONE] = ["controller-0", "us-west1-a"];
 

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
-import { isConfigSecret } from "../../../../components/engine/configSecrets";
-import { runWithMocks } from "../../../../components/testing/runWithMocks";
+import { isConfigSecret } from "../../../../components/engine/configSecrets.ts";
+import { runWithMocks } from "../../../../components/testing/runWithMocks.ts";
 
 test("keys without a namespace get the project's, other values become JSON, and only secrets are secret", async () => {
   const program = () => {

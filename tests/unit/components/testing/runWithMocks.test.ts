@@ -1,9 +1,15 @@
 import childProcess from "node:child_process";
 import { Server, Socket } from "node:net";
-import { getImageOutput, getNetwork, getSubnetworkOutput, Network, Subnetwork } from "@pulumi/gcp/compute";
-import { CryptoKey, KeyRing } from "@pulumi/gcp/kms";
-import { Provider } from "@pulumi/gcp/provider";
-import { Bucket } from "@pulumi/gcp/storage";
+import {
+  getImageOutput,
+  getNetwork,
+  getSubnetworkOutput,
+  Network,
+  Subnetwork,
+} from "@pulumi/gcp/compute/index.js";
+import { CryptoKey, KeyRing } from "@pulumi/gcp/kms/index.js";
+import { Provider } from "@pulumi/gcp/provider.js";
+import { Bucket } from "@pulumi/gcp/storage/index.js";
 import * as pulumi from "@pulumi/pulumi";
 import {
   EtcdCluster,
@@ -11,10 +17,10 @@ import {
   readEtcdStack,
   runWithMocks,
   stackSettings,
-} from "../../../../components";
-import { validateOutputs } from "../../../../core/contract/outputs";
-import { recommendedRelease } from "../../../../core/etcd/upgrades";
-import { turnOffStackTraces } from "../stackTraces";
+} from "../../../../components/index.ts";
+import { validateOutputs } from "../../../../core/contract/outputs.ts";
+import { recommendedRelease } from "../../../../core/etcd/upgrades.ts";
+import { turnOffStackTraces } from "../stackTraces.ts";
 
 // These tests forbid warnings, and `npm run test:versions -- oldest` runs them with a provider that causes one.
 jest.mock("../../../../core/pulumiPackages", () => ({
@@ -229,6 +235,6 @@ test.each<[string, Parameters<typeof runWithMocks>, string]>([
 
 test("a program may load its own copy of the package", async () => {
   jest.resetModules();
-  const program = () => new (require("../../../../components").EtcdCluster)("etcd", SMALL).outputs();
+  const program = () => new (require("../../../../components/index.ts").EtcdCluster)("etcd", SMALL).outputs();
   expect((await runWithMocks(program)).vms).toHaveLength(1);
 });

@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
-import type { Alert } from "../../../../core/alerts/queries";
-import { MEMBERS_METRIC, OK_METRIC } from "../../../../core/alerts/reports";
-import type { TimeSeries } from "../../../../lab/monitoring/schemas";
-import { type Firing, firingByCluster, WATCHED } from "../../../alertRules";
-import { IS_SAMPLE } from "../../../sample";
+import type { Alert } from "../../../../core/alerts/queries.ts";
+import { MEMBERS_METRIC, OK_METRIC } from "../../../../core/alerts/reports.ts";
+import type { TimeSeries } from "../../../../lab/monitoring/schemas.ts";
+import { type Firing, firingByCluster, WATCHED } from "../../../alertRules.ts";
+import { IS_SAMPLE } from "../../../sample.ts";
 
 // Turns generated histories into the reports that the controllers would post, and has promtool evaluate them.
 

@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
-import { ALERTS } from "../../../../core/alerts/queries";
-import type { Firing } from "../../../alertRules";
-import { needs } from "../../../needs";
-import { IS_SAMPLE } from "../../../sample";
-import { counterexamples, type Reports } from "./histories";
+import { ALERTS } from "../../../../core/alerts/queries.ts";
+import type { Firing } from "../../../alertRules.ts";
+import { needs } from "../../../needs.ts";
+import { IS_SAMPLE } from "../../../sample.ts";
+import { counterexamples, type Reports } from "./histories.ts";
 
 // What docs/operate/monitoring.md promises, on generated histories. Each test is one run of promtool.
 

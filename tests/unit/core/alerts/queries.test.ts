@@ -1,7 +1,7 @@
-import { MEMBERS_METRIC, OK_METRIC } from "../../../../core/alerts/reports";
-import type { TimeSeries } from "../../../../lab/monitoring/schemas";
-import { firingMinutes, WATCHED } from "../../../alertRules";
-import { needs } from "../../../needs";
+import { MEMBERS_METRIC, OK_METRIC } from "../../../../core/alerts/reports.ts";
+import type { TimeSeries } from "../../../../lab/monitoring/schemas.ts";
+import { firingMinutes, WATCHED } from "../../../alertRules.ts";
+import { needs } from "../../../needs.ts";
 
 // The policies' queries in promtool, on made-up reports. promises.test.ts generates further histories, and
 // tests/soak/alerts.test.ts uses the reports of a real cluster.

@@ -4,7 +4,7 @@ import {
   memberOutputs,
   validateOutputs,
   validateSshAccess,
-} from "../../../../core/contract/outputs";
+} from "../../../../core/contract/outputs.ts";
 
 const MEMBER = {
   id: "f98dc20bce6225a0",

@@ -1,4 +1,4 @@
-import { renderAdvisedFlags } from "../../../../core/controller/advisedFlags";
+import { renderAdvisedFlags } from "../../../../core/controller/advisedFlags.ts";
 
 const OLD_CHECK = "EXPERIMENTAL_INITIAL_CORRUPT_CHECK=true";
 const OLD_HASHES = "EXPERIMENTAL_COMPACT_HASH_CHECK_ENABLED=true";

@@ -1,4 +1,7 @@
-import { parseCertificateFiles, renderCertificateFiles } from "../../../../core/controller/certificateFiles";
+import {
+  parseCertificateFiles,
+  renderCertificateFiles,
+} from "../../../../core/controller/certificateFiles.ts";
 
 test("each file follows its name, and every part ends with a newline", () => {
   const text = renderCertificateFiles("run 1", { "ca.pem": "CA\n", "kubernetes-key.pem": "KEY" });

@@ -1,6 +1,6 @@
-import { renderEtcdEnv } from "../../../../core/controller/etcdEnv";
-import { resolveSettings, type Settings } from "../../../../core/settings";
-import { REQUIRED } from "../settings/parsed";
+import { renderEtcdEnv } from "../../../../core/controller/etcdEnv.ts";
+import { resolveSettings, type Settings } from "../../../../core/settings/index.ts";
+import { REQUIRED } from "../settings/parsed.ts";
 
 const env = (changed: Partial<Settings> = {}) =>
   renderEtcdEnv({ ...resolveSettings(REQUIRED).settings, ...changed });

@@ -1,4 +1,4 @@
-import { tunnelPort, tunnelProblem } from "../../../../core/controller/iapTunnel";
+import { tunnelPort, tunnelProblem } from "../../../../core/controller/iapTunnel.ts";
 
 const VM = { name: "controller-1", zone: "us-west1-b", project: "p-1" };
 

@@ -1,5 +1,5 @@
-import * as layout from "../../../../core/controller/layout";
-import { read } from "../../repository";
+import * as layout from "../../../../core/controller/layout.ts";
+import { read } from "../../repository.ts";
 
 test("the program in remote/ has the same paths", () => {
   const program = read("remote/host/paths.py");

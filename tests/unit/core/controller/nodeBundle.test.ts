@@ -2,9 +2,13 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { contentHash } from "../../../../core/controller/contentHash";
-import { compressedBundle, parseNodeBundle, renderNodeBundle } from "../../../../core/controller/nodeBundle";
-import { needs } from "../../../needs";
+import { contentHash } from "../../../../core/controller/contentHash.ts";
+import {
+  compressedBundle,
+  parseNodeBundle,
+  renderNodeBundle,
+} from "../../../../core/controller/nodeBundle.ts";
+import { needs } from "../../../needs.ts";
 
 const onLinux = needs("Linux");
 

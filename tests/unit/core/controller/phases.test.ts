@@ -5,7 +5,7 @@ import {
   parseCommandName,
   parsePhase,
   renderPhase,
-} from "../../../../core/controller/phases";
+} from "../../../../core/controller/phases.ts";
 
 const VALUES = { name: "controller-0", version: "3.4.10", members: "a=https://b", instances: "1,2" };
 

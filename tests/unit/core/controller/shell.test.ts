@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseCommandOptions, shellCommand, shellQuote } from "../../../../core/controller/shell";
+import { parseCommandOptions, shellCommand, shellQuote } from "../../../../core/controller/shell.ts";
 
 const HOSTILE = [
   "",

@@ -12,14 +12,14 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { commandFailure } from "../../../../client/ssh/failure";
+import { commandFailure } from "../../../../client/ssh/failure.ts";
 import {
   announcedKey,
   consoleLines,
   renderKeyInstall,
   renderStartupScript,
-} from "../../../../core/controller/startupScript";
-import { needs } from "../../../needs";
+} from "../../../../core/controller/startupScript.ts";
+import { needs } from "../../../needs.ts";
 
 needs("Linux", "ssh", "/usr/sbin/sshd").describe("run by bash", () => {
   const RESTARTED = "reset-failed ssh.service\nrestart ssh.service\n";

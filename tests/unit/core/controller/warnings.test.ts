@@ -1,4 +1,4 @@
-import { warningsIn } from "../../../../core/controller/warnings";
+import { warningsIn } from "../../../../core/controller/warnings.ts";
 
 const line = (time: string, text: string) =>
   `etcd-node: controller-0: converge: WARNING at ${time}: ${text}\n`;

@@ -1,4 +1,9 @@
-import { bucketName, restoreRevision, revisionMismatch, revisionWarning } from "../../../../core/etcd/backup";
+import {
+  bucketName,
+  restoreRevision,
+  revisionMismatch,
+  revisionWarning,
+} from "../../../../core/etcd/backup.ts";
 
 test("only releases that cannot bump revisions get a warning, which says what to restart", () => {
   const versions = ["3.4.26", "3.4.27", "3.5.9", "3.5.10", "3.6.0"];

@@ -1,5 +1,5 @@
-import { expiryWarning } from "../../../../core/etcd/certificateExpiry";
-import { defaultSettings } from "../../../../core/settings";
+import { expiryWarning } from "../../../../core/etcd/certificateExpiry.ts";
+import { defaultSettings } from "../../../../core/settings/index.ts";
 
 const SETTINGS = defaultSettings();
 const NOW = new Date("2030-01-01T00:00:00Z");

@@ -6,7 +6,7 @@ import {
   LEAF_ROLES,
   leafSubject,
   memberSans,
-} from "../../../../core/etcd/certificates";
+} from "../../../../core/etcd/certificates.ts";
 
 const CONTROLLERS = [{ ip: "10.240.0.10" }, { ip: "10.240.0.11" }, { ip: "10.240.0.12" }];
 

@@ -1,5 +1,5 @@
-import { KNOWN_VERSIONS, knownSha256, releaseUrl } from "../../../../core/etcd/releases";
-import { compareVersions, formatVersion, parseVersion, type Version } from "../../../../core/etcd/version";
+import { KNOWN_VERSIONS, knownSha256, releaseUrl } from "../../../../core/etcd/releases.ts";
+import { compareVersions, formatVersion, parseVersion, type Version } from "../../../../core/etcd/version.ts";
 
 const SUMS: [version: string, amd64: string, arm64: string][] = [
   [

@@ -1,4 +1,4 @@
-import { declareControllers, initialCluster, SUBNET_CIDR } from "../../../../core/etcd/topology";
+import { declareControllers, initialCluster, SUBNET_CIDR } from "../../../../core/etcd/topology.ts";
 
 const ZONES = ["us-west1-a", "us-west1-b", "us-west1-c"];
 

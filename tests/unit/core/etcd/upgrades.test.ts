@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { knownSha256 } from "../../../../core/etcd/releases";
-import { MINORS, recommendedRelease, refuseUpgrade, refuseVersion } from "../../../../core/etcd/upgrades";
-import { parseVersion, type Version } from "../../../../core/etcd/version";
+import { knownSha256 } from "../../../../core/etcd/releases.ts";
+import { MINORS, recommendedRelease, refuseUpgrade, refuseVersion } from "../../../../core/etcd/upgrades.ts";
+import { parseVersion, type Version } from "../../../../core/etcd/version.ts";
 
 const version = (text: string) => parseVersion(text) as Version;
 
@@ -50,7 +50,7 @@ test("each recommended release is supported, has a known checksum and can be upg
 });
 
 test("remote/cluster/versions.py has the same version limits", () => {
-  const script = readFileSync(join(__dirname, "../../../../remote/cluster/versions.py"), "utf8");
+  const script = readFileSync(join(import.meta.dirname, "../../../../remote/cluster/versions.py"), "utf8");
   const floors = Object.entries(MINORS).filter(([, { from }]) => from);
   expect(floors.length).toBeGreaterThan(0);
   const written = /^UPGRADE_FROM = \{(.*)\}$/m.exec(script)?.[1];

@@ -1,6 +1,6 @@
-import type { Observed } from "../../../../core/plan/observed";
-import { planOf } from "../../../../core/plan/plan";
-import { type Raw, runningCluster, settingsOf, withControllers } from "./cases";
+import type { Observed } from "../../../../core/plan/observed.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { type Raw, runningCluster, settingsOf, withControllers } from "./cases.ts";
 
 const CHANGE = { dataDiskType: "pd-balanced" };
 

@@ -1,11 +1,11 @@
-import { withBackup } from "../../../../core/etcd/backup";
-import { declareControllers } from "../../../../core/etcd/topology";
-import { declaredSettings } from "../../../../core/plan/changes";
-import type { LastRun } from "../../../../core/plan/lastRun";
-import type { Observed, ObservedController, ObservedVm } from "../../../../core/plan/observed";
-import { hardwareOf } from "../../../../core/plan/vmHardware";
-import { declaredDisk, vmFingerprint } from "../../../../core/plan/vmShape";
-import { parseSettings } from "../settings/parsed";
+import { withBackup } from "../../../../core/etcd/backup.ts";
+import { declareControllers } from "../../../../core/etcd/topology.ts";
+import { declaredSettings } from "../../../../core/plan/changes.ts";
+import type { LastRun } from "../../../../core/plan/lastRun.ts";
+import type { Observed, ObservedController, ObservedVm } from "../../../../core/plan/observed.ts";
+import { hardwareOf } from "../../../../core/plan/vmHardware.ts";
+import { declaredDisk, vmFingerprint } from "../../../../core/plan/vmShape.ts";
+import { parseSettings } from "../settings/parsed.ts";
 
 export type Raw = Readonly<Record<string, string>>;
 

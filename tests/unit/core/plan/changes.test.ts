@@ -1,8 +1,8 @@
 import * as fc from "fast-check";
-import { declaredSettings, settingChanges } from "../../../../core/plan/changes";
-import { SETTINGS, type Settings } from "../../../../core/settings";
-import { effectText } from "../../../../core/settings/effects";
-import { settingsOf } from "./cases";
+import { declaredSettings, settingChanges } from "../../../../core/plan/changes.ts";
+import { effectText } from "../../../../core/settings/effects.ts";
+import { SETTINGS, type Settings } from "../../../../core/settings/index.ts";
+import { settingsOf } from "./cases.ts";
 
 const DEFAULTS = settingsOf({});
 const RANGES = ["10.250.0.0/24", "10.251.0.0/24", "10.252.0.0/24", "10.253.0.0/24"];

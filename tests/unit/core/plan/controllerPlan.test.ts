@@ -1,6 +1,6 @@
-import type { Observed, ObservedDisk } from "../../../../core/plan/observed";
-import { planOf } from "../../../../core/plan/plan";
-import { type HardwareProperties, hardwareHash, hardwareOf } from "../../../../core/plan/vmHardware";
+import type { Observed, ObservedDisk } from "../../../../core/plan/observed.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { type HardwareProperties, hardwareHash, hardwareOf } from "../../../../core/plan/vmHardware.ts";
 import {
   HARDWARE,
   halfDone,
@@ -10,7 +10,7 @@ import {
   settingsOf,
   withControllers,
   withVm,
-} from "./cases";
+} from "./cases.ts";
 
 const each = <K extends "status" | "expectsStop" | "mayReplaceVm" | "drift" | "mayReplaceDisk">(
   key: K,

@@ -1,4 +1,4 @@
-import { type DataDisks, dataLossProblem, replacedDisks } from "../../../../core/plan/dataDisks";
+import { type DataDisks, dataLossProblem, replacedDisks } from "../../../../core/plan/dataDisks.ts";
 
 const DISK = { zone: "us-west1-a", type: "pd-ssd", sizeGb: 50, kmsKey: "" };
 const three = (changed = {}) => ({

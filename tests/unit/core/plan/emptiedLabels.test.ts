@@ -1,6 +1,6 @@
-import type { Observed, ObservedDisk } from "../../../../core/plan/observed";
-import { planOf } from "../../../../core/plan/plan";
-import { NOTHING, runningCluster, settingsOf, withControllers, withVm } from "./cases";
+import type { Observed, ObservedDisk } from "../../../../core/plan/observed.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { NOTHING, runningCluster, settingsOf, withControllers, withVm } from "./cases.ts";
 
 type Labels = Record<string, string>;
 

@@ -1,5 +1,5 @@
-import { planOf } from "../../../../core/plan/plan";
-import { NOTHING, type Raw, runningCluster, settingsOf } from "./cases";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { NOTHING, type Raw, runningCluster, settingsOf } from "./cases.ts";
 
 const firstRunWarnings = (raw: Raw) => planOf(NOTHING, settingsOf(raw)).warnings;
 

@@ -1,9 +1,9 @@
-import { controllersOf } from "../../../../core/etcd/topology";
-import { declaredSettings } from "../../../../core/plan/changes";
-import { lastRunOf } from "../../../../core/plan/lastRun";
-import { planOf } from "../../../../core/plan/plan";
-import { vmFingerprint } from "../../../../core/plan/vmShape";
-import { runningCluster, settingsOf, withVm } from "./cases";
+import { controllersOf } from "../../../../core/etcd/topology.ts";
+import { declaredSettings } from "../../../../core/plan/changes.ts";
+import { lastRunOf } from "../../../../core/plan/lastRun.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { vmFingerprint } from "../../../../core/plan/vmShape.ts";
+import { runningCluster, settingsOf, withVm } from "./cases.ts";
 
 const SHORT = "projects/debian-cloud/global/images/family/debian-12";
 const URL = `https://www.googleapis.com/compute/v1/${SHORT}`;

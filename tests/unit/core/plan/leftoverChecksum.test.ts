@@ -1,6 +1,6 @@
-import { knownSha256 } from "../../../../core/etcd/releases";
-import { planOf } from "../../../../core/plan/plan";
-import { NOTHING, type Raw, runningCluster, settingsOf } from "./cases";
+import { knownSha256 } from "../../../../core/etcd/releases.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { NOTHING, type Raw, runningCluster, settingsOf } from "./cases.ts";
 
 const OWN_BUILD = { etcdVersion: "3.5.32", etcdSha256: "a".repeat(64) };
 const OFFICIAL = { etcdVersion: "3.5.32", etcdSha256: knownSha256("3.5.32", "amd64") ?? "" };

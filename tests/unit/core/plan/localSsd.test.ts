@@ -1,7 +1,7 @@
-import type { Observed } from "../../../../core/plan/observed";
-import { planOf } from "../../../../core/plan/plan";
-import { hardwareHash, hardwareOf } from "../../../../core/plan/vmHardware";
-import { NOTHING, type Raw, runningCluster, settingsOf, withVm } from "./cases";
+import type { Observed } from "../../../../core/plan/observed.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { hardwareHash, hardwareOf } from "../../../../core/plan/vmHardware.ts";
+import { NOTHING, type Raw, runningCluster, settingsOf, withVm } from "./cases.ts";
 
 const WITH_SSD = { machineType: "c3-standard-4-lssd" };
 const WITHOUT_SSD = { machineType: "c3-standard-4" };

@@ -1,12 +1,12 @@
-import { lastRunOf } from "../../../../core/plan/lastRun";
-import { planOf } from "../../../../core/plan/plan";
-import type { Settings } from "../../../../core/settings";
-import { flag } from "../../../../core/settings/kinds";
-import { NOT_KNOWN, placeholderLike } from "../../../../core/settings/outputRules";
-import { issue, makeRoot, ownCaSettings } from "../../../companyPki";
-import { type Raw, runningCluster, settingsOf } from "./cases";
-import { CURRENT, review, SAFE, secondLook } from "./review";
-import { CHANGES } from "./settingChanges";
+import { lastRunOf } from "../../../../core/plan/lastRun.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import type { Settings } from "../../../../core/settings/index.ts";
+import { flag } from "../../../../core/settings/kinds.ts";
+import { NOT_KNOWN, placeholderLike } from "../../../../core/settings/outputRules.ts";
+import { issue, makeRoot, ownCaSettings } from "../../../companyPki.ts";
+import { type Raw, runningCluster, settingsOf } from "./cases.ts";
+import { CURRENT, review, SAFE, secondLook } from "./review.ts";
+import { CHANGES } from "./settingChanges.ts";
 
 const ACCOUNT = "ssh@p.iam.gserviceaccount.com";
 

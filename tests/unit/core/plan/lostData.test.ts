@@ -1,12 +1,12 @@
-import { judgePreview } from "../../../../cli/guard/judge";
-import { renderTerminal } from "../../../../cli/guard/terminal";
-import type { Observed } from "../../../../core/plan/observed";
-import { planOf } from "../../../../core/plan/plan";
-import { restoreLine } from "../../../../core/plan/restore";
-import { machines, preview, stack, step } from "../../cli/guard/steps";
-import { NOTHING, oneGone, type Raw, runningCluster, settingsOf, withControllers } from "./cases";
-import { CURRENT, review, SAFE, secondLook } from "./review";
-import { CHANGES } from "./settingChanges";
+import { judgePreview } from "../../../../cli/guard/judge.ts";
+import { renderTerminal } from "../../../../cli/guard/terminal.ts";
+import type { Observed } from "../../../../core/plan/observed.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { restoreLine } from "../../../../core/plan/restore.ts";
+import { machines, preview, stack, step } from "../../cli/guard/steps.ts";
+import { NOTHING, oneGone, type Raw, runningCluster, settingsOf, withControllers } from "./cases.ts";
+import { CURRENT, review, SAFE, secondLook } from "./review.ts";
+import { CHANGES } from "./settingChanges.ts";
 
 describe("replacing data disks", () => {
   const single = { ...CURRENT, controllerCount: "1" };

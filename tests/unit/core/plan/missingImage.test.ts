@@ -1,7 +1,7 @@
-import type { Observed } from "../../../../core/plan/observed";
-import { planOf } from "../../../../core/plan/plan";
-import { hardwareOf } from "../../../../core/plan/vmHardware";
-import { type Raw, runningCluster, settingsOf, withControllers, withVm } from "./cases";
+import type { Observed } from "../../../../core/plan/observed.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { hardwareOf } from "../../../../core/plan/vmHardware.ts";
+import { type Raw, runningCluster, settingsOf, withControllers, withVm } from "./cases.ts";
 
 const IMAGE = "projects/debian-cloud/global/images/debian-12-bookworm-v20261111";
 const MISSING = 'image: got "x"; Error 404';

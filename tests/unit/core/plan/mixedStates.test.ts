@@ -1,6 +1,6 @@
-import { nameConflictProblem } from "../../../../core/plan/foundations";
-import { planOf } from "../../../../core/plan/plan";
-import { oneGone, runningCluster, settingsOf, withControllers } from "./cases";
+import { nameConflictProblem } from "../../../../core/plan/foundations.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { oneGone, runningCluster, settingsOf, withControllers } from "./cases.ts";
 
 // In these states, some controllers have a VM and others do not. Only such a state tells "all" from "any".
 

@@ -1,6 +1,6 @@
-import type { Observed } from "../../../../core/plan/observed";
-import { planOf } from "../../../../core/plan/plan";
-import { NOTHING, type Raw, runningCluster, settingsOf, withControllers } from "./cases";
+import type { Observed } from "../../../../core/plan/observed.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { NOTHING, type Raw, runningCluster, settingsOf, withControllers } from "./cases.ts";
 
 const OWN = "etcd-controller@p.iam.gserviceaccount.com";
 const OTHER = "vms@p.iam.gserviceaccount.com";

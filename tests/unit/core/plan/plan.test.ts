@@ -1,9 +1,9 @@
-import { recommendedRelease } from "../../../../core/etcd/upgrades";
-import { declaredSettings } from "../../../../core/plan/changes";
-import type { Observed } from "../../../../core/plan/observed";
-import { planOf } from "../../../../core/plan/plan";
-import { parseSettings } from "../settings/parsed";
-import { halfDone, NOTHING, type Raw, runningCluster, settingsOf, withControllers, withVm } from "./cases";
+import { recommendedRelease } from "../../../../core/etcd/upgrades.ts";
+import { declaredSettings } from "../../../../core/plan/changes.ts";
+import type { Observed } from "../../../../core/plan/observed.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { parseSettings } from "../settings/parsed.ts";
+import { halfDone, NOTHING, type Raw, runningCluster, settingsOf, withControllers, withVm } from "./cases.ts";
 
 test("all refusals are reported together", () => {
   const settings = settingsOf({ networkName: "a", subnetName: "b", subnetCidr: "10.0.0.0/24" });

@@ -1,7 +1,7 @@
-import type { Observed } from "../../../../core/plan/observed";
-import { planOf } from "../../../../core/plan/plan";
-import { hardwareHash } from "../../../../core/plan/vmHardware";
-import { type Raw, runningCluster, settingsOf, withControllers, withVm } from "./cases";
+import type { Observed } from "../../../../core/plan/observed.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { hardwareHash } from "../../../../core/plan/vmHardware.ts";
+import { type Raw, runningCluster, settingsOf, withControllers, withVm } from "./cases.ts";
 
 // settings.test.ts changes every setting of a protected cluster. These are the cases in which the VMs differ.
 

@@ -1,6 +1,6 @@
-import type { Observed } from "../../../../core/plan/observed";
-import { planOf } from "../../../../core/plan/plan";
-import { NOTHING, type Raw, runningCluster, settingsOf } from "./cases";
+import type { Observed } from "../../../../core/plan/observed.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { NOTHING, type Raw, runningCluster, settingsOf } from "./cases.ts";
 
 const US_EAST = { region: "us-east1", zones: '["us-east1-b","us-east1-c","us-east1-d"]' };
 const CONFIGURED = { providerRegion: "europe-west1", hasExplicitProvider: false };

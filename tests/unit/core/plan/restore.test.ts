@@ -1,6 +1,6 @@
-import { planOf } from "../../../../core/plan/plan";
-import { restoreLine } from "../../../../core/plan/restore";
-import { NOTHING, runningCluster, settingsOf } from "./cases";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { restoreLine } from "../../../../core/plan/restore.ts";
+import { NOTHING, runningCluster, settingsOf } from "./cases.ts";
 
 const backup = (version: string) => `gs://my-backups/20260131T120059Z-controller-0-${version}.db`;
 

@@ -1,10 +1,10 @@
-import { judgePreview } from "../../../../cli/guard/judge";
-import { renderMarkdown } from "../../../../cli/guard/markdown";
-import { renderTerminal } from "../../../../cli/guard/terminal";
-import type { Observed } from "../../../../core/plan/observed";
-import { planOf } from "../../../../core/plan/plan";
-import type { Settings } from "../../../../core/settings";
-import { changes, preview, stack, step } from "../../cli/guard/steps";
+import { judgePreview } from "../../../../cli/guard/judge.ts";
+import { renderMarkdown } from "../../../../cli/guard/markdown.ts";
+import { renderTerminal } from "../../../../cli/guard/terminal.ts";
+import type { Observed } from "../../../../core/plan/observed.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import type { Settings } from "../../../../core/settings/index.ts";
+import { changes, preview, stack, step } from "../../cli/guard/steps.ts";
 
 export const SAFE = "✓ Safe.";
 export const secondLook = (loss: string) => `! Take a second look: this run ${loss}.`;

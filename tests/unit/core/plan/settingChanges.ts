@@ -1,6 +1,6 @@
-import type { SettingValues } from "../../../../core/settings";
-import { issue, makeRoot, ownCaSettings } from "../../../companyPki";
-import type { Raw } from "./cases";
+import type { SettingValues } from "../../../../core/settings/index.ts";
+import { issue, makeRoot, ownCaSettings } from "../../../companyPki.ts";
+import type { Raw } from "./cases.ts";
 
 interface Case {
   /** The cluster's current settings, apart from the defaults. */

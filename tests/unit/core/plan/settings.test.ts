@@ -1,6 +1,6 @@
-import { planOf } from "../../../../core/plan/plan";
-import { halfDone, NOTHING, oneGone, runningCluster, settingsOf } from "./cases";
-import { CHANGES, REPLACING } from "./settingChanges";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { halfDone, NOTHING, oneGone, runningCluster, settingsOf } from "./cases.ts";
+import { CHANGES, REPLACING } from "./settingChanges.ts";
 
 describe.each(Object.entries(CHANGES))("changing %s", (name, { from = {}, to, says, refuses }) => {
   test("is allowed on a new stack", () => {

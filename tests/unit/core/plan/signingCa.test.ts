@@ -1,5 +1,5 @@
-import { planOf } from "../../../../core/plan/plan";
-import { runningCluster, settingsOf } from "./cases";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { runningCluster, settingsOf } from "./cases.ts";
 
 const ca = (caTrusted: string, caActive: string) => ({ caTrusted, caActive });
 

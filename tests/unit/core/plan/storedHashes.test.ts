@@ -1,5 +1,5 @@
-import { hardwareHash, hardwareOf } from "../../../../core/plan/vmHardware";
-import { HARDWARE, type Raw, runningCluster } from "./cases";
+import { hardwareHash, hardwareOf } from "../../../../core/plan/vmHardware.ts";
+import { HARDWARE, type Raw, runningCluster } from "./cases.ts";
 
 // VMs and stack outputs store these hashes, so with other values a takeover would find every VM changed. The expected
 // values are those of format 9ceef1f.

@@ -1,10 +1,10 @@
-import { controllersOf } from "../../../../core/etcd/topology";
-import { MAY_STAY_DOWN } from "../../../../core/plan/messages";
-import type { ObservedVm } from "../../../../core/plan/observed";
-import { planOf } from "../../../../core/plan/plan";
-import { type HardwareProperties, hardwareHash, hardwareOf } from "../../../../core/plan/vmHardware";
-import { vmFingerprint } from "../../../../core/plan/vmShape";
-import { HARDWARE, type Raw, runningCluster, settingsOf, withVm } from "./cases";
+import { controllersOf } from "../../../../core/etcd/topology.ts";
+import { MAY_STAY_DOWN } from "../../../../core/plan/messages.ts";
+import type { ObservedVm } from "../../../../core/plan/observed.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { type HardwareProperties, hardwareHash, hardwareOf } from "../../../../core/plan/vmHardware.ts";
+import { vmFingerprint } from "../../../../core/plan/vmShape.ts";
+import { HARDWARE, type Raw, runningCluster, settingsOf, withVm } from "./cases.ts";
 
 const LARGER = { machineType: "e2-standard-4" };
 const OTHER_ACCOUNT = "vms@p.iam.gserviceaccount.com";

@@ -1,15 +1,15 @@
-import { type Controller, controllersOf } from "../../../../core/etcd/topology";
-import { planOf } from "../../../../core/plan/plan";
+import { type Controller, controllersOf } from "../../../../core/etcd/topology.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
 import {
   differingProperties,
   HARDWARE_INPUTS,
   hardwareHash,
   hardwareOf,
-} from "../../../../core/plan/vmHardware";
-import { vmShape } from "../../../../core/plan/vmShape";
-import { SETTINGS } from "../../../../core/settings";
-import { HARDWARE, type Raw, runningCluster, settingsOf, withVm } from "./cases";
-import { CHANGES } from "./settingChanges";
+} from "../../../../core/plan/vmHardware.ts";
+import { vmShape } from "../../../../core/plan/vmShape.ts";
+import { SETTINGS } from "../../../../core/settings/index.ts";
+import { HARDWARE, type Raw, runningCluster, settingsOf, withVm } from "./cases.ts";
+import { CHANGES } from "./settingChanges.ts";
 
 // These fail if a property of the VM has been added only in part: see docs/develop/add-a-setting.md.
 

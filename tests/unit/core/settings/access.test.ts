@@ -1,4 +1,4 @@
-import { problemsOf } from "./problemsOf";
+import { problemsOf } from "./problemsOf.ts";
 
 const RANGE = "write an IPv4 range such as 10.240.0.0/24, with zero host bits";
 const WORLD = "use only the range that needs access, /8 or narrower";

@@ -1,5 +1,5 @@
-import { parseSettings } from "./parsed";
-import { problemsOf } from "./problemsOf";
+import { parseSettings } from "./parsed.ts";
+import { problemsOf } from "./problemsOf.ts";
 
 const HOST_KEY = `ssh-ed25519 ${"A".repeat(68)}`;
 const GOOD = { host: "bastion.example", user: "ops", hostKey: HOST_KEY };

@@ -1,6 +1,6 @@
-import { settingChanges } from "../../../../core/plan/changes";
-import { resolveSettings, SETTING_NAMES, SETTINGS, settingsArgs } from "../../../../core/settings";
-import { REQUIRED } from "./parsed";
+import { settingChanges } from "../../../../core/plan/changes.ts";
+import { resolveSettings, SETTING_NAMES, SETTINGS, settingsArgs } from "../../../../core/settings/index.ts";
+import { REQUIRED } from "./parsed.ts";
 
 const CEILING = 2 ** 20;
 

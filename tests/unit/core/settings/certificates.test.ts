@@ -1,4 +1,4 @@
-import { problemsOf } from "./problemsOf";
+import { problemsOf } from "./problemsOf.ts";
 
 const ALGORITHM = "use ECDSA (P-256) or RSA (2048 bits)";
 const GENERATIONS = "trust one CA generation, or two while rotating";

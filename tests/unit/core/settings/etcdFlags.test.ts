@@ -1,8 +1,8 @@
-import { renderEtcdEnv } from "../../../../core/controller/etcdEnv";
-import { planOf } from "../../../../core/plan/plan";
-import { type Raw, runningCluster, settingsOf } from "../plan/cases";
-import { parseSettings } from "./parsed";
-import { problemsOf } from "./problemsOf";
+import { renderEtcdEnv } from "../../../../core/controller/etcdEnv.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
+import { type Raw, runningCluster, settingsOf } from "../plan/cases.ts";
+import { parseSettings } from "./parsed.ts";
+import { problemsOf } from "./problemsOf.ts";
 
 const ECDSA = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256";
 const RSA = "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256";

@@ -1,4 +1,4 @@
-import { problemsOf } from "./problemsOf";
+import { problemsOf } from "./problemsOf.ts";
 
 const problemsWith = (labels: Record<string, string>) => problemsOf({ labels: JSON.stringify(labels) });
 

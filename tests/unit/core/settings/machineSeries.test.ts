@@ -1,4 +1,4 @@
-import { MACHINE_SERIES, seriesName, seriesOf } from "../../../../core/settings/machineSeries";
+import { MACHINE_SERIES, seriesName, seriesOf } from "../../../../core/settings/machineSeries.ts";
 
 test.each([
   ["n2-standard-4", "n2"],

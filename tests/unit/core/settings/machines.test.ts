@@ -1,6 +1,6 @@
-import { seriesOf } from "../../../../core/settings/machineSeries";
-import { parseSettings } from "./parsed";
-import { problemsOf } from "./problemsOf";
+import { seriesOf } from "../../../../core/settings/machineSeries.ts";
+import { parseSettings } from "./parsed.ts";
+import { problemsOf } from "./problemsOf.ts";
 
 const GCE_NAME = "write a GCE name: lower case, digits and hyphens";
 const COUNT = "use 1, 3, 5 or 7: an even number adds no fault tolerance";

@@ -1,6 +1,6 @@
-import { resolveSettings, type SettingsArgs } from "../../../../core/settings";
-import { parseSettings, REQUIRED } from "./parsed";
-import { problemsOf } from "./problemsOf";
+import { resolveSettings, type SettingsArgs } from "../../../../core/settings/index.ts";
+import { parseSettings, REQUIRED } from "./parsed.ts";
+import { problemsOf } from "./problemsOf.ts";
 
 const SHA = "0123456789abcdef".repeat(4);
 const SUBNET = "projects/p/regions/us-west1/subnetworks/s";

@@ -1,8 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { declaredSettings } from "../../../../core/plan/changes";
-import { ownCaProblems } from "../../../../core/plan/ownCa";
-import { planOf } from "../../../../core/plan/plan";
+import { declaredSettings } from "../../../../core/plan/changes.ts";
+import { ownCaProblems } from "../../../../core/plan/ownCa.ts";
+import { planOf } from "../../../../core/plan/plan.ts";
 import {
   CA_EXTENSIONS,
   issue,
@@ -10,10 +10,10 @@ import {
   LEAF_EXTENSIONS,
   makeRoot,
   ownCaSettings,
-} from "../../../companyPki";
-import { needs } from "../../../needs";
-import { NOTHING, type Raw, runningCluster, settingsOf } from "../plan/cases";
-import { problemsOf } from "./problemsOf";
+} from "../../../companyPki.ts";
+import { needs } from "../../../needs.ts";
+import { NOTHING, type Raw, runningCluster, settingsOf } from "../plan/cases.ts";
+import { problemsOf } from "./problemsOf.ts";
 
 const root = makeRoot();
 const ca = issue(root);

@@ -1,7 +1,7 @@
-import { recommendedRelease } from "../../../../core/etcd/upgrades";
-import { SETTING_NAMES, SettingsError } from "../../../../core/settings";
-import { parseSettings } from "./parsed";
-import { problemsOf } from "./problemsOf";
+import { recommendedRelease } from "../../../../core/etcd/upgrades.ts";
+import { SETTING_NAMES, SettingsError } from "../../../../core/settings/index.ts";
+import { parseSettings } from "./parsed.ts";
+import { problemsOf } from "./problemsOf.ts";
 
 test("an empty stack gets the cluster of Kubernetes The Hard Way", () => {
   expect(parseSettings({}).settings).toEqual({

@@ -1,4 +1,4 @@
-import { resolveSettings, settingsArgs } from "../../../../core/settings";
+import { resolveSettings, settingsArgs } from "../../../../core/settings/index.ts";
 
 /** The one setting that has no default. */
 export const REQUIRED = { etcdVersion: "3.4.10" } as const;

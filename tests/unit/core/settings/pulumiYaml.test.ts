@@ -1,16 +1,17 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { recommendedRelease } from "../../../../core/etcd/upgrades";
-import { SETTING_NAMES } from "../../../../core/settings";
-import { parseSettings, REQUIRED } from "./parsed";
+import { recommendedRelease } from "../../../../core/etcd/upgrades.ts";
+import { SETTING_NAMES } from "../../../../core/settings/index.ts";
+import { parseSettings, REQUIRED } from "./parsed.ts";
 
 const PREFIX = "etcd-on-gce:";
 
 type Config = Record<string, unknown>;
 
 function configOf(file: string): Config {
-  return (parse(readFileSync(join(__dirname, "../../../..", file), "utf8")) as { config: Config }).config;
+  return (parse(readFileSync(join(import.meta.dirname, "../../../..", file), "utf8")) as { config: Config })
+    .config;
 }
 
 /** Converts configuration as Pulumi does for a program: strings stay, and everything else becomes JSON. */

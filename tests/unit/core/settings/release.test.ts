@@ -1,7 +1,7 @@
-import { recommendedRelease } from "../../../../core/etcd/upgrades";
-import { resolveSettings, SETTINGS } from "../../../../core/settings";
-import { parseSettings } from "./parsed";
-import { problemsOf } from "./problemsOf";
+import { recommendedRelease } from "../../../../core/etcd/upgrades.ts";
+import { resolveSettings, SETTINGS } from "../../../../core/settings/index.ts";
+import { parseSettings } from "./parsed.ts";
+import { problemsOf } from "./problemsOf.ts";
 
 const SHA = "a".repeat(64);
 const KNOWN = "3.4.10, 3.4.13, 3.4.24, 3.4.27, 3.5.26, 3.5.32, 3.5.33, 3.6.14, 3.6.17";

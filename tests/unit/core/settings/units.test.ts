@@ -1,6 +1,6 @@
-import type { SettingValues } from "../../../../core/settings";
-import { parseSettings } from "./parsed";
-import { problemsOf } from "./problemsOf";
+import type { SettingValues } from "../../../../core/settings/index.ts";
+import { parseSettings } from "./parsed.ts";
+import { problemsOf } from "./problemsOf.ts";
 
 test.each<[keyof SettingValues, string, number]>([
   ["quotaBackendBytes", "4GiB", 4 * 2 ** 30],

@@ -1,8 +1,8 @@
-import { defectsOf } from "../../../../core/etcd/defects";
-import { KNOWN_VERSIONS } from "../../../../core/etcd/releases";
-import { recommendedRelease, refuseVersion } from "../../../../core/etcd/upgrades";
-import { isOlderThan, parseVersion, type Version } from "../../../../core/etcd/version";
-import { parseSettings } from "./parsed";
+import { defectsOf } from "../../../../core/etcd/defects.ts";
+import { KNOWN_VERSIONS } from "../../../../core/etcd/releases.ts";
+import { recommendedRelease, refuseVersion } from "../../../../core/etcd/upgrades.ts";
+import { isOlderThan, parseVersion, type Version } from "../../../../core/etcd/version.ts";
+import { parseSettings } from "./parsed.ts";
 
 const warningsAt = (etcdVersion: string, controllerCount = "3") =>
   parseSettings({ etcdVersion, controllerCount, etcdSha256: "a".repeat(64) }).warnings;

@@ -1,4 +1,4 @@
-import type { TestNode } from "./node";
+import type { TestNode } from "./node.ts";
 
 const CHANGE = /^etcdctl .*?(member (?:add|remove|promote) \S+|move-leader \S+)/;
 const SERVICE = /^systemctl ((?:start|stop|restart) (?:--no-block )?etcd)$/;

@@ -1,6 +1,6 @@
-import { declareControllers, initialCluster } from "../../../../core/etcd/topology";
-import type { TestNode } from "./node";
-import type { Certificates } from "./pki";
+import { declareControllers, initialCluster } from "../../../../core/etcd/topology.ts";
+import type { TestNode } from "./node.ts";
+import type { Certificates } from "./pki.ts";
 
 interface Member {
   readonly id: string;

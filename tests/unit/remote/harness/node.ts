@@ -11,11 +11,11 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { sentFiles } from "../../../../components/resources/sentFiles";
-import { contentHash } from "../../../../core/controller/contentHash";
-import { DECLARED_FILES, NODE_LIB_DIR } from "../../../../core/controller/layout";
-import { type Phase, type PhaseValues, phaseDocument } from "../../../../core/controller/phases";
-import { addSpies, copyTree, fstab, makeTree } from "./tree";
+import { sentFiles } from "../../../../components/resources/sentFiles.ts";
+import { contentHash } from "../../../../core/controller/contentHash.ts";
+import { DECLARED_FILES, NODE_LIB_DIR } from "../../../../core/controller/layout.ts";
+import { type Phase, type PhaseValues, phaseDocument } from "../../../../core/controller/phases.ts";
+import { addSpies, copyTree, fstab, makeTree } from "./tree.ts";
 
 /** How a run ended. */
 export interface RunResult {
@@ -75,11 +75,14 @@ export function asTemplate(node: TestNode): TestNode {
 
 /** One node: a tree on disk in which the real phases run, with fakes for what a test cannot have. */
 export class TestNode {
-  constructor(
-    readonly tree: string,
-    readonly name: string,
-    readonly ip: string,
-  ) {}
+  readonly tree: string;
+  readonly name: string;
+  readonly ip: string;
+  constructor(tree: string, name: string, ip: string) {
+    this.tree = tree;
+    this.name = name;
+    this.ip = ip;
+  }
 
   /** Another node in the same state; removed after the test. */
   copy(): TestNode {
@@ -121,7 +124,7 @@ export class TestNode {
     if (options.spyOnAll) addSpies(this.tree);
     writeFileSync(this.at("/fake/fstab"), fstab(this.tree, options.roomMib ?? 0));
     const sandbox = [
-      join(__dirname, "sandbox.sh"),
+      join(import.meta.dirname, "sandbox.sh"),
       this.tree,
       this.name,
       (options.listening ?? []).join(" "),

@@ -1,9 +1,9 @@
 import { mkdirSync } from "node:fs";
-import type { PhaseValues } from "../../../../core/controller/phases";
-import { declaredMembers, SEED, setCertificates, setCluster } from "./cluster";
-import { newNode, type RunOptions, type RunResult, type TestNode } from "./node";
-import { type Certificates, certificatesOnStdin } from "./pki";
-import { installRelease } from "./release";
+import type { PhaseValues } from "../../../../core/controller/phases.ts";
+import { declaredMembers, SEED, setCertificates, setCluster } from "./cluster.ts";
+import { newNode, type RunOptions, type RunResult, type TestNode } from "./node.ts";
+import { type Certificates, certificatesOnStdin } from "./pki.ts";
+import { installRelease } from "./release.ts";
 
 export const VERSION = "3.4.10";
 

@@ -1,4 +1,4 @@
-import { issue } from "../../../companyPki";
+import { issue } from "../../../companyPki.ts";
 
 /** What `bootstrap` gets on stdin. */
 export interface Certificates {

@@ -3,12 +3,12 @@ import { createHash } from "node:crypto";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { TestNode } from "./node";
+import type { TestNode } from "./node.ts";
 
 const BINARIES = ["etcd", "etcdctl"];
 
 function fakeBinary(name: string, version: string): string {
-  return readFileSync(join(__dirname, "fakes/release", name), "utf8").replace("@VERSION@", version);
+  return readFileSync(join(import.meta.dirname, "fakes/release", name), "utf8").replace("@VERSION@", version);
 }
 
 /**

@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import type { RunOptions, RunResult, TestNode } from "./node";
+import type { RunOptions, RunResult, TestNode } from "./node.ts";
 
 /** What the metadata server gives the VM's account. */
 export const TOKEN = "ya29.secret-token";

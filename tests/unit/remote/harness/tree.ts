@@ -20,7 +20,7 @@ const SYSTEM = ["bin", "sbin", "lib", "lib32", "lib64", "libexec", "share"]
   .concat("/etc/alternatives");
 const DEVICES = ["/dev/null", "/dev/zero", "/dev/random", "/dev/urandom"];
 
-const FAKES = join(__dirname, "fakes");
+const FAKES = join(import.meta.dirname, "fakes");
 
 /** The files in Debian's /etc that the phases read. The user `etcd` does not exist yet. */
 const ETC: Readonly<Record<string, string>> = {

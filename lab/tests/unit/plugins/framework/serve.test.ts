@@ -1,9 +1,9 @@
 import { promisify } from "node:util";
 import * as grpc from "@grpc/grpc-js";
-import { EngineService } from "@pulumi/pulumi/proto/engine_grpc_pb";
-import { type LogRequest, LogSeverity } from "@pulumi/pulumi/proto/engine_pb";
-import { Empty } from "google-protobuf/google/protobuf/empty_pb";
-import { engineLog } from "../../../../plugins/framework/serve";
+import { EngineService } from "@pulumi/pulumi/proto/engine_grpc_pb.js";
+import { type LogRequest, LogSeverity } from "@pulumi/pulumi/proto/engine_pb.js";
+import { Empty } from "google-protobuf/google/protobuf/empty_pb.js";
+import { engineLog } from "../../../../plugins/framework/serve.ts";
 
 test("a log line reaches the engine as a status, which a terminal does not keep", async () => {
   const received: object[] = [];

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
-import * as pb from "@pulumi/pulumi/proto/provider_pb";
-import { type Context, NO_DIFFERENCE, type PluginDefinition } from "../../../../plugins/framework/plugin";
-import { providerService } from "../../../../plugins/framework/service";
+import * as pb from "@pulumi/pulumi/proto/provider_pb.js";
+import { type Context, NO_DIFFERENCE, type PluginDefinition } from "../../../../plugins/framework/plugin.ts";
+import { providerService } from "../../../../plugins/framework/service.ts";
 
 const TYPE = "test:index:Thing";
 

@@ -1,12 +1,12 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { parseConfig } from "../../../../plugins/gcp/config";
+import { parseConfig } from "../../../../plugins/gcp/config.ts";
 
 test.each(["", "examples/own-program/"])(
   "the stand-in accepts the settings of %sPulumi.lab.yaml",
   (folder) => {
-    const file = join(__dirname, "../../../../..", folder, "Pulumi.lab.yaml");
+    const file = join(import.meta.dirname, "../../../../..", folder, "Pulumi.lab.yaml");
     const { config } = parse(readFileSync(file, "utf8")) as { config: Record<string, unknown> };
     const settings = Object.entries(config).flatMap(([key, value]) =>
       key.startsWith("gcp:") ? [[key.slice("gcp:".length), String(value)]] : [],

@@ -1,6 +1,6 @@
-import type { Api } from "../../../../plugins/gcp/api";
-import { instance } from "../../../../plugins/gcp/instance";
-import type { Apis } from "../../../../plugins/gcp/kind";
+import type { Api } from "../../../../plugins/gcp/api.ts";
+import { instance } from "../../../../plugins/gcp/instance.ts";
+import type { Apis } from "../../../../plugins/gcp/kind.ts";
 
 afterEach(() => jest.restoreAllMocks());
 

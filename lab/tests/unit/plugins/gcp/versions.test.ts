@@ -1,4 +1,4 @@
-import { gcpPlugin } from "../../../../plugins/gcp/plugin";
+import { gcpPlugin } from "../../../../plugins/gcp/plugin.ts";
 
 const DISK = { name: "data", project: "p", zone: "us-west1-a" };
 const withKey = (name: string) => ({

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
-import { UNKNOWN, type Value } from "../../../../plugins/framework";
-import { pack, unpack } from "../../../../plugins/terraform/msgpack";
+import { UNKNOWN, type Value } from "../../../../plugins/framework/index.ts";
+import { pack, unpack } from "../../../../plugins/terraform/msgpack.ts";
 
 test.each<[string, Value]>([
   ["7f", 127],

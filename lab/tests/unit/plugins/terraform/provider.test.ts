@@ -1,4 +1,4 @@
-import { requireNoRouteOut } from "../../../../plugins/terraform/provider";
+import { requireNoRouteOut } from "../../../../plugins/terraform/provider.ts";
 
 const ZEROS = "0".repeat(32);
 const ipv4 = (destination: string, mask: string) =>
