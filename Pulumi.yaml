@@ -5,7 +5,7 @@ requiredPulumiVersion: ">=3.248.0"
 runtime:
   name: nodejs
   options:
-    typescript: true
+    typescript: false
 config:
   controllerCount:
     default: 3

@@ -1,4 +1,4 @@
 import { EtcdCluster } from "./components/etcdCluster.ts";
 import { stackSettings } from "./components/stackSettings.ts";
 
-export = async () => new EtcdCluster("etcd", stackSettings()).outputs();
+export default async () => new EtcdCluster("etcd", stackSettings()).outputs();

@@ -1,7 +1,7 @@
 const transform = {
   "^.+\\.[jt]s$": [
     "@swc/jest",
-    { jsc: { target: "es2022", parser: { syntax: "typescript" } }, module: { type: "commonjs" } },
+    { jsc: { target: "esnext", parser: { syntax: "typescript" } }, module: { type: "commonjs" } },
   ],
 };
 
@@ -24,20 +24,20 @@ const ES_MODULES = [
 
 const project = (name, folders, globalSetup) => ({
   displayName: name,
-  rootDir: __dirname,
+  rootDir: import.meta.dirname,
   testMatch: folders.map((folder) => `<rootDir>/${folder}/**/*.test.ts`),
   transform,
   transformIgnorePatterns: [`/node_modules/(?!(${ES_MODULES.join("|")})/)(?!.*/node_modules/)`],
   modulePathIgnorePatterns: ["<rootDir>/.lab"],
   // examples/own-program imports the package by its npm name.
-  moduleNameMapper: { "^etcd-on-gce$": "<rootDir>/components" },
+  moduleNameMapper: { "^etcd-on-gce$": "<rootDir>/components/index.ts" },
   ...(globalSetup ? { globalSetup: `<rootDir>/${globalSetup}` } : {}),
 });
 
 // Many tests create a controller's files, whose modes must not depend on the umask of whoever runs the tests.
 process.umask(0o022);
 
-module.exports = {
+export default {
   // By default Jest leaves one core idle.
   maxWorkers: "100%",
   // Long enough for a real cluster, and for any test on a busy machine.
@@ -49,16 +49,16 @@ module.exports = {
     {
       ...project("unit", ["tests/unit", "tests/bench/unit", "lab/tests/unit"]),
       // See docs/develop/testing.md#how-jest-is-set-up.
-      testEnvironment: "<rootDir>/tests/jest/environment.js",
+      testEnvironment: "<rootDir>/tests/jest/environment.cjs",
       setupFilesAfterEnv: [
         "<rootDir>/tests/jest/sharedPackages.ts",
         "<rootDir>/tests/jest/allowPlainMocks.ts",
       ],
     },
     project("conformance", ["lab/tests/conformance"]),
-    project("e2e", ["tests/e2e"], "tests/e2e/harness/releases.js"),
-    project("soak", ["tests/soak"], "tests/e2e/harness/releases.js"),
+    project("e2e", ["tests/e2e"], "tests/e2e/harness/releases.ts"),
+    project("soak", ["tests/soak"], "tests/e2e/harness/releases.ts"),
     // scripts/testPulumiVersions.sh and the workflow `official-plugins` each run one file of this project.
-    project("versions", ["tests/versions"], "tests/e2e/harness/releases.js"),
+    project("versions", ["tests/versions"], "tests/e2e/harness/releases.ts"),
   ],
 };

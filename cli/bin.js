@@ -1,11 +1,14 @@
 #!/usr/bin/env node
 // The package's `bin`. A checkout runs the sources, so that it needs no build and never runs a stale one. An installed
 // package has only the compiled files.
-const { existsSync } = require("node:fs");
-const { join } = require("node:path");
-const { engines } = require("../package.json");
+import { existsSync, readFileSync } from "node:fs";
+import module from "node:module";
+import { fileURLToPath } from "node:url";
 
-const IS_CHECKOUT = existsSync(join(__dirname, "main.ts"));
+const inPackage = (path) => fileURLToPath(new URL(`../${path}`, import.meta.url));
+
+const IS_CHECKOUT = existsSync(inPackage("cli/main.ts"));
+const { engines } = JSON.parse(readFileSync(inPackage("package.json"), "utf8"));
 const OLDEST_NODE = Number(engines.node.replace(">=", ""));
 
 function fail(message) {
@@ -14,9 +17,10 @@ function fail(message) {
 }
 
 function load() {
-  if (!IS_CHECKOUT) return require("../dist/cli/main.js");
-  require("tsx/cjs");
-  return require("./main.ts");
+  if (!IS_CHECKOUT) return import("../dist/cli/main.js");
+  // Stripping the types is the slowest part of a start. The default cache is in /tmp, where other users could plant code.
+  module.enableCompileCache(inPackage("node_modules/.cache/node"));
+  return import("./main.ts");
 }
 
 // This comes first, because an old Node.js may not even be able to parse the tool.
@@ -25,10 +29,10 @@ if (Number.parseInt(process.versions.node, 10) < OLDEST_NODE)
     `etcd-on-gce needs Node.js ${OLDEST_NODE} or later, but this is ${process.versions.node}. Install a newer one: https://nodejs.org/en/download`,
   );
 
-try {
-  load().start();
-} catch (error) {
-  if (error.code !== "MODULE_NOT_FOUND") throw error;
-  const install = IS_CHECKOUT ? "npm ci --include=dev" : "npm install";
-  fail(`${error.message.split("\n")[0]}; run \`${install}\` first`);
-}
+const tool = await load().catch((error) => {
+  if (!error.code?.endsWith("MODULE_NOT_FOUND")) throw error;
+  fail(
+    `${error.message.split(/\n| imported from /)[0]}; run \`${IS_CHECKOUT ? "npm ci" : "npm install"}\` first`,
+  );
+});
+void tool.start();

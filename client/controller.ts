@@ -1,4 +1,5 @@
 import { createWriteStream } from "node:fs";
+import { createRequire } from "node:module";
 import type { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { renderNodeBundle } from "../core/controller/nodeBundle.ts";
@@ -111,7 +112,7 @@ function readFailure(stdout: string): ControllerError | undefined {
 
 /** Loads the schemas on first use. A preview or an `up` without changes asks nothing, and loading zod would slow them down. */
 function schemas(): { REQUESTS: typeof REQUESTS; Failure: typeof Failure } {
-  return require("./requests.ts");
+  return createRequire(import.meta.url)("./requests.ts");
 }
 
 /** No answer is nested deeply, so the depth is limited to keep a malformed one from overflowing the stack. */

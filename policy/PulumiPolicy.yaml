@@ -1,6 +1,6 @@
 description: Per-resource safety checks, for an `up` that runs outside CI.
-main: index.ts
+main: index.js
 runtime:
   name: nodejs
   options:
-    typescript: true
+    typescript: false

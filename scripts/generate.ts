@@ -77,4 +77,4 @@ function renderOutputRules(): string {
   return ["| settings | rule |", "|---|---|", ...rows].join("\n");
 }
 
-if (require.main === module) void updateFiles(GENERATED);
+if (import.meta.main) void updateFiles(GENERATED);

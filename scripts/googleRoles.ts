@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-// Refreshes the table from which the canned Google grants permissions: `npx tsx scripts/googleRoles.ts`, with gcloud
+// Refreshes the table from which the canned Google grants permissions: `node scripts/googleRoles.ts`, with gcloud
 // logged in. To add a role or a permission, put its name in the table first.
 
 const FILE = join(import.meta.dirname, "../tests/cannedGoogle/roles.yaml");

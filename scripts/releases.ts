@@ -55,7 +55,7 @@ async function main(args: readonly string[]): Promise<void> {
   console.log(`The table in ${table.file} is up to date. Set etcdVersion, and commit all changed files.`);
 }
 
-if (require.main === module) {
+if (import.meta.main) {
   main(process.argv.slice(2)).catch((error: Error) => {
     console.error(`etcd releases: ${error.message}`);
     process.exitCode = 1;

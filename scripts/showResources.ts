@@ -45,7 +45,7 @@ async function main(): Promise<void> {
   console.warn = () => {};
   // The result is sorted by name, but the mocks receive each resource only after those that it depends on.
   const commands: string[] = [];
-  const { resources, vms, firewallRules } = await runWithMocks(() => require("../index.ts"), {
+  const { resources, vms, firewallRules } = await runWithMocks(() => import("../index.ts"), {
     project: "etcd-on-gce",
     config: { etcdVersion: ETCD_VERSION },
     mocks: {
@@ -67,4 +67,4 @@ ${section("Commands that run on the VMs over SSH, in order", commandRows(command
 `);
 }
 
-void main();
+await main();

@@ -1,9 +1,9 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, statSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
-import manifestJson from "../package.json" with { type: "json" };
+import manifest from "../package.json" with { type: "json" };
 
-const { bin, dependencies, peerDependencies } = manifestJson;
+const { bin, dependencies, peerDependencies } = manifest;
 
 const ROOT = join(import.meta.dirname, "..");
 

@@ -13,7 +13,7 @@ mkfifo "$events"
 
 {
   # Node.js makes its stdin non-blocking, and cannot undo that if it is killed, so it gets a pipe of its own.
-  cat | node --import tsx scripts/upWarnings.ts || echo "The warnings could not be collected. See the job's log."
+  cat | node scripts/upWarnings.ts || echo "The warnings could not be collected. See the job's log."
   # Pulumi would hang in the middle of a deployment if nothing emptied the pipe.
   cat >/dev/null
 } <"$events" | bash .github/scripts/add-to-summary.sh "Warnings from pulumi up" >/dev/null &

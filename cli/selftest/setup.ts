@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { runProgram } from "../../client/runProgram.ts";
@@ -7,6 +8,8 @@ import { gcloudJson } from "../gcloud.ts";
 import { packageRoot, packageVersion } from "../ownPackage.ts";
 import { pulumiVersion } from "../preflight/tools.ts";
 import type { Scenario } from "./scenario.ts";
+
+const require = createRequire(import.meta.url);
 
 const SDKS = ["@pulumi/pulumi", "@pulumi/gcp", "@pulumi/command", "@pulumi/tls"];
 

@@ -8,12 +8,13 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { createRequire } from "node:module";
+import { extname, join, resolve } from "node:path";
 import { stringify } from "yaml";
 import { type Finished, type RunOptions, runProgram } from "../../client/runProgram.ts";
 import { jsonOf, record } from "../../core/json.ts";
 import { runGcloud } from "../gcloud.ts";
-import { isCheckout, packageRoot } from "../ownPackage.ts";
+import { packageRoot } from "../ownPackage.ts";
 import { runPulumi } from "../pulumi.ts";
 import { type Limits, runChild } from "./runChild.ts";
 import { type Footprint, PULUMI_PROJECT, type Scenario } from "./scenario.ts";
@@ -148,13 +149,12 @@ export class Workspace {
     write("package.json", JSON.stringify({ private: true, main: "index.js" }));
     write("index.js", programSource());
     // Pulumi looks for its SDK, and for the plugins that the program needs, in the project's own node_modules.
-    const modules = resolve(dirname(require.resolve("@pulumi/pulumi/package.json")), "../..");
-    symlinkSync(modules, join(this.stackDir, "node_modules"));
+    const sdk = createRequire(import.meta.url).resolve("@pulumi/pulumi/package.json");
+    symlinkSync(resolve(sdk, "../../.."), join(this.stackDir, "node_modules"));
   }
 }
 
 function programSource(): string {
-  const load = (path: string) => `require(${JSON.stringify(path)})`;
-  const loader = isCheckout() ? `${load(require.resolve("tsx/cjs"))};\n` : "";
-  return `${loader}module.exports = ${load(join(import.meta.dirname, "program"))}.program;\n`;
+  const program = join(import.meta.dirname, `program${extname(import.meta.filename)}`);
+  return `module.exports = require(${JSON.stringify(program)}).program;\n`;
 }

@@ -88,7 +88,7 @@ async function followRedirects(first: URL, options: HttpOptions, signal: AbortSi
       };
       proxy = ignoresProxy ? undefined : proxyFor(url);
       const { location, ...answer } = await (proxy
-        ? tunnel().fetchThrough(proxy.url, url.href, init, readResponse)
+        ? (await tunnel()).fetchThrough(proxy.url, url.href, init, readResponse)
         : fetch(url.href, init).then(readResponse));
       if (!location || method || json !== undefined) return { host: url.host, ...answer };
       const next = new URL(location, url);
@@ -123,8 +123,8 @@ async function readResponse(
 }
 
 /** undici is slow to load, and only a machine with a proxy needs it. */
-function tunnel(): typeof import("./tunnel.ts") {
-  return require("./tunnel.ts");
+function tunnel(): Promise<typeof import("./tunnel.ts")> {
+  return import("./tunnel.ts");
 }
 
 /** A host with several addresses has an error for each of them. */

@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { dirname } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import {
@@ -8,6 +9,8 @@ import {
   unsupportedPackages,
 } from "../../core/pulumiPackages.ts";
 import { endRun, runError } from "./endRun.ts";
+
+const require = createRequire(import.meta.url);
 
 const SDK = "@pulumi/pulumi";
 

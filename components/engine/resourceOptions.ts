@@ -1,4 +1,4 @@
-import { getClientConfigOutput } from "@pulumi/gcp/organizations/index.js";
+import { getClientConfigOutput } from "@pulumi/gcp/organizations/getClientConfig.js";
 import * as pulumi from "@pulumi/pulumi";
 import type { Plan } from "../../core/plan/plan.ts";
 import { settled } from "./settled.ts";

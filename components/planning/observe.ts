@@ -1,5 +1,9 @@
-import { getDisk, getInstance, getNetwork, getSubnetwork, getZones } from "@pulumi/gcp/compute/index.js";
-import { getClientConfig } from "@pulumi/gcp/organizations/index.js";
+import { getDisk } from "@pulumi/gcp/compute/getDisk.js";
+import { getInstance } from "@pulumi/gcp/compute/getInstance.js";
+import { getNetwork } from "@pulumi/gcp/compute/getNetwork.js";
+import { getSubnetwork } from "@pulumi/gcp/compute/getSubnetwork.js";
+import { getZones } from "@pulumi/gcp/compute/getZones.js";
+import { getClientConfig } from "@pulumi/gcp/organizations/getClientConfig.js";
 import * as pulumi from "@pulumi/pulumi";
 import { fingerprintOn } from "../../core/compatibility.ts";
 import { loginUserOf } from "../../core/controller/login.ts";

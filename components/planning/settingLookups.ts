@@ -1,6 +1,8 @@
-import { getImage, getMachineTypes, getSubnetwork } from "@pulumi/gcp/compute/index.js";
-import { getClientConfig } from "@pulumi/gcp/organizations/index.js";
-import { getAccount } from "@pulumi/gcp/serviceaccount/index.js";
+import { getImage } from "@pulumi/gcp/compute/getImage.js";
+import { getMachineTypes } from "@pulumi/gcp/compute/getMachineTypes.js";
+import { getSubnetwork } from "@pulumi/gcp/compute/getSubnetwork.js";
+import { getClientConfig } from "@pulumi/gcp/organizations/getClientConfig.js";
+import { getAccount } from "@pulumi/gcp/serviceaccount/getAccount.js";
 import * as pulumi from "@pulumi/pulumi";
 import { googleJsonIn } from "../../client/http/googleJson.ts";
 import { httpRequest, RequestError } from "../../client/http/request.ts";

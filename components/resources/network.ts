@@ -1,4 +1,8 @@
-import { Firewall, Router, RouterNat, Subnetwork, Network as Vpc } from "@pulumi/gcp/compute/index.js";
+import { Firewall } from "@pulumi/gcp/compute/firewall.js";
+import { Network as Vpc } from "@pulumi/gcp/compute/network.js";
+import { Router } from "@pulumi/gcp/compute/router.js";
+import { RouterNat } from "@pulumi/gcp/compute/routerNat.js";
+import { Subnetwork } from "@pulumi/gcp/compute/subnetwork.js";
 import * as pulumi from "@pulumi/pulumi";
 import { CONTROLLER_TAG, prefixed } from "../../core/etcd/topology.ts";
 import { replacedNetworkProblem } from "../../core/plan/foundations.ts";

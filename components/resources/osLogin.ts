@@ -1,7 +1,9 @@
-import { getClientConfig } from "@pulumi/gcp/organizations/index.js";
-import { SshPublicKey } from "@pulumi/gcp/oslogin/index.js";
+import { getClientConfig } from "@pulumi/gcp/organizations/getClientConfig.js";
+import { SshPublicKey } from "@pulumi/gcp/oslogin/sshPublicKey.js";
 import { Provider, type ProviderArgs } from "@pulumi/gcp/provider.js";
-import { type Account, getAccount, getAccountOutput, IAMMember } from "@pulumi/gcp/serviceaccount/index.js";
+import type { Account } from "@pulumi/gcp/serviceaccount/account.js";
+import { getAccount, getAccountOutput } from "@pulumi/gcp/serviceaccount/getAccount.js";
+import { IAMMember } from "@pulumi/gcp/serviceaccount/iammember.js";
 import * as pulumi from "@pulumi/pulumi";
 import type { PrivateKey } from "@pulumi/tls";
 import { contentHash } from "../../core/controller/contentHash.ts";

@@ -1,4 +1,5 @@
-import { type Account, getAccount } from "@pulumi/gcp/serviceaccount/index.js";
+import type { Account } from "@pulumi/gcp/serviceaccount/account.js";
+import { getAccount } from "@pulumi/gcp/serviceaccount/getAccount.js";
 import type * as pulumi from "@pulumi/pulumi";
 import { REFUSED_TITLE } from "../../core/plan/messages.ts";
 import { deletedAccountProblem } from "../../core/plan/ownAccount.ts";

@@ -1,4 +1,4 @@
-import { getInstanceSerialPort } from "@pulumi/gcp/compute/index.js";
+import { getInstanceSerialPort } from "@pulumi/gcp/compute/getInstanceSerialPort.js";
 import type * as pulumi from "@pulumi/pulumi";
 import { controllerText } from "../../client/errors.ts";
 import { consoleLines } from "../../core/controller/startupScript.ts";

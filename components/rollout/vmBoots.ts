@@ -1,4 +1,4 @@
-import { getClientConfig } from "@pulumi/gcp/organizations/index.js";
+import { getClientConfig } from "@pulumi/gcp/organizations/getClientConfig.js";
 import * as pulumi from "@pulumi/pulumi";
 import { googleJsonIn } from "../../client/http/googleJson.ts";
 import { httpRequest } from "../../client/http/request.ts";

@@ -1,4 +1,5 @@
 import { X509Certificate } from "node:crypto";
+import { createRequire } from "node:module";
 import type { GeneralName } from "@peculiar/asn1-x509";
 import { containsRange } from "../cidr.ts";
 import type { Sans } from "./certificates.ts";
@@ -17,6 +18,7 @@ const MAY_BE_CRITICAL = [15, 17, 19, 30, 31, 32, 33, 36, 37, 54].map((number) =>
  */
 export function whyEtcdRejects(caPem: string, members: readonly Sans[]): string | undefined {
   // Loaded here, so that runs without a supplied CA do not pay for it.
+  const require = createRequire(import.meta.url);
   const { AsnConvert } = require("@peculiar/asn1-schema") as typeof import("@peculiar/asn1-schema");
   const x509 = require("@peculiar/asn1-x509") as typeof import("@peculiar/asn1-x509");
   const ca = new X509Certificate(caPem);

@@ -6,7 +6,7 @@ import { KubeApiserver } from "./kubeApiserver.ts";
 import { renderKubeconfig } from "./kubeconfig.ts";
 
 /** Runs a kube-apiserver on each controller. They are updated one at a time, so that the API stays available. */
-module.exports = async () => {
+export default async () => {
   const settings = readSettings();
   const etcd = await readEtcdStack(settings.etcdStack);
   const credentials = new Credentials("credentials");

@@ -4,7 +4,7 @@ main: index.ts
 runtime:
   name: nodejs
   options:
-    typescript: true
+    typescript: false
 config:
   own-program:team:
     type: string

@@ -15,4 +15,4 @@ const cluster = new EtcdCluster("etcd", {
   restoreFrom: config.get("restoreFrom"),
 });
 
-export = cluster.outputs();
+export default cluster.outputs();

@@ -3,9 +3,9 @@ import {
   type ILanguageRuntimeServer,
   LanguageRuntimeService,
 } from "@pulumi/pulumi/proto/language_grpc_pb.js";
-import { GetRequiredPackagesResponse, RunResponse } from "@pulumi/pulumi/proto/language_pb.js";
-import { PluginInfo } from "@pulumi/pulumi/proto/plugin_pb.js";
-import { Empty } from "google-protobuf/google/protobuf/empty_pb.js";
+import language from "@pulumi/pulumi/proto/language_pb.js";
+import pluginPb from "@pulumi/pulumi/proto/plugin_pb.js";
+import emptyPb from "google-protobuf/google/protobuf/empty_pb.js";
 import { serveEngine } from "../plugins/framework/serveEngine.ts";
 import { requiredPackages } from "./requiredPackages.ts";
 import { runPolicyPack, runProgram } from "./run.ts";
@@ -18,14 +18,14 @@ const cancelled = new AbortController();
 const running: Promise<unknown>[] = [];
 
 const host: Partial<ILanguageRuntimeServer> = {
-  getPluginInfo: (_, respond) => respond(null, new PluginInfo()),
+  getPluginInfo: (_, respond) => respond(null, new pluginPb.PluginInfo()),
   getRequiredPackages({ request }, respond) {
     const packages = requiredPackages(request.getInfo()?.getProgramDirectory() ?? ".");
-    respond(null, new GetRequiredPackagesResponse().setPackagesList(packages));
+    respond(null, new language.GetRequiredPackagesResponse().setPackagesList(packages));
   },
   run(call, respond) {
     const response = runProgram(call.request, engineAddress, cancelled.signal).catch((error: Error) =>
-      new RunResponse().setError(error.message),
+      new language.RunResponse().setError(error.message),
     );
     running.push(response.then((value) => respond(null, value)));
   },
@@ -38,7 +38,7 @@ const host: Partial<ILanguageRuntimeServer> = {
   },
   cancel(_, respond) {
     cancelled.abort();
-    respond(null, new Empty());
+    respond(null, new emptyPb.Empty());
   },
 };
 

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { PackageDependency } from "@pulumi/pulumi/proto/plugin_pb.js";
+import pluginPb from "@pulumi/pulumi/proto/plugin_pb.js";
 
 interface Manifest {
   readonly version: string;
@@ -8,12 +8,12 @@ interface Manifest {
 }
 
 /** The provider plugins that the `@pulumi` packages in a program's directory ask for. */
-export function requiredPackages(programDirectory: string): PackageDependency[] {
+export function requiredPackages(programDirectory: string): pluginPb.PackageDependency[] {
   const scope = join(programDirectory, "node_modules/@pulumi");
   return (existsSync(scope) ? readdirSync(scope) : []).flatMap((name) => {
     const { version, pulumi }: Manifest = JSON.parse(readFileSync(join(scope, name, "package.json"), "utf8"));
     if (!pulumi?.resource) return [];
-    return new PackageDependency()
+    return new pluginPb.PackageDependency()
       .setKind("resource")
       .setName(pulumi.name ?? name)
       .setVersion(pulumi.version ?? version);

@@ -2,12 +2,10 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import {
+import language, {
   type ProgramInfo,
   type RunPluginRequest,
-  RunPluginResponse,
   type RunRequest,
-  RunResponse,
 } from "@pulumi/pulumi/proto/language_pb.js";
 import { runtimeOptions } from "./runtimeOptions.ts";
 
@@ -21,7 +19,7 @@ export async function runProgram(
   request: RunRequest,
   engineAddress: string,
   cancelled: AbortSignal,
-): Promise<RunResponse> {
+): Promise<language.RunResponse> {
   if (request.getAttachDebugger()) throw new Error("the lab does not implement --attach-debugger");
   const info = request.getInfo() as ProgramInfo;
   const flags = Object.entries({
@@ -52,14 +50,14 @@ export async function runProgram(
   });
   // A program that was cancelled has failed, even if it exits with code 0.
   if (exitCode === 0) cancelled.throwIfAborted();
-  if (exitCode === ERROR_ALREADY_REPORTED) return new RunResponse().setBail(true);
-  return new RunResponse().setError(exitCode === 0 ? "" : failure(exitCode));
+  if (exitCode === ERROR_ALREADY_REPORTED) return new language.RunResponse().setBail(true);
+  return new language.RunResponse().setError(exitCode === 0 ? "" : failure(exitCode));
 }
 
 /** Runs a policy pack, and sends its output to the engine, which reads the pack's port from it. */
 export async function runPolicyPack(
   request: RunPluginRequest,
-  send: (output: RunPluginResponse) => void,
+  send: (output: language.RunPluginResponse) => void,
   cancelled: AbortSignal,
 ): Promise<void> {
   if (request.getKind() !== "analyzer")
@@ -70,8 +68,8 @@ export async function runPolicyPack(
   const exitCode = await runSdk("run-policy-pack", info, cancelled, {
     args: [...request.getArgsList(), info.getProgramDirectory()],
     env: Object.fromEntries(request.getEnvList().map((entry) => entry.split(/=(.*)/s))),
-    stdout: (chunk) => send(new RunPluginResponse().setStdout(chunk)),
-    stderr: (chunk) => send(new RunPluginResponse().setStderr(chunk)),
+    stdout: (chunk) => send(new language.RunPluginResponse().setStdout(chunk)),
+    stderr: (chunk) => send(new language.RunPluginResponse().setStderr(chunk)),
   });
   if (exitCode !== 0 && !cancelled.aborted) throw new Error(failure(exitCode));
 }

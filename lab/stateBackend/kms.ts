@@ -1,6 +1,6 @@
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from "node:crypto";
 import { type handleUnaryCall, Server, status } from "@grpc/grpc-js";
-import { BinaryReader, BinaryWriter } from "google-protobuf";
+import protobuf from "google-protobuf";
 import { DECRYPT, ENCRYPT, isAllowed } from "./logins.ts";
 
 const SERVICE = "/google.cloud.kms.v1.KeyManagementService";
@@ -63,7 +63,7 @@ function decrypt(key: Buffer, ciphertext: Buffer): Buffer {
 
 function readRequest(bytes: Buffer): KmsRequest {
   const request = { name: "", data: Buffer.alloc(0) };
-  const reader = new BinaryReader(new Uint8Array(bytes));
+  const reader = new protobuf.BinaryReader(new Uint8Array(bytes));
   while (reader.nextField()) {
     if (reader.getFieldNumber() === FIELDS.requestName) request.name = reader.readString();
     else if (reader.getFieldNumber() === FIELDS.requestData) request.data = Buffer.from(reader.readBytes());
@@ -73,7 +73,7 @@ function readRequest(bytes: Buffer): KmsRequest {
 }
 
 function writeResponse(field: number, data: Buffer): Buffer {
-  const writer = new BinaryWriter();
+  const writer = new protobuf.BinaryWriter();
   writer.writeBytes(field, new Uint8Array(data));
   return Buffer.from(writer.getResultBuffer());
 }

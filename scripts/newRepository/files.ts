@@ -117,7 +117,7 @@ function scriptsUsedBy(callers: readonly string[], left = filesIn(".github/scrip
 
 /** Here the workflows run two programs from their sources. A team has only the compiled package. */
 function withInstalledPackage(path: string): string {
-  return read(path).replace(/node --import tsx (\S+)\.ts/g, "node node_modules/etcd-on-gce/dist/$1.js");
+  return read(path).replace(/node (scripts\/\S+)\.ts/g, "node node_modules/etcd-on-gce/dist/$1.js");
 }
 
 function teamsPartOf(path: string): string {

@@ -2,12 +2,11 @@ import { mkdtempSync, readFileSync, realpathSync, renameSync, rmSync, writeFileS
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execaSync } from "execa";
-import manifestJson from "../../package.json" with { type: "json" };
-
-const { types } = manifestJson;
-
+import manifest from "../../package.json" with { type: "json" };
 import { installInto } from "../installed.ts";
 import { ROOT } from "../unit/repository.ts";
+
+const { types } = manifest;
 
 const CONFIG = {
   projectFolder: ".",

@@ -1,4 +1,4 @@
-// Measures how long `verify`'s hash delays a member's writes: `npx tsx tests/bench/hashing.ts [VERSION] [GB,GB,…]`.
+// Measures how long `verify`'s hash delays a member's writes: `node tests/bench/hashing.ts [VERSION] [GB,GB,…]`.
 
 import { randomBytes } from "node:crypto";
 import { loadavg } from "node:os";

@@ -1,4 +1,4 @@
-// Measures the settings and the guard at their ceilings, and at a tenth of them: `npx tsx tests/bench/largeInput.ts`.
+// Measures the settings and the guard at their ceilings, and at a tenth of them: `node tests/bench/largeInput.ts`.
 // Each case runs in a process of its own, with a cap on its heap and its time.
 
 import { spawnSync } from "node:child_process";
@@ -102,15 +102,7 @@ function measure(name: string, share: number, file: string): Usage {
 
 function inOwnProcess(name: string, share: number, file: string): Usage {
   writeFileSync(file, JSON.stringify(GUARD_CASES[name]?.(share) ?? {}));
-  const args = [
-    `--max-old-space-size=${HEAP_MIB}`,
-    "--import",
-    "tsx",
-    import.meta.filename,
-    name,
-    String(share),
-    file,
-  ];
+  const args = [`--max-old-space-size=${HEAP_MIB}`, import.meta.filename, name, String(share), file];
   const { status, stdout, stderr, error } = spawnSync(process.execPath, args, {
     encoding: "utf8",
     timeout: LIMIT_MS,

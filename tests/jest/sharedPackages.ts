@@ -12,7 +12,7 @@ const SHARED_PACKAGES = [
   ...["@npmcli/arborist", "semver"].filter(isInstalled),
 ];
 
-/** Node.js's own `require`, which environment.js provides. */
+/** Node.js's own `require`, which environment.cjs provides. */
 const requireInWorker: NodeJS.Require = Reflect.get(globalThis, "requireInWorker");
 
 for (const name of SHARED_PACKAGES) jest.doMock(name, () => requireInWorker(name));

@@ -19,4 +19,4 @@ function fenced(print: () => string | Promise<string>): GeneratedPart["render"] 
   return async () => ["```text", stripVTControlCharacters(await print()).trimEnd(), "```"].join("\n");
 }
 
-if (require.main === module) void updateFiles(EXAMPLES);
+if (import.meta.main) void updateFiles(EXAMPLES);

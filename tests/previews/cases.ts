@@ -54,7 +54,12 @@ const OF_RULES: readonly PreviewCase[] = [
       [
         "components/etcdCluster.ts",
         "    run.rollOut(",
-        '    new (require("./resources/phaseCommand").PhaseCommand)("debug", { connection: this.vms[0]?.connection, create: "sudo journalctl -u etcd", logging: "stderr" }, { parent: this });\n    run.rollOut(',
+        '    new PhaseCommand("debug", { connection: this.vms[0]?.connection, create: "sudo journalctl -u etcd", logging: "stderr" }, { parent: this });\n    run.rollOut(',
+      ],
+      [
+        "components/etcdCluster.ts",
+        "import ",
+        'import { PhaseCommand } from "./resources/phaseCommand.ts";\nimport ',
       ],
     ],
   },

@@ -4,16 +4,7 @@ import { join } from "node:path";
 import type { ProgramEdit } from "./cases.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
-const PROGRAM = [
-  "index.ts",
-  "components",
-  "client",
-  "core",
-  "remote",
-  "package.json",
-  "tsconfig.json",
-  "Pulumi.yaml",
-];
+const PROGRAM = ["index.ts", "components", "client", "core", "remote", "package.json", "Pulumi.yaml"];
 
 /** Copies the program and edits its source, as a pull request would. The caller must remove the directory. */
 export function changedProgram(changes: readonly ProgramEdit[]): string {

@@ -9,7 +9,7 @@ const lab = new Lab();
 const wanted = process.argv.slice(2);
 const isWanted = ({ name }: PreviewCase) => wanted.length === 0 || wanted.includes(name);
 
-/** Records all cases, or the named ones, in a new lab. Run as root: `npx tsx tests/previews/record.ts [NAME…]`. */
+/** Records all cases, or the named ones, in a new lab. Run as root: `node tests/previews/record.ts [NAME…]`. */
 async function main(): Promise<void> {
   await lab.boot();
   try {

@@ -31,7 +31,7 @@ function visitOf(name: string, lab: Lab, backups: Backups): Visit {
     type,
     async record(programs) {
       const script = [join(import.meta.dirname, "verifyAndRecord.ts"), name, ...(programs ? [programs] : [])];
-      const { stdout } = await lab.inNetwork([process.execPath, "--import=tsx", ...script], {
+      const { stdout } = await lab.inNetwork([process.execPath, ...script], {
         env: { ETCD_LAB_DIR: lab.dir },
       });
       report = JSON.parse(stdout) as VerifyReport;

@@ -8,13 +8,13 @@ const lab = new Lab();
 /** There are more Commands than Pulumi has workers, and nothing makes them wait for the cluster. */
 const FIFTEEN_COMMANDS = `
 import { remote } from "@pulumi/command";
-import { EtcdCluster, stackSettings } from "./components";
+import { EtcdCluster, stackSettings } from "./components/index.ts";
 
 const cluster = new EtcdCluster("etcd", stackSettings());
 for (const { controller, connection } of cluster.vms)
   for (const number of [0, 1, 2, 3, 4])
     new remote.Command(\`\${controller.name}-own-\${number}\`, { connection, create: "echo ran >>/var/tmp/runs" });
-export = cluster.outputs();
+export default cluster.outputs();
 `;
 
 beforeAll(async () => {

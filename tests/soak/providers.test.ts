@@ -12,7 +12,7 @@ let differences: Record<string, string[]>;
 beforeAll(async () => {
   const { gcp, tls } = providerBinaries();
   // Google's provider must have no route out, so the comparison gets a network with nothing but a loopback interface.
-  const comparison = [process.execPath, "--import", "tsx", "lab/tests/comparison/main.ts", gcp, tls];
+  const comparison = [process.execPath, "lab/tests/comparison/main.ts", gcp, tls];
   const { stdout } = await inOwnNetwork(comparison, { timeout: TIMEOUT_MS });
   differences = JSON.parse(stdout);
 }, TIMEOUT_MS);

@@ -8,11 +8,8 @@ const UNIMPORTED = {
   "@swc/jest": "jest.config.js",
   "@types/jest": "types of tests",
   "@types/node": "types of Node.js",
-  "execa-5": "the earlier releases that tests/e2e/harness/releasedProgram.ts runs",
   jest: "npm test",
-  "jest-environment-node": "tests/jest/environment.js",
-  "ts-node": "Pulumi's Node.js host",
-  tsx: "cli/bin.js and scripts/ run by it",
+  "jest-environment-node": "tests/jest/environment.cjs",
   // tsconfig.json says why there are two versions of TypeScript.
   "typescript-7": "npm run check:types",
 };
@@ -30,7 +27,7 @@ const lab = manifest("lab/package.json");
 /** The packages that the files under some paths import. */
 function importedBy(...paths: string[]): string[] {
   const isIn = (file: string) => paths.some((path) => file === path || file.startsWith(`${path}/`));
-  const names = FILES.filter((file) => file.endsWith(".ts") && isIn(file));
+  const names = FILES.filter((file) => /\.[jt]s$/.test(file) && isIn(file));
   const imports =
     /^(?:(?:import|export|\}).*\bfrom |import )"([^".\n][^"\n]*)";$|(?<![.\w])(?:require|import)\("([^".\n]+)"\)/gm;
   const found = names.flatMap((file) => [...read(file).matchAll(imports)].map(([, a, b]) => a ?? b ?? ""));
@@ -72,8 +69,7 @@ test("the development dependencies are the pinned Pulumi packages, and what scri
 test("the lab's dependencies are what only the lab imports", () => {
   const outside = new Set([...named(root.dependencies), ...named(root.devDependencies)]);
   const imported = importedBy("lab").filter((name) => !outside.has(name));
-  // Run by lab/toolchain/run.sh.
-  expect(named(lab.devDependencies).sort()).toEqual(["esbuild", ...imported].sort());
+  expect(named(lab.devDependencies).sort()).toEqual(imported);
   expect(lab.dependencies).toBeUndefined();
 });
 

@@ -22,9 +22,7 @@ function typeScriptImports(file: string): Imports {
   return ts.preProcessFile(source, true, true).importedFiles.flatMap(({ fileName }) => {
     if (!fileName.startsWith(".")) return [];
     const path = join(dirname(file), fileName);
-    return [`${path}.ts`, `${path}/index.ts`]
-      .filter((to) => FILES.includes(to))
-      .map((to) => [file, to] as const);
+    return FILES.includes(path) ? [[file, path] as const] : [];
   });
 }
 

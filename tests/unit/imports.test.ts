@@ -7,7 +7,7 @@ const RULES: readonly (readonly [files: RegExp, allowed: RegExp])[] = [
   // Other stacks copy this folder.
   [/^core\/contract\//, /^core\/contract\//],
   // Pure functions: no Pulumi, no files.
-  [/^core\//, /^(core\/|node:crypto$|fflate$|@peculiar\/asn1-)/],
+  [/^core\//, /^(core\/|node:(crypto|module)$|fflate$|@peculiar\/asn1-)/],
   // How to talk to a controller and to Google's APIs, without Pulumi.
   [/^client\//, /^(client\/|core\/|node:|undici$|zod$)/],
   [/^(index\.ts$|components\/|examples\/)/, /^(?!(cli|policy|scripts|lab|tests)\/)/],
@@ -16,7 +16,7 @@ const RULES: readonly (readonly [files: RegExp, allowed: RegExp])[] = [
   [/^cli\//, /^(?!(components|policy|scripts|lab|tests|examples|@pulumi)\/)/],
   [/^(policy|scripts)\//, /^(?!(lab|tests)\/)/],
   // A package of its own, whose tests declare their needs like all others.
-  [/^lab\/tests\//, /^(tests\/needs$|(?!(components|client|cli|policy|scripts|tests|examples)\/))/],
+  [/^lab\/tests\//, /^(tests\/needs\.ts$|(?!(components|client|cli|policy|scripts|tests|examples)\/))/],
   [/^lab\//, /^(?!(components|client|cli|policy|scripts|tests|examples)\/)/],
 ];
 

@@ -21,3 +21,6 @@ export const read = (file: string): string => readFileSync(join(ROOT, file), "ut
 
 /** The environment for a command whose stderr must be empty. npm may otherwise warn about the user's own .npmrc. */
 export const QUIET_NPM = { ...process.env, npm_config_loglevel: "error" };
+
+/** Stands in for `npx --no etcd-on-gce` in a checkout. The real npx takes longer to start than the tool. */
+export const QUICK_NPX = '#!/bin/sh\nshift 2\nexec node cli/bin.js "$@"\n';

@@ -29,7 +29,7 @@ runs:
     # Skip install scripts. Although they run before the login, they could request the job's token themselves.
     - run: npm ci --ignore-scripts
       shell: bash
-    - run: node --import tsx scripts/stackBackend.ts "$STACK" >>"$GITHUB_ENV"
+    - run: node scripts/stackBackend.ts "$STACK" >>"$GITHUB_ENV"
       shell: bash
     - uses: google-github-actions/auth@7c6bc770dae815cd3e89ee6cdf493a5fab2cc093 # v3.0.0
       with:

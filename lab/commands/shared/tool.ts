@@ -6,7 +6,6 @@ import { inNetns } from "./netns.ts";
 import { ROOT } from "./paths.ts";
 import { readToolchain } from "./toolchain.ts";
 
-// The tool is not bundled with the lab, because it reads files next to its sources.
 const TOOL = [process.execPath, join(ROOT, "cli/bin.js")];
 
 /** The commands of the command-line tool, which has a file for each. */

@@ -1,16 +1,16 @@
 import type { Duplex } from "node:stream";
-import { type AnyAuthMethod, Client, type ServerHostKeyAlgorithm, utils } from "ssh2";
+import ssh2, { type AnyAuthMethod, type ServerHostKeyAlgorithm } from "ssh2";
 import type { Endpoint } from "./connection.ts";
 import { type HostKey, parseHostKey } from "./hostKey.ts";
 
 /** Opens an SSH connection over a stream. To retry, call it again with a new stream. */
-export type Handshake = (stream: Duplex) => Promise<Client>;
+export type Handshake = (stream: Duplex) => Promise<ssh2.Client>;
 
 /** Parses the endpoint's keys, so that a bad key is reported before any connection is opened. */
 export async function prepareHandshake(endpoint: Endpoint): Promise<Handshake> {
   const hostKey = endpoint.hostKey === undefined ? undefined : parseHostKey(endpoint.hostKey);
   const { user: username, privateKey: key } = endpoint;
-  if (key !== undefined && utils.parseKey(key) instanceof Error) throw new Error("ssh: no key found");
+  if (key !== undefined && ssh2.utils.parseKey(key) instanceof Error) throw new Error("ssh: no key found");
   const methods: AnyAuthMethod[] = [{ type: "none", username }];
   if (key !== undefined) methods.push({ type: "publickey", username, key });
   return (stream) => performHandshake(stream, username, hostKey, methods);
@@ -21,9 +21,9 @@ function performHandshake(
   username: string,
   hostKey: HostKey | undefined,
   methods: AnyAuthMethod[],
-): Promise<Client> {
+): Promise<ssh2.Client> {
   return new Promise((resolve, reject) => {
-    const client = new Client();
+    const client = new ssh2.Client();
     let mismatch = false;
     let offered = "";
     const fail = (reason: string) => {

@@ -1,6 +1,6 @@
 import * as grpc from "@grpc/grpc-js";
 import { EngineClient } from "@pulumi/pulumi/proto/engine_grpc_pb.js";
-import { LogRequest, LogSeverity } from "@pulumi/pulumi/proto/engine_pb.js";
+import enginePb from "@pulumi/pulumi/proto/engine_pb.js";
 import { ResourceProviderService } from "@pulumi/pulumi/proto/provider_grpc_pb.js";
 import type { PluginDefinition } from "./plugin.ts";
 import { serveEngine } from "./serveEngine.ts";
@@ -20,9 +20,9 @@ export async function servePlugin(plugin: PluginDefinition): Promise<void> {
 export function engineLog(address: string): (urn: string, message: string) => Promise<void> {
   const client = new EngineClient(address, grpc.credentials.createInsecure());
   return (urn, message) => {
-    const request = new LogRequest();
+    const request = new enginePb.LogRequest();
     request.setUrn(urn);
-    request.setSeverity(LogSeverity.INFO);
+    request.setSeverity(enginePb.LogSeverity.INFO);
     request.setMessage(message);
     request.setEphemeral(true);
     // A lost line must not fail the operation.

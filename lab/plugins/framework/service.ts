@@ -1,10 +1,10 @@
 import * as grpc from "@grpc/grpc-js";
-import { PluginInfo } from "@pulumi/pulumi/proto/plugin_pb.js";
-import * as pb from "@pulumi/pulumi/proto/provider_pb.js";
-import { Status } from "@pulumi/pulumi/proto/status_pb.js";
-import { Any } from "google-protobuf/google/protobuf/any_pb.js";
-import { Empty } from "google-protobuf/google/protobuf/empty_pb.js";
-import { type JavaScriptValue, Struct } from "google-protobuf/google/protobuf/struct_pb.js";
+import pluginPb from "@pulumi/pulumi/proto/plugin_pb.js";
+import pb from "@pulumi/pulumi/proto/provider_pb.js";
+import statusPb from "@pulumi/pulumi/proto/status_pb.js";
+import anyPb from "google-protobuf/google/protobuf/any_pb.js";
+import emptyPb from "google-protobuf/google/protobuf/empty_pb.js";
+import structPb, { type JavaScriptValue } from "google-protobuf/google/protobuf/struct_pb.js";
 import {
   type Context,
   PartialError,
@@ -17,7 +17,7 @@ import { decodeMap, encode, type PropertyMap } from "./values.ts";
 type Call = (request: never) => Promise<unknown>;
 
 /**
- * Implements the provider protocol (proto/pulumi/provider.proto) with a plugin's handlers. Any other call is answered
+ * Implements the provider protocol (proto/pulumi/provider.proto) with a plugin's handlers. anyPb.Any other call is answered
  * as unimplemented, which the engine tolerates.
  */
 export function providerService(
@@ -53,7 +53,7 @@ export function providerService(
 
   const calls: Readonly<Record<string, Call>> = {
     async getPluginInfo() {
-      const info = new PluginInfo();
+      const info = new pluginPb.PluginInfo();
       info.setVersion(plugin.version);
       return info;
     },
@@ -72,7 +72,7 @@ export function providerService(
     },
     async cancel() {
       cancelled.abort();
-      return new Empty();
+      return new emptyPb.Empty();
     },
 
     async check(request: pb.CheckRequest) {
@@ -151,7 +151,7 @@ export function providerService(
       await withContext(urn, (context) =>
         handlerOf(urn).delete?.(savedOf(request, request.getProperties()), context),
       );
-      return new Empty();
+      return new emptyPb.Empty();
     },
 
     async invoke(request: pb.InvokeRequest) {
@@ -188,9 +188,9 @@ function reportPartial(news: PropertyMap): (error: unknown) => never {
     left.setInputs(struct(news));
     left.setProperties(struct(error.partial.outputs));
     left.setReasonsList([error.message]);
-    const any = new Any();
+    const any = new anyPb.Any();
     any.pack(left.serializeBinary(), "pulumirpc.ErrorResourceInitFailed");
-    const status = new Status();
+    const status = new statusPb.Status();
     status.setCode(grpc.status.UNKNOWN);
     status.setMessage(error.message);
     status.addDetails(any);
@@ -215,14 +215,17 @@ function unary(call: Call): grpc.UntypedHandleCall {
   return handle as grpc.UntypedHandleCall;
 }
 
-function savedOf(request: { getId(): string; getOldInputs(): Struct | undefined }, outputs?: Struct): Saved {
+function savedOf(
+  request: { getId(): string; getOldInputs(): structPb.Struct | undefined },
+  outputs?: structPb.Struct,
+): Saved {
   return { id: request.getId(), inputs: mapOf(request.getOldInputs()), outputs: mapOf(outputs) };
 }
 
-function mapOf(from: Struct | undefined): PropertyMap {
+function mapOf(from: structPb.Struct | undefined): PropertyMap {
   return decodeMap(from?.toJavaScript());
 }
 
-function struct(map: PropertyMap): Struct {
-  return Struct.fromJavaScript(encode(map) as { [key: string]: JavaScriptValue });
+function struct(map: PropertyMap): structPb.Struct {
+  return structPb.Struct.fromJavaScript(encode(map) as { [key: string]: JavaScriptValue });
 }

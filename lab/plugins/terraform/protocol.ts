@@ -1,7 +1,7 @@
-import { parse } from "protobufjs";
+import protobuf from "protobufjs";
 
 /** The parts of Terraform's plugin protocol 5 that this plugin uses. The field numbers are those of tfplugin5.proto. */
-const PROTOCOL = parse(`
+const PROTOCOL = protobuf.parse(`
   syntax = "proto3";
   message Dynamic { bytes msgpack = 1; }
   message Diagnostic { int32 severity = 1; string summary = 2; string detail = 3; }

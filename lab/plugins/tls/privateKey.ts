@@ -1,5 +1,5 @@
 import { createHash, generateKeyPairSync, type KeyObject } from "node:crypto";
-import { parsePrivateKey } from "sshpk";
+import sshpk from "sshpk";
 import type { Kind } from "./kind.ts";
 
 interface Inputs {
@@ -40,7 +40,7 @@ export const privateKey: Kind = {
     const { privateKey: key, publicKey } = algorithm.make(inputs);
     const pem = (type: "pkcs1" | "pkcs8" | "sec1") =>
       String(key.export({ type: type as "pkcs8", format: "pem" }));
-    const ssh = parsePrivateKey(pem("pkcs8"), "pkcs8");
+    const ssh = sshpk.parsePrivateKey(pem("pkcs8"), "pkcs8");
     // The provider's keys carry no comment.
     ssh.comment = "";
     const sshPublic = ssh.toPublic();

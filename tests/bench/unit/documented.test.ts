@@ -35,15 +35,11 @@ test.each([
 
 test("--help prints the usage and creates no lab", () => {
   const dir = mkdtempSync(join(tmpdir(), "bench-help-"));
-  const { status, stdout } = spawnSync(
-    process.execPath,
-    ["--import", "tsx", "tests/bench/main.ts", "--help"],
-    {
-      cwd: ROOT,
-      encoding: "utf8",
-      env: { ...process.env, TMPDIR: dir },
-    },
-  );
+  const { status, stdout } = spawnSync(process.execPath, ["tests/bench/main.ts", "--help"], {
+    cwd: ROOT,
+    encoding: "utf8",
+    env: { ...process.env, TMPDIR: dir },
+  });
   const labs = readdirSync(dir).filter((name) => name.startsWith("etcd-lab"));
   rmSync(dir, { recursive: true });
   expect([status, stdout, labs]).toEqual([0, expect.stringMatching(/^Usage: npm run bench/), []]);

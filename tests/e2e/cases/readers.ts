@@ -2,14 +2,20 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { installInto } from "../../installed.ts";
 import { manualBlock } from "../../manual/blocks.ts";
+import { testPackages } from "../../testPackages.ts";
 import { controllers } from "../harness/cluster.ts";
 import { type Lab, UP } from "../harness/lab.ts";
 import { keyLines, leaks } from "../harness/secrets.ts";
 
 const HOSTS = controllers(3);
 
-/** The compiler options that matter of a project from `pulumi new typescript`. */
-const TSCONFIG = { compilerOptions: { strict: true, target: "es2020", module: "commonjs" } };
+/** The files that matter of a project from `pulumi new typescript`, which runs as CommonJS under ts-node. */
+const TS_NODE_PROJECT = {
+  "Pulumi.yaml": "name: thirty-commands\nruntime: nodejs\n",
+  "tsconfig.json": JSON.stringify({
+    compilerOptions: { strict: true, target: "es2020", module: "commonjs" },
+  }),
+};
 
 /**
  * Each Command reads the stack and asks for its connection anew, as separate modules would. It ends only when all ten
@@ -34,18 +40,20 @@ export = async () => ({
 /** Programs of a user's own that read a stack of three controllers with `exportSshAccess`. */
 export function testReaders(lab: Lab): void {
   /** Creates a project that has the package installed, and returns the flags that select it. */
-  function projectWith(name: string, program: string): string[] {
+  function projectWith(name: string, files: Record<string, string>): string[] {
     const project = join(lab.dir, name);
     mkdirSync(project);
     installInto(project);
-    writeFileSync(join(project, "Pulumi.yaml"), `name: ${name}\nruntime: nodejs\n`);
-    writeFileSync(join(project, "tsconfig.json"), JSON.stringify(TSCONFIG));
-    writeFileSync(join(project, "index.ts"), program);
+    for (const [file, text] of Object.entries(files)) writeFileSync(join(project, file), text);
     return ["-C", project];
   }
 
   test("the manual's program copies the three files to each controller, and shows the key nowhere", async () => {
-    const project = projectWith("copy-files", manualBlock("copy-with-commands"));
+    const project = projectWith("copy-files", {
+      "package.json": '{ "type": "module" }',
+      "Pulumi.yaml": manualBlock("reader-project-file"),
+      "index.ts": manualBlock("copy-with-commands"),
+    });
     const { output } = await lab.must(...UP, "--diff", ...project);
     const outputs = await lab.outputs();
     const files = {
@@ -72,8 +80,9 @@ export function testReaders(lab: Lab): void {
     expect(copied.split("\n").sort()).toEqual(Object.keys(files).sort());
   });
 
-  test("ten Commands run at the same time on each controller", async () => {
-    const project = projectWith("thirty-commands", THIRTY_COMMANDS);
+  test("ten Commands run at the same time on each controller, in a program under ts-node", async () => {
+    lab.env.NODE_PATH = testPackages();
+    const project = projectWith("thirty-commands", { ...TS_NODE_PROJECT, "index.ts": THIRTY_COMMANDS });
     const { output } = await lab.must(...UP, "--parallel", "30", ...project);
     const hosts = [...output.matchAll(/\[\d+\] *: "(controller-\d)"/g)].map(([, host]) => host);
     expect(hosts).toEqual(HOSTS.flatMap((host) => Array(10).fill(host)));

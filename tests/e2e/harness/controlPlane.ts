@@ -25,7 +25,7 @@ const Summary = z.object({
 /** The stack of examples/control-plane in a lab. */
 export class ControlPlane {
   private readonly lab: Lab;
-  readonly project: any;
+  readonly project: string;
   /** @param project the example's directory, which may be that of an earlier release. */
   constructor(lab: Lab, project = join(ROOT, "examples/control-plane")) {
     this.lab = lab;
@@ -96,7 +96,7 @@ export class ApiClient {
   static async start(lab: Lab, controlPlane: ControlPlane): Promise<ApiClient> {
     const dir = mkdtempSync(join(lab.dir, "api-client-"));
     const { apiServers } = await refresh(controlPlane, dir);
-    const argv = ["--import", "tsx", join(import.meta.dirname, "apiClient.ts"), dir, ...apiServers];
+    const argv = [join(import.meta.dirname, "apiClient.ts"), dir, ...apiServers];
     const child = lab.inNetwork(["node", ...argv], { cwd: ROOT, stdin: "pipe", reject: false });
     return new ApiClient(lab, controlPlane, dir, apiServers[0] ?? "", child);
   }

@@ -44,8 +44,8 @@ export interface Running {
 
 /** A test's own lab, in the system's temporary directory or wherever `lab/bin/test` expects it. */
 export class Lab {
-  private readonly runTimeoutMs: any;
-  readonly dir: any;
+  private readonly runTimeoutMs: number;
+  readonly dir: string;
   private readonly netns: string;
   private readonly settingsFile: string;
   private readonly watcher: StopWatcher;

@@ -3,16 +3,7 @@ import { join } from "node:path";
 import type { Lab } from "./lab.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
-const SHARED = [
-  "client",
-  "components",
-  "core",
-  "remote",
-  "node_modules",
-  "package.json",
-  "tsconfig.json",
-  "Pulumi.lab.yaml",
-];
+const SHARED = ["client", "components", "core", "remote", "node_modules", "package.json", "Pulumi.lab.yaml"];
 let count = 0;
 
 /**
@@ -26,9 +17,9 @@ export function ownProgram(lab: Lab, options: string, name = "etcd", preamble = 
   return programWith(
     lab,
     `import * as pulumi from "@pulumi/pulumi";
-import { EtcdCluster, stackSettings } from "./components";
+import { EtcdCluster, stackSettings } from "./components/index.ts";
 ${preamble}
-export = new EtcdCluster(${JSON.stringify(name)}, stackSettings(), ${options}).outputs();
+export default new EtcdCluster(${JSON.stringify(name)}, stackSettings(), ${options}).outputs();
 `,
   );
 }

@@ -2,12 +2,13 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { mirrorSums } from "../../../lab/commands/shared/mirrorSums.ts";
+import { testPackages } from "../../testPackages.ts";
 import type { Lab } from "./lab.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const PROVIDERS = ["@pulumi/gcp", "@pulumi/tls"];
-/** The tools of the releases before 0.13.0 cannot load the checkout's version of these packages. */
-const RELEASED_PACKAGES: Readonly<Record<string, string>> = { execa: "execa-5" };
+/** The checkout lacks tsx, and the tools of the releases before 0.13.0 cannot load its version of execa. */
+const RELEASED_PACKAGES = ["execa", "tsx"];
 
 /** Looks up a release's commit in the one place that lists them. */
 export function commitOf(release: string): string {
@@ -44,8 +45,12 @@ export function programOf(commit: string, lab: Lab): string {
   ];
   for (const name of names) {
     if (PROVIDERS.includes(name)) copyWithReleasedVersion(name, dir);
-    else symlinkSync(join(ROOT, "node_modules", RELEASED_PACKAGES[name] ?? name), join(modules, name));
+    else if (!RELEASED_PACKAGES.includes(name))
+      symlinkSync(join(ROOT, "node_modules", name), join(modules, name));
   }
+  const packages = testPackages();
+  for (const name of RELEASED_PACKAGES) symlinkSync(join(packages, name), join(modules, name));
+  lab.env.NODE_PATH = packages;
   symlinkSync(join(dir, "cli/bin.js"), join(modules, ".bin/etcd-on-gce"));
   return dir;
 }

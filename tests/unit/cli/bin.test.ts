@@ -18,17 +18,17 @@ const node = (...args: string[]) => execa(process.execPath, args, { cwd: copy, r
 
 test("an old Node.js is refused before anything is loaded", async () => {
   const script =
-    'Object.defineProperty(process.versions, "node", { value: "18.20.8" }); require("./cli/bin.js");';
+    'Object.defineProperty(process.versions, "node", { value: "18.20.8" }); import("./cli/bin.js");';
   expect(await node("-e", script)).toMatchObject({
     exitCode: 2,
     stderr: expect.stringContaining("needs Node.js 26 or later, but this is 18.20.8"),
   });
 });
 
-test("a checkout without its development dependencies names the flag that installs them", async () => {
+test("a checkout without its packages names the command that installs them", async () => {
   expect(await node("cli/bin.js", "help")).toMatchObject({
     exitCode: 2,
-    stderr: "error: Cannot find module 'tsx/cjs'; run `npm ci --include=dev` first",
+    stderr: "error: Cannot find package '@commander-js/extra-typings'; run `npm ci` first",
   });
 });
 
@@ -39,5 +39,5 @@ test("npm installs a checkout's development dependencies even with NODE_ENV=prod
     env: { NODE_ENV: "production" },
     reject: false,
   });
-  expect(stdout).toContain("node_modules/tsx\n");
+  expect(stdout).toContain("node_modules/@pulumi/gcp\n");
 });

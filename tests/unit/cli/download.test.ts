@@ -27,7 +27,7 @@ test.each([
   ["SIGINT", 130],
   ["SIGTERM", 143],
 ])("%s during a download leaves none of the data behind", async (signal, exitCode) => {
-  const args = ["--require", "tsx/cjs", "-e", INTERRUPTED_DOWNLOAD, directory, signal];
+  const args = ["-e", INTERRUPTED_DOWNLOAD, directory, signal];
   const ran = await execa(process.execPath, args, { cwd: ROOT, reject: false });
   expect({ left: readdirSync(directory), exitCode: ran.exitCode }).toEqual({ left: [], exitCode });
 });

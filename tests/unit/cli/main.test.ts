@@ -4,11 +4,10 @@ import { join } from "node:path";
 import { execa } from "execa";
 import { COMMANDS, main } from "../../../cli/main.ts";
 import { confirm } from "../../../cli/terminal.ts";
-import manifestJson from "../../../package.json" with { type: "json" };
-
-const { version } = manifestJson;
-
+import manifest from "../../../package.json" with { type: "json" };
 import { ROOT } from "../repository.ts";
+
+const { version } = manifest;
 
 // The only `pulumi` on the PATH leaves a file behind, prints its arguments and fails.
 const bin = mkdtempSync(join(tmpdir(), "etcd-cli-"));

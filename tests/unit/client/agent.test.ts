@@ -31,7 +31,7 @@ afterAll(() => rmSync(scratch, { recursive: true }));
 
 function owner(mode: "wait" | "exit", env: NodeJS.ProcessEnv = {}) {
   const options = { cwd: ROOT, env, input: sshKeyPair().private, reject: false };
-  return execa(process.execPath, ["--require", "tsx/cjs", "-e", OWNER, mode], options);
+  return execa(process.execPath, ["-e", OWNER, mode], options);
 }
 
 function processesNaming(path: string): string[] {

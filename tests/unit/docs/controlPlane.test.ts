@@ -9,14 +9,13 @@ import { issue, makeRoot } from "../../companyPki.ts";
 import { filledIn, manualBlock } from "../../manual/blocks.ts";
 import { needs } from "../../needs.ts";
 import { exportOf, filesOf, outputsSignedBy } from "../cli/commands/credentialsStack.ts";
-import { checkoutWithCompiledTool } from "../compiled.ts";
+import { ROOT } from "../repository.ts";
 
 const NODE = { NODE: "cp-1", NODE_PROJECT: "acme-nodes", NODE_ZONE: "us-west1-b" };
 const COPIES = {
   ssh: filledIn(manualBlock("copy-credentials"), NODE),
   IAP: filledIn(manualBlock("copy-through-iap"), NODE),
 };
-const CHECKOUT = checkoutWithCompiledTool();
 const CA = makeRoot();
 const OUTPUTS = outputsSignedBy(CA);
 const OLD_FILES = { "ca.pem": "old CA", "client.pem": "old certificate", "client-key.pem": "old key" };
@@ -40,7 +39,7 @@ beforeEach(() => {
   writeFileSync(join(dir, "Pulumi.prod.env"), "export PULUMI_BACKEND_URL=gs://acme-prod-pulumi\n");
   writeFileSync(join(dir, "state"), exportOf(OUTPUTS));
   writeProgram("pulumi", "cat state");
-  writeProgram("npx", `shift 2\nexec '${process.execPath}' '${CHECKOUT}/cli/bin.js' "$@"`);
+  writeProgram("npx", `shift 2\nexec '${process.execPath}' '${ROOT}/cli/bin.js' "$@"`);
   writeProgram("ssh", `shift 2\nexec sh -c "$(echo "$*" | sed 's| /| node/|g')"`);
   // The node has no public address, and gcloud passes whatever follows `--` to ssh.
   const tunnel = "compute ssh cp-1 --project=acme-nodes --zone=us-west1-b --tunnel-through-iap -- -T";

@@ -59,7 +59,7 @@ function build(settings: Record<string, string> = {}, outputs: Record<string, un
     pulumi.runtime.setAllConfig(
       Object.fromEntries(Object.entries(all).map(([name, value]) => [`etcd-on-gce:${name}`, value])),
     );
-    const main = require("../../../examples/control-plane/index.ts") as () => Promise<unknown>;
+    const main = require("../../../examples/control-plane/index.ts").default as () => Promise<unknown>;
     return main();
   }, outputs);
 }

@@ -1,4 +1,4 @@
-import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
@@ -38,9 +38,8 @@ beforeAll(() => {
   project = mkdtempSync(join(tmpdir(), "own-program-"));
   for (const file of ["index.ts", "index.test.ts", "package.json"])
     cpSync(join(ROOT, "examples/own-program", file), join(project, file));
-  writeFileSync(join(project, "plainMocks.test.js"), PLAIN_MOCKS);
+  writeFileSync(join(project, "plainMocks.test.cjs"), PLAIN_MOCKS);
   installInto(project);
-  symlinkSync(join(ROOT, "node_modules/tsx"), join(project, "node_modules/tsx"));
 });
 
 afterAll(() => rmSync(project, { recursive: true, force: true }));
@@ -58,7 +57,7 @@ describe("with node --test", () => {
   });
 
   test("plain mocks fail with a message that names the helper", async () => {
-    const { stdout } = await node("--test", "--test-reporter=tap", "plainMocks.test.js");
+    const { stdout } = await node("--test", "--test-reporter=tap", "plainMocks.test.cjs");
     expect(stdout.split(/^# Subtest: .*\n/m).slice(1)).toEqual([
       expect.stringMatching(/^not ok 1 .*runWithMocks/s),
       expect.stringMatching(/^not ok 2 .*runWithMocks/s),

@@ -3,12 +3,11 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import manifestJson from "../../../package.json" with { type: "json" };
-
-const { devDependencies } = manifestJson;
-
+import manifest from "../../../package.json" with { type: "json" };
 import { needs } from "../../needs.ts";
 import { FILES, ROOT, read } from "../repository.ts";
+
+const { devDependencies } = manifest;
 
 const CHECK = ".github/scripts/check-official-plugins.sh";
 

@@ -15,8 +15,7 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { LIST_FILE, renderStackList, type StackList } from "../../../cli/workflows/stackList.ts";
 import { renderUpWorkflow, UP_WORKFLOW } from "../../../cli/workflows/upWorkflow.ts";
-import { checkoutWithCompiledTool, compiled, QUICK_NPX } from "../compiled.ts";
-import { ROOT } from "../repository.ts";
+import { QUICK_NPX, ROOT } from "../repository.ts";
 import { evaluate, type GitHub, installGh, LOGIN, type Step } from "./fakeGitHub.ts";
 
 type Strings = Readonly<Record<string, string>>;
@@ -76,9 +75,6 @@ const LEFT_OUT = /npm ci|gcloud|renewal-issue/;
 /** These need a stack's state or a cluster, so their scripts get the programs in `stand-ins` instead of npx and Node.js. */
 const NEEDS_STACK = /--key-only| verify --|pulumi up/;
 
-/** With tsx, starting this takes longer than the rest of a job. */
-const BACKEND_SOURCE = "scripts/stackBackend.ts";
-
 /** YAML is slow to parse, and most tests have the same workflows. */
 const parsed = new Map<string, ReturnType<typeof parse>>();
 
@@ -86,12 +82,11 @@ const parsed = new Map<string, ReturnType<typeof parse>>();
 export class Runner {
   private readonly installedIn: string | undefined;
   private directory = "";
-  private readonly backendScript = compiled(join(ROOT, BACKEND_SOURCE));
 
   /** Call this where `beforeEach` may be called. Each of these stacks is listed, and gets a project and an env file. */
   constructor(stacks: readonly string[], installedIn?: string) {
     this.installedIn = installedIn;
-    const repository = installedIn ?? checkoutWithCompiledTool();
+    const repository = installedIn ?? ROOT;
     beforeEach(() => {
       this.directory = mkdtempSync(join(tmpdir(), "workflow-"));
       mkdirSync(this.path("checkout"));
@@ -259,8 +254,7 @@ export class Runner {
     const { stack, ref = "refs/heads/main", failsAt = "" } = trigger;
     const temp = this.path("temp");
     const standIns = NEEDS_STACK.test(script) ? `${temp}/stand-ins:` : "";
-    const quick = script.replace(`--import tsx ${BACKEND_SOURCE}`, this.backendScript);
-    return spawnSync("bash", ["--noprofile", "--norc", "-eo", "pipefail", "-c", quick], {
+    return spawnSync("bash", ["--noprofile", "--norc", "-eo", "pipefail", "-c", script], {
       cwd: this.path("checkout"),
       encoding: "utf8",
       env: {

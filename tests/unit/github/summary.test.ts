@@ -13,11 +13,9 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { needs } from "../../needs.ts";
 import { changes, preview, stack, step } from "../cli/guard/steps.ts";
-import { checkoutWithCompiledTool, QUICK_NPX } from "../compiled.ts";
-import { ROOT, read } from "../repository.ts";
+import { QUICK_NPX, ROOT, read } from "../repository.ts";
 
 const { test } = needs("Linux", "jq");
-const CHECKOUT = checkoutWithCompiledTool();
 
 type Steps = readonly { readonly run?: string }[];
 const stepsOf = (workflow: string) =>
@@ -65,7 +63,7 @@ afterEach(() => rmSync(directory, { recursive: true }));
 
 function run(script: string) {
   return spawnSync("bash", ["--noprofile", "--norc", "-eo", "pipefail", "-c", script], {
-    cwd: CHECKOUT,
+    cwd: ROOT,
     encoding: "utf8",
     env: {
       ...process.env,
@@ -77,7 +75,7 @@ function run(script: string) {
       GITHUB_SHA: "c",
       GITHUB_SERVER_URL: "https://github.com",
       GITHUB_RUN_ID: "100",
-      GITHUB_WORKSPACE: CHECKOUT,
+      GITHUB_WORKSPACE: ROOT,
       HEAD_SHA: "0123456789",
       PULL_REQUEST: "7",
       STACK: "lab",

@@ -6,7 +6,6 @@ import { execa, execaSync } from "execa";
 import { needs } from "../../needs.ts";
 import { RELEASE_SET } from "../../soak/runner/releaseSet.ts";
 import { LONGEST, NEED_THE_MACHINE_ALONE, schedule } from "../../soak/runner/schedule.ts";
-import { compiled } from "../compiled.ts";
 import { FILES, ROOT } from "../repository.ts";
 
 test("two suites run at a time, the longest first, and nothing runs beside one that needs the machine alone", async () => {
@@ -32,7 +31,7 @@ test("the schedule and the release's set name only suites that exist", () => {
 needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
   const ALL = ".";
   const reports = (passed: number) => `echo '{"numPassedTests": ${passed}, "numTotalTests": 2}' >"$report"`;
-  const runner = compiled(join(ROOT, "tests/soak/runner/main.ts"));
+  const runner = join(ROOT, "tests/soak/runner/main.ts");
   let dir: string;
   let plugins: string;
 

@@ -27,7 +27,7 @@ test("the workflows use only scripts that are copied, and none of this repositor
     .join("\n");
   const scripts = new Set(matches(text, /([\w-]+\.sh)\b/g).map((name) => `.github/scripts/${name}`));
   expect([...scripts].sort()).toEqual(PATHS.filter((path) => path.endsWith(".sh")).sort());
-  expect(text).not.toMatch(/npm (run|test)|\btsx\b|\blab\/|test\.yml/);
+  expect(text).not.toMatch(/npm (run|test)|\bnode \S+\.ts\b|\blab\/|test\.yml/);
 });
 
 test("the tool, the program and the workflows name only pages that are copied, and none of our npm scripts", () => {

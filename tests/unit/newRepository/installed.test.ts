@@ -10,7 +10,7 @@ import { needs } from "../../needs.ts";
 import { Runner } from "../github/runner.ts";
 import { read } from "../repository.ts";
 
-// Runs the jobs in a generated repository, which has the built package, and neither our sources nor tsx.
+// Runs the jobs in a generated repository, which has the built package, but not our sources.
 
 const { test } = needs("Linux", "jq");
 const DIR = join(tmpdir(), `etcd-generated-${randomUUID()}`);

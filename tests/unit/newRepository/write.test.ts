@@ -103,7 +103,7 @@ describe("a new repository", () => {
       "@undefined",
       `etcd-on-gce@${ours.version}`,
     ]);
-    expect(locked.filter((one) => /^(jest|tsx|@swc\/core|etcd-lab)@/.test(one))).toEqual([]);
+    expect(locked.filter((one) => /^(jest|@swc\/core|etcd-lab)@/.test(one))).toEqual([]);
   });
 
   test("lists no stack", () => {

@@ -100,10 +100,7 @@ const withStack = (settings: Readonly<Record<string, unknown>>, program: () => u
     pulumi.runtime.setAllConfig(Object.fromEntries(Object.entries(settings).map(text)));
     return program();
   });
-const index = () => {
-  const program = require("../../../index.ts");
-  return typeof program === "function" ? program() : program;
-};
+const index = () => require("../../../index.ts").default();
 
 let byDefault: Graph;
 beforeAll(async () => {

@@ -5,12 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
 import { RULES } from "../../../cli/guard/violation.ts";
-import { checkoutWithCompiledTool } from "../compiled.ts";
 import { ROOT } from "../repository.ts";
 
 // The npm scripts, as the manual and the workflows run them.
 
-const CHECKOUT = checkoutWithCompiledTool();
 const dir = mkdtempSync(join(tmpdir(), "etcd-scripts-"));
 const file = (name: string, text: string) => {
   writeFileSync(join(dir, name), text);
@@ -27,7 +25,7 @@ async function run(
   writeFileSync(join(bin, "pulumi"), `#!/bin/sh\necho "$*" >>'${bin}/asked'\n`);
   chmodSync(join(bin, "pulumi"), 0o755);
   const { exitCode } = await execa("npm", ["run", "--silent", script, "--", ...args], {
-    cwd: CHECKOUT,
+    cwd: ROOT,
     env: { PATH: `${bin}:${process.env.PATH ?? ""}` },
     reject: false,
     stdin: "ignore",

@@ -18,7 +18,7 @@ const server = createServer((_request, answer) =>
   ),
 );
 const read = (file: string) => readFileSync(join(copy, file), "utf8");
-const tsx = (...args: string[]) => execa("tsx", args, { cwd: copy, preferLocal: true });
+const node = (...args: string[]) => execa(process.execPath, args, { cwd: copy });
 
 beforeAll(async () => {
   for (const path of ["client", "core", "scripts", "package.json", ...FILES])
@@ -33,7 +33,7 @@ afterAll(() => {
 });
 
 test("adding a release leaves nothing for `npm run generate` to update", async () => {
-  await tsx(
+  await node(
     "scripts/releases.ts",
     "add",
     VERSION,
@@ -41,6 +41,6 @@ test("adding a release leaves nothing for `npm run generate` to update", async (
   );
   expect(read("docs/operate/upgrade.md")).toContain(`to ${VERSION} |`);
   const added = FILES.map(read);
-  await tsx("scripts/generate.ts");
+  await node("scripts/generate.ts");
   expect(FILES.map(read)).toEqual(added);
 });

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { ROOT } from "../repository.ts";
 
 test("with only Node.js, it shows what the program would create, and nothing that the mocks invent", () => {
-  const args = ["--require", "tsx/cjs", "scripts/showResources.ts"];
+  const args = ["scripts/showResources.ts"];
   const { status, stdout, stderr } = spawnSync(process.execPath, args, {
     cwd: ROOT,
     encoding: "utf8",

@@ -20,7 +20,7 @@ afterEach(() => rmSync(home, { recursive: true }));
 /** Applies the choice to a lab, and returns the providers that the lab then runs, or the error. */
 function choose(lab: string, choice: string, hasState = false): string {
   const script = `
-    const { chooseProviders, providerFor } = require("./lab/commands/shared/providers");
+    const { chooseProviders, providerFor } = require("./lab/commands/shared/providers.ts");
     console.log(chooseProviders(${hasState}) ? [providerFor("gcp"), providerFor("tls")].join() : "none");`;
   const env = {
     HOME: home,
@@ -29,7 +29,7 @@ function choose(lab: string, choice: string, hasState = false): string {
     ETCD_LAB_PLUGINS: choice,
     ETCD_LAB_PROVIDERS_DIR: join(home, "binaries"),
   };
-  const { stdout, stderr } = spawnSync(process.execPath, ["-r", "tsx/cjs", "-e", script], {
+  const { stdout, stderr } = spawnSync(process.execPath, ["-e", script], {
     cwd: ROOT,
     env,
     encoding: "utf8",

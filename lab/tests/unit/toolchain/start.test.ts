@@ -100,7 +100,7 @@ describe("in a new clone", () => {
     cpSync(join(ROOT, "lab/bin/lab"), join(checkout, "lab/bin/lab"));
     fake("lab/toolchain/machine.sh", "exit 0");
     fake("lab/toolchain/run.sh", 'echo "$@" with "$ETCD_LAB_PLUGINS"');
-    fake("lab/bin/setup", "mkdir -p node_modules/.bin && touch node_modules/.bin/esbuild");
+    fake("lab/bin/setup", "mkdir -p node_modules && touch node_modules/.package-lock.json");
   });
 
   test("the documented command for other plugins starts the lab", () => {

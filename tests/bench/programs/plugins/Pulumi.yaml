@@ -4,4 +4,4 @@ main: index.ts
 runtime:
   name: nodejs
   options:
-    typescript: true
+    typescript: false

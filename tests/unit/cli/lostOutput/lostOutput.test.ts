@@ -5,10 +5,9 @@ import { join } from "node:path";
 import type { Readable } from "node:stream";
 import { execa } from "execa";
 import { needs } from "../../../needs.ts";
-import { compiled } from "../../compiled.ts";
 import { ROOT } from "../../repository.ts";
 
-const TOOL = [process.execPath, compiled(join(import.meta.dirname, "tool.ts"))];
+const TOOL = [process.execPath, join(import.meta.dirname, "tool.ts")];
 const directory = mkdtempSync(join(tmpdir(), "etcd-output-"));
 const file = join(directory, "last-step");
 const options = { cwd: ROOT, env: { PATH: `${directory}:${process.env.PATH}` }, reject: false };

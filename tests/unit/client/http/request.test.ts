@@ -4,7 +4,6 @@ import { dirname, join } from "node:path";
 import type { Duplex } from "node:stream";
 import { execa } from "execa";
 import { httpRequest } from "../../../../client/http/request.ts";
-import { compiled } from "../../compiled.ts";
 import { companyNetwork } from "./companyNetwork.ts";
 
 const network = companyNetwork();
@@ -16,7 +15,7 @@ const TRUST_THE_CA =
 afterEach(() => jest.restoreAllMocks());
 
 describe("with HTTPS_PROXY and NODE_EXTRA_CA_CERTS", () => {
-  const program = compiled(join(import.meta.dirname, "printAnswer.ts"));
+  const program = join(import.meta.dirname, "printAnswer.ts");
   const caFile = join(dirname(program), "ca.pem");
   beforeAll(() => writeFileSync(caFile, network.ca));
 

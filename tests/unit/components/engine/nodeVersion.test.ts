@@ -1,9 +1,8 @@
 import { EtcdCluster } from "../../../../components/index.ts";
-import manifestJson from "../../../../package.json" with { type: "json" };
-
-const { engines } = manifestJson;
-
+import manifest from "../../../../package.json" with { type: "json" };
 import { REQUIRED } from "../../core/settings/parsed.ts";
+
+const { engines } = manifest;
 
 const { node } = process.versions;
 afterEach(() => {

@@ -22,7 +22,7 @@ describe("index.ts", () => {
     graphOf(
       () => {
         pulumi.runtime.setAllConfig({ "etcd-on-gce:etcdVersion": REQUIRED.etcdVersion, ...settings });
-        return require("../../../../index.ts")();
+        return require("../../../../index.ts").default();
       },
       {},
       cloud,

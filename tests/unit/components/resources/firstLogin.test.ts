@@ -1,4 +1,4 @@
-import { getInstanceSerialPort } from "@pulumi/gcp/compute/index.js";
+import { getInstanceSerialPort } from "@pulumi/gcp/compute/getInstanceSerialPort.js";
 import * as pulumi from "@pulumi/pulumi";
 import { ControllerError } from "../../../../client/errors.ts";
 import { sshFailure } from "../../../../client/ssh/failure.ts";
@@ -9,7 +9,7 @@ import { VmAccess } from "../../../../components/resources/vmAccess.ts";
 import { renderStartupScript } from "../../../../core/controller/startupScript.ts";
 import type { ObservedVm } from "../../../../core/plan/observed.ts";
 
-jest.mock("@pulumi/gcp/compute", () => ({ getInstanceSerialPort: jest.fn() }));
+jest.mock("@pulumi/gcp/compute/getInstanceSerialPort.js", () => ({ getInstanceSerialPort: jest.fn() }));
 jest.mock("../../../../components/engine/endRun", () => ({
   endRun: (message: string) => Promise.reject(new Error(message)),
 }));
