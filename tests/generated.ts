@@ -1,7 +1,7 @@
-import { ourFiles, usersFiles } from "../scripts/newRepository/files.ts";
+import { ourFiles, PROGRAM_FILES, usersFiles } from "../scripts/newRepository/files.ts";
 import { writeFiles } from "../scripts/newRepository/write.ts";
 
 /** Writes the text files of `npm run new`, which needs neither a build nor npm. `installInto` adds the package. */
 export function generateInto(dir: string): void {
-  writeFiles(dir, { ...usersFiles(), ...ourFiles(), "package.json": "{}" });
+  writeFiles(dir, { ...usersFiles(), ...PROGRAM_FILES, ...ourFiles(), "package.json": "{}" });
 }

@@ -64,7 +64,7 @@ export interface MockedStack {
  * const etcd = await runWithMocks(() =>
  *   new EtcdCluster("etcd", { etcdVersion: "3.6.18", exportSshAccess: true }).outputs(),
  * );
- * const { resources } = await runWithMocks(() => import("./index"), {
+ * const { resources } = await runWithMocks(() => import("./index.ts"), {
  *   mocks: {
  *     newResource: ({ type, name, inputs }) => ({
  *       id: name,

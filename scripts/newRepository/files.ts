@@ -22,11 +22,33 @@ const PLACEHOLDER_URL = "https://github.com/OWNER/etcd-on-gce";
 /** In .gitignore and .gitattributes, this line ends the part that a team needs too. */
 const ONLY_HERE = "\n# `npm run new` leaves out the rest.\n";
 
-const PROGRAM = `const { EtcdCluster, stackSettings } = require("etcd-on-gce");
+const PROGRAM = `import { EtcdCluster, stackSettings } from "etcd-on-gce";
 
 // The stack's settings come from Pulumi.STACK.yaml: docs/operate/settings.md.
-module.exports = new EtcdCluster("etcd", stackSettings()).outputs();
+export default new EtcdCluster("etcd", stackSettings()).outputs();
 `;
+
+const TSCONFIG = `// Node.js runs index.ts as it is, so this file is only for editors.
+{
+  "compilerOptions": {
+    "target": "esnext",
+    "module": "nodenext",
+    "allowImportingTsExtensions": true,
+    "erasableSyntaxOnly": true,
+    "verbatimModuleSyntax": true,
+    "types": ["node"],
+    "strict": true,
+    "skipLibCheck": true,
+    "noEmit": true
+  }
+}
+`;
+
+/**
+ * Only a new repository gets these files, which then belong to the team. Beside an existing index.js, they would look
+ * like the program without being run.
+ */
+export const PROGRAM_FILES: Files = { "index.ts": PROGRAM, "tsconfig.json": TSCONFIG };
 
 const POLICY_PACK = `const { PolicyPack } = require("@pulumi/policy");
 const { policies } = require("etcd-on-gce/dist/policy/policies");
@@ -72,9 +94,8 @@ export function usersFiles({ stacks, url }: Team = NEW_TEAM): Files {
     ...copies(stackFiles, (name) => read(`tests/stacks/${name}`)),
     [LIST_FILE]: renderStackList(stacks),
     ".gitignore": teamsPartOf(".gitignore"),
-    "Pulumi.yaml": asJavaScriptProject("Pulumi.yaml"),
+    "Pulumi.yaml": projectFile(),
     "README.md": readme(url),
-    "index.js": PROGRAM,
   };
 }
 
@@ -84,9 +105,9 @@ export function ourFiles({ stacks, url }: Team = NEW_TEAM): Files {
     ...copies([...OUR_WORKFLOWS, ...scriptsUsedBy(OUR_WORKFLOWS)], withInstalledPackage),
     [UP_WORKFLOW]: renderUpWorkflow(stacks),
     ".gitattributes": teamsPartOf(".gitattributes"),
-    "policy/PulumiPolicy.yaml": asJavaScriptProject("policy/PulumiPolicy.yaml"),
+    "policy/PulumiPolicy.yaml": read("policy/PulumiPolicy.yaml"),
     "policy/index.js": POLICY_PACK,
-    "policy/package.json": read("policy/package.json").replace("index.ts", "index.js"),
+    "policy/package.json": read("policy/package.json").replace('  "type": "module",\n', ""),
   };
   const pages = ["UPGRADING.md", "docs/README.md", ...filesIn("docs/operate", ".md")];
   const copied = [...pages, ...Object.keys(tools), LIST_FILE];
@@ -124,12 +145,8 @@ function teamsPartOf(path: string): string {
   return String(read(path).split(ONLY_HERE)[0]);
 }
 
-/**
- * JavaScript needs no compiler, and starts faster. The project declares no `config`, which would freeze today's
- * defaults, and refuse every run once a setting is removed.
- */
-function asJavaScriptProject(path: string): string {
-  const { config: _, ...project } = parse(read(path));
-  const runtime = { name: "nodejs", options: { typescript: false } };
-  return stringify({ ...project, main: "index.js", runtime }, { lineWidth: 0 });
+/** The project declares no `config`, which would freeze today's defaults, and refuse every run once a setting is removed. */
+function projectFile(): string {
+  const { config: _, ...project } = parse(read("Pulumi.yaml"));
+  return stringify(project, { lineWidth: 0 });
 }

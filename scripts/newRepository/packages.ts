@@ -97,7 +97,9 @@ function manifestFor(dir: string, tarball: Tarball, lockedVersion: (name: string
   const sorted = Object.fromEntries(
     Object.entries(dependencies).sort(([a], [b]) => a.localeCompare(b, "en")),
   );
-  return `${JSON.stringify({ name: "etcd", private: true, engines, ...theirs, dependencies: sorted }, undefined, 2)}\n`;
+  // Adding `type` to an existing repository would stop its CommonJS index.js from running.
+  const type = theirs ? undefined : "module";
+  return `${JSON.stringify({ name: "etcd", private: true, type, engines, ...theirs, dependencies: sorted }, undefined, 2)}\n`;
 }
 
 /** npm drops what only this repository needs, and keeps every other locked version that fits. */

@@ -8,7 +8,7 @@ import { LIST_FILE, renderStackList, type StackList } from "../../cli/workflows/
 import { UP_WORKFLOW } from "../../cli/workflows/upWorkflow.ts";
 import { shellQuote } from "../../core/controller/shell.ts";
 import { PROGRAM_RELEASE } from "../../core/programRelease.ts";
-import { ourFiles, usersFiles } from "./files.ts";
+import { ourFiles, PROGRAM_FILES, usersFiles } from "./files.ts";
 import { inspectFolder, RECORD_FILE, type RunRecord } from "./folder.ts";
 import { stepsAddedTo, stepsSince } from "./manual.ts";
 import { ownCommit, ownUrl } from "./origin.ts";
@@ -36,7 +36,7 @@ export function writeRepository(dir: string, pack: () => Buffer): string {
   const texts = ourFiles(team);
   const tarball = tarballFor(dir, pack());
   const ours: Readonly<Record<string, Content>> = { ...texts, [tarball.path]: tarball.content };
-  const users = usersFiles(team);
+  const users = { ...usersFiles(team), ...(last ? {} : PROGRAM_FILES) };
   const isNew = (path: string) =>
     (path === LIST_FILE || !last?.usersFiles.includes(path)) && !existsSync(join(dir, path));
   const record: RunRecord = {

@@ -9,7 +9,8 @@ import { manualBlock } from "../manual/blocks.ts";
 
 // A team's index.js with resources of its own: the manual's example, and a Command that uses the CA certificate.
 
-const EXAMPLE = manualBlock("own-resources");
+const [FIRST_LINES, LAST_LINE] = manualBlock("own-resources-in-commonjs").split("// …");
+const EXAMPLE = FIRST_LINES + manualBlock("own-resources").replace(/^(import|export) .*/gm, "") + LAST_LINE;
 const COMMAND = `
 new (require("@pulumi/command").remote.Command)("copy-ca", {
   connection: cluster.vms[0].connection,

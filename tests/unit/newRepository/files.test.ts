@@ -1,11 +1,11 @@
 import { posix } from "node:path";
 import { parse } from "yaml";
-import { ourFiles, usersFiles } from "../../../scripts/newRepository/files.ts";
+import { ourFiles, PROGRAM_FILES, usersFiles } from "../../../scripts/newRepository/files.ts";
 import { stepsAddedTo, stepsSince, withoutDeadLinks } from "../../../scripts/newRepository/manual.ts";
 import { webAddressOf } from "../../../scripts/newRepository/origin.ts";
 import { FILES, read } from "../repository.ts";
 
-const GENERATED = { ...usersFiles(), ...ourFiles() };
+const GENERATED = { ...usersFiles(), ...PROGRAM_FILES, ...ourFiles() };
 const PATHS = Object.keys(GENERATED);
 const exists = (path: string) => PATHS.some((one) => one === path || one.startsWith(`${path}/`));
 const matches = (text: string, pattern: RegExp) =>
@@ -49,7 +49,7 @@ test("the project keeps its name, needs no compiler, and declares no defaults", 
   expect(parse(String(GENERATED["Pulumi.yaml"]))).toEqual({
     ...parse(read("Pulumi.yaml")),
     name: "etcd-on-gce",
-    main: "index.js",
+    main: "index.ts",
     runtime: { name: "nodejs", options: { typescript: false } },
     config: undefined,
   });
@@ -57,7 +57,7 @@ test("the project keeps its name, needs no compiler, and declares no defaults", 
 
 test("the program exports the same cluster as index.ts", () => {
   const [expression = "none"] = /new EtcdCluster.*/.exec(read("index.ts")) ?? [];
-  expect(GENERATED["index.js"]).toContain(`module.exports = ${expression}`);
+  expect(GENERATED["index.ts"]).toContain(`export default ${expression}`);
 });
 
 test("only a link to a file that is not copied leads to the project, or becomes plain text", () => {

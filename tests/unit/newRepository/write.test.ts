@@ -106,6 +106,10 @@ describe("a new repository", () => {
     expect(locked.filter((one) => /^(jest|@swc\/core|etcd-lab)@/.test(one))).toEqual([]);
   });
 
+  test("is an ES module", () => {
+    expect(json("package.json").type).toBe("module");
+  });
+
   test("lists no stack", () => {
     expect(json(LIST)).toEqual([]);
   });
@@ -126,7 +130,7 @@ describe("a new repository", () => {
     mkdirSync(dir);
     git("init", "--quiet");
     expect(run()).toContain("npm ci");
-    expect(existsSync(join(dir, "index.js"))).toBe(true);
+    expect(existsSync(join(dir, "index.ts"))).toBe(true);
   });
 });
 
@@ -141,7 +145,7 @@ describe("an upgrade", () => {
   test("keeps the team's files, lists of stacks and packages, and recreates no file that they have deleted", () => {
     const manifest = json("package.json");
     const kept = {
-      "index.js": "// Ours.\n",
+      "index.ts": "// Ours.\n",
       "Pulumi.prod.yaml": "config: {}\n",
       "docs/operate/our-runbook.txt": "# Ours\n",
       [LIST]: '[{"stack":"prod","deploy":true}]',
@@ -155,6 +159,19 @@ describe("an upgrade", () => {
     for (const [path, content] of Object.entries(kept)) expect(text(path)).toBe(content);
     expect(json("package.json")).toEqual({ ...manifest, ...own });
     expect(readdirSync(dir).filter((name) => name.startsWith("Pulumi.dev"))).toEqual([]);
+  });
+
+  test("adds no index.ts, tsconfig.json or type to a repository with index.js", () => {
+    const { type: _, ...manifest } = json("package.json");
+    const added = ["index.ts", "tsconfig.json"];
+    const usersFiles = [...json(RECORD).usersFiles.filter((path: string) => !added.includes(path)), "index.js"];
+    const kept = { "index.js": "module.exports = {};\n", "Pulumi.yaml": "name: etcd-on-gce\nmain: index.js\n" };
+    commit({ ...kept, "package.json": JSON.stringify(manifest), ...recordWith({ usersFiles }) }, ...added);
+
+    run();
+    for (const [path, content] of Object.entries(kept)) expect(text(path)).toBe(content);
+    expect(added.filter((path) => existsSync(join(dir, path)))).toEqual([]);
+    expect(json("package.json")).toEqual(manifest);
   });
 
   test("installs the new package, removes what we have dropped, names each edit, and prints the steps", () => {
@@ -337,7 +354,7 @@ test.each<[string, () => void, RegExp]>([
     /not valid/,
   ],
   ["a record that is not JSON", () => commit({ [RECORD]: "<<<<<<<" }), /cannot read .*\.etcd-on-gce\.json/],
-  ["a file", () => (dir = join(dir, "index.js")), /is not a folder/],
+  ["a file", () => (dir = join(dir, "index.ts")), /is not a folder/],
   ["a folder in the clone", () => (dir = join(ROOT, "mine")), /is inside this clone/],
 ])("%s is refused before the package is built", (_, prepare, message) => {
   prepare();
