@@ -1,7 +1,6 @@
 import { createInterface } from "node:readline/promises";
+import { styleText } from "node:util";
 import { ifInterrupted } from "../client/interruption.ts";
-
-const COLOURS = { red: 31, green: 32, yellow: 33, bold: 1, dim: 2 } as const;
 
 /** Writes a command's result to stdout. */
 export const out = (text: string): void => void process.stdout.write(text);
@@ -41,8 +40,8 @@ export function hasColour(): boolean {
 }
 
 /** Colours text for stdout, if that is a terminal. */
-export function paint(colour: keyof typeof COLOURS, text: string): string {
-  return hasColour() ? `\x1b[${COLOURS[colour]}m${text}\x1b[0m` : text;
+export function paint(colour: "red" | "green" | "yellow" | "bold" | "dim", text: string): string {
+  return hasColour() ? styleText(colour, text, { validateStream: false }) : text;
 }
 
 /**

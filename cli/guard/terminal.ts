@@ -1,12 +1,13 @@
+import { styleText } from "node:util";
 import { printable } from "../../core/printable.ts";
 import type { GuardReport } from "./judge.ts";
 import { blocksOf, resourcesOf, summaryOf, toneOf } from "./summary.ts";
 
 const SIGNS = {
-  safe: ["✓", 32],
-  caution: ["!", 33],
-  unsafe: ["✗", 31],
-  incomplete: ["!", 33],
+  safe: ["✓", "green"],
+  caution: ["!", "yellow"],
+  unsafe: ["✗", "red"],
+  incomplete: ["!", "yellow"],
 } as const;
 const INDENTS = { verdict: "", text: "", item: "  - ", code: "    " } as const;
 
@@ -24,7 +25,8 @@ export function renderTerminal(
   const blocks = blocksOf(lines).map(({ kind, texts }) => {
     const block = texts.map((text) => `${INDENTS[kind]}${printable(text)}`).join("\n");
     if (kind !== "verdict") return block;
-    return isColoured ? `\x1b[1;${colour}m${sign} ${block}\x1b[0m` : `${sign} ${block}`;
+    const verdict = `${sign} ${block}`;
+    return isColoured ? styleText(["bold", colour], verdict, { validateStream: false }) : verdict;
   });
   const { title, names } = resourcesOf(report);
   const resources = names.length > 0 ? [printable(`${title}: ${names.join(", ")}`)] : [];

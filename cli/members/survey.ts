@@ -62,9 +62,10 @@ export function serving(members: readonly Surveyed[]): Reached[] {
  */
 export function whyNotServing(members: readonly Surveyed[]): string[] {
   const down = reached(members).filter(({ status }) => status.state !== "serving");
-  const silentByError = new Map<string, Surveyed[]>();
-  for (const member of members)
-    if (!member.status) silentByError.set(member.error, [...(silentByError.get(member.error) ?? []), member]);
+  const silentByError = Map.groupBy(
+    members.filter((member) => !member.status),
+    ({ error }) => error,
+  );
   return [
     ...(down.length > 0 ? [`${namesOf(down)} ${down.length === 1 ? "is" : "are"} not healthy.`] : []),
     ...[...silentByError].map(([error, silent]) => `${namesOf(silent)} could not be reached: ${error}`),

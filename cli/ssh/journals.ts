@@ -43,6 +43,6 @@ export function withoutKeys(exportedState: string): (text: string) => string {
   const keys =
     exportedState.replace(/\\+n/g, "\n").match(/(?<=PRIVATE KEY-----\n)[\w+/=\n]+(?=\n-----END)/g) ?? [];
   const lines = keys.flatMap((key) => key.split("\n")).filter((line) => line.length >= 16);
-  const pattern = new RegExp(lines.map((line) => line.replaceAll("+", "\\+")).join("|") || "(?!)", "g");
+  const pattern = new RegExp(lines.map(RegExp.escape).join("|") || "(?!)", "g");
   return (text) => text.replace(pattern, "[a private key]");
 }

@@ -30,7 +30,7 @@ export function findProject(from = "."): ProjectFiles | undefined {
     stackConfigDir = typeof config === "string" ? config : "",
   } = readYaml(file);
   const stacksDir = join(dir, String(stackConfigDir));
-  const stackFileName = new RegExp(`^Pulumi\\.(.+)\\${extname(file)}$`);
+  const stackFileName = new RegExp(`^Pulumi\\.(.+)${RegExp.escape(extname(file))}$`);
   const names = existsSync(stacksDir) ? readdirSync(stacksDir) : [];
   return {
     name: String(name),

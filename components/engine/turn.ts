@@ -11,9 +11,8 @@ export function waitingFor(event: Promise<unknown>): Promise<pulumi.Resource[]> 
 
 /** Holds resources back until the rollout says that it is their turn. */
 export class Turn {
+  private readonly start = Promise.withResolvers<void>();
   /** Lets the waiting resources be registered with Pulumi. */
-  begin: () => void = () => undefined;
-  readonly begun = new Promise<void>((resolve) => {
-    this.begin = resolve;
-  });
+  readonly begin: () => void = this.start.resolve;
+  readonly begun = this.start.promise;
 }

@@ -28,11 +28,9 @@ export class Schedule {
   private members: readonly MemberNode[] = [];
   private readonly waits = new Set<string>();
   private cluster: DrivenCluster | undefined;
-  private confirmRestore: (backup: string | Promise<string>) => void = () => undefined;
+  private readonly restore = Promise.withResolvers<string>();
   /** The backup that this run restores, once the members have been asked. Empty for none. */
-  readonly backupToRestore = new Promise<string>((resolve) => {
-    this.confirmRestore = resolve;
-  });
+  readonly backupToRestore = this.restore.promise;
   /**
    * When the `restore` command began this restore, if it did. The controllers have prepared their data for the revision
    * that follows from this time. It is set before {@link backupToRestore} resolves.
@@ -92,7 +90,7 @@ export class Schedule {
     if (pulumi.runtime.isDryRun()) {
       // A preview changes nothing, so it needs no order.
       for (const turn of this.turns.flatMap(Object.values)) turn.begin();
-      this.confirmRestore(this.plan.then(({ backupToRestore }) => backupToRestore));
+      this.restore.resolve(this.plan.then(({ backupToRestore }) => backupToRestore));
       void this.plan.then((plan) => checkUnpredictedReplacement(plan, vms, () => connect(plan)));
       void this.plan.then((plan) => requireConsoleInPreview(plan, vms));
       return;
@@ -106,7 +104,7 @@ export class Schedule {
       const { backupToRestore, beganMs } = await admitRestore(plan, cluster);
       await requireConsoleInUp({ ...plan, backupToRestore }, vms);
       this.restoreBeganMs = beganMs;
-      this.confirmRestore(backupToRestore);
+      this.restore.resolve(backupToRestore);
       await rollOut({ ...plan, backupToRestore, assumesRestarts: await driver.assumesRestarts() }, cluster);
     });
   }

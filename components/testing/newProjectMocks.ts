@@ -24,11 +24,9 @@ export class NewProjectMocks implements pulumi.runtime.Mocks, MockRun {
   private readonly states = new Map<string, object>();
   /** The inputs of explicit providers, by `NAME::ID`, which is how a reference to a provider ends. */
   private readonly providers = new Map<string, Partial<Location>>();
-  private reject: (error: unknown) => void = () => undefined;
+  private readonly firstError = Promise.withResolvers<never>();
   /** Rejects with the run's first error. */
-  readonly failure = new Promise<never>((_, reject) => {
-    this.reject = reject;
-  });
+  readonly failure = this.firstError.promise;
 
   constructor(own: Partial<pulumi.runtime.Mocks>) {
     this.own = own;
@@ -40,7 +38,7 @@ export class NewProjectMocks implements pulumi.runtime.Mocks, MockRun {
 
   /** The result never settles, because the SDK would turn an error into an unhandled rejection for every output. */
   readonly fail = (error: unknown): Promise<never> => {
-    this.reject(error);
+    this.firstError.reject(error);
     return new Promise(() => {});
   };
 

@@ -45,7 +45,7 @@ export function protectionProblem(observed: Observed, settings: Settings): strin
     const causes = controller
       ? causesOfReplacement(vm, controller, observed, settings)
       : (["controllerCount"] as const);
-    for (const cause of causes) vmsBySetting.set(cause, [...(vmsBySetting.get(cause) ?? []), name]);
+    for (const cause of causes) vmsBySetting.getOrInsert(cause, []).push(name);
   }
   return listed(
     "deletionProtection: this change would delete VMs that are protected:",

@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from "fastify";
 import { instanceIp } from "../api/hostSpec.ts";
 import type { Resource, Store } from "../api/store.ts";
@@ -69,7 +70,7 @@ async function answer(request: FastifyRequest, reply: FastifyReply, store: Store
     const end = Date.now() + Math.min(Number(query.timeout_sec ?? LONGEST_WAIT_S), LONGEST_WAIT_S) * 1000;
     const last = query.last_etag ?? etagOf(found);
     while (etagOf(found) === last && Date.now() < end && !request.raw.socket.destroyed) {
-      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+      await sleep(POLL_MS);
       found = look();
     }
   }

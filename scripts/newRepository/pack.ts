@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { chmodSync, cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, cpSync, mkdtempDisposableSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -10,19 +10,15 @@ interface Packed {
 
 /** Builds the package's tarball. npm records each file's mode, which depends on the umask, so it packs a copy. */
 export function pack(root: string): Buffer {
-  const copy = mkdtempSync(join(tmpdir(), "etcd-pack-"));
-  try {
-    for (const { path } of npmPack(root, "--dry-run").files) {
-      cpSync(join(root, path), join(copy, path));
-      chmodSync(join(copy, path), 0o644);
-    }
-    // The copy has no sources, so it must not be built again.
-    const { scripts: _, ...manifest } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
-    writeFileSync(join(copy, "package.json"), `${JSON.stringify(manifest, undefined, 2)}\n`);
-    return readFileSync(join(copy, npmPack(copy).filename));
-  } finally {
-    rmSync(copy, { recursive: true });
+  using copy = mkdtempDisposableSync(join(tmpdir(), "etcd-pack-"));
+  for (const { path } of npmPack(root, "--dry-run").files) {
+    cpSync(join(root, path), join(copy.path, path));
+    chmodSync(join(copy.path, path), 0o644);
   }
+  // The copy has no sources, so it must not be built again.
+  const { scripts: _, ...manifest } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
+  writeFileSync(join(copy.path, "package.json"), `${JSON.stringify(manifest, undefined, 2)}\n`);
+  return readFileSync(join(copy.path, npmPack(copy.path).filename));
 }
 
 function npmPack(cwd: string, ...flags: string[]): Packed {

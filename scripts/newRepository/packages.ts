@@ -2,7 +2,7 @@
 
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, mkdtempDisposableSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import OUR_MANIFEST from "../../package.json" with { type: "json" };
@@ -44,19 +44,15 @@ export function packageFiles(dir: string, tarball: Tarball): Files {
   const manifest = manifestFor(dir, tarball, (name) => packages[`node_modules/${name}`]?.version ?? "");
 
   // npm works on a copy, so that a failure leaves the folder as it was. The team's .npmrc and local packages come along.
-  const copy = mkdtempSync(join(tmpdir(), "etcd-lock-"));
-  try {
-    const filter = (path: string) => ![".git", "node_modules"].includes(basename(path));
-    if (existsSync(dir)) cpSync(dir, copy, { recursive: true, filter });
-    mkdirSync(dirname(join(copy, tarball.path)), { recursive: true });
-    writeFileSync(join(copy, tarball.path), tarball.content);
-    writeFileSync(join(copy, MANIFEST), manifest);
-    writeFileSync(join(copy, LOCK), JSON.stringify({ lockfileVersion: 3, packages }, undefined, 2));
-    updateLock(copy);
-    return { [MANIFEST]: manifest, [LOCK]: readFileSync(join(copy, LOCK), "utf8") };
-  } finally {
-    rmSync(copy, { recursive: true });
-  }
+  using copy = mkdtempDisposableSync(join(tmpdir(), "etcd-lock-"));
+  const filter = (path: string) => ![".git", "node_modules"].includes(basename(path));
+  if (existsSync(dir)) cpSync(dir, copy.path, { recursive: true, filter });
+  mkdirSync(dirname(join(copy.path, tarball.path)), { recursive: true });
+  writeFileSync(join(copy.path, tarball.path), tarball.content);
+  writeFileSync(join(copy.path, MANIFEST), manifest);
+  writeFileSync(join(copy.path, LOCK), JSON.stringify({ lockfileVersion: 3, packages }, undefined, 2));
+  updateLock(copy.path);
+  return { [MANIFEST]: manifest, [LOCK]: readFileSync(join(copy.path, LOCK), "utf8") };
 }
 
 function lockedIn(dir: string): LockedPackages {

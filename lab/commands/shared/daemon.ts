@@ -1,6 +1,7 @@
 import { spawn, spawnSync } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { createLabNetwork } from "../../hosts/network.ts";
 import { apiAnswers } from "./api.ts";
 import { LabError } from "./labError.ts";
@@ -84,7 +85,7 @@ async function waitUntilUp(): Promise<void> {
   while (!(await apiAnswers())) {
     const alive = runningDaemon() !== undefined;
     if (alive && Date.now() < deadline) {
-      await new Promise((resolve) => setTimeout(resolve, 100));
+      await sleep(100);
       continue;
     }
     const end = readFileSync(LOG, "utf8").trimEnd().split("\n").slice(-20).join("\n    ");

@@ -50,7 +50,7 @@ export const kmsKey: Field = {
 
 export function inSetOrder(items: readonly string[]): string[] {
   const hash = (item: string) => String(crc32(item));
-  return [...items].sort((a, b) => (hash(a) < hash(b) ? -1 : 1));
+  return items.toSorted((a, b) => (hash(a) < hash(b) ? -1 : 1));
 }
 
 /** Converts the properties that are set into the API's format. */

@@ -220,7 +220,7 @@ function placesOf({ project, zone = "" }: Config): Asked {
 
 function theOne(images: readonly JsonObject[], mostRecent: boolean): JsonObject {
   const time = ({ creationTimestamp }: JsonObject) => Date.parse(String(creationTimestamp));
-  const [newest] = [...images].sort((a, b) => time(b) - time(a));
+  const [newest] = images.toSorted((a, b) => time(b) - time(a));
   if (newest && (images.length === 1 || mostRecent)) return newest;
   throw new Error(
     "your filter has returned more than one image or no image. Please refine your filter to return exactly one image",

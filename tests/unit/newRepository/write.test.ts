@@ -164,8 +164,14 @@ describe("an upgrade", () => {
   test("adds no index.ts, tsconfig.json or type to a repository with index.js", () => {
     const { type: _, ...manifest } = json("package.json");
     const added = ["index.ts", "tsconfig.json"];
-    const usersFiles = [...json(RECORD).usersFiles.filter((path: string) => !added.includes(path)), "index.js"];
-    const kept = { "index.js": "module.exports = {};\n", "Pulumi.yaml": "name: etcd-on-gce\nmain: index.js\n" };
+    const usersFiles = [
+      ...json(RECORD).usersFiles.filter((path: string) => !added.includes(path)),
+      "index.js",
+    ];
+    const kept = {
+      "index.js": "module.exports = {};\n",
+      "Pulumi.yaml": "name: etcd-on-gce\nmain: index.js\n",
+    };
     commit({ ...kept, "package.json": JSON.stringify(manifest), ...recordWith({ usersFiles }) }, ...added);
 
     run();

@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempDisposableSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -12,15 +12,11 @@ export interface SshKey {
 
 /** Generates a key pair with ssh-keygen. */
 export function makeSshKey(type = "ed25519"): SshKey {
-  const folder = mkdtempSync(join(tmpdir(), "conformance-key-"));
-  try {
-    const file = join(folder, "key");
-    execFileSync("ssh-keygen", ["-q", "-t", type, "-N", "", "-C", "", "-f", file]);
-    return {
-      privateKey: readFileSync(file, "utf8"),
-      publicKey: readFileSync(`${file}.pub`, "utf8").trim(),
-    };
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
+  using folder = mkdtempDisposableSync(join(tmpdir(), "conformance-key-"));
+  const file = join(folder.path, "key");
+  execFileSync("ssh-keygen", ["-q", "-t", type, "-N", "", "-C", "", "-f", file]);
+  return {
+    privateKey: readFileSync(file, "utf8"),
+    publicKey: readFileSync(`${file}.pub`, "utf8").trim(),
+  };
 }

@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempDisposableSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { preview as command, healthWarnings, runPreview } from "../../../../cli/commands/preview.ts";
@@ -71,7 +71,7 @@ test("a program that cannot start makes the preview incomplete, and its error is
 
 test("colours appear only on a terminal, and do not change the text", async () => {
   const coloured = (await run([], unsafe, true)).out;
-  expect(coloured).toContain("\x1b[1;31m✗ Unsafe: ");
+  expect(coloured).toContain("\x1b[1m\x1b[31m✗ Unsafe: ");
   // biome-ignore lint/suspicious/noControlCharactersInRegex: the test looks for escape sequences
   expect(coloured.replace(/\x1b\[[\d;]+m/g, "")).toBe((await run([], unsafe)).out);
 });
@@ -160,19 +160,15 @@ describe("the warnings after the verdict", () => {
 });
 
 test("the command runs the Pulumi on the PATH", () => {
-  const dir = mkdtempSync(join(tmpdir(), "etcd-preview-"));
-  try {
-    const script = `#!/bin/sh\necho "asked: $*" >&2\ncat <<'END'\n${unsafe}\nEND\n`;
-    writeFileSync(join(dir, "pulumi"), script, { mode: 0o755 });
-    const env = { ...process.env, PATH: `${dir}:${process.env.PATH}` };
-    const args = ["run", "--silent", "preview", "--", "--stack", "prod"];
-    const { status, stdout, stderr } = spawnSync("npm", args, { cwd: ROOT, encoding: "utf8", env });
-    expect(stderr).toContain("asked: preview --json --non-interactive --stack prod");
-    expect(stdout).toContain("✗ Unsafe: ");
-    expect(status).toBe(1);
-  } finally {
-    rmSync(dir, { recursive: true });
-  }
+  using dir = mkdtempDisposableSync(join(tmpdir(), "etcd-preview-"));
+  const script = `#!/bin/sh\necho "asked: $*" >&2\ncat <<'END'\n${unsafe}\nEND\n`;
+  writeFileSync(join(dir.path, "pulumi"), script, { mode: 0o755 });
+  const env = { ...process.env, PATH: `${dir.path}:${process.env.PATH}` };
+  const args = ["run", "--silent", "preview", "--", "--stack", "prod"];
+  const { status, stdout, stderr } = spawnSync("npm", args, { cwd: ROOT, encoding: "utf8", env });
+  expect(stderr).toContain("asked: preview --json --non-interactive --stack prod");
+  expect(stdout).toContain("✗ Unsafe: ");
+  expect(status).toBe(1);
 });
 
 describe("every look at the state, as for the health warnings, is at the stack that Pulumi previews", () => {

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempDisposableSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { TYPES } from "../../../../cli/guard/changes.ts";
@@ -125,17 +125,13 @@ describe("a deletion in the checkout that takes up a restore", () => {
 });
 
 test("the preview gets a temporary copy of the stack file that Pulumi would read", async () => {
-  const project = mkdtempSync(join(tmpdir(), "etcd-project-"));
-  try {
-    for (const folder of ["stacks", "src"]) mkdirSync(join(project, folder));
-    writeFileSync(join(project, "Pulumi.yml"), "stackConfigDir: stacks\n");
-    writeFileSync(join(project, "stacks/Pulumi.blue.yml"), "the settings");
-    const copy = await withStackFileCopy(join(project, "src"), "blue", async (path) => {
-      expect(readFileSync(path, "utf8")).toBe("the settings");
-      return path;
-    });
-    expect(existsSync(copy)).toBe(false);
-  } finally {
-    rmSync(project, { recursive: true });
-  }
+  using project = mkdtempDisposableSync(join(tmpdir(), "etcd-project-"));
+  for (const folder of ["stacks", "src"]) mkdirSync(join(project.path, folder));
+  writeFileSync(join(project.path, "Pulumi.yml"), "stackConfigDir: stacks\n");
+  writeFileSync(join(project.path, "stacks/Pulumi.blue.yml"), "the settings");
+  const copy = await withStackFileCopy(join(project.path, "src"), "blue", async (path) => {
+    expect(readFileSync(path, "utf8")).toBe("the settings");
+    return path;
+  });
+  expect(existsSync(copy)).toBe(false);
 });
