@@ -20,7 +20,7 @@ runs:
         SERVICE_ACCOUNT: ${{ inputs.service_account }}
       run: bash .github/scripts/check-variables.sh
       shell: bash
-    - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
+    - uses: actions/setup-node@8fccf151e3ba8038c300f83b40c8fd1e94f9c5ce # v7.2.0
       with:
         node-version: 26
         # Any job on the branch can write its cache, including one that runs unreviewed packages. Unpacking that cache
@@ -31,7 +31,7 @@ runs:
       shell: bash
     - run: node scripts/stackBackend.ts "$STACK" >>"$GITHUB_ENV"
       shell: bash
-    - uses: google-github-actions/auth@7c6bc770dae815cd3e89ee6cdf493a5fab2cc093 # v3.0.0
+    - uses: google-github-actions/auth@9f7340860df7cdfaba9f643d21e26ff0024a5e77 # v3.1.0
       with:
         workload_identity_provider: ${{ inputs.workload_identity_provider }}
         service_account: ${{ inputs.service_account }}
@@ -45,6 +45,6 @@ runs:
         jq -r '"version=" + .packages["node_modules/@pulumi/pulumi"].version' package-lock.json |
         grep -Ex 'version=[0-9]+\.[0-9]+\.[0-9]+' >>"$GITHUB_OUTPUT"
       shell: bash
-    - uses: pulumi/actions@8e5e406f4007fca908480587cb9893c07090f58d # v7.0.0
+    - uses: pulumi/actions@0ce33695f880624d4f27bd6db25e680c7df4d551 # v7.2.0
       with:
         pulumi-version: ${{ steps.sdk.outputs.version }}

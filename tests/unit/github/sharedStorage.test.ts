@@ -2,8 +2,8 @@ import { stringify } from "yaml";
 import { FILES, read } from "../repository.ts";
 import { type Files, sharedStorageReads } from "./sharedStorage.ts";
 
-const SETUP_NODE = "actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38";
-const PULUMI = "pulumi/actions@8e5e406f4007fca908480587cb9893c07090f58d";
+const SETUP_NODE = "actions/setup-node@8fccf151e3ba8038c300f83b40c8fd1e94f9c5ce";
+const PULUMI = "pulumi/actions@0ce33695f880624d4f27bd6db25e680c7df4d551";
 const NO_CACHE = { "package-manager-cache": false };
 const CACHE = { uses: "actions/cache@v4" };
 const LOGIN = { permissions: { "id-token": "write" } };

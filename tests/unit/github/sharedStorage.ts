@@ -26,13 +26,13 @@ export type Files = Readonly<Record<string, string>>;
  * Any other action or commit is refused, because many actions cache by default, and some began to in a later release.
  */
 const REVIEWED_ACTIONS: Readonly<Record<string, (inputs: Inputs) => boolean>> = {
-  "actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803": () => true,
+  "actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1": () => true,
   // `cache` applies whatever the other input says. Without it, a `packageManager` in package.json turns the cache on.
-  "actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38": (inputs) =>
+  "actions/setup-node@8fccf151e3ba8038c300f83b40c8fd1e94f9c5ce": (inputs) =>
     !("cache" in inputs) && String(inputs["package-manager-cache"]) === "false",
-  "google-github-actions/auth@7c6bc770dae815cd3e89ee6cdf493a5fab2cc093": () => true,
+  "google-github-actions/auth@9f7340860df7cdfaba9f643d21e26ff0024a5e77": () => true,
   // A version such as `pr#123` is downloaded from an artifact. The step `sdk` lets only a plain version through.
-  "pulumi/actions@8e5e406f4007fca908480587cb9893c07090f58d": (inputs) =>
+  "pulumi/actions@0ce33695f880624d4f27bd6db25e680c7df4d551": (inputs) =>
     /^(\d+\.\d+\.\d+|\$\{\{ steps\.sdk\.outputs\.version \}\})$/.test(String(inputs["pulumi-version"])),
 };
 
