@@ -22,7 +22,6 @@ export function immutableSettingsProblem(last: LastRun, settings: Settings): str
   return listed(
     "a cluster cannot change its region or network: this change would replace all its VMs at once. Nothing was touched:",
     lines,
-    "If version 0.1.0 had already begun this change, roll it back with that version, because this one cannot replace the subnet. Then run `pulumi up`.",
     "For another region or network, create a new stack and restore a snapshot there: docs/operate/restore.md#restore-to-another-stack-or-an-older-version",
   );
 }

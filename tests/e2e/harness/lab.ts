@@ -247,7 +247,7 @@ export class Lab {
     rmSync(file);
   }
 
-  /** Does what `npm run recover` does, but in the test's process. Returns the resources that it added to the state. */
+  /** Does what the command `recover` does, but in the test's process. Returns the resources that it added to the state. */
   async recover(): Promise<string[]> {
     const found = recovered((await this.quietly("pulumi", "stack", "export")).stdout);
     if (!found) return [];

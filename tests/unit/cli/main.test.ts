@@ -154,7 +154,7 @@ describe("a flag that npm has taken", () => {
     const options = { cwd: ROOT, env: { PATH: `${bin}:${realPath}` }, reject: false };
     const { failed, stderr } = await execa(
       "npm",
-      ["run", "--loglevel=error", "reboot", "--stack=prod"],
+      ["exec", "--loglevel=error", "--stack=prod", "--call", "node cli/bin.js reboot"],
       options,
     );
     // From version 12 on, npm rejects the flag itself.

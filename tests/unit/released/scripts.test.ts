@@ -1,49 +1,11 @@
-import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
-import { RULES } from "../../../cli/guard/violation.ts";
 import { ROOT } from "../repository.ts";
 
-// The npm scripts, as the manual and the workflows run them.
-
-const dir = mkdtempSync(join(tmpdir(), "etcd-scripts-"));
-const file = (name: string, text: string) => {
-  writeFileSync(join(dir, name), text);
-  return join(dir, name);
-};
-afterAll(() => rmSync(dir, { recursive: true }));
-
-/** Runs a script from package.json, with a fake `pulumi` that records its arguments and prints nothing. */
-async function run(
-  script: string,
-  ...args: string[]
-): Promise<{ status: number | undefined; asked: string }> {
-  const bin = mkdtempSync(join(dir, "bin-"));
-  writeFileSync(join(bin, "pulumi"), `#!/bin/sh\necho "$*" >>'${bin}/asked'\n`);
-  chmodSync(join(bin, "pulumi"), 0o755);
-  const { exitCode } = await execa("npm", ["run", "--silent", script, "--", ...args], {
-    cwd: ROOT,
-    env: { PATH: `${bin}:${process.env.PATH ?? ""}` },
-    reject: false,
-    stdin: "ignore",
-  });
-  const asked = join(bin, "asked");
-  return { status: exitCode, asked: existsSync(asked) ? readFileSync(asked, "utf8") : "" };
-}
-
-test.each([
-  ["preview", "--stack dev --allow data-disk-replaced:controller-1 --refresh"],
-  ["verify", "--stack dev --format json --expiry-days 21"],
-  ["verify", "-s dev --format text"],
-  ["recover", "--stack dev"],
-  ["ssh", "--stack dev --inside controller-1 uptime"],
-  ["etcdctl", "--stack dev --inside --on controller-1 member list"],
-])("npm run %s -- %s", async (script, args) => {
-  expect((await run(script, ...args.split(" "))).asked).toContain("--stack dev");
-});
+// The npm scripts and the policy pack, as the docs run them.
 
 test("npm run releases -- add VERSION BASE-URL", async () => {
   const asked: (string | undefined)[] = [];
@@ -52,7 +14,8 @@ test("npm run releases -- add VERSION BASE-URL", async () => {
     answer.writeHead(404).end();
   }).listen(0, "127.0.0.1");
   await new Promise((resolve) => server.once("listening", resolve));
-  await run("releases", "add", "3.6.14", `http://127.0.0.1:${(server.address() as AddressInfo).port}/etcd`);
+  const baseUrl = `http://127.0.0.1:${(server.address() as AddressInfo).port}/etcd`;
+  await execa("npm", ["run", "releases", "--", "add", "3.6.14", baseUrl], { cwd: ROOT, reject: false });
   server.close();
   expect(asked).toEqual(["/etcd/v3.6.14/SHA256SUMS"]);
 });
@@ -60,28 +23,6 @@ test("npm run releases -- add VERSION BASE-URL", async () => {
 test.each(["generate", "bench"])("npm run %s", (script) => {
   const { scripts } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
   expect(existsSync(join(ROOT, scripts[script].split(" ").at(-1)))).toBe(true);
-});
-
-describe("npm run guard", () => {
-  const PREVIEW = join(ROOT, "tests/previews/nothing.json");
-  const body = (rules: readonly string[]) =>
-    rules.flatMap((rule) => [`etcd-guard-allow: ${rule}:x`, `etcd-guard-allow: dev ${rule}:x`]).join("\n");
-
-  test("takes each override line", async () => {
-    const judge = (rules: readonly string[]) =>
-      run("guard", "--format", "json", "--pr-body-file", file("body.md", body(rules)), PREVIEW);
-    expect((await judge(RULES)).status).toBe(0);
-    expect((await judge(["no-such-rule"])).status).toBe(1);
-  });
-
-  test("takes a pull request, and an override as a flag", async () => {
-    const description = { author: "ann", body: body(["ca-swapped"]), edits: [], asked: [], approved: [] };
-    const pullRequest = file("pull-request.json", JSON.stringify(description));
-    const common = ["--stack", "dev", "--format", "markdown", "--pull-request", pullRequest];
-    expect((await run("guard", ...common, PREVIEW)).status).toBe(0);
-    const replaced = join(ROOT, "tests/previews/data-disk-replaced.json");
-    expect((await run("guard", ...common, replaced)).status).toBe(1);
-  });
 });
 
 test("pulumi up --policy-pack policy", async () => {

@@ -7,7 +7,7 @@ import { type Certificates, makeAuthority } from "./harness/pki.ts";
 
 const { test } = needs("Linux", "root");
 
-/** What `npm run reboot` sends to a controller. */
+/** What the command `reboot` sends to a controller. */
 
 let certificates: Certificates;
 let running: TestNode;

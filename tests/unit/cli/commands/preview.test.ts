@@ -164,8 +164,8 @@ test("the command runs the Pulumi on the PATH", () => {
   const script = `#!/bin/sh\necho "asked: $*" >&2\ncat <<'END'\n${unsafe}\nEND\n`;
   writeFileSync(join(dir.path, "pulumi"), script, { mode: 0o755 });
   const env = { ...process.env, PATH: `${dir.path}:${process.env.PATH}` };
-  const args = ["run", "--silent", "preview", "--", "--stack", "prod"];
-  const { status, stdout, stderr } = spawnSync("npm", args, { cwd: ROOT, encoding: "utf8", env });
+  const args = ["cli/bin.js", "preview", "--stack", "prod"];
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: ROOT, encoding: "utf8", env });
   expect(stderr).toContain("asked: preview --json --non-interactive --stack prod");
   expect(stdout).toContain("✗ Unsafe: ");
   expect(status).toBe(1);
