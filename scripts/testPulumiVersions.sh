@@ -66,7 +66,7 @@ test_with_mocks() {
   for package in $packages; do npm pkg set "devDependencies.${package%@*}=${package##*@}"; done
   npm install --ignore-scripts --no-audit --no-fund
   printf 'Node.js %s\n%s\n' "$(node --version)" "$packages"
-  node node_modules/typescript/bin/tsc --project tsconfig.package.json --noEmit
+  node node_modules/typescript-7/bin/tsc --project tsconfig.package.json --noEmit
   npx --no -- jest --ci --runInBand --selectProjects unit -- tests/unit/components tests/unit/released/cluster
 }
 
