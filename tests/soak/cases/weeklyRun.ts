@@ -8,12 +8,12 @@ const DAY_MS = 86_400_000;
 
 /** The program, with an output and a resource of a team's own. The resource has a copy of the client certificate. */
 const program = (note: string) => `import * as pulumi from "@pulumi/pulumi";
-import { EtcdCluster } from "./components/etcdCluster";
-import { stackSettings } from "./components/stackSettings";
+import { EtcdCluster } from "./components/etcdCluster.ts";
+import { stackSettings } from "./components/stackSettings.ts";
 
 const etcd = new EtcdCluster("etcd", stackSettings()).outputs();
 new pulumi.Stash("copy", { input: pulumi.interpolate\`${note}: \${etcd.etcdClientCertPem}\` });
-export = { ...etcd, note: "${note}" };
+export default { ...etcd, note: "${note}" };
 `;
 
 /** Runs the steps of a scheduled `up` on a fork's prod stack, which must be deployed. */
