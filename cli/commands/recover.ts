@@ -28,6 +28,7 @@ interface Resource {
   readonly inputs?: Readonly<Record<string, unknown>>;
   readonly outputs?: Readonly<Record<string, unknown>>;
   readonly dependencies?: readonly string[];
+  readonly created?: string | undefined;
   readonly delete?: boolean;
   readonly pendingReplacement?: boolean;
   readonly refreshBeforeUpdate?: boolean;
@@ -109,7 +110,9 @@ function withOutputs(resource: Resource, project: unknown): Resource {
 function withReplacedContent(resource: Resource, all: readonly Resource[]): Resource {
   if (resource.delete || !isEmptyRecord(resource)) return resource;
   const old = all.find((other) => other.urn === resource.urn && other.delete && !isEmptyRecord(other));
-  return old ? { ...resource, inputs: old.inputs ?? {}, outputs: old.outputs ?? {} } : resource;
+  if (!old) return resource;
+  // With the replacement's date, `restore latest` would conclude that the cluster started over at that time.
+  return { ...resource, inputs: old.inputs ?? {}, outputs: old.outputs ?? {}, created: old.created };
 }
 
 function isEmptyRecord({ type, outputs = {} }: Resource): boolean {

@@ -1,7 +1,7 @@
 // A `pulumi up` after the loss of a cluster creates an empty one, whose backups are then the newest. What they contain
 // proves nothing, because a rolling change or an API server writes keys at once. So this goes by where the data came from.
 
-import type { Origin } from "../../core/etcd/backup.ts";
+import { backupTime, type Origin, type OriginMarker } from "../../core/etcd/backup.ts";
 import { toolCommand } from "../../core/toolCommand.ts";
 import { bucketOf, type StoredBackup } from "../backups/storage.ts";
 import { formatSize, formatTime } from "../format.ts";
@@ -35,7 +35,7 @@ export async function refuseIfStartedOver(
   const markers = (await storage.markers(bucket)).filter(({ backup }) =>
     areOfOneCluster(backup, latest.address),
   );
-  const origins = [...markers, ...originInState(bucket, context)].sort(
+  const origins = [...markers, ...originInState(bucket, markers, context)].sort(
     (a, b) => a.time.getTime() - b.time.getTime(),
   );
   const starts = startsBefore(latest, backups, origins);
@@ -71,11 +71,16 @@ function startsBefore(
  * The bucket has no marker if format 35132126 or an older one has founded the cluster, or if every founder's disk was
  * replaced before the first backup to this bucket. The state still dates that cluster, until it is destroyed.
  */
-function originInState(bucket: string, { facts, members }: RestoreContext): Origin[] {
+function originInState(
+  bucket: string,
+  markers: readonly OriginMarker[],
+  { facts, members }: RestoreContext,
+): Origin[] {
   const { foundedAt, backupBucket, restoredBackups } = facts;
+  if (!foundedAt || bucket !== backupBucket) return [];
+  // The state's date comes from another clock than the backups' names, so it must not overrule this cluster's markers.
+  const hasMarker = markers.some(({ backup }) => Number(backupTime(`/${backup}`)) >= Number(foundedAt));
   const isRestored =
     restoredBackups.length > 0 || reached(members).some(({ status }) => status.restore.history.length > 0);
-  return foundedAt && bucket === backupBucket && !isRestored
-    ? [{ kind: "started-empty", time: foundedAt }]
-    : [];
+  return hasMarker || isRestored ? [] : [{ kind: "started-empty", time: foundedAt }];
 }

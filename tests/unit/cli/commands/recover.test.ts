@@ -54,6 +54,12 @@ describe("after a failed `--replace '**'`", () => {
     ]);
   });
 
+  test("the founders keep their date, from which `restore latest` would conclude that the cluster started over", () => {
+    const original = founders(["controller-0"], { created: "2026-01-01T00:00:00Z" });
+    const replaced = [founders([], { created: "2026-02-01T00:00:00Z" }), { ...original, delete: true }];
+    expect(deploymentOf(exported([], replaced)).resources).toEqual([PROVIDER, original, replaced[1]]);
+  });
+
   test("records that have content, or nothing to go back to, are left alone", () => {
     const newer = [stack({ contractVersion: 1, generation: 2 }), founders(["controller-1"])];
     expect(recovered(exported([], [...newer, ...old]))).toBeUndefined();

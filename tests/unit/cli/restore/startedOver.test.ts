@@ -85,6 +85,16 @@ test.each([
     11,
   ],
   [
+    "the state dates the cluster after its first backup, because a laptop's clock was ahead",
+    running(
+      backupOf("started-empty", 10).flatMap((name) => [name, name.replace("10T12", "11T12")]),
+      {
+        foundedAt: new Date("2026-01-10T13:00:00Z"),
+      },
+    ),
+    11,
+  ],
+  [
     "the cluster was restored, and then destroyed",
     destroyed([...STARTED_OVER, ...backupOf("restored", 13)]),
     13,
