@@ -1,8 +1,8 @@
 import { shellQuote } from "../../core/controller/shell.ts";
 import { KEEP_ONE_LABEL } from "../../core/plan/emptiedLabels.ts";
 import type { StateResource } from "../../core/stackExport.ts";
-import { deploy, type Fix } from "../health/finding.ts";
-import { apiPathOf, nameOf } from "./computeKinds.ts";
+import { deploy, type Finding, type Fix } from "../health/finding.ts";
+import { apiPathOf, COMPUTE_KINDS, nameOf } from "./computeKinds.ts";
 import { isEmpty, type PropertyDifference } from "./differences.ts";
 import { firewallRepair, openRangeSplit } from "./firewallFixes.ts";
 
@@ -44,12 +44,26 @@ export function cloudFix(
   return advice ? { advice } : deploy(refresh);
 }
 
-/** The commands that revert what a refresh has recorded in the state. */
-export function refreshedStateFix(state: readonly StateResource[], refresh: string): string {
-  const rules = state.filter(({ type, urn }) => type === FIREWALL && urn.includes(":EtcdCluster$"));
-  return [...rules.flatMap((rule) => gcloudCommand(rule, openRangeSplit(rule.inputs)) ?? []), refresh].join(
-    " && ",
-  );
+/**
+ * The commands that revert what a refresh has recorded in the state.
+ *
+ * @param differences how Google Cloud has changed since that refresh.
+ */
+export function refreshedStateFix(
+  state: readonly StateResource[],
+  differences: readonly Finding[],
+  refresh: string,
+): string {
+  // The command would reopen a rule that someone has closed since, and fail for one that is gone.
+  const hasChangedSince = ({ inputs }: StateResource) => {
+    const subject = `${COMPUTE_KINDS[FIREWALL]?.noun} ${inputs.name}`;
+    return differences.some(({ row }) => [subject, `${subject} (sourceRanges)`].includes(row?.[1] ?? ""));
+  };
+  const splits = state
+    .filter(({ type, urn }) => type === FIREWALL && urn.includes(":EtcdCluster$"))
+    .filter((rule) => !hasChangedSince(rule))
+    .flatMap((rule) => gcloudCommand(rule, openRangeSplit(rule.inputs)) ?? []);
+  return [...splits, refresh].join(" && ");
 }
 
 function gcloudRemoval(

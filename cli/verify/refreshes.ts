@@ -63,12 +63,13 @@ export async function withRefreshes(
     return inDoubt((error as Error).message);
   }
   const refreshes = runs.filter(({ kind }) => kind === "refresh");
+  const revert = refreshedStateFix(state, cloud.differences, pulumiCommand("up --refresh", target));
   const rewrite = refreshes.find((run) => foundDrift(run, state) === "yes");
-  if (rewrite) return inDoubt("a refresh has rewritten the state", refreshFinding(rewrite, state, target));
+  if (rewrite) return inDoubt("a refresh has rewritten the state", refreshFinding(rewrite, revert, target));
   const possible = refreshes.find((run) => foundDrift(run, state) === "maybe");
   if (possible)
     return inDoubt("a refresh may have rewritten the state", {
-      ...refreshFinding(possible, state, target),
+      ...refreshFinding(possible, revert, target),
       problem: `a refresh at ${possible.startTime} may have recorded changes that were made outside Pulumi`,
       severity: "reminder",
     });
@@ -120,8 +121,7 @@ function seconds(time: string | null | undefined): number {
   return Math.floor(Date.parse(time ?? "") / 1000);
 }
 
-function refreshFinding({ startTime }: Run, state: readonly StateResource[], target: Target): Finding {
-  const revert = refreshedStateFix(state, pulumiCommand("up --refresh", target));
+function refreshFinding({ startTime }: Run, revert: string, target: Target): Finding {
   return {
     id: "state-refreshed",
     problem: `a refresh at ${startTime} recorded changes that were made outside Pulumi`,

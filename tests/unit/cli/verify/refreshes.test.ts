@@ -1,5 +1,6 @@
+import { checkCloud } from "../../../../cli/verify/cloud.ts";
 import { type Run, withRefreshes } from "../../../../cli/verify/refreshes.ts";
-import { STATE } from "./computeResources.ts";
+import { type Changes, readerOf, STATE } from "./computeResources.ts";
 import { verified } from "./verified.ts";
 
 const CLEAN = { differences: [], unchecked: {} };
@@ -36,21 +37,32 @@ test.each<[string, Run[], string, boolean]>([
   expect(report.text.includes("pulumi preview --stack prod")).toBe(cell === "-");
 });
 
-test.each([
-  [["0.0.0.0/0"], true],
-  [["0.0.0.0/0", "192.0.2.0/24"], false],
+const OPEN = ["0.0.0.0/0"];
+
+test.each<[string, string[], Changes, boolean]>([
+  ["the rule is still open", OPEN, { rule: { sourceRanges: OPEN } }, true],
+  ["it is still open, with another priority", OPEN, { rule: { sourceRanges: OPEN, priority: 5 } }, true],
+  ["someone has closed it since", OPEN, { rule: { sourceRanges: ["192.0.2.0/24"] } }, false],
+  ["someone has deleted it since", OPEN, { rule: null }, false],
+  [
+    "it has a second range",
+    [...OPEN, "192.0.2.0/24"],
+    { rule: { sourceRanges: [...OPEN, "192.0.2.0/24"] } },
+    false,
+  ],
 ])(
-  "after a refresh has recorded the ranges %j, the advice includes gcloud: %s",
-  async (sourceRanges, hasGcloud) => {
+  "after a refresh has recorded an open rule, the advice reverts it if %s",
+  async (_, sourceRanges, changes, hasGcloud) => {
     const state = STATE.map((one) =>
       one.name === "etcd-network-etcd" ? { ...one, inputs: { ...one.inputs, sourceRanges } } : one,
     );
-    const { differences } = await withRefreshes(CLEAN, async () => [REWRITE, UP], state, {});
+    const cloud = await checkCloud(state, readerOf(changes));
+    const { differences } = await withRefreshes(cloud, async () => [REWRITE, UP], state, {});
     const gcloud =
       "gcloud compute firewall-rules update vpc-etcd --source-ranges=0.0.0.0/1,128.0.0.0/1 --project=p && ";
-    expect(differences).toMatchObject([
-      { advice: expect.stringContaining(`\`${hasGcloud ? gcloud : ""}pulumi up --refresh\` reverts them`) },
-    ]);
+    expect(differences.at(-1)).toMatchObject({
+      advice: expect.stringContaining(`\`${hasGcloud ? gcloud : ""}pulumi up --refresh\` reverts them`),
+    });
   },
 );
 
