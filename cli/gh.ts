@@ -1,9 +1,7 @@
 import { runProgram } from "../client/runProgram.ts";
-import { shellQuote } from "../core/controller/shell.ts";
 import { at, jsonOf } from "../core/json.ts";
+import { GH_API } from "./ghCommand.ts";
 
-/** The host is named because GH_HOST could select a server whose tokens Google is not told to trust. */
-const API = ["gh", "api", "--hostname", "github.com"];
 const TIME_LIMIT_MS = 120_000;
 /** The largest page that every list allows. */
 const PAGE_SIZE = 30;
@@ -40,7 +38,7 @@ export function ghAdvice({ message, status }: GhError): string {
 
 /** Reads from GitHub's REST API. @throws GhError */
 export async function ghGet<T>(path: string): Promise<T> {
-  const { stdout, stderr, exitCode, problem } = await runProgram([...API, path], {
+  const { stdout, stderr, exitCode, problem } = await runProgram([...GH_API, path], {
     limitMs: TIME_LIMIT_MS,
     env: { ...process.env, ...GH_ENV },
   });
@@ -75,10 +73,4 @@ export async function ghList<T>(path: string, field?: string): Promise<T[]> {
     items.push(...more);
     if (more.length < PAGE_SIZE) return items;
   }
-}
-
-/** The shell command for a change. The body is piped in, because gh's own flags pair nested fields wrongly. */
-export function ghCommand(method: "POST" | "PUT" | "PATCH" | "DELETE", path: string, body?: object): string {
-  const call = [...API, "--method", method, path].map(shellQuote).join(" ");
-  return body ? `printf '%s' ${shellQuote(JSON.stringify(body))} | ${call} --input -` : call;
 }

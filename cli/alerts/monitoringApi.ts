@@ -3,9 +3,8 @@ import { googleJsonIn } from "../../client/http/googleJson.ts";
 import { type HttpOptions, httpRequest } from "../../client/http/request.ts";
 import { type ClusterLabels, MEMBERS_METRIC, OK_METRIC, RESOURCE_TYPE } from "../../core/alerts/reports.ts";
 import { at } from "../../core/json.ts";
+import { MONITORING_API } from "../preflight/project.ts";
 import type { Login } from "../preflight/tools.ts";
-
-export const MONITORING_API = "monitoring.googleapis.com";
 
 /**
  * The fields that are read here. Google leaves out an empty list. An update sends the conditions and the documentation back,

@@ -5,8 +5,7 @@ import { formatVersion } from "../../core/etcd/version.ts";
 import { jsonOf } from "../../core/json.ts";
 import { type GcloudError, gcloudWith } from "../gcloud.ts";
 import { bindingsIn, Policy } from "../iamPolicy.ts";
-
-export const UNDELETE_DOCS = "docs/operate/backup.md#recover-deleted-backups";
+import { UNDELETE_DOCS } from "./undelete.ts";
 
 const READER_ROLE = "roles/storage.objectViewer";
 /** While a region is down, gcloud may retry a listing for many minutes. */

@@ -5,7 +5,7 @@ import { shellQuote } from "../../core/controller/shell.ts";
 import { backupSource, backupTime, WRITER_ROLE } from "../../core/etcd/backup.ts";
 import { backupAgeLimitMs, CLOCK_SKEW_MS, memberBackupAgeLimitMs } from "../../core/limits.ts";
 import { toolCommand } from "../../core/toolCommand.ts";
-import { UNDELETE_DOCS } from "../backups/storage.ts";
+import { UNDELETE_DOCS } from "../backups/undelete.ts";
 import { formatRelative, formatTime } from "../format.ts";
 import { namesOf, type Reached, reached } from "../members/survey.ts";
 import type { Bucket, Evidence } from "./evidence.ts";

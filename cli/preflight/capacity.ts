@@ -1,17 +1,18 @@
+import { basename } from "node:path";
 import type { Settings } from "../../core/settings/index.ts";
 import { seriesName, seriesOf } from "../../core/settings/machineSeries.ts";
-import { baseName, gcloudJson } from "../gcloud.ts";
-import { type CheckResult, notChecked, ok, problem, warning } from "./checkResult.ts";
+import { asWarning, type CheckResult, callFailed, notChecked, ok, problem, warning } from "./checkResult.ts";
+import type { Fact } from "./fact.ts";
 
 const ZONES_WANTED = 3;
 
-interface Quota {
+export interface Quota {
   readonly metric: string;
   readonly limit: number;
   readonly usage: number;
 }
 
-interface MachineType {
+export interface MachineType {
   readonly name: string;
   readonly zone: string;
   readonly guestCpus: number;
@@ -25,19 +26,41 @@ export interface Region {
   readonly machineTypes: readonly MachineType[];
 }
 
-/** Returns the region, or a problem if there is none of this name. */
-export async function findRegion(project: string, name: string): Promise<Region | CheckResult> {
-  type Listed = Pick<Region, "name" | "zones" | "quotas">;
-  const regions = await gcloudJson<Listed[]>("compute", "regions", "list", `--project=${project}`);
-  const region = regions.find((one) => one.name === name);
+export interface CapacityFacts {
+  /** The names of all regions, and the cluster's own if it is among them. */
+  readonly regions: Fact<{ readonly names: readonly string[]; readonly own?: Region }>;
+  readonly projectQuotas: Fact<readonly Quota[]>;
+}
+
+/** A cluster that is yet to be created. */
+interface NewCluster {
+  readonly projectId: string;
+  readonly settings: Settings;
+  /** The zones that the user has set. Without them, {@link checkCapacity} chooses some. */
+  readonly zones: readonly string[] | undefined;
+  /** Every machine type that the VMs will have. */
+  readonly machineTypes: readonly string[];
+  /** Whether the settings are only assumed. Unsuitable zones are then a warning. */
+  readonly isGuess?: boolean;
+}
+
+/** Checks the region, its zones and the quotas. */
+export function checkCapacity(
+  cluster: NewCluster,
+  { regions, projectQuotas }: CapacityFacts,
+): { results: CheckResult[]; zones?: readonly string[] | undefined } {
+  if (regions.state !== "known") return { results: [callFailed("Zones and quotas", regions.reason)] };
+  const { names, own: region } = regions.value;
   if (!region) {
-    const names = regions.map((one) => one.name).join(", ");
-    return problem("Region", `there is no region ${name}`, `pass --region with one of ${names}`);
+    const fix = `pass --region with one of ${names.join(", ")}`;
+    return { results: [problem("Region", `there is no region ${cluster.settings.region}`, fix)] };
   }
-  // Some regions also have special zones, such as us-central1-ai1a, which the settings do not accept.
-  const zones = region.zones.map(baseName).filter((zone) => /-[a-z]$/.test(zone));
-  const list = ["compute", "machine-types", "list", `--zones=${zones.join(",")}`, `--project=${project}`];
-  return { name, zones: zones.sort(), quotas: region.quotas, machineTypes: await gcloudJson(...list) };
+  const { result, zones } = chooseZones(region, cluster.machineTypes, cluster.zones);
+  const quotas =
+    projectQuotas.state === "known"
+      ? checkQuotas(cluster, region, projectQuotas.value)
+      : [callFailed("Quotas", projectQuotas.reason)];
+  return { results: [cluster.isGuess ? asWarning(result) : result, ...quotas], zones };
 }
 
 /**
@@ -74,15 +97,12 @@ export function chooseZones(
  * Compares what a new cluster needs with what is left of the region's and the project's quotas. A shortage is only a
  * warning, because Google may count a machine series against another quota, or cover it with a reservation.
  */
-export async function checkQuotas(
-  project: string,
+function checkQuotas(
+  { projectId: project, settings, machineTypes }: NewCluster,
   region: Region,
-  settings: Settings,
-  machineTypes: readonly string[],
-): Promise<CheckResult[]> {
-  type Info = { readonly quotas?: readonly Quota[] };
-  const info = await gcloudJson<Info>("compute", "project-info", "describe", `--project=${project}`);
-  const quotas = [...region.quotas, ...(info.quotas ?? [])];
+  projectQuotas: readonly Quota[],
+): CheckResult[] {
+  const quotas = [...region.quotas, ...projectQuotas];
   const needs = machineTypes.map((machineType) => quotaNeeds({ ...settings, machineType }, region));
   const metrics = [...new Set(needs.flatMap(Object.keys))];
   const shortages = metrics.flatMap((metric) => {
@@ -144,7 +164,7 @@ function offers({ machineTypes }: Region, zone: string, machineType: string): bo
   const isCustom = /(^|-)custom-/.test(machineType);
   return machineTypes.some(
     (type) =>
-      baseName(type.zone) === zone &&
+      basename(type.zone) === zone &&
       (isCustom ? seriesName(type.name) === seriesName(machineType) : type.name === machineType),
   );
 }

@@ -39,7 +39,7 @@ export function asWarning(result: CheckResult): CheckResult {
 }
 
 /** Reports a check whose API call failed. If the API is disabled, the fix is the command that enables it. */
-export function callFailed(check: string, { message }: Error, fix?: string): CheckResult {
+export function callFailed(check: string, message: string, fix?: string): CheckResult {
   const disabledApi = disabledApiIn(message);
   if (!disabledApi) return notChecked(check, message, fix);
   const { api, project } = disabledApi;
@@ -49,7 +49,7 @@ export function callFailed(check: string, { message }: Error, fix?: string): Che
 
 /** Runs a check, and turns its failure into `not checked`, so that one refused call does not hide the other checks. */
 export function attempt(check: string, run: () => Promise<CheckResult[]>): Promise<CheckResult[]> {
-  return run().catch((error: Error) => [callFailed(check, error)]);
+  return run().catch((error: Error) => [callFailed(check, error.message)]);
 }
 
 export function problemsIn(results: readonly CheckResult[]): CheckResult[] {

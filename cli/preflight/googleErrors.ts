@@ -16,11 +16,11 @@ export function enableCommand(apis: readonly string[], project: string): string 
 }
 
 /** Whether a call failed for lack of a permission. Google reports a disabled API with the same status. */
-export function isDenied({ message }: Error): boolean {
+export function isDenied(message: string): boolean {
   return /does not have (permission|storage\.)|PERMISSION_DENIED/.test(message) && !disabledApiIn(message);
 }
 
-export function isNotFound({ message }: Error): boolean {
+export function isNotFound(message: string): boolean {
   return /NOT_FOUND|not found: 404/.test(message);
 }
 

@@ -1,20 +1,6 @@
-import { googleJsonIn } from "../../client/http/googleJson.ts";
-import { httpRequest } from "../../client/http/request.ts";
 import { shellQuote } from "../../core/controller/shell.ts";
-import { at } from "../../core/json.ts";
 import { projectOfAccount } from "../../core/serviceAccounts.ts";
-import { gcloudJson } from "../gcloud.ts";
-import { type Binding, Policy } from "../iamPolicy.ts";
-import type { Login } from "./tools.ts";
-
-/** The addresses of the APIs that are called directly, in the form of gcloud's `api_endpoint_overrides`. */
-const ENDPOINTS = {
-  cloudkms: "https://cloudkms.googleapis.com/",
-  cloudresourcemanager: "https://cloudresourcemanager.googleapis.com/",
-  compute: "https://compute.googleapis.com/compute/v1/",
-  iam: "https://iam.googleapis.com/",
-  storage: "https://storage.googleapis.com/storage/v1/",
-};
+import type { Binding } from "../iamPolicy.ts";
 
 export const ACCOUNT_ADMIN_ROLE = "roles/iam.serviceAccountAdmin";
 
@@ -22,7 +8,7 @@ export const ACCOUNT_ADMIN_ROLE = "roles/iam.serviceAccountAdmin";
 export interface IamResource {
   /** For messages, such as `the project my-project`. */
   readonly label: string;
-  readonly api: keyof typeof ENDPOINTS;
+  readonly api: "cloudkms" | "cloudresourcemanager" | "compute" | "iam" | "storage";
   /** The path of its `testIamPermissions` method. */
   readonly testPath: string;
   /** gcloud's group of commands for it, and the arguments that name it. */
@@ -55,6 +41,11 @@ export function onBucket(name: string): IamResource {
     gcloudArgs: [`gs://${name}`],
     toGrant: { role: "roles/storage.admin", permissions: ["storage.buckets.setIamPolicy"] },
   };
+}
+
+/** Google spells the pools' permissions in two ways. The label keeps them in a request of their own, in case it rejects ours. */
+export function onIdentityPools(project: string): IamResource {
+  return { ...onProject(project), label: `the identity pools of ${project}` };
 }
 
 /** @param name `projects/P/locations/L/keyRings/R/cryptoKeys/K` */
@@ -110,31 +101,4 @@ export function grantCommand(
 export function revokeCommand({ gcloudGroup, gcloudArgs }: IamResource, { role, member }: Binding): string {
   const args = [...gcloudArgs, `--member=${member}`, `--role=${role}`, "--all"];
   return `gcloud ${gcloudGroup} remove-iam-policy-binding ${args.map(shellQuote).join(" ")}`;
-}
-
-/** Reads the resource's own policy. @param flags more flags for gcloud. */
-export async function readPolicy(
-  { gcloudGroup, gcloudArgs }: IamResource,
-  ...flags: string[]
-): Promise<Policy> {
-  return Policy.parse(await gcloudJson(...gcloudGroup.split(" "), "get-iam-policy", ...gcloudArgs, ...flags));
-}
-
-/** Which of the permissions the login has. This calls the API directly, because gcloud has no command for it. */
-export async function grantedOf(
-  login: Login,
-  { api, testPath }: IamResource,
-  permissions: readonly string[],
-): Promise<string[]> {
-  const url = new URL(testPath, login.endpoints[api] ?? ENDPOINTS[api]);
-  // Cloud Storage takes the permissions in the URL, and the other APIs in the body.
-  if (api === "storage")
-    for (const permission of permissions) url.searchParams.append("permissions", permission);
-  const response = await httpRequest(url, {
-    accessToken: login.accessToken,
-    json: api === "storage" ? undefined : { permissions },
-    limitMs: 30_000,
-  });
-  // Google leaves the list out if it is empty.
-  return (at(googleJsonIn(response), "permissions") ?? []) as string[];
 }

@@ -1,6 +1,6 @@
 import { type CheckResult, callFailed, ok, problem, warning } from "./checkResult.ts";
-import { grantCommand, grantedOf, type IamResource } from "./iam.ts";
-import type { Login } from "./tools.ts";
+import { type ByName, type Fact, observed } from "./fact.ts";
+import { grantCommand, type IamResource } from "./iam.ts";
 
 const CHECK = "Permissions";
 const MAX_NAMED = 4;
@@ -19,25 +19,33 @@ export interface Need {
   readonly alternative?: string;
 }
 
-/** Asks each resource, and reports each role that the login lacks, with the command that grants it. */
-export async function checkPermissions(login: Login, needs: readonly Need[]): Promise<CheckResult[]> {
-  const byResource = groupedBy(needs, ({ on }) => on.label);
-  return (await Promise.all(byResource.map((group) => checkResource(login, group)))).flat();
+/** Reports each role that the login lacks, with the command that grants it. @param granted by each resource's label. */
+export function checkPermissions(
+  member: string | undefined,
+  needs: readonly Need[],
+  granted: ByName<readonly string[]>,
+): CheckResult[] {
+  return groupedBy(needs, ({ on }) => on.label).flatMap((group) => {
+    const { label } = group[0].on;
+    return checkResource(member, group, observed(granted[label], `Your access to ${label}`));
+  });
 }
 
-async function checkResource(login: Login, needs: readonly [Need, ...Need[]]): Promise<CheckResult[]> {
+function checkResource(
+  member: string | undefined,
+  needs: readonly [Need, ...Need[]],
+  granted: Fact<readonly string[]>,
+): CheckResult[] {
   const [{ on }] = needs;
   const byRole = groupedBy(needs, ({ role }) => role);
-  const grant = (role: string) => grantCommand(on, login.member, role);
-  const wanted = permissionsIn(needs);
-  const granted = await grantedOf(login, on, wanted).catch((error: Error) => error);
-  if (granted instanceof Error) {
+  const grant = (role: string) => grantCommand(on, member, role);
+  if (granted.state !== "known") {
     const grants = byRole.map(([{ role }]) => grant(role)).join("\n");
-    const error = new Error(`on ${on.label}: ${granted.message}`);
-    return [callFailed(CHECK, error, `if you lack these roles, ask an administrator to run:\n${grants}`)];
+    const fix = `if you lack these roles, ask an administrator to run:\n${grants}`;
+    return [callFailed(CHECK, `on ${on.label}: ${granted.reason}`, fix)];
   }
 
-  const isMissing = (permission: string) => !granted.includes(permission);
+  const isMissing = (permission: string) => !granted.value.includes(permission);
   const results = byRole.flatMap((group) => {
     const missing = permissionsIn(group).filter(isMissing);
     if (missing.length === 0) return [];
@@ -53,7 +61,7 @@ async function checkResource(login: Login, needs: readonly [Need, ...Need[]]): P
   });
   return results.length > 0
     ? results
-    : [ok(CHECK, `you have all ${wanted.length} that were tested on ${on.label}`)];
+    : [ok(CHECK, `you have all ${permissionsIn(needs).length} that were tested on ${on.label}`)];
 }
 
 function permissionsIn(needs: readonly Need[]): string[] {

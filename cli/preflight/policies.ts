@@ -1,5 +1,6 @@
-import { gcloudJson } from "../gcloud.ts";
-import { attempt, type CheckResult, notChecked, ok, problem, warning } from "./checkResult.ts";
+import { type CheckResult, callFailed, notChecked, ok, problem, warning } from "./checkResult.ts";
+import { type ByName, observed } from "./fact.ts";
+import type { Project } from "./project.ts";
 
 const CHECK = "Organisation policies";
 
@@ -25,19 +26,25 @@ export interface Use {
   readonly isGuess?: boolean;
 }
 
+/** A project that is in no organisation has no policies. @param project undefined if it could not be read. */
+export function mayHavePolicies(project: Project | undefined): boolean {
+  return !project || !!project.parent;
+}
+
 /** Checks each use against the project's effective policy for its constraint. */
-export async function checkPolicies(project: string, uses: readonly Use[]): Promise<CheckResult[]> {
-  // Several uses can fall under one constraint, and each call to gcloud takes a second.
-  const constraints = new Set(uses.map(({ constraint }) => constraint));
-  const byPolicy = await Promise.all(
-    [...constraints].map((constraint) =>
-      attempt(CHECK, async () => {
-        const describe = ["resource-manager", "org-policies", "describe", constraint, "--effective"];
-        const policy = await gcloudJson<OrgPolicy>(...describe, `--project=${project}`);
-        return uses.filter((use) => use.constraint === constraint).flatMap((use) => checkUse(policy, use));
-      }),
-    ),
-  );
+export function checkOrganisation(
+  project: Project | undefined,
+  uses: readonly Use[],
+  policies: ByName<OrgPolicy>,
+): CheckResult[] {
+  if (!mayHavePolicies(project)) return [ok(CHECK, "the project is in no organisation")];
+  const constraints = Map.groupBy(uses, ({ constraint }) => constraint);
+  const byPolicy = [...constraints].map(([constraint, restricted]) => {
+    const policy = observed(policies[constraint], `The policy ${constraint}`);
+    return policy.state === "known"
+      ? restricted.flatMap((use) => checkUse(policy.value, use))
+      : [callFailed(CHECK, policy.reason)];
+  });
   // Without permission to read policies, every call fails with the same message.
   const results = [...new Map(byPolicy.flat().map((result) => [result.detail, result])).values()];
   return [

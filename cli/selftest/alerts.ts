@@ -6,7 +6,8 @@ import { ownAccountId } from "../../core/plan/vmShape.ts";
 import { Monitoring } from "../alerts/monitoringApi.ts";
 import { hasBinding } from "../iamPolicy.ts";
 import { isDenied } from "../preflight/googleErrors.ts";
-import { onProject, readPolicy } from "../preflight/iam.ts";
+import { onProject } from "../preflight/iam.ts";
+import { readPolicy } from "../preflight/lookUps.ts";
 import { checkLogin } from "../preflight/tools.ts";
 import { retry } from "../wait.ts";
 import type { CommandError } from "./runChild.ts";
@@ -43,7 +44,7 @@ export async function checkAlerts(
   try {
     await workspace.gcloud([...bindingArgs("add", scenario), "--condition=None"], { signal });
   } catch (error) {
-    if (!isDenied(new Error((error as CommandError).output))) throw error;
+    if (!isDenied((error as CommandError).output)) throw error;
     rmSync(record);
     return `skipped, because your login may not grant ${REPORTER_ROLE}`;
   }

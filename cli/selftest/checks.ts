@@ -1,11 +1,19 @@
 import type { Settings } from "../../core/settings/index.ts";
+import { checkAccess } from "../preflight/access.ts";
+import { checkCapacity } from "../preflight/capacity.ts";
 import { type CheckResult, notChecked, ok, problem } from "../preflight/checkResult.ts";
 import { enableCommand } from "../preflight/googleErrors.ts";
 import { onProject } from "../preflight/iam.ts";
-import { clusterNeeds } from "../preflight/needs.ts";
+import {
+  observeAccess,
+  observeCapacity,
+  observeOrgPolicies,
+  observePermissions,
+} from "../preflight/lookUps.ts";
 import { checkPermissions, type Need } from "../preflight/permissions.ts";
-import { checkAccess, checkCapacity, checkOrganisation } from "../preflight/preflight.ts";
+import { checkOrganisation, mayHavePolicies } from "../preflight/policies.ts";
 import { apisFor, COMPUTE_API } from "../preflight/project.ts";
+import { rolesOf, scopeOfCluster } from "../preflight/roles.ts";
 import { bucketUses, clusterUses } from "../preflight/uses.ts";
 import { checkIsolation } from "./isolation.ts";
 import { findLeftovers } from "./leftovers.ts";
@@ -36,33 +44,36 @@ const BUCKET_USES = bucketUses(
 /** Looks for anything that would stop the run. Changes nothing. */
 export async function checkScenario(scenario: Scenario): Promise<CheckedScenario> {
   const { project: projectId, settings, raw, resizeTo } = scenario;
-  const access = await checkAccess(projectId, apisFor(settings));
-  const { login, disabledApis } = access;
-  if (!login) return { results: access.results };
+  const { facts, login } = await observeAccess(projectId);
+  const access = checkAccess(projectId, facts, apisFor(settings));
+  const { member, project, disabledApis } = access;
+  if (!login || !access.canGoOn) return { results: access.results };
 
   const hasCompute = !disabledApis?.includes(COMPUTE_API);
   const given = raw.zones === undefined ? undefined : settings.zones;
   const machineTypes = [settings.machineType, resizeTo];
   const capacity = hasCompute
-    ? await checkCapacity({ projectId, settings, zones: given, machineTypes })
+    ? checkCapacity(
+        { projectId, settings, zones: given, machineTypes },
+        await observeCapacity(projectId, settings.region),
+      )
     : undefined;
   const zones = capacity?.zones ?? given;
   const placed = zones && { ...scenario, raw: { ...raw, zones }, settings: { ...settings, zones } };
+  const needs = [...rolesOf("deployer", scopeOfCluster(projectId, settings)), bucketNeeds(projectId)];
+  const uses = [...clusterUses(projectId, placed?.settings ?? settings), ...BUCKET_USES];
   const [permissions, policies] = await Promise.all([
-    checkPermissions(login, [...clusterNeeds(projectId, settings), bucketNeeds(projectId)]),
-    checkOrganisation(projectId, access, [
-      ...clusterUses(projectId, placed?.settings ?? settings),
-      ...BUCKET_USES,
-    ]),
+    observePermissions(login, needs),
+    observeOrgPolicies(projectId, mayHavePolicies(project) ? uses : []),
   ]);
   const names = hasCompute ? await checkNames(scenario) : undefined;
-  const isolation = await checkIsolation(scenario, login.member);
+  const isolation = await checkIsolation(scenario, member);
   const results = [
     ...access.results,
     ...(disabledApis ? [apisResult(projectId, disabledApis)] : []),
-    ...permissions,
+    ...checkPermissions(member, needs, permissions),
     notChecked("Permissions", "on the selftest's bucket, which does not exist yet"),
-    ...policies,
+    ...checkOrganisation(project, uses, policies),
     ...(capacity?.results ?? []),
     ...(names ? [names] : []),
     ...isolation.results,
@@ -71,7 +82,7 @@ export async function checkScenario(scenario: Scenario): Promise<CheckedScenario
   if (!zones && results.every(({ status }) => status !== "problem"))
     results.push(problem("Zones", "they could not be looked up", "set zones in the file for --settings"));
   const isSafe = placed && names && names.status !== "problem" && !isolation.isShared;
-  return { results, projectNumber: access.project?.projectNumber, ...(isSafe ? { scenario: placed } : {}) };
+  return { results, projectNumber: project?.projectNumber, ...(isSafe ? { scenario: placed } : {}) };
 }
 
 /** A real cluster with `sshReach: internal` has a machine or a route in its network. The selftest's network has neither. */

@@ -2,8 +2,8 @@ import { controllersOf } from "../../core/etcd/topology.ts";
 import { gcloudJson } from "../gcloud.ts";
 import { attempt, type CheckResult, ok, problem } from "../preflight/checkResult.ts";
 import { grantCommand, onProject, onServiceAccount } from "../preflight/iam.ts";
-import { LOGIN_ROLE, TOKEN_CREATOR_ROLE } from "../preflight/needs.ts";
 import { IAM_API, OS_LOGIN_APIS } from "../preflight/project.ts";
+import { LOGIN_ROLE, TOKEN_CREATOR_ROLE } from "../preflight/roleTable.ts";
 import { loginKeys } from "./leftovers.ts";
 import type { Scenario } from "./scenario.ts";
 

@@ -9,6 +9,9 @@ const ASSIGNMENT = new RegExp(`^\\s*(export\\s+)?(${NAME})=((?:${PART.source})*)
 const OPENS_BLOCK = /\b(then|do|in|return|exit)\s*(;|#|$)|[{(\\&|]\s*$|<<|^[^"']*("[^"]*|'[^']*)$/;
 const RUNS_OTHER_CODE = /(^|[;&|])\s*(source|\.|eval)\s/;
 
+/** Pulumi fails if it cannot read the passphrase's file, instead of prompting for a passphrase. */
+export const NO_PASSPHRASE_FILE = "/dev/null/no-passphrase--see-troubleshooting.md";
+
 /** What makes the two variables readable, for a message. */
 export const PLAIN_EXPORTS =
   "Export PROJECT and PULUMI_BACKEND_URL on plain lines, above any `if`, function or computed value, and below any `source` or `eval`. No later line may name them without a `$`";

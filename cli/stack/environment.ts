@@ -4,14 +4,12 @@ import { relative } from "node:path";
 import { shellQuote } from "../../core/controller/shell.ts";
 import type { Target } from "../../core/toolCommand.ts";
 import { err } from "../terminal.ts";
-import { exportsOf, recordedBackend } from "./envFile.ts";
+import { exportsOf, NO_PASSPHRASE_FILE, recordedBackend } from "./envFile.ts";
 import { configuredProject, findProject } from "./projectFiles.ts";
 import { canBeSourced, readText } from "./textFile.ts";
 
 // Gives this process what `source Pulumi.STACK.env` gives a shell, so that a command works the same in every shell.
 
-/** Pulumi fails if it cannot read the passphrase's file, instead of prompting for a passphrase. */
-export const NO_PASSPHRASE_FILE = "/dev/null/no-passphrase--see-troubleshooting.md";
 const AGENT_LIMIT_MS = 2_000;
 
 /** A stack's env file that names its backend. */
@@ -53,11 +51,14 @@ export function withStackEnvironment<Options extends Target>(target: Options): O
 }
 
 /** The variables that this shell lacks, or has with another value. Undefined stands for one that has to be unset. */
-export function changesFor({ text, backend }: StackEnvFile): [name: string, value: string | undefined][] {
+export function changesFor({
+  text,
+  backend,
+}: Omit<StackEnvFile, "path">): [name: string, value: string | undefined][] {
   const { env } = process;
   const { PULUMI_DIY_BACKEND_GZIP = env.PULUMI_DIY_BACKEND_GZIP } = exportsOf(text);
   const isBlocked = env.PULUMI_CONFIG_PASSPHRASE_FILE === NO_PASSPHRASE_FILE;
-  // These mirror the lines that cli/init/envFile.ts writes.
+  // These mirror the lines that cli/init/decide/stack/envFile.ts writes.
   const passphrase = text.includes(NO_PASSPHRASE_FILE)
     ? {
         PULUMI_CONFIG_PASSPHRASE: env.PULUMI_CONFIG_PASSPHRASE || undefined,

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { readLocalProject } from "../../cli/init/localProject.ts";
+import { readLocalProject } from "../../cli/init/observe/files.ts";
 import { readYaml, requireValidSettings } from "../../cli/preflight/stackFile.ts";
 import { strayKeys } from "../../core/settings/strayKeys.ts";
 import { isStackFile, ROOT } from "./repository.ts";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, parseDocument } from "yaml";
-import { NEW_IMAGE } from "../../../cli/init/goal.ts";
+import { NEW_IMAGE } from "../../../cli/init/goal/goal.ts";
 import { SHIPPED_STACKS } from "../../stacks/index.ts";
 import type { Backups } from "./backups.ts";
 import { CLIENTS_MAY_REACH } from "./cluster.ts";

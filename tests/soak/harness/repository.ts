@@ -3,9 +3,11 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSyn
 import { join } from "node:path";
 import { execa } from "execa";
 import { parse, stringify } from "yaml";
-import { goalOf } from "../../../cli/init/goal.ts";
-import { readLocalProject } from "../../../cli/init/localProject.ts";
-import { stackActions } from "../../../cli/init/stackActions.ts";
+import { stackStatusOf } from "../../../cli/init/decide/answers/stackStatus.ts";
+import { stackActions } from "../../../cli/init/decide/stack/stackActions.ts";
+import { goalOf } from "../../../cli/init/goal/goal.ts";
+import { readLocalProject } from "../../../cli/init/observe/files.ts";
+import { absent } from "../../../cli/preflight/fact.ts";
 import { readYaml } from "../../../cli/preflight/stackFile.ts";
 import { readToolchain } from "../../../lab/commands/shared/toolchain.ts";
 import type { Backups } from "../../e2e/harness/backups.ts";
@@ -91,11 +93,8 @@ export class Repository {
   /** Creates both stacks as `init` does, and points prod at the lab. */
   async prepareStacks(backups: Backups): Promise<void> {
     for (const [stack, project] of Object.entries(PROJECTS)) {
-      const actions = stackActions(
-        goalOf(readLocalProject(this.dir, stack), { project }),
-        undefined,
-        undefined,
-      );
+      const goal = goalOf(readLocalProject(this.dir, stack), { project });
+      const actions = stackActions(goal, stackStatusOf(goal, absent()), goal.newSettings, undefined);
       await this.type(0, actions.map(({ command }) => command).join("\n"));
     }
     const file = parse(this.read("Pulumi.prod.yaml"));

@@ -1,10 +1,10 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { goalOf } from "../../../cli/init/goal.ts";
-import { readLocalProject } from "../../../cli/init/localProject.ts";
-import { stackActions } from "../../../cli/init/stackActions.ts";
-import type { ListedStack } from "../../../cli/init/stacks.ts";
+import { envFileFor } from "../../../cli/init/decide/stack/envFile.ts";
+import type { ListedStack } from "../../../cli/init/goal/backend.ts";
+import { goalOf } from "../../../cli/init/goal/goal.ts";
+import { readLocalProject } from "../../../cli/init/observe/files.ts";
 import { exportsOf } from "../../../cli/stack/envFile.ts";
 import { needs } from "../../needs.ts";
 import { SHIPPED_STACKS } from "../../stacks/index.ts";
@@ -23,9 +23,7 @@ const WITH_PASSPHRASE: ListedStack = {
 
 /** The text of the env file after `init`. The stack has a KMS key unless `ownStack` is given. */
 function afterInit(envFile: string, ownStack?: ListedStack): string {
-  const actions = stackActions(goalOf({ ...local, envFile }, { project: PROJECT }, ownStack), 1, undefined);
-  const write = actions[0]?.command?.replace(/>Pulumi\.new\.env$/, "");
-  return write ? execFileSync("sh", ["-c", write], { encoding: "utf8" }) : envFile;
+  return envFileFor(goalOf({ ...local, envFile }, { project: PROJECT }, ownStack));
 }
 
 /** Looks for a passphrase in the order of Pulumi's `readPassphrase`. */

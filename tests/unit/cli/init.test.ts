@@ -1,23 +1,29 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { goalOf } from "../../../cli/init/goal.ts";
-import { readLocalProject } from "../../../cli/init/localProject.ts";
-import { stackActions } from "../../../cli/init/stackActions.ts";
+import { stackStatusOf } from "../../../cli/init/decide/answers/stackStatus.ts";
+import { stackActions } from "../../../cli/init/decide/stack/stackActions.ts";
+import { type Goal, goalOf } from "../../../cli/init/goal/goal.ts";
+import { readLocalProject } from "../../../cli/init/observe/files.ts";
+import { OLDEST_PULUMI } from "../../../cli/preflight/access.ts";
 import { chooseZones } from "../../../cli/preflight/capacity.ts";
+import { absent, known } from "../../../cli/preflight/fact.ts";
 import { verdictOf } from "../../../cli/preflight/policies.ts";
-import { OLDEST_PULUMI } from "../../../cli/preflight/tools.ts";
 import { ROOT, read } from "../repository.ts";
 
 const project = "my-project";
 const fork = { ...readLocalProject(ROOT, "new"), settings: { machineType: "e2-medium" } };
 const keyIn = (id: string, name = "etcd") =>
   `projects/${id}/locations/us-west1/keyRings/pulumi/cryptoKeys/${name}`;
-const commands = (actions: { command?: string }[]) => actions.map(({ command }) => command).join("\n");
+function commands(goal: Goal, resources?: number): string {
+  const status = stackStatusOf(goal, resources ? known({ resources }) : absent());
+  return stackActions(goal, status, goal.newSettings, ["us-west1-b"])
+    .map(({ command }) => command)
+    .join("\n");
+}
 
 test("a new stack gets compressed state and its zones, and a stack with resources keeps its settings", () => {
-  const actions = (resources?: number) =>
-    commands(stackActions(goalOf(fork, { project }), resources, ["us-west1-b"]));
+  const actions = (resources?: number) => commands(goalOf(fork, { project }), resources);
   expect(actions()).toContain("export PULUMI_DIY_BACKEND_GZIP=true");
   expect(actions()).toContain("etcd-on-gce:zones=us-west1-b");
   expect(actions(64)).not.toMatch(/stack init|config set/);
@@ -57,7 +63,7 @@ test.each([
   writeFileSync(join(dir, "index.ts"), source);
   const local = readLocalProject(dir, "dev");
   rmSync(dir, { recursive: true });
-  const text = commands(stackActions(goalOf(local, { project }), undefined, ["us-west1-a"]));
+  const text = commands(goalOf(local, { project }));
   expect(text).toContain("gcp:project=my-project");
   expect(text.includes("mine:sshReach=iap")).toBe(getsSettings);
 });

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { readLocalProject } from "../../../cli/init/localProject.ts";
+import { readLocalProject } from "../../../cli/init/observe/files.ts";
 import { envFileOf } from "../../../cli/stack/environment.ts";
 import { keyMismatch, keyWarning } from "../../../cli/stack/secretsKey.ts";
 

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { CREATED_BY_INIT } from "../../../cli/init/vmAccount.ts";
+import { CREATED_BY_INIT } from "../../../cli/init/decide/answers/vmAccount.ts";
 import { backupName, COPIES_FOLDER, ORIGINS_FOLDER, SURVIVORS_FOLDER } from "../../../core/etcd/backup.ts";
 import { filledIn, manualBlock } from "../../manual/blocks.ts";
 import { needs } from "../../needs.ts";

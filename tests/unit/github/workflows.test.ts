@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { OLDEST_PULUMI } from "../../../cli/preflight/tools.ts";
+import { OLDEST_PULUMI } from "../../../cli/preflight/access.ts";
 import { PHASES } from "../../../core/controller/phases.ts";
 import { isOlderThan, parseVersion, type Version } from "../../../core/etcd/version.ts";
 import { needs } from "../../needs.ts";

@@ -1,4 +1,4 @@
-import { IMPERSONATE } from "../../../../cli/preflight/needs.ts";
+import { IMPERSONATE } from "../../../../cli/preflight/roleTable.ts";
 import { setUpByHand } from "../../../cannedGitHub/byHand.ts";
 import { REPOSITORY, TEAM } from "../../../cannedGitHub/state.ts";
 import { accountOf, Workplace } from "../../../cannedGitHub/workplace.ts";

@@ -1,0 +1,55 @@
+import { rolesOf } from "../../../preflight/roles.ts";
+import type { Holder } from "../../../preflight/roleTable.ts";
+import { accountOf } from "../../goal/jobs.ts";
+import { roleScopeOf, type Situation } from "../answers/situation.ts";
+import {
+  forAccount,
+  forPeople,
+  grantAction,
+  isGranted,
+  planOptionalGrant,
+  type TitledGrant,
+} from "../grants.ts";
+import { joined, type Part } from "../part.ts";
+import { accountExists } from "../serviceAccounts.ts";
+
+const CHECK = "Alerts";
+
+/**
+ * Grants the table's roles for alerts. The VMs get theirs under their present account and their next one, so that a change
+ * of account stops no report.
+ *
+ * @param isRequired whether the policies are created before the first report, and would fire for good without the role.
+ */
+export function planAlertGrants(situation: Situation, isRequired: boolean): ReturnType<typeof joined> {
+  const { project, onCall, github, vmAccount, facts } = situation;
+  const rolesFor = (holder: Holder) =>
+    rolesOf(holder, roleScopeOf(situation)).filter(({ isForAlerts }) => isForAlerts);
+  const next = vmAccount.address;
+  const nextExists = !!next && (vmAccount.isNew || (accountExists(situation, next) ?? vmAccount.isNamed));
+  const reporters = new Set([
+    ...(facts.clusters?.value ?? []).flatMap(({ accounts }) => accounts),
+    ...(nextExists ? [next] : []),
+  ]);
+  const toReport = [...reporters].flatMap((email) =>
+    rolesFor("controllers").map((role) => forAccount(email, role)),
+  );
+  const nightly = accountOf("verify", project);
+  const nightlyExists = accountExists(situation, nightly);
+  const toVerify = rolesFor("verify").map((role) => forAccount(nightly, role, "etcd-verify"));
+  const toRead = [
+    ...(nightlyExists ? toVerify : []),
+    ...(onCall ? rolesFor("onCall").map((role) => forPeople(onCall, role)) : []),
+  ];
+  const insist = (grant: TitledGrant): Part => {
+    const needs = { on: grant.on, ...grant.on.toGrant, isCertain: true };
+    return isGranted(facts, grant) ? {} : { actions: [{ ...grantAction(grant), needs }] };
+  };
+  const offer = (grant: TitledGrant) => planOptionalGrant(CHECK, facts, grant);
+  return joined([
+    ...toReport.map(isRequired ? insist : offer),
+    ...toRead.map(offer),
+    // With --github, this run creates etcd-verify.
+    { actions: github && !nightlyExists ? toVerify.map(grantAction) : [] },
+  ]);
+}

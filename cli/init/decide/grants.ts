@@ -1,0 +1,116 @@
+import { type Binding, hasBinding, type Policy } from "../../iamPolicy.ts";
+import { notChecked, warning } from "../../preflight/checkResult.ts";
+import { type Fact, observed } from "../../preflight/fact.ts";
+import { ACCOUNT_NOT_PROPAGATED } from "../../preflight/googleErrors.ts";
+import { grantCommand, type IamResource, onProject } from "../../preflight/iam.ts";
+import type { Need } from "../../preflight/permissions.ts";
+import type { Role } from "../../preflight/roles.ts";
+import type { Facts } from "../facts/facts.ts";
+import type { Action } from "./action.ts";
+import type { Situation } from "./answers/situation.ts";
+import type { Part } from "./part.ts";
+
+/** A role that a member should have on a resource. */
+export interface Grant extends Binding {
+  readonly on: IamResource;
+  /** If this run creates the resource, the project in which it does. */
+  readonly createdIn?: string | undefined;
+}
+
+export interface TitledGrant extends Grant {
+  readonly title: string;
+}
+
+/** A row of the table for a service account. @param name what the title calls the account. */
+export function forAccount(email: string, { on, role, why }: Role, name = email): TitledGrant {
+  return { on, role, member: `serviceAccount:${email}`, title: `Let ${name} ${why}` };
+}
+
+/** A row of the table for people, who should see exactly which role they get. */
+export function forPeople(member: string, { on, role }: Role): TitledGrant {
+  return { on, role, member, title: `Let ${member} use ${role} on ${on.label}` };
+}
+
+export function policyOf(facts: Pick<Facts, "policies">, { label }: IamResource): Fact<Policy> {
+  return observed(facts.policies[label], `The policy of ${label}`);
+}
+
+export function permissionsOn(facts: Facts, { label }: IamResource): Fact<readonly string[]> {
+  return observed(facts.permissions[label], `Your access to ${label}`);
+}
+
+/**
+ * Whether the login has the permissions in `use`, and which others it has on that resource.
+ *
+ * If only gcloud can reach Google, the answer comes from the resource's policy, and assumes that anyone who may
+ * read the policy may also manage the resource.
+ */
+export function accessTo(
+  { facts, access }: Situation,
+  use: Need,
+): { mayUse: boolean; may(permission: string): boolean } {
+  const granted = permissionsOn(facts, use.on).value;
+  if (granted) {
+    const may = (permission: string) => granted.includes(permission);
+    return { mayUse: use.permissions.every(may), may };
+  }
+  const policy = policyOf(facts, use.on).value;
+  const binding = { role: use.role, member: access.member ?? "" };
+  // Ignoring a conditional binding would make `init` grant the role again without the administrator's condition.
+  return { mayUse: hasBinding(policy ?? {}, binding, { countConditional: true }), may: () => !!policy };
+}
+
+/** The bare step, for a grant whose permission has been checked already. */
+export function grantStep({ on, member, role, title }: TitledGrant): Action {
+  return { title, command: grantCommand(on, member, role), effect: { kind: "grant", on, member, role } };
+}
+
+export function grantAction(grant: TitledGrant): Action {
+  const { on, createdIn } = grant;
+  return {
+    ...grantStep(grant),
+    needs: { on: createdIn ? onProject(createdIn) : on, ...on.toGrant },
+    retryOn: ACCOUNT_NOT_PROPAGATED[createdIn ? "justCreated" : "asMember"],
+  };
+}
+
+/** Undefined if the policy cannot be read. An administrator may have added a condition, and `init` must not widen the grant. */
+export function isGranted(facts: Facts, grant: Grant): boolean | undefined {
+  const policy = grant.createdIn ? {} : policyOf(facts, grant.on).value;
+  return policy && hasBinding(policy, grant, { countConditional: true });
+}
+
+/** Makes a grant, unless it exists. If the policy cannot be read, it only prints the command. */
+export function planGrant(check: string, facts: Facts, grant: TitledGrant): Part {
+  const [action, exists] = [grantAction(grant), isGranted(facts, grant)];
+  if (exists !== undefined) return exists ? {} : { actions: [action] };
+  const detail = `whether ${grant.member} has ${grant.role} on ${grant.on.label}`;
+  const fix = `if it does not, ask an administrator to run this once init has finished:\n${action.command}`;
+  return { results: [notChecked(check, detail, fix)] };
+}
+
+/** Like {@link planGrant}, but also only prints the command if this login may not make the grant. */
+export function planOptionalGrant(check: string, facts: Facts, grant: TitledGrant): Part {
+  if (isGranted(facts, grant) !== false) return planGrant(check, facts, grant);
+  const { on, member, role, createdIn } = grant;
+  const step = grantStep(grant);
+  // Whoever creates a resource here may also set its policy. If Google cannot be asked, the command itself will tell.
+  if (createdIn) return { actions: [{ ...step, retryOn: ACCOUNT_NOT_PROPAGATED.justCreated }] };
+  const granted = permissionsOn(facts, on).value ?? on.toGrant.permissions;
+  // Waiting does not help with a person or a group that does not exist, because the user has typed its name.
+  if (on.toGrant.permissions.every((permission) => granted.includes(permission)))
+    return { actions: [{ ...step, retryOn: ACCOUNT_NOT_PROPAGATED.amongOtherMembers }] };
+  const detail = `${member} needs ${role} on ${on.label}, and you may not grant it`;
+  return { results: [warning(check, detail, `ask an administrator to run:\n${step.command}`)] };
+}
+
+/** Lets the person who runs `init` use the state's bucket or key. @param what completes "Grant MEMBER". */
+export function grantToCaller(
+  { access: { member } }: Situation,
+  roles: readonly Role[],
+  what: string,
+): Action[] {
+  return member
+    ? roles.map(({ on, role }) => grantStep({ on, role, member, title: `Grant ${member} ${what}` }))
+    : [];
+}

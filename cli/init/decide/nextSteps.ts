@@ -1,0 +1,133 @@
+import { shellQuote } from "../../../core/controller/shell.ts";
+import { releaseAdvice } from "../../../core/etcd/defects.ts";
+import { pulumiCommand, toolCommand } from "../../../core/toolCommand.ts";
+import type { CheckResult } from "../../preflight/checkResult.ts";
+import { stackName } from "../goal/backend.ts";
+import { canSee, isLeftOpen, isSetInFile } from "../goal/localProject.ts";
+import type { Situation } from "./answers/situation.ts";
+import type { Part } from "./part.ts";
+import type { Draft } from "./plan.ts";
+
+/** What the plan leaves for the user. */
+interface Outcome extends Pick<Draft, "zones" | "newSettings">, Pick<Part, "pullRequest" | "earlierBackups"> {
+  readonly notes: readonly string[];
+  readonly afterUp: readonly string[];
+  readonly hasWarnings: boolean;
+}
+
+/** What `init` prints when it has finished. The commands after `Next:` can be pasted together. */
+export function nextSteps(
+  situation: Situation,
+  { parts, zones, newSettings }: Draft,
+  results: readonly CheckResult[],
+): string {
+  const { stack, dir } = situation.local;
+  const outcome: Outcome = {
+    zones,
+    newSettings,
+    notes: parts.flatMap((part) => part.notes ?? []),
+    afterUp: parts.flatMap((part) => part.afterUp ?? []),
+    pullRequest: parts.find((part) => part.pullRequest)?.pullRequest,
+    earlierBackups: parts.find((part) => part.earlierBackups)?.earlierBackups,
+    hasWarnings: results.some(({ status }) => status === "warning"),
+  };
+  const commands = [
+    ...(situation.facts.shell.isInProject ? [] : [`cd ${shellQuote(dir)}`]),
+    ...(situation.hasResources ? forRunningStack(situation, outcome) : forNewStack(situation, outcome)),
+    ...(outcome.pullRequest?.commands ?? []),
+  ];
+  const lines = [`\nThe stack ${stack} is ready.`, ...notesOf(situation, outcome), "Next:"];
+  const last = outcome.pullRequest ? `${outcome.pullRequest.last}\n` : "";
+  return `${lines.join("\n")}\n  ${commands.join(" &&\n  ")}\n${last}`;
+}
+
+function forNewStack(situation: Situation, { newSettings, earlierBackups, afterUp }: Outcome): string[] {
+  const { local, settings } = situation;
+  const target = { stack: stackName(situation) };
+  const hasBackups = !!newSettings.backupBucket || isSetInFile(local, "backupBucket");
+  return [
+    ...sourceLines(situation),
+    // Without a value, Pulumi asks for one.
+    asksForRanges(situation) && configSet(situation, "apiServerSourceRanges"),
+    earlierBackups ? toolCommand("restore latest", target) : pulumiCommand("up", target),
+    ...afterUp,
+    settings.deletionProtection && canSee(local) && toolCommand("verify", target),
+    hasBackups && !earlierBackups && canSee(local) && toolCommand("restore latest --dry-run", target),
+  ].filter((command) => command !== false);
+}
+
+/** `init` changes no setting of a running stack, so it prints the commands that do. */
+function forRunningStack(situation: Situation, { newSettings, afterUp, pullRequest }: Outcome): string[] {
+  const { local } = situation;
+  const target = { stack: stackName(situation) };
+  const changes = Object.entries(canSee(local) ? newSettings : {})
+    .filter(([name, value]) => value !== String(local.settings[name]))
+    .map(([name, value]) => `${configSet(situation, name)} ${shellQuote(String(value))}`);
+  const deploy =
+    Object.keys(newSettings).length > 0
+      ? [...sourceLines(situation), ...changes, pulumiCommand("up", target)]
+      : [];
+  const commands = [...deploy, ...afterUp];
+  return commands.length > 0 || pullRequest ? commands : [toolCommand("verify", target)];
+}
+
+function notesOf(situation: Situation, outcome: Outcome): string[] {
+  const { local, settings, hasResources } = situation;
+  const { hasWarnings, zones, earlierBackups, newSettings } = outcome;
+  const { etcdVersion } = newSettings;
+  // The release of a deployed program that does not read the stack's file is not known here. `verify` finds it in the state.
+  const version = etcdVersion ?? (local.settings.etcdVersion && settings.etcdVersion);
+  const advice = !!version && releaseAdvice(String(version), settings.controllerCount);
+  const args = programArguments(situation, outcome);
+  return [
+    hasWarnings && "Read the warnings above before you go on.",
+    !canSee(local) && args && `Give EtcdCluster these arguments in your program: ${args}`,
+    canSee(local) &&
+      !zones &&
+      !hasResources &&
+      `No zones were chosen. Check \`zones\` in Pulumi.${local.stack}.yaml.`,
+    ...outcome.notes,
+    advice && `Note: ${advice}`,
+    earlierBackups &&
+      `gs://${earlierBackups} has backups of this stack's earlier cluster, so the commands below create the new one from the newest of them. ` +
+        `To start with an empty cluster, run \`${pulumiCommand("up", { stack: stackName(situation) })}\` instead of the restore. ` +
+        "If the earlier cluster still runs, and only its state is gone, stop here: docs/operate/disasters.md#recover-the-state",
+    !hasResources &&
+      asksForRanges(situation) &&
+      `\`pulumi config set\` asks for the address ranges from which your API servers will connect. Separate several with commas. The cluster's subnet is ${settings.subnetCidr}. If you don't know them yet, press Enter: you can set them later without a restart.`,
+  ].filter((note): note is string => !!note);
+}
+
+function programArguments({ settings, hasResources }: Situation, { zones, newSettings }: Outcome): string {
+  const { etcdVersion, etcdSha256, image, backupBucket } = newSettings;
+  const alerts = newSettings.alerts ? true : undefined;
+  const place = hasResources ? {} : { region: settings.region, zones, sshReach: "iap" };
+  const osLoginServiceAccount = settings.osLoginServiceAccount || undefined;
+  return Object.entries({
+    etcdVersion,
+    etcdSha256,
+    image,
+    ...place,
+    osLoginServiceAccount,
+    backupBucket,
+    alerts,
+  })
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => `${name}: ${JSON.stringify(value)}`)
+    .join(", ");
+}
+
+/** An empty line counts as an answer, as when the API servers run on the controllers. */
+function asksForRanges(situation: Situation): boolean {
+  return isLeftOpen(situation, "apiServerSourceRanges");
+}
+
+/** The tool applies an env file by itself only if the stack's file names the project, which `init` sets only for a new stack. */
+function sourceLines({ local, hasResources, facts }: Situation): string[] {
+  const namesProject = !hasResources || local.provider.project !== undefined;
+  return namesProject && facts.shell.hasStackEnvironment ? [] : [`source ./Pulumi.${local.stack}.env`];
+}
+
+function configSet(situation: Situation, name: string): string {
+  return `pulumi config set --stack ${shellQuote(stackName(situation))} ${situation.local.name}:${name}`;
+}

@@ -1,0 +1,68 @@
+import { projectOfAccount } from "../../../core/serviceAccounts.ts";
+import { type CheckResult, callFailed, problem, warning } from "../../preflight/checkResult.ts";
+import { grantCommand, onProject } from "../../preflight/iam.ts";
+import { rolesOf } from "../../preflight/roles.ts";
+import { accountOf } from "../goal/jobs.ts";
+import { roleScopeOf, type Situation } from "./answers/situation.ts";
+import { accessTo, forAccount, type Grant, grantAction, isGranted, planGrant, policyOf } from "./grants.ts";
+import { joined, type Part } from "./part.ts";
+import { accountExists, createAccount } from "./serviceAccounts.ts";
+
+const CHECK = "OS Login";
+
+/** Checks `osLoginServiceAccount` and its role. With `--os-login`, it returns actions for what is missing instead. */
+export function planOsLogin(situation: Situation): Part {
+  const { project, local, settings, github, facts, access } = situation;
+  const email = settings.osLoginServiceAccount;
+  if (!email) return {};
+  const scope = roleScopeOf(situation);
+  const missing = rolesOf("loginAccount", scope, "project")
+    .map((role) => forAccount(email, role))
+    .filter((grant) => !isGranted(facts, grant));
+  if (!situation.setsUpOsLogin) return { results: checkLoginAccount(situation, email, missing) };
+
+  const isNew = !accountExists(situation, email) && projectOfAccount(email) === project;
+  const { member } = access;
+  const forCaller = rolesOf("deployer", scope, "loginAccount").flatMap((need) => {
+    if (!member || (!isNew && accessTo(situation, need).mayUse)) return [];
+    const { on, role, why } = need;
+    const createdIn = isNew ? project : undefined;
+    return { ...grantAction({ on, role, member, title: `Let ${member} ${why}`, createdIn }), grants: role };
+  });
+  // With `--github`, that part makes the grant, because it may have to create `etcd-up` first.
+  const hasWorkflows = !github && accountExists(situation, accountOf("up", project));
+  const { actions = [], results = [] } = hasWorkflows ? letWorkflowsLogIn(situation) : {};
+  return {
+    results,
+    settings: local.settings.osLoginServiceAccount ? {} : { osLoginServiceAccount: email },
+    actions: [
+      ...(isNew ? [createAccount(email, "with which Pulumi logs in to the controllers")] : []),
+      ...missing.map(grantAction),
+      ...forCaller,
+      ...actions,
+    ],
+  };
+}
+
+/** Lets `etcd-up` use the login account, as every `pulumi up` must. Whichever of `--github` and `--os-login` comes last does. */
+export function letWorkflowsLogIn(situation: Situation): Part {
+  const { project, settings, facts } = situation;
+  return joined(
+    rolesOf("up", roleScopeOf(situation), "loginAccount").map((role) => {
+      const createdIn =
+        accountExists(situation, settings.osLoginServiceAccount) === false ? project : undefined;
+      return planGrant(CHECK, facts, { ...forAccount(accountOf("up", project), role, "etcd-up"), createdIn });
+    }),
+  );
+}
+
+function checkLoginAccount(situation: Situation, email: string, missing: readonly Grant[]): CheckResult[] {
+  if (accountExists(situation, email) === false)
+    return [problem(CHECK, `${email} does not exist`, "add --os-login to create it")];
+  const policy = policyOf(situation.facts, onProject(situation.project));
+  if (policy.state !== "known") return [callFailed(CHECK, policy.reason)];
+  return missing.map(({ on, member, role }) => {
+    const fix = `unless it has the role from a group or a folder, add --os-login, or ask an administrator to run:\n${grantCommand(on, member, role)}`;
+    return warning(CHECK, `${email} lacks ${role} on the project`, fix);
+  });
+}

@@ -1,0 +1,64 @@
+import { hasBinding } from "../../iamPolicy.ts";
+import { type CheckResult, callFailed, problem, warning } from "../../preflight/checkResult.ts";
+import { ACCOUNT_ADMIN_ROLE, onProject, revokeCommand } from "../../preflight/iam.ts";
+import { rolesOf } from "../../preflight/roles.ts";
+import { accountOf } from "../goal/jobs.ts";
+import { roleScopeOf, type Situation } from "./answers/situation.ts";
+import { CREATED_BY_INIT } from "./answers/vmAccount.ts";
+import { forAccount, planGrant, policyOf } from "./grants.ts";
+import { joined, type Part } from "./part.ts";
+import { createAccount } from "./serviceAccounts.ts";
+
+const CHECK = "The controllers' account";
+
+/** Creates the controllers' account, and names it in the stack's file, if {@link vmAccountOf} has decided so. */
+export function planVmAccount(situation: Situation): Part {
+  const { local, vmAccount } = situation;
+  const { address = "", isNew, isFromInit, isToBeNamed, obstacle } = vmAccount;
+  if (obstacle?.kind === "unlisted") {
+    // This result also makes `init` wait for an API that it has only just enabled.
+    const fix = `get ${ACCOUNT_ADMIN_ROLE}, so that init can create the account before the first \`pulumi up\``;
+    return { results: [callFailed(CHECK, obstacle.reason, fix)] };
+  }
+  if (obstacle?.kind === "copied") {
+    const detail = `serviceAccountEmail is ${address}, which init created for a cluster with another project or namePrefix. This stack's VMs could write to that cluster's backups`;
+    const fix = `remove serviceAccountEmail from Pulumi.${local.stack}.yaml, so that the stack gets an account of its own. Then run init again, with --backup-bucket unless the stack uses the default bucket or none, to let that account add backups`;
+    return { results: [problem(CHECK, detail, fix)] };
+  }
+  if (!isFromInit) return {};
+  const names = { displayName: "etcd controllers", description: CREATED_BY_INIT };
+  const { actions, results } = letLoginAccountIn(situation);
+  return {
+    actions: [...(isNew ? [createAccount(address, "for the controllers", names)] : []), ...actions],
+    results: [...results, ...(isToBeNamed ? checkDeployerRoles(situation) : [])],
+    settings: isToBeNamed ? { serviceAccountEmail: address } : {},
+  };
+}
+
+/** OS Login only admits those who may act as the VM's account, and the program grants that only on an account of its own. */
+function letLoginAccountIn(situation: Situation): ReturnType<typeof joined> {
+  const { project, settings, facts, vmAccount } = situation;
+  const email = settings.osLoginServiceAccount;
+  const roles = email ? rolesOf("loginAccount", roleScopeOf(situation), "vmAccount") : [];
+  const createdIn = vmAccount.isNew ? project : undefined;
+  return joined(roles.map((role) => planGrant(CHECK, facts, { ...forAccount(email, role), createdIn })));
+}
+
+/**
+ * An earlier `init --github` has let `etcd-up` create the controllers' account. `init` does not revoke those roles itself,
+ * because the program may create other accounts, and another stack in the project may rely on them.
+ */
+function checkDeployerRoles(situation: Situation): CheckResult[] {
+  const { project, facts } = situation;
+  const [on, member] = [onProject(project), `serviceAccount:${accountOf("up", project)}`];
+  const policy = policyOf(facts, on).value ?? {};
+  const projectRoles = (isAccountNamed: boolean) =>
+    rolesOf("up", { ...roleScopeOf(situation), isAccountNamed }, "project").map(({ role }) => role);
+  const revocations = [...new Set(projectRoles(false)).difference(new Set(projectRoles(true)))]
+    .filter((role) => hasBinding(policy, { role, member }, { countConditional: false }))
+    .map((role) => revokeCommand(on, { role, member }));
+  if (revocations.length === 0) return [];
+  const detail = `etcd-up can impersonate every service account in ${project}, which this stack no longer needs`;
+  const fix = `unless it deploys something else that creates accounts, run this once init has finished, and then repeat init --github:`;
+  return [warning(CHECK, detail, [fix, ...revocations].join("\n"))];
+}

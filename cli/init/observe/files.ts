@@ -1,0 +1,113 @@
+// Reads the Pulumi project's files, and the repository's.
+
+import { spawnSync } from "node:child_process";
+import { existsSync, readdirSync } from "node:fs";
+import { dirname, join, relative, resolve } from "node:path";
+import { settingNamed } from "../../../core/settings/index.ts";
+import { type Fact, known, unreadable } from "../../preflight/fact.ts";
+import { inNamespace, isEncrypted, projectSettings, readYaml } from "../../preflight/stackFile.ts";
+import { recordedBackend } from "../../stack/envFile.ts";
+import { changesFor } from "../../stack/environment.ts";
+import { findProject, type ProjectFiles } from "../../stack/projectFiles.ts";
+import { readText } from "../../stack/textFile.ts";
+import { findRepository, LIST_FILE, readStackList } from "../../workflows/stackList.ts";
+import { UP_WORKFLOW } from "../../workflows/upWorkflow.ts";
+import { envFileFor } from "../decide/stack/envFile.ts";
+import type { Shell } from "../facts/facts.ts";
+import type { Goal } from "../goal/goal.ts";
+import type { Checkout, LocalProject, StackFiles } from "../goal/localProject.ts";
+
+const STACK_NAME = /^\w[\w.-]*$/;
+
+/** Finds the project as Pulumi does, in a directory or above it. @throws Error if there is none. */
+export function readLocalProject(from: string, stack: string): LocalProject {
+  if (!STACK_NAME.test(stack))
+    throw new Error(
+      `--stack: got ${JSON.stringify(stack)}; use letters, digits, hyphens, underscores and dots`,
+    );
+  if (!existsSync(from)) throw new Error(`--cwd: ${from} does not exist`);
+  const project = findProject(from);
+  if (!project)
+    throw new Error(
+      `there is no Pulumi.yaml in ${resolve(from)} or above it; run init in your Pulumi project`,
+    );
+  const source = programSource(project.main);
+  const others = project.stacks
+    .filter((name) => name !== stack && STACK_NAME.test(name))
+    .map((name) => [name, tryReading(() => readStackFiles(project, name, source))]);
+  const { dir, name } = project;
+  return {
+    dir,
+    name,
+    stack,
+    ...readStackFiles(project, stack, source),
+    otherStacks: Object.fromEntries(others),
+  };
+}
+
+function readStackFiles(project: ProjectFiles, stack: string, source: string): StackFiles {
+  const path = project.stackFile(stack);
+  const file = existsSync(path) ? readYaml(path) : {};
+  const readsStackFile = /[sS]tackSettings\(/.test(source);
+  // Only the program knows which keys are its own. It refuses a misspelled setting at its first preview.
+  const isProgramKey = (key: string) => /\bownKeys\b/.test(source) && !settingNamed(key);
+  const own = readsStackFile ? Object.entries(projectSettings(file.config, project.name)) : [];
+  const other =
+    "encryptionsalt" in file ? "a passphrase" : isEncrypted(file.config) ? "Pulumi Cloud" : undefined;
+  return {
+    readsStackFile,
+    settings: Object.fromEntries(own.filter(([key, value]) => !isProgramKey(key) && !isEncrypted(value))),
+    encryptedSettings: own.filter(([, value]) => isEncrypted(value)).map(([key]) => key),
+    provider: inNamespace(file.config, "gcp"),
+    secretsProvider: (file.secretsprovider as string | undefined) ?? other,
+    envFile: textIfAny(project.envFile(stack)) ?? "",
+  };
+}
+
+/** The text of the program's entry point and the files beside it. */
+function programSource(main: string): string {
+  const dir = /\.[cm]?[jt]s$/.test(main) ? dirname(main) : main;
+  const sources = existsSync(dir) ? readdirSync(dir).filter((name) => /\.[cm]?[jt]s$/.test(name)) : [];
+  return sources.map((name) => readText(join(dir, name))).join("\n");
+}
+
+/** Undefined unless the project is in a repository that has a list of stacks. */
+export function readCheckout({ dir, stack }: LocalProject): Checkout | undefined {
+  const [root, project] = [findRepository(dir), findProject(dir)];
+  if (!root || !project || !existsSync(join(root, LIST_FILE))) return undefined;
+  return {
+    root,
+    list: tryReading(() => readStackList(root)),
+    upWorkflow: textIfAny(join(root, UP_WORKFLOW)),
+    hasTestWorkflow: existsSync(join(root, ".github/workflows/test.yml")),
+    hasCodeOwners: ["", ".github", "docs"].some((folder) => existsSync(join(root, folder, "CODEOWNERS"))),
+    stackFiles: [project.stackFile(stack), project.envFile(stack)].map((path) => relative(root, path)),
+  };
+}
+
+export function areFilesInMain({ root, stackFiles }: Checkout): boolean {
+  const succeeds = (...args: string[]) =>
+    spawnSync("git", [...args, "--", ...stackFiles, LIST_FILE, UP_WORKFLOW], { cwd: root }).status === 0;
+  return succeeds("ls-files", "--error-unmatch") && succeeds("diff", "--quiet", "origin/main");
+}
+
+export function observeShell(goal: Goal): Shell {
+  const text = envFileFor(goal);
+  const backend = recordedBackend(text, goal.project);
+  return {
+    isInProject: relative(".", goal.local.dir) === "",
+    hasStackEnvironment: backend !== undefined && changesFor({ text, backend }).length === 0,
+  };
+}
+
+function textIfAny(path: string): string | undefined {
+  return existsSync(path) ? readText(path) : undefined;
+}
+
+function tryReading<T>(read: () => T): Fact<T> {
+  try {
+    return known(read());
+  } catch (error) {
+    return unreadable((error as Error).message);
+  }
+}
