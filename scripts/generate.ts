@@ -7,6 +7,7 @@ import type { Setting } from "../core/settings/kinds.ts";
 import { OUTPUT_RULES } from "../core/settings/outputRules.ts";
 import { type GeneratedPart, htmlMarks, updateFiles } from "./generatedParts.ts";
 import { RECOMMENDED_RELEASES } from "./recommendedReleases.ts";
+import { ROLE_TABLES } from "./roleTables.ts";
 import { renderDefects, versionsTable } from "./versionsTable.ts";
 
 type Row = readonly [name: string, setting: Setting];
@@ -14,7 +15,7 @@ type Row = readonly [name: string, setting: Setting];
 const TABLE = Object.entries(SETTINGS as Record<string, Setting>);
 const LONG_EFFECT_CHARS = 80;
 
-/** The parts of files that are generated from the tables in core/. */
+/** The parts of files that are generated from the tables in core/ and cli/. */
 export const GENERATED: readonly GeneratedPart[] = [
   { file: "Pulumi.yaml", marks: ["\nconfig:\n", ""], render: renderConfig },
   { file: "docs/operate/settings.md", marks: htmlMarks("settings"), render: renderTables },
@@ -23,6 +24,7 @@ export const GENERATED: readonly GeneratedPart[] = [
   { file: "docs/operate/upgrade.md", marks: htmlMarks("defects"), render: renderDefects },
   { file: "remote/cluster/versions.py", marks: ["# minors:begin", "# minors:end"], render: floorsInPython },
   ...RECOMMENDED_RELEASES,
+  ...ROLE_TABLES,
 ];
 
 /**
