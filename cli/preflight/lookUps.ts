@@ -9,7 +9,7 @@ import { type AccessFacts, homeProjectOf } from "./access.ts";
 import type { CapacityFacts, MachineType, Quota, Region } from "./capacity.ts";
 import { type ByName, type Fact, factOf, factsOf, known } from "./fact.ts";
 import type { IamResource } from "./iam.ts";
-import type { Need } from "./permissions.ts";
+import type { PermissionTest } from "./permissions.ts";
 import type { OrgPolicy, Use } from "./policies.ts";
 import type { Project } from "./project.ts";
 import {
@@ -101,11 +101,11 @@ export function observeOrgPolicies(id: string, uses: readonly Use[]): Promise<By
 /** Asks each resource, in one request, which of the permissions the login has. The result is by the resource's label. */
 export function observePermissions(
   login: Login,
-  needs: readonly Pick<Need, "on" | "permissions">[],
+  needs: readonly PermissionTest[],
 ): Promise<ByName<readonly string[]>> {
   const byLabel = Map.groupBy(needs, ({ on }) => on.label);
   return factsOf(byLabel.keys(), (label) => {
-    const group = byLabel.get(label) as [Need, ...Need[]];
+    const group = byLabel.get(label) as [PermissionTest];
     return factOf(
       grantedOf(login, group[0].on, [...new Set(group.flatMap(({ permissions }) => permissions))]),
     );

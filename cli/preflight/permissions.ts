@@ -19,6 +19,8 @@ export interface Need {
   readonly alternative?: string;
 }
 
+export type PermissionTest = Pick<Need, "on" | "permissions">;
+
 /** Reports each role that the login lacks, with the command that grants it. @param granted by each resource's label. */
 export function checkPermissions(
   member: string | undefined,

@@ -16,18 +16,15 @@ export function observeGitHub(goal: GitHubGoal): Promise<Fact<GitHubFacts>> {
 }
 
 async function readGitHub(asked: GitHubGoal): Promise<GitHubFacts> {
-  const [{ repository, activeRules }, { id, login }] = await Promise.all([
-    readRepository(asked.repository),
-    ghGet<{ id: number; login: string }>("user"),
-  ]);
+  const { repository, activeRules } = await readRepository(asked.repository);
   const teamSizes: Record<string, number | undefined> = {};
-  const found = {
-    repository,
-    caller: { type: "User", id, name: login } as const,
-    reviewers: await factsOf(checkRepository(repository) ? [] : asked.reviewers, (name) =>
+  const [{ id, login }, reviewers] = await Promise.all([
+    ghGet<{ id: number; login: string }>("user"),
+    factsOf(checkRepository(repository) ? [] : asked.reviewers, (name) =>
       readReviewer(name, repository, teamSizes),
     ),
-  };
+  ]);
+  const found: GitHubFacts = { repository, caller: { type: "User", id, name: login }, reviewers };
   if (checkUsable(asked, found)) return found;
 
   const [goal, people, { path }] = [goalOnPlan(asked, repository), peopleOf(asked, found), repository];

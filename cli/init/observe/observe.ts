@@ -11,8 +11,8 @@ import { observeCapacity, observeOrgPolicies, observePermissions } from "../../p
 import { mayHavePolicies } from "../../preflight/policies.ts";
 import type { Login } from "../../preflight/tools.ts";
 import { mayHaveAlerts } from "../decide/answers/alertsMode.ts";
-import { projectsWithAccounts, situationOf } from "../decide/answers/situation.ts";
-import { stackStatusOf } from "../decide/answers/stackStatus.ts";
+import { projectsWithAccounts, type Situation, situationOf } from "../decide/answers/situation.ts";
+import { type StackStatus, stackStatusOf } from "../decide/answers/stackStatus.ts";
 import { accessOf } from "../decide/apis.ts";
 import { BACKUP_BUCKET_USES } from "../decide/backups/bucket.ts";
 import { bucketToVet } from "../decide/backups/choice.ts";
@@ -27,6 +27,7 @@ import { observeShell } from "./files.ts";
 import { observeGitHub } from "./github.ts";
 import { observeAccounts, observeKey, observeMonitoring, observePolicy, observePool } from "./google.ts";
 import { observeIam } from "./iam.ts";
+import { furtherTests } from "./iamQuestions.ts";
 import { observeClusters } from "./stack.ts";
 
 /** The tools, the login and the project, which are read once for the whole run. */
@@ -46,64 +47,64 @@ export async function observe(goal: Goal, session: Session): Promise<Facts> {
   return observeObstacles(goal, session, { ...facts, github: repository, pool });
 }
 
-async function observeGoogle(goal: Goal, { access, login }: Session): Promise<Facts> {
-  const { project, settings } = goal;
+async function observeGoogle(goal: Goal, session: Session): Promise<Facts> {
+  const { access, login } = session;
   // The state comes first, because nearly everything depends on whether the stack is new.
   const [state, key] = await Promise.all([
     observeStateBucket(goal, accessOf(goal, access)),
     observeKey(goal),
   ]);
-  const status = stackStatusOf(goal, state.stack);
+  const choices = await observeChoices(goal, stackStatusOf(goal, state.stack));
+  const facts = {
+    access,
+    shell: observeShell(goal),
+    ...state,
+    ...key,
+    ...choices,
+    permissions: {},
+    orgPolicies: {},
+  };
+  const situation = situationOf(goal, facts);
+  const { alerts } = situation;
+  const [resources, monitoring] = await Promise.all([
+    observeResources(situation, session),
+    alerts === "on" || alerts === "off"
+      ? observeMonitoring(new Monitoring(goal.project, login), alerts === "on")
+      : undefined,
+  ]);
+  return { ...facts, ...resources, monitoring };
+}
 
-  // These decide which bucket and which account the stack gets, and whether it has alerts.
+/** These facts decide which bucket, account, zones and release the stack gets, and whether it has alerts. */
+async function observeChoices(
+  goal: Goal,
+  status: StackStatus,
+): Promise<Pick<Facts, "accounts" | "policies" | "clusters" | "capacity" | "checksum">> {
+  const { project, settings } = goal;
   const named = bucketToVet(goal, status);
   const [accounts, policies, clusters, capacity, checksum] = await Promise.all([
     factsOf(projectsWithAccounts(goal, status), observeAccounts),
-    factsOf(named ? [onBucket(named).label] : [], () => observePolicy(onBucket(settings.backupBucket))),
+    named ? observePolicy(onBucket(named)).then((policy) => ({ [onBucket(named).label]: policy })) : {},
     status.hasResources && mayHaveAlerts(goal, status) ? observeClusters(goal) : undefined,
     status.hasResources ? undefined : observeCapacity(project, settings.region),
     needsChecksum(goal, status) ? factOf(readChecksum(settings)) : undefined,
   ]);
-  const [shell, unread] = [observeShell(goal), { permissions: {}, orgPolicies: {} }];
-  const facts = {
-    access,
-    shell,
-    ...state,
-    ...key,
-    accounts,
-    policies,
-    clusters,
-    capacity,
-    checksum,
-    ...unread,
-  };
-  const situation = situationOf(goal, facts);
+  return { accounts, policies, clusters, capacity, checksum };
+}
 
-  const { bucket } = situation.backupChoice;
-  const { alerts } = situation;
-  const observeBackupsAndIam = async () => {
-    const backupBucket =
-      bucket && (await observeBackupBucket(bucket, bucket.project === project ? access.google : undefined));
-    const withBucket = { ...situation, facts: { ...facts, backupBucket } };
-    const listed = bucketWithEarlierBackups(withBucket);
-    const [iam, storedBackups] = await Promise.all([
-      observeIam(withBucket, login),
-      listed ? observeStoredBackups(listed) : undefined,
-    ]);
-    return { backupBucket, storedBackups, ...iam };
-  };
-  const [more, monitoring] = await Promise.all([
-    observeBackupsAndIam(),
-    alerts === "on" || alerts === "off"
-      ? observeMonitoring(new Monitoring(project, login), alerts === "on")
-      : undefined,
+/** Reads the backup bucket that has been chosen, and then who has which role on it and on the stack's other resources. */
+async function observeResources(earlier: Situation, { access, login }: Session): Promise<Partial<Facts>> {
+  const { bucket } = earlier.backupChoice;
+  const seen = bucket?.project === earlier.project ? access.google : undefined;
+  const backupBucket = bucket && (await observeBackupBucket(bucket, seen));
+  const situation = { ...earlier, facts: { ...earlier.facts, backupBucket } };
+  const listed = bucketWithEarlierBackups(situation);
+  const [iam, storedBackups, orgPolicies] = await Promise.all([
+    observeIam(situation, login),
+    listed ? observeStoredBackups(listed) : undefined,
+    observeBackupPolicies(bucket, backupBucket),
   ]);
-  return {
-    ...facts,
-    ...more,
-    monitoring,
-    orgPolicies: await observeBackupPolicies(bucket, more.backupBucket),
-  };
+  return { backupBucket, storedBackups, orgPolicies, ...iam };
 }
 
 /** A bucket that is to be created has to obey the organisation policies of its own project. */
@@ -118,16 +119,14 @@ async function observeBackupPolicies(
 /** The last round asks what could forbid the steps, which only a draft of the plan can name. */
 async function observeObstacles(goal: Goal, { access, login }: Session, facts: Facts): Promise<Facts> {
   const { project } = goal;
-  const { needs, uses } = draftOf(situationOf(goal, facts));
+  const situation = situationOf(goal, facts);
+  const { needs, uses } = draftOf(situation);
   const earlier = facts.orgPolicies[project] ?? {};
   const unread = mayHavePolicies(access.google?.project.value)
     ? uses.filter(({ constraint }) => !earlier[constraint])
     : [];
   const [permissions, orgPolicies] = await Promise.all([
-    observePermissions(
-      login,
-      needs.filter(({ on }) => !facts.permissions[on.label]),
-    ),
+    observePermissions(login, furtherTests(situation, needs)),
     observeOrgPolicies(project, unread),
   ]);
   return {

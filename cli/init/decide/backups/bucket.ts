@@ -121,8 +121,8 @@ function existingBucket(
     policyOf(facts, onBucket(goal.bucket)),
     observed(found.firstObject, "The bucket's first object"),
   ];
-  if (policy.state !== "known") return failed(goal, policy.reason);
   if (object.state === "unreadable") return failed(goal, object.reason);
+  if (policy.state !== "known") return failed(goal, policy.reason);
   const firstObject = object.value && `${url}/${object.value}`;
   const flags = Object.entries(SETTINGS).flatMap(([flag, isSet]) => (isSet(description) ? [] : flag));
   const lacksLifecycle = !description.lifecycle?.rule?.length;

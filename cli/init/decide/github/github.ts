@@ -67,7 +67,7 @@ function factsInGoogle(situation: Situation): (Fact<unknown> | undefined)[] {
     ...rolesOfJob(situation, job).map(({ on }) => on),
   ]);
   const policies = resources.map(({ label }) => facts.policies[label]);
-  return [facts.pool, facts.accounts[project], facts.access.google?.apis[project], ...policies];
+  return [facts.accounts[project], facts.pool, facts.access.google?.apis[project], ...policies];
 }
 
 function planSetup(
