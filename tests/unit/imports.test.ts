@@ -21,10 +21,10 @@ const RULES: readonly (readonly [files: RegExp, allowed: RegExp])[] = [
 ];
 
 /** What a file imports: packages by name, files by their path from the root. */
-function importsOf(file: string): string[] {
+function importsOf(file: string, source = read(file)): string[] {
   const imports =
     /^(?:import|export|\}).*\bfrom "([^"\n]+)";$|^import "([^"\n]+)";$|(?<![.\w])(?:require|import)\("([^"\n]+)"\)/gm;
-  const words = [...read(file).matchAll(imports)].map(([, a, b, c]) => a ?? b ?? c ?? "");
+  const words = [...source.matchAll(imports)].map(([, a, b, c]) => a ?? b ?? c ?? "");
   return words.map((word) => (word.startsWith(".") ? normalize(join(dirname(file), word)) : word));
 }
 
@@ -37,6 +37,49 @@ test.each(RULES)("%s imports only what its folder may", (of, allowed) => {
     importsOf(file).flatMap((word) => (allowed.test(word) ? [] : `${file}: ${word}`)),
   );
   expect(foreign).toEqual([]);
+});
+
+describe("init", () => {
+  const filesIn = (folders: RegExp) => FILES.filter((file) => folders.test(file));
+  const PURE = filesIn(/^cli\/init\/(goal|facts|decide)\//);
+
+  /** The packages that these files load, directly or through other files, each with a chain that leads to it. */
+  function packagesBehind(files: readonly string[]): string[] {
+    const chains = new Map(files.map((file) => [file, file]));
+    for (const [file, chain] of chains) {
+      // Imports of types are gone at run time.
+      const source = FILES.includes(file) ? read(file).replace(/^import type [^;]+;/gm, "") : "";
+      for (const word of importsOf(file, source))
+        if (!chains.has(word)) chains.set(word, `${chain} → ${word}`);
+    }
+    return [...chains].flatMap(([word, chain]) => (FILES.includes(word) ? [] : chain));
+  }
+  // The files that render the workflows and check the settings also have functions that read a file, hence `node:fs`.
+  const callsOut = (chain: string) =>
+    !/ → (node:(crypto|fs|path|util)|fflate|yaml|zod|@peculiar\/[\w-]+)$/.test(chain);
+
+  test("decides without loading anything that runs a program or makes a request", () => {
+    expect(PURE).toContain("cli/init/decide/plan.ts");
+    expect(packagesBehind(PURE).filter(callsOut)).toEqual([]);
+    expect(packagesBehind(["cli/init/observe/observe.ts"]).filter(callsOut).join()).toMatch(
+      /child_process|execa/,
+    );
+  });
+
+  test("decides without reading a file, the environment or the clock", () => {
+    const readsWorld =
+      /"node:fs"|\b(read(Text|Yaml|StackList)|find(Project|Repository)|process\.\w|Date\.now|new Date\(\))/;
+    expect(PURE.filter((file) => readsWorld.test(read(file)))).toEqual([]);
+  });
+
+  test("takes nothing general from the decisions about GitHub", () => {
+    const others = filesIn(/^cli\/init\/(goal|facts|decide)\/(?!github\/)/);
+    const users = others.filter((file) =>
+      importsOf(file).some((word) => word.startsWith("cli/init/decide/github/")),
+    );
+    // The plan includes that part, and an action can carry its gate.
+    expect(users).toEqual(["cli/init/decide/action.ts", "cli/init/decide/plan.ts"]);
+  });
 });
 
 test("only client/http calls `fetch`, which by itself ignores a proxy and hides why it failed", () => {

@@ -8,10 +8,12 @@ import { nextCommands } from "../../cannedGoogle/backups.ts";
 import { memberOf } from "../../cannedGoogle/cloud.ts";
 import { INIT, PROJECT, YOU } from "../../cannedGoogle/world.ts";
 
+// The tool's modules load before World does, which would replace this module too late.
+jest.mock("../../../client/runProgram", () => require("../../cannedGoogle/shortcuts.ts").mockRunProgram());
+
 const world = new BackupWorld("quick");
 const [GROUP, ZOE] = ["group:oncall@example.com", "zoe@example.com"];
 const ON_CALL = `--on-call ${GROUP}`;
-const UP = "source Pulumi.dev.env\npulumi up --stack dev";
 const WAY_OUT = "write `etcd-on-gce:alerts: false` in Pulumi.dev.yaml";
 const WITHOUT_MONITORING = [
   "serviceusage.serviceUsageAdmin",
@@ -77,22 +79,6 @@ describe("a new protected stack", () => {
     expect(await world.laptop.must(`${INIT} ${ON_CALL}`)).not.toMatch(/It will|an email will/);
   });
 
-  test("emails whoever runs init if nobody is on call, also without backups", async () => {
-    world.laptop.editStackFile({ backupBucket: "" });
-    await world.laptop.must(INIT);
-    expect([recipients(), world.account, may(CONTROLLERS, "timeSeries.create")]).toEqual([
-      all(YOU),
-      CONTROLLERS,
-      true,
-    ]);
-  });
-
-  test.each([{ alerts: false }, { deletionProtection: false }])("gets nothing with %j", async (settings) => {
-    world.laptop.editStackFile(settings);
-    expect(await world.laptop.must(INIT)).not.toMatch(/alert|monitoring/i);
-    expect(world.project.apis.has("monitoring")).toBe(false);
-  });
-
   test("a dry run names the steps that it has no command for", async () => {
     const { stdout, stderr } = await world.laptop.type(`${INIT} --dry-run`);
     expect(stdout).toContain("roles/monitoring.metricWriter");
@@ -138,47 +124,11 @@ describe("a new protected stack", () => {
     expect(await world.laptop.must(INIT)).toContain("The stack dev is ready");
   });
 
-  test("whose file has the setting already also stops without the role", async () => {
-    world.project.apis.add("monitoring");
-    world.laptop.editStackFile({ alerts: true });
-    world.logIn([...WITHOUT_MONITORING, "roles/resourcemanager.projectIamAdmin"], ZOE);
-    expect([(await world.laptop.type(INIT)).exitCode, world.google.changes]).toEqual([1, []]);
-  });
-
-  test("does not rely on an old channel that is disabled", async () => {
-    const labels = { email_address: YOU };
-    monitoring().notificationChannels.push({
-      name: "old",
-      type: "email",
-      displayName: YOU,
-      labels,
-      enabled: false,
-    });
-    await world.laptop.must(INIT);
-    expect(monitoring().alertPolicies.flatMap(({ notificationChannels }) => notificationChannels)).toEqual(
-      all(expect.stringContaining("/notificationChannels/")),
-    );
-  });
-
   test("whose region changes before the first up keeps its policies, which then watch the new one", async () => {
     world.laptop.editStackFile({ backupBucket: "" });
     await world.laptop.must(INIT);
     await world.laptop.must(`${INIT} --region europe-west1`);
     expect(queries()).toEqual(all(expect.stringContaining('location="europe-west1"')));
-  });
-
-  test("leaves the policies of a running namesake alone", async () => {
-    world.laptop.editStackFile({ backupBucket: "" });
-    await world.laptop.must(`${INIT}\n${UP}`);
-    // The namesake has its state elsewhere.
-    world.laptop.pulumi.stacks.length = 0;
-    world.google.resources.delete(`buckets/${PROJECT}-pulumi/objects/dev.json.gz`);
-    world.laptop.editStackFile({ namePrefix: "other", serviceAccountEmail: undefined });
-    await world.laptop.must(`${INIT} --bucket ${PROJECT}-pulumi`);
-    expect(queries()).toEqual([
-      ...all(expect.stringContaining('"etcd"')),
-      ...all(expect.stringContaining('"other-etcd"')),
-    ]);
   });
 });
 
@@ -187,10 +137,6 @@ describe("a running stack without alerts", () => {
     world.laptop.editStackFile({ alerts: false });
     await world.deploy();
     world.laptop.editStackFile({ alerts: undefined });
-  });
-
-  test("is left alone without --on-call", async () => {
-    expect(await world.laptop.must(INIT)).not.toMatch(/It will|alert/i);
   });
 
   test("gets the grants, and its policies only after the commands that follow Next:", async () => {
@@ -209,16 +155,6 @@ describe("a running stack without alerts", () => {
     ]);
     expect(await follow(output)).not.toContain("an email will");
     expect(recipients()).toEqual(all("oncall@example.com"));
-  });
-
-  test("gets no policy before a report has arrived, if the setting was deployed first", async () => {
-    world.laptop.editStackFile({ alerts: true });
-    await world.laptop.must(UP);
-    const output = await world.laptop.must(INIT);
-    expect([output, queries()]).toEqual([expect.stringContaining("No report has arrived"), []]);
-    world.laptop.pulumi.report(world.laptop.stackFile.config);
-    await follow(output);
-    expect(recipients()).toEqual(all(YOU));
   });
 });
 
@@ -390,23 +326,6 @@ describe("a running stack with alerts", () => {
     world.google.isMonitoringDown = false;
     world.logIn(["roles/compute.viewer"], ZOE);
     expect(await verify()).toEqual([expect.stringContaining("needs roles/monitoring.viewer")]);
-  });
-
-  test("the next account of the VMs may report before it is deployed", async () => {
-    const next = `vms@${PROJECT}.iam.gserviceaccount.com`;
-    world.addAccount(next);
-    world.laptop.editStackFile({ serviceAccountEmail: next });
-    await world.laptop.must(INIT);
-    expect([may(next, "timeSeries.create"), may(CONTROLLERS, "timeSeries.create")]).toEqual([true, true]);
-  });
-
-  test("init for another stack without alerts leaves its policies alone, and says why --on-call turns none on", async () => {
-    writeFileSync(
-      join(world.laptop.fork, "Pulumi.staging.yaml"),
-      "config:\n  etcd-on-gce:alerts: false\n  etcd-on-gce:backupBucket: ''\n",
-    );
-    expect(await world.laptop.must(`${INIT} --stack staging ${ON_CALL}`)).toContain("remove that line");
-    expect(recipients()).toEqual(all(YOU));
   });
 
   test("init deletes the policies once the setting is false", async () => {

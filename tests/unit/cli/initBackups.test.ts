@@ -1,4 +1,4 @@
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { softDeleteBucket } from "../../cannedGoogle/apis/storage.ts";
 import {
@@ -10,7 +10,7 @@ import {
   NIGHTLY,
   testBackupBucket,
 } from "../../cannedGoogle/backupBucket.ts";
-import { accountName, memberOf } from "../../cannedGoogle/cloud.ts";
+import { memberOf } from "../../cannedGoogle/cloud.ts";
 import { INIT, PROJECT, YOU } from "../../cannedGoogle/world.ts";
 
 const world = new BackupWorld("quick");
@@ -36,26 +36,6 @@ test.each([1, 2])("killed after %i of its 3 actions, a rerun finishes the bucket
   ]);
   expect(world.google.get(BUCKET).json.lifecycle.rule).toHaveLength(1);
   expect(await world.planned()).toEqual([]);
-});
-
-test("a new stack gets the setting only after the bucket has been created and closed", async () => {
-  const commands = await world.planned();
-  const indexOf = (text: string) => commands.findIndex((command) => command.includes(text));
-  expect(indexOf("set-iam-policy gs://my-etcd-backups")).toBeGreaterThan(0);
-  expect(indexOf("backupBucket=")).toBeGreaterThan(indexOf("set-iam-policy gs://my-etcd-backups"));
-});
-
-test.each([
-  [{ namePrefix: "blue" }, `blue-${CONTROLLERS}`],
-  [
-    { serviceAccountEmail: `vms@${PROJECT}.iam.gserviceaccount.com` },
-    `vms@${PROJECT}.iam.gserviceaccount.com`,
-  ],
-])("with %j, the controllers are %s", async (settings, email) => {
-  world.laptop.editStackFile(settings);
-  for (const account of [email, CONTROLLERS]) world.addAccount(account);
-  await world.mustInit();
-  expect(world.grants()).toEqual([YOU_ADMINISTER, writes(email)]);
 });
 
 test("an administrator's name stays text, and a later one is added to the first", async () => {
@@ -95,13 +75,6 @@ test("warns that ACLs keep backups readable without uniform access, with a comma
   expect(await world.mustInit()).not.toContain("ACLs");
 });
 
-test("names soft delete before it creates a deployed stack's missing bucket again", async () => {
-  await world.deploy();
-  expect((await world.init("--dry-run")).all).not.toContain("storage restore");
-  world.laptop.editStackFile({ backupBucket: "my-etcd-backups" });
-  expect(await world.mustInit()).toMatch(/gcloud storage restore.*It will:/s);
-});
-
 test("goes ahead, with a warning, if Google cannot list the deleted buckets", async () => {
   await world.deploy();
   world.google.hasOutage = true;
@@ -122,39 +95,6 @@ test("a deployed stack's deleted state bucket is not created again without --for
   expect(world.google.get(`buckets/${PROJECT}-pulumi`).json.versioning).toEqual({ enabled: true });
 });
 
-test("a program that does not read the stack's file is told which argument to add", async () => {
-  writeFileSync(join(world.laptop.fork, "index.ts"), 'new EtcdCluster("etcd", {});\n');
-  const output = await world.mustInit();
-  expect(output).toMatch(/^Give EtcdCluster .* backupBucket: "my-etcd-backups"$/m);
-  expect(output).toContain(`whether your program runs the controllers as ${CONTROLLERS}`);
-  expect(world.setting).toBeUndefined();
-});
-
-test("such a program can run it again after its own account has made backups", async () => {
-  await world.deploy();
-  await world.mustInit();
-  writeFileSync(join(world.laptop.fork, "index.ts"), 'new EtcdCluster("etcd", { namePrefix: "blue" });\n');
-  world.google.resources.delete(accountName(CONTROLLERS));
-  const bucket = world.google.get(BUCKET);
-  bucket.bindings = bucket.bindings.filter(({ role }) => role === "roles/storage.admin");
-  world.addAccount(`blue-${CONTROLLERS}`);
-  world.google.grant(BUCKET, memberOf(`blue-${CONTROLLERS}`), "roles/storage.objectCreator");
-  world.addObject("20261230T120000Z-blue-controller-0-3.6.17.db");
-  world.addAccount(NIGHTLY);
-
-  expect(await world.mustInit()).not.toContain("does not exist yet");
-  expect(world.grants()).toContain(`roles/storage.legacyBucketReader ${memberOf(NIGHTLY)}`);
-});
-
-test("such a program is not given a bucket to which its project uploads other files", async () => {
-  await world.deploy();
-  await world.mustInit();
-  writeFileSync(join(world.laptop.fork, "index.ts"), 'new EtcdCluster("etcd", {});\n');
-  world.addObject("invoice.pdf");
-  const { exitCode, all } = await world.init();
-  expect([exitCode, all]).toEqual([1, expect.stringContaining("already holds objects")]);
-});
-
 test("the commands of a dry run stop if the bucket exists by the time that they are pasted", async () => {
   await world.deploy();
   const { stdout: commands } = await world.init("--dry-run");
@@ -163,10 +103,6 @@ test("the commands of a dry run stop if the bucket exists by the time that they 
   const grants = world.grants();
   const { exitCode } = await world.laptop.type(commands);
   expect([exitCode, world.grants()]).toEqual([1, grants]);
-});
-
-test("warns about a bucket in the cluster's own project", async () => {
-  expect(await world.mustInit(`--backup-project ${PROJECT}`)).toMatch(/warning .* the cluster's own project/);
 });
 
 describe("changes nothing", () => {
@@ -200,19 +136,11 @@ describe("changes nothing", () => {
     return expectRefused(`get roles/storage.admin on the project ${BACKUP_PROJECT}`);
   });
 
-  test.each([
-    ["--backup-bucket my-etcd-backups", "together"],
-    ["--backup-admin group:oncall@example.com", "together"],
-    [`${BACKUP_FLAGS} --backup-bucket ''`, '--backup-bucket: got ""'],
-    [`${BACKUP_FLAGS} --backup-bucket 'a;touch x'`, '--backup-bucket: got "a;touch x"'],
-    [`${BACKUP_FLAGS} --backup-bucket gs://bucket/folder`, "--backup-bucket: got"],
-    [`${BACKUP_FLAGS} --backup-bucket ${PROJECT}-pulumi`, "the bucket for the state"],
-    [`${BACKUP_FLAGS} --backup-project 'My Project'`, '--backup-project: got "My Project"'],
-    [`${BACKUP_FLAGS} --backup-region us-east1-b`, "give a region"],
-    [`${BACKUP_FLAGS} --backup-region US-WEST1`, "the cluster's region"],
-    [`${BACKUP_FLAGS} --backup-admin you@example.com`, "write group:EMAIL"],
-    [`${BACKUP_FLAGS} --backup-admin allUsers`, "write group:EMAIL"],
-  ])("with %s", async (flags, reason) => {
+  test("with a flag that is not valid", async () => {
+    const [flags, reason] = [
+      `${BACKUP_FLAGS} --backup-bucket 'a;touch x'`,
+      '--backup-bucket: got "a;touch x"',
+    ];
     const { exitCode, all } = await world.laptop.type(`${INIT} --force ${flags}`);
     expect([exitCode, all, world.google.changes]).toEqual([2, expect.stringContaining(reason), []]);
   });

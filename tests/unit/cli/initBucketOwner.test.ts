@@ -1,9 +1,9 @@
 import { BACKUP_FLAGS, BackupWorld, CONTROLLERS } from "../../cannedGoogle/backupBucket.ts";
 import { nextCommands } from "../../cannedGoogle/backups.ts";
 import { memberOf } from "../../cannedGoogle/cloud.ts";
-import { ADMIN, INIT, PROJECT, YOU } from "../../cannedGoogle/world.ts";
+import { ADMIN, INIT, YOU } from "../../cannedGoogle/world.ts";
 
-// A backup bucket belongs to one cluster.
+// A backup bucket belongs to one cluster. init/backups.test.ts has more decisions.
 
 const world = new BackupWorld("quick");
 const STAGING = `${INIT} --stack staging --project my-staging-project`;
@@ -31,16 +31,6 @@ describe.each([
       world.google.changes.length = 0;
     });
 
-    test("may not keep it if it also keeps the account", async () => {
-      await world.laptop.must("grep serviceAccountEmail Pulumi.dev.yaml >>Pulumi.staging.yaml");
-      const { exitCode, all } = await world.laptop.type(`${STAGING} --force`);
-      expect([exitCode, world.google.changes, all]).toEqual([
-        1,
-        [],
-        expect.stringContaining("the backupBucket of the stack dev"),
-      ]);
-    });
-
     test("may not keep it in another repository, even with --force, and gets its own once the line is gone", async () => {
       world.laptop.editStackFile({ backupBucket: undefined });
       const { exitCode, all } = await world.laptop.type(`${STAGING} --force`);
@@ -52,17 +42,6 @@ describe.each([
         `grep -v backupBucket Pulumi.staging.yaml >copy\nmv copy Pulumi.staging.yaml\n${STAGING}`,
       );
       expect(world.laptop.read("Pulumi.staging.yaml")).toContain("my-staging-project-staging-etcd-backups");
-    });
-
-    test("may not name it with the flags either", async () => {
-      const project = flags ? "my-backup-project" : PROJECT;
-      const named = `--backup-bucket ${world.setting} --backup-project ${project} --backup-region us-east1`;
-      const { exitCode, all } = await world.laptop.type(`${STAGING} --force ${named}`);
-      expect([exitCode, world.google.changes, all]).toEqual([
-        1,
-        [],
-        expect.stringContaining("belongs to another cluster"),
-      ]);
     });
   });
 
@@ -78,16 +57,6 @@ describe.each([
       expect(output).toContain("To start with an empty cluster, run `pulumi up --stack dev` instead");
     });
 
-    test("a deleted account of the earlier cluster does not count", async () => {
-      world.google.deleteAccount(CONTROLLERS);
-      world.laptop.editStackFile({ namePrefix: "blue", serviceAccountEmail: undefined });
-      // `restore latest` would not take the backups of controllers with other names.
-      expect(nextCommands(await world.laptop.must(`${INIT} ${flags}`))).toContain("pulumi up --stack dev");
-      expect(world.grants(`buckets/${world.setting}`)).toContain(
-        `roles/storage.objectCreator ${memberOf(`blue-${CONTROLLERS}`)}`,
-      );
-    });
-
     test("a colleague who may not read the bucket's policy can still run init", async () => {
       const output = await world.laptop.must(INIT, ADMIN);
       expect(output).toMatch(/not checked +Backup bucket: whether another cluster backs up to/);
@@ -100,12 +69,4 @@ test("a new stack is not ready while the bucket in its file does not exist", asy
   const { exitCode, all } = await world.laptop.type(INIT);
   expect([exitCode, all]).toEqual([1, expect.stringMatching(/PROBLEM .*my-etcd-backups .* does not exist/)]);
   expect(await world.mustInit()).not.toMatch(/^ {2}warning/m);
-});
-
-test("init warns if the controllers may not add backups to a bucket that was made by hand", async () => {
-  await world.laptop.must(
-    `gcloud storage buckets create gs://by-hand --project=${PROJECT} --location=us-east1`,
-  );
-  world.laptop.editStackFile({ backupBucket: "by-hand" });
-  expect(await world.laptop.must(INIT)).toMatch(/warning .*gs:..by-hand does not let .* add backups/);
 });

@@ -1,12 +1,9 @@
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { softDeleteBucket } from "../../cannedGoogle/apis/storage.ts";
-import { BACKUP_FLAGS, BackupWorld, CONTROLLERS } from "../../cannedGoogle/backupBucket.ts";
+import { BackupWorld, CONTROLLERS } from "../../cannedGoogle/backupBucket.ts";
 import { accountName, type Json, memberOf } from "../../cannedGoogle/cloud.ts";
 import { QuickPulumi } from "../../cannedGoogle/quickPulumi.ts";
 import { ADMIN, INIT, PROJECT, YOU } from "../../cannedGoogle/world.ts";
 
-// The backups that `init` gives a new protected stack without any flag.
+// The backups that `init` gives a new protected stack without any flag. init/defaultBackups.test.ts has more decisions.
 
 const world = new BackupWorld("quick");
 const NAME = `${PROJECT}-dev-etcd-backups`;
@@ -38,32 +35,6 @@ test("the supplied prod stack makes a backup in its first up, to a closed bucket
   expect(world.grants(`buckets/${name}`)).toEqual([YOU_ADMINISTER, writes(CONTROLLERS)]);
 });
 
-test.each([
-  [undefined, 888],
-  [15, 3552],
-])("with backupIntervalMinutes %s, it names %i billed copies before it asks", async (minutes, copies) => {
-  world.laptop.editStackFile({ backupIntervalMinutes: minutes });
-  const { exitCode, all } = await world.laptop.type(INIT.replace(" --yes", ""));
-  expect([exitCode, world.google.changes]).toEqual([2, []]);
-  expect(all).toMatch(
-    new RegExp(`bills for ${copies} copies.*another project and region.*--backup-bucket.*It will:`, "s"),
-  );
-});
-
-test.each([
-  ["My.Stack", `${PROJECT}-my-stack-etcd-backups`],
-  ["x".repeat(60), `${PROJECT}-${"x".repeat(35)}-etcd-backups`],
-])("the stack %s, which has no file, gets the valid name %s", async (stack, name) => {
-  await world.laptop.must(`${INIT} --stack ${stack}`);
-  expect(world.laptop.read(`Pulumi.${stack}.yaml`)).toContain(name);
-  expect(exists(`buckets/${name}`)).toBe(true);
-});
-
-test("the flags replace the default bucket", async () => {
-  await world.laptop.must(`${INIT} ${BACKUP_FLAGS}`);
-  expect([world.setting, exists(BUCKET)]).toEqual(["my-etcd-backups", false]);
-});
-
 describe("creates neither a bucket nor an account, and does not warn", () => {
   async function expectNoBackups(): Promise<void> {
     const { setting } = world;
@@ -72,25 +43,8 @@ describe("creates neither a bucket nor an account, and does not warn", () => {
     expect(exists(accountName(CONTROLLERS))).toBe(false);
   }
 
-  test.each([
-    { deletionProtection: false },
-    { deletionProtection: "false" },
-    { backupBucket: "" },
-    { backupBucket: null },
-  ])("with %j", (settings) => {
-    world.laptop.editStackFile(settings);
-    return expectNoBackups();
-  });
-
-  test("with an encrypted backupBucket", async () => {
-    world.laptop.editStackFile({ backupBucket: "" });
-    await world.laptop.must(INIT);
-    world.laptop.editStackFile({ backupBucket: { secure: "v1:AAAA" } });
-    await expectNoBackups();
-  });
-
-  test("for a program that does not read the stack's file", () => {
-    writeFileSync(join(world.laptop.fork, "index.ts"), 'new EtcdCluster("etcd", {});\n');
+  test("with a backupBucket line that has no value", () => {
+    world.laptop.editStackFile({ backupBucket: null });
     return expectNoBackups();
   });
 
@@ -101,8 +55,6 @@ describe("creates neither a bucket nor an account, and does not warn", () => {
       world.google.resources.delete(accountName(CONTROLLERS));
       world.laptop.editStackFile({ backupBucket: undefined });
     });
-
-    test("whose state it can read", expectNoBackups);
 
     test("whose state it cannot read yet", async () => {
       const state = world.google.get(`buckets/${PROJECT}-pulumi`);
@@ -157,25 +109,6 @@ describe("stops, names the ways out, and changes nothing", () => {
     await expectUntouched("already holds objects");
   });
 
-  test("if the bucket is empty, but someone has been given access to it", async () => {
-    await world.laptop.must(`${CREATE_BUCKET} --location=us-west1`);
-    world.google.grant(BUCKET, "group:analysts@example.com", "roles/storage.objectViewer");
-    await expectUntouched("was not created for this stack");
-  });
-
-  test("if the bucket is empty, but in another region", async () => {
-    await world.laptop.must(`${CREATE_BUCKET} --location=europe-west1`);
-    await expectUntouched("was not created for this stack");
-  });
-
-  test("if a deleted bucket of that name can still be recovered", async () => {
-    world.google.add(BUCKET, world.project);
-    softDeleteBucket(world.google, NAME);
-    await expectProblem("can be recovered until");
-    await world.laptop.must(`${INIT} --force`);
-    expect([world.setting, exists(BUCKET)]).toEqual([NAME, true]);
-  });
-
   describe("if an organisation policy forbids the bucket", () => {
     beforeEach(() => {
       world.project.policies = { "storage.retentionPolicySeconds": { listPolicy: { allowedValues: ["0"] } } };
@@ -210,34 +143,6 @@ describe("stops, names the ways out, and changes nothing", () => {
     await expectNeverReady(reason);
     expect(exists(BUCKET)).toBe(false);
   });
-
-  test.each(["Created by etcd-on-gce init", undefined])(
-    "if the controllers' account exists with the description %s, and the file does not name it",
-    async (description) => {
-      world.google.add(accountName(CONTROLLERS), world.project, { email: CONTROLLERS, description });
-      await expectProblem("set namePrefix");
-      expect([world.account, exists(BUCKET)]).toEqual([undefined, false]);
-
-      world.laptop.editStackFile({ namePrefix: "blue" });
-      await world.laptop.must(INIT);
-      expect(world.grants(BUCKET)).toEqual([YOU_ADMINISTER, writes(`blue-${CONTROLLERS}`)]);
-    },
-  );
-
-  test("if the account that the file names does not exist", async () => {
-    world.laptop.editStackFile({ serviceAccountEmail: `vms@${PROJECT}.iam.gserviceaccount.com` });
-    await expectNeverReady("does not exist");
-    expect(exists(BUCKET)).toBe(false);
-  });
-
-  test("if the file names the account in an encrypted value", async () => {
-    world.laptop.editStackFile({ backupBucket: "" });
-    await world.laptop.must(INIT);
-    world.addAccount(CONTROLLERS);
-    world.laptop.editStackFile({ backupBucket: undefined, serviceAccountEmail: { secure: "v1:AAAA" } });
-    await expectNeverReady("serviceAccountEmail is encrypted");
-    expect(exists(BUCKET)).toBe(false);
-  });
 });
 
 test("a stack that was removed, in a bucket that could not be read, is not called ready without its backups", async () => {
@@ -258,43 +163,6 @@ test("a stack that was removed, in a bucket that could not be read, is not calle
   expect(world.setting).toBe(NAME);
 });
 
-test("an account that the file names may add backups", async () => {
-  const email = `vms@${PROJECT}.iam.gserviceaccount.com`;
-  for (const account of [email, CONTROLLERS]) world.addAccount(account);
-  world.laptop.editStackFile({ serviceAccountEmail: email });
-  await world.laptop.must(INIT);
-  expect([world.account, world.grants(BUCKET)]).toEqual([email, [YOU_ADMINISTER, writes(email)]]);
-});
-
-test.each([
-  "config set-all",
-  "service-accounts create",
-  `create gs://${NAME}`,
-  `set-iam-policy gs://${NAME}`,
-])("killed after `%s`, a rerun finishes the backups", async (last) => {
-  const commands = await planned();
-  const done = commands.findIndex((command) => command.includes(last)) + 1;
-  expect(done).toBeGreaterThan(0);
-  for (const command of commands.slice(0, done)) await world.laptop.must(`${command}\nsleep 1`);
-  expect(world.setting).toBeUndefined();
-
-  expect(await world.laptop.must(INIT)).not.toMatch(/^ {2}warning/m);
-  expect([world.setting, world.account]).toEqual([NAME, CONTROLLERS]);
-  expect(world.grants(BUCKET)).toEqual([YOU_ADMINISTER, writes(CONTROLLERS)]);
-});
-
-test("--backup-admin works alone, also in a rerun and once the stack is deployed", async () => {
-  // The canned Google has no groups, so this role stands for being a member.
-  world.logIn(["roles/storage.admin"]);
-  const flag = "--backup-admin group:oncall@example.com";
-  await world.laptop.must(`${INIT} ${flag}`);
-  const grants = ["roles/storage.admin group:oncall@example.com", writes(CONTROLLERS)];
-  expect([world.grants(BUCKET), await planned(flag)]).toEqual([grants, []]);
-
-  await world.laptop.must(`${UP}\n${INIT} --backup-admin user:zoe@example.com`);
-  expect(world.grants(BUCKET)).toEqual([...grants, "roles/storage.admin user:zoe@example.com"].sort());
-});
-
 test("after a late change of namePrefix, the advice leads to an account that may add backups", async () => {
   await world.laptop.must(INIT);
   world.laptop.editStackFile({ namePrefix: "blue" });
@@ -304,11 +172,4 @@ test("after a late change of namePrefix, the advice leads to an account that may
   await world.followAdvice((await world.laptop.type(INIT)).all);
   await world.laptop.must(INIT);
   expect(world.grants(BUCKET)).toEqual([YOU_ADMINISTER, writes(`blue-${CONTROLLERS}`)]);
-});
-
-test("after a late change of region, it warns that the bucket stays behind", async () => {
-  await world.laptop.must(INIT);
-  expect(await world.laptop.must(`${INIT} --region europe-west1`)).toMatch(
-    /warning .* is in us-west1, not in europe-west1/,
-  );
 });

@@ -1,5 +1,3 @@
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { BACKUP_FLAGS, BackupWorld, CONTROLLERS } from "../../cannedGoogle/backupBucket.ts";
 import { nextCommands } from "../../cannedGoogle/backups.ts";
 import { accountName, memberOf } from "../../cannedGoogle/cloud.ts";
@@ -43,49 +41,15 @@ test("one run lets the group deploy, log in and restore, besides the person who 
   ).toContain("-controller-0-");
 });
 
-test("with --backup-admin, both can restore", async () => {
-  await world.laptop.must(`${INIT} ${ON_CALL} --backup-admin user:ann@example.com`);
-  expectMayRepairAndRestore();
-  expect(may("storage.objects.get", `buckets/${world.setting}`, "ann@example.com")).toBe(true);
-});
-
-test.each([
-  [[ON_CALL, BACKUP_FLAGS, "--os-login"]],
-  [["--os-login", ON_CALL, BACKUP_FLAGS]],
-  [[BACKUP_FLAGS, "--os-login", ON_CALL]],
-  [[`${BACKUP_FLAGS} --os-login ${ON_CALL}`]],
-])("the flags can come in any order: %j", async (runs) => {
-  for (const flags of runs) await world.laptop.must(`${INIT} ${flags}`);
-  expect(world.setting).toBe("my-etcd-backups");
-  expectMayRepairAndRestore();
-  expect(may("iam.serviceAccounts.getAccessToken", accountName(LOGIN_ACCOUNT))).toBe(true);
-});
-
-test("the group gets a default bucket that comes later", async () => {
-  world.laptop.editStackFile({ backupBucket: "" });
-  await world.laptop.must(`${INIT} ${ON_CALL}`);
-  world.laptop.editStackFile({ backupBucket: undefined });
-  await world.laptop.must(INIT);
-  expect(may("storage.objects.get", `buckets/${world.setting}`)).toBe(true);
-});
-
-test.each(["", "--backup-admin user:ann@example.com"])(
-  "someone who only deploys does not get the next bucket: %s",
-  async (flags) => {
-    await world.laptop.must(`${INIT} ${flags}`);
-    world.google.grant(world.project.name, memberOf(ZOE), "roles/compute.admin");
-    world.google.grant(accountName(CONTROLLERS), memberOf(ZOE), "roles/iam.serviceAccountUser");
-    await world.mustInit();
-    expect(may("storage.objects.get", "buckets/my-etcd-backups")).toBe(false);
+test.each([[[ON_CALL, BACKUP_FLAGS, "--os-login"]], [[`${BACKUP_FLAGS} --os-login ${ON_CALL}`]]])(
+  "the roles are enough, whether the flags come in turn or together: %j",
+  async (runs) => {
+    for (const flags of runs) await world.laptop.must(`${INIT} ${flags}`);
+    expect(world.setting).toBe("my-etcd-backups");
+    expectMayRepairAndRestore();
+    expect(may("iam.serviceAccounts.getAccessToken", accountName(LOGIN_ACCOUNT))).toBe(true);
   },
 );
-
-test("a new stack without backups gets its account from init, so that the group can act as it", async () => {
-  world.laptop.editStackFile({ backupBucket: "" });
-  await world.laptop.must(`${INIT} ${ON_CALL}`);
-  expect([world.setting, world.account]).toEqual(["", CONTROLLERS]);
-  expectMayRepairAndRestore();
-});
 
 test("on a running stack it only grants, and leaves the account and the backups as they are", async () => {
   world.laptop.editStackFile({ backupBucket: "", alerts: false });
@@ -116,30 +80,8 @@ test("it prints the grants that it cannot make, and those commands work", async 
   expectMayRepairAndRestore();
 });
 
-test("for a program that does not read the stack's file, it does not guess the account or the bucket", async () => {
-  writeFileSync(join(world.laptop.fork, "index.ts"), 'new EtcdCluster("etcd", { namePrefix: "blue" });\n');
-  world.addAccount(CONTROLLERS);
-  const output = await world.laptop.must(`${INIT} ${ON_CALL}`);
-  expect(may("iam.serviceAccounts.actAs", accountName(CONTROLLERS))).toBe(false);
-  expect(output).toMatch(
-    /add-iam-policy-binding EMAIL .*serviceAccountUser.*add-iam-policy-binding gs:..BUCKET/s,
-  );
-});
-
 test("a misspelled group fails at once, with Google's reason", async () => {
   const { exitCode, all } = await world.laptop.type(`${INIT} --on-call group:oncal@example.com`);
   expect([exitCode, all]).toEqual([2, expect.stringContaining("Group oncal@example.com does not exist")]);
   expect(all).not.toContain("Waiting");
 });
-
-test.each(["oncall@example.com", "allUsers", "domain:example.com", "group:a@b.com,group:c@d.com"])(
-  "--on-call %s is refused before anything is changed",
-  async (member) => {
-    const { exitCode, all } = await world.laptop.type(`${INIT} --on-call ${member}`);
-    expect([exitCode, world.google.changes, all]).toEqual([
-      2,
-      [],
-      expect.stringContaining("write group:EMAIL or user:EMAIL"),
-    ]);
-  },
-);

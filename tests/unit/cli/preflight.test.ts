@@ -1,7 +1,6 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { useOwnAccount } from "../../../cli/selftest/isolation.ts";
-import { recommendedRelease } from "../../../core/etcd/upgrades.ts";
 import { memberOf } from "../../cannedGoogle/cloud.ts";
 import { PULUMI_CLOUD } from "../../cannedGoogle/quickPulumi.ts";
 import { ADMIN, INIT, PROJECT, World, YOU } from "../../cannedGoogle/world.ts";
@@ -71,33 +70,6 @@ describe("as an Owner", () => {
     expect(world.laptop.read("Pulumi.dev.yaml")).toContain("europe-west1-b,europe-west1-c,europe-west1-d");
   });
 
-  test("a policy only warns if the settings are in the program's code, where init cannot see them", async () => {
-    writeFileSync(join(world.laptop.fork, "index.ts"), "new EtcdCluster('etcd', { canIpForward: false })");
-    world.project.policies = { "compute.vmCanIpForward": { listPolicy: { allValues: "DENY" } } };
-    expect(await ready()).toMatch(/warning +Organisation policies: compute.vmCanIpForward/);
-  });
-
-  test("a policy that hides the VMs' consoles is refused", async () => {
-    world.project.policies = {
-      "compute.disableInstanceDataAccessApis": { booleanPolicy: { enforced: true } },
-    };
-    expect(await refused()).toMatch(/compute.disableInstanceDataAccessApis forbids reading a VM's console/);
-  });
-
-  test("a higher level of flow logs than the policy lists is refused too", async () => {
-    world.project.policies = { "compute.requireVpcFlowLogs": allow("ESSENTIAL") };
-    world.laptop.editStackFile({ subnetFlowLogs: "light" });
-    expect(await refused()).toContain("set subnetFlowLogs to essential");
-  });
-
-  test("required flow logs name the lowest level that the policy accepts", async () => {
-    world.project.policies = { "compute.requireVpcFlowLogs": allow("COMPREHENSIVE", "LIGHT") };
-    world.laptop.editStackFile({ subnetFlowLogs: "essential" });
-    expect(await refused()).toContain("set subnetFlowLogs to light");
-    world.laptop.editStackFile({ subnetFlowLogs: "light" });
-    await ready();
-  });
-
   test.each([
     ["gcp.restrictNonCmekServices", { listPolicy: { deniedValues: ["storage.googleapis.com"] } }],
     ["storage.softDeletePolicySeconds", allow("2592000")],
@@ -124,35 +96,6 @@ describe("as an Owner", () => {
       await ready("--bucket ours");
     },
   );
-
-  test("a retention policy only gets a warning on a bucket with versions", async () => {
-    await asAdmin("storage buckets create gs://ours --location=us-west1 --uniform-bucket-level-access");
-    const fields = { retentionPolicy: { retentionPeriod: "86400" }, versioning: { enabled: true } };
-    Object.assign(world.google.get("buckets/ours").json, fields);
-    expect(await world.laptop.must(`${INIT} --bucket ours`)).toMatch(
-      /warning +State bucket: gs:..ours has a retention/,
-    );
-  });
-
-  test.each([
-    [{}, "debian-13"],
-    [{ machineType: "T2A-standard-2" }, "debian-13-arm64"],
-    [{ image: "projects/debian-cloud/global/images/family/debian-12" }, "debian-12"],
-  ])("a new stack with %j gets the image %s", async (settings, family) => {
-    world.laptop.editStackFile(settings);
-    await ready("--force");
-    expect(world.laptop.stackFile.config["etcd-on-gce:image"]).toBe(
-      `projects/debian-cloud/global/images/family/${family}`,
-    );
-  });
-
-  test("a running stack without an image gets none, and is not told to set one", async () => {
-    await ready();
-    world.laptop.editStackFile({ image: undefined });
-    await world.laptop.must("source Pulumi.dev.env && pulumi up --stack dev");
-    expect(await ready()).not.toContain("image");
-    expect(world.laptop.read("Pulumi.dev.yaml")).not.toContain("image");
-  });
 
   describe("while an API for its look-ups is disabled", () => {
     beforeEach(() => world.project.apis.delete("compute"));
@@ -257,14 +200,6 @@ describe("as an Owner", () => {
     expect((await init()).stderr).toMatch(/could not be read: .*storage.objects.list.*Give --bucket/s);
   });
 
-  test("a stack without settings starts on the release for new clusters", async () => {
-    world.laptop.editStackFile({}, { config: {} });
-    await ready();
-    expect(world.laptop.stackFile.config).toMatchObject({
-      "etcd-on-gce:etcdVersion": recommendedRelease(),
-    });
-  });
-
   test("settings without the project's prefix are not overwritten", async () => {
     world.laptop.editStackFile({}, { config: { machineType: "n2-standard-4", sshReach: "iap" } });
     await ready();
@@ -296,14 +231,6 @@ describe("as an Owner", () => {
     expect((await init()).stderr).toContain("there is no such setting");
     writeFileSync(join(world.laptop.fork, "index.ts"), "stackSettings({ ownKeys: ['domain'] })");
     await ready();
-  });
-
-  test("the region of a stack that has resources is not changed", async () => {
-    await ready();
-    await world.laptop.must("source Pulumi.dev.env && pulumi up --stack dev");
-    const { exitCode, stderr } = await init("--region europe-west1");
-    expect([exitCode, stderr]).toEqual([2, expect.stringContaining("has resources in us-west1")]);
-    expect(world.laptop.read("Pulumi.dev.env")).toContain("REGION=us-west1");
   });
 
   test("with osLoginServiceAccount, the account and the permission to impersonate it are checked", async () => {

@@ -12,6 +12,10 @@ import { filledIn, manualBlock } from "../../manual/blocks.ts";
 
 // The runbook for a lost region. tests/soak/moveIn.test.ts restores onto a new stack in the lab.
 
+// The tool's modules load before World does, which would replace these too late.
+jest.mock("../../../client/runProgram", () => require("../../cannedGoogle/shortcuts.ts").mockRunProgram());
+jest.mock("../../../cli/clock", () => require("../../fakeClock.ts"));
+
 const fence = manualBlock("fence-old-cluster");
 const newStack = manualBlock("prepare-new-stack");
 const listBackups = manualBlock("list-backups-for-new-stack");

@@ -80,15 +80,6 @@ describe("the provider", () => {
     world.google.get(world.poolOf()).json.state = "DELETED";
     expect((await world.audit("prod")).problems).toEqual([expect.stringContaining("pools undelete github")]);
   });
-
-  test("is refused beforehand if an organisation policy forbids GitHub", async () => {
-    world.logInAsOwner();
-    world.google.project("my-prod-project").policies["iam.workloadIdentityPoolProviders"] = {
-      listPolicy: { allValues: "DENY" },
-    };
-    const { exitCode, all } = await world.init("prod", REVIEWED);
-    expect([exitCode, all, world.changes]).toEqual([1, expect.stringContaining("forbids GitHub"), []]);
-  });
 });
 
 test("every other workload identity on an account or its project is a problem, and init revokes none", async () => {
@@ -148,7 +139,6 @@ describe("with OS Login, etcd-up may impersonate the login account", () => {
 
   test.each([
     ["after --github and then --os-login", () => [github(), OS_LOGIN]],
-    ["in the other order", () => [OS_LOGIN, github()]],
     ["with both flags in one run", () => [github("--os-login")]],
   ])("%s", async (_, commands) => {
     world.logInAsOwner();

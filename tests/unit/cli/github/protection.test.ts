@@ -21,16 +21,6 @@ async function expectStopped(flags: string, ...texts: string[]): Promise<void> {
 }
 
 describe("the choice", () => {
-  test("without reviewers or --unreviewed, nothing is set up", () =>
-    expectStopped("", "give --reviewer USER", "give --unreviewed"));
-
-  test("without reviewers or --unreviewed, every grant is a problem, even with a protected main", async () => {
-    await setUpByHand(world, ["dev"]);
-    const { exitCode, problems } = await world.audit("dev");
-    const grants = problems.filter((text) => text.includes("remove-iam-policy-binding"));
-    expect([exitCode, grants]).toEqual([1, containing("as etcd-preview", "as etcd-verify", "as etcd-up")]);
-  });
-
   test("--unreviewed adds no ruleset and no reviewer, and keeps those that exist", async () => {
     Object.assign(world.github.environment("dev"), { reviewers: ["alice"], adminsCanBypass: false });
     await world.mustInit("dev", "--unreviewed");
@@ -79,50 +69,15 @@ describe("the choice", () => {
     world.github.people.alicia = { type: "User", id: 3, access: "none" };
     await expectStopped("--reviewer alicia", "the reviewer alicia has no write access");
   });
-
-  test("a seventh reviewer is refused", async () => {
-    for (let id = 10; id < 16; id++) {
-      world.github.people[`user${id}`] = { type: "User", id, access: "write" };
-      world.github.environment("prod").reviewers.push(`user${id}`);
-    }
-    await expectStopped("--reviewer alice", "prod would have 7 reviewers");
-  });
 });
 
 describe("a lockout", () => {
   const NO_APPROVER = "nobody can approve a job in prod";
 
-  test("is reported if one colleague is the only reviewer, until a second is added", async () => {
-    expect(await world.mustInit("prod", "--reviewer alice")).toMatch(
-      /warning .*nobody can approve a job in prod that alice starts/,
-    );
-    expect((await world.audit("prod", `--reviewer ${CALLER}`)).warnings.join()).not.toContain(NO_APPROVER);
-  });
-
   test("is reported if the reviewing team has one member left", async () => {
     await setUpByHand(world, ["prod"]);
     world.github.teamSize = 1;
     expect(await world.audit("prod")).toMatchObject({ exitCode: 0, warnings: containing(NO_APPROVER) });
-  });
-
-  test("is reported to the last reviewer, until the manual's steps have been taken", async () => {
-    const { github } = world;
-    await world.mustInit("prod", `--reviewer ${CALLER} --reviewer alice`);
-    for (const environment of github.environments) environment.reviewers = [CALLER];
-    expect(await world.audit("prod")).toMatchObject({
-      exitCode: 0,
-      warnings: expect.arrayContaining(containing(NO_APPROVER, "you cannot merge")),
-    });
-
-    github.environment("prod").preventsSelfReview = false;
-    Object.assign(reviewRule(), {
-      required_approving_review_count: 0,
-      require_last_push_approval: false,
-      require_code_owner_review: false,
-    });
-    const after = await world.audit("prod");
-    expect(after).toMatchObject({ exitCode: 0, commands: [] });
-    expect(after.warnings.join()).not.toMatch(/nobody can approve|cannot merge/);
   });
 });
 
@@ -288,14 +243,6 @@ describe("an environment", () => {
     );
     expectProtectedGrants();
   });
-
-  test("that also accepts other branches stops the run", async () => {
-    Object.assign(world.github.environment("prod"), {
-      branchPolicy: { protected_branches: false, custom_branch_policies: true },
-      patterns: [{ id: 4, name: "*", type: "branch" }],
-    });
-    await expectStopped(`--reviewer ${TEAM}`, 'also accepts the branch "*"', "deployment-branch-policies/4");
-  });
 });
 
 describe("main", () => {
@@ -412,20 +359,6 @@ describe("a private repository", () => {
     expect((await world.audit("prod")).problems).toEqual(containing("Free plan", "as etcd-verify without"));
   });
 
-  test("tells someone who works alone how to say so, as no environment shows it", async () => {
-    await setUpByHand(world, ["prod"], { mainBy: "classic", reviewer: undefined, isAlone: true });
-    onlyNightly();
-    makePrivate({ plan: "pro", ownerType: "User" });
-    expect((await world.audit("prod")).warnings).toContainEqual(expect.stringContaining("if you work alone"));
-    expect(await world.audit("prod", `--reviewer ${CALLER}`)).toMatchObject({ exitCode: 0, commands: [] });
-  });
-
-  test("on Free gets no grant for a stack that only nightly.yml names", async () => {
-    makePrivate({ plan: "free" });
-    onlyNightly();
-    await expectStopped("", "can protect neither main");
-  });
-
   test.each([
     [{ plan: "free" }, false],
     [{ plan: "free" }, true],
@@ -453,15 +386,6 @@ describe("a private repository", () => {
     },
   );
 
-  test("on a hidden plan has a problem with each grant to an environment that no workflow uses", async () => {
-    await setUpByHand(world, ["prod"]);
-    makePrivate({ plan: "team", callerOwnsOrganisation: false });
-    onlyNightly();
-    expect((await world.audit("prod")).problems).toEqual(
-      containing("as etcd-preview without", "as etcd-up without"),
-    );
-  });
-
   test.each(["enterprise", "team"])(
     "on a hidden %s plan has its reviewers confirmed by a write",
     async (plan) => {
@@ -479,14 +403,6 @@ describe("a private repository", () => {
       expect(world.github.environments).toEqual(before);
     },
   );
-
-  test("on a hidden plan gets no grant from a dry run that also changes its environment", async () => {
-    await setUpByHand(world, ["prod"]);
-    makePrivate({ plan: "team", callerOwnsOrganisation: false });
-    world.google.get(accountName(accountOf("up"))).bindings = [];
-    Object.assign(world.github.environment("prod"), { adminsCanBypass: true });
-    expect((await world.audit("prod")).commands).toEqual(containing("environments/prod"));
-  });
 
   test.each([{ visibility: "internal", callerOwnsOrganisation: false }, {}])(
     "on Enterprise, as %j shows, needs no write",

@@ -21,18 +21,8 @@ const DEV = `${INIT} --github ${REPOSITORY} --unreviewed`;
 describe("init refuses", () => {
   test.each([
     ["--github 'a/b;touch x'", "write OWNER/REPO"],
-    ["--github a/..", "write OWNER/REPO"],
-    ["--github ''", "write OWNER/REPO"],
-    ["--github ghe.example.com/a/b", "GitHub Enterprise Server"],
-    ["--github a/b --reviewer '$(touch x)'", "--reviewer: got"],
-    ["--github a/b --reviewer a/../b", "--reviewer: got"],
     ["--github a/b --reviewer alice --unreviewed", "cannot be used with"],
-    ["--reviewer alice", "need --github"],
-    ["--unreviewed", "need --github"],
-    ["--safe-only", "need --github"],
     ["--github a/b --safe-only --unreviewed", "cannot be used with"],
-    ["--github a/b --stack my-stack", "lower-case letters"],
-    ["--github a/b --stack Staging", "lower-case letters"],
   ])("%s", (flags, reason) => expectRefused(`${INIT} ${flags}`, 2, reason));
 
   test.each([

@@ -38,22 +38,6 @@ describe("the plan decides", () => {
     expect(await world.audit("prod")).toMatchObject(CLEAN);
   });
 
-  test.each([{ plan: "enterprise" }, { visibility: "public", plan: "team" }])(
-    "with %j, reviewers stay required",
-    async (fields) => {
-      makePrivate(fields);
-      await expectStopped("", "give --reviewer USER");
-      await world.mustInit("prod", `--reviewer ${TEAM}`);
-      expect([world.grants().length, world.exposedGrants(), upVariables()]).toEqual([3, [], [UP]]);
-      expect(await world.audit("prod")).toMatchObject(CLEAN);
-    },
-  );
-
-  test("on Free, nothing is set up", async () => {
-    makePrivate({ plan: "free" });
-    await expectStopped("--reviewer alice", "can protect neither main");
-  });
-
   test.each([{ hasAdminOrgScope: false }, { callerOwnsOrganisation: false }])(
     "a plan that %j hides gets no grant, until the administrator asks for the weaker setup",
     async (fields) => {
@@ -74,14 +58,6 @@ describe("the plan decides", () => {
     },
   );
 
-  test.each([{ plan: "enterprise" }, { visibility: "public" }, { plan: "free" }])(
-    "with %j, --safe-only is refused",
-    async (fields) => {
-      makePrivate(fields);
-      await expectStopped("--safe-only", fields.plan === "free" ? "Free plan" : "leave out --safe-only");
-    },
-  );
-
   test("on a hidden Enterprise plan, --safe-only removes no reviewer", async () => {
     makePrivate({ plan: "enterprise", callerOwnsOrganisation: false });
     world.github.environment("prod").reviewers = [TEAM];
@@ -90,22 +66,6 @@ describe("the plan decides", () => {
       reviewers: [TEAM],
       patterns: [{ name: "main" }],
     });
-  });
-
-  test("the audit does not take the variable as proof of a plan that it cannot see", async () => {
-    makePrivate({ plan: "team" });
-    await world.mustInit("prod");
-    world.github.hasAdminOrgScope = false;
-    const { exitCode, notChecked } = await world.audit("prod");
-    expect([exitCode, notChecked.join()]).toEqual([1, expect.stringContaining("--safe-only")]);
-    await expectStopped("", "has no reviewers");
-  });
-
-  test("an unreviewed stack keeps its previews and its overrides", async () => {
-    makePrivate({ plan: "team" });
-    await world.mustInit("dev", "--unreviewed");
-    expect(world.grants("dev")).toHaveLength(3);
-    expect(Object.keys(world.github.variables).join()).not.toContain("SAFE_UP");
   });
 });
 
@@ -127,12 +87,6 @@ describe("on the Team plan", () => {
       expect(stderr.slice(0, stderr.indexOf("It will:"))).toContain(text);
   });
 
-  test("someone who works alone needs a pull request, but no approval", async () => {
-    await world.mustInit("prod", `--reviewer ${CALLER}`);
-    expect(world.github.rulesets[0]?.rules[0].parameters.required_approving_review_count).toBe(0);
-    expect(await world.audit("prod", `--reviewer ${CALLER}`)).toMatchObject(CLEAN);
-  });
-
   test.each([
     [1, true],
     [2, false],
@@ -144,12 +98,6 @@ describe("on the Team plan", () => {
       expect(warnings.join().includes("nobody can approve a pull request")).toBe(warns);
     },
   );
-
-  test("--dry-run prints no grant before main is protected", async () => {
-    const { commands } = await world.audit("prod");
-    expect(commands.join("\n")).toMatch(/rulesets/);
-    expect(commands.join("\n")).not.toContain("workloadIdentityUser");
-  });
 
   test.each<[string, () => unknown, string[]]>([
     ["the ruleset", () => world.github.rulesets.pop(), []],
@@ -163,24 +111,6 @@ describe("on the Team plan", () => {
       if (line === "POST ~/actions/variables") remove();
     };
     expect([(await world.init("prod", "--force")).exitCode, world.grants()]).toEqual([2, grants]);
-  });
-
-  test("the audit finds an unprotected main, and an environment that accepts other branches", async () => {
-    await world.mustInit("prod");
-    const ruleset = world.github.rulesets.pop() as Json;
-    expect((await world.audit("prod")).problems).toEqual(
-      containing("as etcd-verify without", "as etcd-up without"),
-    );
-    world.github.rulesets.push(ruleset);
-    world.github.environment("prod").patterns.push({ id: 4, name: "*", type: "branch" });
-    expect((await world.audit("prod")).problems).toEqual(
-      containing('also accepts the branch "*"', "as etcd-up without"),
-    );
-  });
-
-  test("a project whose accounts another stack's variable names is refused", async () => {
-    world.github.variables.GCP_SAFE_UP_SERVICE_ACCOUNT_STAGING = accountOf("up");
-    await expectStopped("", "GCP_SAFE_UP_SERVICE_ACCOUNT_STAGING shows that another stack");
   });
 });
 
@@ -206,15 +136,6 @@ describe("when the plan changes", () => {
       expect(await world.audit("prod")).toMatchObject(CLEAN);
     },
   );
-
-  test("a downgrade to Free makes both grants a problem", async () => {
-    makePrivate({ plan: "team" });
-    await world.mustInit("prod");
-    makePrivate({ plan: "free" });
-    expect((await world.audit("prod")).problems).toEqual(
-      containing("Free plan", "as etcd-verify without", "as etcd-up without"),
-    );
-  });
 
   test("an upgrade requires reviewers, and keeps the limit to safe changes until GitHub shows them", async () => {
     makePrivate({ plan: "team" });

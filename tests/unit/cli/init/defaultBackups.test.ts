@@ -1,0 +1,166 @@
+import { CREATED_BY_INIT } from "../../../../cli/init/decide/answers/vmAccount.ts";
+import { renderCheckResults } from "../../../../cli/preflight/checkResult.ts";
+import { known } from "../../../../cli/preflight/fact.ts";
+import { onBucket } from "../../../../cli/preflight/iam.ts";
+import { applyEffect } from "./effects.ts";
+import { containing } from "./outcome.ts";
+import {
+  accountNamed,
+  BACKUP_FLAGS,
+  CONTROLLERS,
+  PROJECT,
+  Scene,
+  SECRET,
+  writes,
+  YOU_ADMINISTER,
+} from "./scene.ts";
+
+let scene: Scene;
+beforeEach(() => {
+  scene = new Scene().set({ deletionProtection: undefined, alerts: false });
+});
+
+const NAME = `${PROJECT}-dev-etcd-backups`;
+const grants = () => scene.grantsOn(onBucket(NAME));
+
+test.each([
+  [undefined, 888],
+  [15, 3552],
+])("with backupIntervalMinutes %s, the checks name %i billed copies", (minutes, copies) => {
+  expect(renderCheckResults(scene.set({ backupIntervalMinutes: minutes }).plan().results)).toMatch(
+    new RegExp(`bills for ${copies} copies.*another project and region.*--backup-bucket`, "s"),
+  );
+});
+
+test.each([
+  ["My.Stack", `${PROJECT}-my-stack-etcd-backups`],
+  ["x".repeat(60), `${PROJECT}-${"x".repeat(35)}-etcd-backups`],
+])("the stack %s, which has no file, gets the valid name %s", (stack, name) => {
+  Object.assign(scene, { stack, settings: {} }).run();
+  expect([scene.settings.backupBucket, name in scene.buckets]).toEqual([name, true]);
+});
+
+test("the flags replace the default bucket", () => {
+  scene.run(BACKUP_FLAGS);
+  expect([scene.settings.backupBucket, NAME in scene.buckets]).toEqual(["my-etcd-backups", false]);
+});
+
+describe("creates neither a bucket nor an account, and does not warn", () => {
+  function expectNoBackups(): void {
+    const { text, warnings } = scene.run();
+    expect([warnings, text]).toEqual([
+      [],
+      expect.not.stringMatching(/etcd-backups|service account|serviceAccountEmail/),
+    ]);
+  }
+
+  test.each([{ deletionProtection: false }, { backupBucket: "" }, { backupBucket: SECRET }])(
+    "with %j",
+    (settings) => {
+      scene.set(settings);
+      expectNoBackups();
+    },
+  );
+
+  test("for a program that does not read the stack's file", () => {
+    scene.readsStackFile = false;
+    expectNoBackups();
+  });
+
+  test("for a stack with resources", () => {
+    scene.set({ backupBucket: "" }).deploy().set({ backupBucket: undefined }).accounts = [];
+    expectNoBackups();
+  });
+});
+
+describe("stops, and names the ways out,", () => {
+  function expectProblem(reason: string): void {
+    const waysOut = /--backup-bucket, --backup-project and --backup-region.*\n.*etcd-on-gce:backupBucket: ""/;
+    expect(scene.plan().problems.filter((text) => text.includes(reason))).toEqual([
+      expect.stringMatching(waysOut),
+    ]);
+  }
+
+  /** Also with --force, and until the user decides to go without backups. */
+  function expectRefused(reason: string): void {
+    expectProblem(reason);
+    expect(scene.plan().isRefused).toBe(true);
+    expect(scene.set({ backupBucket: "" }).plan().problems).toEqual([]);
+  }
+
+  test("if the bucket is empty, but someone has been given access to it", () => {
+    scene.addBucket(NAME);
+    scene.grant(onBucket(NAME), "group:analysts@example.com", "roles/storage.objectViewer");
+    expectRefused("was not created for this stack");
+  });
+
+  test("if the bucket is empty, but in another region", () => {
+    scene.addBucket(NAME, PROJECT, { location: "EUROPE-WEST1" });
+    expectRefused("was not created for this stack");
+  });
+
+  test("if a deleted bucket of that name can still be recovered, unless it is forced", () => {
+    scene.backupBucketFacts = { recoverableUntil: known("2030-01-01T00:00:00Z") };
+    expectProblem("can be recovered until");
+    expect(scene.plan().commands.join("\n")).toMatch(
+      new RegExp(`create gs://${NAME}.*backupBucket=${NAME}`, "s"),
+    );
+  });
+
+  test.each([CREATED_BY_INIT, undefined])(
+    "if the controllers' account exists with the description %s, and the file does not name it",
+    (description) => {
+      scene.accounts.push({ email: CONTROLLERS, description });
+      expectProblem("set namePrefix");
+      scene.set({ namePrefix: "blue" }).run();
+      expect(grants()).toEqual([YOU_ADMINISTER, writes(`blue-${CONTROLLERS}`)]);
+    },
+  );
+
+  test("if the account that the file names does not exist", () => {
+    scene.set({ serviceAccountEmail: accountNamed("vms") });
+    expectRefused("does not exist");
+  });
+
+  test("if the file names the account in an encrypted value", () => {
+    scene.set({ serviceAccountEmail: SECRET }).accounts.push({ email: CONTROLLERS });
+    expectRefused("serviceAccountEmail is encrypted");
+  });
+});
+
+test("an account that the file names may add backups", () => {
+  const email = accountNamed("vms");
+  scene.accounts.push({ email }, { email: CONTROLLERS });
+  scene.set({ serviceAccountEmail: email }).run();
+  expect([scene.settings.serviceAccountEmail, grants()]).toEqual([email, [YOU_ADMINISTER, writes(email)]]);
+});
+
+test("killed after any of its steps, a rerun finishes the backups", () => {
+  const { actions = [] } = scene.plan();
+  expect(actions.length).toBeGreaterThan(10);
+  for (const done of actions.keys()) {
+    scene = new Scene().set({ deletionProtection: undefined, alerts: false });
+    for (const { effect } of actions.slice(0, done)) applyEffect(scene, effect);
+    expect(scene.settings.backupBucket).toBeUndefined();
+    expect(scene.run().warnings).toEqual([]);
+    expect(scene.settings).toMatchObject({ backupBucket: NAME, serviceAccountEmail: CONTROLLERS });
+    expect(grants()).toEqual([YOU_ADMINISTER, writes(CONTROLLERS)]);
+  }
+});
+
+test("--backup-admin works alone, also in a rerun and once the stack is deployed", () => {
+  const flags = { backupAdmin: "group:oncall@example.com" };
+  scene.run(flags);
+  const first = ["roles/storage.admin group:oncall@example.com", writes(CONTROLLERS)];
+  expect([grants(), scene.plan(flags).actions]).toEqual([first, []]);
+
+  scene.up().run({ backupAdmin: "user:zoe@example.com" });
+  expect(grants()).toEqual([...first, "roles/storage.admin user:zoe@example.com"].sort());
+});
+
+test("after a late change of region, it warns that the bucket stays behind", () => {
+  scene.run();
+  expect(scene.run({ region: "europe-west1" }).warnings).toEqual(
+    containing("is in us-west1, not in europe-west1"),
+  );
+});
