@@ -2,7 +2,7 @@ import { knownSha256, tarballName } from "../../../../core/etcd/releases.ts";
 import { FORMER_DEFAULT_ADVICE } from "../../../../core/settings/release.ts";
 import { type CheckResult, ok, problem, warning } from "../../../preflight/checkResult.ts";
 import { observed } from "../../../preflight/fact.ts";
-import { requireValidSettings } from "../../../preflight/stackFile.ts";
+import { requireValidSettings, STARTER_SETTINGS } from "../../../preflight/stackFile.ts";
 import type { Goal } from "../../goal/goal.ts";
 import { canSee, isSetInFile, type LocalProject } from "../../goal/localProject.ts";
 import type { Situation } from "../answers/situation.ts";
@@ -10,6 +10,8 @@ import type { StackStatus } from "../answers/stackStatus.ts";
 import type { Part } from "../part.ts";
 
 const CHECK = "etcd release";
+/** The release in the stack files that 0.15.0 shipped, which an upgrade never changes. It can lose data. */
+const FORMERLY_SHIPPED = "3.6.17";
 
 /** Gives a new cluster the recommended release of etcd, or pins the checksum of its own if the program lacks it. */
 export function planRelease(situation: Situation): Part {
@@ -19,8 +21,9 @@ export function planRelease(situation: Situation): Part {
     requireValidSettings(rawSettings);
     return { results: missingVersion(local) };
   }
-  const { etcdVersion: version } = settings;
-  const chosen: Record<string, string> = local.settings.etcdVersion ? {} : { etcdVersion: version };
+  const isOurChoice = !local.settings.etcdVersion || settings.etcdVersion === FORMERLY_SHIPPED;
+  const version = isOurChoice ? STARTER_SETTINGS.etcdVersion : settings.etcdVersion;
+  const chosen: Record<string, string> = isOurChoice ? { etcdVersion: version } : {};
   if (needsChecksum(situation, situation)) {
     const checksum = observed(facts.checksum, "The release's checksum");
     if (checksum.state !== "known") return { results: [downloadFailed(situation, checksum.reason)] };

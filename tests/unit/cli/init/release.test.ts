@@ -29,6 +29,8 @@ test.each([
 test.each([
   { etcdVersion: undefined },
   { etcdVersion: "" },
+  // An upgrade leaves the stack files that 0.15.0 shipped as they are.
+  { etcdVersion: "3.6.17" },
   // Older releases do not have this flag.
   { etcdVersion: undefined, etcdFlags: { "tls-min-version": "TLS1.3" } },
 ])("with %j, the stack gets the recommended release", (settings) => {
