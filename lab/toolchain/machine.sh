@@ -171,7 +171,7 @@ explain() {
   log "  $SUDO $2"
   if [[ $(uname -s) == Linux && $(uname -m) == x86_64 ]]; then
     # The final shell keeps the container alive, and with it the lab.
-    log "  or: docker run --privileged --rm -it -v \"\$PWD:/src\" -w /src node:22-bookworm bash -c '$2; exec bash'"
+    log "  or: docker run --privileged --rm -it -v \"\$PWD:/src\" -w /src node:26-bookworm bash -c '$2; exec bash'"
   fi
   log "$WITHOUT_LAB"
 }

@@ -3,4 +3,5 @@
 # because each `up` starts five of them.
 set -euo pipefail
 root=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../.." && pwd)
-exec node --import "$root/lab/toolchain/compileCache.js" "$root/$1" "${@:2}"
+# `--import` takes a URL, so it would fail in a checkout whose path has a `#` or a `%`.
+exec node --require "$root/lab/toolchain/compileCache.js" "$root/$1" "${@:2}"

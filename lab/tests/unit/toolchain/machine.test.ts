@@ -172,7 +172,7 @@ testAsRoot("setup lists everything that is missing, and a way to get it, before 
   ]);
   expect(stderr).toContain("  - disk space: ");
   expect(stderr).toContain(
-    `docker run --privileged --rm -it -v "$PWD:/src" -w /src node:22-bookworm bash -c 'npm start; exec bash'`,
+    `docker run --privileged --rm -it -v "$PWD:/src" -w /src node:26-bookworm bash -c 'npm start; exec bash'`,
   );
   expect(existsSync(join(directory, "cache"))).toBe(false);
 });
