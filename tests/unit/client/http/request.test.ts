@@ -1,6 +1,7 @@
 import { once } from "node:events";
-import { writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { mkdtempDisposableSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import type { Duplex } from "node:stream";
 import { execa } from "execa";
 import { httpRequest } from "../../../../client/http/request.ts";
@@ -16,8 +17,10 @@ afterEach(() => jest.restoreAllMocks());
 
 describe("with HTTPS_PROXY and NODE_EXTRA_CA_CERTS", () => {
   const program = join(import.meta.dirname, "printAnswer.ts");
-  const caFile = join(dirname(program), "ca.pem");
+  const folder = mkdtempDisposableSync(join(tmpdir(), "etcd-company-ca-"));
+  const caFile = join(folder.path, "ca.pem");
   beforeAll(() => writeFileSync(caFile, network.ca));
+  afterAll(() => folder.remove());
 
   /** Fails if the process does not end by itself. */
   function run(args: string[], more = {}) {
