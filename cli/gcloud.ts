@@ -8,6 +8,7 @@ const TIME_LIMIT_MS = 10 * 60_000;
 export class GcloudError extends Error {
   readonly stderr: string;
   readonly isMissing: boolean;
+
   /** @param isMissing whether gcloud is not installed. */
   constructor(message: string, stderr: string, isMissing = false) {
     super(message);

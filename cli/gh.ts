@@ -13,6 +13,7 @@ export const GH_ENV = { CLICOLOR_FORCE: "0", GH_FORCE_TTY: "", GH_DEBUG: "0" };
 /** gh failed. The message is GitHub's or gh's own, on one line. */
 export class GhError extends Error {
   readonly status: number | undefined;
+
   /** @param status the HTTP status, if GitHub answered. */
   constructor(message: string, status?: number) {
     super(message);

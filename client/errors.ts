@@ -57,6 +57,7 @@ export function describeReason({ code, message }: Reason): string {
 export class ControllerError extends Error {
   readonly kind: FailureKind;
   readonly code: string | undefined;
+
   /** @param code for the kind `failed`, a code from docs/operate/error-codes.md such as `BOOT_DISK_FULL`. */
   constructor(kind: FailureKind, message: string, code?: string) {
     super(controllerText(message));

@@ -48,6 +48,7 @@ const QueryAnswer = z.object({
 export class Monitoring {
   readonly project: string;
   private readonly login: Login;
+
   constructor(project: string, login: Login) {
     this.project = project;
     this.login = login;

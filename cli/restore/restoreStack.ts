@@ -42,6 +42,7 @@ export interface StackFacts extends StateRecords {
 /** `pulumi preview` has failed. The message has its errors. */
 export class PreviewFailed extends Error {
   readonly preview: Preview | undefined;
+
   /** @param preview what Pulumi has printed all the same, unless that is not a preview. */
   constructor(message: string, preview: Preview | undefined) {
     super(message);

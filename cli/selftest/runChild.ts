@@ -20,6 +20,7 @@ interface ChildOptions extends Limits {
 /** A command failed. The message says which, and `output` has the end of its output. */
 export class CommandError extends Error {
   readonly output: string;
+
   constructor(message: string, output: string) {
     super(message);
     this.output = output;

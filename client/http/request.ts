@@ -25,6 +25,7 @@ export interface HttpAnswer {
 export class RequestError extends Error {
   /** Node.js's code for the cause, if it has one. */
   readonly code: string;
+
   constructor(message: string, code = "") {
     super(message);
     this.code = code;

@@ -18,6 +18,7 @@ export type Outcome = "applied" | "left-out" | "failed";
 /** A remote Command without a `delete` script, so destroying the stack never removes a member from the cluster. */
 export class PhaseCommand extends remote.Command {
   private readonly inputs: CommandInputs;
+
   constructor(name: string, inputs: CommandInputs, options: pulumi.CustomResourceOptions) {
     super(
       name,

@@ -5,6 +5,7 @@ export const PROBLEMS_TITLE_END = "in the settings; nothing was changed:";
 export class SettingsError extends Error {
   /** One line each: the setting, its value and the fix. */
   readonly problems: readonly string[];
+
   constructor(problems: readonly string[], total = problems.length) {
     const count = total === 1 ? "1 problem" : `${total} problems`;
     super(`${count} ${PROBLEMS_TITLE_END}\n${problems.map((line) => `  - ${line}`).join("\n")}`);

@@ -6,6 +6,7 @@ export class ApiError extends Error {
   readonly reason: string;
   /** Optional fields: IAM's `status` and `details`, and further messages with the same reason. */
   private readonly more: { readonly others?: readonly string[]; readonly [field: string]: unknown };
+
   constructor(
     code: number,
     reason: string,

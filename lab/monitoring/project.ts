@@ -25,6 +25,7 @@ export function emptyState(): MonitoringState {
 
 export class MonitoringError extends Error {
   readonly code: number;
+
   constructor(code: number, message: string) {
     super(message);
     this.code = code;

@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TimeSeries } from "./schemas.ts";
@@ -65,30 +65,26 @@ function run(
     input_series: series.map((one) => inputOf(one, period)),
     promql_expr_test: minutes.map((minute) => ({ expr, eval_time: `${minute * 60}s` })),
   };
-  const dir = mkdtempSync(join(tmpdir(), "promtool-"));
-  try {
-    writeFileSync(join(dir, "rules.json"), JSON.stringify({ groups: [{ name: "alerts", rules }] }));
-    writeFileSync(
-      join(dir, "test.json"),
-      JSON.stringify({ rule_files: ["rules.json"], evaluation_interval: "1m", tests: [test] }),
-    );
-    const { status, stderr, error } = spawnSync("promtool", ["test", "rules", "test.json"], {
-      cwd: dir,
-      encoding: "utf8",
-    });
-    const results = [
-      ...(stderr ?? "").matchAll(/time: (?:(\d+)h)?(?:(\d+)m)?(?:0s)?,\n\s+exp: .*\n\s+got: (.*)/g),
-    ];
-    if (status !== 0 && results.length === 0) throw error ?? new Error(`promtool failed: ${stderr}`);
-    return new Map(
-      results.map(([, hours = 0, minute = 0, got = ""]) => [
-        Number(hours) * 60 + Number(minute),
-        labelsIn(got),
-      ]),
-    );
-  } finally {
-    rmSync(dir, { recursive: true });
-  }
+  using dir = mkdtempDisposableSync(join(tmpdir(), "promtool-"));
+  writeFileSync(join(dir.path, "rules.json"), JSON.stringify({ groups: [{ name: "alerts", rules }] }));
+  writeFileSync(
+    join(dir.path, "test.json"),
+    JSON.stringify({ rule_files: ["rules.json"], evaluation_interval: "1m", tests: [test] }),
+  );
+  const { status, stderr, error } = spawnSync("promtool", ["test", "rules", "test.json"], {
+    cwd: dir.path,
+    encoding: "utf8",
+  });
+  const results = [
+    ...(stderr ?? "").matchAll(/time: (?:(\d+)h)?(?:(\d+)m)?(?:0s)?,\n\s+exp: .*\n\s+got: (.*)/g),
+  ];
+  if (status !== 0 && results.length === 0) throw error ?? new Error(`promtool failed: ${stderr}`);
+  return new Map(
+    results.map(([, hours = 0, minute = 0, got = ""]) => [
+      Number(hours) * 60 + Number(minute),
+      labelsIn(got),
+    ]),
+  );
 }
 
 function inputOf({ metric, resource, points }: TimeSeries, { startMs, endMs, speed = 1 }: Period): object {

@@ -70,6 +70,7 @@ export interface FunctionHandler {
 /** A create or update that failed and left something behind: the engine saves it, marked as not ready. */
 export class PartialError extends Error {
   readonly partial: Omit<Saved, "inputs">;
+
   constructor(message: string, partial: Omit<Saved, "inputs">) {
     super(message);
     this.partial = partial;

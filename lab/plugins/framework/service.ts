@@ -17,7 +17,7 @@ import { decodeMap, encode, type PropertyMap } from "./values.ts";
 type Call = (request: never) => Promise<unknown>;
 
 /**
- * Implements the provider protocol (proto/pulumi/provider.proto) with a plugin's handlers. anyPb.Any other call is answered
+ * Implements the provider protocol (proto/pulumi/provider.proto) with a plugin's handlers. Any other call is answered
  * as unimplemented, which the engine tolerates.
  */
 export function providerService(

@@ -7,6 +7,7 @@ export type PropertyMap = { [key: string]: Value };
 /** A value that the engine keeps encrypted. */
 export class Secret {
   readonly value: Value;
+
   constructor(value: Value) {
     this.value = value;
   }

@@ -25,6 +25,7 @@ export interface Mutation {
 export class Api {
   private readonly endpoint: string;
   private readonly accessToken: string | (() => Promise<string>);
+
   /**
    * @param endpoint ends in a slash
    * @param accessToken a token, or a function that fetches one for each request
@@ -85,6 +86,7 @@ export class Api {
 /** An API error, formatted as Google's Go client prints it. */
 export class ApiError extends Error {
   readonly status: number;
+
   constructor(status: number, body: string) {
     super(wordsOf(status, body));
     this.status = status;
