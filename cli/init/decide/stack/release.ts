@@ -1,8 +1,9 @@
 import { knownSha256, tarballName } from "../../../../core/etcd/releases.ts";
+import { recommendedRelease } from "../../../../core/etcd/upgrades.ts";
 import { FORMER_DEFAULT_ADVICE } from "../../../../core/settings/release.ts";
 import { type CheckResult, ok, problem, warning } from "../../../preflight/checkResult.ts";
 import { observed } from "../../../preflight/fact.ts";
-import { requireValidSettings, STARTER_SETTINGS } from "../../../preflight/stackFile.ts";
+import { requireValidSettings } from "../../../preflight/stackFile.ts";
 import type { Goal } from "../../goal/goal.ts";
 import { canSee, isSetInFile, type LocalProject } from "../../goal/localProject.ts";
 import type { Situation } from "../answers/situation.ts";
@@ -22,7 +23,7 @@ export function planRelease(situation: Situation): Part {
     return { results: missingVersion(local) };
   }
   const isOurChoice = !local.settings.etcdVersion || settings.etcdVersion === FORMERLY_SHIPPED;
-  const version = isOurChoice ? STARTER_SETTINGS.etcdVersion : settings.etcdVersion;
+  const version = isOurChoice ? `${recommendedRelease()}` : settings.etcdVersion;
   const chosen: Record<string, string> = isOurChoice ? { etcdVersion: version } : {};
   if (needsChecksum(situation, situation)) {
     const checksum = observed(facts.checksum, "The release's checksum");
