@@ -95,20 +95,6 @@ describe("a new protected stack", () => {
       () => world.logIn([...WITHOUT_MONITORING, "roles/resourcemanager.projectIamAdmin"], ZOE),
     ],
     [
-      "the right to grant roles",
-      /projectIamAdmin/,
-      () => world.logIn([...WITHOUT_MONITORING, "roles/monitoring.editor"], ZOE),
-    ],
-    [
-      "a mailbox",
-      /no mailbox.*\n.*--on-call/,
-      () => {
-        for (const api of ["cloudbilling", "cloudresourcemanager"]) world.project.apis.add(api);
-        world.addAccount(`robot@${PROJECT}.iam.gserviceaccount.com`);
-        world.logIn(["roles/owner"], `robot@${PROJECT}.iam.gserviceaccount.com`);
-      },
-    ],
-    [
       "an answer from Cloud Monitoring",
       /unavailable/,
       () => Object.assign(world.google, { isMonitoringDown: true }),
@@ -122,13 +108,6 @@ describe("a new protected stack", () => {
     expect(all).toContain(WAY_OUT);
     world.laptop.editStackFile({ alerts: false });
     expect(await world.laptop.must(INIT)).toContain("The stack dev is ready");
-  });
-
-  test("whose region changes before the first up keeps its policies, which then watch the new one", async () => {
-    world.laptop.editStackFile({ backupBucket: "" });
-    await world.laptop.must(INIT);
-    await world.laptop.must(`${INIT} --region europe-west1`);
-    expect(queries()).toEqual(all(expect.stringContaining('location="europe-west1"')));
   });
 });
 
@@ -193,25 +172,9 @@ describe("a running stack with alerts", () => {
   const policy = () => monitoring().alertPolicies[1] as object;
   const channel = () => monitoring().notificationChannels[0] as object;
 
-  test("keeps its channels when a colleague runs init, and adds that of --on-call", async () => {
-    world.logIn(["roles/owner"], ZOE);
-    await world.laptop.must(INIT);
-    expect(recipients()).toEqual(all(YOU));
-    await world.laptop.must(`${INIT} ${ON_CALL}`);
-    expect([recipients(), await verify()]).toEqual([all(`${YOU},oncall@example.com`), []]);
-  });
-
-  test.each<[string, () => unknown]>([
-    ["missing", () => monitoring().alertPolicies.splice(1, 1)],
-    ["disabled", () => Object.assign(policy(), { enabled: false })],
-    ["its notification channel is missing", () => Object.assign(policy(), { notificationChannels: [] })],
-    [
-      "it watches another cluster",
-      () => Object.assign(policy(), JSON.parse(JSON.stringify(policy()).replaceAll("us-west1", "us-east1"))),
-    ],
-  ])("verify reports a policy as %s, and init repairs it with the others' channel", async (fault, damage) => {
-    damage();
-    expect(await verify()).toEqual([`warning: ${fault}, so nobody gets this alert`]);
+  test("verify reports a policy that watches another cluster, and a colleague's init repairs it", async () => {
+    Object.assign(policy(), JSON.parse(JSON.stringify(policy()).replaceAll("us-west1", "us-east1")));
+    expect(await verify()).toEqual(["warning: it watches another cluster, so nobody gets this alert"]);
     world.logIn(["roles/owner"], ZOE);
     await world.laptop.must(INIT);
     expect([recipients(), await verify()]).toEqual([all(YOU), []]);
@@ -301,14 +264,6 @@ describe("a running stack with alerts", () => {
       }
       await world.laptop.must(INIT);
       expect(policies()).toEqual(expected);
-    });
-
-    test("a query that the team has edited is neither changed nor noted", async () => {
-      Object.assign(policy(), JSON.parse(JSON.stringify(policy()).replaceAll("[15m]", "[20m]")));
-      const edited = policies()[1];
-      await world.laptop.must(INIT);
-      expect([policy(), await verify()]).toEqual([edited, []]);
-      expect(queries().map((query) => query.includes("sum_over_time"))).toEqual([true, false, true]);
     });
 
     test("one init both updates a policy and repairs it", async () => {

@@ -2,7 +2,6 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { softDeleteBucket } from "../../cannedGoogle/apis/storage.ts";
 import {
-  BACKUP_FLAGS,
   BACKUP_PROJECT,
   BackupWorld,
   BUCKET,
@@ -134,14 +133,5 @@ describe("changes nothing", () => {
   test("if it cannot read the bucket's policy", () => {
     world.google.add(BUCKET, world.backupProject, { name: "my-etcd-backups" });
     return expectRefused(`get roles/storage.admin on the project ${BACKUP_PROJECT}`);
-  });
-
-  test("with a flag that is not valid", async () => {
-    const [flags, reason] = [
-      `${BACKUP_FLAGS} --backup-bucket 'a;touch x'`,
-      '--backup-bucket: got "a;touch x"',
-    ];
-    const { exitCode, all } = await world.laptop.type(`${INIT} --force ${flags}`);
-    expect([exitCode, all, world.google.changes]).toEqual([2, expect.stringContaining(reason), []]);
   });
 });

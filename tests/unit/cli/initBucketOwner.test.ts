@@ -1,4 +1,4 @@
-import { BACKUP_FLAGS, BackupWorld, CONTROLLERS } from "../../cannedGoogle/backupBucket.ts";
+import { BackupWorld, CONTROLLERS } from "../../cannedGoogle/backupBucket.ts";
 import { nextCommands } from "../../cannedGoogle/backups.ts";
 import { memberOf } from "../../cannedGoogle/cloud.ts";
 import { ADMIN, INIT, YOU } from "../../cannedGoogle/world.ts";
@@ -11,38 +11,27 @@ const RESTORE = "npx --no etcd-on-gce restore --stack dev latest";
 
 beforeEach(() => world.laptop.editStackFile({ deletionProtection: true }));
 
-const deploy = (flags: string) =>
-  world.prepare(`${INIT} ${flags}\nsource Pulumi.dev.env\npulumi up --stack dev`);
+describe("with the default bucket", () => {
+  beforeEach(() => world.prepare(`${INIT}\nsource Pulumi.dev.env\npulumi up --stack dev`));
 
-describe.each([
-  ["the default bucket", ""],
-  ["a bucket from the flags", BACKUP_FLAGS],
-])("with %s", (_, flags) => {
-  beforeEach(() => deploy(flags));
+  test("a copy of the stack's file may not keep it in another repository, even with --force, and gets its own once the line is gone", async () => {
+    const staging = world.addProject("my-staging-project");
+    world.google.grant(staging.name, memberOf(YOU), "roles/owner");
+    world.enableApis(staging);
+    await world.laptop.must(
+      "grep -vE 'secretsprovider|gcp:project|serviceAccountEmail' Pulumi.dev.yaml >Pulumi.staging.yaml",
+    );
+    world.google.changes.length = 0;
+    world.laptop.editStackFile({ backupBucket: undefined });
+    const { exitCode, all } = await world.laptop.type(`${STAGING} --force`);
+    expect([exitCode, world.google.changes]).toEqual([1, []]);
+    expect(all).toContain(`belongs to another cluster: ${CONTROLLERS} may add backups`);
+    expect(all).toContain("Fix: remove backupBucket from Pulumi.staging.yaml");
 
-  describe("a copy of the stack's file", () => {
-    beforeEach(async () => {
-      const staging = world.addProject("my-staging-project");
-      world.google.grant(staging.name, memberOf(YOU), "roles/owner");
-      world.enableApis(staging);
-      await world.laptop.must(
-        "grep -vE 'secretsprovider|gcp:project|serviceAccountEmail' Pulumi.dev.yaml >Pulumi.staging.yaml",
-      );
-      world.google.changes.length = 0;
-    });
-
-    test("may not keep it in another repository, even with --force, and gets its own once the line is gone", async () => {
-      world.laptop.editStackFile({ backupBucket: undefined });
-      const { exitCode, all } = await world.laptop.type(`${STAGING} --force`);
-      expect([exitCode, world.google.changes]).toEqual([1, []]);
-      expect(all).toContain(`belongs to another cluster: ${CONTROLLERS} may add backups`);
-      expect(all).toContain("Fix: remove backupBucket from Pulumi.staging.yaml");
-
-      await world.laptop.must(
-        `grep -v backupBucket Pulumi.staging.yaml >copy\nmv copy Pulumi.staging.yaml\n${STAGING}`,
-      );
-      expect(world.laptop.read("Pulumi.staging.yaml")).toContain("my-staging-project-staging-etcd-backups");
-    });
+    await world.laptop.must(
+      `grep -v backupBucket Pulumi.staging.yaml >copy\nmv copy Pulumi.staging.yaml\n${STAGING}`,
+    );
+    expect(world.laptop.read("Pulumi.staging.yaml")).toContain("my-staging-project-staging-etcd-backups");
   });
 
   describe("after destroy", () => {

@@ -9,7 +9,6 @@ const world = new BackupWorld("quick");
 const NAME = `${PROJECT}-dev-etcd-backups`;
 const BUCKET = `buckets/${NAME}`;
 const UP = "source Pulumi.dev.env\npulumi up --stack dev";
-const CREATE_BUCKET = `gcloud storage buckets create gs://${NAME} --project=${PROJECT} --uniform-bucket-level-access`;
 const YOU_ADMINISTER = `roles/storage.admin ${memberOf(YOU)}`;
 const writes = (email: string) => `roles/storage.objectCreator ${memberOf(email)}`;
 const exists = (name: string) => world.google.resources.has(name);
@@ -35,35 +34,23 @@ test("the supplied prod stack makes a backup in its first up, to a closed bucket
   expect(world.grants(`buckets/${name}`)).toEqual([YOU_ADMINISTER, writes(CONTROLLERS)]);
 });
 
-describe("creates neither a bucket nor an account, and does not warn", () => {
-  async function expectNoBackups(): Promise<void> {
-    const { setting } = world;
-    expect(await world.laptop.must(INIT)).not.toMatch(/^ {2}warning|etcd-backups/m);
-    expect([world.setting, world.account, exists(BUCKET)]).toEqual([setting, undefined, false]);
-    expect(exists(accountName(CONTROLLERS))).toBe(false);
-  }
+test("a backupBucket line without a value gets neither a bucket nor an account, and no warning", async () => {
+  world.laptop.editStackFile({ backupBucket: null });
+  const { setting } = world;
+  expect(await world.laptop.must(INIT)).not.toMatch(/^ {2}warning|etcd-backups/m);
+  expect([world.setting, world.account, exists(BUCKET)]).toEqual([setting, undefined, false]);
+  expect(exists(accountName(CONTROLLERS))).toBe(false);
+});
 
-  test("with a backupBucket line that has no value", () => {
-    world.laptop.editStackFile({ backupBucket: null });
-    return expectNoBackups();
-  });
-
-  describe("for a stack with resources", () => {
-    beforeEach(async () => {
-      world.laptop.editStackFile({ backupBucket: "" });
-      await world.deploy();
-      world.google.resources.delete(accountName(CONTROLLERS));
-      world.laptop.editStackFile({ backupBucket: undefined });
-    });
-
-    test("whose state it cannot read yet", async () => {
-      const state = world.google.get(`buckets/${PROJECT}-pulumi`);
-      state.bindings = [];
-      const { all } = await world.laptop.type(`${INIT} --dry-run`);
-      expect(all).toContain("stack init");
-      expect(all).not.toMatch(/etcd-backups|service-accounts create/);
-    });
-  });
+test("a stack with resources gets neither while its state cannot be read", async () => {
+  world.laptop.editStackFile({ backupBucket: "" });
+  await world.deploy();
+  world.google.resources.delete(accountName(CONTROLLERS));
+  world.laptop.editStackFile({ backupBucket: undefined });
+  world.google.get(`buckets/${PROJECT}-pulumi`).bindings = [];
+  const { all } = await world.laptop.type(`${INIT} --dry-run`);
+  expect(all).toContain("stack init");
+  expect(all).not.toMatch(/etcd-backups|service-accounts create/);
 });
 
 describe("stops, names the ways out, and changes nothing", () => {
@@ -90,23 +77,13 @@ describe("stops, names the ways out, and changes nothing", () => {
     await world.laptop.must(INIT);
   }
 
-  async function expectUntouched(reason: string): Promise<void> {
-    const bucket = () => JSON.stringify([world.google.resources.get(BUCKET)?.json, world.grants(BUCKET)]);
-    const before = bucket();
-    await expectNeverReady(reason);
-    expect([bucket(), world.account, exists(accountName(CONTROLLERS))]).toEqual([before, undefined, false]);
-  }
-
-  test("if a stranger has the name, even in a bucket that is open to you", () => {
+  test("if a stranger has the name, even in a bucket that is open to you", async () => {
     world.google.add(BUCKET, world.addProject("a-strangers-project"));
     world.google.grant(BUCKET, memberOf(YOU), "roles/storage.admin");
-    return expectUntouched("is not in the project");
-  });
-
-  test("if the bucket holds other data", async () => {
-    await world.laptop.must(`${CREATE_BUCKET} --location=us-west1`);
-    world.google.call(YOU, `POST /upload/storage/v1/b/${NAME}/o?name=invoice.pdf`);
-    await expectUntouched("already holds objects");
+    const bucket = () => JSON.stringify([world.google.get(BUCKET).json, world.grants(BUCKET)]);
+    const before = bucket();
+    await expectNeverReady("is not in the project");
+    expect([bucket(), world.account, exists(accountName(CONTROLLERS))]).toEqual([before, undefined, false]);
   });
 
   describe("if an organisation policy forbids the bucket", () => {

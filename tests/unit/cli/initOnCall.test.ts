@@ -41,15 +41,12 @@ test("one run lets the group deploy, log in and restore, besides the person who 
   ).toContain("-controller-0-");
 });
 
-test.each([[[ON_CALL, BACKUP_FLAGS, "--os-login"]], [[`${BACKUP_FLAGS} --os-login ${ON_CALL}`]]])(
-  "the roles are enough, whether the flags come in turn or together: %j",
-  async (runs) => {
-    for (const flags of runs) await world.laptop.must(`${INIT} ${flags}`);
-    expect(world.setting).toBe("my-etcd-backups");
-    expectMayRepairAndRestore();
-    expect(may("iam.serviceAccounts.getAccessToken", accountName(LOGIN_ACCOUNT))).toBe(true);
-  },
-);
+test("the roles are also enough with a backup project and OS Login", async () => {
+  await world.laptop.must(`${INIT} ${BACKUP_FLAGS} --os-login ${ON_CALL}`);
+  expect(world.setting).toBe("my-etcd-backups");
+  expectMayRepairAndRestore();
+  expect(may("iam.serviceAccounts.getAccessToken", accountName(LOGIN_ACCOUNT))).toBe(true);
+});
 
 test("on a running stack it only grants, and leaves the account and the backups as they are", async () => {
   world.laptop.editStackFile({ backupBucket: "", alerts: false });

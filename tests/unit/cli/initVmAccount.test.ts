@@ -4,7 +4,6 @@ import { Call } from "../../cannedGoogle/apis/call.ts";
 import { BackupWorld, CONTROLLERS } from "../../cannedGoogle/backupBucket.ts";
 import { nextCommands } from "../../cannedGoogle/backups.ts";
 import { accountName, memberOf } from "../../cannedGoogle/cloud.ts";
-import { INIT } from "../../cannedGoogle/world.ts";
 
 // The controllers' account that `init` creates for a new stack with backups.
 
@@ -39,15 +38,4 @@ test("a program that does not read the stack's file creates the account, and the
 
   await world.laptop.must(`${nextCommands(output).join("\n")} --yes`);
   expect(world.grants()).toContain(writes(CONTROLLERS));
-});
-
-test("after a late change of namePrefix, the advice leads to an account that may add backups", async () => {
-  await world.mustInit();
-  world.laptop.editStackFile({ namePrefix: "blue" });
-  expect((await world.laptop.type(INIT)).all).toMatch(/remove serviceAccountEmail .* with --backup-bucket/);
-
-  world.laptop.editStackFile({ serviceAccountEmail: undefined });
-  await world.followAdvice((await world.init()).all);
-  await world.mustInit();
-  expect(world.grants()).toContain(writes(`blue-${CONTROLLERS}`));
 });

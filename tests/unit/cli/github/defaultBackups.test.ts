@@ -6,22 +6,17 @@ import { memberOf } from "../../../cannedGoogle/cloud.ts";
 
 const world = new Workplace("quick");
 
-test.each(["in the same run", "in a later run"])(
-  "with --github %s, the nightly check may list the default bucket, and no job may read or delete a backup",
-  async (when) => {
-    const { google, laptop } = world;
-    world.logInAsOwner();
-    world.editFile("Pulumi.prod.yaml", (text) => text.replace(NO_BACKUPS, ""));
-    if (when === "in a later run")
-      await laptop.must("npx --no etcd-on-gce init --stack prod --project my-prod-project --yes");
-    await world.mustInit("prod", `--reviewer ${TEAM}`);
+test("with --github, the nightly check may list the default bucket, and no job may read or delete a backup", async () => {
+  const { google } = world;
+  world.logInAsOwner();
+  world.editFile("Pulumi.prod.yaml", (text) => text.replace(NO_BACKUPS, ""));
+  await world.mustInit("prod", `--reviewer ${TEAM}`);
 
-    const bucket = google.get("buckets/my-prod-project-prod-etcd-backups");
-    const verbsOf = (job: string) =>
-      ["create", "list", "get", "delete"].filter((verb) =>
-        google.allows(memberOf(accountOf(job)), `storage.objects.${verb}`, bucket),
-      );
-    expect(["controller", "verify", "preview", "up"].map(verbsOf)).toEqual([["create"], ["list"], [], []]);
-    expect(await world.audit("prod")).toMatchObject({ exitCode: 0, commands: [] });
-  },
-);
+  const bucket = google.get("buckets/my-prod-project-prod-etcd-backups");
+  const verbsOf = (job: string) =>
+    ["create", "list", "get", "delete"].filter((verb) =>
+      google.allows(memberOf(accountOf(job)), `storage.objects.${verb}`, bucket),
+    );
+  expect(["controller", "verify", "preview", "up"].map(verbsOf)).toEqual([["create"], ["list"], [], []]);
+  expect(await world.audit("prod")).toMatchObject({ exitCode: 0, commands: [] });
+});

@@ -62,8 +62,6 @@ describe("the provider", () => {
         { attributeMapping: { ...sound.attributeMapping, "attribute.environment": "assertion.environment" } },
         "mapping",
       ],
-      [{ attributeCondition: undefined }, 'the condition ""'],
-      [{ oidc: { issuerUri: "https://example.com" } }, "a different issuer"],
       [{ disabled: true }, "is disabled"],
       [{ state: "DELETED" }, "is deleted"],
     ] as const) {
@@ -75,8 +73,6 @@ describe("the provider", () => {
       expect(provider()).toMatchObject(sound);
       expect(provider().disabled).toBeFalsy();
     }
-    provider().oidc.jwksJson = "{}";
-    expect((await world.audit("prod")).problems).toEqual([expect.stringContaining("uploaded signing keys")]);
     world.google.get(world.poolOf()).json.state = "DELETED";
     expect((await world.audit("prod")).problems).toEqual([expect.stringContaining("pools undelete github")]);
   });
@@ -109,25 +105,7 @@ test("every other workload identity on an account or its project is a problem, a
   expect(() => world.laptop.read("injected")).toThrow("ENOENT");
 });
 
-test("with serviceAccountEmail, etcd-up may act only as that account", async () => {
-  const { google } = world;
-  const email = "vms@my-dev-project.iam.gserviceaccount.com";
-  const vms = google.add(accountName(email), world.project, { email });
-  world.logInAsOwner();
-  world.laptop.editStackFile({ serviceAccountEmail: email });
-  await world.mustInit("dev", "--unreviewed");
-  const may = (permission: string, on = vms) =>
-    google.allows(memberOf(accountOf("up", "dev")), `iam.serviceAccounts.${permission}`, on);
-  expect([may("actAs"), may("get"), may("actAs", world.project), may("setIamPolicy")]).toEqual([
-    true,
-    true,
-    false,
-    false,
-  ]);
-  expect((await world.audit("dev", "--unreviewed")).commands).toEqual([]);
-});
-
-describe("with OS Login, etcd-up may impersonate the login account", () => {
+test("after --github and then --os-login, etcd-up may impersonate the login account", async () => {
   const OS_LOGIN = "npx --no etcd-on-gce init --stack prod --project my-prod-project --yes --os-login";
   const mayImpersonate = (job: string) =>
     world.google.allows(
@@ -135,20 +113,14 @@ describe("with OS Login, etcd-up may impersonate the login account", () => {
       IMPERSONATE,
       world.google.get(accountName(accountOf("ssh"))),
     );
-  const github = (flags = "") => world.command("prod", `--yes ${REVIEWED} ${flags}`);
+  world.logInAsOwner();
+  await world.mustInit("prod", REVIEWED);
+  await world.laptop.must(OS_LOGIN);
+  expect(["preview", "verify", "up"].filter(mayImpersonate)).toEqual(["up"]);
+  expect((await world.audit("prod")).commands).toEqual([]);
 
-  test.each([
-    ["after --github and then --os-login", () => [github(), OS_LOGIN]],
-    ["with both flags in one run", () => [github("--os-login")]],
-  ])("%s", async (_, commands) => {
-    world.logInAsOwner();
-    for (const command of commands()) await world.laptop.must(command);
-    expect(["preview", "verify", "up"].filter(mayImpersonate)).toEqual(["up"]);
-    expect((await world.audit("prod")).commands).toEqual([]);
-
-    world.google.get(accountName(accountOf("ssh"))).bindings = [];
-    expect((await world.audit("prod")).commands).toEqual([expect.stringMatching(/etcd-up@.*TokenCreator/)]);
-  });
+  world.google.get(accountName(accountOf("ssh"))).bindings = [];
+  expect((await world.audit("prod")).commands).toEqual([expect.stringMatching(/etcd-up@.*TokenCreator/)]);
 });
 
 test.each([true, false])(
@@ -192,17 +164,11 @@ describe("etcd-verify may list the backups", () => {
     );
   beforeEach(() => world.logInAsOwner());
 
-  test("after --github and then --backup-bucket", async () => {
-    expect(await world.mustInit("prod", REVIEWED)).not.toContain("--backup-bucket");
-    await world.laptop.must(backups);
-    expect(mayList()).toBe(true);
-  });
-
-  test("and in that order, init says how to take the iam roles on the project from etcd-up", async () => {
+  test("after --github and then --backup-bucket, and init says how to take the iam roles on the project from etcd-up", async () => {
     const up = memberOf(accountOf("up"));
-    await world.mustInit("prod", REVIEWED);
+    expect(await world.mustInit("prod", REVIEWED)).not.toContain("--backup-bucket");
     const revocations = (await world.laptop.must(backups)).match(/gcloud projects remove-iam.*/g) ?? [];
-    expect(revocations).toHaveLength(2);
+    expect([mayList(), revocations.length]).toEqual([true, 2]);
     await world.laptop.must(revocations.join("\n"));
     expect(await world.mustInit("prod", REVIEWED)).not.toContain("remove-iam-policy-binding");
 
@@ -211,17 +177,18 @@ describe("etcd-verify may list the backups", () => {
     expect([mayActAs(accountOf("controller")), mayActAs(accountOf("verify"))]).toEqual([true, false]);
   });
 
-  test.each(["in one run", "in the other order"])("with both flags %s", async (how) => {
-    if (how === "in the other order") await world.laptop.must(backups);
-    const output = await world.mustInit("prod", `${REVIEWED} ${how === "in one run" ? BACKUPS : ""}`);
+  test("with both flags in one run", async () => {
+    const output = await world.mustInit("prod", `${REVIEWED} ${BACKUPS}`);
     expect([mayList(), output.includes("init again")]).toEqual([true, false]);
     const up = memberOf(accountOf("up"));
-    const { bindings } = world.google.get(PROJECT);
-    expect(
-      bindings.filter(({ role, members }) => role.startsWith("roles/iam.") && members.includes(up)),
-    ).toEqual([]);
-    const controllers = world.google.get(accountName(accountOf("controller")));
-    expect(world.google.allows(up, "iam.serviceAccounts.actAs", controllers)).toBe(true);
+    const may = (permission: string, on = accountName(accountOf("controller"))) =>
+      world.google.allows(up, `iam.serviceAccounts.${permission}`, world.google.get(on));
+    expect([may("actAs"), may("get"), may("actAs", PROJECT), may("setIamPolicy")]).toEqual([
+      true,
+      true,
+      false,
+      false,
+    ]);
     expect((await world.audit("prod")).commands).toEqual([]);
   });
 

@@ -2,11 +2,11 @@ import { setUpByHand } from "../../../cannedGitHub/byHand.ts";
 import { CALLER, Failure, TEAM } from "../../../cannedGitHub/state.ts";
 import { accountOf, Workplace } from "../../../cannedGitHub/workplace.ts";
 import { accountName, type Json } from "../../../cannedGoogle/cloud.ts";
+import { containing } from "../init/outcome.ts";
 
 const world = new Workplace("quick");
 beforeEach(() => world.logInAsOwner());
 
-const containing = (...texts: string[]) => texts.map((text) => expect.stringContaining(text));
 const LOG_IN = /--role=roles\/iam\.workloadIdentityUser/;
 const reviewRule = () => world.github.rulesets.at(-1)?.rules[0].parameters;
 
@@ -21,16 +21,6 @@ async function expectStopped(flags: string, ...texts: string[]): Promise<void> {
 }
 
 describe("the choice", () => {
-  test("--unreviewed adds no ruleset and no reviewer, and keeps those that exist", async () => {
-    Object.assign(world.github.environment("dev"), { reviewers: ["alice"], adminsCanBypass: false });
-    await world.mustInit("dev", "--unreviewed");
-    expect([world.github.rulesets, world.grants("dev").length]).toEqual([[], 3]);
-    expect(world.github.environments).toMatchObject([
-      { name: "dev", reviewers: ["alice"], adminsCanBypass: false, patterns: [{ name: "main" }] },
-      { name: "preview-dev", reviewers: [] },
-    ]);
-  });
-
   test("someone who works alone needs no approval, is warned, and can add a second reviewer later", async () => {
     expect(await world.mustInit("prod", `--reviewer ${CALLER}`)).toMatch(
       /warning .*everyone who can push can read.*\n.*write access, and then/,
@@ -71,13 +61,12 @@ describe("the choice", () => {
   });
 });
 
-describe("a lockout", () => {
-  const NO_APPROVER = "nobody can approve a job in prod";
-
-  test("is reported if the reviewing team has one member left", async () => {
-    await setUpByHand(world, ["prod"]);
-    world.github.teamSize = 1;
-    expect(await world.audit("prod")).toMatchObject({ exitCode: 0, warnings: containing(NO_APPROVER) });
+test("the size of an environment's team is read, to report a lockout of its last member", async () => {
+  await setUpByHand(world, ["prod"]);
+  world.github.teamSize = 1;
+  expect(await world.audit("prod")).toMatchObject({
+    exitCode: 0,
+    warnings: containing("nobody can approve a job in prod"),
   });
 });
 
@@ -154,44 +143,30 @@ describe("protect first, grant last", () => {
     expectProtectedGrants();
   });
 
-  test.each<[string, RegExp, () => unknown]>([
-    ["provider", /create-oidc/, () => world.google.resources.delete(`${world.poolOf()}/providers/github`)],
-    [
-      "role",
-      /etcd-preview.*cryptoKeyDecrypter/,
-      () =>
-        world.google
-          .get("projects/my-prod-project/locations/us-west1/keyRings/pulumi/cryptoKeys/etcd")
-          .bindings.shift(),
-    ],
-    ["API", /enable sts/, () => world.google.project("my-prod-project").apis.delete("sts")],
-  ])(
-    "a missing %s, which would bring an older grant to life, waits for the protection",
-    async (_, command, remove) => {
-      await setUpByHand(world, ["prod"]);
-      remove();
-      expect((await world.audit("prod")).commands).toEqual([expect.stringMatching(command)]);
-      world.github.environment("preview-prod").reviewers = [];
-      await expectStopped("", "as etcd-preview without the protection");
-      expect((await world.audit("prod", `--reviewer ${TEAM}`)).commands).toEqual(
-        containing("environments/preview-prod"),
-      );
+  test("a missing provider, which would bring an older grant to life, waits for the protection", async () => {
+    await setUpByHand(world, ["prod"]);
+    world.google.resources.delete(`${world.poolOf()}/providers/github`);
+    expect((await world.audit("prod")).commands).toEqual(containing("create-oidc"));
+    world.github.environment("preview-prod").reviewers = [];
+    await expectStopped("", "as etcd-preview without the protection");
+    expect((await world.audit("prod", `--reviewer ${TEAM}`)).commands).toEqual(
+      containing("environments/preview-prod"),
+    );
 
-      // The reviewer disappears again after init has read it back once.
-      let reads = 0;
-      world.github.onRequest = (line) => {
-        const { reviewers } = world.github.environment("preview-prod");
-        if (line === "GET ~/environments/preview-prod" && reviewers.length > 0 && ++reads === 2)
-          reviewers.pop();
-      };
-      const { exitCode, all } = await world.init("prod", `--force --reviewer ${TEAM}`);
-      expect([exitCode, all, world.google.changes]).toEqual([
-        2,
-        expect.stringContaining("no longer there"),
-        [],
-      ]);
-    },
-  );
+    // The reviewer disappears again after init has read it back once.
+    let reads = 0;
+    world.github.onRequest = (line) => {
+      const { reviewers } = world.github.environment("preview-prod");
+      if (line === "GET ~/environments/preview-prod" && reviewers.length > 0 && ++reads === 2)
+        reviewers.pop();
+    };
+    const { exitCode, all } = await world.init("prod", `--force --reviewer ${TEAM}`);
+    expect([exitCode, all, world.google.changes]).toEqual([
+      2,
+      expect.stringContaining("no longer there"),
+      [],
+    ]);
+  });
 
   test("while the IAM API is off, older grants cannot be seen, so the audit fails, and prints nothing that could revive them", async () => {
     await setUpByHand(world, ["prod"]);
@@ -257,9 +232,6 @@ describe("main", () => {
       ["a bypass", ruleset, { bypass_actors: [{ actor_type: "RepositoryRole", actor_id: 5 }] }],
       ["a bypass list that cannot be seen", ruleset, { source_type: "Organization" }],
       ["no enforcement", ruleset, { enforcement: "evaluate", name: "etcd-on-gce" }],
-      ["no approval", reviewRule, { required_approving_review_count: 0 }],
-      ["an approval that survives a push", reviewRule, { dismiss_stale_reviews_on_push: false }],
-      ["no code owner's review", reviewRule, { require_code_owner_review: false }],
     ],
     classic: [
       ["a bypass for administrators", classic, { enforce_admins: { enabled: false } }],
@@ -297,19 +269,6 @@ describe("main", () => {
     },
   );
 
-  test("needs no code owners if workflows cannot approve, and an approval of the last push counts as renewed", async () => {
-    await setUpByHand(world, ["prod"]);
-    Object.assign(reviewRule(), {
-      require_code_owner_review: false,
-      dismiss_stale_reviews_on_push: false,
-      require_last_push_approval: true,
-    });
-    expect(await world.audit("prod")).toMatchObject({ exitCode: 0, commands: [] });
-    // If GitHub does not say whether they can, they can.
-    world.github.workflowPermissions = {};
-    expect((await world.audit("prod")).exitCode).toBe(1);
-  });
-
   test.each([false, true])(
     "is not protected by a rule for code owners without a valid file; there is one: %s",
     async (hasFile) => {
@@ -332,57 +291,15 @@ describe("main", () => {
 
 describe("a private repository", () => {
   const makePrivate = (fields: Json) => Object.assign(world.github, { visibility: "private", ...fields });
-  const onlyNightly = () => world.listStacks({ dev: true, prod: false });
   beforeEach(() => void makePrivate({ plan: "enterprise" }));
 
-  test("without reviewers gets only etcd-verify for a stack that only nightly.yml names", async () => {
-    makePrivate({ plan: "team" });
-    onlyNightly();
-    await world.mustInit("prod");
-    expect([world.grants(), world.exposedGrants()]).toEqual([
-      ["verify attribute.environment/verify-prod"],
-      [],
-    ]);
-    expect([world.github.environments, world.google.resources.has(accountName(accountOf("up")))]).toEqual([
-      [],
-      false,
-    ]);
-    expect(await world.audit("prod")).toMatchObject({ exitCode: 0, commands: [] });
-  });
-
-  test("that followed 0.5.0's section for plans without reviewers needs no change, but has a problem on Free", async () => {
-    await setUpByHand(world, ["prod"], { reviewer: undefined });
-    onlyNightly();
-    makePrivate({ plan: "team" });
-    expect(await world.audit("prod")).toMatchObject({ exitCode: 0, commands: [] });
-    makePrivate({ plan: "free" });
-    expect((await world.audit("prod")).problems).toEqual(containing("Free plan", "as etcd-verify without"));
-  });
-
-  test.each([
-    [{ plan: "free" }, false],
-    [{ plan: "free" }, true],
-    [{ plan: "team" }, false],
-  ])("with %j serves an unreviewed stack, if environments are hidden: %s", async (fields, isHidden) => {
-    makePrivate(fields).doubts.hidesEnvironmentsOnFree = isHidden;
-    const output = await world.mustInit("dev", "--unreviewed");
-    expect(/required_status_checks/.test(output)).toBe(fields.plan !== "free");
-    expect([world.grants("dev").length, /warning .*Free plan/.test(output)]).toEqual([
-      3,
-      fields.plan === "free",
-    ]);
-  });
-
-  test.each([true, false])(
-    "that has lost its reviewers is found out, if GitHub still shows them: %s",
-    async (shows) => {
-      await setUpByHand(world, ["prod"]);
-      makePrivate({ plan: "team" }).doubts.showsIgnoredRules = shows;
-      onlyNightly();
-      const { problems } = await world.audit("prod");
-      expect(problems).toEqual(containing("as etcd-preview without", "as etcd-up without"));
-      await world.repair(problems);
-      expect([(await world.audit("prod")).exitCode, world.exposedGrants()]).toEqual([0, []]);
+  test.each([false, true])(
+    "on Free serves an unreviewed stack, if environments are hidden: %s",
+    async (isHidden) => {
+      makePrivate({ plan: "free" }).doubts.hidesEnvironmentsOnFree = isHidden;
+      const output = await world.mustInit("dev", "--unreviewed");
+      expect(output).not.toContain("required_status_checks");
+      expect([world.grants("dev").length, output]).toEqual([3, expect.stringMatching(/warning .*Free plan/)]);
     },
   );
 

@@ -1,12 +1,11 @@
-import { readdirSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setUpByHand } from "../../../cannedGitHub/byHand.ts";
 import { CALLER, Failure, REPOSITORY } from "../../../cannedGitHub/state.ts";
-import { accountOf, Workplace } from "../../../cannedGitHub/workplace.ts";
+import { Workplace } from "../../../cannedGitHub/workplace.ts";
 import { PULUMI_CLOUD } from "../../../cannedGoogle/quickPulumi.ts";
 import { shortcuts } from "../../../cannedGoogle/shortcuts.ts";
 import { INIT } from "../../../cannedGoogle/world.ts";
-import { ROOT, read } from "../../repository.ts";
 
 const world = new Workplace("quick");
 beforeEach(() => world.logInAsOwner());
@@ -20,7 +19,6 @@ const DEV = `${INIT} --github ${REPOSITORY} --unreviewed`;
 
 describe("init refuses", () => {
   test.each([
-    ["--github 'a/b;touch x'", "write OWNER/REPO"],
     ["--github a/b --reviewer alice --unreviewed", "cannot be used with"],
     ["--github a/b --safe-only --unreviewed", "cannot be used with"],
   ])("%s", (flags, reason) => expectRefused(`${INIT} ${flags}`, 2, reason));
@@ -35,37 +33,20 @@ describe("init refuses", () => {
     return expectRefused(DEV, 2, "the workflows need the state in a bucket");
   });
 
-  test("two stacks in one project, or with one state bucket or key", async () => {
-    world.editFile("Pulumi.prod.yaml", (text) => `${text}  gcp:project: my-prod-project\n`);
-    await expectRefused(`${DEV} --bucket my-prod-project-pulumi`, 2, "could read the state of prod");
-    const key = "projects/shared/locations/us/keyRings/pulumi/cryptoKeys/etcd";
-    world.editFile("Pulumi.prod.yaml", (text) => `secretsprovider: gcpkms://${key}\n${text}`);
-    await expectRefused(`${DEV} --kms-key ${key}`, 2, "could decrypt the secrets of prod");
-    world.editFile("Pulumi.prod.yaml", (text) => text.replace("my-prod-project", "my-dev-project"));
-    await expectRefused(DEV, 2, "dev and prod would share the accounts");
-  });
-
-  test("the state bucket of a stack that no workflow names", async () => {
-    world.listStacks({ dev: true });
-    world.editFile("Pulumi.prod.yaml", (text) => `${text}  gcp:project: my-dev-project\n`);
-    world.editFile("Pulumi.prod.env", (text) => text.replace("my-prod-project", "my-dev-project"));
-    await expectRefused(DEV, 2, "could read the state of prod");
-    await world.laptop.must(`${DEV} --bucket my-dev-project-own`);
-  });
-
-  test("the state bucket of such a stack, if the stack files have a directory of their own", async () => {
-    world.listStacks({ dev: true });
-    world.editFile("Pulumi.prod.yaml", (text) => `${text}  gcp:project: my-dev-project\n`);
-    world.editFile("Pulumi.prod.env", (text) => text.replace("my-prod-project", "my-dev-project"));
-    world.editFile("Pulumi.yaml", (text) => `stackConfigDir: stacks\n${text}`);
-    await world.laptop.must("mkdir stacks && mv Pulumi.dev.yaml Pulumi.prod.yaml stacks/");
-    await expectRefused(DEV, 2, "could read the state of prod");
-  });
-
-  test("a project whose accounts another stack's variables name", () => {
-    world.github.variables.GCP_UP_SERVICE_ACCOUNT_STAGING = accountOf("up", "dev");
-    return expectRefused(DEV, 1, "GCP_UP_SERVICE_ACCOUNT_STAGING shows that another stack");
-  });
+  test.each([false, true])(
+    "the state bucket of a stack that no workflow names, with stackConfigDir: %s",
+    async (hasDir) => {
+      world.listStacks({ dev: true });
+      world.editFile("Pulumi.prod.yaml", (text) => `${text}  gcp:project: my-dev-project\n`);
+      world.editFile("Pulumi.prod.env", (text) => text.replace("my-prod-project", "my-dev-project"));
+      if (hasDir) {
+        world.editFile("Pulumi.yaml", (text) => `stackConfigDir: stacks\n${text}`);
+        await world.laptop.must("mkdir stacks && mv Pulumi.dev.yaml Pulumi.prod.yaml stacks/");
+      }
+      await expectRefused(DEV, 2, "could read the state of prod");
+      if (!hasDir) await world.laptop.must(`${DEV} --bucket my-dev-project-own`);
+    },
+  );
 
   test("a repository that does not exist, or that is not the caller's, or has another default branch", async () => {
     await expectRefused(DEV.replace(REPOSITORY, "my-org/other"), 1, "repos/my-org/other: Not Found");
@@ -113,58 +94,14 @@ test("variables are found on any page and in the organisation, and a wrong one i
   expect(github.variables).toEqual(right);
 });
 
-test("a workflow that GitHub disabled is enabled, and one that a person disabled is not", async () => {
-  const { workflows } = world.github;
-  Object.assign(workflows, { "up.yml": "disabled_manually", "nightly.yml": "disabled_inactivity" });
-  expect(await world.laptop.must(`${DEV} --force`)).toMatch(/warning .*someone has disabled up.yml/);
-  expect(workflows).toMatchObject({ "up.yml": "disabled_manually", "nightly.yml": "active" });
+test("Actions is turned on with its limits, and so are the workflows", async () => {
+  const { github } = world;
+  const limits = { allowed_actions: "selected", sha_pinning_required: true };
+  github.actions = { enabled: false, ...limits };
+  expect(await world.laptop.must(DEV)).not.toContain("does not list");
+  expect(github.actions).toEqual({ enabled: true, ...limits });
+  expect(Object.values(github.workflows)).toEqual(Array(4).fill("active"));
 });
-
-test.each([true, false])(
-  "Actions is turned on with its limits, if workflows are listed while it is off: %s",
-  async (isListed) => {
-    const { github } = world;
-    github.doubts.listsWorkflowsWhileOff = isListed;
-    github.actions = { enabled: false, allowed_actions: "selected", sha_pinning_required: true };
-    const output = await world.laptop.must(DEV);
-    expect(github.actions).toEqual({
-      enabled: true,
-      allowed_actions: "selected",
-      sha_pinning_required: true,
-    });
-    expect(/does not list .*\n.*run init again/.test(output)).toBe(!isListed);
-    if (!isListed) await world.laptop.must(DEV);
-    expect(Object.values(github.workflows)).toEqual(Array(4).fill("active"));
-  },
-);
-
-test("the user is told of what stays with them: runners, and an environment in another case", async () => {
-  world.laptop.editStackFile({ sshReach: "internal" });
-  world.github.environment("Dev");
-  const output = await world.laptop.must(DEV);
-  expect(output).toContain("github-actions.md#runners");
-  expect(output).toMatch(/warning .*dev is spelled Dev/);
-});
-
-test.each([
-  ["local_only", "warnings"],
-  ["selected", "notChecked"],
-] as const)(
-  "with allowed_actions %s, the audit names every action that the workflows use",
-  async (value, status) => {
-    const used = readdirSync(join(ROOT, ".github"), { recursive: true, encoding: "utf8" })
-      .filter((file) =>
-        /(actions\/pulumi\/action|workflows\/(preview|up|up-stack|nightly|test))\.yml$/.test(file),
-      )
-      .flatMap((file) => read(`.github/${file}`).match(/(?<=uses: )[\w/-]+@/g) ?? []);
-    world.github.actions.allowed_actions = value;
-    const audit = await world.audit("dev", "--unreviewed");
-    expect([audit.exitCode, audit[status].join().match(/[\w/-]+@(?=\*)/g)]).toEqual([
-      0,
-      [...new Set(used)].sort(),
-    ]);
-  },
-);
 
 const NO_PERMISSION = "Resource not accessible by personal access token";
 const RATE_LIMIT = "API rate limit exceeded for user ID 1.";

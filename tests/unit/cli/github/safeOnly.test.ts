@@ -1,7 +1,8 @@
 import { setUpByHand } from "../../../cannedGitHub/byHand.ts";
-import { CALLER, TEAM } from "../../../cannedGitHub/state.ts";
+import { TEAM } from "../../../cannedGitHub/state.ts";
 import { accountOf, Workplace } from "../../../cannedGitHub/workplace.ts";
 import { accountName, type Json } from "../../../cannedGoogle/cloud.ts";
+import { containing } from "../init/outcome.ts";
 
 const world = new Workplace("quick");
 beforeEach(() => world.logInAsOwner());
@@ -11,7 +12,6 @@ const UP = "GCP_UP_SERVICE_ACCOUNT_PROD";
 const FROM_MAIN = ["verify attribute.environment/verify-prod", "up attribute.environment/prod"];
 const CLEAN = { exitCode: 0, commands: [], problems: [] };
 
-const containing = (...texts: string[]) => texts.map((text) => expect.stringContaining(text));
 const makePrivate = (fields: Json) => Object.assign(world.github, { visibility: "private", ...fields });
 const upVariables = () => Object.keys(world.github.variables).filter((name) => [SAFE_UP, UP].includes(name));
 
@@ -57,47 +57,16 @@ describe("the plan decides", () => {
       expect(await world.audit("prod", flags)).toMatchObject(CLEAN);
     },
   );
-
-  test("on a hidden Enterprise plan, --safe-only removes no reviewer", async () => {
-    makePrivate({ plan: "enterprise", callerOwnsOrganisation: false });
-    world.github.environment("prod").reviewers = [TEAM];
-    await world.mustInit("prod", "--safe-only");
-    expect(world.github.environment("prod")).toMatchObject({
-      reviewers: [TEAM],
-      patterns: [{ name: "main" }],
-    });
-  });
 });
 
 describe("on the Team plan", () => {
   beforeEach(() => void makePrivate({ plan: "team" }));
 
-  test("init explains the mode before it asks, and what it means for someone who works alone", async () => {
-    const { exitCode, stderr } = await world.laptop.type(world.command("prod", `--reviewer ${CALLER}`));
-    expect([exitCode, world.changes]).toEqual([2, []]);
-    for (const text of [
-      "no preview of prod",
-      "only what the guard calls Safe",
-      "takes no overrides",
-      "github-actions.md#deploy-prod-by-hand",
-      "controls every VM in my-prod-project and can write the state",
-      "anyone with write access can approve one until .github/CODEOWNERS names the reviewers",
-      "everyone who can merge deploys prod",
-    ])
-      expect(stderr.slice(0, stderr.indexOf("It will:"))).toContain(text);
+  test("the size of a --reviewer team is read, to warn that one member cannot merge pull requests", async () => {
+    world.github.teamSize = 1;
+    const { warnings } = await world.audit("prod", `--reviewer ${TEAM}`);
+    expect(warnings.join()).toContain("nobody can approve a pull request");
   });
-
-  test.each([
-    [1, true],
-    [2, false],
-  ])(
-    "with a reviewing team of %i, init warns that its pull requests cannot be merged: %s",
-    async (size, warns) => {
-      world.github.teamSize = size;
-      const { warnings } = await world.audit("prod", `--reviewer ${TEAM}`);
-      expect(warnings.join().includes("nobody can approve a pull request")).toBe(warns);
-    },
-  );
 
   test.each<[string, () => unknown, string[]]>([
     ["the ruleset", () => world.github.rulesets.pop(), []],
@@ -114,37 +83,21 @@ describe("on the Team plan", () => {
   });
 });
 
-describe("when the plan changes", () => {
-  test.each([true, false])(
-    "a downgrade gets no grant until etcd-preview's is revoked, if GitHub still shows the reviewers: %s",
-    async (shows) => {
-      makePrivate({ plan: "enterprise" });
-      await setUpByHand(world, ["prod"]);
-      makePrivate({ plan: "team" }).doubts.showsIgnoredRules = shows;
-      const { problems } = await world.audit("prod");
-      expect(problems).toEqual(containing("as etcd-preview without", `${UP} lets the workflows deploy any`));
+test("a downgrade gets no grant until etcd-preview's is revoked, although GitHub still shows the reviewers", async () => {
+  makePrivate({ plan: "enterprise" });
+  await setUpByHand(world, ["prod"]);
+  makePrivate({ plan: "team" }).doubts.showsIgnoredRules = true;
+  const { problems } = await world.audit("prod");
+  expect(problems).toEqual(containing("as etcd-preview without", `${UP} lets the workflows deploy any`));
 
-      // These leave init something to grant, and a write in which the ignored reviewers must not be repeated.
-      world.google.get(accountName(accountOf("up"))).bindings = [];
-      Object.assign(world.github.environment("prod"), { branchPolicy: null, patterns: [] });
-      await expectStopped(`--reviewer ${TEAM}`, "as etcd-preview without");
+  // These leave init something to grant, and a write in which the ignored reviewers must not be repeated.
+  world.google.get(accountName(accountOf("up"))).bindings = [];
+  Object.assign(world.github.environment("prod"), { branchPolicy: null, patterns: [] });
+  await expectStopped(`--reviewer ${TEAM}`, "as etcd-preview without");
 
-      await world.repair(problems);
-      expect((await world.audit("prod")).exitCode).toBe(1);
-      await world.mustInit("prod");
-      expectSafeOnly();
-      expect(await world.audit("prod")).toMatchObject(CLEAN);
-    },
-  );
-
-  test("an upgrade requires reviewers, and keeps the limit to safe changes until GitHub shows them", async () => {
-    makePrivate({ plan: "team" });
-    await world.mustInit("prod");
-    makePrivate({ plan: "enterprise" });
-    await expectStopped("", "the environment prod has no reviewers");
-    expect((await world.audit("prod", `--reviewer ${TEAM}`)).commands.join("\n")).not.toContain("DELETE");
-
-    await world.mustInit("prod", `--reviewer ${TEAM}`);
-    expect([world.grants().length, world.exposedGrants(), upVariables()]).toEqual([3, [], [UP]]);
-  });
+  await world.repair(problems);
+  expect((await world.audit("prod")).exitCode).toBe(1);
+  await world.mustInit("prod");
+  expectSafeOnly();
+  expect(await world.audit("prod")).toMatchObject(CLEAN);
 });

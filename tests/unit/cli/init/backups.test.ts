@@ -1,3 +1,4 @@
+import { unreadable } from "../../../../cli/preflight/fact.ts";
 import { onBucket } from "../../../../cli/preflight/iam.ts";
 import { containing } from "./outcome.ts";
 import { accountNamed, BACKUP_FLAGS, CONTROLLERS, PROJECT, Scene, writes, YOU_ADMINISTER } from "./scene.ts";
@@ -86,6 +87,43 @@ describe.each([
       });
   });
 
+  test("a copy in another repository may not keep it either, and gets its own once the line is gone", () => {
+    const bucket = onBucket(String(scene.settings.backupBucket));
+    const theirs = CONTROLLERS.replace(PROJECT, "their-project");
+    scene.setPolicy(bucket, {
+      bindings: [{ role: "roles/storage.objectCreator", members: [`serviceAccount:${theirs}`] }],
+    });
+    Object.assign(scene, { stack: "staging", resources: undefined, accounts: [] }).set({
+      serviceAccountEmail: undefined,
+    });
+    const { isRefused, text } = scene.plan();
+    expect([isRefused, text]).toEqual([
+      true,
+      expect.stringContaining(`belongs to another cluster: ${theirs} may add backups`),
+    ]);
+    expect(text).toContain("Fix: remove backupBucket from Pulumi.staging.yaml");
+    scene.set({ backupBucket: undefined }).run();
+    expect(scene.settings.backupBucket).toBe(`${PROJECT}-staging-etcd-backups`);
+  });
+
+  test("after destroy, the stack keeps it, and is offered the restore instead of `pulumi up`", () => {
+    const { warnings, actions, nextCommands, next } = scene.run();
+    expect([warnings, actions, nextCommands.filter((command) => /restore|pulumi up/.test(command))]).toEqual([
+      [],
+      [],
+      ["npx --no etcd-on-gce restore --stack dev latest"],
+    ]);
+    expect(next).toContain("To start with an empty cluster, run `pulumi up --stack dev` instead");
+  });
+
+  test("after destroy, a colleague who may not read its policy can still run init", () => {
+    scene.policies = {
+      ...scene.policies,
+      [onBucket(String(scene.settings.backupBucket)).label]: unreadable("HTTPError 403"),
+    };
+    expect(scene.run().text).toMatch(/not checked +Backup bucket: whether another cluster backs up to/);
+  });
+
   test("after destroy, a deleted account of the earlier cluster does not count", () => {
     const bucket = onBucket(String(scene.settings.backupBucket));
     const policy = JSON.stringify(scene.policies[bucket.label]?.value);
@@ -111,6 +149,7 @@ test.each([{ backupBucket: NAME }, { backupAdmin: "group:oncall@example.com" }])
 
 test.each([
   [{ backupBucket: "" }, '--backup-bucket: got ""'],
+  [{ backupBucket: "a;touch x" }, '--backup-bucket: got "a;touch x"'],
   [{ backupBucket: "gs://bucket/folder" }, "--backup-bucket: got"],
   [{ backupBucket: `${PROJECT}-pulumi` }, "the bucket for the state"],
   [{ backupProject: "My Project" }, '--backup-project: got "My Project"'],

@@ -94,6 +94,11 @@ describe("stops, and names the ways out,", () => {
     expectRefused("was not created for this stack");
   });
 
+  test("if the bucket holds other data", () => {
+    scene.addBucket(NAME).objects.push("invoice.pdf");
+    expectRefused("already holds objects");
+  });
+
   test("if the bucket is empty, but in another region", () => {
     scene.addBucket(NAME, PROJECT, { location: "EUROPE-WEST1" });
     expectRefused("was not created for this stack");

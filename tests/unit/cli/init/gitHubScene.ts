@@ -1,5 +1,7 @@
+import type { Provider } from "../../../../cli/init/facts/facts.ts";
 import type {
   Environment,
+  GitHubSetup,
   ProtectionFacts,
   Repository,
   Reviewer,
@@ -14,6 +16,7 @@ import { Scene } from "./scene.ts";
 const NAME = "My-Org/etcd-on-gce";
 const PATH = `repos/${NAME}`;
 export const TEAM = "My-Org/etcd";
+export const POOL = "projects/1/locations/global/workloadIdentityPools/github";
 const PEOPLE: Readonly<Record<string, Reviewer>> = {
   you: { type: "User", id: 1, name: "you" },
   alice: { type: "User", id: 2, name: "alice" },
@@ -43,8 +46,15 @@ export class GitHubScene extends Scene {
   };
   variables: Record<string, string> = {};
   teamSize = 3;
-  withoutAccess: string[] = [];
+  actions: GitHubSetup["actions"] = { enabled: true, allowed_actions: "all" };
+  /** The state of each workflow that GitHub lists, by its file. */
+  workflows = Object.fromEntries(Object.values(WORKFLOW_OF).map((file) => [file, "active"]));
+  /** Undefined while there is no pool. */
+  oidcProvider: Provider | undefined;
   isDeployed = true;
+  hasGitHubFlag = true;
+  /** The stacks that the workflows deploy besides this one. */
+  alsoDeployed: string[] = [];
 
   makePrivate(plan: keyof typeof PLANS): this {
     this.repository = { ...this.repository, isPublic: false, ...PLANS[plan] };
@@ -64,11 +74,12 @@ export class GitHubScene extends Scene {
     return this;
   }
 
-  /** Makes the grants and sets the variables as a run does. The pool stays to be created. */
+  /** Makes the grants, sets the variables and creates the pool, as a run does. */
   setUp(flags: Partial<Flags> = {}): this {
-    for (const { title } of this.run(flags).actions ?? []) {
+    for (const { title, command = "" } of this.run(flags).actions ?? []) {
       const [, name, value = ""] = /^Set the variable (\w+) to (\S+)/.exec(title) ?? [];
       if (name) this.variables[name] = value;
+      if (command.includes("create-oidc")) this.oidcProvider = providerCreatedBy(command);
     }
     return this;
   }
@@ -78,7 +89,11 @@ export class GitHubScene extends Scene {
   }
 
   override plan(flags: Partial<Flags> = {}): Outcome {
-    const list = [{ stack: "dev", deploy: this.isDeployed }];
+    if (!this.hasGitHubFlag) return super.plan(flags);
+    const list = [
+      { stack: "dev", deploy: this.isDeployed },
+      ...this.alsoDeployed.map((stack) => ({ stack, deploy: true })),
+    ];
     const upWorkflow = renderUpWorkflow(list);
     this.checkout = {
       root: "/fork",
@@ -90,20 +105,17 @@ export class GitHubScene extends Scene {
     };
     const reviewers = (flags.reviewer ?? []).map((name) => {
       const person = PEOPLE[name];
-      return [
-        name,
-        person ? known({ ...person, hasWriteAccess: !this.withoutAccess.includes(name) }) : absent(),
-      ];
+      return [name, person ? known({ ...person, hasWriteAccess: true }) : absent()];
     });
     const own = Object.entries(this.variables).map(([name, value]) => ({ name, value }));
     const setup = {
-      protection: this.repository.hasBranchRules ? this.protection : undefined,
+      protection: this.observedProtection(),
       teamSizes: { etcd: this.teamSize },
       variables: { own, inherited: absent(), byEnvironment: {} },
-      actions: { enabled: true },
-      workflows: Object.values(WORKFLOW_OF).map((file) => ({
+      actions: this.actions,
+      workflows: Object.entries(this.workflows).map(([file, state]) => ({
         path: `.github/workflows/${file}`,
-        state: "active",
+        state,
       })),
       areFilesInMain: true,
     };
@@ -114,8 +126,38 @@ export class GitHubScene extends Scene {
       reviewers: Object.fromEntries(reviewers),
       setup,
     });
+    this.facts.pool = this.oidcProvider
+      ? known({ pool: { name: POOL, state: "ACTIVE" }, providers: [this.oidcProvider] })
+      : absent();
     return super.plan({ github: NAME, ...flags });
   }
+
+  /** The observer leaves out the rules that the plan ignores. */
+  private observedProtection(): ProtectionFacts | undefined {
+    const { protection, repository } = this;
+    if (!repository.hasBranchRules) return undefined;
+    if (repository.hasReviewers !== false) return protection;
+    const withoutRules = ({ found, ...rest }: Environment): Environment => ({
+      ...rest,
+      found: found && { name: found.name, deployment_branch_policy: found.deployment_branch_policy ?? null },
+      reviewers: [],
+    });
+    return { ...protection, preview: withoutRules(protection.preview), up: withoutRules(protection.up) };
+  }
+}
+
+function providerCreatedBy(command: string): Provider {
+  const flag = (name: string) => new RegExp(`--${name}="(.*?)"`).exec(command)?.[1] ?? "";
+  const pairs = flag("attribute-mapping")
+    .split(",")
+    .map((pair) => pair.split(/=(.*)/, 2));
+  return {
+    name: `${POOL}/providers/github`,
+    state: "ACTIVE",
+    attributeMapping: Object.fromEntries(pairs),
+    attributeCondition: flag("attribute-condition"),
+    oidc: { issuerUri: "https://token.actions.githubusercontent.com" },
+  };
 }
 
 /** Without reviewers, the environment does not exist. */
@@ -124,11 +166,23 @@ function environment(name: string, reviewers?: readonly Reviewer[], preventsSelf
   if (!reviewers) return { name, path, found: undefined, reviewers: [], patterns: undefined };
   const protection_rules =
     reviewers.length > 0 ? [{ type: "required_reviewers", prevent_self_review: preventsSelfReview }] : [];
+  const deployment_branch_policy =
+    name === "dev" ? { protected_branches: false, custom_branch_policies: true } : null;
   return {
     name,
     path,
-    found: { name, can_admins_bypass: false, protection_rules },
+    found: { name, can_admins_bypass: false, protection_rules, deployment_branch_policy },
     reviewers,
-    patterns: [{ id: 1, name: "main" }],
+    patterns: deployment_branch_policy ? [{ id: 1, name: "main", type: "branch" }] : undefined,
   };
 }
+
+/** The jobs that the plan lets log in. */
+export const admitted = ({ text }: Outcome) => text.match(/(?<=log in as etcd-)\w+$/gm);
+/** The steps that change something on GitHub. */
+export const onGitHub = ({ commands }: Outcome) => commands.filter((command) => command.includes("gh api"));
+/** The bodies of the plan's requests to this path in the repository. */
+export const sentTo = (outcome: Outcome, path: string): unknown[] =>
+  onGitHub(outcome).flatMap((command) =>
+    command.split(" ").includes(`${PATH}/${path}`) ? JSON.parse(/\{.*\}/.exec(command)?.[0] ?? "{}") : [],
+  );

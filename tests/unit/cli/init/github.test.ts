@@ -1,8 +1,8 @@
 import type { Flags } from "../../../../cli/init/goal/goal.ts";
 import { onServiceAccount } from "../../../../cli/preflight/iam.ts";
-import { GitHubScene, TEAM } from "./gitHubScene.ts";
-import { containing, type Outcome } from "./outcome.ts";
-import { accountNamed, PROJECT, Scene } from "./scene.ts";
+import { admitted, GitHubScene, onGitHub, sentTo, TEAM } from "./gitHubScene.ts";
+import { containing } from "./outcome.ts";
+import { accountNamed, PROJECT, Scene, YOU } from "./scene.ts";
 
 let scene: GitHubScene;
 beforeEach(() => {
@@ -12,6 +12,12 @@ beforeEach(() => {
 const REVIEWED = { reviewer: [TEAM] };
 const NO_APPROVER = "nobody can approve a job in dev";
 const LOG_IN = "--role=roles/iam.workloadIdentityUser";
+const MAIN = { name: "main", type: "branch" };
+
+function acceptEveryBranch(): void {
+  const { up } = scene.protection;
+  Object.assign(up, { found: { ...up.found, deployment_branch_policy: null }, patterns: undefined });
+}
 
 function expectStopped(flags: Partial<Flags>, ...texts: string[]): void {
   const { isRefused, problems } = scene.plan(flags);
@@ -19,14 +25,10 @@ function expectStopped(flags: Partial<Flags>, ...texts: string[]): void {
   for (const text of texts) expect(problems.join("\n")).toContain(text);
 }
 
-/** The jobs that the plan lets log in. */
-const admitted = ({ text }: Outcome) => text.match(/(?<=log in as etcd-)\w+$/gm);
-/** The steps that change something on GitHub. */
-const onGitHub = ({ commands }: Outcome) => commands.filter((command) => command.includes("gh api"));
-
 describe("the flags", () => {
   test.each<[Partial<Flags>, string]>([
     [{ github: "a/.." }, "write OWNER/REPO"],
+    [{ github: "a/b;touch x" }, "write OWNER/REPO"],
     [{ github: "" }, "write OWNER/REPO"],
     [{ github: "ghe.example.com/a/b" }, "GitHub Enterprise Server"],
     [{ reviewer: ["$(touch x)"] }, "--reviewer: got"],
@@ -55,6 +57,27 @@ describe("the reviewers", () => {
     expect(problems.filter((text) => text.includes("remove-iam-policy-binding"))).toEqual(
       containing("as etcd-preview", "as etcd-verify", "as etcd-up"),
     );
+  });
+
+  test("--unreviewed adds no ruleset and no reviewer, and keeps those that exist", () => {
+    const { preview, main } = scene.protection;
+    Object.assign(scene.protect(["alice"], 0).protection, { preview, main });
+    acceptEveryBranch();
+    const outcome = scene.plan({ unreviewed: true });
+    expect([sentTo(outcome, "rulesets"), admitted(outcome)]).toEqual([[], ["preview", "verify", "up"]]);
+    expect(sentTo(outcome, "environments/preview-dev")).toEqual([{ deployment_branch_policy: null }]);
+    expect(sentTo(outcome, "environments/dev")).toMatchObject([
+      { reviewers: [{ type: "User", id: 2 }], can_admins_bypass: false },
+    ]);
+    expect(sentTo(outcome, "environments/dev/deployment-branch-policies")).toEqual([MAIN]);
+  });
+
+  test("on a hidden plan, --safe-only removes none", () => {
+    scene.makePrivate("hidden").protect([TEAM]);
+    acceptEveryBranch();
+    const outcome = scene.run({ safeOnly: true });
+    expect(sentTo(outcome, "environments/dev")).toMatchObject([{ reviewers: [{ type: "Team", id: 1 }] }]);
+    expect(sentTo(outcome, "environments/dev/deployment-branch-policies")).toEqual([MAIN]);
   });
 
   test("a seventh is refused", () => {
@@ -90,21 +113,62 @@ test("an environment that also accepts other branches stops the run", () => {
   expectStopped(REVIEWED, 'also accepts the branch "*"', "deployment-branch-policies/4");
 });
 
+describe("main", () => {
+  const EXPOSED = containing("as etcd-verify without", "as etcd-up without");
+  const changeRule = (fields: object) => Object.assign(scene.protection.main.reviews[0] ?? {}, fields);
+  const setBots = (workflowPermissions: object) =>
+    Object.assign(scene.protection, { workflowPermissions, hasValidCodeOwners: true });
+  beforeEach(() => void scene.protect([TEAM]).setUp());
+
+  test.each([
+    { required_approving_review_count: 0 },
+    { dismiss_stale_reviews_on_push: false },
+    { require_code_owner_review: false },
+  ])("is exposed by a rule with %j, and only gets a new ruleset, which closes that gap", (weakness) => {
+    setBots({ can_approve_pull_request_reviews: true });
+    changeRule({ require_code_owner_review: true });
+    expect(scene.audit()).toMatchObject({ problems: [], commands: [] });
+    changeRule(weakness);
+    const outcome = scene.audit();
+    expect([outcome.problems, outcome.commands.length]).toEqual([EXPOSED, 1]);
+    const parameters = {
+      required_approving_review_count: 1,
+      dismiss_stale_reviews_on_push: true,
+      require_code_owner_review: true,
+    };
+    expect(sentTo(outcome, "rulesets")).toMatchObject([{ rules: [{ parameters }, {}, {}] }]);
+  });
+
+  test("needs no code owners if workflows cannot approve, and an approval of the last push counts as renewed", () => {
+    changeRule({ dismiss_stale_reviews_on_push: false, require_last_push_approval: true });
+    expect(scene.audit()).toMatchObject({ problems: [], commands: [] });
+    // If GitHub does not say whether they can, they can.
+    setBots({});
+    expect(scene.audit().problems).toEqual(EXPOSED);
+  });
+});
+
 test("the provider is refused beforehand if an organisation policy forbids GitHub", () => {
   scene.orgPolicies = { "iam.workloadIdentityPoolProviders": { listPolicy: { allValues: "DENY" } } };
   expect(scene.plan(REVIEWED).problems).toEqual(containing("forbids GitHub"));
 });
 
-test("with OS Login set up first, only etcd-up may impersonate the login account", () => {
-  scene
-    .set({ osLoginServiceAccount: accountNamed("etcd-ssh") })
-    .accounts.push({ email: accountNamed("etcd-ssh") });
-  scene.protect([TEAM]).setUp();
-  expect(scene.grantsOn(onServiceAccount(accountNamed("etcd-ssh"), PROJECT))).toEqual([
-    `roles/iam.serviceAccountTokenCreator serviceAccount:${accountNamed("etcd-up")}`,
-  ]);
-  expect(scene.audit().commands.join()).not.toContain("TokenCreator");
-});
+test.each(["first", "in the same run"])(
+  "with OS Login set up %s, only etcd-up may impersonate the login account",
+  (when) => {
+    const account = onServiceAccount(accountNamed("etcd-ssh"), PROJECT);
+    const grants = () => scene.grantsOn(account).filter((grant) => !grant.endsWith(YOU));
+    if (when === "first")
+      scene.set({ osLoginServiceAccount: account.label }).accounts.push({ email: account.label });
+    scene.protect([TEAM]).setUp({ osLogin: when !== "first" });
+    expect(grants()).toEqual([
+      `roles/iam.serviceAccountTokenCreator serviceAccount:${accountNamed("etcd-up")}`,
+    ]);
+    expect(scene.audit().commands.join()).not.toContain("TokenCreator");
+    scene.setPolicy(account, {});
+    expect(scene.audit().commands).toEqual([expect.stringMatching(/etcd-up@.*TokenCreator/)]);
+  },
+);
 
 describe("the plan", () => {
   test.each(["public", "enterprise"] as const)("%s keeps reviewers required", (plan) => {
@@ -132,13 +196,38 @@ describe("the plan", () => {
     );
   });
 
+  test("a downgrade to Team gets no grant until etcd-preview's is revoked", () => {
+    scene.makePrivate("enterprise").protect([TEAM]).setUp().makePrivate("team");
+    expect(scene.audit().problems).toEqual(
+      containing("as etcd-preview without", "GCP_UP_SERVICE_ACCOUNT_DEV lets the workflows deploy any"),
+    );
+    expectStopped(REVIEWED, "as etcd-preview without");
+    scene.isDeployed = false;
+    expect(scene.audit().problems).toEqual(containing("as etcd-preview without", "as etcd-up without"));
+  });
+
+  test("an upgrade requires reviewers, and keeps the limit to safe changes until GitHub shows them", () => {
+    scene.makePrivate("team").protect([]).setUp().makePrivate("enterprise");
+    expectStopped({}, "the environment dev has no reviewers");
+    expect(scene.audit(REVIEWED).commands.join()).not.toContain("DELETE");
+    const outcome = scene.run(REVIEWED);
+    expect([admitted(outcome), outcome.text]).toEqual([
+      ["preview"],
+      expect.stringContaining("Set the variable GCP_UP_SERVICE_ACCOUNT_DEV"),
+    ]);
+    expect(outcome.actions?.filter(({ command }) => /DELETE .*SAFE_UP/.test(command ?? ""))).toMatchObject([
+      { admits: { jobs: ["up"] } },
+    ]);
+  });
+
   test("a hidden one has a problem with each grant to an environment that no workflow uses", () => {
-    scene.protect([TEAM]).setUp().makePrivate("hidden").isDeployed = false;
+    scene.makePrivate("enterprise").protect([TEAM]).setUp().makePrivate("hidden").isDeployed = false;
     expect(scene.audit().problems).toEqual(containing("as etcd-preview without", "as etcd-up without"));
   });
 
   test("a hidden one gets no grant from a dry run that also changes its environment", () => {
     scene
+      .makePrivate("enterprise")
       .protect([TEAM])
       .setUp()
       .makePrivate("hidden")
@@ -161,12 +250,48 @@ describe("the plan", () => {
 describe("without required reviewers", () => {
   beforeEach(() => void scene.makePrivate("team"));
 
-  test("an unreviewed stack keeps its previews and its overrides", () => {
-    const outcome = scene.plan({ unreviewed: true });
-    expect([admitted(outcome), outcome.text.includes("SAFE_UP")]).toEqual([
-      ["preview", "verify", "up"],
-      false,
-    ]);
+  test("an unreviewed stack keeps its previews and its overrides, and is told to require the checks", () => {
+    const outcome = scene.run({ unreviewed: true });
+    expect(admitted(outcome)).toEqual(["preview", "verify", "up"]);
+    expect(outcome.text).not.toMatch(/SAFE_UP|Free plan/);
+    expect(outcome.next).toContain("required_status_checks");
+  });
+
+  test("a stack that only nightly.yml names gets only etcd-verify", () => {
+    scene.isDeployed = false;
+    const outcome = scene.plan();
+    expect([admitted(outcome), sentTo(outcome, "rulesets").length]).toEqual([["verify"], 1]);
+    expect(outcome.commands.join()).not.toMatch(/environments|etcd-up/);
+    expect(scene.protect([]).setUp().audit()).toMatchObject({ problems: [], commands: [] });
+  });
+
+  test("0.5.0's setup for such a stack, with environments and all three accounts, needs no change, but has a problem on Free", () => {
+    scene.protect([]).setUp({ unreviewed: true }).isDeployed = false;
+    for (const name of ["etcd-preview", "etcd-up"])
+      scene.setPolicy(onServiceAccount(accountNamed(name), PROJECT), {});
+    expect(scene.audit()).toMatchObject({ problems: [], commands: [] });
+    expect(scene.makePrivate("free").audit().problems).toEqual(
+      containing("Free plan", "as etcd-verify without"),
+    );
+  });
+
+  test("init explains the mode, and what it means for someone who works alone", () => {
+    const warnings = scene.plan({ reviewer: ["you"] }).warnings.join();
+    for (const text of [
+      "no preview of dev",
+      "only what the guard calls Safe",
+      "takes no overrides",
+      "github-actions.md#deploy-prod-by-hand",
+      `controls every VM in ${PROJECT} and can write the state`,
+      "anyone with write access can approve one until .github/CODEOWNERS names the reviewers",
+      "everyone who can merge deploys dev",
+    ])
+      expect(warnings).toContain(text);
+  });
+
+  test("a reviewing team of two is not warned that its pull requests cannot be merged", () => {
+    scene.teamSize = 2;
+    expect(scene.audit(REVIEWED).warnings.join()).not.toContain("nobody can approve a pull request");
   });
 
   test("someone who works alone needs a pull request, but no approval", () => {
@@ -201,9 +326,32 @@ describe("without required reviewers", () => {
     });
     expect(scene.audit().problems).toEqual(containing('also accepts the branch "*"', "as etcd-up without"));
   });
+});
 
-  test("a project whose accounts another stack's variable names is refused", () => {
-    scene.variables.GCP_SAFE_UP_SERVICE_ACCOUNT_STAGING = accountNamed("etcd-up");
-    expectStopped({}, "GCP_SAFE_UP_SERVICE_ACCOUNT_STAGING shows that another stack");
+describe("two stacks may not share", () => {
+  test.each(["GCP_UP_SERVICE_ACCOUNT_STAGING", "GCP_SAFE_UP_SERVICE_ACCOUNT_STAGING"])(
+    "the accounts that %s names",
+    (name) => {
+      scene.variables[name] = accountNamed("etcd-up");
+      for (const flags of [{}, { unreviewed: true }])
+        expectStopped(flags, `${name} shows that another stack`);
+    },
+  );
+
+  const kmsKey = "projects/shared/locations/us/keyRings/pulumi/cryptoKeys/etcd";
+  test.each([
+    ["a project", { provider: { project: PROJECT } }, "dev and prod would share the accounts"],
+    [
+      "a state bucket",
+      {
+        provider: { project: "prod" },
+        envFile: "export PROJECT=prod\nexport PULUMI_BACKEND_URL=gs://shared\n",
+      },
+      "could read the state of prod",
+    ],
+    ["a key", { secretsProvider: `gcpkms://${kmsKey}` }, "could decrypt the secrets of prod"],
+  ])("%s", (_, prod, reason) => {
+    Object.assign(scene, { alsoDeployed: ["prod"], otherStacks: { prod } });
+    expect(() => scene.plan({ unreviewed: true, bucket: "shared", kmsKey })).toThrow(reason);
   });
 });

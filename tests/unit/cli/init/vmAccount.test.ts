@@ -1,7 +1,7 @@
 import { CREATED_BY_INIT } from "../../../../cli/init/decide/answers/vmAccount.ts";
 import { onBucket, onServiceAccount } from "../../../../cli/preflight/iam.ts";
 import { containing } from "./outcome.ts";
-import { accountNamed, BACKUP_FLAGS, CONTROLLERS, PROJECT, Scene, SECRET, writes } from "./scene.ts";
+import { accountNamed, BACKUP_FLAGS, CONTROLLERS, PROJECT, Scene, SECRET, writes, YOU } from "./scene.ts";
 
 let scene: Scene;
 beforeEach(() => {
@@ -67,4 +67,18 @@ test("a copy of the stack's file may not run another cluster as that account", (
   });
   expect(scene.plan().problems).toEqual(containing("remove serviceAccountEmail from Pulumi.copy.yaml"));
   expect(scene.set({ serviceAccountEmail: undefined }).plan().problems).toEqual([]);
+});
+
+test("after a late change of namePrefix, the advice leads to an account that may add backups", () => {
+  scene.run(BACKUP_FLAGS);
+  expect(scene.set({ namePrefix: "blue" }).plan().text).toMatch(
+    /remove serviceAccountEmail .* with --backup-bucket/,
+  );
+  expect(scene.set({ serviceAccountEmail: undefined }).plan(BACKUP_FLAGS).text).toMatch(
+    /remove-iam-policy-binding .*:etcd-controller@/,
+  );
+  const bucket = onBucket(BACKUP_FLAGS.backupBucket);
+  scene.setPolicy(bucket, { bindings: [{ role: "roles/storage.admin", members: [YOU] }] });
+  scene.run(BACKUP_FLAGS);
+  expect(grants()).toContain(writes(`blue-${CONTROLLERS}`));
 });
