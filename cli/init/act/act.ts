@@ -35,12 +35,12 @@ export async function act(
     // Cloud Monitoring is not among the first checks' APIs, but an earlier action may have enabled it.
     const when = ({ message }: Error) =>
       isPropagating(disabledApiIn(message), goal, access) ||
-      (!command && !!disabledApiIn(message)) ||
+      (!!effect && !!disabledApiIn(message)) ||
       !!retryOn?.test(message);
     await retry({ ...PROPAGATION, limitS, when }, async () => {
       if (admits) await requireProtection(admits.gate, admits.jobs);
       if (command) await runCommand(action, command, goal.local.dir);
-      else await callMonitoring(effect).catch(({ message }: Error) => fail(action, message));
+      if (effect) await callMonitoring(effect).catch(({ message }: Error) => fail(action, message));
     });
     if (action.completesProtection) await requireProtection(action.completesProtection);
     if (action.endsRunWith) throw new Error(action.endsRunWith);

@@ -1,14 +1,14 @@
 import type { Monitoring } from "../../alerts/monitoringApi.ts";
 import { deliveryTo } from "../../alerts/policies.ts";
-import { type Effect, NEW_CHANNEL } from "../decide/action.ts";
+import { type MonitoringEffect, NEW_CHANNEL } from "../decide/action.ts";
 
 /** Returns the function that makes a change in Cloud Monitoring. It remembers the name that Google gives the new channel. */
-export function monitoringCaller(monitoring: Monitoring): (effect: Effect | undefined) => Promise<unknown> {
+export function monitoringCaller(monitoring: Monitoring): (effect: MonitoringEffect) => Promise<unknown> {
   let newChannel = "";
   const delivery = (channels: readonly string[] | undefined) =>
     channels && deliveryTo(channels.map((name) => (name === NEW_CHANNEL ? newChannel : name)));
   return async (effect) => {
-    switch (effect?.kind) {
+    switch (effect.kind) {
       case "createMetrics":
         return monitoring.createMetrics(effect.location);
       case "createChannel": {
@@ -26,8 +26,6 @@ export function monitoringCaller(monitoring: Monitoring): (effect: Effect | unde
         return monitoring.update(effect.name, { ...effect.fields, ...delivery(effect.channels) });
       case "deleteAlertPolicy":
         return monitoring.delete(effect.name);
-      default:
-        throw new Error(`a step of the kind ${effect?.kind} needs a command`);
     }
   };
 }

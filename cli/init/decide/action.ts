@@ -1,19 +1,15 @@
 import { shellQuote } from "../../../core/controller/shell.ts";
-import type { Binding, Policy } from "../../iamPolicy.ts";
-import type { IamResource } from "../../preflight/iam.ts";
 import type { Need } from "../../preflight/permissions.ts";
 import type { Use } from "../../preflight/policies.ts";
-import type { BucketDescription, ServiceAccount } from "../facts/facts.ts";
 import type { Job } from "../goal/jobs.ts";
 import type { Gate } from "./github/gate.ts";
 
 /** One change, as data. `init` runs exactly the shell command that `--dry-run` prints. */
 export interface Action {
   readonly title: string;
-  /** Only the changes in Cloud Monitoring have none, because gcloud lacks their commands. `--dry-run` just names those. */
   readonly command?: string;
-  /** What the change does to the stack, its buckets, accounts, roles or alerts. */
-  readonly effect?: Effect;
+  /** A change in Cloud Monitoring has this instead, because gcloud lacks its command. `--dry-run` just names such a change. */
+  readonly effect?: MonitoringEffect;
   readonly needs?: Need | undefined;
   /** A role that `pulumi up` needs, and that this gives to the login. */
   readonly grants?: string;
@@ -34,25 +30,6 @@ export interface Action {
   /** Whether the command is safe only once earlier ones are known to have worked. `--dry-run` does not print it. */
   readonly isEarly?: boolean;
 }
-
-export type Effect =
-  | { readonly kind: "enableApis"; readonly project: string; readonly apis: readonly string[] }
-  | {
-      readonly kind: "createBucket";
-      readonly bucket: string;
-      readonly project: string;
-      readonly location: string;
-    }
-  | { readonly kind: "updateBucket"; readonly bucket: string; readonly fields: Partial<BucketDescription> }
-  | { readonly kind: "createKey"; readonly key: string }
-  | { readonly kind: "createAccount"; readonly account: ServiceAccount }
-  | ({ readonly kind: "grant"; readonly on: IamResource } & Binding)
-  | { readonly kind: "setPolicy"; readonly on: IamResource; readonly policy: Policy }
-  | { readonly kind: "writeEnvFile"; readonly text: string }
-  | { readonly kind: "createStack"; readonly secretsProvider: string }
-  /** The keys have their namespace, as in `gcp:project`. */
-  | { readonly kind: "setConfig"; readonly config: Readonly<Record<string, string>> }
-  | MonitoringEffect;
 
 export type MonitoringEffect =
   | { readonly kind: "createMetrics"; readonly location: string }

@@ -23,7 +23,6 @@ export function enableApis(apis: readonly string[], project: string): Action[] {
   const action: Action = {
     title: `Enable ${apis.join(", ")}`,
     command: enableCommand(apis, project),
-    effect: { kind: "enableApis", project, apis },
     needs: installerNeed("serviceusage.services.enable", project),
   };
   return apis.length > 0 ? [action] : [];

@@ -62,7 +62,7 @@ export function accessTo(
 
 /** The bare step, for a grant whose permission has been checked already. */
 export function grantStep({ on, member, role, title }: TitledGrant): Action {
-  return { title, command: grantCommand(on, member, role), effect: { kind: "grant", on, member, role } };
+  return { title, command: grantCommand(on, member, role) };
 }
 
 export function grantAction(grant: TitledGrant): Action {

@@ -24,7 +24,6 @@ export function createAccount(
   return {
     title: `Create the service account ${email} ${purpose}`,
     command: `gcloud iam service-accounts create ${[id, ...flags, `--project=${project}`].map(shellQuote).join(" ")}`,
-    effect: { kind: "createAccount", account: { email, description: names?.description } },
     needs: installerNeed("iam.serviceAccounts.create", project),
   };
 }

@@ -28,12 +28,6 @@ const SETTINGS: Readonly<Record<string, (bucket: BucketDescription) => unknown>>
   [`--retention-period=${RETENTION_DAYS}d`]: (bucket) => bucket.retentionPolicy,
 };
 
-/** How Google describes a bucket that has those settings. */
-const PROTECTED = {
-  iamConfiguration: { uniformBucketLevelAccess: { enabled: true }, publicAccessPrevention: "enforced" },
-  retentionPolicy: {},
-};
-
 /** The bucket as it is, and the steps that give it its settings. */
 export interface BackupBucket extends Part {
   /** Undefined if the bucket is yet to be created. */
@@ -71,7 +65,6 @@ function newBucket(goal: BackupGoal, found: BackupBucketFacts, { orgPolicies }: 
   const create: Action = {
     title: `Create the bucket gs://${bucket} for backups, in ${region} in the project ${project}. It protects each backup for ${RETENTION_DAYS} days`,
     command: `gcloud storage buckets create gs://${bucket} --location=${region} ${Object.keys(SETTINGS).join(" ")} --project=${project}`,
-    effect: { kind: "createBucket", bucket, project, location: region },
     needs: installerNeed("storage.buckets.create", project),
   };
   // The first checks cover billing and organisation policies only in the cluster's project.
@@ -165,11 +158,6 @@ function update({ bucket, project }: BackupGoal, flags: readonly string[], setsL
   return {
     title: `Update gs://${bucket}: ${changes.join("; ")}`,
     command: setsLifecycle ? withJsonFile(LIFECYCLE, `${command} --lifecycle-file="$FILE"`) : command,
-    effect: {
-      kind: "updateBucket",
-      bucket,
-      fields: { ...PROTECTED, ...(setsLifecycle && { lifecycle: LIFECYCLE }) },
-    },
     // The administrator's role may have only just been granted.
     retryOn: /storage\.buckets\.(get|update) access/,
   };

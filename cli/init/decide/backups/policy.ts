@@ -1,7 +1,6 @@
 import { WRITER_ROLE } from "../../../../core/etcd/backup.ts";
 import { type Binding, bindingsIn, hasBinding, type Policy } from "../../../iamPolicy.ts";
 import { ACCOUNT_NOT_PROPAGATED } from "../../../preflight/googleErrors.ts";
-import { onBucket } from "../../../preflight/iam.ts";
 import { rolesOf } from "../../../preflight/roles.ts";
 import { type Holder, STORAGE_ADMIN_ROLE } from "../../../preflight/roleTable.ts";
 import type { BackupGoal } from "../../goal/backups.ts";
@@ -104,7 +103,6 @@ export function policyActions(
         written,
         `gcloud storage buckets set-iam-policy gs://${goal.bucket} "$FILE" --project=${goal.project} --quiet`,
       ),
-      effect: { kind: "setPolicy", on: onBucket(goal.bucket), policy: written },
       retryOn: ACCOUNT_NOT_PROPAGATED.amongOtherMembers,
     },
   ];

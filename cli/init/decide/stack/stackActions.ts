@@ -39,13 +39,11 @@ export function stackActions(
     text !== local.envFile && {
       title: `Write Pulumi.${stack}.env, which tells Pulumi where the state is`,
       command: `printf '%s' ${shellQuote(text)} >Pulumi.${stack}.env`,
-      effect: { kind: "writeEnvFile", text },
     },
     "bucket" in backend &&
       !isCreated && {
         title: `Create the stack ${stack}`,
         command: `${pulumiFor(goal)} stack init ${stack} --secrets-provider=${secretsProviderOf(backend)}`,
-        effect: { kind: "createStack", secretsProvider: secretsProviderOf(backend) },
         retryOn: NO_ROLE_YET,
         // The stack was not checked as a new one, because it might have been in a bucket that this login could not read.
         endsRunWith: mayExist
@@ -75,7 +73,6 @@ function setConfig(goal: Goal, config: Record<string, string>): Action[] {
   const action: Action = {
     title: `Set in Pulumi.${goal.local.stack}.yaml: ${pairs.join(" ")}`,
     command: `${pulumiFor(goal)} config set-all --stack ${shellQuote(stackName(goal))} ${values}`,
-    effect: { kind: "setConfig", config },
     retryOn: NO_ROLE_YET,
   };
   return pairs.length > 0 ? [action] : [];

@@ -118,7 +118,6 @@ function newBucket(situation: Situation, bucket: string): Action[] {
   const create: Action = {
     title: `Create the bucket gs://${bucket} for Pulumi's state`,
     command: `gcloud storage buckets create gs://${bucket} --location=${settings.region} --uniform-bucket-level-access --public-access-prevention --project=${project}`,
-    effect: { kind: "createBucket", bucket, project, location: settings.region },
     needs: installerNeed("storage.buckets.create", project),
     uses: bucketUses(
       SOFT_DELETE_SECONDS,
@@ -166,11 +165,6 @@ function keepVersions(bucket: string, project: string): Action {
       KEEP_OLD_STATES,
       `gcloud storage buckets update gs://${bucket} --versioning --lifecycle-file="$FILE" --project=${project}`,
     ),
-    effect: {
-      kind: "updateBucket",
-      bucket,
-      fields: { versioning: { enabled: true }, lifecycle: KEEP_OLD_STATES },
-    },
   };
 }
 

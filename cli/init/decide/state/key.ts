@@ -49,7 +49,6 @@ function newKey(situation: Situation, key: string, use: Role): Action[] {
   const createKey: Action = {
     title: `Create the KMS key ${id}, which encrypts the secrets in the state`,
     command: `gcloud kms keys create ${id} --keyring=${ring} --purpose=encryption --rotation-period=90d --next-rotation-time=+p90d ${place.join(" ")}`,
-    effect: { kind: "createKey", key },
     needs: needs("cloudkms.cryptoKeys.create"),
     uses: [
       {

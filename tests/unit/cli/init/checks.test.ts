@@ -68,7 +68,7 @@ test("a stack whose state cannot be read is neither taken for a new one, nor cal
   const { actions, text } = scene.set({ backupBucket: undefined, alerts: undefined }).plan();
   expect(text).not.toMatch(/etcd-backups|alert policy/);
   expect(actions).toMatchObject([
-    { effect: { kind: "createStack" }, endsRunWith: expect.stringContaining("run init again") },
+    { title: "Create the stack dev", endsRunWith: expect.stringContaining("run init again") },
   ]);
 });
 

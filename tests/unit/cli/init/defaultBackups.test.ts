@@ -2,7 +2,7 @@ import { CREATED_BY_INIT } from "../../../../cli/init/decide/answers/vmAccount.t
 import { renderCheckResults } from "../../../../cli/preflight/checkResult.ts";
 import { known } from "../../../../cli/preflight/fact.ts";
 import { onBucket } from "../../../../cli/preflight/iam.ts";
-import { applyEffect } from "./effects.ts";
+import { applyAction } from "./effects.ts";
 import { containing } from "./outcome.ts";
 import {
   accountNamed,
@@ -145,7 +145,7 @@ test("killed after any of its steps, a rerun finishes the backups", () => {
   expect(actions.length).toBeGreaterThan(10);
   for (const done of actions.keys()) {
     scene = new Scene().set({ deletionProtection: undefined, alerts: false });
-    for (const { effect } of actions.slice(0, done)) applyEffect(scene, effect);
+    for (const action of actions.slice(0, done)) applyAction(scene, action);
     expect(scene.settings.backupBucket).toBeUndefined();
     expect(scene.run().warnings).toEqual([]);
     expect(scene.settings).toMatchObject({ backupBucket: NAME, serviceAccountEmail: CONTROLLERS });

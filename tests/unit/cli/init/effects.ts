@@ -1,11 +1,16 @@
 import { randomUUID } from "node:crypto";
 import type { AlertPolicy } from "../../../../cli/alerts/monitoringApi.ts";
-import { type Effect, NEW_CHANNEL } from "../../../../cli/init/decide/action.ts";
-import { inNamespace } from "../../../../cli/preflight/stackFile.ts";
+import { type Action, type MonitoringEffect, NEW_CHANNEL } from "../../../../cli/init/decide/action.ts";
+import { applyCommand } from "./commands.ts";
 import type { Scene } from "./scene.ts";
 
-/** Changes a scene as an action would change the world. GitHub's actions have no effect that a scene models. */
-export function applyEffect(scene: Scene, effect: Effect | undefined): void {
+/** Changes a scene as an action would change the world. */
+export function applyAction(scene: Scene, { command, effect }: Action): void {
+  if (command) applyCommand(scene, command);
+  if (effect) applyEffect(scene, effect);
+}
+
+function applyEffect(scene: Scene, effect: MonitoringEffect): void {
   const { monitoring } = scene;
   const delivery = (channels: readonly string[] | undefined) =>
     channels && {
@@ -13,38 +18,7 @@ export function applyEffect(scene: Scene, effect: Effect | undefined): void {
         name === NEW_CHANNEL ? monitoring.channels.at(-1)?.name : name,
       ),
     };
-  switch (effect?.kind) {
-    case "enableApis":
-      scene.apis.push(...effect.apis);
-      break;
-    case "createBucket":
-      scene.addBucket(effect.bucket, effect.project, { location: effect.location });
-      break;
-    case "updateBucket":
-      Object.assign(scene.buckets[effect.bucket]?.description ?? {}, effect.fields);
-      break;
-    case "createKey":
-      scene.hasKey = true;
-      break;
-    case "createAccount":
-      scene.accounts.push(effect.account);
-      break;
-    case "grant":
-      scene.grant(effect.on, effect.member, effect.role);
-      break;
-    case "setPolicy":
-      scene.setPolicy(effect.on, effect.policy);
-      break;
-    case "writeEnvFile":
-      scene.envFile = effect.text;
-      break;
-    case "createStack":
-      [scene.resources, scene.secretsProvider] = [0, effect.secretsProvider];
-      break;
-    case "setConfig":
-      scene.set(inNamespace(effect.config, "etcd-on-gce"));
-      Object.assign(scene.provider, inNamespace(effect.config, "gcp"));
-      break;
+  switch (effect.kind) {
     case "createChannel": {
       const { address } = effect;
       const name = `channel ${monitoring.channels.length} of ${address}`;

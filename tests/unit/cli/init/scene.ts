@@ -30,7 +30,7 @@ import { backupName } from "../../../../core/etcd/backup.ts";
 import { prefixed } from "../../../../core/etcd/topology.ts";
 import { ownAccountId } from "../../../../core/plan/vmShape.ts";
 import { shippedSettings } from "../../../stacks/index.ts";
-import { applyEffect } from "./effects.ts";
+import { applyAction } from "./effects.ts";
 import { type Outcome, outcomeOf } from "./outcome.ts";
 
 export const PROJECT = "my-dev-project";
@@ -128,11 +128,11 @@ export class Scene {
     return outcomeOf(decide(goal, this.observe(goal)));
   }
 
-  /** Applies a plan's effects. @throws Error if the plan has a problem. */
+  /** Applies a plan's actions. @throws Error if the plan has a problem. */
   run(flags: Partial<Flags> = {}): Outcome {
     const outcome = this.plan(flags);
     if (!outcome.actions || outcome.problems.length > 0) throw new Error(outcome.problems.join("\n"));
-    for (const action of outcome.actions) applyEffect(this, action.effect);
+    for (const action of outcome.actions) applyAction(this, action);
     return outcome;
   }
 

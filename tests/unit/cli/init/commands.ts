@@ -1,0 +1,65 @@
+import { onBucket, onKey, onProject, onServiceAccount, onSubnet } from "../../../../cli/preflight/iam.ts";
+import { inNamespace } from "../../../../cli/preflight/stackFile.ts";
+import type { Scene } from "./scene.ts";
+
+/** Changes a scene as one of `init`'s commands would change the world. A scene does not model the other commands. */
+export function applyCommand(scene: Scene, command: string): void {
+  const words = wordsOf(command);
+  const has = (text: string) => ` ${words.join(" ")} `.includes(` ${text} `);
+  const after = (word: string) => words[words.indexOf(word) + 1] ?? "";
+  const flag = (name: string) => words.find((word) => word.startsWith(`--${name}=`))?.replace(/^.*?=/, "");
+  const [project = "", printed] = [flag("project"), after("%s")];
+  const bucket = words.find((word) => word.startsWith("gs://"))?.replace("gs://", "") ?? "";
+
+  if (has("services enable")) scene.apis.push(...words.filter((word) => word.endsWith(".googleapis.com")));
+  if (has("keys create")) scene.hasKey = true;
+  if (has("service-accounts create")) {
+    const email = `${after("create")}@${project}.iam.gserviceaccount.com`;
+    scene.accounts.push({ email, description: flag("description") });
+  }
+  if (has("buckets create")) scene.addBucket(bucket, project, { location: flag("location") ?? "US" });
+  if (has("buckets create") || has("buckets update")) {
+    const description = scene.buckets[bucket]?.description;
+    if (!description) throw new Error(`gs://${bucket} does not exist`);
+    const iamConfiguration = {
+      ...description.iamConfiguration,
+      ...(has("--uniform-bucket-level-access") && { uniformBucketLevelAccess: { enabled: true } }),
+      ...(has("--public-access-prevention") && { publicAccessPrevention: "enforced" }),
+    };
+    Object.assign(
+      description,
+      { iamConfiguration },
+      has("--versioning") && { versioning: { enabled: true } },
+      flag("retention-period") && { retentionPolicy: {} },
+      flag("lifecycle-file") && { lifecycle: JSON.parse(printed) },
+    );
+  }
+  if (has("buckets set-iam-policy")) scene.setPolicy(onBucket(bucket), JSON.parse(printed));
+  if (has("add-iam-policy-binding")) {
+    const name = after("add-iam-policy-binding");
+    const on = {
+      projects: onProject(name),
+      storage: onBucket(bucket),
+      kms: onKey(name),
+      iam: onServiceAccount(name, project),
+      compute: onSubnet(`projects/${project}/regions/${flag("region")}/subnetworks/${name}`),
+    }[after("gcloud")];
+    if (!on) throw new Error(`cannot tell what this grants a role on: ${command}`);
+    scene.grant(on, flag("member") ?? "", flag("role") ?? "");
+  }
+
+  if (has(`>Pulumi.${scene.stack}.env`)) scene.envFile = printed;
+  if (has("pulumi stack init")) [scene.resources, scene.secretsProvider] = [0, flag("secrets-provider")];
+  if (has("pulumi config set-all")) {
+    const pairs = words.filter((_, index) => words[index - 1] === "--plaintext");
+    const config = Object.fromEntries(pairs.map((pair) => pair.split(/=(.*)/s)));
+    scene.set(inNamespace(config, "etcd-on-gce"));
+    Object.assign(scene.provider, inNamespace(config, "gcp"));
+  }
+}
+
+/** Splits a command at its spaces, and undoes `shellQuote`. */
+function wordsOf(command: string): string[] {
+  const words = command.match(/(?:'[^']*'|\\'|[^\s'])+/g) ?? [];
+  return words.map((word) => word.replace(/'([^']*)'|\\(')/g, "$1$2"));
+}
