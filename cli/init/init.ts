@@ -31,7 +31,7 @@ export async function runInit(options: InitOptions): Promise<0 | 1> {
   const access = accessOf(goal, facts);
   const session = login && access.canGoOn ? { access: facts, login } : undefined;
   const enable = enableLookUpApis(goal, access);
-  let plan = session ? await firstPlan(goal, session, enable) : { results: access.results };
+  let plan = session ? await firstPlan(goal, session, access, enable) : { results: access.results };
   err(`${renderCheckResults(plan.results)}\n`);
 
   const report = (actions: readonly Action[], text: string) => {
@@ -73,10 +73,15 @@ export async function runInit(options: InitOptions): Promise<0 | 1> {
 }
 
 /** @param enable the step that has to come before any further look-up, if there is one. */
-async function firstPlan(goal: Goal, session: Session, enable: Action | undefined): Promise<Plan> {
+async function firstPlan(
+  goal: Goal,
+  session: Session,
+  access: Access,
+  enable: Action | undefined,
+): Promise<Plan> {
   if (!enable) return decide(goal, await observe(goal, session));
   const permissions = await observePermissions(session.login, enable.needs ? [enable.needs] : []);
-  return planLookUpApis(goal, accessOf(goal, session.access), enable, permissions);
+  return planLookUpApis(goal, access, enable, permissions);
 }
 
 /** An API that this run has enabled does not answer yet. */

@@ -27,7 +27,7 @@ export interface AccessFacts {
     readonly credentials: DefaultCredentials;
     readonly project: Fact<Project>;
     readonly isBillingEnabled: Fact<boolean>;
-    /** The enabled APIs of the project, and of {@link homeProjectOf} the login. */
+    /** The enabled APIs of the project, and of the login's own project if it is a service account. */
     readonly apis: ByName<readonly string[]>;
   };
 }
@@ -75,7 +75,7 @@ export function checkAccess(
   if (project.status === "problem") return { results: [...results, skipped], canGoOn: false };
 
   const [account, billing] = [login.value?.account, google.isBillingEnabled];
-  const home = homeProjectOf(account);
+  const home = projectOfAccount(account ?? "");
   return {
     results: [
       ...results,
@@ -88,11 +88,6 @@ export function checkAccess(
     project: google.project.value,
     disabledApis: apis.value && disabledAmong(neededApis, apis.value),
   };
-}
-
-/** Google counts a service account's calls to some APIs against the account's own project, and refuses them if the API is disabled there. */
-export function homeProjectOf(account = ""): string | undefined {
-  return projectOfAccount(account);
 }
 
 export function checkGcloud(login: AccessFacts["login"]): CheckResult {
@@ -153,6 +148,7 @@ function checkProject(id: string, project: Fact<Project>, apis: Fact<unknown>): 
     : problem("Project", `${id} is being deleted`, `gcloud projects undelete ${id}`);
 }
 
+/** Google counts a service account's calls to some APIs against the account's own project, and refuses them if the API is disabled there. */
 function checkHomeProject(home: string, enabled: readonly string[] | undefined): CheckResult[] {
   const check = "Your service account's project";
   const disabled = disabledAmong(ACCOUNT_PROJECT_APIS, enabled ?? []);

@@ -1,7 +1,12 @@
 /** The result of one look-up, as plain data: a value, the knowledge that there is none, or the reason why nobody can tell. */
 export type Fact<T> =
   | { readonly state: "known"; readonly value: T }
-  | { readonly state: "absent"; readonly value?: undefined; readonly reason: string }
+  | {
+      readonly state: "absent";
+      readonly value?: undefined;
+      readonly reason: string;
+      readonly advice?: undefined;
+    }
   | Unreadable;
 
 export interface Unreadable {

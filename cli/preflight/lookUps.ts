@@ -3,9 +3,10 @@
 import { googleJsonIn } from "../../client/http/googleJson.ts";
 import { httpRequest } from "../../client/http/request.ts";
 import { at } from "../../core/json.ts";
+import { projectOfAccount } from "../../core/serviceAccounts.ts";
 import { baseName, gcloudJson } from "../gcloud.ts";
 import { Policy } from "../iamPolicy.ts";
-import { type AccessFacts, homeProjectOf } from "./access.ts";
+import type { AccessFacts } from "./access.ts";
 import type { CapacityFacts, MachineType, Quota, Region } from "./capacity.ts";
 import { type ByName, type Fact, factOf, factsOf, known } from "./fact.ts";
 import type { IamResource } from "./iam.ts";
@@ -43,7 +44,7 @@ export async function observeAccess(id: string): Promise<{ facts: AccessFacts; l
     observeDefaultCredentials(),
     observeProject(id),
     observeBilling(id),
-    factsOf([id, homeProjectOf(account) ?? id], observeApis),
+    factsOf([id, projectOfAccount(account ?? "") ?? id], observeApis),
   ]);
   const google = { credentials, project, isBillingEnabled, apis };
   return { facts: { ...tools, login: known({ account }), google }, login: login.value };

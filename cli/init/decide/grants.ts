@@ -7,27 +7,23 @@ import type { Need } from "../../preflight/permissions.ts";
 import type { Role } from "../../preflight/roles.ts";
 import type { Facts } from "../facts/facts.ts";
 import type { Action } from "./action.ts";
+import { isCreatedNow } from "./answers/missingResources.ts";
 import type { Situation } from "./answers/situation.ts";
 import type { Part } from "./part.ts";
 
 /** A role that a member should have on a resource. */
 export interface Grant extends Binding {
   readonly on: IamResource;
-  /** If this run creates the resource, the project in which it does. */
-  readonly createdIn?: string | undefined;
-}
-
-export interface TitledGrant extends Grant {
   readonly title: string;
 }
 
 /** A row of the table for a service account. @param name what the title calls the account. */
-export function forAccount(email: string, { on, role, why }: Role, name = email): TitledGrant {
+export function forAccount(email: string, { on, role, why }: Role, name = email): Grant {
   return { on, role, member: `serviceAccount:${email}`, title: `Let ${name} ${why}` };
 }
 
 /** A row of the table for people, who should see exactly which role they get. */
-export function forPeople(member: string, { on, role }: Role): TitledGrant {
+export function forPeople(member: string, { on, role }: Role): Grant {
   return { on, role, member, title: `Let ${member} use ${role} on ${on.label}` };
 }
 
@@ -61,28 +57,30 @@ export function accessTo(
 }
 
 /** The bare step, for a grant whose permission has been checked already. */
-export function grantStep({ on, member, role, title }: TitledGrant): Action {
+export function grantStep({ on, member, role, title }: Grant): Action {
   return { title, command: grantCommand(on, member, role) };
 }
 
-export function grantAction(grant: TitledGrant): Action {
-  const { on, createdIn } = grant;
+/** @param isCertain see {@link Need.isCertain}. */
+export function grantAction(situation: Situation, grant: Grant, isCertain = false): Action {
+  const { on } = grant;
+  const isNew = isCreatedNow(situation, on);
   return {
     ...grantStep(grant),
-    needs: { on: createdIn ? onProject(createdIn) : on, ...on.toGrant },
-    retryOn: ACCOUNT_NOT_PROPAGATED[createdIn ? "justCreated" : "asMember"],
+    needs: { on: isNew ? onProject(situation.project) : on, ...on.toGrant, isCertain },
+    retryOn: ACCOUNT_NOT_PROPAGATED[isNew ? "justCreated" : "asMember"],
   };
 }
 
 /** Undefined if the policy cannot be read. An administrator may have added a condition, and `init` must not widen the grant. */
-export function isGranted(facts: Facts, grant: Grant): boolean | undefined {
-  const policy = grant.createdIn ? {} : policyOf(facts, grant.on).value;
+export function isGranted(situation: Situation, grant: Grant): boolean | undefined {
+  const policy = isCreatedNow(situation, grant.on) ? {} : policyOf(situation.facts, grant.on).value;
   return policy && hasBinding(policy, grant, { countConditional: true });
 }
 
 /** Makes a grant, unless it exists. If the policy cannot be read, it only prints the command. */
-export function planGrant(check: string, facts: Facts, grant: TitledGrant): Part {
-  const [action, exists] = [grantAction(grant), isGranted(facts, grant)];
+export function planGrant(check: string, situation: Situation, grant: Grant): Part {
+  const [action, exists] = [grantAction(situation, grant), isGranted(situation, grant)];
   if (exists !== undefined) return exists ? {} : { actions: [action] };
   const detail = `whether ${grant.member} has ${grant.role} on ${grant.on.label}`;
   const fix = `if it does not, ask an administrator to run this once init has finished:\n${action.command}`;
@@ -90,13 +88,14 @@ export function planGrant(check: string, facts: Facts, grant: TitledGrant): Part
 }
 
 /** Like {@link planGrant}, but also only prints the command if this login may not make the grant. */
-export function planOptionalGrant(check: string, facts: Facts, grant: TitledGrant): Part {
-  if (isGranted(facts, grant) !== false) return planGrant(check, facts, grant);
-  const { on, member, role, createdIn } = grant;
+export function planOptionalGrant(check: string, situation: Situation, grant: Grant): Part {
+  if (isGranted(situation, grant) !== false) return planGrant(check, situation, grant);
+  const { on, member, role } = grant;
   const step = grantStep(grant);
   // Whoever creates a resource here may also set its policy. If Google cannot be asked, the command itself will tell.
-  if (createdIn) return { actions: [{ ...step, retryOn: ACCOUNT_NOT_PROPAGATED.justCreated }] };
-  const granted = permissionsOn(facts, on).value ?? on.toGrant.permissions;
+  if (isCreatedNow(situation, on))
+    return { actions: [{ ...step, retryOn: ACCOUNT_NOT_PROPAGATED.justCreated }] };
+  const granted = permissionsOn(situation.facts, on).value ?? on.toGrant.permissions;
   // Waiting does not help with a person or a group that does not exist, because the user has typed its name.
   if (on.toGrant.permissions.every((permission) => granted.includes(permission)))
     return { actions: [{ ...step, retryOn: ACCOUNT_NOT_PROPAGATED.amongOtherMembers }] };

@@ -5,43 +5,23 @@ import type { CheckResult } from "../../preflight/checkResult.ts";
 import { stackName } from "../goal/backend.ts";
 import { canSee, isLeftOpen, isSetInFile } from "../goal/localProject.ts";
 import type { Situation } from "./answers/situation.ts";
-import type { Part } from "./part.ts";
 import type { Draft } from "./plan.ts";
 
-/** What the plan leaves for the user. */
-interface Outcome extends Pick<Draft, "zones" | "newSettings">, Pick<Part, "pullRequest" | "earlierBackups"> {
-  readonly notes: readonly string[];
-  readonly afterUp: readonly string[];
-  readonly hasWarnings: boolean;
-}
-
 /** What `init` prints when it has finished. The commands after `Next:` can be pasted together. */
-export function nextSteps(
-  situation: Situation,
-  { parts, zones, newSettings }: Draft,
-  results: readonly CheckResult[],
-): string {
+export function nextSteps(situation: Situation, draft: Draft, results: readonly CheckResult[]): string {
   const { stack, dir } = situation.local;
-  const outcome: Outcome = {
-    zones,
-    newSettings,
-    notes: parts.flatMap((part) => part.notes ?? []),
-    afterUp: parts.flatMap((part) => part.afterUp ?? []),
-    pullRequest: parts.find((part) => part.pullRequest)?.pullRequest,
-    earlierBackups: parts.find((part) => part.earlierBackups)?.earlierBackups,
-    hasWarnings: results.some(({ status }) => status === "warning"),
-  };
+  const hasWarnings = results.some(({ status }) => status === "warning");
   const commands = [
     ...(situation.facts.shell.isInProject ? [] : [`cd ${shellQuote(dir)}`]),
-    ...(situation.hasResources ? forRunningStack(situation, outcome) : forNewStack(situation, outcome)),
-    ...(outcome.pullRequest?.commands ?? []),
+    ...(situation.hasResources ? forRunningStack(situation, draft) : forNewStack(situation, draft)),
+    ...(draft.pullRequest?.commands ?? []),
   ];
-  const lines = [`\nThe stack ${stack} is ready.`, ...notesOf(situation, outcome), "Next:"];
-  const last = outcome.pullRequest ? `${outcome.pullRequest.last}\n` : "";
+  const lines = [`\nThe stack ${stack} is ready.`, ...notesOf(situation, draft, hasWarnings), "Next:"];
+  const last = draft.pullRequest ? `${draft.pullRequest.last}\n` : "";
   return `${lines.join("\n")}\n  ${commands.join(" &&\n  ")}\n${last}`;
 }
 
-function forNewStack(situation: Situation, { newSettings, earlierBackups, afterUp }: Outcome): string[] {
+function forNewStack(situation: Situation, { newSettings, earlierBackups, afterUp }: Draft): string[] {
   const { local, settings } = situation;
   const target = { stack: stackName(situation) };
   const hasBackups = !!newSettings.backupBucket || isSetInFile(local, "backupBucket");
@@ -57,7 +37,7 @@ function forNewStack(situation: Situation, { newSettings, earlierBackups, afterU
 }
 
 /** `init` changes no setting of a running stack, so it prints the commands that do. */
-function forRunningStack(situation: Situation, { newSettings, afterUp, pullRequest }: Outcome): string[] {
+function forRunningStack(situation: Situation, { newSettings, afterUp, pullRequest }: Draft): string[] {
   const { local } = situation;
   const target = { stack: stackName(situation) };
   const changes = Object.entries(canSee(local) ? newSettings : {})
@@ -71,14 +51,14 @@ function forRunningStack(situation: Situation, { newSettings, afterUp, pullReque
   return commands.length > 0 || pullRequest ? commands : [toolCommand("verify", target)];
 }
 
-function notesOf(situation: Situation, outcome: Outcome): string[] {
+function notesOf(situation: Situation, draft: Draft, hasWarnings: boolean): string[] {
   const { local, settings, hasResources } = situation;
-  const { hasWarnings, zones, earlierBackups, newSettings } = outcome;
+  const { zones, earlierBackups, newSettings } = draft;
   const { etcdVersion } = newSettings;
   // The release of a deployed program that does not read the stack's file is not known here. `verify` finds it in the state.
   const version = etcdVersion ?? (local.settings.etcdVersion && settings.etcdVersion);
   const advice = !!version && releaseAdvice(String(version), settings.controllerCount);
-  const args = programArguments(situation, outcome);
+  const args = programArguments(situation, draft);
   return [
     hasWarnings && "Read the warnings above before you go on.",
     !canSee(local) && args && `Give EtcdCluster these arguments in your program: ${args}`,
@@ -86,7 +66,7 @@ function notesOf(situation: Situation, outcome: Outcome): string[] {
       !zones &&
       !hasResources &&
       `No zones were chosen. Check \`zones\` in Pulumi.${local.stack}.yaml.`,
-    ...outcome.notes,
+    ...draft.notes,
     advice && `Note: ${advice}`,
     earlierBackups &&
       `gs://${earlierBackups} has backups of this stack's earlier cluster, so the commands below create the new one from the newest of them. ` +
@@ -98,7 +78,7 @@ function notesOf(situation: Situation, outcome: Outcome): string[] {
   ].filter((note): note is string => !!note);
 }
 
-function programArguments({ settings, hasResources }: Situation, { zones, newSettings }: Outcome): string {
+function programArguments({ settings, hasResources }: Situation, { zones, newSettings }: Draft): string {
   const { etcdVersion, etcdSha256, image, backupBucket } = newSettings;
   const alerts = newSettings.alerts ? true : undefined;
   const place = hasResources ? {} : { region: settings.region, zones, sshReach: "iap" };

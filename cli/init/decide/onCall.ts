@@ -1,19 +1,18 @@
 import { type CheckResult, notChecked, ok } from "../../preflight/checkResult.ts";
 import { grantCommand } from "../../preflight/iam.ts";
-import { type Role, rolesOf } from "../../preflight/roles.ts";
+import { rolesOf } from "../../preflight/roles.ts";
 import type { Place } from "../../preflight/roleTable.ts";
 import { canSee } from "../goal/localProject.ts";
 import { peopleOnCall } from "./answers/peopleOnCall.ts";
 import { roleScopeOf, type Situation } from "./answers/situation.ts";
-import { forPeople, planOptionalGrant, policyOf } from "./grants.ts";
+import { forPeople, planOptionalGrant } from "./grants.ts";
 import { joined, type Part } from "./part.ts";
-import { accountExists } from "./serviceAccounts.ts";
 
 const CHECK = "On call";
 
 /** Grants the roles that the people on call lack. It prints the commands for those that this login cannot grant. */
 export function planOnCall(situation: Situation): Part {
-  const { onCall, setsUpOsLogin, facts, backupChoice } = situation;
+  const { onCall, setsUpOsLogin, backupChoice } = situation;
   // The alerts' part grants its own roles, and a bucket that this run sets up gets them with its new policy.
   const roles = rolesOf("onCall", roleScopeOf(situation)).filter(
     ({ place, isForAlerts }) => !isForAlerts && !(place === "backupBucket" && backupChoice.bucket),
@@ -21,10 +20,9 @@ export function planOnCall(situation: Situation): Part {
   const forOsLogin = roles.filter(({ place }) => setsUpOsLogin && place === "loginAccount");
   const { actions, results } = joined(
     peopleOnCall(situation).flatMap((member) =>
-      (member === onCall ? roles : forOsLogin).map((role) => {
-        const createdIn = isCreatedNow(situation, role) ? situation.project : undefined;
-        return planOptionalGrant(CHECK, facts, { ...forPeople(member, role), createdIn });
-      }),
+      (member === onCall ? roles : forOsLogin).map((role) =>
+        planOptionalGrant(CHECK, situation, forPeople(member, role)),
+      ),
     ),
   );
   if (!onCall) return { actions, results };
@@ -33,14 +31,6 @@ export function planOnCall(situation: Situation): Part {
     `with its roles, ${onCall} has full control of the cluster and its backups, without a review`,
   );
   return { actions, results: [...results, control, ...unknownRoles(situation, onCall)] };
-}
-
-function isCreatedNow(situation: Situation, { place, on }: Role): boolean {
-  const { facts, vmAccount, setsUpOsLogin, settings } = situation;
-  if (place === "vmAccount") return !!vmAccount.isNew;
-  if (place === "loginAccount")
-    return setsUpOsLogin && accountExists(situation, settings.osLoginServiceAccount) === false;
-  return (place === "stateBucket" || place === "key") && policyOf(facts, on).state === "absent";
 }
 
 /** The roles on things that `init` cannot find, because they are in a program's code, encrypted, or in another backend. */

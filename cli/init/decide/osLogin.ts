@@ -1,8 +1,8 @@
-import { projectOfAccount } from "../../../core/serviceAccounts.ts";
 import { type CheckResult, callFailed, problem, warning } from "../../preflight/checkResult.ts";
-import { grantCommand, onProject } from "../../preflight/iam.ts";
+import { grantCommand, onProject, onServiceAccount } from "../../preflight/iam.ts";
 import { rolesOf } from "../../preflight/roles.ts";
 import { accountOf } from "../goal/jobs.ts";
+import { isCreatedNow } from "./answers/missingResources.ts";
 import { roleScopeOf, type Situation } from "./answers/situation.ts";
 import { accessTo, forAccount, type Grant, grantAction, isGranted, planGrant, policyOf } from "./grants.ts";
 import { joined, type Part } from "./part.ts";
@@ -12,22 +12,21 @@ const CHECK = "OS Login";
 
 /** Checks `osLoginServiceAccount` and its role. With `--os-login`, it returns actions for what is missing instead. */
 export function planOsLogin(situation: Situation): Part {
-  const { project, local, settings, github, facts, access } = situation;
+  const { project, local, settings, github, access } = situation;
   const email = settings.osLoginServiceAccount;
   if (!email) return {};
   const scope = roleScopeOf(situation);
   const missing = rolesOf("loginAccount", scope, "project")
     .map((role) => forAccount(email, role))
-    .filter((grant) => !isGranted(facts, grant));
+    .filter((grant) => !isGranted(situation, grant));
   if (!situation.setsUpOsLogin) return { results: checkLoginAccount(situation, email, missing) };
 
-  const isNew = !accountExists(situation, email) && projectOfAccount(email) === project;
+  const isNew = isCreatedNow(situation, onServiceAccount(email, project));
   const { member } = access;
   const forCaller = rolesOf("deployer", scope, "loginAccount").flatMap((need) => {
     if (!member || (!isNew && accessTo(situation, need).mayUse)) return [];
     const { on, role, why } = need;
-    const createdIn = isNew ? project : undefined;
-    return { ...grantAction({ on, role, member, title: `Let ${member} ${why}`, createdIn }), grants: role };
+    return { ...grantAction(situation, { on, role, member, title: `Let ${member} ${why}` }), grants: role };
   });
   // With `--github`, that part makes the grant, because it may have to create `etcd-up` first.
   const hasWorkflows = !github && accountExists(situation, accountOf("up", project));
@@ -37,7 +36,7 @@ export function planOsLogin(situation: Situation): Part {
     settings: local.settings.osLoginServiceAccount ? {} : { osLoginServiceAccount: email },
     actions: [
       ...(isNew ? [createAccount(email, "with which Pulumi logs in to the controllers")] : []),
-      ...missing.map(grantAction),
+      ...missing.map((grant) => grantAction(situation, grant)),
       ...forCaller,
       ...actions,
     ],
@@ -46,14 +45,9 @@ export function planOsLogin(situation: Situation): Part {
 
 /** Lets `etcd-up` use the login account, as every `pulumi up` must. Whichever of `--github` and `--os-login` comes last does. */
 export function letWorkflowsLogIn(situation: Situation): Part {
-  const { project, settings, facts } = situation;
-  return joined(
-    rolesOf("up", roleScopeOf(situation), "loginAccount").map((role) => {
-      const createdIn =
-        accountExists(situation, settings.osLoginServiceAccount) === false ? project : undefined;
-      return planGrant(CHECK, facts, { ...forAccount(accountOf("up", project), role, "etcd-up"), createdIn });
-    }),
-  );
+  const email = accountOf("up", situation.project);
+  const roles = rolesOf("up", roleScopeOf(situation), "loginAccount");
+  return joined(roles.map((role) => planGrant(CHECK, situation, forAccount(email, role, "etcd-up"))));
 }
 
 function checkLoginAccount(situation: Situation, email: string, missing: readonly Grant[]): CheckResult[] {

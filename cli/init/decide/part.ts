@@ -38,11 +38,21 @@ export function withAlternative(part: Part, alternative: string): Part {
   return { ...part, results: offered, actions: actions.map(offer), lastActions: lastActions.map(offer) };
 }
 
-/** Joins the actions and the results of several parts. */
-export function joined(parts: readonly Part[]): Required<Pick<Part, "actions" | "results">> {
+/** Several parts as one, in which no list is left out. */
+export type Joined = Required<Part>;
+
+export function joined(parts: readonly Part[]): Joined {
   return {
     actions: parts.flatMap((part) => part.actions ?? []),
+    lastActions: parts.flatMap((part) => part.lastActions ?? []),
     results: parts.flatMap((part) => part.results ?? []),
+    cannotBeForced: parts.some((part) => part.cannotBeForced),
+    needs: parts.flatMap((part) => part.needs ?? []),
+    settings: Object.assign({}, ...parts.map((part) => part.settings)),
+    notes: parts.flatMap((part) => part.notes ?? []),
+    afterUp: parts.flatMap((part) => part.afterUp ?? []),
+    pullRequest: parts.find((part) => part.pullRequest)?.pullRequest,
+    earlierBackups: parts.find((part) => part.earlierBackups)?.earlierBackups,
   };
 }
 

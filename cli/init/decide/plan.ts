@@ -3,7 +3,7 @@
 import { checkCapacity } from "../../preflight/capacity.ts";
 import { type CheckResult, notChecked } from "../../preflight/checkResult.ts";
 import { observed } from "../../preflight/fact.ts";
-import { checkPermissions, type Need } from "../../preflight/permissions.ts";
+import { checkPermissions } from "../../preflight/permissions.ts";
 import { checkOrganisation, type Use } from "../../preflight/policies.ts";
 import { rolesOf } from "../../preflight/roles.ts";
 import type { RawSettings } from "../../preflight/stackFile.ts";
@@ -18,11 +18,12 @@ import { enableOtherApis } from "./apis.ts";
 import { planBackups } from "./backups/backups.ts";
 import { withOtherWays } from "./backups/choice.ts";
 import { planBackupListing } from "./backups/listing.ts";
+import { findEarlierBackups } from "./backups/ownership.ts";
 import { planGitHub } from "./github/github.ts";
 import { nextSteps } from "./nextSteps.ts";
 import { planOnCall } from "./onCall.ts";
 import { planOsLogin } from "./osLogin.ts";
-import { joined, type Part } from "./part.ts";
+import { type Joined, joined } from "./part.ts";
 import { planRelease } from "./stack/release.ts";
 import { stackActions, turnOnBackups } from "./stack/stackActions.ts";
 import { planStateBucket } from "./state/bucket.ts";
@@ -38,14 +39,10 @@ export interface Plan {
 }
 
 /** A plan before the check of what could forbid it. */
-export interface Draft {
-  readonly parts: readonly Part[];
-  readonly actions: readonly Action[];
-  readonly capacity: ReturnType<typeof checkCapacity>;
+export interface Draft extends Joined {
   readonly zones: readonly string[] | undefined;
   /** The settings that the stack is to get: those of the parts, and for a new stack those of the goal. */
   readonly newSettings: RawSettings;
-  readonly needs: readonly Need[];
   readonly uses: readonly Use[];
 }
 
@@ -54,17 +51,15 @@ export function decide(goal: Goal, facts: Facts): Plan {
   const situation = situationOf(goal, facts);
   const { access } = situation;
   const draft = draftOf(situation);
-  const { parts, actions } = draft;
   const results = [
     ...access.results,
     ...checkPermissions(access.member, draft.needs, facts.permissions),
     ...checkOrganisation(access.project, draft.uses, facts.orgPolicies[goal.project] ?? {}),
-    ...draft.capacity.results,
-    ...joined(parts).results,
+    ...draft.results,
     ...uncheckedSettings(goal),
   ];
-  if (parts.some((part) => part.cannotBeForced)) return { results };
-  return { results, actions, next: nextSteps(situation, draft, results) };
+  if (draft.cannotBeForced) return { results };
+  return { results, actions: draft.actions, next: nextSteps(situation, draft, results) };
 }
 
 export function draftOf(situation: Situation): Draft {
@@ -77,15 +72,12 @@ export function draftOf(situation: Situation): Draft {
     planOnCall(situation),
     planGitHub(situation),
     planBackups(situation),
+    findEarlierBackups(situation),
     planBackupListing(situation),
     planAlerts(situation),
   ];
-  const parts = [...beforeStack, ...afterStack];
-  const newSettings = Object.assign(
-    {},
-    hasResources ? {} : situation.newSettings,
-    ...parts.map((part) => part.settings),
-  );
+  const parts = joined([...beforeStack, ...afterStack]);
+  const newSettings = { ...(hasResources ? {} : situation.newSettings), ...parts.settings };
   const capacity = capacityOf(situation);
   const zones = capacity.zones ?? situation.zones;
   const actions = [
@@ -96,14 +88,14 @@ export function draftOf(situation: Situation): Draft {
     ...stackActions(situation, situation, newSettings, zones),
     ...joined(afterStack).actions,
     ...turnOnBackups(situation, newSettings),
-    ...parts.flatMap((part) => part.lastActions ?? []),
+    ...parts.lastActions,
   ];
 
   // The state's parts know whether their bucket and key exist, and add those needs themselves.
   const scope = { ...deployerScopeOf(situation), stateBucket: undefined, key: undefined };
   const needs = [
     ...rolesOf("deployer", scope).filter(({ role }) => !actions.some(({ grants }) => grants === role)),
-    ...parts.flatMap((part) => part.needs ?? []),
+    ...parts.needs,
     ...actions.flatMap((action) => action.needs ?? []),
   ];
   const serviceAccountEmail = (scope.isAccountNamed && scope.vmAccount) || "";
@@ -115,10 +107,18 @@ export function draftOf(situation: Situation): Draft {
     ),
     ...actions.flatMap((action) => action.uses ?? []),
   ];
-  return { parts, actions, capacity, zones, newSettings, needs, uses };
+  const results = [...capacity.results, ...parts.results];
+  return { ...parts, actions, results, zones, newSettings, needs, uses };
 }
 
-function capacityOf({ project, settings, zones, local, hasResources, facts }: Situation): Draft["capacity"] {
+function capacityOf({
+  project,
+  settings,
+  zones,
+  local,
+  hasResources,
+  facts,
+}: Situation): ReturnType<typeof checkCapacity> {
   if (hasResources)
     return {
       results: [

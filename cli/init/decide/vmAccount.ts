@@ -6,7 +6,7 @@ import { accountOf } from "../goal/jobs.ts";
 import { roleScopeOf, type Situation } from "./answers/situation.ts";
 import { CREATED_BY_INIT } from "./answers/vmAccount.ts";
 import { forAccount, planGrant, policyOf } from "./grants.ts";
-import { joined, type Part } from "./part.ts";
+import { type Joined, joined, type Part } from "./part.ts";
 import { createAccount } from "./serviceAccounts.ts";
 
 const CHECK = "The controllers' account";
@@ -36,12 +36,10 @@ export function planVmAccount(situation: Situation): Part {
 }
 
 /** OS Login only admits those who may act as the VM's account, and the program grants that only on an account of its own. */
-function letLoginAccountIn(situation: Situation): ReturnType<typeof joined> {
-  const { project, settings, facts, vmAccount } = situation;
-  const email = settings.osLoginServiceAccount;
+function letLoginAccountIn(situation: Situation): Joined {
+  const email = situation.settings.osLoginServiceAccount;
   const roles = email ? rolesOf("loginAccount", roleScopeOf(situation), "vmAccount") : [];
-  const createdIn = vmAccount.isNew ? project : undefined;
-  return joined(roles.map((role) => planGrant(CHECK, facts, { ...forAccount(email, role), createdIn })));
+  return joined(roles.map((role) => planGrant(CHECK, situation, forAccount(email, role))));
 }
 
 /**

@@ -2,10 +2,11 @@
 
 import { gcloudStorage, LOOKUP_LIMIT_MS, recoverableUntil } from "../../backups/storage.ts";
 import { gcloudJson } from "../../gcloud.ts";
-import type { Access, AccessFacts } from "../../preflight/access.ts";
+import type { AccessFacts } from "../../preflight/access.ts";
 import { absent, type Fact, factOf, known } from "../../preflight/fact.ts";
 import { isDenied, isNotFound } from "../../preflight/googleErrors.ts";
 import { observeBilling, observeProject } from "../../preflight/lookUps.ts";
+import type { Project } from "../../preflight/project.ts";
 import { usesExistingBucket } from "../decide/state/bucket.ts";
 import type { BackupBucketFacts, Bucket, BucketDescription, StateFacts } from "../facts/facts.ts";
 import type { BackupGoal } from "../goal/backups.ts";
@@ -15,7 +16,10 @@ import { findStack } from "./stack.ts";
 type StateBucketFacts = Pick<StateFacts, "stack" | "stateBucket" | "stateRecoverableUntil">;
 
 /** Finds the bucket, and then the stack in it. */
-export async function observeStateBucket(goal: Goal, { project }: Access): Promise<StateBucketFacts> {
+export async function observeStateBucket(
+  goal: Goal,
+  project: Project | undefined,
+): Promise<StateBucketFacts> {
   const { backend, local } = goal;
   if (!("bucket" in backend)) return { stack: known({ resources: backend.resources }) };
   const stateBucket = await factOf(findBucket(backend.bucket, goal.project, project?.projectNumber));

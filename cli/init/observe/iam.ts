@@ -4,10 +4,11 @@ import { absent } from "../../preflight/fact.ts";
 import { type IamResource, onBucket } from "../../preflight/iam.ts";
 import { observePermissions } from "../../preflight/lookUps.ts";
 import type { Login } from "../../preflight/tools.ts";
+import { isMissing } from "../decide/answers/missingResources.ts";
 import type { Situation } from "../decide/answers/situation.ts";
 import type { Facts } from "../facts/facts.ts";
 import { observePolicy } from "./google.ts";
-import { isMissing, permissionTests, policiesNeeded } from "./iamQuestions.ts";
+import { permissionTests, policiesNeeded } from "./iamQuestions.ts";
 
 /** A policy that an earlier round has read is not read again. */
 export async function observeIam(

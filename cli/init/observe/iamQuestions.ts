@@ -3,9 +3,9 @@
 import { type IamResource, onBucket, onProject, onServiceAccount } from "../../preflight/iam.ts";
 import type { Need, PermissionTest } from "../../preflight/permissions.ts";
 import { resourcesIn, rolesOf } from "../../preflight/roles.ts";
+import { isMissing } from "../decide/answers/missingResources.ts";
 import { looksForPeopleOnCall } from "../decide/answers/peopleOnCall.ts";
 import { deployerScopeOf, roleScopeOf, type Situation } from "../decide/answers/situation.ts";
-import { accountExists } from "../decide/serviceAccounts.ts";
 import { UPDATE_BUCKET } from "../decide/state/bucket.ts";
 import { accountOf, JOBS } from "../goal/jobs.ts";
 
@@ -61,16 +61,4 @@ export function furtherTests(situation: Situation, needs: readonly Need[]): Perm
     permissions.every((one) => isTested(on.label, one)) ? [] : on.label,
   );
   return [...earlier, ...needs].filter(({ on }) => labels.includes(on.label));
-}
-
-/** Whether an earlier round has shown that the resource does not exist, so that asking about it would tell nothing. */
-export function isMissing(situation: Situation, { label }: IamResource): boolean {
-  const { facts, project, settings, vmAccount } = situation;
-  const on = resourcesIn(roleScopeOf(situation));
-  if (label === on.stateBucket?.label) return facts.stateBucket?.state === "absent";
-  if (label === on.key?.label) return facts.key?.state === "absent";
-  if (label === on.backupBucket?.label) return facts.backupBucket?.bucket.state === "absent";
-  if (label === on.vmAccount?.label) return !!vmAccount.isNew;
-  const mayBeCreated = [settings.osLoginServiceAccount, ...JOBS.map((job) => accountOf(job, project))];
-  return mayBeCreated.includes(label) && accountExists(situation, label) === false;
 }

@@ -13,7 +13,6 @@ import type { Login } from "../../preflight/tools.ts";
 import { mayHaveAlerts } from "../decide/answers/alertsMode.ts";
 import { projectsWithAccounts, type Situation, situationOf } from "../decide/answers/situation.ts";
 import { type StackStatus, stackStatusOf } from "../decide/answers/stackStatus.ts";
-import { accessOf } from "../decide/apis.ts";
 import { BACKUP_BUCKET_USES } from "../decide/backups/bucket.ts";
 import { bucketToVet } from "../decide/backups/choice.ts";
 import { bucketWithEarlierBackups } from "../decide/backups/ownership.ts";
@@ -51,7 +50,7 @@ async function observeGoogle(goal: Goal, session: Session): Promise<Facts> {
   const { access, login } = session;
   // The state comes first, because nearly everything depends on whether the stack is new.
   const [state, key] = await Promise.all([
-    observeStateBucket(goal, accessOf(goal, access)),
+    observeStateBucket(goal, access.google?.project.value),
     observeKey(goal),
   ]);
   const choices = await observeChoices(goal, stackStatusOf(goal, state.stack));

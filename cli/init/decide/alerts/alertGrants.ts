@@ -2,15 +2,8 @@ import { rolesOf } from "../../../preflight/roles.ts";
 import type { Holder } from "../../../preflight/roleTable.ts";
 import { accountOf } from "../../goal/jobs.ts";
 import { roleScopeOf, type Situation } from "../answers/situation.ts";
-import {
-  forAccount,
-  forPeople,
-  grantAction,
-  isGranted,
-  planOptionalGrant,
-  type TitledGrant,
-} from "../grants.ts";
-import { joined, type Part } from "../part.ts";
+import { forAccount, forPeople, type Grant, grantAction, isGranted, planOptionalGrant } from "../grants.ts";
+import { type Joined, joined, type Part } from "../part.ts";
 import { accountExists } from "../serviceAccounts.ts";
 
 const CHECK = "Alerts";
@@ -21,7 +14,7 @@ const CHECK = "Alerts";
  *
  * @param isRequired whether the policies are created before the first report, and would fire for good without the role.
  */
-export function planAlertGrants(situation: Situation, isRequired: boolean): ReturnType<typeof joined> {
+export function planAlertGrants(situation: Situation, isRequired: boolean): Joined {
   const { project, onCall, github, vmAccount, facts } = situation;
   const rolesFor = (holder: Holder) =>
     rolesOf(holder, roleScopeOf(situation)).filter(({ isForAlerts }) => isForAlerts);
@@ -41,15 +34,13 @@ export function planAlertGrants(situation: Situation, isRequired: boolean): Retu
     ...(nightlyExists ? toVerify : []),
     ...(onCall ? rolesFor("onCall").map((role) => forPeople(onCall, role)) : []),
   ];
-  const insist = (grant: TitledGrant): Part => {
-    const needs = { on: grant.on, ...grant.on.toGrant, isCertain: true };
-    return isGranted(facts, grant) ? {} : { actions: [{ ...grantAction(grant), needs }] };
-  };
-  const offer = (grant: TitledGrant) => planOptionalGrant(CHECK, facts, grant);
+  const insist = (grant: Grant): Part =>
+    isGranted(situation, grant) ? {} : { actions: [grantAction(situation, grant, true)] };
+  const offer = (grant: Grant) => planOptionalGrant(CHECK, situation, grant);
   return joined([
     ...toReport.map(isRequired ? insist : offer),
     ...toRead.map(offer),
     // With --github, this run creates etcd-verify.
-    { actions: github && !nightlyExists ? toVerify.map(grantAction) : [] },
+    { actions: github && !nightlyExists ? toVerify.map((grant) => grantAction(situation, grant)) : [] },
   ]);
 }

@@ -15,13 +15,13 @@ import { type Part, refused } from "../part.ts";
 import { accountExists } from "../serviceAccounts.ts";
 import { BACKUP_BUCKET, type BackupBucket, planBackupBucket } from "./bucket.ts";
 import { costAndLimits, withOtherWays } from "./choice.ts";
-import { checkOtherStacks, checkOtherWriters, earlierBackupsOf } from "./ownership.ts";
+import { checkOtherStacks, checkOtherWriters } from "./ownership.ts";
 import { bucketGrants, hasGrant, hasOnlyDefaultGrants, hasWriterFrom, policyActions } from "./policy.ts";
 
 /** The backups' part of the plan, for the bucket that {@link chooseBackups} has chosen. */
 export function planBackups(situation: Situation): Part {
   const { bucket, isUnasked, instead } = situation.backupChoice;
-  if (!bucket) return { ...instead, earlierBackups: earlierBackupsOf(situation) };
+  if (!bucket) return instead ?? {};
   const part = setUp(situation, bucket);
   if (!isUnasked) return part;
   const results = [...(part.results ?? []), ...(part.settings ? [costAndLimits(situation, bucket)] : [])];
@@ -58,7 +58,6 @@ function setUp(situation: Situation, goal: BackupGoal): Part {
     // Updating a bucket changes the etag of its policy, so a policy that has been read is written first.
     actions: policy ? [...setPolicy, ...actions] : [...actions, ...setPolicy],
     results: [...results, ...caveatsOf(situation, goal, bucket)],
-    earlierBackups: earlierBackupsOf(situation),
     ...stepsToUse(situation, goal, bucket, mayGrantWrite),
   };
 }

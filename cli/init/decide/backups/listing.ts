@@ -3,7 +3,7 @@ import { ACCOUNT_NOT_PROPAGATED } from "../../../preflight/googleErrors.ts";
 import { rolesOf } from "../../../preflight/roles.ts";
 import { accountOf } from "../../goal/jobs.ts";
 import { roleScopeOf, type Situation } from "../answers/situation.ts";
-import { accessTo, grantStep, policyOf, type TitledGrant } from "../grants.ts";
+import { accessTo, type Grant, grantStep, policyOf } from "../grants.ts";
 import { joined, type Part } from "../part.ts";
 import { accountExists } from "../serviceAccounts.ts";
 import { BACKUP_BUCKET } from "./bucket.ts";
@@ -25,7 +25,7 @@ export function planBackupListing(situation: Situation): Part {
   );
 }
 
-function planListing(situation: Situation, grant: TitledGrant): Part {
+function planListing(situation: Situation, grant: Grant): Part {
   const { project, facts, backupChoice } = situation;
   const { on } = grant;
   const action = { ...grantStep(grant), retryOn: ACCOUNT_NOT_PROPAGATED.asMember };

@@ -122,10 +122,17 @@ export function bucketWithEarlierBackups({
   return keepsOwnBucket ? settings.backupBucket : undefined;
 }
 
-/** Returns that bucket if it has such backups, among which `restore latest` would choose. */
-export function earlierBackupsOf(situation: Situation): string | undefined {
+/** Finds out whether that bucket has such backups, among which `restore latest` would choose. */
+export function findEarlierBackups(situation: Situation): Part {
   const bucket = bucketWithEarlierBackups(situation);
-  const stored = (bucket && observed(situation.facts.storedBackups, "The list of backups").value) || [];
+  if (!bucket) return {};
+  const stored = observed(situation.facts.storedBackups, "The list of backups");
+  if (stored.state !== "known") {
+    const detail = `whether gs://${bucket} has backups of an earlier cluster of this stack: ${stored.reason}`;
+    const fix = "if it does, and you want their data, run `restore latest` instead of the first `pulumi up`";
+    return { results: [notChecked(BACKUP_BUCKET, detail, fix)] };
+  }
   const controllers = prefixed(situation.settings.namePrefix, "controller-");
-  return stored.some((address) => backupSource(address)?.startsWith(controllers)) ? bucket : undefined;
+  const hasOwn = stored.value.some((address) => backupSource(address)?.startsWith(controllers));
+  return hasOwn ? { earlierBackups: bucket } : {};
 }

@@ -1,6 +1,5 @@
 import { type Binding, bindingsIn } from "../../../iamPolicy.ts";
 import { type CheckResult, problem, warning } from "../../../preflight/checkResult.ts";
-import { ACCOUNT_NOT_PROPAGATED } from "../../../preflight/googleErrors.ts";
 import { type IamResource, onProject, onServiceAccount, revokeCommand } from "../../../preflight/iam.ts";
 import { TOKEN_CREATOR_ROLE } from "../../../preflight/roleTable.ts";
 import type { Facts } from "../../facts/facts.ts";
@@ -36,14 +35,10 @@ export function planAccounts(situation: Situation, pool: string): Account[] {
 }
 
 function planAccount(situation: Situation, pool: string, job: Job): Account {
-  const {
-    project,
-    local: { stack },
-    facts,
-  } = situation;
+  const { project, local, facts } = situation;
   const account = onServiceAccount(accountOf(job, project), project);
   const exists = accountExists(situation, accountOf(job, project));
-  const environment = environmentOf(job, stack);
+  const environment = environmentOf(job, local.stack);
   const inPool = `principalSet://iam.googleapis.com/${pool}`;
   const own = { role: LOG_IN_ROLE, member: `${inPool}/attribute.environment/${environment}` };
   const isOwn = ({ role, member }: Binding) => role === own.role && member === own.member;
@@ -58,15 +53,8 @@ function planAccount(situation: Situation, pool: string, job: Job): Account {
       },
     ],
   };
-  const grant = {
-    ...grantAction({
-      on: account,
-      ...own,
-      title: `Let jobs in the environment ${environment} log in as etcd-${job}`,
-    }),
-    needs: { on: exists ? account : onProject(project), ...account.toGrant, isCertain: true },
-    retryOn: exists ? ACCOUNT_NOT_PROPAGATED.asMember : ACCOUNT_NOT_PROPAGATED.justCreated,
-  };
+  const title = `Let jobs in the environment ${environment} log in as etcd-${job}`;
+  const grant = grantAction(situation, { on: account, ...own, title }, true);
   const allOfMain = `${inPool}/attribute.ref/refs/heads/main`;
   const wider = bindings.find(
     ({ role, member }) => job === "verify" && role === LOG_IN_ROLE && member === allOfMain,

@@ -52,14 +52,12 @@ export function whyUnprotected(
   now: Fact<ReadBack>,
   jobs?: readonly Job[],
 ): string | undefined {
-  if (now.state !== "known") {
-    const advice = now.state === "unreadable" ? now.advice : undefined;
+  if (now.state !== "known")
     return stopped(
       "the protection could not be read back",
       [now.reason],
-      `Fix: ${advice}. Then run init again.`,
+      `Fix: ${now.advice}. Then run init again.`,
     );
-  }
   const { id, hasReviewers } = now.value.repository;
   const refused = checkRepository(now.value.repository);
   if (refused) return refused.detail;

@@ -45,10 +45,8 @@ export function planGitHub(situation: Situation): Part {
     refused(lookUpFailed("The workflows' accounts", reason, ROLES_TO_ASK_FOR));
   if (!access.project?.projectNumber) return failed(`the number of the project ${project} could not be read`);
   const found = observed(facts.github, "The repository");
-  if (found.state !== "known") {
-    const advice = found.state === "unreadable" ? found.advice : undefined;
-    return refused(problem(CHECK, found.reason, `${advice}. Then run init again`));
-  }
+  if (found.state !== "known")
+    return refused(problem(CHECK, found.reason, `${found.advice}. Then run init again`));
   const unusable = checkUsable(asked, found.value);
   if (unusable) return refused(unusable);
   const setup = observed(found.value.setup, "The repository's setup");

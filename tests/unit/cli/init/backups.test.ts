@@ -124,6 +124,13 @@ describe.each([
     expect(scene.run().text).toMatch(/not checked +Backup bucket: whether another cluster backs up to/);
   });
 
+  test("after destroy, backups that cannot be listed are not taken for none", () => {
+    scene.facts.storedBackups = unreadable("the request timed out");
+    expect(scene.plan(flags).notChecked).toContainEqual(
+      expect.stringMatching(/has backups of an earlier cluster.*timed out\n.*restore latest/),
+    );
+  });
+
   test("after destroy, a deleted account of the earlier cluster does not count", () => {
     const bucket = onBucket(String(scene.settings.backupBucket));
     const policy = JSON.stringify(scene.policies[bucket.label]?.value);

@@ -1,3 +1,4 @@
+import { unreadable } from "../../../../cli/preflight/fact.ts";
 import { onBucket, onProject, onServiceAccount } from "../../../../cli/preflight/iam.ts";
 import { rolesOf, scopeOfCluster } from "../../../../cli/preflight/roles.ts";
 import { type Holder, type Place, ROLES, type RoleRow } from "../../../../cli/preflight/roleTable.ts";
@@ -54,6 +55,24 @@ test.each<Place>([
   }
 });
 afterEach(() => void jest.restoreAllMocks());
+
+test.each<Place>(["stateBucket", "key", "vmAccount"])(
+  "a new row for alerts is granted on the %s that the same run creates",
+  (on) => {
+    const row: RoleRow = { role: "roles/new", on, why: "do more", when: "alerts" };
+    jest.replaceProperty(ROLES as Record<Holder, readonly RoleRow[]>, "onCall", [...ROLES.onCall, row]);
+    scene.run(ON_CALL);
+    expectEveryRole();
+  },
+);
+
+test("--os-login does not create its account again if the project's accounts cannot be listed", () => {
+  scene.deploy({ osLogin: true });
+  scene.facts.accounts = { [PROJECT]: unreadable("PERMISSION_DENIED") };
+  const { commands } = scene.plan({ ...ON_CALL, osLogin: true });
+  expect(commands.join("\n")).not.toContain("service-accounts create");
+  expect(commands.join("\n")).toMatch(/add-iam-policy-binding etcd-ssh@.*group:oncall/);
+});
 
 test("with --backup-admin, both can restore", () => {
   scene.run({ ...ON_CALL, backupAdmin: "user:ann@example.com" });

@@ -202,7 +202,8 @@ export class Scene {
       policies: { ...second.policies, ...this.policiesOf(policiesNeeded(situation)) },
       permissions: this.permissionsOf(permissionTests(situation)),
       storedBackups: listed
-        ? known(this.buckets[listed]?.objects.map((name) => `gs://${listed}/${name}`) ?? [])
+        ? (this.facts.storedBackups ??
+          known(this.buckets[listed]?.objects.map((name) => `gs://${listed}/${name}`) ?? []))
         : undefined,
       orgPolicies: bucket ? { [bucket.project]: this.orgPoliciesFor(BACKUP_BUCKET_USES) } : {},
     };
