@@ -185,13 +185,13 @@ export const MACHINES = {
           image,
           `name an image, …/images/NAME: families are only supported from ${FAMILY_PROJECTS.join(" and ")}`,
         );
+      // An example from another release or distribution would change the operating system along with the CPU.
+      const [, debian] = /debian-cloud\/.*\/(debian-\d+)/.exec(image) ?? [];
+      const example = (suffix: string) => (debian ? `, such as family/${debian}${suffix}` : "");
       if (architecture === "arm64" && !/arm64/.test(image))
-        report(
-          image,
-          `machineType ${machineType} is Arm; use an arm64 image, such as family/debian-12-arm64`,
-        );
+        report(image, `machineType ${machineType} is Arm; use an arm64 image${example("-arm64")}`);
       if (architecture === "amd64" && image.split("/").at(-1)?.includes("arm64"))
-        report(image, `machineType ${machineType} is x86; use an amd64 image, such as family/debian-12`);
+        report(image, `machineType ${machineType} is x86; use an amd64 image${example("")}`);
     },
   }),
   bootDiskSizeGb: integer({

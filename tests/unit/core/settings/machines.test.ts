@@ -162,6 +162,25 @@ test("a series that supports only Hyperdisk needs a Hyperdisk data disk", () => 
   ]);
 });
 
+test.each([
+  [
+    "t2a-standard-1",
+    "debian-cloud/global/images/family/debian-13",
+    "arm64 image, such as family/debian-13-arm64",
+  ],
+  [
+    "t2a-standard-1",
+    "debian-cloud/global/images/debian-13-trixie-v20261111",
+    "such as family/debian-13-arm64",
+  ],
+  ["e2-medium", "debian-cloud/global/images/family/debian-13-arm64", "amd64 image, such as family/debian-13"],
+  ["t2a-standard-1", "ubuntu-os-cloud/global/images/family/ubuntu-2204-lts", "use an arm64 image"],
+])("the advice for %s with %s keeps the stack's operating system", (machineType, image, advice) => {
+  expect(problemsOf({ machineType, image: `projects/${image}` })).toEqual([
+    expect.stringMatching(`${advice}$`),
+  ]);
+});
+
 test("an Arm machine needs an Arm image", () => {
   expect(problemsOf({ machineType: "t2a-standard-1" })).toEqual([
     `image: got "projects/debian-cloud/global/images/family/debian-12"; ${ARM_IMAGE}`,
