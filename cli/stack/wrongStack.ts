@@ -41,11 +41,12 @@ function likeliestCause(target: Target, message: string): string | undefined {
   if (!project)
     return `there is no Pulumi.yaml in ${resolve(target.cwd ?? ".")} or above it. Run the command in your Pulumi project's directory, or add --cwd.`;
 
-  const hasEnvFiles = project.stacks.some((each) => envFileOf({ ...target, stack: each }));
+  const hasEnvFiles = project.stacks.some(
+    (each) => envFileOf({ ...target, stack: each }) || whyIgnored(project.envFile(each)),
+  );
   const choices = `The Pulumi project in ${project.dir} has ${project.stacks.length > 0 ? `files for these stacks: ${project.stacks.join(", ")}` : "no stack files"}.`;
-  const envFile = stack && project.envFile(stack);
-  if (envFile && existsSync(envFile) && exportsOf(readText(envFile)).PULUMI_BACKEND_URL === undefined)
-    return `${relative(".", envFile)} does not export PULUMI_BACKEND_URL on a plain line of its own, so this command has used the shell's backend. Run \`${sourceCommand(envFile)}\` first, or change the file. ${PLAIN_EXPORTS}.`;
+  const ignored = stack && whyIgnored(project.envFile(stack));
+  if (ignored) return ignored;
   const isUnknown = !stack || !project.stacks.includes(stack);
   if (NO_LOGIN.test(message) && !(isUnknown && hasEnvFiles))
     return "Pulumi is not logged in to a backend. Run `pulumi login` for the one that has the stack. For a new stack, see docs/operate/first-cluster.md";
@@ -53,4 +54,13 @@ function likeliestCause(target: Target, message: string): string | undefined {
   if (isUnknown)
     return `${target.stack ? "--stack" : "PULUMI_STACK"}: got ${stack}; check the name and the directory. ${choices}`;
   return `this backend has no stack ${stack}. Check --stack against \`pulumi stack ls\`, and the backend with \`pulumi whoami --verbose\`.`;
+}
+
+/** Undefined unless the env file exists, and the tool cannot read the variables that choose the backend. */
+function whyIgnored(envFile: string): string | undefined {
+  if (!existsSync(envFile)) return undefined;
+  const exported = exportsOf(readText(envFile));
+  const unsure = ["PROJECT", "PULUMI_BACKEND_URL"].filter((name) => exported[name] === undefined);
+  if (unsure.length === 0) return undefined;
+  return `${relative(".", envFile)} was ignored, because this tool does not run the file, and cannot be sure of ${unsure.join(" or ")} in it. This command has used the shell's backend instead. Run \`${sourceCommand(envFile)}\` first, or change the file. ${PLAIN_EXPORTS}.`;
 }

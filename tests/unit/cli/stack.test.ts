@@ -124,6 +124,35 @@ describe("a stack that cannot be opened", () => {
     expect(stderr).not.toMatch(/\.env|env file/);
   });
 
+  describe.each([
+    ["PROJECT", "export PROJECT=$(cat project)\nexport PULUMI_BACKEND_URL=gs://acme-prod-pulumi\n"],
+    [
+      "PROJECT",
+      "export PROJECT=acme-prod\nexport PULUMI_BACKEND_URL=gs://$PROJECT-pulumi\nreadonly PROJECT\n",
+    ],
+    ["PULUMI_BACKEND_URL", "export PROJECT=acme-prod\nexport PULUMI_BACKEND_URL=$(cat backend)\n"],
+  ])("if the tool cannot be sure of %s in %j", (variable, text) => {
+    beforeEach(() => {
+      delete process.env.PULUMI_BACKEND_URL;
+      rmSync(join(dir, "Pulumi.dev.env"));
+      write("Pulumi.prod.env", text);
+    });
+
+    test.each([NO_LOGIN, NO_STACK])("it says that it has ignored the file, before %j", async (message) => {
+      pulumiFails(message);
+      const { stderr } = await run("status --stack prod");
+      expect(stderr).toMatch(
+        new RegExp(`^error: .*Pulumi.prod.env was ignored, .* of ${variable}\\b.*source `),
+      );
+      expect(stderr).not.toContain("pulumi login");
+    });
+
+    test("it asks for the stack's name, and not for a login", async () => {
+      pulumiFails(NO_LOGIN);
+      expect((await run("status")).stderr).toMatch(/^error: .*Add --stack/);
+    });
+  });
+
   test("the selected stack in another stack's bucket is refused only if it has no cluster", async () => {
     process.env.PULUMI_BACKEND_URL = "gs://acme-dev-pulumi";
     expect((await run("recover")).result).toBe(0);
@@ -210,7 +239,7 @@ describe("with --stack", () => {
     write("Pulumi.prod.env", "export PROJECT=acme-prod\nexport PULUMI_BACKEND_URL=$(cat url)\n");
     pulumiFails("no stack named 'prod' found");
     expect((await run("status --stack prod")).stderr).toMatch(
-      /^error: .*plain line.*`source .*prod.env` first/,
+      /^error: .*was ignored.*`source .*prod.env` first/,
     );
   });
 });
