@@ -3,7 +3,13 @@ import { join, resolve } from "node:path";
 import { toolCommand } from "../../core/toolCommand.ts";
 import { defineCommand } from "../command.ts";
 import { out } from "../terminal.ts";
-import { deployedIn, findRepository, LIST_FILE, readStackList } from "../workflows/stackList.ts";
+import {
+  deployedIn,
+  findRepository,
+  LIST_FILE,
+  readStackList,
+  requireStackFiles,
+} from "../workflows/stackList.ts";
 import { isUpWorkflowCurrent, renderUpWorkflow, UP_WORKFLOW } from "../workflows/upWorkflow.ts";
 
 export const workflows = defineCommand({
@@ -22,6 +28,7 @@ Exit code: 0 done, 1 if the list is not valid, or if --check finds a difference.
         `there is no .github/workflows in ${resolve(cwd)} or above it; run this in your repository`,
       );
     const list = readStackList(repository);
+    requireStackFiles(repository, list);
     if (!check) writeFileSync(join(repository, UP_WORKFLOW), renderUpWorkflow(list));
     else if (!isUpWorkflowCurrent(repository, list))
       throw new Error(

@@ -3,6 +3,7 @@
 import { existsSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { z } from "zod";
+import { findProject } from "../stack/projectFiles.ts";
 import { readText } from "../stack/textFile.ts";
 
 export const LIST_FILE = ".github/stacks.json";
@@ -43,6 +44,17 @@ export function readStackList(repository: string): StackList {
         'Write a list such as [{ "stack": "prod", "deploy": true }]: docs/operate/github-actions.md#the-list-of-stacks',
     );
   }
+}
+
+/** @throws Error if a listed stack has no stack file. Its job would fail, and hold back every stack after it. */
+export function requireStackFiles(repository: string, list: StackList): void {
+  const project = findProject(repository);
+  const unknown = list.find(({ stack }) => !project?.stacks.includes(stack));
+  if (!project || !unknown) return;
+  throw new Error(
+    `${LIST_FILE} lists ${unknown.stack}, but there is no ${relative(repository, project.stackFile(unknown.stack))}. Nothing was changed. ` +
+      `Correct the name or remove it from the list. The stacks that have a file are: ${project.stacks.join(", ") || "none"}. For a new stack, run init --github, which adds it to the list`,
+  );
 }
 
 export function renderStackList(list: StackList): string {

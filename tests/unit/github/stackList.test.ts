@@ -110,6 +110,8 @@ describe("the command `workflows`", () => {
   beforeEach(() => {
     dir = mkdtempSync(join(tmpdir(), "stack-list-"));
     mkdirSync(join(dir, ".github/workflows"), { recursive: true });
+    writeFileSync(join(dir, "Pulumi.yaml"), "name: etcd\n");
+    for (const stack of ["dev", "2nd", "prod"]) writeFileSync(join(dir, `Pulumi.${stack}.yaml`), "");
   });
   afterEach(() => rmSync(dir, { recursive: true }));
   const run = (list: string, ...flags: string[]) => {
@@ -135,6 +137,14 @@ describe("the command `workflows`", () => {
     [JSON.stringify(deployed("prod", "prod")), /only once/],
   ])("names the mistake in %s", async (list, mistake) => {
     expect(await run(list)).toMatchObject({ result: 1, stderr: expect.stringMatching(mistake) });
+  });
+
+  test.each([[[]], [["--check"]]])("with %j, refuses a stack that has no file", async (flags) => {
+    expect(await run(JSON.stringify(deployed("dve", "prod")), ...flags)).toMatchObject({
+      result: 1,
+      stderr: expect.stringMatching(/lists dve, but there is no Pulumi\.dve\.yaml.*2nd, dev, prod/),
+    });
+    expect(existsSync(join(dir, UP_WORKFLOW))).toBe(false);
   });
 
   const actionlint = () =>
