@@ -28,7 +28,10 @@ Exit code: 0 ready, 1 a check found a problem, 2 it failed or was cancelled.`,
         "--on-call <member>",
         "group:EMAIL or user:EMAIL of the people on call, who get full control of the cluster and its backups",
       )
-      .option("--bucket <name>", "the bucket for the state (default: PROJECT-pulumi)")
+      .option(
+        "--bucket <name>",
+        "the bucket for the state (default: PROJECT-pulumi, or PROJECT-pulumi-STACK if another stack has that)",
+      )
       .option("--kms-key <name>", "an existing KMS key for the state's secrets: projects/…/cryptoKeys/KEY")
       .option(
         "--os-login",

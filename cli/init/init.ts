@@ -11,7 +11,7 @@ import { decide, type Plan } from "./decide/plan.ts";
 import { type Flags, type Goal, goalOf } from "./goal/goal.ts";
 import { readCheckout, readLocalProject } from "./observe/files.ts";
 import { observe, type Session } from "./observe/observe.ts";
-import { findOwnStack } from "./observe/stack.ts";
+import { searchForStack } from "./observe/stack.ts";
 
 interface InitOptions extends Flags {
   readonly stack?: string;
@@ -25,7 +25,7 @@ interface InitOptions extends Flags {
 export async function runInit(options: InitOptions): Promise<0 | 1> {
   const local = readLocalProject(options.cwd ?? ".", options.stack ?? "dev");
   const checkout = options.github === undefined ? undefined : readCheckout(local);
-  const goal = goalOf(local, options, await findOwnStack(local, options), checkout);
+  const goal = goalOf(local, options, await searchForStack(local, options), checkout);
   progress(`Checking the tools and the project ${goal.project}…`);
   const { facts, login } = await observeAccess(goal.project);
   const access = accessOf(goal, facts);

@@ -1,7 +1,9 @@
 import { bucketName } from "../../../core/etcd/backup.ts";
+import type { Fact } from "../../preflight/fact.ts";
 import { exportsOf, PLAIN_EXPORTS, recordedBackend } from "../../stack/envFile.ts";
 import type { Goal } from "./goal.ts";
 import type { LocalProject } from "./localProject.ts";
+import { defaultBucketOf, isRecordedByAnother, neighboursIn, withStackName } from "./neighbours.ts";
 
 const KMS = "gcpkms://";
 const KEY_NAME = /^projects\/[\w.:-]+\/locations\/[\w-]+\/keyRings\/[\w-]+\/cryptoKeys\/[\w-]+$/;
@@ -10,7 +12,7 @@ export const USE_ANOTHER_STACK = "Nothing was changed. Give --stack with a new n
 /** State in a bucket, with its secrets encrypted by a KMS key. `init` creates whatever is missing. */
 export interface BucketBackend {
   readonly bucket: string;
-  /** Whether the user chose the bucket's name. Anyone could have taken the default name. */
+  /** Whether the user chose the bucket's name. Anyone could have taken a name that `init` derives. */
   readonly isBucketChosen: boolean;
   /** Whether the stack has been created before, but neither a flag nor its env file says in which bucket. */
   readonly isBucketGuessed: boolean;
@@ -18,6 +20,8 @@ export interface BucketBackend {
   readonly key: string;
   /** Whether the key comes from a flag or from the stack's file. `init` never creates such a key. */
   readonly isKeyGiven: boolean;
+  /** Why nobody can tell whether the default bucket, which this stack is to avoid, has it already. */
+  readonly searchFailure?: string | undefined;
 }
 
 /** A stack as its backend lists it. */
@@ -37,6 +41,37 @@ export interface BackendFlags {
   readonly project: string;
   readonly bucket?: string;
   readonly kmsKey?: string;
+  /** The stack that this one is a copy of. */
+  readonly from?: string;
+}
+
+/** What `init` has found out about the stack before it chooses a backend. */
+export interface StackSearch {
+  /** The stack, if the user has created it in a backend of their own. */
+  readonly ownStack?: ListedStack | undefined;
+  /** The stack in the bucket of {@link sharedBucketToSearch}. */
+  readonly inSharedBucket?: Fact<{ readonly resources: number }> | undefined;
+}
+
+/**
+ * The default bucket, if a stack that looks new might avoid it or the default key. A colleague may have created the stack
+ * there since this checkout was updated. A copy is new, and must not wait for a bucket whose region may be down.
+ */
+export function sharedBucketToSearch(local: LocalProject, flags: BackendFlags): string | undefined {
+  const shared = defaultBucketOf(flags.project);
+  const looksNew = local.secretsProvider === undefined && flags.from === undefined;
+  const isCandidate = bucketName(flags.bucket ?? recordedUrl(local, flags.project) ?? shared) === shared;
+  return looksNew && isCandidate && neighboursIn(local, flags.project).length > 0 ? shared : undefined;
+}
+
+/** The backend in the stack's env file, unless that names a bucket that `init` has set up for another stack. */
+function recordedUrl(local: LocalProject, project: string): string | undefined {
+  const url = recordedBackend(local.envFile, project)?.replace(/\/$/, "");
+  const isCopied =
+    local.secretsProvider === undefined &&
+    url?.startsWith(`gs://${defaultBucketOf(project)}`) &&
+    isRecordedByAnother(local, project, { bucket: bucketName(url) });
+  return isCopied ? undefined : url;
 }
 
 /**
@@ -60,12 +95,31 @@ function hasOtherKey({ secretsProvider }: LocalProject): boolean {
   return secretsProvider !== undefined && !secretsProvider.startsWith(KMS);
 }
 
-/** @throws Error if a flag is invalid, or would take an existing stack away from its state or its key. */
-export function bucketBackend(local: LocalProject, flags: BackendFlags, region: string): BucketBackend {
-  const defaultBucket = `${flags.project}-pulumi`;
-  const url = recordedBackend(local.envFile, flags.project)?.replace(/\/$/, "");
+/**
+ * A new stack gets the default bucket and key, unless another stack has them. Anyone with access to one of the stacks could
+ * then read the other's secrets.
+ *
+ * @throws Error if a flag is invalid, or would take an existing stack away from its state or its key.
+ */
+export function bucketBackend(
+  local: LocalProject,
+  flags: BackendFlags,
+  region: string,
+  inSharedBucket: StackSearch["inSharedBucket"],
+): BucketBackend {
+  const { project } = flags;
+  const defaultBucket = defaultBucketOf(project);
+  const defaultKey = `projects/${project}/locations/${region}/keyRings/pulumi/cryptoKeys/etcd`;
+  const [ownBucket, ownKey] = [
+    withStackName(defaultBucket, local.stack),
+    withStackName(defaultKey, local.stack),
+  ];
+  const isNew = local.secretsProvider === undefined && !inSharedBucket?.value;
+  const avoidsBucket = isNew && isRecordedByAnother(local, project, { bucket: defaultBucket });
+  const avoidsKey = isNew && isRecordedByAnother(local, project, { key: defaultKey });
+  const url = recordedUrl(local, project);
   const recorded = url?.startsWith("gs://") ? url : undefined;
-  const bucket = bucketName(flags.bucket ?? recorded ?? defaultBucket);
+  const bucket = bucketName(flags.bucket ?? recorded ?? (avoidsBucket ? ownBucket : defaultBucket));
   if (!/^[a-z0-9][-_.a-z0-9]{1,61}[a-z0-9]$/.test(bucket))
     throw new Error(
       `--bucket: got ${JSON.stringify(bucket)}; give a bucket's name, such as ${defaultBucket}`,
@@ -84,10 +138,12 @@ export function bucketBackend(local: LocalProject, flags: BackendFlags, region: 
     );
   return {
     bucket,
-    isBucketChosen: flags.bucket !== undefined || bucket !== defaultBucket,
+    isBucketChosen: flags.bucket !== undefined || ![defaultBucket, ownBucket].includes(bucket),
     isBucketGuessed: local.secretsProvider !== undefined && flags.bucket === undefined && !recorded,
-    key: givenKey ?? `projects/${flags.project}/locations/${region}/keyRings/pulumi/cryptoKeys/etcd`,
+    key: givenKey ?? (avoidsKey ? ownKey : defaultKey),
     isKeyGiven: givenKey !== undefined,
+    searchFailure:
+      bucket === ownBucket && inSharedBucket?.state === "unreadable" ? inSharedBucket.reason : undefined,
   };
 }
 

@@ -8,7 +8,7 @@ import {
   type Backend,
   type BackendFlags,
   bucketBackend,
-  type ListedStack,
+  type StackSearch,
   USE_ANOTHER_STACK,
 } from "./backend.ts";
 import { type BackupFlags, type BackupGoal, backupGoalOf } from "./backups.ts";
@@ -53,11 +53,15 @@ export interface Flags extends BackendFlags, BackupFlags, GitHubFlags {
 }
 
 /**
- * @param ownStack the stack, if the user has created it in a backend of their own.
  * @param checkout the repository's files, if it has the workflows. Only `--github` needs them.
  * @throws Error if a flag or a setting is invalid, or if the stack's file belongs to another cluster.
  */
-export function goalOf(local: LocalProject, flags: Flags, ownStack?: ListedStack, checkout?: Checkout): Goal {
+export function goalOf(
+  local: LocalProject,
+  flags: Flags,
+  search: StackSearch = {},
+  checkout?: Checkout,
+): Goal {
   const { project, onCall } = flags;
   if (onCall !== undefined && !ON_CALL.test(onCall))
     throw new Error(`--on-call: got ${JSON.stringify(onCall)}; write group:EMAIL or user:EMAIL`);
@@ -88,7 +92,7 @@ export function goalOf(local: LocalProject, flags: Flags, ownStack?: ListedStack
   const settings = requireValidSettings({ ...rawSettings, etcdSha256: "0".repeat(64) });
   const isReleaseOpen = leavesReleaseOpen(local, settings.architecture);
   if (!isReleaseOpen) requireValidSettings(rawSettings);
-  const backend = ownStack ?? bucketBackend(local, flags, settings.region);
+  const backend = search.ownStack ?? bucketBackend(local, flags, settings.region, search.inSharedBucket);
   return {
     local,
     project,

@@ -3,8 +3,9 @@
 import { jsonOf } from "../../../core/json.ts";
 import { clusterNamesIn, deploymentIn, readStackExport } from "../../../core/stackExport.ts";
 import { clusterIn } from "../../clusterState.ts";
-import { baseName } from "../../gcloud.ts";
-import { type Fact, known, unreadable } from "../../preflight/fact.ts";
+import { baseName, gcloudJson } from "../../gcloud.ts";
+import { type Fact, factOf, known, unreadable } from "../../preflight/fact.ts";
+import { isNotFound } from "../../preflight/googleErrors.ts";
 import { runPulumi } from "../../pulumi.ts";
 import type { DeployedCluster } from "../facts/facts.ts";
 import {
@@ -13,16 +14,29 @@ import {
   backendVariables,
   isOwnStack,
   type ListedStack,
+  type StackSearch,
+  sharedBucketToSearch,
   stackName,
 } from "../goal/backend.ts";
 import type { Goal } from "../goal/goal.ts";
 import type { LocalProject } from "../goal/localProject.ts";
 
+/** Looks for a stack that exists already, but whose files may not say where. */
+export async function searchForStack(local: LocalProject, flags: BackendFlags): Promise<StackSearch> {
+  const ownStack = await findOwnStack(local, flags);
+  const bucket = sharedBucketToSearch(local, flags);
+  if (ownStack || !bucket) return { ownStack };
+  const url = `gs://${bucket}`;
+  const inSharedBucket = await factOf(findStack(local, url));
+  if (inSharedBucket.state !== "unreadable") return { inSharedBucket };
+  // A stack's files outlive its bucket, and Pulumi's error does not reliably say that a bucket is gone.
+  const described = gcloudJson("storage", "buckets", "describe", url, `--project=${flags.project}`);
+  const found = await factOf(described, isNotFound);
+  return { inSharedBucket: found.state === "absent" ? found : inSharedBucket };
+}
+
 /** Looks for a stack that the user has created in Pulumi Cloud or with a passphrase. */
-export async function findOwnStack(
-  local: LocalProject,
-  flags: BackendFlags,
-): Promise<ListedStack | undefined> {
+async function findOwnStack(local: LocalProject, flags: BackendFlags): Promise<ListedStack | undefined> {
   for (const url of backendsToSearch(local, flags, process.env.PULUMI_BACKEND_URL ?? "")) {
     // This fails for someone who has never run `pulumi login`.
     const stack = await findStack(local, url).catch(() => undefined);

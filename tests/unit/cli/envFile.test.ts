@@ -23,7 +23,7 @@ const WITH_PASSPHRASE: ListedStack = {
 
 /** The text of the env file after `init`. The stack has a KMS key unless `ownStack` is given. */
 function afterInit(envFile: string, ownStack?: ListedStack): string {
-  return envFileFor(goalOf({ ...local, envFile }, { project: PROJECT }, ownStack));
+  return envFileFor(goalOf({ ...local, envFile }, { project: PROJECT }, { ownStack }));
 }
 
 /** Looks for a passphrase in the order of Pulumi's `readPassphrase`. */

@@ -12,6 +12,7 @@ import { STORAGE_ADMIN_ROLE } from "../../../preflight/roleTable.ts";
 import { bucketUses } from "../../../preflight/uses.ts";
 import type { Bucket, BucketDescription } from "../../facts/facts.ts";
 import type { Goal } from "../../goal/goal.ts";
+import { defaultBucketOf } from "../../goal/neighbours.ts";
 import { type Action, withJsonFile } from "../action.ts";
 import { roleScopeOf, type Situation } from "../answers/situation.ts";
 import { checkDeletedBucket, SOFT_DELETE_SECONDS } from "../buckets.ts";
@@ -36,7 +37,12 @@ export function planStateBucket(situation: Situation): Part {
       ],
     };
   }
-  const { bucket } = backend;
+  const { bucket, searchFailure } = backend;
+  if (searchFailure !== undefined) {
+    const detail = `gs://${defaultBucketOf(situation.project)} could not be read, and may have the stack ${local.stack} already: ${searchFailure}`;
+    const fix = `if a colleague has created the stack, pull its files. If it is new, give --bucket ${bucket}`;
+    return refused(problem(CHECK, detail, fix));
+  }
   const found = observed(facts.stateBucket, "The state's bucket");
   if (found.state === "unreadable")
     return {

@@ -43,8 +43,8 @@ describe("init refuses", () => {
         world.editFile("Pulumi.yaml", (text) => `stackConfigDir: stacks\n${text}`);
         await world.laptop.must("mkdir stacks && mv Pulumi.dev.yaml Pulumi.prod.yaml stacks/");
       }
-      await expectRefused(DEV, 2, "could read the state of prod");
-      if (!hasDir) await world.laptop.must(`${DEV} --bucket my-dev-project-own`);
+      await expectRefused(`${DEV} --bucket my-dev-project-pulumi`, 2, "could read the state of prod");
+      if (!hasDir) await world.laptop.must(DEV);
     },
   );
 

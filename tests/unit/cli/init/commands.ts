@@ -12,7 +12,10 @@ export function applyCommand(scene: Scene, command: string): void {
   const bucket = words.find((word) => word.startsWith("gs://"))?.replace("gs://", "") ?? "";
 
   if (has("services enable")) scene.apis.push(...words.filter((word) => word.endsWith(".googleapis.com")));
-  if (has("keys create")) scene.hasKey = true;
+  if (has("keys create")) {
+    const ring = `projects/${project}/locations/${flag("location")}/keyRings/${flag("keyring")}`;
+    scene.keys.push(`${ring}/cryptoKeys/${after("create")}`);
+  }
   if (has("service-accounts create")) {
     const email = `${after("create")}@${project}.iam.gserviceaccount.com`;
     scene.accounts.push({ email, description: flag("description") });
@@ -49,7 +52,10 @@ export function applyCommand(scene: Scene, command: string): void {
   }
 
   if (has(`>Pulumi.${scene.stack}.env`)) scene.envFile = printed;
-  if (has("pulumi stack init")) [scene.resources, scene.secretsProvider] = [0, flag("secrets-provider")];
+  if (has("pulumi stack init")) {
+    [scene.resources, scene.secretsProvider] = [0, flag("secrets-provider")];
+    scene.backendUrl = words[0]?.replace("PULUMI_BACKEND_URL=", "");
+  }
   if (has("pulumi config set-all")) {
     const pairs = words.filter((_, index) => words[index - 1] === "--plaintext");
     const config = Object.fromEntries(pairs.map((pair) => pair.split(/=(.*)/s)));

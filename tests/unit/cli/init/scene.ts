@@ -14,13 +14,14 @@ import type {
   Facts,
   ServiceAccount,
 } from "../../../../cli/init/facts/facts.ts";
+import { sharedBucketToSearch } from "../../../../cli/init/goal/backend.ts";
 import type { BackupGoal } from "../../../../cli/init/goal/backups.ts";
 import { type Flags, type Goal, goalOf } from "../../../../cli/init/goal/goal.ts";
 import type { Checkout, LocalProject, StackFiles } from "../../../../cli/init/goal/localProject.ts";
 import { furtherTests, permissionTests, policiesNeeded } from "../../../../cli/init/observe/iamQuestions.ts";
 import { OLDEST_PULUMI } from "../../../../cli/preflight/access.ts";
 import { absent, type ByName, type Fact, known } from "../../../../cli/preflight/fact.ts";
-import { type IamResource, onBucket } from "../../../../cli/preflight/iam.ts";
+import { type IamResource, onBucket, onKey } from "../../../../cli/preflight/iam.ts";
 import type { PermissionTest } from "../../../../cli/preflight/permissions.ts";
 import type { OrgPolicy, Use } from "../../../../cli/preflight/policies.ts";
 import { MONITORING_API } from "../../../../cli/preflight/project.ts";
@@ -73,12 +74,14 @@ export class Scene {
 
   /** The number of resources in the stack. Undefined until it has been created. */
   resources: number | undefined;
+  /** The backend in which the stack was created. If undefined, it is found wherever `init` looks. */
+  backendUrl: string | undefined;
   clusters: DeployedCluster[] = [];
   login = "you@example.com";
   apis = ["cloudkms", "compute", "iam", "iap", "storage"].map((name) => `${name}.googleapis.com`);
   accounts: ServiceAccount[] = [];
   buckets: Record<string, SceneBucket> = {};
-  hasKey = false;
+  keys: string[] = [];
   /** By each resource's label. */
   policies: ByName<Policy> = {};
   orgPolicies: Record<string, OrgPolicy> = {};
@@ -88,10 +91,25 @@ export class Scene {
   facts: { -readonly [Name in keyof Facts]?: Facts[Name] } = {};
   backupBucketFacts: Partial<BackupBucketFacts> = {};
 
+  private readonly otherStates: Record<string, Pick<Scene, "resources" | "backendUrl" | "clusters">> = {};
+
   /** Changes the stack's file. Undefined removes a line. */
   set(settings: Record<string, unknown>): this {
     const entries = Object.entries({ ...this.settings, ...settings });
     this.settings = Object.fromEntries(entries.filter(([, value]) => value !== undefined));
+    return this;
+  }
+
+  /** Goes on with another stack of the same checkout. @param settings its file, unless the scene has had it before. */
+  switchTo(name: string, settings: Record<string, unknown> = {}): this {
+    const { stack, provider, secretsProvider, envFile, resources, backendUrl, clusters } = this;
+    const files = { settings: this.settings, provider, secretsProvider, envFile };
+    this.otherStacks[stack] = files;
+    this.otherStates[stack] = { resources, backendUrl, clusters };
+    const fresh = { settings, provider: {}, secretsProvider: undefined, envFile: "" };
+    const state = this.otherStates[name] ?? { resources: undefined, backendUrl: undefined, clusters: [] };
+    Object.assign(this, { stack: name }, fresh, this.otherStacks[name], state);
+    delete this.otherStacks[name];
     return this;
   }
 
@@ -124,7 +142,10 @@ export class Scene {
 
   /** @throws Error if `init` would refuse the flags. */
   plan(flags: Partial<Flags> = {}): Outcome {
-    const goal = goalOf(this.local(), { project: PROJECT, ...flags }, undefined, this.checkout);
+    const [local, all] = [this.local(), { project: PROJECT, ...flags }];
+    const searched = sharedBucketToSearch(local, all);
+    const inSharedBucket = searched ? (this.facts.stack ?? this.stackIn(searched)) : undefined;
+    const goal = goalOf(local, all, { inSharedBucket }, this.checkout);
     return outcomeOf(decide(goal, this.observe(goal)));
   }
 
@@ -216,6 +237,7 @@ export class Scene {
   }
 
   private firstFacts({ backend, settings }: Goal): Facts {
+    const { bucket = "", key = "" } = "bucket" in backend ? backend : {};
     const zones = ["a", "b", "c"].map((letter) => `${settings.region}-${letter}`);
     const machineTypes = zones.map((zone) => ({ name: settings.machineType, zone, guestCpus: 2 }));
     const google = {
@@ -232,9 +254,9 @@ export class Scene {
         google,
       },
       shell: { isInProject: true, hasStackEnvironment: false },
-      stack: this.resources === undefined ? absent() : known({ resources: this.resources }),
-      stateBucket: this.bucket("bucket" in backend ? backend.bucket : "", PROJECT),
-      key: this.hasKey ? known({ primary: { state: "ENABLED" } }) : absent(),
+      stack: this.stackIn(bucket),
+      stateBucket: this.bucket(bucket, PROJECT),
+      key: this.keys.includes(key) ? known({ primary: { state: "ENABLED" } }) : absent(),
       capacity: {
         regions: known({
           names: [settings.region],
@@ -247,6 +269,11 @@ export class Scene {
       accounts: { [PROJECT]: known(this.accounts) },
       ...{ policies: {}, permissions: {}, orgPolicies: {} },
     };
+  }
+
+  private stackIn(bucket: string): Facts["stack"] {
+    const { resources, backendUrl = `gs://${bucket}` } = this;
+    return resources === undefined || backendUrl !== `gs://${bucket}` ? absent() : known({ resources });
   }
 
   private bucket(name: string, project: string): Fact<Bucket> {
@@ -272,9 +299,11 @@ export class Scene {
 
   private policiesOf(resources: readonly IamResource[]): ByName<Policy> {
     const exists = ({ api, label }: IamResource) =>
-      ({ iam: this.accounts.some(({ email }) => email === label), storage: false, cloudkms: this.hasKey })[
-        api as string
-      ] ?? true;
+      ({
+        iam: this.accounts.some(({ email }) => email === label),
+        storage: false,
+        cloudkms: this.keys.some((key) => onKey(key).label === label),
+      })[api as string] ?? true;
     return Object.fromEntries(
       resources.map((on) => [on.label, this.policies[on.label] ?? (exists(on) ? known({}) : absent())]),
     );
