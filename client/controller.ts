@@ -5,16 +5,15 @@ import { pipeline } from "node:stream/promises";
 import { renderNodeBundle } from "../core/controller/nodeBundle.ts";
 import { renderSentRun } from "../core/controller/phases.ts";
 import { isObject, jsonOf } from "../core/json.ts";
+import { type BackupRead, type ReaderStreams, type RunningReader, startReader } from "./backupReader.ts";
 import { ControllerError, controllerText, describeReason } from "./errors.ts";
 import { programFiles } from "./remoteFiles.ts";
 import type { AnswerTo, Failure, InputOf, REQUESTS, Request } from "./requests.ts";
 import type { Access } from "./ssh/access.ts";
 import { runSsh, withKeepalive } from "./ssh/client.ts";
-import { commandFailure, SSH_FAILED, sshFailure } from "./ssh/failure.ts";
-import { skipLoginOutput, withOutputMarked } from "./ssh/loginOutput.ts";
+import { commandFailure, SSH_FAILED, STDERR_TAIL_CHARS, sshFailure } from "./ssh/failure.ts";
+import { OUTPUT_BEGINS, skipLoginOutput, withOutputMarked } from "./ssh/loginOutput.ts";
 import { ROOT_SHELL, runOnNode } from "./ssh/runOnNode.ts";
-
-const STDERR_TAIL_CHARS = 4_096;
 
 /** What every request tells a controller about itself and its cluster. */
 export interface Identity {
@@ -37,6 +36,8 @@ export interface ControllerClient {
   ask<R extends Request>(request: R, ...rest: AskArguments<R>): Promise<AnswerTo<R>>;
   /** Saves the member's data in a new file that only this user can read. */
   download(path: string): Promise<void>;
+  /** Starts etcdctl on a temporary copy of a backup. The controller removes the copy when the connection closes. */
+  readBackup(read: BackupRead, streams: ReaderStreams): Promise<RunningReader>;
 }
 
 /** Talks to a controller over SSH, with one connection for each request. */
@@ -84,10 +85,15 @@ export class SshController implements ControllerClient {
     if (writeError) throw new ControllerError("local", writeError.message);
     if (status !== 0) throw status === SSH_FAILED ? sshFailure(stderr, access) : commandFailure(stderr);
   }
+
+  async readBackup(read: BackupRead, streams: ReaderStreams): Promise<RunningReader> {
+    const script = requestScript("read-backup", { ...this.identity, ...read, readyLine: OUTPUT_BEGINS });
+    return startReader(await this.access(), script, streams);
+  }
 }
 
 /** Returns the script for one request. It includes the whole node program, because the installed one may be older. */
-export function requestScript(request: Request | "send-data", document: object): string {
+export function requestScript(request: Request | "send-data" | "read-backup", document: object): string {
   return renderNodeBundle(programFiles(), renderSentRun(request, document));
 }
 

@@ -85,6 +85,17 @@ class SizedRestore(Restore):
 
 
 @dataclass(frozen=True)
+class ReadBackup(SizedRestore):
+    """
+    `version` is the release that wrote the backup, and `words` are etcdctl's arguments. `readyLine` is printed just before
+    etcdctl starts.
+    """
+
+    words: list[str]
+    readyLine: str
+
+
+@dataclass(frozen=True)
 class Claimed(Declared):
     """`run` identifies a run of the `restore` command: see backups/restore_claim.py."""
 

@@ -27,6 +27,7 @@ from requests.backup import back_up_now, send_data
 from requests.check import check
 from requests.defrag import clear_nospace, compact, defrag
 from requests.hashes import report_hashes
+from requests.read_backup import read_backup
 from requests.reboot import reboot
 from requests.restore import abort_restore, begin_restore, check_access, check_room, claim_restore
 from requests.restore import disable_etcd, end_restore, prepare_restore, report_restore_state, try_restore
@@ -81,8 +82,9 @@ REQUESTS: EntryPoints = {**EXCLUSIVE_REQUESTS, **CONCURRENT_REQUESTS}
 ENTRY_POINTS: EntryPoints = {
     **PHASES,
     **REQUESTS,
-    # This writes a database to stdout instead of an answer.
+    # These write a database, or etcdctl's output, to stdout instead of an answer.
     "send-data": (inputs.Declared, send_data),
+    "read-backup": (inputs.ReadBackup, read_backup),
     # The timers' units run these.
     "backup": (inputs.Backup, backup),
     "backup-ended": (inputs.Backup, backup_ended),

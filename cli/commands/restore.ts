@@ -2,15 +2,11 @@ import { InvalidArgumentError, Option } from "@commander-js/extra-typings";
 import { formatVersion, parseVersion } from "../../core/etcd/version.ts";
 import type { Target } from "../../core/toolCommand.ts";
 import { bucketOption } from "../backups/bucketOption.ts";
-import { gcloudStorage } from "../backups/storage.ts";
-import { systemClock } from "../clock.ts";
 import { defineCommand, localPath, withRouteOptions, yesOption } from "../command.ts";
 import { abortRestore } from "../restore/abort.ts";
-import { readContext } from "../restore/context.ts";
 import { dryRunRestore } from "../restore/dryRun.ts";
-import { handleInterrupts, Interrupted } from "../restore/interrupts.ts";
-import { pulumiStack } from "../restore/restoreStack.ts";
 import { argumentToContinue, runRestore } from "../restore/run.ts";
+import { withContext } from "../restore/withContext.ts";
 import { announceStack, exportEncrypted } from "../stack/index.ts";
 import { keyWarning } from "../stack/secretsKey.ts";
 import { err } from "../terminal.ts";
@@ -69,26 +65,12 @@ Exit code: 0 if the cluster was restored and can be used, or the dry run or the 
         "give exactly one of a source, --continue and --abort; `restore --help` lists the sources",
       );
     checkStack(options, source !== undefined);
-    const { signal, beginChanges } = handleInterrupts();
-    const io = {
-      stack: pulumiStack(options, signal),
-      storage: gcloudStorage,
-      clock: systemClock,
-      signal,
-      beginChanges,
-    };
-    try {
-      const context = await readContext(options, io);
-      if (options.abort) await abortRestore(context);
-      else
-        await (options.dryRun ? dryRunRestore : runRestore)(source ?? argumentToContinue(context), context);
-      return 0;
-    } catch (error) {
-      if (!(signal.reason instanceof Interrupted)) throw error;
-      err(`${(error as Error).message}\n`);
-      // A request that was given up may still be waiting for its controller.
-      process.exit(signal.reason.exitCode);
-    }
+    await withContext(options, (context) =>
+      options.abort
+        ? abortRestore(context)
+        : (options.dryRun ? dryRunRestore : runRestore)(source ?? argumentToContinue(context), context),
+    );
+    return 0;
   },
 });
 

@@ -2,8 +2,8 @@ import type { RestoreLimits } from "../../core/controller/phases.ts";
 import { backupTime, isUpload } from "../../core/etcd/backup.ts";
 import { restoreProblem } from "../../core/plan/restore.ts";
 import { formatRelative, formatSize, formatTable, formatTime } from "../format.ts";
-import { leaderLast, reached, serving } from "../members/survey.ts";
-import { out, progress } from "../terminal.ts";
+import { reached } from "../members/survey.ts";
+import { out } from "../terminal.ts";
 import {
   type CheckedSource,
   checkHere,
@@ -13,10 +13,10 @@ import {
 } from "./checks.ts";
 import type { RestoreContext } from "./context.ts";
 import { describeLosses } from "./describe.ts";
-import { ReadAccess } from "./readAccess.ts";
 import { requireBestSource, resolveSource, type Source, withLatestPinned } from "./source.ts";
 import { hasStartedOn } from "./stage.ts";
-import { longStep, onEach } from "./steps.ts";
+import { onEach } from "./steps.ts";
+import { controllerForCopy, makeCopy } from "./temporaryCopy.ts";
 
 /** A restore makes the revision jump by at least this much, so a larger difference is not a number of writes. */
 const SMALLEST_BUMP = 1_000_000_000;
@@ -57,25 +57,14 @@ async function check(source: Source, limits: RestoreLimits, context: RestoreCont
   if (survivor) return checkSurvivor({ ...source, survivor }, limits, context);
   if (file && copyFrom) return checkHere(source, ["A dry run does not upload a file."], limits, context);
   if (file) requireFileFits(file, limits);
-  const members = reached(context.members);
-  const [follower] = [...leaderLast(serving(members)), ...members];
+  const follower = controllerForCopy(context);
   if (!follower) return checkHere(source, ["No controller answered."], limits, context);
 
   const { name } = follower.controller;
   const request = { backup: address, sizeBytes };
-  const access = new ReadAccess(address, context);
-  if (context.options.grant)
-    progress(
-      "If the controllers cannot read the bucket, they are granted read access until this test has finished.",
-    );
-  context.beginChanges();
   const test = () => onEach([follower], (controller) => controller.ask("test-restore", request));
-  const [tested] = await access
-    .grantIfDenied(() =>
-      longStep(`Restoring the backup into a temporary directory on ${name}`, test, context),
-    )
-    .finally(() => access.revokeGranted());
-  await onEach(members, (controller) => controller.ask("check-room", request));
+  const [tested] = await makeCopy(address, follower, test, context);
+  await onEach(reached(context.members), (controller) => controller.ask("check-room", request));
   if (!tested?.found)
     return checkHere(
       source,

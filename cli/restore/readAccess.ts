@@ -38,7 +38,7 @@ export class ReadAccess {
 
   /** Returns whether it granted the access to an account for the first time in this run. */
   async grant(): Promise<boolean> {
-    const { options, stack, storage } = this.context;
+    const { options, signal, stack, storage } = this.context;
     if (!options.grant) return false;
     if (this.policyError) throw this.policyError;
     const readers = await storage.readersOf(this.bucket);
@@ -49,7 +49,11 @@ export class ReadAccess {
       await withProgress(
         `Letting ${account} read gs://${this.bucket}`,
         storage.grantRead(this.bucket, account),
-      );
+      ).catch((error: Error) => {
+        // Ctrl-C also ends gcloud, which may have changed the policy by then.
+        if (signal.aborted) this.granted.add(account);
+        throw error;
+      });
       this.granted.add(account);
     }
     return hasNewAccount;

@@ -186,8 +186,12 @@ async function addressSource(address: string, context: RestoreContext): Promise<
   if (needsOnlyFinishing(address, context.restore)) return { address };
   const stored = await findStored(address, context);
   if (stored || hasStartedOn(address, context)) return { address, sizeBytes: stored?.sizeBytes };
-  const list = toolCommand(`backup list --bucket ${bucketOf(address)}`, context.options);
-  throw new Error(`${address} does not exist; \`${list}\` shows the backups`);
+  throw missingBackup(address, context);
+}
+
+export function missingBackup(address: string, { options }: RestoreContext): Error {
+  const list = toolCommand(`backup list --bucket ${bucketOf(address)}`, options);
+  return new Error(`${address} does not exist; \`${list}\` shows the backups`);
 }
 
 async function fileSource(path: string, context: RestoreContext): Promise<Source> {
@@ -274,12 +278,15 @@ async function orCopy(source: Source, context: RestoreContext): Promise<Source> 
   return { ...source, address: `${folder}/${subfolder}${basename(address)}`, copyFrom };
 }
 
-async function findStored(address: string, { storage }: RestoreContext): Promise<StoredBackup | undefined> {
+export async function findStored(
+  address: string,
+  { storage }: RestoreContext,
+): Promise<StoredBackup | undefined> {
   return (await storage.list(bucketOf(address))).find((backup) => backup.address === address);
 }
 
 /** After `pulumi destroy`, only the configuration still names the bucket. */
-function ownBucket({ facts, stack }: RestoreContext): string {
+export function ownBucket({ facts, stack }: RestoreContext): string {
   return facts.backupBucket || bucketName(stack.config("backupBucket"));
 }
 

@@ -27,20 +27,10 @@ export async function refuseIfStartedOver(
   backups: readonly StoredBackup[],
   context: RestoreContext,
 ): Promise<void> {
-  const { options, storage } = context;
-  const latest = backups.at(-1);
-  // Someone has already chosen a backup that has been restored.
-  if (!latest || hasStartedOn(latest.address, context)) return;
-  const bucket = bucketOf(latest.address);
-  const markers = (await storage.markers(bucket)).filter(({ backup }) =>
-    areOfOneCluster(backup, latest.address),
-  );
-  const origins = [...markers, ...originInState(bucket, markers, context)].sort(
-    (a, b) => a.time.getTime() - b.time.getTime(),
-  );
-  const starts = startsBefore(latest, backups, origins);
-  const last = starts.at(-1);
-  if (!last) return;
+  const { options } = context;
+  const starts = await emptyStartsBeforeLatest(backups, context);
+  const [latest, last] = [backups.at(-1), starts.at(-1)];
+  if (!latest || !last) return;
   const offer = (what: string, { address, sizeBytes }: StoredBackup) =>
     `To restore ${what} (${formatSize(sizeBytes)}), run: ${commandFor(address, context)}`;
   const problem = [
@@ -49,10 +39,28 @@ export async function refuseIfStartedOver(
       offer(`the last backup before the empty start at ${formatTime(time)}`, before),
     ),
     offer("the newest backup anyway", latest),
-    `\`${toolCommand(`backup list --bucket ${bucket}`, options)}\` shows all backups.`,
+    `\`${toolCommand(`backup list --bucket ${bucketOf(latest.address)}`, options)}\` shows all backups.`,
   ].join("\n");
   if (!options.dryRun) throw new Error(`nothing was changed: ${problem}`);
   progress(`warning: ${problem}`);
+}
+
+/** The empty starts that separate the newest of these backups from older data. */
+export async function emptyStartsBeforeLatest(
+  backups: readonly StoredBackup[],
+  context: RestoreContext,
+): Promise<StartOver[]> {
+  const latest = backups.at(-1);
+  // Someone has already chosen a backup that has been restored.
+  if (!latest || hasStartedOn(latest.address, context)) return [];
+  const bucket = bucketOf(latest.address);
+  const markers = (await context.storage.markers(bucket)).filter(({ backup }) =>
+    areOfOneCluster(backup, latest.address),
+  );
+  const origins = [...markers, ...originInState(bucket, markers, context)].sort(
+    (a, b) => a.time.getTime() - b.time.getTime(),
+  );
+  return startsBefore(latest, backups, origins);
 }
 
 /** Oldest first. There are several if the backup before an empty start is itself of a cluster that had started over. */

@@ -84,6 +84,20 @@ export function snapshotFileIn(words: readonly string[]): string | undefined {
   return command === "snapshot" && subcommand === "save" && !values.help && !values.h ? file : undefined;
 }
 
+/** The flag in these arguments that names a server, if there is one. */
+export function endpointFlagIn(words: readonly string[]): string | undefined {
+  return ["endpoints", "discovery-srv"].find((flag) => flag in parse(words).values);
+}
+
+/** Whether the tool's `--backup` is among etcdctl's arguments. After `--`, it may also be a value or another program's flag. */
+export function hasBackupFlag(words: readonly string[]): boolean {
+  return words.some((word, index) => {
+    const [flag, value = words[index + 1]] = word.split("=");
+    if (flag !== "--backup") return false;
+    return !words.slice(0, index).includes("--") || /^(latest$|gs:|$)/.test(value ?? "none");
+  });
+}
+
 /** False only if etcdctl is known to read no input with these arguments. */
 export function mayReadStdin(words: readonly string[]): boolean {
   const { values, positionals } = parse(words);

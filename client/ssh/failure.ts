@@ -5,6 +5,9 @@ import type { Access } from "./access.ts";
 /** The exit code with which ssh(1) reports its own failure, as opposed to the remote command's. */
 export const SSH_FAILED = 255;
 
+/** How much of the end of stderr is enough to classify a failure. */
+export const STDERR_TAIL_CHARS = 4_096;
+
 /**
  * What OpenSSH and gcloud print for each kind of failure. ssh has one exit code for all of them, so this is the one place
  * that reads their messages. The first row that matches any line applies.

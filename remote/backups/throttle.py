@@ -8,10 +8,12 @@ each slice, and it then pauses in proportion to the time that both took.
 """
 
 import os
+import shutil
 import signal
 import time
 from contextlib import suppress
 from pathlib import Path
+from typing import Callable
 
 # A smaller database is backed up too quickly to disturb clients.
 THROTTLE_FROM_MIB = 16
@@ -21,12 +23,16 @@ SLICE_S = 0.002
 PAUSE_RATIO = 3
 # A huge database on a slow disk finishes at full speed rather than run into the unit's timeout.
 MAX_THROTTLE_S = 25 * 60
+UNTHROTTLED_POLL_S = 0.1
 
 
-def continue_throttled(directory: Path) -> None:
+def continue_throttled(directory: Path, is_cancelled: Callable[[], bool] = lambda: False) -> None:
     """
     Forks, and returns only in the child, which is throttled together with every program it starts. The parent flushes the
     files below `directory`, and exits with the child's status.
+
+    When the child has exited or the work is cancelled, the parent kills what is left of those programs, and removes the
+    directory. A child that was killed could do neither.
     """
     child = os.fork()
     # Both processes set the group, because either may run first.
@@ -34,18 +40,22 @@ def continue_throttled(directory: Path) -> None:
     if child == 0:
         return
     try:
-        throttle(child, directory)
+        throttle(child, directory, is_cancelled)
     finally:
-        os.killpg(child, signal.SIGCONT)
+        os.killpg(child, signal.SIGKILL)
     code = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
+    shutil.rmtree(directory, ignore_errors=True)
     os._exit(code if code >= 0 else 128 - code)
 
 
-def throttle(child: int, directory: Path) -> None:
+def throttle(child: int, directory: Path, is_cancelled: Callable[[], bool]) -> None:
     """Leaves the child unreaped, so that its process group exists for as long as it is signalled."""
     end = time.monotonic() + MAX_THROTTLE_S
     flushed: dict[str, int] = {}
-    while time.monotonic() < end and not os.waitid(os.P_PID, child, os.WEXITED | os.WNOHANG | os.WNOWAIT):
+    while not is_cancelled() and not os.waitid(os.P_PID, child, os.WEXITED | os.WNOHANG | os.WNOWAIT):
+        if time.monotonic() >= end:
+            time.sleep(UNTHROTTLED_POLL_S)
+            continue
         time.sleep(SLICE_S)
         os.killpg(child, signal.SIGSTOP)
         began = time.monotonic()

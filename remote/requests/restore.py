@@ -1,9 +1,7 @@
 """What the `restore` command asks of a controller before and after the restore phase."""
 
 import re
-import tempfile
 from contextlib import suppress
-from pathlib import Path
 from typing import Optional, cast
 
 import answers
@@ -11,12 +9,12 @@ from backups.old_data import MEMBER, put_old_data_back
 from backups.restore_claim import claim, require_claim
 from backups.restore_records import SILENT_AT_START, Marker, clear_marker, restore_history, restore_in_progress
 from backups.restore_records import record_stop, restore_state, write_marker
-from backups.restored_data import NEW_MEMBER, WORK, build, built_in, checked_status, require_room, restore_file
+from backups.restored_data import NEW_MEMBER, WORK, build, built_in, require_room
 from backups.revision import served_revision, served_revision_in_copy
-from backups.throttle import THROTTLE_FROM_MIB, continue_throttled
+from backups.temporary_copy import obstacle_to_reading, temporary_copy
+from backups.throttle import THROTTLE_FROM_MIB
 from cluster import stop_lock
 from cluster.blockers import reachable, self_is_healthy
-from cluster.disk_space import require_scratch_space
 from cluster.etcd import LOCAL, command, has_authentication
 from cluster.live_member import own_status
 from cluster.quota import MIB, database_size
@@ -27,11 +25,10 @@ from host.config import start_declared
 from host.data_presence import has_data
 from host.disk import is_mounted
 from host.files import clear, has_wal, put_file
-from host.paths import RELEASES, SCRATCH, UNIT
+from host.paths import UNIT
 from host.process import run, run_or_refuse
-from host.storage import download, has_storage_scope
 from host.systemd import enable_etcd, is_down
-from inputs import BeginRestore, Claimed, ClaimRestore, Declared, PrepareRestore, Restore, SizedRestore
+from inputs import BeginRestore, Claimed, ClaimRestore, Declared, PrepareRestore, SizedRestore
 from urls import client_url
 
 # Every restore uses the same name, so that one that was killed does not lock out the command that continues it.
@@ -43,15 +40,8 @@ def try_restore(request: SizedRestore) -> answers.BackupCheck:
     """Restores the backup into a temporary directory, where and as gently as a backup tests its snapshot."""
     if obstacle := obstacle_to_reading(request):
         return {"found": None, "skipped": obstacle}
-    require_scratch_space("a test restore", 2 * request.sizeBytes // MIB)
-    with tempfile.TemporaryDirectory(prefix="etcd-test-restore-", dir=SCRATCH) as scratch:
-        if request.sizeBytes // MIB >= THROTTLE_FROM_MIB:
-            continue_throttled(Path(scratch))
-        file = Path(scratch) / "backup.db"
-        download(request.backup, file, if_missing="choose another backup")
-        status = checked_status(request, file)
-        restore_file(request, file, Path(scratch) / "trial")
-    return passed_check(status)
+    with temporary_copy(request, "a test restore", request.sizeBytes // MIB >= THROTTLE_FROM_MIB) as (_, status):
+        return passed_check(status)
 
 
 def check_room(request: SizedRestore) -> answers.RoomCheck:
@@ -80,13 +70,6 @@ def prepare_restore(request: PrepareRestore) -> answers.BackupCheck:
             return {"found": None, "skipped": obstacle}
         built = build(request, request.quotaBytes, lambda: current_revision(request))
     return passed_check(built.backup)
-
-
-def obstacle_to_reading(request: Restore) -> str:
-    """Says why this controller cannot check the backup until `pulumi up` has changed it."""
-    if not (RELEASES / f"v{request.version}").exists():
-        return f"etcd {request.version} is not installed there"
-    return "" if has_storage_scope() else "its VM has no access scope for Cloud Storage"
 
 
 def current_revision(declared: Declared) -> int:

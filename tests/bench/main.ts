@@ -20,6 +20,7 @@ async function main(): Promise<void> {
     scale: async () => (await import("./change.ts")).benchScale(),
     restore: async () => (await import("./restore.ts")).benchRestore(),
     backup: async () => (await import("./restore.ts")).benchBackup(),
+    read: async () => (await import("./read.ts")).benchRead(),
     outage: async () => (await import("./restore.ts")).benchOutage(),
     reports: async () => (await import("./reports.ts")).benchReports(),
   };

@@ -8,6 +8,7 @@ export const BENCHMARKS = {
   scale: "a first `pulumi up` with seven members",
   restore: "backups under load, a restore after all disks are lost, and the outage of one onto running VMs",
   backup: "only the backup of 1 GB under load",
+  read: "`etcdctl --backup` on 100 MB and 1 GB under load",
   outage: "only the outage of a restore onto running VMs",
   reports: "the reports to Cloud Monitoring under load",
 } as const;

@@ -10,6 +10,7 @@ const PARTS: Readonly<Record<Benchmark, readonly string[]>> = {
   scale: [],
   restore: ["workload", "storage"],
   backup: ["workload", "storage"],
+  read: ["workload", "storage"],
   outage: ["workload", "storage"],
   reports: ["workload", "storage"],
 };

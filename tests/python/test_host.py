@@ -112,7 +112,8 @@ class TestThrottle:
         script = f"""import os, pathlib, subprocess, sys
 from backups import throttle
 os.fdatasync = lambda fd: print("flushed", os.fstat(fd).st_size, flush=True)
-throttle.continue_throttled(pathlib.Path(sys.argv[1]))
+cancel = pathlib.Path(sys.argv[1], "cancel")
+throttle.continue_throttled(cancel.parent, cancel.exists)
 {statements}"""
         return python(script, directory)
 
@@ -126,3 +127,8 @@ throttle.continue_throttled(pathlib.Path(sys.argv[1]))
     @pytest.mark.parametrize("statement, exit_code", [("sys.exit(3)", 3), ("os.kill(os.getpid(), 9)", 137)])
     def test_systemd_sees_the_failure_of_a_throttled_backup(self, tmp_path, statement, exit_code):
         assert self.throttled(statement, tmp_path).returncode == exit_code
+
+    @pytest.mark.parametrize("ending", ["cancel.touch(); program.wait()", "os.kill(os.getpid(), 9)"])
+    def test_cancelled_or_killed_work_leaves_no_program_or_file(self, tmp_path, ending):
+        result = self.throttled(f"program = subprocess.Popen(['sh', '-c', 'sleep 5; echo left']); {ending}", tmp_path)
+        assert (result.returncode, result.stdout.count("left"), tmp_path.exists()) == (137, 0, False)

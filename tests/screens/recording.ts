@@ -80,6 +80,7 @@ export function replay(recording: Recording, unrecorded: string[]): Sources {
         return readAnswer(request, JSON.stringify(answerTo(question, left[question]?.shift())));
       },
       download: () => Promise.reject(new Error("no download was recorded")),
+      readBackup: () => Promise.reject(new Error("no read of a backup was recorded")),
     })),
     google: {
       read: ofGoogle,

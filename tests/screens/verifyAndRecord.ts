@@ -35,6 +35,7 @@ async function main(name: string, programs?: string): Promise<void> {
       name: controller.name,
       zone: controller.zone,
       download: (path) => controller.download(path),
+      readBackup: (read, streams) => controller.readBackup(read, streams),
       ask: (request, ...rest) =>
         noted(controller.ask(request, ...rest), (reply) => {
           const question = `${controller.name} ${request}`;

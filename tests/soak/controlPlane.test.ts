@@ -142,15 +142,15 @@ describe("the Kubernetes API", () => {
   });
 });
 
-/** Follows restore.md from the dry run to the start of the API servers. */
+/** Follows restore.md from the read of the backup to the start of the API servers. */
 async function restoreBackup(address: string): Promise<void> {
   const onEachNode = (block: string) =>
     Promise.all(HOSTS.map((host) => lab.onHost(host, "bash", "-c", block)));
   const select = manualBlock("select-backup");
-  const values = { BACKUP: address };
+  const values = { BACKUP: address, KEY: "/registry/namespaces/default" };
   const pids = await cluster.pids(HOSTS);
-  const report = await mustType(lab.dir, [select, manualBlock("try-backup")], values);
-  expect(report).toMatch(/^Test restore: +succeeded$/m);
+  const report = await mustType(lab.dir, [select, manualBlock("read-backup")], values);
+  expect(report).toMatch(/^\/registry\/namespaces\/default$/m);
 
   lab.allowsOverlappingStops("a restore stops every member");
   const output = await mustTypeAndConfirm(
@@ -166,9 +166,6 @@ async function restoreBackup(address: string): Promise<void> {
     },
   );
   expect(output).toContain(`Restored ${address}`);
-  expect(await mustType(lab.dir, [manualBlock("list-namespaces")])).toMatch(
-    /^\/registry\/namespaces\/default$/m,
-  );
   await onEachNode(manualBlock("start-api-server"));
 }
 

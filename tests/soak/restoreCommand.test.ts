@@ -39,7 +39,7 @@ const onEachHost = (script: string) => Promise.all(HOSTS.map((host) => lab.onHos
 
 /** Everything that a refusal or a dry run must leave as it was. */
 async function surroundings() {
-  const files = await onEachHost("ls /mnt/disks/etcd; ls /var/tmp | grep etcd-test-restore || true");
+  const files = await onEachHost("ls /mnt/disks/etcd; ls /var/tmp | grep etcd-temporary-copy || true");
   // `pulumi config` puts quotes around booleans when it rewrites the file, so read every value as text, as Pulumi does.
   const settings = parse(lab.settings(), { schema: "failsafe" });
   return { pids: await cluster.pids(HOSTS), settings, roles: roles(), files };

@@ -131,6 +131,7 @@ describe("a flag that npm has taken", () => {
     ["stack=", "status", 2, "--stack"],
     ["cwd=infra", "defrag --stack prod", 1, "--cwd"],
     ["cluster=events", "defrag --stack prod", 1, "--cluster"],
+    ["backup=latest", "etcdctl --stack prod get key", 2, "--backup"],
     ["dry_run=true", "restore latest --yes", 1, "--dry-run"],
     ["dry_run=true", "reboot --stack prod", 1, "--dry-run"],
   ])("%s stops `%s`", async (variable, words, exitCode, flag) => {

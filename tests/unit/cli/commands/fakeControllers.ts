@@ -67,6 +67,7 @@ export function fakeControllers(calls: string[], ...members: FakeMember[]): Stac
       return readAnswer(request, JSON.stringify(answer));
     },
     download: () => Promise.reject(new Error("the download began")),
+    readBackup: () => Promise.reject(new Error("the read of a backup began")),
   }));
 }
 

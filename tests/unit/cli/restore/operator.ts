@@ -4,6 +4,7 @@ import type { StackController } from "../../../../cli/members/stackController.ts
 import { abortRestore } from "../../../../cli/restore/abort.ts";
 import { type RestoreIo, type RestoreOptions, readContext } from "../../../../cli/restore/context.ts";
 import { dryRunRestore } from "../../../../cli/restore/dryRun.ts";
+import { readBackup } from "../../../../cli/restore/readBackup.ts";
 import { argumentToContinue, runRestore } from "../../../../cli/restore/run.ts";
 import { parseOriginMarker } from "../../../../core/etcd/backup.ts";
 import { FakeClock } from "../../../fakeClock.ts";
@@ -41,6 +42,11 @@ export class Operator {
 
   async dryRun(source: string): Promise<void> {
     await dryRunRestore(source, await this.context({ dryRun: true }));
+  }
+
+  async read(source: string, on?: string): Promise<number> {
+    const streams = { stdin: undefined, stdout: process.stdout, stderr: process.stderr };
+    return readBackup({ source, on, words: ["get", "key"] }, streams, await this.context({}));
   }
 
   async abort(): Promise<void> {
@@ -131,6 +137,7 @@ export class Operator {
         return request === "status" ? answer() : step(`${request} ${index}`, answer);
       },
       download: async (path) => writeFileSync(path, world.content),
+      readBackup: ({ backup }) => step(`read ${backup} on ${index}`, () => world.startReader(member, backup)),
     };
   }
 }

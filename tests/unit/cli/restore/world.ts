@@ -6,6 +6,7 @@ import type { Preview, PreviewStep } from "../../../../cli/guard/preview.ts";
 import type { Machines } from "../../../../cli/members/machines.ts";
 import type { JoinRecords } from "../../../../cli/members/membership.ts";
 import { PreviewFailed, type StackFacts } from "../../../../cli/restore/restoreStack.ts";
+import type { RunningReader } from "../../../../client/backupReader.ts";
 import { ControllerError } from "../../../../client/errors.ts";
 import type { AnswerTo, InputOf, MemberStatus, Request } from "../../../../client/requests.ts";
 import { consentRefusal, missingConsent } from "../../../../components/rollout/restoreConsent.ts";
@@ -92,6 +93,8 @@ export class World {
   failures: string[] = [];
   /** Is called once `pulumi up` has created the VMs and disks, and before it runs any phase. */
   afterVms: () => void = () => undefined;
+  /** Stands for etcdctl on a copy of a backup, and returns its exit code. */
+  runEtcdctl: () => Promise<number> = async () => 0;
   access = { failure: "", hasAuthentication: false };
 
   constructor(...members: (Partial<MemberStatus> | "lost")[]) {
@@ -251,6 +254,12 @@ export class World {
 
   private download(backup: string): void {
     if (!this.canRead || this.propagation > 0) refuse(denialBy(bucketOf(backup)));
+  }
+
+  startReader(member: Member, backup: string): RunningReader {
+    reach(member);
+    this.download(backup);
+    return { exitCode: this.runEtcdctl() };
   }
 
   answer(

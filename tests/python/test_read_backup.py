@@ -1,0 +1,38 @@
+"""The parts of `etcdctl --backup` that need no real etcd. tests/soak/readBackup.test.ts covers the sandbox."""
+
+import fcntl
+
+import pytest
+from backups.temporary_copy import PREFIX, locked, remove_abandoned_copies
+from errors import Refusal
+from host.paths import RELEASES, SCRATCH
+from requests.read_backup import release_for
+
+
+@pytest.fixture
+def upgraded(deploy):
+    deploy("3.6.18")
+    for name in ("v3.5.9", "v3.5.37", ".old.1"):
+        (RELEASES / name).mkdir()
+
+
+@pytest.mark.parametrize("written_by, release", [("3.4.10", "3.5.37"), ("3.5.9", "3.5.37"), ("3.6.20", "3.6.18")])
+def test_a_backup_is_read_by_the_closest_minor_version(upgraded, written_by, release):
+    assert release_for(written_by) == release
+
+
+def test_a_backup_of_a_newer_minor_version_is_refused(upgraded):
+    with pytest.raises(Refusal, match="no release of 3.7 or later"):
+        release_for("3.7.0")
+
+
+def test_only_abandoned_copies_are_removed(node):
+    names = [f"{PREFIX}abandoned", f"{PREFIX}in-use", "other"]
+    for name in names:
+        (SCRATCH / name / "data").mkdir(parents=True)
+    (SCRATCH / f"{PREFIX}link").symlink_to("other")
+    (SCRATCH / f"{PREFIX}new").mkdir()
+    with locked(SCRATCH / f"{PREFIX}in-use", fcntl.LOCK_SH):
+        remove_abandoned_copies()
+    assert sorted(path.name.removeprefix(PREFIX) for path in SCRATCH.iterdir()) == ["in-use", "link", "new", "other"]
+    assert (SCRATCH / "other/data").exists()
