@@ -56,6 +56,12 @@ const { policies } = require("etcd-on-gce/dist/policy/policies");
 new PolicyPack("etcd-on-gce", { policies });
 `;
 
+const CONTROL_PLANE = "examples/control-plane";
+
+const CONTROL_PLANE_PROGRAM = `// An upgrade rewrites this file. The settings are in Pulumi.STACK.yaml: docs/operate/control-plane.md.
+module.exports = require("etcd-on-gce/dist/${CONTROL_PLANE}").default;
+`;
+
 const readme = (url: string): string => `# etcd
 
 This repository deploys etcd clusters on Google Compute Engine, with Pulumi and ${url ? `[etcd-on-gce](${url})` : "etcd-on-gce"}. Each \`Pulumi.STACK.yaml\` has the settings of one cluster.
@@ -73,6 +79,7 @@ npm ci &&
 |---|---|
 | Create a cluster | [For production](docs/operate/production.md#2-prepare-the-stack), or [for development](docs/operate/first-cluster.md#3-log-in-to-google-cloud) |
 | Change a cluster | [Settings](docs/operate/settings.md), and [the workflows](docs/operate/github-actions.md#review-and-deploy-with-github-actions) |
+| Connect Kubernetes | [Connect a control plane](docs/operate/control-plane.md) |
 | Move to a newer etcd-on-gce | [Upgrade this program](docs/operate/upgrade.md#upgrade-this-program), which also says which files an upgrade overwrites |
 | Do anything else | [The manual](docs/README.md) |
 `;
@@ -105,6 +112,7 @@ export function ourFiles({ stacks, url }: Team = NEW_TEAM): Files {
     ...copies([...OUR_WORKFLOWS, ...scriptsUsedBy(OUR_WORKFLOWS)], withInstalledPackage),
     [UP_WORKFLOW]: renderUpWorkflow(stacks),
     ".gitattributes": teamsPartOf(".gitattributes"),
+    ...controlPlaneFiles(),
     "policy/PulumiPolicy.yaml": read("policy/PulumiPolicy.yaml"),
     "policy/index.js": POLICY_PACK,
     "policy/package.json": read("policy/package.json").replace('  "type": "module",\n', ""),
@@ -139,6 +147,17 @@ function scriptsUsedBy(callers: readonly string[], left = filesIn(".github/scrip
 /** Here the workflows run two programs from their sources. A team has only the compiled package. */
 function withInstalledPackage(path: string): string {
   return read(path).replace(/node (scripts\/\S+)\.ts/g, "node node_modules/etcd-on-gce/dist/$1.js");
+}
+
+/** The example control plane is a second Pulumi project, at the same path as in a fork, so one page serves both. */
+function controlPlaneFiles(): Files {
+  const project = `${CONTROL_PLANE}/Pulumi.yaml`;
+  return {
+    [project]: read(project).replace("main: index.ts", "main: index.js"),
+    [`${CONTROL_PLANE}/index.js`]: CONTROL_PLANE_PROGRAM,
+    // Without this file, the repository's own `type` would decide how index.js is loaded, and that differs among teams.
+    [`${CONTROL_PLANE}/package.json`]: '{ "private": true, "type": "commonjs" }\n',
+  };
 }
 
 function teamsPartOf(path: string): string {

@@ -74,7 +74,7 @@ describe("the key that encrypts Kubernetes secrets", () => {
   test("is deleted by the commands in the example's README", async () => {
     expect(await isInState()).toBe(true);
     for (const command of commandsOf(filledIn(manualBlock("delete-encryption-key"), { STACK: "lab" })))
-      await lab.must(...pulumi(...wordsOf(command).slice(1)));
+      await lab.must(...wordsOf(command), "--yes");
     expect(await isInState()).toBe(false);
   });
 });

@@ -1,13 +1,44 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { installInto } from "../../installed.ts";
-import { manualBlock } from "../../manual/blocks.ts";
 import { testPackages } from "../../testPackages.ts";
 import { controllers } from "../harness/cluster.ts";
 import { type Lab, UP } from "../harness/lab.ts";
 import { keyLines, leaks } from "../harness/secrets.ts";
 
 const HOSTS = controllers(3);
+
+const MODULE_PROJECT = {
+  "package.json": '{ "type": "module" }',
+  "Pulumi.yaml":
+    "name: copy-files\nmain: index.ts\nruntime: { name: nodejs, options: { typescript: false } }\n",
+};
+
+/** Follows the advice of "Run commands on the controllers" in docs/operate/control-plane.md. */
+const COPY_FILES = `
+import { remote } from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+import { readEtcdStack } from "etcd-on-gce";
+
+export default async () => {
+  const etcd = await readEtcdStack(\`organization/etcd-on-gce/\${pulumi.getStack()}\`);
+  const files = {
+    "ca.pem": etcd.publicOutputs.caCertPem,
+    "client.pem": etcd.publicOutputs.etcdClientCertPem,
+    "client-key.pem": etcd.outputs.etcdClientKeyPem,
+  };
+  for (const index of etcd.addresses.keys()) {
+    for (const [file, content] of Object.entries(files)) {
+      new remote.Command(\`copy-to-\${index}-\${file}\`, {
+        connection: etcd.connection(index),
+        create: \`sudo install -D -m 600 /dev/stdin /etc/kubernetes/etcd/\${file}\`,
+        stdin: content,
+        addPreviousOutputInEnv: false,
+      });
+    }
+  }
+};
+`;
 
 /** The files that matter of a project from `pulumi new typescript`, which runs as CommonJS under ts-node. */
 const TS_NODE_PROJECT = {
@@ -48,12 +79,8 @@ export function testReaders(lab: Lab): void {
     return ["-C", project];
   }
 
-  test("the manual's program copies the three files to each controller, and shows the key nowhere", async () => {
-    const project = projectWith("copy-files", {
-      "package.json": '{ "type": "module" }',
-      "Pulumi.yaml": manualBlock("reader-project-file"),
-      "index.ts": manualBlock("copy-with-commands"),
-    });
+  test("a program copies the three files to each controller, and shows the key nowhere", async () => {
+    const project = projectWith("copy-files", { ...MODULE_PROJECT, "index.ts": COPY_FILES });
     const { output } = await lab.must(...UP, "--diff", ...project);
     const outputs = await lab.outputs();
     const files = {

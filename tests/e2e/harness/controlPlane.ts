@@ -12,6 +12,12 @@ const Outputs = z.object({ apiServers: z.array(z.string()), adminKubeconfig: z.s
 /** kube-apiserver is built from its Go modules, once for each machine. */
 export const BUILD_LIMIT_MS = 3_600_000;
 
+/** Adds kube-apiserver to the lab's mirror if necessary, and returns its checksum. The caller sets the time limit. */
+export async function buildKubeApiserver(): Promise<string> {
+  const { stdout } = await execa(join(ROOT, "lab/bin/lab"), ["build", "kube-apiserver"], { cwd: ROOT });
+  return /sha256 (\w{64})/.exec(stdout)?.[1] ?? "";
+}
+
 /** What {@link ApiClient} observed. */
 const Summary = z.object({
   created: z.number(),
@@ -34,10 +40,7 @@ export class ControlPlane {
 
   /** Builds kube-apiserver if necessary, and sets its checksum. */
   async build(): Promise<void> {
-    // The build can outlast a test's timeout, so the caller sets the limit.
-    const { stdout } = await execa(join(ROOT, "lab/bin/lab"), ["build", "kube-apiserver"], { cwd: ROOT });
-    const sha256 = /sha256 (\w{64})/.exec(stdout)?.[1] ?? "";
-    await this.set({ kubeApiserverSha256: sha256 });
+    await this.set({ kubeApiserverSha256: await buildKubeApiserver() });
   }
 
   async set(settings: Record<string, string>): Promise<void> {

@@ -19,7 +19,7 @@ import { SHIPPED_STACKS } from "../../stacks/index.ts";
 import { expectExit, onLaptop, ROOT } from "./laptop.ts";
 
 const SOURCES = [
-  ...["cli", "client", "components", "core", "remote", "scripts", ".github"],
+  ...["cli", "client", "components", "core", "examples", "remote", "scripts", ".github"],
   ...["index.ts", "package.json", "tsconfig.json", "Pulumi.yaml"],
 ];
 const STACK_FILES = ["Pulumi.dev.yaml", "Pulumi.dev.env", "Pulumi.prod.yaml", "Pulumi.prod.env"];

@@ -4,18 +4,19 @@ import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { execa } from "execa";
+import { execa, execaSync } from "execa";
+import { accessTo } from "../../../client/ssh/access.ts";
+import { withSsh } from "../../../client/ssh/client.ts";
 import { issue, makeRoot } from "../../companyPki.ts";
 import { filledIn, manualBlock } from "../../manual/blocks.ts";
 import { needs } from "../../needs.ts";
 import { exportOf, filesOf, outputsSignedBy } from "../cli/commands/credentialsStack.ts";
-import { ROOT } from "../repository.ts";
+import { ROOT, read } from "../repository.ts";
 
 const NODE = { NODE: "cp-1", NODE_PROJECT: "acme-nodes", NODE_ZONE: "us-west1-b" };
-const COPIES = {
-  ssh: filledIn(manualBlock("copy-credentials"), NODE),
-  IAP: filledIn(manualBlock("copy-through-iap"), NODE),
-};
+const THROUGH_IAP = filledIn(manualBlock("copy-through-iap"), NODE);
+const [, PLAIN_SSH] = /have `on_node` run `(.*?)`/.exec(read("docs/operate/control-plane.md")) ?? [];
+const COPIES = { ssh: THROUGH_IAP.replace(/gcloud .*(?=; \})/, () => String(PLAIN_SSH)), IAP: THROUGH_IAP };
 const CA = makeRoot();
 const OUTPUTS = outputsSignedBy(CA);
 const OLD_FILES = { "ca.pem": "old CA", "client.pem": "old certificate", "client-key.pem": "old key" };
@@ -47,7 +48,8 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(dir, { recursive: true }));
 
-const PASTES = Object.entries({ bash: test, zsh: needs("zsh").test }).flatMap(([shell, test]) =>
+const SHELLS = Object.entries({ bash: test, zsh: needs("zsh").test });
+const PASTES = SHELLS.flatMap(([shell, test]) =>
   Object.entries(COPIES).map(([route, block]) => ({ shell, test, route, block })),
 );
 
@@ -85,17 +87,69 @@ test.each([
 ])("the new stack gets prod's KMS key from a stack file with %s line endings", async (_, newline) => {
   const key = "gcpkms://projects/acme-prod/locations/us-west1/keyRings/pulumi/cryptoKeys/etcd-2";
   const clone = join(dir, "clone");
-  for (const path of [clone, join(dir, "control-plane")]) mkdirSync(path);
+  mkdirSync(join(clone, "examples/control-plane"), { recursive: true });
+  writeProgram("curl", "echo checksum");
   writeFileSync(join(clone, "Pulumi.prod.env"), "");
   writeFileSync(join(clone, "Pulumi.prod.yaml"), `secretsprovider: ${key}${newline}config: {}${newline}`);
   writeProgram("pulumi", 'echo "$*"');
-  const { stdout } = await execa("bash", ["-c", manualBlock("create-reader-stack")], {
+  const { stdout } = await execa("bash", ["-c", manualBlock("create-control-plane-stack")], {
     cwd: clone,
     env: { PATH: `${dir}/bin:${process.env.PATH}` },
     stdin: "ignore",
   });
   expect(stdout.split("\n")).toContain(`stack init prod --secrets-provider=${key}`);
 });
+
+for (const [shell, test] of SHELLS) {
+  /** Runs the block that removes the control plane, and returns the controllers on which it ran its command. */
+  async function remove(destroy: string, ssh = "true") {
+    const members = ["blue-controller-0", "blue-controller-1"].map(
+      (name) => `1a, started, ${name}, a, b, false`,
+    );
+    writeProgram("pulumi", `case $1 in stack) echo '${members.join("\n")}' ;; *) ${destroy} ;; esac`);
+    writeProgram("npx", `echo "$6"\n${ssh}`);
+    const block = filledIn(manualBlock("remove-control-plane"), { STACK: "prod" });
+    const env = { PATH: `${dir}/bin:${process.env.PATH}`, HOME: dir };
+    const { failed, stdout } = await execa(shell, ["-c", block], { cwd: dir, env, reject: false });
+    return { failed, controllers: stdout.match(/.+/g) ?? [] };
+  }
+
+  test(`in ${shell}, the removal reaches every member, whatever its name`, async () => {
+    expect(await remove("true")).toEqual({
+      failed: false,
+      controllers: ["blue-controller-0", "blue-controller-1"],
+    });
+  });
+
+  test(`in ${shell}, the removal stops no API server if the destroy is declined`, async () => {
+    expect(await remove("exit 1")).toEqual({ failed: true, controllers: [] });
+  });
+
+  test(`in ${shell}, the removal fails if a controller cannot be reached`, async () => {
+    expect(await remove("true", "exit 255")).toEqual({ failed: true, controllers: ["blue-controller-0"] });
+  });
+}
+
+needs("ssh").test(
+  "ssh takes the words after the controller's name as its options for forwarding",
+  async () => {
+    const words = String(manualBlock("forward-api-port").split("controller-0")[1]).trim().split(" ");
+    execaSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", join(dir, "key")]);
+    const [privateKey = "", hostKey = ""] = ["key", "key.pub"].map((name) =>
+      readFileSync(join(dir, name), "utf8"),
+    );
+    const access = accessTo({
+      controller: "controller-0",
+      host: "127.0.0.1",
+      user: "you",
+      privateKey,
+      hostKey,
+    });
+    // With -G, ssh prints its settings instead of connecting.
+    const { stdout } = await withSsh(access, words, async ([, ...args]) => execa("ssh", ["-G", ...args]));
+    expect(stdout).toContain("localforward [127.0.0.1]:6443 [127.0.0.1]:6443");
+  },
+);
 
 needs("curl").describe("the check from the node", () => {
   const MEMBERS = ["10.240.0.10", "10.240.0.11", "10.240.0.12"];

@@ -43,7 +43,7 @@ const RIGHT_FOR_EVERYONE: Readonly<Record<string, readonly string[]>> = {
   "replace-member.md": ["etcd-on-gce:deletionProtection false"],
   "networks-and-ssh.md": ["etcd-on-gce:sshReach bastion"],
   "settings.md": ["etcd-on-gce:quotaBackendBytes 4GiB"],
-  "examples/control-plane/README.md": ["etcd-on-gce:exportSshAccess true"],
+  "control-plane.md": ["etcd-on-gce:exportSshAccess true"],
 };
 
 /** The names in the stacks that we ship, and the release that they run. */
