@@ -1,3 +1,4 @@
+import { addressAt, containsRange, parseCidr } from "../../../core/cidr.ts";
 import { shellQuote } from "../../../core/controller/shell.ts";
 import { releaseAdvice } from "../../../core/etcd/defects.ts";
 import { pulumiCommand, toolCommand } from "../../../core/toolCommand.ts";
@@ -74,8 +75,17 @@ function notesOf(situation: Situation, draft: Draft, hasWarnings: boolean): stri
         "If the earlier cluster still runs, and only its state is gone, stop here: docs/operate/disasters.md#recover-the-state",
     !hasResources &&
       asksForRanges(situation) &&
-      `\`pulumi config set\` asks for the address ranges from which your API servers will connect. Separate several with commas. The cluster's subnet is ${settings.subnetCidr}. If you don't know them yet, press Enter: you can set them later without a restart.`,
+      `\`pulumi config set\` asks for the address ranges from which your API servers will connect. Separate several with commas. The cluster's subnet is ${settings.subnetCidr}. ${adviceOnRanges(settings)} You can change the ranges later without a restart.`,
   ].filter((note): note is string => !!note);
+}
+
+/** Suggests the manual's range, unless the subnet is too small for it, or is an existing one where it may be in use. */
+function adviceOnRanges({ subnetCidr, subnetwork }: Situation["settings"]): string {
+  const subnet = parseCidr(subnetCidr);
+  const range = subnet && !subnetwork && `${addressAt(subnet, 32)}/28`;
+  return range && containsRange(subnetCidr, range)
+    ? `If the API servers' VMs do not exist yet, enter ${range}, and give them fixed addresses in it. If they will run on the controllers, press Enter.`
+    : "If you don't know the ranges yet, or the API servers will run on the controllers, press Enter.";
 }
 
 function programArguments({ settings, hasResources }: Situation, { zones, newSettings }: Draft): string {
