@@ -163,8 +163,8 @@ BREAKS = [
     # Deploying any change without a reviewer, because this workflow has no matrix.
     Break(
         ".github/workflows/up-stack.yml",
-        "!!vars[format('GCP_SAFE_UP_SERVICE_ACCOUNT_{0}', inputs.stack)]",
-        "!!vars[format('GCP_SAFE_UP_SERVICE_ACCOUNT_{0}', matrix.stack)]",
+        "outputs.suffixes)[inputs.stack])]",
+        "outputs.suffixes)[matrix.stack])]",
         "tests/unit/github/safeOnly.test.ts",
         "takes an override",
     ),

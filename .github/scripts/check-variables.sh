@@ -7,7 +7,7 @@
 #   PROVIDER, SERVICE_ACCOUNT  the variables' values, which are empty if they are not set
 set -euo pipefail
 
-suffix=$(tr '[:lower:]' '[:upper:]' <<<"$STACK")
+suffix=$(tr '[:lower:]' '[:upper:]' <<<"${STACK//[.-]/_}")
 status=0
 missing() {
   # Where no job waits for an approval, etcd-up belongs in another variable, which limits the job to safe changes.

@@ -5,7 +5,7 @@
 # usage: read-stacks.sh [STACK]
 #   STACK          a stack that is about to be deployed, which the list has to allow
 #   HAS_VARIABLES  true if `init --github` has set up any stack
-#   GITHUB_OUTPUT  as GitHub Actions sets it. The outputs `all`, `deployed` and `labels` are JSON.
+#   GITHUB_OUTPUT  as GitHub Actions sets it. The outputs `all`, `deployed`, `labels` and `suffixes` are JSON.
 set -euo pipefail
 
 list=.github/stacks.json
@@ -15,10 +15,14 @@ fail() {
 }
 
 # cli/workflows/stackList.ts has the same rules, and gives a better message.
-is_valid='.[0] | type == "array" and all(.[]; (.stack | test("^[a-z0-9_]+$")) and (.deploy | type == "boolean"))'
+is_valid='.[0] | type == "array"
+  and all(.[]; (.stack | test("^(?!preview-|verify-)[a-z0-9_][a-z0-9_.-]*$"; "i")) and (.deploy | type == "boolean"))
+  and (map(.stack | gsub("[.-]"; "_") | ascii_upcase) | length == (unique | length))'
 jq -es "$is_valid" "$list" >/dev/null || fail "$list is missing or not valid. Run 'npx --no etcd-on-gce workflows' to see why."
 all=$(jq -c 'map(.stack)' "$list")
 deployed=$(jq -c 'map(select(.deploy).stack)' "$list")
+# A variable's name cannot have a hyphen or a dot, and a workflow's expressions cannot replace them.
+suffixes=$(jq -c 'map({key: ., value: gsub("[.-]"; "_")}) | from_entries' <<<"$all")
 
 [[ $all != '[]' || ${HAS_VARIABLES:-} != true ]] ||
   fail "This repository is set up for Google Cloud, but $list is empty, so nothing is deployed or checked. List your stacks. If you have none left, delete the variables GCP_WORKLOAD_IDENTITY_PROVIDER_*."
@@ -26,9 +30,9 @@ deployed=$(jq -c 'map(select(.deploy).stack)' "$list")
   fail "$list does not let the workflows deploy $1. Run 'npx --no etcd-on-gce workflows', and merge the result."
 
 labels='{}'
-for stack in ${all//[^a-z0-9_]/ }; do
+for stack in $(jq -r '.[]' <<<"$all"); do
   [[ -f Pulumi.$stack.env ]] || continue
   label=$(sed -nE "s/^[[:space:]]*(export[[:space:]]+)?RUNNER_LABEL=[\"']?([^\"'[:space:]]*).*/\2/p" "Pulumi.$stack.env" | tail -n 1)
   [[ -z $label ]] || labels=$(jq -c --arg stack "$stack" --arg value "$label" '.[$stack] = $value' <<<"$labels")
 done
-printf '%s\n' "all=$all" "deployed=$deployed" "labels=$labels" >>"$GITHUB_OUTPUT"
+printf '%s\n' "all=$all" "deployed=$deployed" "labels=$labels" "suffixes=$suffixes" >>"$GITHUB_OUTPUT"

@@ -7,23 +7,45 @@ import { findProject } from "../stack/projectFiles.ts";
 import { readText } from "../stack/textFile.ts";
 
 export const LIST_FILE = ".github/stacks.json";
-/** A stack's name becomes part of the names of GitHub's variables and environments. */
-export const LISTED_NAME = /^[a-z0-9_]+$/;
+/**
+ * A stack is deployed in the environment of its own name. With one of these prefixes, that could be the environment of
+ * another stack's job, and the identity pool lets every branch claim one that begins with `preview-`.
+ */
+export const LISTED_NAME = /^(?!preview-|verify-)\w[\w.-]*$/i;
 
 const STACK_LIST = z
   .array(
     z.strictObject({
-      stack: z.string().regex(LISTED_NAME, "use lower-case letters, digits and underscores"),
+      stack: z
+        .string()
+        .regex(
+          LISTED_NAME,
+          "use letters, digits, hyphens, underscores and dots, and do not begin with preview- or verify-",
+        ),
       /** False for a stack that is only checked every night. */
       deploy: z.boolean(),
     }),
   )
-  .refine(
-    (list) => new Set(list.map(({ stack }) => stack)).size === list.length,
-    "list each stack only once",
-  );
+  .superRefine((list, context) => {
+    const names = list.map(({ stack }) => stack);
+    const message =
+      new Set(names).size < names.length ? "list each stack only once" : describeSharedVariables(names);
+    if (message) context.addIssue(message);
+  });
 
 export type StackList = Readonly<z.infer<typeof STACK_LIST>>;
+
+/** The end of the names of a stack's variables, in which GitHub allows no hyphens or dots, and ignores case. */
+export function variableSuffix(stack: string): string {
+  return stack.replace(/\W/g, "_").toUpperCase();
+}
+
+/** Undefined if each of these stacks has variables of its own. */
+export function describeSharedVariables(stacks: readonly string[]): string | undefined {
+  const [suffix, sharing] =
+    [...Map.groupBy(stacks, variableSuffix)].find(([, group]) => group.length > 1) ?? [];
+  return sharing && `the stacks ${sharing.join(" and ")} would share the variables that end in _${suffix}`;
+}
 
 /** The nearest directory that has workflows: this one, or one above it. */
 export function findRepository(from: string): string | undefined {

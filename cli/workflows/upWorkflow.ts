@@ -69,7 +69,7 @@ ${needs}    uses: ./.github/workflows/up-stack.yml
 `;
 }
 
-/** A job's ID cannot begin with a digit. */
+/** A job's ID cannot begin with a digit, or have a dot. Hyphens go too, or `stack-2nd` would get the ID of `2nd`. */
 function jobId(stack: string): string {
-  return stack.replace(/^(?=\d)/, "stack-");
+  return stack.replace(/\W/g, "_").replace(/^(?=\d)/, "stack-");
 }

@@ -48,6 +48,6 @@ export function isProtected(github: GitHubState, attribute: string): boolean {
   if (environment.startsWith("preview-")) return waitsForReviewer(github, environment);
   const isChecked = github.planHasReviewers
     ? waitsForReviewer(github, environment)
-    : `GCP_SAFE_UP_SERVICE_ACCOUNT_${environment.toUpperCase()}` in github.variables;
+    : `GCP_SAFE_UP_SERVICE_ACCOUNT_${environment.replace(/\W/g, "_").toUpperCase()}` in github.variables;
   return isChecked && acceptsOnlyMain(github, environment) && mainNeedsApproval(github);
 }

@@ -1,5 +1,11 @@
 import { recordedBackend } from "../../stack/envFile.ts";
-import { deployedIn, LIST_FILE, LISTED_NAME, type StackList } from "../../workflows/stackList.ts";
+import {
+  deployedIn,
+  describeSharedVariables,
+  LIST_FILE,
+  LISTED_NAME,
+  type StackList,
+} from "../../workflows/stackList.ts";
 import { type Backend, type BucketBackend, secretsProviderOf } from "./backend.ts";
 import { JOBS, type Job } from "./jobs.ts";
 import type { Checkout, LocalProject } from "./localProject.ts";
@@ -8,6 +14,7 @@ export const REPOSITORY_NAME = /^\w[\w-]*\/(?!\.\.?$)[\w.-]+$/;
 const REVIEWER_NAME = /^\w[\w-]*(\/\w[\w.-]*)?$/;
 export const OWN_PROJECT =
   "Give each stack its own project, state bucket and key: docs/operate/production.md#add-a-stack";
+export const ANOTHER_NAME = "Give --stack another name, or deploy this stack by hand";
 
 export interface GitHubFlags {
   readonly project: string;
@@ -74,8 +81,8 @@ export function gitHubGoalOf(
     );
   if (!LISTED_NAME.test(stack))
     throw refusal(
-      `the stack's name becomes part of the names of GitHub's variables and environments, and ${stack} cannot`,
-      "Use a name of lower-case letters, digits and underscores",
+      `the stack ${stack} would be deployed in the environment of that name, but names that begin with preview- or verify- are reserved for less trusted jobs`,
+      ANOTHER_NAME,
     );
   if (!checkout)
     throw refusal(
@@ -88,6 +95,8 @@ export function gitHubGoalOf(
   const entry = { stack, deploy: true };
   // A change should fail in a stack that needs no review before it reaches one that does.
   const list = isListed ? listed : flags.unreviewed ? [entry, ...listed] : [...listed, entry];
+  const shared = describeSharedVariables(list.map((one) => one.stack));
+  if (shared) throw refusal(shared, ANOTHER_NAME);
   refuseSharing(local, project, backend, list);
   return {
     stack,

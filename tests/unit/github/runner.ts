@@ -34,7 +34,7 @@ interface Job {
 
 export interface Trigger {
   readonly stack: string;
-  /** GitHub ignores the case of a variable's name, but here it has to be the stack's. */
+  /** GitHub ignores the case of a variable's name, but here its end has to have the case of the stack's name. */
   readonly vars: Strings;
   /** What `pulumi preview --json` prints. */
   readonly preview?: string;
@@ -192,7 +192,13 @@ export class Runner {
         ? trigger.neverStarted?.[name]
         : "skipped";
       ran[name] = result
-        ? { result, outputs: result === "success" ? { labels: "{}" } : {} }
+        ? {
+            result,
+            outputs:
+              result === "success"
+                ? { labels: "{}", suffixes: JSON.stringify({ [trigger.stack]: trigger.stack }) }
+                : {},
+          }
         : this.runJob(name, job, context, trigger);
     }
     return { jobs: ran, changes: readChanges() };

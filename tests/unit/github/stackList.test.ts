@@ -2,9 +2,10 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { parse } from "yaml";
 import { main } from "../../../cli/main.ts";
 import { LIST_FILE, readStackList } from "../../../cli/workflows/stackList.ts";
-import { isUpWorkflowCurrent, UP_WORKFLOW } from "../../../cli/workflows/upWorkflow.ts";
+import { isUpWorkflowCurrent, renderUpWorkflow, UP_WORKFLOW } from "../../../cli/workflows/upWorkflow.ts";
 import { captureOutput } from "../../captureOutput.ts";
 import { manualBlock } from "../../manual/blocks.ts";
 import { needs } from "../../needs.ts";
@@ -19,7 +20,7 @@ test("this repository's up.yml follows from its list", () => {
 });
 
 needs("Linux", "jq").describe("the workflows", () => {
-  const runner = new Runner(["dev", "staging", "prod"]);
+  const runner = new Runner(["dev", "staging", "prod", "prod-eu", "QA.2"]);
   /** The variables that `init` sets. On Pro and Team, it limits the reviewed stacks to safe changes. */
   const varsOf = (stacks: readonly string[], plan: string) =>
     Object.fromEntries(
@@ -65,6 +66,36 @@ needs("Linux", "jq").describe("the workflows", () => {
     });
   });
 
+  test.each([
+    ["prod-eu", "prod_eu", "Team"],
+    ["QA.2", "QA_2", "Enterprise"],
+  ])("they serve %s with the variables that end in %s, on the %s plan", (stack, suffix, plan) => {
+    runner.list(deployed("prod", stack));
+    const env = `export PROJECT=${stack}-project\nexport PULUMI_BACKEND_URL=gs://own\nexport RUNNER_LABEL=own\n`;
+    runner.commit(`Pulumi.${stack}.env`, env);
+    const trigger = { stack, vars: varsOf([suffix], plan), preview: NOTHING };
+    const isSafeOnly = plan === "Team";
+    expect(runner.run("up-stack.yml", trigger).jobs.up).toMatchObject({
+      ...{ result: "success", isDeployed: true, environment: stack, runsOn: "own" },
+      login: { account: isSafeOnly ? "SAFE_UP" : "UP", backend: "gs://own" },
+    });
+    // Only the limit to safe changes asks the guard for this report.
+    expect(runner.read("report.json") !== "").toBe(isSafeOnly);
+    expect(runner.run("preview.yml", trigger).jobs.preview).toMatchObject({
+      ...{ result: "success", environment: `preview-${stack}` },
+      login: isSafeOnly ? undefined : { account: "PREVIEW" },
+    });
+    expect(runner.run("nightly.yml", trigger).jobs.verify).toMatchObject({
+      ...{ result: "success", environment: `verify-${stack}`, runsOn: "own" },
+      login: { account: "VERIFY" },
+    });
+  });
+
+  test("a missing variable is named as GitHub spells it", () => {
+    const { verify } = runner.run("nightly.yml", { stack: "prod-eu", vars: {} }).jobs;
+    expect(verify?.log).toContain("GCP_VERIFY_SERVICE_ACCOUNT_PROD_EU is not set");
+  });
+
   test("a failed deployment holds back every later stack", () => {
     const trigger = { vars: varsOf(["dev", "staging", "prod"], "Enterprise"), preview: NOTHING };
     expect(runner.deployAll(trigger, "staging")).toEqual({ deployed: ["dev"], isGreen: false });
@@ -96,13 +127,15 @@ needs("Linux", "jq").describe("the workflows", () => {
     });
   });
 
-  test.each(["", "{}", '["prod"]', '[{ "stack": "a b", "deploy": true }]', '[{ "stack": "prod" }]'])(
-    "the list %j fails before any job logs in",
-    (text) => {
-      runner.commit(LIST_FILE, text);
-      expect(resultsOf("nightly.yml", {}).slice(0, 2)).toEqual(["failure", "skipped"]);
-    },
-  );
+  test.each([
+    ...["", "{}", '["prod"]', '[{ "stack": "a b", "deploy": true }]', '[{ "stack": "prod" }]'],
+    ...[["prod-eu", "Prod_eu"], ["Preview-prod"], ["verify-prod"]].map((names) =>
+      JSON.stringify(deployed(...names)),
+    ),
+  ])("the list %j fails before any job logs in", (text) => {
+    runner.commit(LIST_FILE, text);
+    expect(resultsOf("nightly.yml", {}).slice(0, 2)).toEqual(["failure", "skipped"]);
+  });
 });
 
 describe("the command `workflows`", () => {
@@ -133,10 +166,20 @@ describe("the command `workflows`", () => {
   test.each([
     ['[{ "stack": "prod", "deploy": true },]', /JSON/],
     ['[{ "stack": "prod", "deploy": "no" }]', /boolean.*\n.*\[0\]\.deploy/],
-    ['[{ "stack": "Prod", "deploy": true }]', /lower-case/],
+    ['[{ "stack": "a b", "deploy": true }]', /letters, digits/],
+    [
+      JSON.stringify(deployed("prod-eu", "Prod_eu")),
+      /prod-eu and Prod_eu would share the variables .*_PROD_EU/,
+    ],
+    [JSON.stringify(deployed("preview-prod")), /preview- or verify-/],
     [JSON.stringify(deployed("prod", "prod")), /only once/],
   ])("names the mistake in %s", async (list, mistake) => {
     expect(await run(list)).toMatchObject({ result: 1, stderr: expect.stringMatching(mistake) });
+  });
+
+  test("gives each stack a job of its own, whose ID is its name wherever that is possible", () => {
+    const { jobs } = parse(renderUpWorkflow(deployed("my_dev", "2nd", "stack-2nd", "QA.2")));
+    expect(Object.keys(jobs)).toEqual(["my_dev", "stack-2nd", "stack_2nd", "QA_2"]);
   });
 
   test.each([[[]], [["--check"]]])("with %j, refuses a stack that has no file", async (flags) => {
@@ -153,7 +196,9 @@ describe("the command `workflows`", () => {
   needs("Linux", isBuilt).test(
     "writes a workflow that actionlint accepts, as it does the manual's",
     async () => {
-      await run(THREE);
+      const stacks = ["dev", "2nd", "stack-2nd", "prod-eu", "QA.2"];
+      for (const stack of stacks) writeFileSync(join(dir, `Pulumi.${stack}.yaml`), "");
+      expect(await run(JSON.stringify(deployed(...stacks)))).toMatchObject({ result: 0 });
       writeFileSync(join(dir, ".github/workflows/up-stack.yml"), read(".github/workflows/up-stack.yml"));
       writeFileSync(join(dir, "own.yml"), manualBlock("own-workflow"));
       mkdirSync(join(dir, ".git"));

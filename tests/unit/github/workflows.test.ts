@@ -124,7 +124,7 @@ test("the login is keyless: no workflow uses a secret or a service account key",
   ]);
 });
 
-const ofStack = (name: string, stack: string) => expression(`vars[format('${name}_{0}', ${stack})]`);
+const ofStack = (name: string) => expression(`vars[format('${name}_{0}', env.VARIABLE_SUFFIX)]`);
 
 test("each stack has separate service accounts for deploying and for read-only jobs", () => {
   const accounts = jobs.flatMap(([name, job]) =>
@@ -133,10 +133,10 @@ test("each stack has separate service accounts for deploying and for read-only j
       .map(({ with: inputs }) => [name, inputs?.service_account]),
   );
   expect(Object.fromEntries(accounts)).toEqual({
-    "nightly.yml verify": ofStack("GCP_VERIFY_SERVICE_ACCOUNT", "matrix.stack"),
-    "preview.yml preview": ofStack("GCP_PREVIEW_SERVICE_ACCOUNT", "matrix.stack"),
+    "nightly.yml verify": ofStack("GCP_VERIFY_SERVICE_ACCOUNT"),
+    "preview.yml preview": ofStack("GCP_PREVIEW_SERVICE_ACCOUNT"),
     "up-stack.yml up": expression(
-      "vars[format('GCP_SAFE_UP_SERVICE_ACCOUNT_{0}', inputs.stack)] || vars[format('GCP_UP_SERVICE_ACCOUNT_{0}', inputs.stack)]",
+      "vars[format('GCP_SAFE_UP_SERVICE_ACCOUNT_{0}', env.VARIABLE_SUFFIX)] || vars[format('GCP_UP_SERVICE_ACCOUNT_{0}', env.VARIABLE_SUFFIX)]",
     ),
   });
 });
@@ -145,8 +145,7 @@ test("each stack logs in through its own identity pool", () => {
   const providers = jobs.flatMap(([, job]) =>
     (job.steps ?? []).flatMap(({ with: inputs }) => inputs?.workload_identity_provider ?? []),
   );
-  const ownPool = (stack: string) => ofStack("GCP_WORKLOAD_IDENTITY_PROVIDER", stack);
-  expect(providers).toEqual(["matrix.stack", "matrix.stack", "inputs.stack"].map(ownPool));
+  expect(providers).toEqual(Array(3).fill(ofStack("GCP_WORKLOAD_IDENTITY_PROVIDER")));
 });
 
 test.each(["dev", "prod"])("every job stores the state as Pulumi.%s.env does on a laptop", (stack) => {

@@ -27,7 +27,7 @@ import { peopleOf } from "./reviewers.ts";
 import { planRoles, rolesOfJob } from "./roles.ts";
 import { goalOnPlan } from "./safeOnly.ts";
 import { checkUsable } from "./usable.ts";
-import { checkSharedAccounts, planVariables } from "./variables.ts";
+import { checkSharedAccounts, checkSharedVariables, planVariables } from "./variables.ts";
 import { planWorkflows } from "./workflows.ts";
 
 const CHECK = "GitHub";
@@ -50,7 +50,9 @@ export function planGitHub(situation: Situation): Part {
   const unusable = checkUsable(asked, found.value);
   if (unusable) return refused(unusable);
   const setup = observed(found.value.setup, "The repository's setup");
-  const shared = checkSharedAccounts(asked, setup.variables);
+  const shared =
+    checkSharedAccounts(asked, setup.variables) ??
+    checkSharedVariables(asked, situation.local, setup.variables);
   if (shared) return refused(shared);
   const unread = factsInGoogle(situation).find((fact) => fact?.state === "unreadable");
   if (unread) return failed(unread.reason);

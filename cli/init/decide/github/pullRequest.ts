@@ -38,7 +38,9 @@ export function planPullRequest(
   ].filter((note) => note !== false);
   if (actions.length === 0 && !namesOwners && areFilesInMain) return { notes, afterUp: requireChecks };
 
-  const [branch, title] = [`workflows-${stack}`, shellQuote(`Set up the workflows for ${stack}`)];
+  // Git refuses a branch whose name has two dots in a row, or ends in one.
+  const branch = `workflows-${stack.replaceAll(".", "_")}`;
+  const title = shellQuote(`Set up the workflows for ${stack}`);
   const owners = shellQuote(`* ${reviewers.map((name) => `@${name}`).join(" ")}`);
   const repo = `--repo ${repository.name}`;
   const commands = [

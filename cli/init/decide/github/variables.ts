@@ -1,9 +1,10 @@
 import { ghCommand } from "../../../ghCommand.ts";
 import { asWarning, type CheckResult, notChecked, problem, warning } from "../../../preflight/checkResult.ts";
-import { LIST_FILE } from "../../../workflows/stackList.ts";
+import { describeSharedVariables, LIST_FILE, variableSuffix } from "../../../workflows/stackList.ts";
 import type { Repository, Variable, VariableFacts } from "../../facts/github.ts";
-import { type GitHubGoal, OWN_PROJECT } from "../../goal/github.ts";
+import { ANOTHER_NAME, type GitHubGoal, OWN_PROJECT } from "../../goal/github.ts";
 import { accountOf, JOBS, type Job } from "../../goal/jobs.ts";
+import type { LocalProject } from "../../goal/localProject.ts";
 import type { Action } from "../action.ts";
 import type { Part } from "../part.ts";
 
@@ -32,12 +33,30 @@ export function checkSharedAccounts(
   const shared = effectiveIn(found).find(({ name, value }) => {
     const [, ofStack] = /^GCP_[A-Z_]+?_SERVICE_ACCOUNT_(.*)$/.exec(name) ?? [];
     return (
-      ofStack && ofStack !== stack.toUpperCase() && JOBS.some((job) => accountOf(job, project) === value)
+      ofStack && ofStack !== variableSuffix(stack) && JOBS.some((job) => accountOf(job, project) === value)
     );
   });
   if (!shared) return undefined;
   const detail = `the variable ${shared.name} shows that another stack uses the accounts of ${project}`;
   return problem("GitHub", detail, `${OWN_PROJECT}. If that stack is gone, delete its variables`);
+}
+
+/** Returns a problem if the stack's variables belong to another stack, whose entry in the list may not be merged yet. */
+export function checkSharedVariables(
+  { stack, project }: GitHubGoal,
+  { otherStacks }: LocalProject,
+  found: VariableFacts,
+): CheckResult | undefined {
+  const account = effectiveIn(found).find(
+    ({ name }) => name === `GCP_VERIFY_SERVICE_ACCOUNT_${variableSuffix(stack)}`,
+  )?.value;
+  if (account === accountOf("verify", project)) return undefined;
+  const owners = Object.keys(otherStacks).filter(
+    (name) => account === accountOf("verify", String(otherStacks[name]?.value?.provider.project)),
+  );
+  const shared = describeSharedVariables([...owners, stack]);
+  if (!shared) return undefined;
+  return problem("GitHub", shared, `${ANOTHER_NAME}. If the other stack no longer uses them, delete them`);
 }
 
 /** Finds the variables that the stack's jobs lack. */
@@ -49,7 +68,7 @@ export function planVariables(
 ): VariablesPart {
   const { stack, project, jobs, isSafeOnly } = goal;
   const { own, inherited, byEnvironment } = found;
-  const named = (prefix: string) => `${prefix}_${stack}`.toUpperCase();
+  const named = (prefix: string) => `${prefix.toUpperCase()}_${variableSuffix(stack)}`;
   const accountVariable = (job: Job) =>
     named(job === "up" && isSafeOnly ? SAFE_UP : `GCP_${job}_SERVICE_ACCOUNT`);
   const wanted: Variable[] = [
@@ -72,7 +91,7 @@ export function planVariables(
     .map((entry) => entry.stack)
     .filter(
       (other) =>
-        other !== stack && !effective.some(({ name }) => name === `${PROVIDER}_${other.toUpperCase()}`),
+        other !== stack && !effective.some(({ name }) => name === `${PROVIDER}_${variableSuffix(other)}`),
     );
   return {
     notSetUp,

@@ -41,10 +41,6 @@ describe("the flags", () => {
       expect(() => new Scene().plan(flags)).toThrow("need --github");
     },
   );
-
-  test.each(["my-stack", "Staging"])("the stack's name %s is refused", (stack) => {
-    expect(() => Object.assign(scene, { stack }).plan()).toThrow("lower-case letters");
-  });
 });
 
 describe("the reviewers", () => {
