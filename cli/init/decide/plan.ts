@@ -24,6 +24,7 @@ import { nextSteps } from "./nextSteps.ts";
 import { planOnCall } from "./onCall.ts";
 import { planOsLogin } from "./osLogin.ts";
 import { type Joined, joined } from "./part.ts";
+import { checkProgram } from "./stack/program.ts";
 import { planRelease } from "./stack/release.ts";
 import { stackActions, turnOnBackups } from "./stack/stackActions.ts";
 import { planStateBucket } from "./state/bucket.ts";
@@ -56,6 +57,7 @@ export function decide(goal: Goal, facts: Facts): Plan {
     ...checkPermissions(access.member, draft.needs, facts.permissions),
     ...checkOrganisation(access.project, draft.uses, facts.orgPolicies[goal.project] ?? {}),
     ...draft.results,
+    ...checkProgram(situation),
     ...uncheckedSettings(goal),
   ];
   if (draft.cannotBeForced) return { results };
@@ -135,12 +137,8 @@ function capacityOf({
   return checkCapacity(cluster, observed(facts.capacity, "The region"));
 }
 
-function uncheckedSettings({ local, settings }: Goal): CheckResult[] {
-  const assumed = `your program does not call stackSettings(), so the checks assume ${settings.machineType} and sshReach iap`;
-  return [
-    ...(canSee(local) ? [] : [notChecked("Settings", assumed)]),
-    ...(settings.diskKmsKey
-      ? [notChecked("Permissions", "whether Compute Engine's service agent may use diskKmsKey")]
-      : []),
-  ];
+function uncheckedSettings({ settings }: Goal): CheckResult[] {
+  return settings.diskKmsKey
+    ? [notChecked("Permissions", "whether Compute Engine's service agent may use diskKmsKey")]
+    : [];
 }

@@ -7,6 +7,8 @@ import type { Goal } from "./goal.ts";
 export interface StackFiles {
   /** Whether the program takes its settings from the stack's file. If not, they are arguments in its code. */
   readonly readsStackFile: boolean;
+  /** Whether the stack's file sets `deletionProtection: true`, even if the program does not read it. */
+  readonly asksForProtection: boolean;
   /** The stack file's settings, without the encrypted ones. */
   readonly settings: RawSettings;
   /** The names of the encrypted ones. */
@@ -24,6 +26,8 @@ export interface LocalProject extends StackFiles {
   readonly dir: string;
   readonly name: string;
   readonly stack: string;
+  /** The program's first file, from the project's directory. Undefined if it does not exist. */
+  readonly entryPoint: string | undefined;
   /** The other stacks that have a stack file. A mistake in one of them must not stop this one. */
   readonly otherStacks: ByName<StackFiles>;
 }

@@ -1,9 +1,9 @@
 // Reads the Pulumi project's files, and the repository's.
 
 import { spawnSync } from "node:child_process";
-import { existsSync, readdirSync } from "node:fs";
-import { dirname, join, relative, resolve } from "node:path";
-import { settingNamed } from "../../../core/settings/index.ts";
+import { existsSync, realpathSync } from "node:fs";
+import { join, relative, resolve } from "node:path";
+import { SETTINGS, settingNamed } from "../../../core/settings/index.ts";
 import { type Fact, known, unreadable } from "../../preflight/fact.ts";
 import { inNamespace, isEncrypted, projectSettings, readYaml } from "../../preflight/stackFile.ts";
 import { recordedBackend } from "../../stack/envFile.ts";
@@ -16,6 +16,7 @@ import { envFileFor } from "../decide/stack/envFile.ts";
 import type { Shell } from "../facts/facts.ts";
 import type { Goal } from "../goal/goal.ts";
 import type { Checkout, LocalProject, StackFiles } from "../goal/localProject.ts";
+import { type Program, readProgram } from "./program.ts";
 
 const STACK_NAME = /^\w[\w.-]*$/;
 
@@ -31,44 +32,40 @@ export function readLocalProject(from: string, stack: string): LocalProject {
     throw new Error(
       `there is no Pulumi.yaml in ${resolve(from)} or above it; run init in your Pulumi project`,
     );
-  const source = programSource(project.main);
+  const program = readProgram(project.main);
   const others = project.stacks
     .filter((name) => name !== stack && STACK_NAME.test(name))
-    .map((name) => [name, tryReading(() => readStackFiles(project, name, source))]);
+    .map((name) => [name, tryReading(() => readStackFiles(project, name, program))]);
   const { dir, name } = project;
   return {
     dir,
     name,
     stack,
-    ...readStackFiles(project, stack, source),
+    entryPoint: program.entryPoint && relative(realpathSync(dir), program.entryPoint),
+    ...readStackFiles(project, stack, program),
     otherStacks: Object.fromEntries(others),
   };
 }
 
-function readStackFiles(project: ProjectFiles, stack: string, source: string): StackFiles {
+function readStackFiles(project: ProjectFiles, stack: string, program: Program): StackFiles {
   const path = project.stackFile(stack);
   const file = existsSync(path) ? readYaml(path) : {};
-  const readsStackFile = /[sS]tackSettings\(/.test(source);
+  const { readsStackFile, hasOwnKeys } = program;
   // Only the program knows which keys are its own. It refuses a misspelled setting at its first preview.
-  const isProgramKey = (key: string) => /\bownKeys\b/.test(source) && !settingNamed(key);
-  const own = readsStackFile ? Object.entries(projectSettings(file.config, project.name)) : [];
+  const isProgramKey = (key: string) => hasOwnKeys && !settingNamed(key);
+  const inFile = projectSettings(file.config, project.name);
+  const own = readsStackFile ? Object.entries(inFile) : [];
   const other =
     "encryptionsalt" in file ? "a passphrase" : isEncrypted(file.config) ? "Pulumi Cloud" : undefined;
   return {
     readsStackFile,
+    asksForProtection: SETTINGS.deletionProtection.read(inFile.deletionProtection) === true,
     settings: Object.fromEntries(own.filter(([key, value]) => !isProgramKey(key) && !isEncrypted(value))),
     encryptedSettings: own.filter(([, value]) => isEncrypted(value)).map(([key]) => key),
     provider: inNamespace(file.config, "gcp"),
     secretsProvider: (file.secretsprovider as string | undefined) ?? other,
     envFile: textIfAny(project.envFile(stack)) ?? "",
   };
-}
-
-/** The text of the program's entry point and the files beside it. */
-function programSource(main: string): string {
-  const dir = /\.[cm]?[jt]s$/.test(main) ? dirname(main) : main;
-  const sources = existsSync(dir) ? readdirSync(dir).filter((name) => /\.[cm]?[jt]s$/.test(name)) : [];
-  return sources.map((name) => readText(join(dir, name))).join("\n");
 }
 
 /** Undefined unless the project is in a repository that has a list of stacks. */

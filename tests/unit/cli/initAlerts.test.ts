@@ -139,6 +139,7 @@ describe("a running stack without alerts", () => {
 
 test("a program of the user's own gets its policies after its first up, with the labels from the state", async () => {
   writeFileSync(join(world.laptop.fork, "index.ts"), "new EtcdCluster('etcd', {})");
+  world.laptop.editStackFile({ deletionProtection: false });
   const output = await world.laptop.must(`${INIT} ${ON_CALL}`);
   expect([output, queries()]).toEqual([expect.stringContaining("alerts: true"), []]);
   const inCode = { "etcd-on-gce:alerts": true, "etcd-on-gce:namePrefix": "mine" };

@@ -226,6 +226,13 @@ describe("as an Owner", () => {
     expect([exitCode, bucket.json, world.laptop.pulumi.stacks]).toEqual([1, {}, []]);
   });
 
+  test("a new, protected stack whose file nothing reads is refused, and --force goes on", async () => {
+    world.laptop.editStackFile({ deletionProtection: true });
+    writeFileSync(join(world.laptop.fork, "index.ts"), "// stackSettings()\n");
+    expect(await refused()).toMatch(/PROBLEM +Settings: init found no call of stackSettings/);
+    expect(await ready("--force")).toContain("Give EtcdCluster these arguments");
+  });
+
   test("a key that is not a setting is accepted only if the program has keys of its own", async () => {
     world.laptop.editStackFile({ domain: "example.com" });
     expect((await init()).stderr).toContain("there is no such setting");

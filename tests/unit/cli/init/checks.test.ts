@@ -13,7 +13,9 @@ const FAMILY = "projects/debian-cloud/global/images/family";
 test("a policy only warns if the settings are in the program's code, where init cannot see them", () => {
   scene.readsStackFile = false;
   scene.orgPolicies = { "compute.vmCanIpForward": { listPolicy: { allValues: "DENY" } } };
-  expect(scene.run().warnings).toEqual(containing("Organisation policies: compute.vmCanIpForward"));
+  expect(scene.run().warnings).toEqual(
+    containing("Organisation policies: compute.vmCanIpForward", "no call of stackSettings()"),
+  );
 });
 
 test("a policy that hides the VMs' consoles is refused", () => {

@@ -45,6 +45,13 @@ test("the flags replace the default bucket", () => {
   expect([scene.settings.backupBucket, NAME in scene.buckets]).toEqual(["my-etcd-backups", false]);
 });
 
+test("a program that does not read the stack's file gets a warning, and neither a bucket nor an account", () => {
+  scene.readsStackFile = false;
+  const { text, warnings } = scene.set({ deletionProtection: undefined }).run();
+  expect(warnings).toEqual([expect.stringContaining("adds no backups or alerts")]);
+  expect(text).not.toMatch(/etcd-backups|service account|serviceAccountEmail/);
+});
+
 describe("creates neither a bucket nor an account, and does not warn", () => {
   function expectNoBackups(): void {
     const { text, warnings } = scene.run();
@@ -61,11 +68,6 @@ describe("creates neither a bucket nor an account, and does not warn", () => {
       expectNoBackups();
     },
   );
-
-  test("for a program that does not read the stack's file", () => {
-    scene.readsStackFile = false;
-    expectNoBackups();
-  });
 
   test("for a stack with resources", () => {
     scene.set({ backupBucket: "" }).deploy().set({ backupBucket: undefined }).accounts = [];

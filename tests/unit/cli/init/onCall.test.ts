@@ -117,7 +117,7 @@ test("a new stack without backups gets its account from init, so that the group 
 });
 
 test("for a program that does not read the stack's file, it does not guess the account or the bucket", () => {
-  scene.readsStackFile = false;
+  scene.set({ deletionProtection: undefined }).readsStackFile = false;
   scene.accounts.push({ email: CONTROLLERS });
   expect(scene.run(ON_CALL).text).toMatch(
     /add-iam-policy-binding EMAIL .*serviceAccountUser.*add-iam-policy-binding gs:..BUCKET/s,

@@ -188,6 +188,7 @@ export class Scene {
     const lines = Object.entries(readsStackFile ? this.settings : {});
     const files = {
       ...{ readsStackFile, provider, secretsProvider, envFile },
+      asksForProtection: String(this.settings.deletionProtection) === "true",
       // A stack's file is read with every scalar as a string.
       settings: Object.fromEntries(
         lines.flatMap(([name, value]) =>
@@ -201,7 +202,14 @@ export class Scene {
       name,
       known({ ...empty, ...other }),
     ]);
-    return { dir: "/fork", name: "etcd-on-gce", stack, ...files, otherStacks: Object.fromEntries(others) };
+    return {
+      dir: "/fork",
+      entryPoint: "index.ts",
+      name: "etcd-on-gce",
+      stack,
+      ...files,
+      otherStacks: Object.fromEntries(others),
+    };
   }
 
   private observe(goal: Goal): Facts {
