@@ -8,7 +8,7 @@ const transform = {
 // Jest can `require` an ES module only with an experimental flag of Node.js, so these packages are compiled like our
 // own code. They are the packages that we import and that have no CommonJS build, with their dependencies.
 const ES_MODULES = [
-  ...["@commander-js", "commander", "fast-check", "pure-rand"],
+  ...["@commander-js", "commander", "fast-check", "js-tokens", "pure-rand"],
   ...[
     "execa",
     "@sec-ant",

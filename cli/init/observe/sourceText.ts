@@ -1,16 +1,6 @@
 // Tells a JavaScript or TypeScript file's code from its comments and strings.
 
-const COMMENT = /\/\/.*|\/\*[\s\S]*?\*\//;
-const STRING = /"(?:\\[\s\S]|[^"\\\n])*"|'(?:\\[\s\S]|[^'\\\n])*'/;
-const SUBSTITUTION = /\$\{(?:[^{}]|\{[^{}]*\})*\}/g;
-const TEMPLATE = new RegExp(`\`(?:\\\\[\\s\\S]|${SUBSTITUTION.source}|\\$(?!\\{)|[^\`\\\\$])*\``);
-/** A slash after a value divides it. Anywhere else it opens a regular expression, whose quotes open no string. */
-const REGULAR_EXPRESSION =
-  /\/(?<=(?:[(,=:[!&|?{;>]|\breturn)\s*\/)(?:\\.|\[(?:\\.|[^\]\\\n])*\]|[^/\\[\n])+\//;
-const NOT_CODE = new RegExp(
-  [COMMENT, STRING, TEMPLATE, REGULAR_EXPRESSION].map(({ source }) => source).join("|"),
-  "g",
-);
+import jsTokens from "js-tokens";
 
 const IMPORT = /(?:\bfrom|\bimport|\b(?:import|require)\s*\()\s*"(\d+)"/g;
 /** Such a statement is removed before the program runs, so it loads no file. */
@@ -25,12 +15,11 @@ export interface Module {
 
 export function readModule(source: string): Module {
   const strings: string[] = [];
-  const codeIn = (text: string): string =>
-    text.replace(NOT_CODE, (token) => {
-      if (token.startsWith("/")) return " ";
-      const substitutions = (token.startsWith("`") && token.match(SUBSTITUTION)) || [];
-      return `"${strings.push(token.slice(1, -1)) - 1}"${substitutions.map(codeIn).join("")}`;
-    });
-  const code = codeIn(source).replace(TYPE_IMPORT, "");
+  const tokens = Array.from(jsTokens(source), ({ type, value }) => {
+    if (type.endsWith("Comment") || type === "RegularExpressionLiteral") return " ";
+    const isText = type === "StringLiteral" || type.includes("Template");
+    return isText ? `"${strings.push(value.slice(1, -1)) - 1}"` : value;
+  });
+  const code = tokens.join("").replace(TYPE_IMPORT, "");
   return { code, imports: [...code.matchAll(IMPORT)].flatMap(([, index]) => strings[Number(index)] ?? []) };
 }
