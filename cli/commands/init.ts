@@ -8,7 +8,7 @@ export const init = defineCommand({
   summary: "prepare a Google Cloud project and a stack for the first `pulumi up`",
   description: `Prepares a Google Cloud project and a stack for the first \`pulumi up\`: the APIs, a bucket for the state, a KMS key for its secrets, the stack, its region and zones, Debian 13, and a release of etcd without known defects. The stack is dev unless you give --stack. A stack that you have already created in Pulumi Cloud, or with a passphrase, stays where it is.
 
-A new stack with deletion protection also gets hourly backups, to a bucket in its own project and region. To choose another bucket, give --backup-bucket, --backup-project and --backup-region. To do without backups, set backupBucket to "" in the stack's file.
+A new stack with deletion protection also gets hourly backups, to a bucket in its own project. That bucket is in the multi-region us or eu if the cluster is, and the project has no policy on locations. Otherwise, or if you give the cluster's region as --backup-region, it is in that region. To choose another bucket, give --backup-bucket, --backup-project and --backup-region. To do without backups, set backupBucket to "" in the stack's file.
 
 First it checks your tools, billing, permissions, quotas and organisation policies, and lists everything that it finds with its fix. A problem stops it, and a warning does not. Then it shows what is missing, and asks before it creates that. If the checks need an API that is disabled, it first asks to enable it. It creates no VMs, and you can run it again.
 
@@ -39,7 +39,7 @@ Exit code: 0 ready, 1 a check found a problem, 2 it failed or was cancelled.`,
       )
       .option("--backup-bucket <name>", "the bucket to create for backups, instead of the default one")
       .option("--backup-project <id>", "the backup bucket's project, preferably not the cluster's")
-      .option("--backup-region <region>", "the backup bucket's region, which must not be the cluster's")
+      .option("--backup-region <region>", "the backup bucket's region; on its own, only the cluster's")
       .option(
         "--backup-admin <member>",
         "who can read backups and manage their bucket, such as group:oncall@example.com (default: you)",

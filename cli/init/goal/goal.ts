@@ -11,7 +11,7 @@ import {
   type StackSearch,
   USE_ANOTHER_STACK,
 } from "./backend.ts";
-import { type BackupFlags, type BackupGoal, backupGoalOf } from "./backups.ts";
+import { type BackupFlags, type BackupGoal, backupGoalOf, pinsDefaultBucket } from "./backups.ts";
 import { type GitHubFlags, type GitHubGoal, gitHubGoalOf } from "./github.ts";
 import { type Checkout, hasLine, isSecret, isSetInFile, type LocalProject } from "./localProject.ts";
 
@@ -41,6 +41,8 @@ export interface Goal {
   /** The bucket that the flags name. Whether the stack gets the default bucket instead depends on its state. */
   readonly backups: BackupGoal | undefined;
   readonly backupAdmin: string | undefined;
+  /** Whether the default bucket has to be in the cluster's region. */
+  readonly pinsDefaultBucket: boolean;
   /** The people on call, as IAM names them: `group:EMAIL` or `user:EMAIL`. */
   readonly onCall: string | undefined;
   readonly github: GitHubGoal | undefined;
@@ -107,6 +109,7 @@ export function goalOf(
     github: gitHubGoalOf(local, flags, backend, checkout),
     backups: backupGoalOf(flags, settings.region, "bucket" in backend ? backend.bucket : undefined),
     backupAdmin: flags.backupAdmin,
+    pinsDefaultBucket: pinsDefaultBucket(flags, settings.region),
     onCall,
   };
 }

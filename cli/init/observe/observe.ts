@@ -13,7 +13,7 @@ import type { Login } from "../../preflight/tools.ts";
 import { mayHaveAlerts } from "../decide/answers/alertsMode.ts";
 import { projectsWithAccounts, type Situation, situationOf } from "../decide/answers/situation.ts";
 import { type StackStatus, stackStatusOf } from "../decide/answers/stackStatus.ts";
-import { BACKUP_BUCKET_USES } from "../decide/backups/bucket.ts";
+import { backupBucketUses } from "../decide/backups/bucket.ts";
 import { bucketToVet } from "../decide/backups/choice.ts";
 import { bucketWithEarlierBackups } from "../decide/backups/ownership.ts";
 import { draftOf } from "../decide/plan.ts";
@@ -112,7 +112,7 @@ async function observeBackupPolicies(
   found: BackupBucketFacts | undefined,
 ): Promise<Facts["orgPolicies"]> {
   if (!bucket || found?.bucket.state !== "absent" || !found.project.value?.parent) return {};
-  return { [bucket.project]: await observeOrgPolicies(bucket.project, BACKUP_BUCKET_USES) };
+  return { [bucket.project]: await observeOrgPolicies(bucket.project, backupBucketUses(bucket)) };
 }
 
 /** The last round asks what could forbid the steps, which only a draft of the plan can name. */

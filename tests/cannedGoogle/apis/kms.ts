@@ -1,4 +1,5 @@
 import { type Call, type Route, requireAllowed } from "./call.ts";
+import { requireLocation } from "./locations.ts";
 
 const route = (pattern: string) => new RegExp(`^${pattern.replace(" ", " /cloudkms/v1/")}$`);
 const LOCATION = "projects/[^/]+/locations/[^/]+";
@@ -30,6 +31,7 @@ export const KMS_ROUTES: readonly Route[] = [
     (call, location) => {
       const name = `${location}/keyRings/${call.query.get("keyRingId")}`;
       const project = call.require("cloudkms.keyRings.create", projectOf(call, location));
+      requireLocation(project, location.replace(/.*\//, ""));
       return call.cloud.add(name, project, { name }).json;
     },
   ],

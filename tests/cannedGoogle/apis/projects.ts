@@ -1,5 +1,6 @@
 import { accountName, homeOf, Refusal } from "../cloud.ts";
 import type { Call, Route } from "./call.ts";
+import { LOCATIONS } from "./locations.ts";
 
 function projectFor(call: Call, api: string, id: string, permission?: string) {
   call.requireApiAtHome(api);
@@ -29,7 +30,10 @@ export const PROJECT_ROUTES: readonly Route[] = [
     (call, id) => {
       const { policies } = projectFor(call, "cloudresourcemanager", id, "orgpolicy.policy.get");
       const { constraint } = call.body;
-      return { constraint, ...policies[constraint.replace("constraints/", "")] };
+      const name = constraint.replace("constraints/", "");
+      // Without a policy, the effective one is the constraint's default, which allows every location.
+      const byDefault = name === LOCATIONS ? { listPolicy: { allValues: "ALLOW" } } : {};
+      return { constraint, ...(policies[name] ?? byDefault) };
     },
   ],
   [

@@ -1,5 +1,6 @@
 import { type Cloud, type Json, Refusal, type Resource } from "../cloud.ts";
 import { type Call, type Route, requireAllowed } from "./call.ts";
+import { bucketLocation } from "./locations.ts";
 
 const DEFAULT_SOFT_DELETE_SECONDS = 604_800;
 
@@ -21,7 +22,7 @@ function createBucket(call: Call): Json {
 
   const created = cloud.add(`buckets/${body.name}`, project, {
     ...body,
-    location: body.location.toUpperCase(),
+    ...bucketLocation(project, body.location),
   });
   // https://cloud.google.com/storage/docs/access-control/iam-roles#basic-roles-modifiable
   const owners = [`projectEditor:${project.id}`, `projectOwner:${project.id}`];
@@ -50,7 +51,7 @@ function getBucket(call: Call, name: string): Json {
 /** https://cloud.google.com/storage/docs/json_api/v1/buckets/getStorageLayout */
 function getLayout(call: Call, name: string): Json {
   const { json } = call.require("storage.objects.list", bucket(call, name));
-  return { bucket: name, location: json.location, locationType: "region" };
+  return { bucket: name, location: json.location, locationType: json.locationType ?? "region" };
 }
 
 /** PATCH merges objects, and replaces arrays. */

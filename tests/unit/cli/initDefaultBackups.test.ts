@@ -20,7 +20,7 @@ async function planned(flags = ""): Promise<string[]> {
   return JSON.parse(stdout).commands.map(({ command }: Json) => command);
 }
 
-test("the supplied prod stack makes a backup in its first up, to a closed bucket in its project and region", async () => {
+test("the supplied prod stack makes a backup in its first up, to a closed bucket in its project and multi-region", async () => {
   const init = `${INIT} --stack prod --region europe-west1`;
   expect(await world.laptop.must(init)).not.toMatch(/^ {2}warning/m);
   expect(await planned("--stack prod")).toEqual([]);
@@ -29,9 +29,35 @@ test("the supplied prod stack makes a backup in its first up, to a closed bucket
   const name = `${PROJECT}-prod-etcd-backups`;
   expect(await world.laptop.must(`gcloud storage ls 'gs://${name}/**'`)).toContain("-controller-0-");
   const { json, parent } = world.google.get(`buckets/${name}`);
-  expect([parent, json.location]).toEqual([world.project, "EUROPE-WEST1"]);
+  expect([parent, json.location]).toEqual([world.project, "EU"]);
   expect(json.retentionPolicy).toEqual({ retentionPeriod: "604800" });
   expect(world.grants(`buckets/${name}`)).toEqual([YOU_ADMINISTER, writes(CONTROLLERS)]);
+});
+
+describe("in an organisation", () => {
+  beforeEach(() => {
+    world.project.json.parent = { type: "organization", id: "1" };
+  });
+
+  test.each([
+    [undefined, "US"],
+    [["in:us-west1-locations"], "US-WEST1"],
+  ])("that allows the locations %j, the bucket is in %s", async (allowedValues, location) => {
+    if (allowedValues)
+      world.project.policies = { "gcp.resourceLocations": { listPolicy: { allowedValues } } };
+    await world.laptop.must(INIT);
+    expect(world.google.get(BUCKET).json.location).toBe(location);
+    expect(await planned()).toEqual([]);
+  });
+
+  test("that allows only a region, Google refuses the multi-region around it", async () => {
+    const listPolicy = { allowedValues: ["in:us-west1-locations"] };
+    world.project.policies = { "gcp.resourceLocations": { listPolicy } };
+    const { all } = await world.laptop.type(
+      `gcloud storage buckets create gs://b-1 --location=us --project=${PROJECT}`,
+    );
+    expect(all).toContain("violates constraint 'constraints/gcp.resourceLocations'");
+  });
 });
 
 test("a backupBucket line without a value gets neither a bucket nor an account, and no warning", async () => {

@@ -15,6 +15,7 @@ import { type Part, refused } from "../part.ts";
 import { accountExists } from "../serviceAccounts.ts";
 import { BACKUP_BUCKET, type BackupBucket, planBackupBucket } from "./bucket.ts";
 import { costAndLimits, withOtherWays } from "./choice.ts";
+import { isExpectedLocation } from "./location.ts";
 import { checkOtherStacks, checkOtherWriters } from "./ownership.ts";
 import { bucketGrants, hasGrant, hasOnlyDefaultGrants, hasWriterFrom, policyActions } from "./policy.ts";
 
@@ -22,18 +23,21 @@ import { bucketGrants, hasGrant, hasOnlyDefaultGrants, hasWriterFrom, policyActi
 export function planBackups(situation: Situation): Part {
   const { bucket, isUnasked, instead } = situation.backupChoice;
   if (!bucket) return instead ?? {};
-  const part = setUp(situation, bucket);
+  const found = planBackupBucket(bucket, situation.facts);
+  const part = setUp(situation, bucket, found);
   if (!isUnasked) return part;
-  const results = [...(part.results ?? []), ...(part.settings ? [costAndLimits(situation, bucket)] : [])];
+  const results = [
+    ...(part.results ?? []),
+    ...(part.settings ? [costAndLimits(situation, bucket, found)] : []),
+  ];
   return withOtherWays(situation, { ...part, results });
 }
 
-function setUp(situation: Situation, goal: BackupGoal): Part {
-  const { project, access, hasResources, vmAccount, facts } = situation;
+function setUp(situation: Situation, goal: BackupGoal, bucket: BackupBucket): Part {
+  const { project, access, hasResources, vmAccount } = situation;
   const admin = goal.admin ?? access.member;
   if (!admin)
     return refused(problem(BACKUP_BUCKET, "gcloud does not say who you are", "give --backup-admin"));
-  const bucket = planBackupBucket(goal, facts);
   if (bucket.cannotBeForced) return bucket;
   const unfit = checkFit(situation, goal, bucket);
   if (unfit) return refused(unfit);
@@ -100,7 +104,8 @@ function checkFit(situation: Situation, goal: BackupGoal, bucket: BackupBucket):
   }
   // The user has not chosen the default bucket, so an existing one must be as an interrupted run would have left it.
   if (!goal.isDefault || !policy) return undefined;
-  if (location === goal.region && (isInUse || hasOnlyDefaultGrants(policy, project))) return undefined;
+  if (isExpectedLocation(goal, location) && (isInUse || hasOnlyDefaultGrants(policy, project)))
+    return undefined;
   return problem(
     BACKUP_BUCKET,
     `gs://${goal.bucket} exists, and was not created for this stack`,
@@ -111,7 +116,7 @@ function checkFit(situation: Situation, goal: BackupGoal, bucket: BackupBucket):
 function caveatsOf(
   situation: Situation,
   goal: BackupGoal,
-  { policy, results = [] }: BackupBucket,
+  { policy, location, results = [] }: BackupBucket,
 ): CheckResult[] {
   const { project, local, settings, hasResources } = situation;
   const nightly = accountOf("verify", project);
@@ -128,6 +133,14 @@ function caveatsOf(
         BACKUP_BUCKET,
         `gs://${goal.bucket} is this stack's backupBucket, but does not exist`,
         `if it was deleted from a project other than ${goal.project} in the last 7 days, stop here, and recover it and its backups with \`gcloud storage restore\`. A new bucket of that name would block this: ${UNDELETE_DOCS}`,
+      ),
+    goal.isRegionChosen &&
+      goal.region === settings.region &&
+      location === settings.region &&
+      warning(
+        BACKUP_BUCKET,
+        `gs://${goal.bucket} is in the cluster's own region, so the backups cannot be read while ${location} is down`,
+        "if your data may be stored in another region, keep the backups there: docs/operate/backup.md#set-it-up",
       ),
     goal.project === project &&
       !goal.isDefault &&

@@ -13,6 +13,13 @@ import { type Action, withJsonFile } from "../action.ts";
 import { checkDeletedBucket, SOFT_DELETE_SECONDS } from "../buckets.ts";
 import { policyOf } from "../grants.ts";
 import { lookUpFailed, type Part, refused } from "../part.ts";
+import {
+  isExpectedLocation,
+  isMultiRegion,
+  locationUse,
+  type Placement,
+  placeNewBucket,
+} from "./location.ts";
 
 /** The name of the check. */
 export const BACKUP_BUCKET = "Backup bucket";
@@ -29,10 +36,9 @@ const SETTINGS: Readonly<Record<string, (bucket: BucketDescription) => unknown>>
 };
 
 /** The bucket as it is, and the steps that give it its settings. */
-export interface BackupBucket extends Part {
+export interface BackupBucket extends Part, Partial<Placement> {
   /** Undefined if the bucket is yet to be created. */
   readonly policy?: Policy;
-  readonly location?: string | undefined;
   /** The URL of the bucket's first object, unless it is empty. */
   readonly firstObject?: string | undefined;
 }
@@ -61,18 +67,24 @@ function failed({ project }: BackupGoal, reason: string): Part {
 }
 
 function newBucket(goal: BackupGoal, found: BackupBucketFacts, { orgPolicies }: Facts): BackupBucket {
-  const { bucket, project, region } = goal;
+  const { bucket, project } = goal;
+  const placement = placeNewBucket(goal, found.project.value, orgPolicies);
+  const { location } = placement;
+  const isRegion = location.includes("-");
+  const replication = isRegion ? "" : ". Google bills the replication of every upload";
+  const kind = isRegion ? "the region " : isMultiRegion(location) ? "the multi-region " : "";
   const create: Action = {
-    title: `Create the bucket gs://${bucket} for backups, in ${region} in the project ${project}. It protects each backup for ${RETENTION_DAYS} days`,
-    command: `gcloud storage buckets create gs://${bucket} --location=${region} ${Object.keys(SETTINGS).join(" ")} --project=${project}`,
+    title: `Create the bucket gs://${bucket} for backups, in ${kind}${location} in the project ${project}. It protects each backup for ${RETENTION_DAYS} days${replication}`,
+    command: `gcloud storage buckets create gs://${bucket} --location=${location} ${Object.keys(SETTINGS).join(" ")} --project=${project}`,
     needs: installerNeed("storage.buckets.create", project),
   };
   // The first checks cover billing and organisation policies only in the cluster's project.
   const checked = [
     ...(found.isBillingEnabled?.value === false ? [checkBilling(project, false)] : []),
-    ...checkOrganisation(found.project.value, BACKUP_BUCKET_USES, orgPolicies[project] ?? {}),
+    ...checkOrganisation(found.project.value, backupBucketUses(goal), orgPolicies[project] ?? {}),
   ];
   return {
+    ...placement,
     actions: [create, update(goal, [], true)],
     results: [
       ...problemsIn(checked).map((result) => ({ ...result, check: `The project ${project}` })),
@@ -86,13 +98,12 @@ function newBucket(goal: BackupGoal, found: BackupBucketFacts, { orgPolicies }: 
 }
 
 /** What creating the bucket does that an organisation policy can forbid. */
-export const BACKUP_BUCKET_USES = creationUses();
-
-function creationUses(): Use[] {
+export function backupBucketUses(goal: BackupGoal): Use[] {
   const constraint = "storage.retentionPolicySeconds";
   const fixWith = (flag: string) =>
     `create the bucket yourself with \`--uniform-bucket-level-access ${flag}\`, and run init again`;
   return [
+    locationUse(goal),
     ...bucketUses(SOFT_DELETE_SECONDS, fixWith).filter((use) => use.constraint !== constraint),
     {
       constraint,
@@ -122,8 +133,8 @@ function existingBucket(
   const updates = flags.length > 0 || lacksLifecycle ? [update(goal, flags, lacksLifecycle)] : [];
 
   const results: CheckResult[] = [];
-  const location = description.location?.toLowerCase();
-  if (location !== goal.region) {
+  const location = description.location?.toLowerCase() ?? "";
+  if (!isExpectedLocation(goal, location)) {
     const ways = goal.isDefault
       ? `To keep the backups elsewhere, give ${BUCKET_FLAGS}`
       : "Correct --backup-region, or give --backup-bucket a new name";

@@ -9,6 +9,7 @@ import type { StackStatus } from "../answers/stackStatus.ts";
 import { ownAccountOf } from "../answers/vmAccount.ts";
 import { lookUpFailed, type Part, refused, withAlternative } from "../part.ts";
 import { BILLED_DAYS } from "./bucket.ts";
+import { isMultiRegion, type Placement } from "./location.ts";
 import { checkNamedBucket } from "./ownership.ts";
 
 // Which bucket a run sets up: that of the flags, the default one, or none. A new protected stack gets backups without any
@@ -32,7 +33,7 @@ export interface BackupChoice {
   readonly keepsOwnBucket?: boolean;
 }
 
-/** @throws Error if `--backup-admin` is given without a bucket to which it could apply. */
+/** @throws Error if a flag for the default bucket is given without a bucket to which it could apply. */
 export function chooseBackups(
   goal: Goal,
   status: StackStatus,
@@ -49,9 +50,10 @@ export function chooseBackups(
     const obstacle = status.hasResources ? undefined : checkAccount(goal, facts);
     return obstacle ? { instead: withOtherWays(goal, refused(obstacle)) } : { bucket, isUnasked: !isNamed };
   }
-  if (goal.backupAdmin !== undefined)
+  const flag = flagForDefaultBucket(goal);
+  if (flag)
     throw new Error(
-      `--backup-admin: this stack does not use the default bucket, so give it together with ${BUCKET_FLAGS}: docs/operate/backup.md#the-default-bucket`,
+      `${flag}: this stack does not use the default bucket, so name one by giving ${BUCKET_FLAGS} together: docs/operate/backup.md#the-default-bucket`,
     );
   if (status.isNewStack && !canSee(goal.local)) return { instead: { results: [UNKNOWN_IN_PROGRAM] } };
   return { instead: named, keepsOwnBucket: !!named.isOwn };
@@ -65,8 +67,14 @@ export function bucketToVet({ backups, settings }: Goal, { isNewStack }: StackSt
 /** A colleague who reruns `init` may have no access to the bucket, so a running stack's is only touched on request. */
 export function mayUseDefaultBucket(goal: Goal, { isNewStack }: StackStatus): boolean {
   if (goal.settings.backupBucket === defaultBucketOf(goal).bucket)
-    return isNewStack || goal.backupAdmin !== undefined;
+    return isNewStack || !!flagForDefaultBucket(goal);
   return isNewStack && isLeftOpen(goal, "backupBucket");
+}
+
+/** A flag that applies to the default bucket, because no other bucket is named. */
+function flagForDefaultBucket({ backupAdmin, pinsDefaultBucket }: Goal): string | undefined {
+  if (backupAdmin !== undefined) return "--backup-admin";
+  return pinsDefaultBucket ? "--backup-region" : undefined;
 }
 
 /** Adds the ways around the default bucket to whatever can make a part fail. */
@@ -84,18 +92,32 @@ const UNKNOWN_IN_PROGRAM = notChecked(
   `to create a bucket for them, give ${BUCKET_FLAGS}`,
 );
 
-/** The bucket is in the cluster's project and region, so that no data goes to a place that the user has not chosen. */
-function defaultBucketOf({ project, local, settings, backupAdmin: admin }: Goal): BackupGoal {
+/** The bucket is in the cluster's project. location.ts decides whether it may leave the cluster's region. */
+function defaultBucketOf({
+  project,
+  local,
+  settings,
+  backupAdmin: admin,
+  pinsDefaultBucket,
+}: Goal): BackupGoal {
   // A name with a dot would have to be a domain that the user has verified.
   const stem = `${project}-${local.stack}`.toLowerCase().replace(/[^\w-]/g, "-");
   const bucket = stem.slice(0, MAX_BUCKET_NAME_LENGTH - SUFFIX.length) + SUFFIX;
-  return { bucket, project, region: settings.region, admin, isDefault: true };
+  return {
+    bucket,
+    project,
+    region: settings.region,
+    isRegionChosen: pinsDefaultBucket,
+    admin,
+    isDefault: true,
+  };
 }
 
 /** Whether a default bucket that an earlier run has set up gets another administrator or account, or is left behind in another region. */
-function needsUpdate({ backupAdmin, formerRegion, local }: Goal, lacksGrant: boolean): boolean {
+function needsUpdate(goal: Goal, lacksGrant: boolean): boolean {
+  const { formerRegion, local } = goal;
   const hasMoved = formerRegion !== undefined || !isSetInFile(local, "serviceAccountEmail");
-  return backupAdmin !== undefined || lacksGrant || hasMoved;
+  return !!flagForDefaultBucket(goal) || lacksGrant || hasMoved;
 }
 
 /** Returns a problem unless the stack's file names the controllers' account, or `init` can create a new one. */
@@ -119,12 +141,19 @@ function checkAccount(goal: Goal, facts: Pick<Facts, "accounts">): CheckResult |
   );
 }
 
-export function costAndLimits({ settings }: Goal, { bucket, project, region }: BackupGoal): CheckResult {
+export function costAndLimits(
+  { settings }: Goal,
+  { bucket, project, region }: BackupGoal,
+  { location = region, because }: Partial<Placement>,
+): CheckResult {
   const { backupIntervalMinutes } = settings;
   const copies = (BILLED_DAYS * 24 * 60) / backupIntervalMinutes;
   const lines = [
     `every ${backupIntervalMinutes} minutes, to gs://${bucket}. Each is stored for ${BILLED_DAYS} days, so Google bills for ${copies} copies of the database.`,
-    `A bucket in another project and region would also survive the loss of ${project} or ${region}, and would add a charge for traffic between the regions.`,
+    isMultiRegion(location)
+      ? `The bucket is in the multi-region ${location}, so it survives the loss of ${region}. To keep a new bucket's data in ${region}, add --backup-region ${region}.`
+      : `The bucket is in ${location}${because ? `, because ${because}` : ""}. It cannot be read while that region is down.`,
+    `A bucket in another project and region would survive the loss of both ${project} and ${region}.`,
     `For that, give ${BUCKET_FLAGS}. To do without backups, set backupBucket to "".`,
   ];
   return ok(CHECK, lines.join("\n"));

@@ -161,7 +161,6 @@ test.each([
   [{ backupBucket: `${PROJECT}-pulumi` }, "the bucket for the state"],
   [{ backupProject: "My Project" }, '--backup-project: got "My Project"'],
   [{ backupRegion: "us-east1-b" }, "give a region"],
-  [{ backupRegion: "US-WEST1" }, "the cluster's region"],
   [{ backupAdmin: "you@example.com" }, "write group:EMAIL"],
   [{ backupAdmin: "allUsers" }, "write group:EMAIL"],
 ])("%j is refused", (flags, reason) => {

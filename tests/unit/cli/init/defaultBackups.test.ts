@@ -167,7 +167,5 @@ test("--backup-admin works alone, also in a rerun and once the stack is deployed
 
 test("after a late change of region, it warns that the bucket stays behind", () => {
   scene.run();
-  expect(scene.run({ region: "europe-west1" }).warnings).toEqual(
-    containing("is in us-west1, not in europe-west1"),
-  );
+  expect(scene.run({ region: "europe-west1" }).warnings).toEqual(containing("is in us, not in europe-west1"));
 });

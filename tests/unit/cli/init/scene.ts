@@ -2,7 +2,7 @@ import type { AlertPolicy, Channel } from "../../../../cli/alerts/monitoringApi.
 import { bindingsIn, type Policy } from "../../../../cli/iamPolicy.ts";
 import { projectsWithAccounts, situationOf } from "../../../../cli/init/decide/answers/situation.ts";
 import { stackStatusOf } from "../../../../cli/init/decide/answers/stackStatus.ts";
-import { BACKUP_BUCKET_USES } from "../../../../cli/init/decide/backups/bucket.ts";
+import { backupBucketUses } from "../../../../cli/init/decide/backups/bucket.ts";
 import { bucketToVet } from "../../../../cli/init/decide/backups/choice.ts";
 import { bucketWithEarlierBackups } from "../../../../cli/init/decide/backups/ownership.ts";
 import { decide, draftOf } from "../../../../cli/init/decide/plan.ts";
@@ -234,13 +234,16 @@ export class Scene {
         ? (this.facts.storedBackups ??
           known(this.buckets[listed]?.objects.map((name) => `gs://${listed}/${name}`) ?? []))
         : undefined,
-      orgPolicies: bucket ? { [bucket.project]: this.orgPoliciesFor(BACKUP_BUCKET_USES) } : {},
+      orgPolicies: bucket ? { [bucket.project]: this.orgPoliciesFor(backupBucketUses(bucket)) } : {},
     };
     const { needs, uses } = draftOf(situationOf(goal, third));
     return {
       ...third,
       permissions: { ...third.permissions, ...this.permissionsOf(furtherTests(situation, needs)) },
-      orgPolicies: { ...third.orgPolicies, [PROJECT]: this.orgPoliciesFor([...uses, ...BACKUP_BUCKET_USES]) },
+      orgPolicies: {
+        ...third.orgPolicies,
+        [PROJECT]: this.orgPoliciesFor([...uses, ...(bucket ? backupBucketUses(bucket) : [])]),
+      },
     };
   }
 
@@ -332,7 +335,10 @@ export class Scene {
 
   private orgPoliciesFor(uses: readonly Use[]): ByName<OrgPolicy> {
     return Object.fromEntries(
-      uses.map(({ constraint }) => [constraint, known(this.orgPolicies[constraint] ?? {})]),
+      uses.map(({ constraint }) => [
+        constraint,
+        this.facts.orgPolicies?.[PROJECT]?.[constraint] ?? known(this.orgPolicies[constraint] ?? {}),
+      ]),
     );
   }
 }
