@@ -10,7 +10,9 @@ export const init = defineCommand({
 
 A new stack with deletion protection also gets hourly backups, to a bucket in its own project. That bucket is in the multi-region us or eu if the cluster is, and the project has no policy on locations. Otherwise, or if you give the cluster's region as --backup-region, it is in that region. To choose another bucket, give --backup-bucket, --backup-project and --backup-region. To do without backups, set backupBucket to "" in the stack's file.
 
-First it checks your tools, billing, permissions, quotas and organisation policies, and lists everything that it finds with its fix. A problem stops it, and a warning does not. Then it shows what is missing, and asks before it creates that. If the checks need an API that is disabled, it first asks to enable it. It creates no VMs, and you can run it again.
+With --from, it first writes the new stack's file from another's, without the secrets and whatever belongs to that cluster. It needs only that stack's files, and never overwrites a file that names a project.
+
+It checks your tools, billing, permissions, quotas and organisation policies, and lists everything that it finds with its fix. A problem stops it, and a warning does not. Then it shows what is missing, and asks before it creates that. If the checks need an API that is disabled, it first asks to enable it. It creates no VMs, and you can run it again.
 
 With --github, it also uses gh to set up the stack for the workflows, and lets a job log in only once GitHub shows that it is protected. With --dry-run as well, it audits that setup.
 
@@ -23,6 +25,7 @@ Exit code: 0 ready, 1 a check found a problem, 2 it failed or was cancelled.`,
     }
     return line
       .requiredOption("--project <id>", "the Google Cloud project", projectId)
+      .option("--from <stack>", "start the new stack from this stack's settings")
       .option("--region <region>", "the region (default: the one in the stack's file, or us-west1)")
       .option(
         "--on-call <member>",

@@ -5,9 +5,11 @@ import { confirm, err, printReport, progress } from "../terminal.ts";
 import { retry } from "../wait.ts";
 import { act, PROPAGATION } from "./act/act.ts";
 import { dryRun, listOf } from "./act/listing.ts";
+import { copyStack } from "./copy.ts";
 import type { Action } from "./decide/action.ts";
 import { accessOf, enableLookUpApis, isPropagating, planLookUpApis } from "./decide/apis.ts";
 import { decide, type Plan } from "./decide/plan.ts";
+import { copyActions } from "./decide/stack/copy.ts";
 import { type Flags, type Goal, goalOf } from "./goal/goal.ts";
 import { readCheckout, readLocalProject } from "./observe/files.ts";
 import { observe, type Session } from "./observe/observe.ts";
@@ -23,9 +25,13 @@ interface InitOptions extends Flags {
 
 /** Observes, decides, asks, and creates what is missing. It runs only what it has listed. Returns the exit code. */
 export async function runInit(options: InitOptions): Promise<0 | 1> {
-  const local = readLocalProject(options.cwd ?? ".", options.stack ?? "dev");
+  const { cwd = ".", stack = "dev", from } = options;
+  const copy =
+    from === undefined ? undefined : await copyStack(readLocalProject(cwd, stack), { ...options, from });
+  const copied = copy ? copyActions(copy) : [];
+  const local = readLocalProject(cwd, stack, copy?.file?.text);
   const checkout = options.github === undefined ? undefined : readCheckout(local);
-  const goal = goalOf(local, options, await searchForStack(local, options), checkout);
+  const goal = { ...goalOf(local, options, await searchForStack(local, options), checkout), copy };
   progress(`Checking the tools and the project ${goal.project}…`);
   const { facts, login } = await observeAccess(goal.project);
   const access = accessOf(goal, facts);
@@ -40,14 +46,18 @@ export async function runInit(options: InitOptions): Promise<0 | 1> {
   };
   if (options.dryRun) {
     if (enable) progress("Run this command and then init again, which can then check and list the rest.\n");
-    report(...dryRun(plan, local.dir));
+    report(...dryRun(plan.actions ? [...copied, ...plan.actions] : [], local.dir));
     return problemsIn(plan.results).length > 0 ? 1 : 0;
   }
 
-  const done: Action[] = [];
+  const done = [...copied];
   /** Returns false if a problem prevents it. */
   const carryOut = async ({ results, actions }: Plan, heading: string): Promise<boolean> => {
-    const changed = done.length === 0 ? "Nothing was changed" : "Only the APIs were enabled";
+    const changes = [
+      ...(copied.length > 0 ? [`${copy?.path} was written`] : []),
+      ...(done.length > copied.length ? ["the APIs were enabled"] : []),
+    ].join(", and ");
+    const changed = changes ? `Only ${changes}` : "Nothing was changed";
     if (!session || !actions || (problemsIn(results).length > 0 && !options.force)) {
       const force = actions ? " If a check is wrong, add --force." : "";
       report(done, `${changed}. Fix the problems, and run init again.${force}\n`);
@@ -55,7 +65,7 @@ export async function runInit(options: InitOptions): Promise<0 | 1> {
     }
     if (actions.length === 0) return true;
     err(`${heading} It will:\n${listOf(actions)}\n`);
-    await confirm("Go ahead?", options, done.length === 0 ? undefined : "only the APIs were enabled");
+    await confirm("Go ahead?", options, changes ? `only ${changes}` : undefined);
     await act(actions, goal, access, session.login);
     done.push(...actions);
     return true;

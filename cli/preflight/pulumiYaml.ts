@@ -22,6 +22,15 @@ const NULL = /^(~|null|Null|NULL)?$/;
 
 /** Parses YAML as Pulumi does, except that every scalar is a string. An empty document is undefined. */
 export function parsePulumiYaml(source: string): unknown {
+  const document = parsePulumiDocument(source);
+  const config = document?.get("config");
+  // Pulumi reads a setting whose value is null as an empty string.
+  for (const { value } of isMap(config) ? config.items : []) if (isNull(value)) value.value = "";
+  return isNull(document?.contents) ? undefined : document?.toJS();
+}
+
+/** The same, with the comments and the style of each value, for a file that is to be written again. */
+export function parsePulumiDocument(source: string): Document | undefined {
   let text = source.replace(/\r\n?/g, "\n");
   // The limit only ends the loop for a broken file that no space can repair.
   for (let added = 0; added < source.length; added++) {
@@ -32,10 +41,7 @@ export function parsePulumiYaml(source: string): unknown {
   const [document] = parseAllDocuments(withPlainApostrophes(text), { schema: "failsafe", merge: true });
   if (document?.errors[0]) throw document.errors[0];
   if (document) requireNoCycle(document);
-  const config = document?.get("config");
-  // Pulumi reads a setting whose value is null as an empty string.
-  for (const { value } of isMap(config) ? config.items : []) if (isNull(value)) value.value = "";
-  return isNull(document?.contents) ? undefined : document?.toJS();
+  return document;
 }
 
 function isNull(node: unknown): node is Scalar {

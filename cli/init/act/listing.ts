@@ -1,10 +1,9 @@
 import { shellQuote } from "../../../core/controller/shell.ts";
 import { err } from "../../terminal.ts";
 import type { Action } from "../decide/action.ts";
-import type { Plan } from "../decide/plan.ts";
 
 /** The actions that a dry run prints, and their script. */
-export function dryRun({ actions: all = [] }: Plan, dir: string): [actions: Action[], script: string] {
+export function dryRun(all: readonly Action[], dir: string): [actions: Action[], script: string] {
   const leaveOut = (steps: readonly Action[], reason: string) =>
     steps.length > 0 &&
     err(

@@ -22,12 +22,16 @@ export function nextSteps(situation: Situation, draft: Draft, results: readonly 
   return `${lines.join("\n")}\n  ${commands.join(" &&\n  ")}\n${last}`;
 }
 
-function forNewStack(situation: Situation, { newSettings, earlierBackups, afterUp }: Draft): string[] {
+function forNewStack(
+  situation: Situation,
+  { newSettings, earlierBackups, beforeUp, afterUp }: Draft,
+): string[] {
   const { local, settings } = situation;
   const target = { stack: stackName(situation) };
   const hasBackups = !!newSettings.backupBucket || isSetInFile(local, "backupBucket");
   return [
     ...sourceLines(situation),
+    ...beforeUp,
     // Without a value, Pulumi asks for one.
     asksForRanges(situation) && configSet(situation, "apiServerSourceRanges"),
     earlierBackups ? toolCommand("restore latest", target) : pulumiCommand("up", target),

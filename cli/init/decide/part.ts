@@ -16,6 +16,8 @@ export interface Part {
   readonly settings?: Readonly<Record<string, string>>;
   /** Sentences to print at the end, above the next commands. */
   readonly notes?: readonly string[];
+  /** Commands to print at the end, before a new stack's first `pulumi up`. */
+  readonly beforeUp?: readonly string[];
   /** Commands to print at the end, after `pulumi up`. */
   readonly afterUp?: readonly string[];
   /** The commands that open a pull request with the stack's files, and the step that merges it. */
@@ -50,6 +52,7 @@ export function joined(parts: readonly Part[]): Joined {
     needs: parts.flatMap((part) => part.needs ?? []),
     settings: Object.assign({}, ...parts.map((part) => part.settings)),
     notes: parts.flatMap((part) => part.notes ?? []),
+    beforeUp: parts.flatMap((part) => part.beforeUp ?? []),
     afterUp: parts.flatMap((part) => part.afterUp ?? []),
     pullRequest: parts.find((part) => part.pullRequest)?.pullRequest,
     earlierBackups: parts.find((part) => part.earlierBackups)?.earlierBackups,

@@ -24,6 +24,7 @@ import { nextSteps } from "./nextSteps.ts";
 import { planOnCall } from "./onCall.ts";
 import { planOsLogin } from "./osLogin.ts";
 import { type Joined, joined } from "./part.ts";
+import { planCopy } from "./stack/copy.ts";
 import { checkProgram } from "./stack/program.ts";
 import { planRelease } from "./stack/release.ts";
 import { stackActions, turnOnBackups } from "./stack/stackActions.ts";
@@ -77,6 +78,7 @@ export function draftOf(situation: Situation): Draft {
     findEarlierBackups(situation),
     planBackupListing(situation),
     planAlerts(situation),
+    planCopy(situation),
   ];
   const parts = joined([...beforeStack, ...afterStack]);
   const newSettings = { ...(hasResources ? {} : situation.newSettings), ...parts.settings };

@@ -83,7 +83,9 @@ export function backendsToSearch(local: LocalProject, flags: BackendFlags, inShe
   const recorded = recordedBackend(local.envFile, flags.project);
   const isInBucket = recorded?.startsWith("gs://") && !hasOtherKey(local);
   if (flags.bucket || flags.kmsKey || (isInBucket && local.secretsProvider)) return [];
-  return [...new Set([...(recorded === undefined || isInBucket ? [] : [recorded]), inShell])];
+  const urls = new Set([...(recorded === undefined ? [] : [recorded]), inShell]);
+  // A bucket has such a stack only with a passphrase. The shell's may be another stack's, in a region that is down.
+  return [...urls].filter((url) => hasOtherKey(local) || !url.startsWith("gs://"));
 }
 
 /** Every backend but Pulumi Cloud records a key in the stack's file. Without one, the stack is another checkout's. */

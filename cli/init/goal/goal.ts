@@ -12,6 +12,7 @@ import {
   USE_ANOTHER_STACK,
 } from "./backend.ts";
 import { type BackupFlags, type BackupGoal, backupGoalOf, pinsDefaultBucket } from "./backups.ts";
+import type { Copy } from "./copy.ts";
 import { type GitHubFlags, type GitHubGoal, gitHubGoalOf } from "./github.ts";
 import { type Checkout, hasLine, isSecret, isSetInFile, type LocalProject } from "./localProject.ts";
 
@@ -46,6 +47,8 @@ export interface Goal {
   /** The people on call, as IAM names them: `group:EMAIL` or `user:EMAIL`. */
   readonly onCall: string | undefined;
   readonly github: GitHubGoal | undefined;
+  /** With `--from`, which has written the stack's file before the goal is derived from it. */
+  readonly copy?: Copy | undefined;
 }
 
 export interface Flags extends BackendFlags, BackupFlags, GitHubFlags {

@@ -3,8 +3,10 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, realpathSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
+import { record } from "../../../core/json.ts";
 import { SETTINGS, settingNamed } from "../../../core/settings/index.ts";
 import { type Fact, known, unreadable } from "../../preflight/fact.ts";
+import { parsePulumiYaml } from "../../preflight/pulumiYaml.ts";
 import { inNamespace, isEncrypted, projectSettings, readYaml } from "../../preflight/stackFile.ts";
 import { recordedBackend } from "../../stack/envFile.ts";
 import { changesFor } from "../../stack/environment.ts";
@@ -14,14 +16,20 @@ import { findRepository, LIST_FILE, readStackList } from "../../workflows/stackL
 import { UP_WORKFLOW } from "../../workflows/upWorkflow.ts";
 import { envFileFor } from "../decide/stack/envFile.ts";
 import type { Shell } from "../facts/facts.ts";
+import type { StackTexts } from "../goal/copiedFile.ts";
 import type { Goal } from "../goal/goal.ts";
 import type { Checkout, LocalProject, StackFiles } from "../goal/localProject.ts";
 import { type Program, readProgram } from "./program.ts";
 
 const STACK_NAME = /^\w[\w.-]*$/;
 
-/** Finds the project as Pulumi does, in a directory or above it. @throws Error if there is none. */
-export function readLocalProject(from: string, stack: string): LocalProject {
+/**
+ * Finds the project as Pulumi does, in a directory or above it.
+ *
+ * @param text stands in for the stack's file, which a dry run does not write.
+ * @throws Error if there is no project.
+ */
+export function readLocalProject(from: string, stack: string, text?: string): LocalProject {
   if (!STACK_NAME.test(stack))
     throw new Error(
       `--stack: got ${JSON.stringify(stack)}; use letters, digits, hyphens, underscores and dots`,
@@ -42,14 +50,14 @@ export function readLocalProject(from: string, stack: string): LocalProject {
     name,
     stack,
     entryPoint: program.entryPoint && relative(realpathSync(dir), program.entryPoint),
-    ...readStackFiles(project, stack, program),
+    ...readStackFiles(project, stack, program, text),
     otherStacks: Object.fromEntries(others),
   };
 }
 
-function readStackFiles(project: ProjectFiles, stack: string, program: Program): StackFiles {
+function readStackFiles(project: ProjectFiles, stack: string, program: Program, text?: string): StackFiles {
   const path = project.stackFile(stack);
-  const file = existsSync(path) ? readYaml(path) : {};
+  const file = text ? record(parsePulumiYaml(text)) : existsSync(path) ? readYaml(path) : {};
   const { readsStackFile, hasOwnKeys } = program;
   // Only the program knows which keys are its own. It refuses a misspelled setting at its first preview.
   const isProgramKey = (key: string) => hasOwnKeys && !settingNamed(key);
@@ -66,6 +74,13 @@ function readStackFiles(project: ProjectFiles, stack: string, program: Program):
     secretsProvider: (file.secretsprovider as string | undefined) ?? other,
     envFile: textIfAny(project.envFile(stack)) ?? "",
   };
+}
+
+/** The files between which `--from` copies. */
+export function readStackTexts({ dir, stack }: LocalProject, from: string): StackTexts {
+  const { stackFile } = findProject(dir) as ProjectFiles;
+  const path = stackFile(stack);
+  return { old: readText(stackFile(from)), own: textIfAny(path) ?? "", path: relative(dir, path) };
 }
 
 /** Undefined unless the project is in a repository that has a list of stacks. */

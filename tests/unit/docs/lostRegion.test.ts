@@ -1,23 +1,27 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { parse } from "yaml";
 import { restore } from "../../../cli/commands/restore.ts";
 import { inNamespace, requireValidSettings } from "../../../cli/preflight/stackFile.ts";
 import { parseBackup } from "../../../core/etcd/backup.ts";
 import { CONTROLLER_TAG, controllersOf } from "../../../core/etcd/topology.ts";
 import { monitoringOf } from "../../cannedGoogle/apis/monitoring.ts";
-import { BACKUP_FLAGS, CONTROLLERS } from "../../cannedGoogle/backupBucket.ts";
-import { nextCommands } from "../../cannedGoogle/backups.ts";
-import { memberOf } from "../../cannedGoogle/cloud.ts";
-import { INIT, World, YOU } from "../../cannedGoogle/world.ts";
+import { CONTROLLERS } from "../../cannedGoogle/backupBucket.ts";
+import { INIT, PROJECT, World } from "../../cannedGoogle/world.ts";
 import { filledIn, manualBlock } from "../../manual/blocks.ts";
 
-// The runbook for a lost region. tests/soak/moveIn.test.ts restores onto a new stack in the lab.
+// The runbook for a lost region. tests/soak/lostRegion.test.ts follows it in the lab.
 
 // The tool's modules load before World does, which would replace these too late.
 jest.mock("../../../client/runProgram", () => require("../../cannedGoogle/shortcuts.ts").mockRunProgram());
 jest.mock("../../../cli/clock", () => require("../../fakeClock.ts"));
 
 const fence = manualBlock("fence-old-cluster");
-const newStack = manualBlock("prepare-new-stack");
+const ON_CALL = "group:oncall@example.com";
+// The canned Google has two regions, and a test cannot answer init's question.
+const prepare = filledIn(manualBlock("prepare-new-stack"), { ON_CALL })
+  .replace(/^NEW_REGION=.*/m, "NEW_REGION=europe-west1")
+  .replace(" init ", " init --yes ");
 const listBackups = manualBlock("list-backups-for-new-stack");
 const restoreBackup = filledIn(manualBlock("restore-to-new-stack"), {
   BACKUP: "gs://my-etcd-backups/20260131T120000Z-controller-0-3.5.21.db",
@@ -44,11 +48,11 @@ test("the fence denies both of etcd's ports on the old controllers, ahead of eve
   );
 });
 
-test("an Owner gets to a new stack and its backup without anything in the lost region, and then turns backups and alerts on", async () => {
+/** Deploys prod with its default settings, and takes away everything in its region. */
+async function loseRegion() {
   const { google, laptop } = world;
   world.logIn(["roles/owner"]);
-  google.grant(world.addProject("my-backup-project").name, memberOf(YOU), "roles/owner");
-  await laptop.must(`${INIT} --stack prod ${BACKUP_FLAGS}\nsource Pulumi.prod.env\npulumi up --stack prod`);
+  await laptop.must(`${INIT} --stack prod\nsource Pulumi.prod.env\npulumi up --stack prod`);
   const old = settingsOf("prod");
   const inOldRegion = () =>
     [...google.resources.values()].filter(
@@ -58,22 +62,42 @@ test("an Owner gets to a new stack and its backup without anything in the lost r
   expect(inOldRegion()).not.toEqual([]);
   for (const { name } of inOldRegion()) google.resources.delete(name);
   google.hasOutage = true;
+  return { old, inOldRegion };
+}
 
-  // The canned Google has two regions, and a test cannot answer init's question.
-  const prepare = newStack
-    .replace(/^NEW_REGION=.*/m, "NEW_REGION=europe-west1")
-    .replace(" init ", " init --yes ");
+const policiesOf = (stack: string) =>
+  monitoringOf(world.google, PROJECT).alertPolicies.filter(({ displayName }) =>
+    displayName.startsWith(`${stack}:`),
+  );
+
+test("with default settings, an Owner gets to the backup and a protected new stack, without anything in the lost region", async () => {
+  const { old, inOldRegion } = await loseRegion();
+  const pulumi = jest.spyOn(world.laptop.pulumi, "run");
   const showArguments = `npx() { printf 'typed: %s\\n' "\${@:4}"; }`;
-  const output = await laptop.must(
+  const output = await world.laptop.must(
     ["source Pulumi.prod.env", prepare, listBackups, showArguments, restoreBackup].join("\n"),
   );
 
   expect(inOldRegion()).toEqual([]);
-  expect(output).toMatch(/^SAVED .*\n.* gs:\/\/my-etcd-backups\/\S+\.db$/m);
+  // Pulumi would wait for a bucket whose region is down.
+  const backends = pulumi.mock.calls.flatMap(([{ args, env }]) =>
+    args[0] === "version" ? [] : env.PULUMI_BACKEND_URL,
+  );
+  expect([...new Set(backends)]).toEqual([`gs://${PROJECT}-pulumi-prod2`]);
+  expect(output).toMatch(new RegExp(`^SAVED .*\\n.* gs://${old.backupBucket}/\\S+\\.db$`, "m"));
   const now = settingsOf("prod2");
-  expect(now).toMatchObject({ region: "europe-west1", etcdVersion: old.etcdVersion, backupBucket: "" });
-  expect(output).not.toContain("Backups:");
-  expect([old.serviceAccountEmail, now.serviceAccountEmail]).toEqual([CONTROLLERS, ""]);
+  expect(now).toMatchObject({
+    region: "europe-west1",
+    etcdVersion: old.etcdVersion,
+    backupBucket: `${PROJECT}-prod2-etcd-backups`,
+    serviceAccountEmail: `prod2-${CONTROLLERS}`,
+    alerts: true,
+  });
+  expect([policiesOf("prod").length, policiesOf("prod2").length]).toEqual([3, 3]);
+  expect(world.google.get(`buckets/${now.backupBucket}`).bindings).toContainEqual({
+    role: "roles/storage.admin",
+    members: expect.arrayContaining([ON_CALL]),
+  });
   for (const [index, { name, ip, zone }] of controllersOf(now).entries()) {
     expect(zone).toMatch(/^europe-west1-/);
     expect(name).not.toBe(controllersOf(old)[index]?.name);
@@ -83,30 +107,20 @@ test("an Owner gets to a new stack and its backup without anything in the lost r
     [...output.matchAll(/^typed: (.*)$/gm)].map(([, word = ""]) => word),
   );
   expect([options.stack, parseBackup(String(source))]).toEqual(["prod2", expect.anything()]);
+});
 
-  const values = {
-    NEW_BUCKET: "my-new-backups",
-    BACKUP_PROJECT: "my-backup-project",
-    BACKUP_REGION: "us-east1",
-  };
-  const backUp = filledIn(manualBlock("back-up-new-stack"), values).replace(" init ", " init --yes ");
-  const restored = "STACK=prod2\nsource Pulumi.prod2.env\npulumi up --stack prod2";
-  expect(nextCommands(await laptop.must(`${restored}\n${backUp}`)).slice(-3)).toEqual([
-    "pulumi config set --stack prod2 etcd-on-gce:backupBucket my-new-backups",
-    "pulumi up --stack prod2",
-    "npx --no etcd-on-gce backup --stack prod2",
-  ]);
+test("if the backups hold init up, the page's edits let the same block finish without backups and alerts", async () => {
+  const { google, laptop } = world;
+  await loseRegion();
+  google.add(`buckets/${PROJECT}-prod2-etcd-backups`, world.addProject("a-strangers-project"));
+  const block = `source Pulumi.prod.env\n${prepare}`;
+  expect((await laptop.type(block)).exitCode).toBe(1);
 
-  const policies = () =>
-    monitoringOf(google, world.project.id).alertPolicies.filter(({ displayName }) =>
-      displayName.startsWith("prod2"),
-    );
-  const alert = filledIn(manualBlock("alert-on-new-stack"), { ON_CALL: memberOf(YOU) }).replace(
-    " init ",
-    " init --yes ",
-  );
-  const next = nextCommands(await laptop.must(`STACK=prod2\nsource Pulumi.prod2.env\n${alert}`));
-  expect(policies()).toEqual([]);
-  await laptop.must(`source Pulumi.prod2.env\n${next.join("\n")} --yes`);
-  expect([policies().length, monitoringOf(google, world.project.id).alertPolicies.length]).toEqual([3, 6]);
+  const edited = laptop
+    .read("Pulumi.prod2.yaml")
+    .replace(/alerts: .*/, 'alerts: false\n  etcd-on-gce:backupBucket: ""');
+  writeFileSync(join(laptop.fork, "Pulumi.prod2.yaml"), edited);
+  await laptop.must(block);
+  expect(settingsOf("prod2")).toMatchObject({ backupBucket: "", alerts: false, subnetCidr: "10.241.0.0/24" });
+  expect([policiesOf("prod").length, policiesOf("prod2").length]).toEqual([3, 0]);
 });

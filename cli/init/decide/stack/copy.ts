@@ -1,0 +1,95 @@
+import { shellQuote } from "../../../../core/controller/shell.ts";
+import { isInBucket } from "../../../../core/etcd/releases.ts";
+import { SECRET_SETTING, SETTINGS } from "../../../../core/settings/index.ts";
+import { toolCommand } from "../../../../core/toolCommand.ts";
+import { warning } from "../../../preflight/checkResult.ts";
+import { exportsOf } from "../../../stack/envFile.ts";
+import { stackName } from "../../goal/backend.ts";
+import { type ConfigPath, settingIn } from "../../goal/copiedFile.ts";
+import type { Copy } from "../../goal/copy.ts";
+import { canSee, type LocalProject } from "../../goal/localProject.ts";
+import type { Action } from "../action.ts";
+import type { Situation } from "../answers/situation.ts";
+import type { Part } from "../part.ts";
+import { envFileFor } from "./envFile.ts";
+
+const CHECK = "Copied settings";
+
+/** The step that writes the new stack's file, for the report and for a dry run. */
+export function copyActions({ from, path, file }: Copy): Action[] {
+  if (!file) return [];
+  const command = `printf '%s' ${shellQuote(file.text)} >${shellQuote(path)}`;
+  return [{ title: `Write ${path} with the settings of ${from}`, command }];
+}
+
+/** How the new stack's file differs from the old one's. */
+export function describeCopy(local: LocalProject, { from, file, missingSecrets }: Copy): string[] {
+  const { dropped = [], namePrefix } = file ?? {};
+  const names = dropped.map((key) => settingIn(local, key));
+  const prefix = canSee(local)
+    ? `It has namePrefix ${namePrefix}`
+    : `Your program has to give it a namePrefix, such as ${namePrefix}`;
+  return [
+    names.length > 0 && `It leaves out what belongs to the cluster of ${from}: ${names.join(", ")}.`,
+    names.includes("osLoginServiceAccount") && "To use OS Login here too, add --os-login.",
+    namePrefix && `${prefix}, because another stack is in the same project.`,
+    missingSecrets.length > 0 &&
+      `It leaves out these secrets, which you have to set again: ${missingSecrets.map(pathText).join(", ")}.`,
+  ].filter((line): line is string => !!line);
+}
+
+/** What a copy still lacks before its first `pulumi up`. */
+export function planCopy(situation: Situation): Part {
+  const { copy, local, settings, hasResources } = situation;
+  if (!copy || hasResources) return {};
+  const { from, old, missingSecrets } = copy;
+  const own = exportsOf(envFileFor(situation));
+  const variables = Object.keys(exportsOf(old.envFile)).filter(
+    (name) => !(name in own) && !name.startsWith("PULUMI_"),
+  );
+  const sharesAddresses =
+    !!settings.subnetwork &&
+    settings.subnetwork === SETTINGS.subnetwork.read(old.settings.subnetwork) &&
+    settings.subnetCidr === (old.settings.subnetCidr ?? SETTINGS.subnetCidr.default);
+  const restore = toolCommand("restore gs://…", { stack: stackName(situation) });
+  return {
+    results: [
+      sharesAddresses &&
+        warning(
+          CHECK,
+          `the controllers would get the same addresses as those of ${from}, in the same subnet`,
+          "unless that cluster is gone, set subnetCidr to a free range of the subnet",
+        ),
+      isInBucket(settings.etcdDownloadBaseUrl) &&
+        warning(
+          CHECK,
+          `the new controllers' account may be unable to download etcd from ${settings.etcdDownloadBaseUrl}`,
+          "give it roles/storage.objectViewer on that bucket: docs/operate/networks-and-ssh.md#run-without-internet-access",
+        ),
+    ].filter((result) => result !== false),
+    notes: [
+      variables.length > 0 &&
+        `Pulumi.${from}.env also exports ${variables.join(", ")}. Add what this stack needs to Pulumi.${local.stack}.env.`,
+      missingSecrets.length > 0 &&
+        `The commands below set the secrets of ${from} again. Each asks for its value, or reads the file that it names.`,
+      `To start from a backup of ${from} instead of an empty cluster, replace \`pulumi up\` with \`${restore}\`.`,
+    ].filter((note) => note !== false),
+    beforeUp: missingSecrets.map((path) => setSecret(situation, path)),
+  };
+}
+
+function setSecret(situation: Situation, path: ConfigPath): string {
+  const [key, name] = path;
+  // Pulumi's prompt reads a single line, and a key in PEM format has several.
+  const input =
+    settingIn(situation.local, key) === SECRET_SETTING ? ` <~/${shellQuote(`${name ?? "ca"}-key.pem`)}` : "";
+  const flags = `--stack ${shellQuote(stackName(situation))} --secret${name === undefined ? "" : " --path"}`;
+  return `pulumi config set ${flags} ${shellQuote(pathText(path))}${input}`;
+}
+
+/** The path as `pulumi config --path` reads it. */
+function pathText([key, ...below]: ConfigPath): string {
+  return (
+    key + below.map((name) => (/^[\w-]+$/.test(name) ? `.${name}` : `[${JSON.stringify(name)}]`)).join("")
+  );
+}

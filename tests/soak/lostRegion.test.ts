@@ -1,0 +1,123 @@
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { execa } from "execa";
+import { parse, stringify } from "yaml";
+import { readToolchain } from "../../lab/commands/shared/toolchain.ts";
+import { memberOf } from "../cannedGoogle/cloud.ts";
+import { shortcuts } from "../cannedGoogle/shortcuts.ts";
+import { INIT, World, YOU } from "../cannedGoogle/world.ts";
+import { Lab } from "../e2e/harness/lab.ts";
+import { RECOMMENDED } from "../e2e/harness/recommended.ts";
+import { sumOf } from "../e2e/harness/releasedProgram.ts";
+import { filledIn, manualBlock } from "../manual/blocks.ts";
+import { expectExit, onLaptop, ROOT } from "./harness/laptop.ts";
+
+// Follows the runbook for a lost region, on the supplied prod stack. `init` needs more of Google Cloud than the lab has, so
+// it runs against the canned Google, and the lab gets the accounts and buckets that it creates.
+
+jest.setTimeout(1_800_000);
+
+const PROJECT = "etcd-lab";
+const world = new World("quick");
+const lab = new Lab();
+afterAll(() => lab.down());
+
+const fileOf = (stack: string) => parse(world.laptop.read(`Pulumi.${stack}.yaml`));
+
+/** Pulumi cannot reach a bucket or KMS here, so it gets a folder for each bucket, and a passphrase. */
+function installPulumi(): void {
+  const { home } = world.laptop;
+  shortcuts.delete("pulumi");
+  const script = `#!/bin/bash
+export PATH=${readToolchain().engineDir}:$PATH PULUMI_SKIP_UPDATE_CHECK=true PULUMI_CONFIG_PASSPHRASE=test
+state=${home}/state/\${PULUMI_BACKEND_URL#gs://}
+[[ $1 == version || ! -e $state.down ]] || exit 1
+mkdir -p "$state"
+PULUMI_BACKEND_URL=file://$state exec pulumi "\${@/#--secrets-provider=gcpkms:*/--secrets-provider=passphrase}"
+`;
+  mkdirSync(join(home, "real"));
+  for (const dir of ["bin", "real"]) writeFileSync(join(home, dir, "pulumi"), script, { mode: 0o755 });
+  lab.secrets.watch(join(home, "state"));
+}
+
+/** Runs commands on the laptop, against the lab. A test cannot answer the tool's questions. */
+async function inLab(commands: string): Promise<string> {
+  const { home, fork } = world.laptop;
+  const tool = `npx() { node ${ROOT}/cli/bin.js "\${@:3}" $([[ $3 != restore ]] || echo --yes); }`;
+  const ran = await onLaptop(lab, fork, `PATH=${home}/real:$PATH\n${tool}\n${commands}`);
+  expectExit(ran, 0);
+  return ran.all ?? "";
+}
+
+async function createInLab(stack: string): Promise<void> {
+  const { config } = fileOf(stack);
+  const [email, bucket] = [config["etcd-on-gce:serviceAccountEmail"], config["etcd-on-gce:backupBucket"]];
+  const accountId = email.split("@")[0];
+  await lab.api("POST", `../../../../iam/v1/projects/${PROJECT}/serviceAccounts`, {
+    accountId,
+    serviceAccount: {},
+  });
+  mkdirSync(join(lab.dir, "buckets", bucket), { recursive: true });
+  writeFileSync(join(lab.dir, `${bucket}.roles`), `${email} objectCreator`);
+}
+
+test("the runbook brings the data of a stack with default settings to a protected cluster in another region", async () => {
+  const { laptop, google } = world;
+  installPulumi();
+  google.grant(world.addProject(PROJECT).name, memberOf(YOU), "roles/owner");
+  laptop.logIn(YOU);
+  await laptop.must(`${INIT} --stack prod --project ${PROJECT}`);
+  const bucket = `${PROJECT}-prod-etcd-backups`;
+  expect(google.get(`buckets/${bucket}`).json.location).toBe("US");
+
+  // The stack gets only the lab's endpoints, its mirror, and the checksum of its build of etcd.
+  await execa("cp", ["-R", "components", "client", "core", "remote", "package.json", laptop.fork], {
+    cwd: ROOT,
+  });
+  symlinkSync(join(ROOT, "node_modules"), join(laptop.fork, "node_modules"));
+  const { config } = parse(readFileSync(join(ROOT, "Pulumi.lab.yaml"), "utf8"));
+  const prod = fileOf("prod");
+  const sums = Object.entries(sumOf(RECOMMENDED)).map(([name, value]) => [`etcd-on-gce:${name}`, value]);
+  prod.config = { ...config, ...prod.config, ...Object.fromEntries(sums) };
+  writeFileSync(join(laptop.fork, "Pulumi.prod.yaml"), stringify(prod));
+
+  await lab.must("build", "storage");
+  await lab.boot();
+  await lab.setTunnels({ startMs: 0 });
+  await createInLab("prod");
+  await inLab(`source Pulumi.prod.env && pulumi up --stack prod --yes --skip-preview &&
+    npx --no etcd-on-gce etcdctl --stack prod put before outage && npx --no etcd-on-gce backup --stack prod`);
+
+  lab.allowsOverlappingStops("the whole region goes down");
+  for (const [index, letter] of ["a", "b", "c"].entries())
+    await lab.api("POST", `zones/us-west1-${letter}/instances/controller-${index}/stop`);
+  writeFileSync(join(laptop.home, `state/${PROJECT}-pulumi.down`), "");
+  for (const { name, json } of google.resources.values())
+    if (name.includes("/locations/us-west1/") || json.location === "US-WEST1") google.resources.delete(name);
+  google.hasOutage = true;
+
+  // The lab has no deny rules, so tests/unit/docs/lostRegion.test.ts checks the fence.
+  // The canned Google has two regions.
+  const prepare = filledIn(manualBlock("prepare-new-stack"), { ON_CALL: "group:oncall@example.com" })
+    .replace(/^NEW_REGION=.*/m, "NEW_REGION=europe-west1")
+    .replace(" init ", " init --yes ");
+  await laptop.must(`source Pulumi.prod.env\n${prepare}`);
+  await createInLab("prod2");
+
+  const shell = "STACK=prod2\nsource Pulumi.prod2.env\n";
+  const listed = await inLab(shell + manualBlock("list-backups-for-new-stack"));
+  const BACKUP =
+    listed
+      .match(/gs:\S+\.db$/gm)
+      ?.sort()
+      .at(-1) ?? "";
+  expect(await inLab(shell + filledIn(manualBlock("restore-to-new-stack"), { BACKUP }))).toMatch(
+    /^Restored/m,
+  );
+
+  expect(await inLab(`${shell}npx --no etcd-on-gce etcdctl --stack prod2 get before`)).toContain("outage");
+  await inLab(`${shell}npx --no etcd-on-gce backup --stack prod2`);
+  expect(readdirSync(join(lab.dir, "buckets", `${PROJECT}-prod2-etcd-backups`)).join()).toContain(
+    "-prod2-controller-",
+  );
+});
