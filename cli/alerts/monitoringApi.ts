@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { z } from "zod";
 import { googleJsonIn } from "../../client/http/googleJson.ts";
 import { type HttpOptions, httpRequest } from "../../client/http/request.ts";
@@ -7,8 +8,8 @@ import { MONITORING_API } from "../preflight/project.ts";
 import type { Login } from "../preflight/tools.ts";
 
 /**
- * The fields that are read here. Google leaves out an empty list. An update sends the conditions and the documentation back,
- * so those keep the fields that are unknown here, which a team may have set.
+ * The fields that are read here. Google leaves out an empty list. An update sends the conditions, the documentation and the
+ * strategy back, so those keep the fields that are unknown here, which a team may have set.
  */
 const AlertPolicy = z.object({
   name: z.string(),
@@ -21,7 +22,14 @@ const AlertPolicy = z.object({
       z.looseObject({ conditionPrometheusQueryLanguage: z.looseObject({ query: z.string() }).optional() }),
     )
     .default([]),
-  documentation: z.looseObject({ content: z.string().optional() }).optional(),
+  documentation: z.looseObject({ subject: z.string().optional(), content: z.string().optional() }).optional(),
+  alertStrategy: z
+    .looseObject({
+      notificationChannelStrategy: z
+        .array(z.looseObject({ notificationChannelNames: z.array(z.string()).default([]) }))
+        .optional(),
+    })
+    .optional(),
   /** Why Google considers the policy invalid. Such a policy opens no incidents. */
   validity: z.object({ code: z.number().default(0), message: z.string().default("") }).optional(),
 });
@@ -80,7 +88,8 @@ export class Monitoring {
 
   /** Creates both metrics, by writing a point to each that belongs to no cluster. */
   async createMetrics(location: string): Promise<void> {
-    const labels = { project_id: this.project, location, namespace: "init", node_id: "init" };
+    // Google would refuse a point that follows an earlier run's too closely in the same series.
+    const labels = { project_id: this.project, location, namespace: "init", node_id: randomUUID() };
     const points = [{ interval: { endTime: new Date().toISOString() }, value: { int64Value: "1" } }];
     const timeSeries = [{ type: OK_METRIC, labels: { check: "serving" } }, { type: MEMBERS_METRIC }].map(
       (metric) => ({ metric, resource: { type: RESOURCE_TYPE, labels }, points }),
@@ -88,10 +97,16 @@ export class Monitoring {
     await this.call(`v3/projects/${this.project}/timeSeries`, { method: "POST", json: { timeSeries } });
   }
 
-  /** Returns the name that Google has given it. */
-  async create(collection: "alertPolicies" | "notificationChannels", json: object): Promise<string> {
-    const created = await this.call(`v3/projects/${this.project}/${collection}`, { method: "POST", json });
-    return String(at(created, "name"));
+  /** The channel's display name is its address. */
+  async createEmailChannel(address: string): Promise<Channel> {
+    const json = { type: "email", displayName: address, labels: { email_address: address } };
+    return Channel.parse(
+      await this.call(`v3/projects/${this.project}/notificationChannels`, { method: "POST", json }),
+    );
+  }
+
+  async createPolicy(json: object): Promise<void> {
+    await this.call(`v3/projects/${this.project}/alertPolicies`, { method: "POST", json });
   }
 
   /** Changes only these fields. */

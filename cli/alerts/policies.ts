@@ -22,6 +22,8 @@ const FAILED_CHECK = "${metric.label.check}";
 /** Google's announced price in dollars a month for each place at which a query names a metric. */
 const REFERENCE_PRICE = 0.35;
 
+const ANY_SELECTOR = new RegExp(selectorOf('[^"]*', { location: '[^"]*', namespace: '[^"]*' }), "g");
+
 const TEXTS: Record<Alert, { severity: string; title: string; meaning: string }> = {
   down: {
     severity: "CRITICAL",
@@ -57,27 +59,28 @@ export function monthlyPrice(): number {
   return Math.round(REFERENCE_PRICE * [...queries.join().matchAll(/\{/g)].length);
 }
 
-/** The fields of a policy that tie it to a cluster. */
+function conditionOf(alert: Alert, { project, labels }: Watched): AlertPolicy["conditions"][number] {
+  return {
+    displayName: TEXTS[alert].title,
+    conditionPrometheusQueryLanguage: {
+      query: queriesOf(project, labels)[alert],
+      duration: `${PENDING_SECONDS}s`,
+      evaluationInterval: "60s",
+    },
+  };
+}
+
+/** The fields of a new policy, other than its channels. */
 export function definitionOf(alert: Alert, watched: Watched): object {
-  const { project, labels, stack, cluster } = watched;
-  const { severity, title } = TEXTS[alert];
+  const { stack, cluster } = watched;
+  const { severity } = TEXTS[alert];
   const displayName = titleOf(alert, watched);
-  const query = queriesOf(project, labels)[alert];
   return {
     displayName,
     severity,
     userLabels: { etcd_alert: alert, etcd_stack: asLabel(stack) },
     combiner: "OR",
-    conditions: [
-      {
-        displayName: title,
-        conditionPrometheusQueryLanguage: {
-          query,
-          duration: `${PENDING_SECONDS}s`,
-          evaluationInterval: "60s",
-        },
-      },
-    ],
+    conditions: [conditionOf(alert, watched)],
     documentation: {
       subject: alert === "upkeep" ? `${displayName}: ${FAILED_CHECK}` : displayName,
       mimeType: "text/markdown",
@@ -117,10 +120,66 @@ export function upgradeOf(
   };
 }
 
-/** The fields that make a policy notify these channels, and remind them once a day. */
-export function deliveryTo(channels: readonly string[]): object {
-  const reminders = { notificationChannelNames: channels, renotifyInterval: "86400s" };
-  return { notificationChannels: channels, alertStrategy: { notificationChannelStrategy: [reminders] } };
+/**
+ * The fields that point a policy at another cluster. Only the selectors and the cluster's name change, so that a team keeps
+ * its labels, its text and its edits of the query.
+ */
+export function redirectionOf(policy: AlertPolicy, alert: Alert, watched: Watched): Partial<AlertPolicy> {
+  const { project, labels, stack, cluster } = watched;
+  const {
+    displayName,
+    documentation,
+    conditions: [condition],
+  } = policy;
+  const promql = condition?.conditionPrometheusQueryLanguage;
+  const selector = selectorOf(project, labels);
+  const edited = promql?.query.replace(ANY_SELECTOR, () => selector);
+  const query = edited?.includes(selector) ? edited : queriesOf(project, labels)[alert];
+  const title = new RegExp(`^${RegExp.escape(stack)}(/.+?)?: ${TEXTS[alert].title}`);
+  const retitled = (text: string) => text.replace(title, () => titleOf(alert, watched));
+  const status = new RegExp(`\`${RegExp.escape(toolCommand("status", { stack }))}( --cluster [^\`]+)?\``);
+  const { subject, content } = documentation ?? {};
+  return {
+    displayName: retitled(displayName),
+    conditions: [
+      promql
+        ? { ...condition, conditionPrometheusQueryLanguage: { ...promql, query } }
+        : conditionOf(alert, watched),
+    ],
+    ...(documentation && {
+      documentation: {
+        ...documentation,
+        ...(subject && { subject: retitled(subject) }),
+        ...(content && {
+          content: content.replace(status, () => `\`${toolCommand("status", { stack, cluster })}\``),
+        }),
+      },
+    }),
+  };
+}
+
+/**
+ * The fields that make a policy notify these channels. A new policy reminds them once a day. An existing one keeps its
+ * strategy, and reminds a further channel as often as its first.
+ */
+export function deliveryTo(channels: readonly string[], policy?: AlertPolicy): object {
+  const { alertStrategy, notificationChannels: before = [] } = policy ?? {};
+  const added = channels.filter((name) => !before.includes(name));
+  const existing = alertStrategy?.notificationChannelStrategy ?? [];
+  // Reminders that are missing although the policy has channels were turned off on purpose.
+  const daily = before.length === 0 ? [{ notificationChannelNames: [], renotifyInterval: "86400s" }] : [];
+  const notificationChannelStrategy = (existing.length > 0 ? existing : daily)
+    .map((reminders, index) => ({
+      ...reminders,
+      notificationChannelNames: [
+        ...reminders.notificationChannelNames.filter(
+          (name) => channels.includes(name) && !added.includes(name),
+        ),
+        ...(index === 0 ? added : []),
+      ],
+    }))
+    .filter(({ notificationChannelNames }) => notificationChannelNames.length > 0);
+  return { notificationChannels: channels, alertStrategy: { ...alertStrategy, notificationChannelStrategy } };
 }
 
 /** Whether the policy's query selects this cluster's reports. A team may have edited the rest of it. */

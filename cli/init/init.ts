@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Access } from "../preflight/access.ts";
 import { problemsIn, renderCheckResults } from "../preflight/checkResult.ts";
 import { observeAccess, observePermissions } from "../preflight/lookUps.ts";
@@ -10,6 +11,7 @@ import type { Action } from "./decide/action.ts";
 import { accessOf, enableLookUpApis, isPropagating, planLookUpApis } from "./decide/apis.ts";
 import { decide, type Plan } from "./decide/plan.ts";
 import { copyActions } from "./decide/stack/copy.ts";
+import type { Facts } from "./facts/facts.ts";
 import { type Flags, type Goal, goalOf } from "./goal/goal.ts";
 import { readCheckout, readLocalProject } from "./observe/files.ts";
 import { observe, type Session } from "./observe/observe.ts";
@@ -23,6 +25,11 @@ interface InitOptions extends Flags {
   readonly format: "text" | "json";
 }
 
+/** A plan, with the facts that it was made from if those have been read. */
+interface InformedPlan extends Plan {
+  readonly facts?: Facts;
+}
+
 /** Observes, decides, asks, and creates what is missing. It runs only what it has listed. Returns the exit code. */
 export async function runInit(options: InitOptions): Promise<0 | 1> {
   const { cwd = ".", stack = "dev", from } = options;
@@ -30,14 +37,16 @@ export async function runInit(options: InitOptions): Promise<0 | 1> {
     from === undefined ? undefined : await copyStack(readLocalProject(cwd, stack), { ...options, from });
   const copied = copy ? copyActions(copy) : [];
   const local = readLocalProject(cwd, stack, copy?.file?.text);
-  const checkout = options.github === undefined ? undefined : readCheckout(local);
+  const checkout = readCheckout(local);
   const goal = { ...goalOf(local, options, await searchForStack(local, options), checkout), copy };
   progress(`Checking the tools and the project ${goal.project}…`);
-  const { facts, login } = await observeAccess(goal.project);
-  const access = accessOf(goal, facts);
-  const session = login && access.canGoOn ? { access: facts, login } : undefined;
+  const { facts: accessFacts, login } = await observeAccess(goal.project);
+  const access = accessOf(goal, accessFacts);
+  const session = login && access.canGoOn ? { access: accessFacts, login } : undefined;
   const enable = enableLookUpApis(goal, access);
-  let plan = session ? await firstPlan(goal, session, access, enable) : { results: access.results };
+  let plan: InformedPlan = session
+    ? await firstPlan(goal, session, access, enable)
+    : { results: access.results };
   err(`${renderCheckResults(plan.results)}\n`);
 
   const report = (actions: readonly Action[], text: string) => {
@@ -52,7 +61,7 @@ export async function runInit(options: InitOptions): Promise<0 | 1> {
 
   const done = [...copied];
   /** Returns false if a problem prevents it. */
-  const carryOut = async ({ results, actions }: Plan, heading: string): Promise<boolean> => {
+  const carryOut = async ({ results, actions, facts }: InformedPlan, heading: string): Promise<boolean> => {
     const changes = [
       ...(copied.length > 0 ? [`${copy?.path} was written`] : []),
       ...(done.length > copied.length ? ["the APIs were enabled"] : []),
@@ -66,7 +75,14 @@ export async function runInit(options: InitOptions): Promise<0 | 1> {
     if (actions.length === 0) return true;
     err(`${heading} It will:\n${listOf(actions)}\n`);
     await confirm("Go ahead?", options, changes ? `only ${changes}` : undefined);
-    await act(actions, goal, access, session.login);
+    const createdChannels = await act(actions, goal, access, session.login);
+    if (facts && createdChannels.length > 0) {
+      // Only Google's answer says whether a new channel has to be verified.
+      plan = decide(goal, { ...facts, createdChannels });
+      err(
+        renderCheckResults(plan.results.filter((one) => !results.some((old) => isDeepStrictEqual(old, one)))),
+      );
+    }
     done.push(...actions);
     return true;
   };
@@ -88,19 +104,24 @@ async function firstPlan(
   session: Session,
   access: Access,
   enable: Action | undefined,
-): Promise<Plan> {
-  if (!enable) return decide(goal, await observe(goal, session));
+): Promise<InformedPlan> {
+  if (!enable) return observeAndDecide(goal, session);
   const permissions = await observePermissions(session.login, enable.needs ? [enable.needs] : []);
   return planLookUpApis(goal, access, enable, permissions);
+}
+
+async function observeAndDecide(goal: Goal, session: Session): Promise<InformedPlan> {
+  const facts = await observe(goal, session);
+  return { ...decide(goal, facts), facts };
 }
 
 /** An API that this run has enabled does not answer yet. */
 class ApiNotReady extends Error {}
 
 /** Observes again until the APIs that this run has enabled answer. */
-function planOnceEnabled(goal: Goal, session: Session, access: Access): Promise<Plan> {
+function planOnceEnabled(goal: Goal, session: Session, access: Access): Promise<InformedPlan> {
   return retry({ ...PROPAGATION, when: (error) => error instanceof ApiNotReady }, async () => {
-    const plan = decide(goal, await observe(goal, session));
+    const plan = await observeAndDecide(goal, session);
     const off = plan.results.find(({ disabledApi }) => isPropagating(disabledApi, goal, access));
     if (off) throw new ApiNotReady(`${off.detail}\nFix: ${off.fix}\nThen run init again.`);
     return plan;

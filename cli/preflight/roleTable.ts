@@ -40,6 +40,8 @@ export interface RoleRow {
 
 export const COMPUTE_ADMIN_ROLE = "roles/compute.admin";
 export const STORAGE_ADMIN_ROLE = "roles/storage.admin";
+export const STATE_WRITER_ROLE = "roles/storage.objectAdmin";
+export const SNOOZE_ROLE = "roles/monitoring.snoozeEditor";
 export const KMS_ADMIN_ROLE = "roles/cloudkms.admin";
 export const MONITORING_EDITOR_ROLE = "roles/monitoring.editor";
 export const POOL_ADMIN_ROLE = "roles/iam.workloadIdentityPoolAdmin";
@@ -90,7 +92,7 @@ const USE_OS_LOGIN = row(TOKEN_CREATOR_ROLE, "loginAccount", "impersonate the ac
   permissions: [IMPERSONATE],
 });
 const WRITE_STATE = [
-  row("roles/storage.objectAdmin", "stateBucket", "read and write the state", {
+  row(STATE_WRITER_ROLE, "stateBucket", "read and write the state", {
     permissions: named("storage.objects", "create delete get list"),
   }),
   row("roles/cloudkms.cryptoKeyEncrypterDecrypter", "key", "encrypt and decrypt the state's secrets", {
@@ -166,7 +168,7 @@ export const ROLES = {
     ...WRITE_STATE,
     row(STORAGE_ADMIN_ROLE, "backupBucket", "read and restore backups"),
     row("roles/monitoring.viewer", "project", "see the alerts", { when: "alerts" }),
-    row("roles/monitoring.snoozeEditor", "project", "silence the alerts", { when: "alerts" }),
+    row(SNOOZE_ROLE, "project", "silence the alerts", { when: "alerts" }),
   ],
   backupAdmin: [row(STORAGE_ADMIN_ROLE, "backupBucket", "read backups and manage the bucket")],
   controllers: [

@@ -56,7 +56,10 @@ export function describeLosses(source: Source, limits: RestoreLimits, context: R
   const warnings = [
     restore.backup &&
       !isResumed(source, context) &&
-      `This takes the place of the unfinished restore of ${restore.source}.`,
+      // A stack that starts over may still name the last backup that its earlier cluster restored.
+      (restore.stage === "requested"
+        ? `The stack's file requests a restore of ${restore.source}. This takes its place.`
+        : `This takes the place of the unfinished restore of ${restore.source}.`),
     serving(members).length > 0 && "The cluster is serving now, and will be down until the restore is done.",
     ...outageWarnings(context),
     survivor &&

@@ -1,3 +1,5 @@
+import { parse } from "yaml";
+import { nextCommands } from "../cannedGoogle/backups.ts";
 import { Backups } from "../e2e/harness/backups.ts";
 import { Cluster } from "../e2e/harness/cluster.ts";
 import { Lab } from "../e2e/harness/lab.ts";
@@ -5,6 +7,7 @@ import { bootAsProduction, prepareLikeInit } from "../e2e/harness/production.ts"
 import { RECOMMENDED } from "../e2e/harness/recommended.ts";
 import { mustType, typeBlocks } from "../e2e/harness/typePage.ts";
 import { manualBlock } from "../manual/blocks.ts";
+import { Scene } from "../unit/cli/init/scene.ts";
 
 // Follows docs/operate/production.md on a real cluster. tests/unit/docs/production.test.ts runs its `init` commands,
 // which need more of Google Cloud than the lab has.
@@ -72,4 +75,64 @@ test("a node in the API servers' range gets the files, and finds every member he
   await type(gcloud, manualBlock("copy-through-iap"));
   const answers = await lab.onHost(NODE, "bash", "-c", manualBlock("check-from-node"));
   expect(answers).toBe(manualBlock("healthy-from-node").trimEnd());
+});
+
+describe("starting over by replace-member.md, after the rehearsal", () => {
+  const STACK = { STACK: "prod" };
+  const setting = (name: string) => parse(lab.settings()).config[`etcd-on-gce:${name}`];
+  const destroy = () =>
+    mustType(
+      lab.dir,
+      [manualBlock("destroy-stack").replace("destroy", "destroy --yes --skip-preview")],
+      STACK,
+    );
+  let offers: string;
+
+  /** The command that `init` offers after these words, to someone who has not cleaned the stack's file up. */
+  const offered = (words: string) => `${new RegExp(`${words}.*?run \`(.*?)\``).exec(offers)?.[1]}\n`;
+
+  beforeAll(async () => {
+    await backups.put("key", "before starting over");
+    await backups.save("controller-0");
+    await lab.api("DELETE", `${ZONE}/instances/${NODE}`);
+    await type(manualBlock("apply-unprotected"));
+    lab.allowsOverlappingStops("destroy stops every member");
+    await destroy();
+    // One member is enough from here on, and is created sooner.
+    await lab.set({ controllerCount: "1" });
+    const scene = new Scene()
+      .switchTo("prod")
+      .deploy()
+      .set({ restoreFrom: setting("restoreFrom") });
+    offers = Object.assign(scene, { resources: 0 }).plan().next ?? "";
+  });
+
+  test("with restoreFrom left over, each way that init offers works", async () => {
+    const leftOver = lab.settings();
+    const output = await type(`${nextCommands(offers).find((command) => command.includes("restore"))}\n`);
+    expect(output).not.toContain("unfinished");
+    expect(await backups.valueOf("key")).toBe("before starting over");
+    await destroy();
+
+    lab.putSettings(leftOver);
+    expect(await type(offered("To start from that backup"))).toMatch(/^Restored/m);
+    await destroy();
+
+    lab.putSettings(leftOver);
+    expect(await type(offered("To start with an empty cluster"))).toMatch(/started, controller-0/);
+    await destroy();
+    lab.putSettings(leftOver);
+  });
+
+  test("the page's block leads to a protected cluster, without a restore", async () => {
+    // This stack has no alerts, and the lab cannot run `init`.
+    const block = manualBlock("start-over")
+      .replace(/.*:alerts true &&\n/, "")
+      .replace(/npx .* init .*/, "pulumi up --stack prod");
+    expect(await mustType(lab.dir, [block], STACK)).toMatch(/started, controller-0/);
+    expect(setting("restoreFrom")).toBeUndefined();
+    expect(await lab.api("GET", `${ZONE}/instances/controller-0`)).toMatchObject({
+      deletionProtection: true,
+    });
+  });
 });

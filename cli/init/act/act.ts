@@ -2,7 +2,7 @@
 
 import { GCLOUD_ENV } from "../../../client/gcloudEnv.ts";
 import { runProgram } from "../../../client/runProgram.ts";
-import { Monitoring } from "../../alerts/monitoringApi.ts";
+import { type Channel, Monitoring } from "../../alerts/monitoringApi.ts";
 import { errorIn } from "../../gcloud.ts";
 import { GH_ENV } from "../../gh.ts";
 import type { Access } from "../../preflight/access.ts";
@@ -17,18 +17,19 @@ import { type Gate, whyUnprotected } from "../decide/github/gate.ts";
 import type { Goal } from "../goal/goal.ts";
 import type { Job } from "../goal/jobs.ts";
 import { observeProtection } from "../observe/protection.ts";
-import { monitoringCaller } from "./monitoring.ts";
+import { callMonitoring } from "./monitoring.ts";
 
 export const PROPAGATION = { limitS: 300, pauseS: 15, what: "Google to apply the change" };
 
-/** @throws Error if an action fails. */
+/** Returns the notification channels that it has created. @throws Error if an action fails. */
 export async function act(
   actions: readonly Action[],
   goal: Goal,
   access: Access,
   login: Login,
-): Promise<void> {
-  const callMonitoring = monitoringCaller(new Monitoring(goal.project, login));
+): Promise<Channel[]> {
+  const monitoring = new Monitoring(goal.project, login);
+  const created: Channel[] = [];
   for (const action of actions) {
     const { title, command, effect, retryOn, retryLimitS: limitS = PROPAGATION.limitS, admits } = action;
     progress(title);
@@ -40,11 +41,15 @@ export async function act(
     await retry({ ...PROPAGATION, limitS, when }, async () => {
       if (admits) await requireProtection(admits.gate, admits.jobs);
       if (command) await runCommand(action, command, goal.local.dir);
-      if (effect) await callMonitoring(effect).catch(({ message }: Error) => fail(action, message));
+      if (effect)
+        await callMonitoring(monitoring, effect, created).catch(({ message }: Error) =>
+          fail(action, message),
+        );
     });
     if (action.completesProtection) await requireProtection(action.completesProtection);
     if (action.endsRunWith) throw new Error(action.endsRunWith);
   }
+  return created;
 }
 
 async function runCommand(action: Action, command: string, cwd: string): Promise<void> {

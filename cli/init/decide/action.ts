@@ -1,4 +1,5 @@
 import { shellQuote } from "../../../core/controller/shell.ts";
+import type { Channel } from "../../alerts/monitoringApi.ts";
 import type { Need } from "../../preflight/permissions.ts";
 import type { Use } from "../../preflight/policies.ts";
 import type { Job } from "../goal/jobs.ts";
@@ -34,18 +35,21 @@ export interface Action {
 export type MonitoringEffect =
   | { readonly kind: "createMetrics"; readonly location: string }
   | { readonly kind: "createChannel"; readonly address: string }
-  | { readonly kind: "createAlertPolicy"; readonly fields: object; readonly channels: readonly string[] }
-  /** Without `channels`, the policy keeps its own. */
-  | {
-      readonly kind: "updateAlertPolicy";
-      readonly name: string;
-      readonly fields: object;
-      readonly channels: readonly string[] | undefined;
-    }
+  | { readonly kind: "createAlertPolicy"; readonly fields: object }
+  | { readonly kind: "updateAlertPolicy"; readonly name: string; readonly fields: object }
   | { readonly kind: "deleteAlertPolicy"; readonly name: string };
 
-/** Stands for the channel that this run creates, which has no name until then. */
-export const NEW_CHANNEL = "the new channel";
+/** Stands for a channel that this run creates, which has no name until then. */
+export function newChannel(address: string): string {
+  return `the new channel of ${address}`;
+}
+
+/** A policy's fields, with the name of each channel that has been created in place of {@link newChannel}. */
+export function withChannelNames(fields: object, created: readonly Channel[]): object {
+  const nameFor = (value: unknown) =>
+    created.findLast(({ displayName }) => newChannel(displayName) === value)?.name;
+  return JSON.parse(JSON.stringify(fields), (_, value) => nameFor(value) ?? value);
+}
 
 /** Wraps a command that reads JSON from `"$FILE"`, because gcloud cannot read its files from a pipe. */
 export function withJsonFile(json: object, command: string): string {

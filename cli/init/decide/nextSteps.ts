@@ -6,19 +6,22 @@ import type { CheckResult } from "../../preflight/checkResult.ts";
 import { stackName } from "../goal/backend.ts";
 import { canSee, isLeftOpen, isSetInFile } from "../goal/localProject.ts";
 import type { Situation } from "./answers/situation.ts";
+import { mergeStep } from "./github/pullRequest.ts";
+import { leftoverNotes, removeRestoreFrom } from "./leftovers.ts";
 import type { Draft } from "./plan.ts";
 
 /** What `init` prints when it has finished. The commands after `Next:` can be pasted together. */
 export function nextSteps(situation: Situation, draft: Draft, results: readonly CheckResult[]): string {
   const { stack, dir } = situation.local;
   const hasWarnings = results.some(({ status }) => status === "warning");
+  const pullRequest = draft.pullRequest ?? settingsPullRequest(situation, draft);
   const commands = [
     ...(situation.facts.shell.isInProject ? [] : [`cd ${shellQuote(dir)}`]),
     ...(situation.hasResources ? forRunningStack(situation, draft) : forNewStack(situation, draft)),
-    ...(draft.pullRequest?.commands ?? []),
+    ...(pullRequest?.commands ?? []),
   ];
   const lines = [`\nThe stack ${stack} is ready.`, ...notesOf(situation, draft, hasWarnings), "Next:"];
-  const last = draft.pullRequest ? `${draft.pullRequest.last}\n` : "";
+  const last = pullRequest ? `${pullRequest.last}\n` : "";
   return `${lines.join("\n")}\n  ${commands.join(" &&\n  ")}\n${last}`;
 }
 
@@ -29,31 +32,64 @@ function forNewStack(
   const { local, settings } = situation;
   const target = { stack: stackName(situation) };
   const hasBackups = !!newSettings.backupBucket || isSetInFile(local, "backupBucket");
+  // Unlike `pulumi up`, `restore` lets the controllers read the backup.
+  const source = earlierBackups ? "latest" : settings.restoreFrom;
   return [
     ...sourceLines(situation),
     ...beforeUp,
     // Without a value, Pulumi asks for one.
     asksForRanges(situation) && configSet(situation, "apiServerSourceRanges"),
-    earlierBackups ? toolCommand("restore latest", target) : pulumiCommand("up", target),
+    source ? toolCommand(`restore ${shellQuote(source)}`, target) : pulumiCommand("up", target),
     ...afterUp,
     settings.deletionProtection && canSee(local) && toolCommand("verify", target),
-    hasBackups && !earlierBackups && canSee(local) && toolCommand("restore latest --dry-run", target),
+    hasBackups && !source && canSee(local) && toolCommand("restore latest --dry-run", target),
   ].filter((command) => command !== false);
 }
 
 /** `init` changes no setting of a running stack, so it prints the commands that do. */
-function forRunningStack(situation: Situation, { newSettings, afterUp, pullRequest }: Draft): string[] {
+function forRunningStack(situation: Situation, draft: Draft): string[] {
+  const { newSettings, afterUp, pullRequest } = draft;
   const { local } = situation;
   const target = { stack: stackName(situation) };
   const changes = Object.entries(canSee(local) ? newSettings : {})
     .filter(([name, value]) => value !== String(local.settings[name]))
     .map(([name, value]) => `${configSet(situation, name)} ${shellQuote(String(value))}`);
-  const deploy =
-    Object.keys(newSettings).length > 0
-      ? [...sourceLines(situation), ...changes, pulumiCommand("up", target)]
-      : [];
+  const settingsSteps = [...sourceLines(situation), ...changes];
+  if (goesThroughMain(situation, draft)) return settingsSteps;
+  const deploy = Object.keys(newSettings).length > 0 ? [...settingsSteps, pulumiCommand("up", target)] : [];
   const commands = [...deploy, ...afterUp];
   return commands.length > 0 || pullRequest ? commands : [toolCommand("verify", target)];
+}
+
+/** The workflows would revert a setting that was only deployed by hand. The pull request of `--github` has the stack's file. */
+function goesThroughMain(
+  { hasResources, isInWorkflows }: Situation,
+  { newSettings, pullRequest }: Draft,
+): boolean {
+  return hasResources && isInWorkflows && !pullRequest && Object.keys(newSettings).length > 0;
+}
+
+function settingsPullRequest(situation: Situation, draft: Draft): Draft["pullRequest"] {
+  if (!goesThroughMain(situation, draft)) return undefined;
+  const { local, alerts } = situation;
+  const branch = `settings-${local.stack}`;
+  const title = shellQuote(`Set ${Object.keys(draft.newSettings).join(" and ")} for ${local.stack}`);
+  // The change is in the program's code if that does not read the stack's file.
+  const files = canSee(local) ? `-- ${shellQuote(`:(glob)**/Pulumi.${local.stack}.y*ml`)}` : "--all";
+  const commands = [
+    `git switch --force-create ${branch}`,
+    `git commit --allow-empty --message ${title} ${files}`,
+    // The branch of an earlier pull request may still exist.
+    `git push --force-with-lease --set-upstream origin ${branch}`,
+    `gh pr create --base main --head ${branch} --title ${title} --body ''`,
+  ];
+  const lacksPolicies = alerts === "on" && "alerts" in draft.newSettings;
+  const afterDeployment = [
+    `Once the workflow up has deployed the merge${lacksPolicies ? " (its `verify` fails until the alert policies exist)" : ""}:`,
+    `  ${draft.afterUp.join(" &&\n  ")}`,
+  ];
+  const last = [mergeStep(branch), ...(draft.afterUp.length > 0 ? afterDeployment : [])].join("\n");
+  return { commands, last };
 }
 
 function notesOf(situation: Situation, draft: Draft, hasWarnings: boolean): string[] {
@@ -64,6 +100,10 @@ function notesOf(situation: Situation, draft: Draft, hasWarnings: boolean): stri
   const version = etcdVersion ?? (local.settings.etcdVersion && settings.etcdVersion);
   const advice = !!version && releaseAdvice(String(version), settings.controllerCount);
   const args = programArguments(situation, draft);
+  const startEmpty = [
+    ...(isSetInFile(local, "restoreFrom") ? [removeRestoreFrom(situation)] : []),
+    pulumiCommand("up", { stack: stackName(situation) }),
+  ];
   return [
     hasWarnings && "Read the warnings above before you go on.",
     !canSee(local) && args && `Give EtcdCluster these arguments in your program: ${args}`,
@@ -72,10 +112,11 @@ function notesOf(situation: Situation, draft: Draft, hasWarnings: boolean): stri
       !hasResources &&
       `No zones were chosen. Check \`zones\` in Pulumi.${local.stack}.yaml.`,
     ...draft.notes,
+    ...leftoverNotes(situation, !!earlierBackups),
     advice && `Note: ${advice}`,
     earlierBackups &&
       `gs://${earlierBackups} has backups of this stack's earlier cluster, so the commands below create the new one from the newest of them. ` +
-        `To start with an empty cluster, run \`${pulumiCommand("up", { stack: stackName(situation) })}\` instead of the restore. ` +
+        `To start with an empty cluster, run \`${startEmpty.join(" && ")}\` instead of the restore. ` +
         "If the earlier cluster still runs, and only its state is gone, stop here: docs/operate/disasters.md#recover-the-state",
     !hasResources &&
       asksForRanges(situation) &&

@@ -1,36 +1,58 @@
+import { shellQuote } from "../../../core/controller/shell.ts";
+import { toolCommand } from "../../../core/toolCommand.ts";
 import { type CheckResult, notChecked, ok } from "../../preflight/checkResult.ts";
 import { grantCommand } from "../../preflight/iam.ts";
-import { rolesOf } from "../../preflight/roles.ts";
+import { type Role, rolesOf } from "../../preflight/roles.ts";
 import type { Place } from "../../preflight/roleTable.ts";
 import { canSee } from "../goal/localProject.ts";
-import { peopleOnCall } from "./answers/peopleOnCall.ts";
+import { othersOnCall } from "./answers/peopleOnCall.ts";
 import { roleScopeOf, type Situation } from "./answers/situation.ts";
 import { forPeople, planOptionalGrant } from "./grants.ts";
+import { checkOthersOnCall } from "./othersOnCall.ts";
 import { joined, type Part } from "./part.ts";
 
 const CHECK = "On call";
 
 /** Grants the roles that the people on call lack. It prints the commands for those that this login cannot grant. */
 export function planOnCall(situation: Situation): Part {
-  const { onCall, setsUpOsLogin, backupChoice } = situation;
+  const { onCall, setsUpOsLogin, backupChoice, hasResources, vmAccount, local } = situation;
+  const { members: others } = othersOnCall(situation);
   // The alerts' part grants its own roles, and a bucket that this run sets up gets them with its new policy.
+  const isInNewPolicy = ({ place }: Role) => place === "backupBucket" && !!backupChoice.bucket;
   const roles = rolesOf("onCall", roleScopeOf(situation)).filter(
-    ({ place, isForAlerts }) => !isForAlerts && !(place === "backupBucket" && backupChoice.bucket),
+    (role) => !role.isForAlerts && !isInNewPolicy(role),
   );
-  const forOsLogin = roles.filter(({ place }) => setsUpOsLogin && place === "loginAccount");
-  const { actions, results } = joined(
-    peopleOnCall(situation).flatMap((member) =>
-      (member === onCall ? roles : forOsLogin).map((role) =>
-        planOptionalGrant(CHECK, situation, forPeople(member, role)),
-      ),
-    ),
-  );
-  if (!onCall) return { actions, results };
-  const control = ok(
-    CHECK,
-    `with its roles, ${onCall} has full control of the cluster and its backups, without a review`,
-  );
-  return { actions, results: [...results, control, ...unknownRoles(situation, onCall)] };
+  const isOnNewAccount = ({ place }: Role) =>
+    place === "loginAccount"
+      ? setsUpOsLogin
+      : place === "vmAccount" && !hasResources && !!vmAccount.isFromInit;
+  const grant = (members: readonly string[], some: readonly Role[]) =>
+    members.flatMap((member) =>
+      some.map((role) => planOptionalGrant(CHECK, situation, forPeople(member, role))),
+    );
+  const { actions, results } = joined([
+    ...grant(onCall ?? [], roles),
+    ...grant(others, roles.filter(isOnNewAccount)),
+  ]);
+  if (!onCall) {
+    // The program is about to create the controllers' account again, and they need a role on it.
+    const isLate = others.length > 0 && !hasResources && !vmAccount.isNamed;
+    const again = toolCommand(`init --project ${situation.project}${onCallFlags(others)}`, {
+      stack: local.stack,
+    });
+    return { actions, results, afterUp: isLate ? [again] : [] };
+  }
+  const forNamed = onCall.flatMap((member) => [
+    ok(CHECK, `with its roles, ${member} has full control of the cluster and its backups, without a review`),
+    ...unknownRoles(situation, member),
+  ]);
+  const forOthers = checkOthersOnCall(situation, (role) => isInNewPolicy(role) || isOnNewAccount(role));
+  return { actions, results: [...results, ...forNamed, ...forOthers] };
+}
+
+/** The flags that name these people, each after a space. */
+export function onCallFlags(members: readonly string[] = []): string {
+  return members.map((member) => ` --on-call ${shellQuote(member)}`).join("");
 }
 
 /** The roles on things that `init` cannot find, because they are in a program's code, encrypted, or in another backend. */

@@ -25,6 +25,11 @@ export function planVmAccount(situation: Situation): Part {
     const fix = `remove serviceAccountEmail from Pulumi.${local.stack}.yaml, so that the stack gets an account of its own. Then run init again, with --backup-bucket unless the stack uses the default bucket or none, to let that account add backups`;
     return { results: [problem(CHECK, detail, fix)] };
   }
+  if (obstacle?.kind === "taken") {
+    const detail = `the stack ${obstacle.stack} has the same project and namePrefix, so the two would share ${address}, their alerts and their people on call`;
+    const fix = `set another namePrefix in Pulumi.${local.stack}.yaml. If ${obstacle.stack} is gone for good, delete its files`;
+    return { results: [problem(CHECK, detail, fix)] };
+  }
   if (!isFromInit) return {};
   const names = { displayName: "etcd controllers", description: CREATED_BY_INIT };
   const { actions, results } = letLoginAccountIn(situation);

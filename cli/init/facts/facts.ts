@@ -34,6 +34,8 @@ export interface Facts extends StateFacts {
   readonly storedBackups?: Fact<readonly string[]> | undefined;
   /** Absent if its API is disabled. */
   readonly monitoring?: Fact<MonitoringFacts> | undefined;
+  /** The channels that this run has created, as Google returned them. Only known once it has acted. */
+  readonly createdChannels?: readonly Channel[];
   readonly github?: Fact<GitHubFacts> | undefined;
   /** The workload identity pool of the workflows. */
   readonly pool?: Fact<{ readonly pool: Pool; readonly providers: readonly Provider[] }> | undefined;

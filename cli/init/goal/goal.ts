@@ -4,6 +4,7 @@ import { SETTINGS, type Settings } from "../../../core/settings/index.ts";
 import { seriesOf } from "../../../core/settings/machineSeries.ts";
 import { applicableChecksum } from "../../../core/settings/release.ts";
 import { type RawSettings, requireValidSettings, STARTER_SETTINGS } from "../../preflight/stackFile.ts";
+import { deployedIn } from "../../workflows/stackList.ts";
 import {
   type Backend,
   type BackendFlags,
@@ -45,7 +46,9 @@ export interface Goal {
   /** Whether the default bucket has to be in the cluster's region. */
   readonly pinsDefaultBucket: boolean;
   /** The people on call, as IAM names them: `group:EMAIL` or `user:EMAIL`. */
-  readonly onCall: string | undefined;
+  readonly onCall: readonly string[] | undefined;
+  /** Whether the workflows deploy the stack, so that its settings change by a pull request. */
+  readonly isInWorkflows: boolean;
   readonly github: GitHubGoal | undefined;
   /** With `--from`, which has written the stack's file before the goal is derived from it. */
   readonly copy?: Copy | undefined;
@@ -54,11 +57,11 @@ export interface Goal {
 export interface Flags extends BackendFlags, BackupFlags, GitHubFlags {
   readonly region?: string;
   readonly osLogin?: boolean;
-  readonly onCall?: string;
+  readonly onCall?: readonly string[];
 }
 
 /**
- * @param checkout the repository's files, if it has the workflows. Only `--github` needs them.
+ * @param checkout the repository's files, if it has the workflows.
  * @throws Error if a flag or a setting is invalid, or if the stack's file belongs to another cluster.
  */
 export function goalOf(
@@ -67,9 +70,8 @@ export function goalOf(
   search: StackSearch = {},
   checkout?: Checkout,
 ): Goal {
-  const { project, onCall } = flags;
-  if (onCall !== undefined && !ON_CALL.test(onCall))
-    throw new Error(`--on-call: got ${JSON.stringify(onCall)}; write group:EMAIL or user:EMAIL`);
+  const { project } = flags;
+  const onCall = onCallIn(flags);
   if (local.provider.project !== undefined && local.provider.project !== project)
     throw new Error(
       `--project: got ${project}, but Pulumi.${local.stack}.yaml is for ${local.provider.project}. ${USE_ANOTHER_STACK}`,
@@ -114,7 +116,18 @@ export function goalOf(
     backupAdmin: flags.backupAdmin,
     pinsDefaultBucket: pinsDefaultBucket(flags, settings.region),
     onCall,
+    isInWorkflows: deployedIn(checkout?.list.value ?? []).includes(local.stack),
   };
+}
+
+function onCallIn({ onCall = [] }: Flags): Goal["onCall"] {
+  const invalid = onCall.find((member) => !ON_CALL.test(member));
+  if (invalid !== undefined)
+    throw new Error(
+      `--on-call: got ${JSON.stringify(invalid)}; write group:EMAIL or user:EMAIL, and repeat the flag for each`,
+    );
+  const members = new Map(onCall.map((member) => [member.toLowerCase(), member]));
+  return members.size > 0 ? [...members.values()] : undefined;
 }
 
 function newImageFor(machineType: unknown): string {

@@ -1,10 +1,10 @@
 // Which IAM policies and permissions a situation calls for.
 
-import { type IamResource, onBucket, onProject, onServiceAccount } from "../../preflight/iam.ts";
+import { type IamResource, onProject, onServiceAccount } from "../../preflight/iam.ts";
 import type { Need, PermissionTest } from "../../preflight/permissions.ts";
 import { resourcesIn, rolesOf } from "../../preflight/roles.ts";
 import { isMissing } from "../decide/answers/missingResources.ts";
-import { looksForPeopleOnCall } from "../decide/answers/peopleOnCall.ts";
+import { recordsOfPeopleOnCall } from "../decide/answers/peopleOnCall.ts";
 import { deployerScopeOf, roleScopeOf, type Situation } from "../decide/answers/situation.ts";
 import { UPDATE_BUCKET } from "../decide/state/bucket.ts";
 import { accountOf, JOBS } from "../goal/jobs.ts";
@@ -16,9 +16,7 @@ export function policiesNeeded(situation: Situation): IamResource[] {
   const jobAccounts = github ? JOBS.map((job) => onServiceAccount(accountOf(job, project), project)) : [];
   return [
     ...(onCall ? rolesOf("onCall", scope).map((role) => role.on) : []),
-    ...(looksForPeopleOnCall(situation) && on.vmAccount
-      ? [on.project, on.vmAccount, settings.backupBucket && onBucket(settings.backupBucket)]
-      : []),
+    ...recordsOfPeopleOnCall(situation),
     ...(settings.osLoginServiceAccount
       ? [on.project, on.loginAccount, vmAccount.isFromInit && on.vmAccount]
       : []),
@@ -38,6 +36,10 @@ export function permissionTests(situation: Situation): PermissionTest[] {
   const toDeploy = rolesOf("deployer", deployerScopeOf(situation));
   const toGrant = [
     ...(onCall ? rolesOf("onCall", scope) : []),
+    // Those who are on call already get their role on a new account.
+    ...(!situation.hasResources && situation.vmAccount.isFromInit
+      ? rolesOf("onCall", scope, "vmAccount")
+      : []),
     ...(github ? rolesOf("verify", scope, "backupBucket") : []),
   ]
     // The policy of a bucket that this run sets up is written whole, without asking.

@@ -41,6 +41,7 @@ const RIGHT_FOR_EVERYONE: Readonly<Record<string, readonly string[]>> = {
   "certificates.md": ["controller-0", "controller-1", "controller-2"],
   // The purpose of each of these blocks is to set this value.
   "replace-member.md": ["etcd-on-gce:deletionProtection false"],
+  "start-over": ["etcd-on-gce:deletionProtection true", "etcd-on-gce:alerts true"],
   "networks-and-ssh.md": ["etcd-on-gce:sshReach bastion"],
   "settings.md": ["etcd-on-gce:quotaBackendBytes 4GiB"],
   "control-plane.md": ["etcd-on-gce:exportSshAccess true"],

@@ -13,9 +13,14 @@ const CHECK = "Alerts";
  * of account stops no report.
  *
  * @param isRequired whether the policies are created before the first report, and would fire for good without the role.
+ * @param people those who are to see and silence the alerts.
  */
-export function planAlertGrants(situation: Situation, isRequired: boolean): Joined {
-  const { project, onCall, github, vmAccount, facts } = situation;
+export function planAlertGrants(
+  situation: Situation,
+  isRequired: boolean,
+  people: readonly string[],
+): Joined {
+  const { project, github, vmAccount, facts } = situation;
   const rolesFor = (holder: Holder) =>
     rolesOf(holder, roleScopeOf(situation)).filter(({ isForAlerts }) => isForAlerts);
   const next = vmAccount.address;
@@ -32,7 +37,7 @@ export function planAlertGrants(situation: Situation, isRequired: boolean): Join
   const toVerify = rolesFor("verify").map((role) => forAccount(nightly, role, "etcd-verify"));
   const toRead = [
     ...(nightlyExists ? toVerify : []),
-    ...(onCall ? rolesFor("onCall").map((role) => forPeople(onCall, role)) : []),
+    ...people.flatMap((member) => rolesFor("onCall").map((role) => forPeople(member, role))),
   ];
   const insist = (grant: Grant): Part =>
     isGranted(situation, grant) ? {} : { actions: [grantAction(situation, grant, true)] };

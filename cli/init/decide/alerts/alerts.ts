@@ -9,11 +9,14 @@ import type { MonitoringFacts } from "../../facts/facts.ts";
 import { stackName } from "../../goal/backend.ts";
 import type { Goal } from "../../goal/goal.ts";
 import { canSee } from "../../goal/localProject.ts";
+import { othersOnCall, peopleOnCall } from "../answers/peopleOnCall.ts";
 import type { Situation } from "../answers/situation.ts";
 import { enableApis } from "../apis.ts";
+import { onCallFlags } from "../onCall.ts";
 import { lookUpFailed, type Part, refused, withAlternative } from "../part.ts";
 import { planAlertGrants } from "./alertGrants.ts";
-import { createMetrics, deletePolicies, policyChanges } from "./policies.ts";
+import { createMetrics, deletePolicies, type PolicyChanges, policyChanges } from "./policies.ts";
+import { addressOf, channelsFor, checkVerified, recipientsOf } from "./recipients.ts";
 
 // Alerts by email: the API, the grants, the channel and the policies. A policy fires while its cluster is silent, so a
 // running cluster's policies are created only once its reports have arrived.
@@ -23,17 +26,26 @@ const COST =
   "A cluster's reports are about 10 MiB a month, which is free within a billing account's 150 MiB, and otherwise costs under $3.\n" +
   `Its policies will cost about $${monthlyPrice()} a month, from September 2027 at the earliest.`;
 
+const GIVE_ON_CALL = "give --on-call group:EMAIL or user:EMAIL";
+const UNVERIFIED_NOTE =
+  "Verify the channel before you run `pulumi up`. Only then can it get the email that the cluster is down or silent, which proves that the alerts arrive.";
+
 const NOTHING: MonitoringFacts = { policies: [], channels: [], reporting: [] };
 
 export function planAlerts(situation: Situation): Part {
   const { local, onCall, alerts, facts } = situation;
   if (alerts === "none") return {};
-  if (facts.clusters?.state === "unreadable")
+  if (alerts !== "off" && facts.clusters?.state === "unreadable")
     return { results: [notChecked(CHECK, `the stack's state could not be read: ${facts.clusters.reason}`)] };
   const monitoring = observed(facts.monitoring, "Cloud Monitoring");
   if (alerts === "off") {
     const note = `Nobody gets alerts while Pulumi.${local.stack}.yaml has \`alerts: false\`. To turn them on, remove that line, and run init again.`;
-    return { ...deleteLeftovers(situation, monitoring), notes: onCall ? [note] : [] };
+    const part = deleteLeftovers(situation, monitoring);
+    // `verify` fails until the cluster has stopped reporting. Without the state, its policies suggest that it still does.
+    const reports = facts.clusters?.value?.some(({ watched }) => watched) ?? !!part.actions?.length;
+    const settings: Record<string, string> =
+      situation.hasResources && reports ? { alerts: String(local.settings.alerts) } : {};
+    return { ...part, settings, notes: onCall ? [note] : [] };
   }
   const alternative = canSee(local)
     ? `To go without alerts, write \`${local.name}:alerts: false\` in Pulumi.${local.stack}.yaml.`
@@ -42,9 +54,9 @@ export function planAlerts(situation: Situation): Part {
 }
 
 function setUp(situation: Situation, monitoring: Fact<MonitoringFacts>): Part {
-  const { local, project, settings, onCall, access, isNewStack, facts } = situation;
+  const { local, project, settings, onCall, isNewStack, facts } = situation;
   if (monitoring.state === "unreadable") {
-    const grants = planAlertGrants(situation, false);
+    const grants = planAlertGrants(situation, false, onCall ?? []);
     const results = [...grants.results, lookUpResult(situation, monitoring.reason)];
     return { ...grants, results, cannotBeForced: isNewStack && !settings.alerts };
   }
@@ -57,50 +69,82 @@ function setUp(situation: Situation, monitoring: Fact<MonitoringFacts>): Part {
       ({ location, namespace }) => location === labels.location && namespace === labels.namespace,
     ),
   );
-  const address = /^(?:group|user):(.*)/.exec(onCall ?? access.member ?? "")?.[1];
+  const recipients = recipientsOf(situation);
   const policies = policyChanges(
     project,
     planned ? [planned] : reporting,
     { ...found, reporting: [...found.reporting, ...turnedOn.map(({ labels }) => labels)] },
-    {
-      address,
-      isOnCall: !!onCall,
-    },
+    recipients,
   );
   const isLate = !planned && turnedOn.length === 0;
-  if (!address && (policies.needsAddress || (isLate && isNewStack))) {
+  const { doubt } = othersOnCall(situation);
+  if (recipients.fallback.length === 0 && (policies.usesFallback || (isLate && isNewStack))) {
     const detail = "you are not logged in as a person, so there is no mailbox for the alerts";
-    return refused(problem(CHECK, detail, "give --on-call group:EMAIL or user:EMAIL"));
+    return refused(problem(CHECK, doubt ? `${detail}, and ${doubt}` : detail, GIVE_ON_CALL));
   }
   const isFirst = !!planned && policies.actions.length > 0;
-  const grants = planAlertGrants(situation, isFirst);
+  const choosesPeople = policies.usesFallback || isLate;
+  const grants = planAlertGrants(
+    situation,
+    isFirst,
+    choosesPeople ? peopleOnCall(situation) : (onCall ?? []),
+  );
   const isSilent = reporting.length < turnedOn.length;
-  const again = toolCommand(`init --project ${project}${onCall ? ` --on-call ${onCall}` : ""}`, {
-    stack: local.stack,
-  });
+  const createsPolicy = policies.actions.some(({ effect }) => effect?.kind === "createAlertPolicy");
+  const addresses = (isLate ? recipients.fallback : policies.added).join(", ");
+  const unverified = [...policies.channels, ...(facts.createdChannels ?? [])].flatMap((channel) =>
+    checkVerified(CHECK, channel),
+  );
   return {
     actions: [
       ...enableApis(monitoring.state === "absent" ? [MONITORING_API] : [], project),
-      ...(isFirst && found.reporting.length === 0 ? [createMetrics(project, settings.region)] : []),
+      ...(createsPolicy ? [createMetrics(project, settings.region)] : []),
       ...grants.actions,
     ],
     lastActions: policies.actions,
     results: [
       ...grants.results,
-      ...(policies.needsAddress || isLate
-        ? [ok(CHECK, `by email${address ? ` to ${address}` : ""}.\n${COST}`)]
+      ...(addresses || isLate ? [ok(CHECK, `by email${addresses && ` to ${addresses}`}.\n${COST}`)] : []),
+      // With --on-call, the part for the people on call reports the doubt.
+      ...(choosesPeople && doubt && !onCall
+        ? [
+            warning(
+              CHECK,
+              `init cannot tell who is on call, because ${doubt}`,
+              `if the emails should go to anyone else, ${GIVE_ON_CALL}`,
+            ),
+          ]
         : []),
+      ...unverified,
     ],
     settings: turnedOn.length > 0 ? {} : { alerts: "true" },
     notes: [
-      isFirst && testEmailNote(local.stack, project),
+      isFirst && (unverified.length > 0 ? UNVERIFIED_NOTE : testEmailNote(local.stack, project)),
       isLate &&
         "The alert policies can be created once the controllers report, so the last step is to run init again.",
       isSilent &&
         "No report has arrived from the controllers lately, so the alert policies were left as they are. Wait a few minutes, and run init again. If that does not help, `status` says why.",
+      ...leftOutNotes(situation, policies),
     ].filter((note) => note !== false),
-    afterUp: isLate || isSilent ? [again] : [],
+    afterUp:
+      isLate || isSilent
+        ? [toolCommand(`init --project ${project}${onCallFlags(onCall)}`, { stack: local.stack })]
+        : [],
   };
+}
+
+/** A team may have taken someone off the policies on purpose, so `init` only says how to put them back. */
+function leftOutNotes(situation: Situation, { channels, usesFallback }: PolicyChanges): string[] {
+  const isOnlyEmail = channels.length > 0 && channels.every(({ labels }) => labels.email_address);
+  if (usesFallback || !isOnlyEmail) return [];
+  return othersOnCall(situation)
+    .members.filter((member) =>
+      addressOf(member).every((address) => channelsFor(address, channels).length === 0),
+    )
+    .map(
+      (member) =>
+        `${member} is on call, but gets no alerts. To change that, run init with${onCallFlags([member])}.`,
+    );
 }
 
 /** The first report ends the alert, so a `pulumi up` that starts at once can prevent the email. */

@@ -23,9 +23,11 @@ export function alertsModeOf(
   return wantsAlerts(goal, status) || deployed.some(({ watched }) => watched) ? "on" : "none";
 }
 
-/** Only the state can tell whether a program of the user's own has turned alerts on. */
+/** Only the state can tell whether a program of the user's own has turned alerts on, or whether `alerts: false` has been deployed. */
 export function mayHaveAlerts(goal: Goal, status: StackStatus): boolean {
-  return wantsAlerts(goal, status) || (status.hasResources && !canSee(goal.local, "alerts"));
+  return (
+    wantsAlerts(goal, status) || (status.hasResources && (!canSee(goal.local, "alerts") || isTurnedOff(goal)))
+  );
 }
 
 function wantsAlerts(goal: Goal, { isNewStack }: StackStatus): boolean {

@@ -7,7 +7,7 @@ import { accessOf } from "../apis.ts";
 import { type BackupChoice, chooseBackups, mayUseDefaultBucket } from "../backups/choice.ts";
 import { type AlertsMode, alertsModeOf, mayHaveAlerts } from "./alertsMode.ts";
 import { type StackStatus, stackStatusOf } from "./stackStatus.ts";
-import { type VmAccount, vmAccountOf } from "./vmAccount.ts";
+import { namesakeOf, type VmAccount, vmAccountOf } from "./vmAccount.ts";
 
 /** The goal, the facts, and the answers that several parts depend on. Each part of the plan is a function of this. */
 export interface Situation extends Goal, StackStatus {
@@ -28,14 +28,15 @@ export function situationOf(goal: Goal, facts: Facts): Situation {
   return { ...goal, ...status, facts, access: accessOf(goal, facts.access), backupChoice, alerts, vmAccount };
 }
 
-/** The projects whose service accounts matter. A stack for which `init` grants nothing to an account has none. */
+/** The projects whose service accounts matter. There are none if `init` grants nothing to an account, and no other stack may own it. */
 export function projectsWithAccounts(goal: Goal, status: StackStatus): string[] {
   const { project, settings, backups, onCall, github } = goal;
   const home = projectOfAccount(settings.serviceAccountEmail);
   const mayGrant =
     !!(backups || onCall || github || settings.osLoginServiceAccount) ||
     mayUseDefaultBucket(goal, status) ||
-    mayHaveAlerts(goal, status);
+    mayHaveAlerts(goal, status) ||
+    (!status.hasResources && !!namesakeOf(goal));
   return [...(mayGrant ? [project] : []), ...(home ? [home] : [])];
 }
 

@@ -4,6 +4,7 @@ import { observed } from "../../../preflight/fact.ts";
 import type { Facts } from "../../facts/facts.ts";
 import type { Goal } from "../../goal/goal.ts";
 import { canSee } from "../../goal/localProject.ts";
+import { neighboursIn } from "../../goal/neighbours.ts";
 import type { StackStatus } from "./stackStatus.ts";
 
 /**
@@ -25,7 +26,10 @@ export interface VmAccount {
   /** Whether this run creates it. */
   readonly isNew?: boolean;
   /** Why the stack does not get its own account from `init`, although it should. */
-  readonly obstacle?: { readonly kind: "unlisted"; readonly reason: string } | { readonly kind: "copied" };
+  readonly obstacle?:
+    | { readonly kind: "unlisted"; readonly reason: string }
+    | { readonly kind: "copied" }
+    | { readonly kind: "taken"; readonly stack: string };
 }
 
 /** The address of the account that the program creates if `serviceAccountEmail` is not set. */
@@ -42,6 +46,15 @@ export function vmAddressOf(goal: Goal): string | undefined {
   );
 }
 
+/** Another stack in the project with the same `namePrefix`, unless this stack's file says which account to use. */
+export function namesakeOf({ local, project, settings }: Goal): string | undefined {
+  if (settings.serviceAccountEmail || !canSee(local, "serviceAccountEmail", "namePrefix")) return undefined;
+  return neighboursIn(local, project).find(
+    ({ files }) =>
+      files && canSee(files, "namePrefix") && (files.settings.namePrefix ?? "") === settings.namePrefix,
+  )?.stack;
+}
+
 /**
  * A new stack with backups, alerts or people on call gets its controllers' account from `init`. If the first `pulumi up` created
  * it, no role could be granted to it, or on it, before that run.
@@ -56,6 +69,12 @@ export function vmAccountOf(
 ): VmAccount {
   const address = vmAddressOf(goal);
   const asInFile = { address, isNamed: !!goal.settings.serviceAccountEmail };
+  const namesake = hasResources ? undefined : namesakeOf(goal);
+  if (
+    namesake &&
+    observed(accounts[goal.project], "The list of accounts").value?.some(({ email }) => email === address)
+  )
+    return { ...asInFile, obstacle: { kind: "taken", stack: namesake } };
   const isNeededEarly = hasGrants && !hasResources && !!address;
   const isToBeNamed = isNeededEarly && !asInFile.isNamed;
   const home = address && (isToBeNamed || asInFile.isNamed) && projectOfAccount(address);

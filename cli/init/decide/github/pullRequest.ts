@@ -54,9 +54,12 @@ export function planPullRequest(
     ...requireChecks,
     `gh pr create ${repo} --base main --head ${branch} --title ${title} --body ''`,
   ];
-  const merge = `gh pr merge ${branch} ${repo} && git switch main && git pull --ff-only`;
-  const last = `After the checks have passed, and the pull request has been approved if that is required:\n  ${merge}`;
-  return { actions, notes, pullRequest: { commands, last } };
+  return { actions, notes, pullRequest: { commands, last: mergeStep(branch, repo) } };
+}
+
+export function mergeStep(branch: string, ...flags: string[]): string {
+  const merge = `gh pr merge ${[branch, ...flags].join(" ")} && git switch main && git pull --ff-only`;
+  return `After the checks have passed, and the pull request has been approved if that is required:\n  ${merge}`;
 }
 
 function listActions({ stack, checkout: { root, upWorkflow }, list, isListed }: GitHubGoal): Action[] {

@@ -130,7 +130,7 @@ describe("a running stack with alerts", () => {
   test("keeps its channels when a colleague runs init, and adds that of --on-call", async () => {
     runAsColleague();
     expect(recipients()).toEqual(all("you@example.com"));
-    scene.run({ onCall: "group:oncall@example.com" });
+    scene.run({ onCall: ["group:oncall@example.com"] });
     expect([recipients(), await verify()]).toEqual([all("you@example.com,oncall@example.com"), []]);
   });
 
@@ -172,7 +172,7 @@ describe("a running stack with alerts", () => {
       resources: undefined,
       settings: { alerts: false, backupBucket: "" },
     });
-    expect(scene.run({ onCall: "group:oncall@example.com" }).next).toContain("remove that line");
+    expect(scene.run({ onCall: ["group:oncall@example.com"] }).next).toContain("remove that line");
     expect(recipients()).toEqual(all(scene.login));
   });
 });

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { AlertPolicy } from "../../../../cli/alerts/monitoringApi.ts";
-import { type Action, type MonitoringEffect, NEW_CHANNEL } from "../../../../cli/init/decide/action.ts";
+import { type Action, type MonitoringEffect, withChannelNames } from "../../../../cli/init/decide/action.ts";
 import { applyCommand } from "./commands.ts";
 import type { Scene } from "./scene.ts";
 
@@ -12,16 +12,10 @@ export function applyAction(scene: Scene, { command, effect }: Action): void {
 
 function applyEffect(scene: Scene, effect: MonitoringEffect): void {
   const { monitoring } = scene;
-  const delivery = (channels: readonly string[] | undefined) =>
-    channels && {
-      notificationChannels: channels.map((name) =>
-        name === NEW_CHANNEL ? monitoring.channels.at(-1)?.name : name,
-      ),
-    };
   switch (effect.kind) {
     case "createChannel": {
       const { address } = effect;
-      const name = `channel ${monitoring.channels.length} of ${address}`;
+      const name = `projects/p/notificationChannels/${randomUUID()}`;
       monitoring.channels.push({
         name,
         displayName: address,
@@ -34,15 +28,13 @@ function applyEffect(scene: Scene, effect: MonitoringEffect): void {
       monitoring.policies.push({
         name: randomUUID(),
         enabled: true,
-        ...effect.fields,
-        ...delivery(effect.channels),
+        ...withChannelNames(effect.fields, monitoring.channels),
       } as AlertPolicy);
       break;
     case "updateAlertPolicy":
       Object.assign(
         monitoring.policies.find(({ name }) => name === effect.name) ?? {},
-        effect.fields,
-        delivery(effect.channels),
+        withChannelNames(effect.fields, monitoring.channels),
       );
       break;
     case "deleteAlertPolicy":

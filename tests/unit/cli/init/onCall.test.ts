@@ -11,7 +11,7 @@ beforeEach(() => {
 });
 
 const [GROUP, ZOE] = ["group:oncall@example.com", "user:zoe@example.com"];
-const ON_CALL = { onCall: GROUP };
+const ON_CALL = { onCall: [GROUP] };
 const VMS = onServiceAccount(CONTROLLERS, PROJECT);
 const onBackups = () => scene.grantsOn(onBucket(String(scene.settings.backupBucket)));
 
@@ -127,5 +127,5 @@ test("for a program that does not read the stack's file, it does not guess the a
 
 test.each(["oncall@example.com", "allUsers", "domain:example.com", "group:a@b.com,group:c@d.com"])(
   "--on-call %s is refused",
-  (onCall) => expect(() => scene.plan({ onCall })).toThrow("write group:EMAIL or user:EMAIL"),
+  (onCall) => expect(() => scene.plan({ onCall: [onCall] })).toThrow("write group:EMAIL or user:EMAIL"),
 );

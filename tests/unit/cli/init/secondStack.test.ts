@@ -1,13 +1,13 @@
 import { unreadable } from "../../../../cli/preflight/fact.ts";
 import { read } from "../../repository.ts";
 import { containing } from "./outcome.ts";
-import { PROJECT, Scene } from "./scene.ts";
+import { accountNamed, PROJECT, Scene } from "./scene.ts";
 
 const BUCKET = `${PROJECT}-pulumi`;
 const KEY = `projects/${PROJECT}/locations/us-west1/keyRings/pulumi/cryptoKeys/etcd`;
 const SHARED = [`gs://${BUCKET}`, `gcpkms://${KEY}`];
 const OWN = SHARED.map((name) => `${name}-staging`);
-const UNPROTECTED = { deletionProtection: false };
+const UNPROTECTED = { deletionProtection: false, serviceAccountEmail: accountNamed("vms") };
 
 let scene: Scene;
 beforeEach(() => {

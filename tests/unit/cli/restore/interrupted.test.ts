@@ -215,6 +215,14 @@ test("a stack file that names a backup is no reason to restore a cluster that do
 });
 
 describe("a restore of another source", () => {
+  test("does not call a restore unfinished that only the stack's file mentions", async () => {
+    const world = serving();
+    world.operator.configured = OLD;
+    await world.restore(NEW);
+    expect(printed()).toContain(`The stack's file requests a restore of ${OLD}`);
+    expect(printed()).not.toContain("unfinished");
+  });
+
   test("names the unfinished one, and takes its place", async () => {
     const world = await killedBeforeBootstrap();
     await world.restore(NEW);
