@@ -1,14 +1,13 @@
-import { type Binding, hasBinding, type Policy } from "../../iamPolicy.ts";
+import { type Binding, hasBinding } from "../../iamPolicy.ts";
 import { notChecked, warning } from "../../preflight/checkResult.ts";
-import { type Fact, observed } from "../../preflight/fact.ts";
 import { ACCOUNT_NOT_PROPAGATED } from "../../preflight/googleErrors.ts";
 import { grantCommand, type IamResource, onProject } from "../../preflight/iam.ts";
 import type { Need } from "../../preflight/permissions.ts";
 import type { Role } from "../../preflight/roles.ts";
-import type { Facts } from "../facts/facts.ts";
 import type { Action } from "./action.ts";
 import { isCreatedNow } from "./answers/missingResources.ts";
 import type { Situation } from "./answers/situation.ts";
+import { permissionsOn, policyOf } from "./iamFacts.ts";
 import type { Part } from "./part.ts";
 
 /** A role that a member should have on a resource. */
@@ -25,14 +24,6 @@ export function forAccount(email: string, { on, role, why }: Role, name = email)
 /** A row of the table for people, who should see exactly which role they get. */
 export function forPeople(member: string, { on, role }: Role): Grant {
   return { on, role, member, title: `Let ${member} use ${role} on ${on.label}` };
-}
-
-export function policyOf(facts: Pick<Facts, "policies">, { label }: IamResource): Fact<Policy> {
-  return observed(facts.policies[label], `The policy of ${label}`);
-}
-
-export function permissionsOn(facts: Facts, { label }: IamResource): Fact<readonly string[]> {
-  return observed(facts.permissions[label], `Your access to ${label}`);
 }
 
 /**

@@ -4,7 +4,8 @@ import { rolesOf } from "../../preflight/roles.ts";
 import { accountOf } from "../goal/jobs.ts";
 import { isCreatedNow } from "./answers/missingResources.ts";
 import { roleScopeOf, type Situation } from "./answers/situation.ts";
-import { accessTo, forAccount, type Grant, grantAction, isGranted, planGrant, policyOf } from "./grants.ts";
+import { accessTo, forAccount, type Grant, grantAction, isGranted, planGrant } from "./grants.ts";
+import { policyOf } from "./iamFacts.ts";
 import { joined, type Part } from "./part.ts";
 import { accountExists, createAccount } from "./serviceAccounts.ts";
 

@@ -12,7 +12,8 @@ import { isRecordedByAnother, neighboursIn } from "../goal/neighbours.ts";
 import { addressOf, channelsFor } from "./alerts/recipients.ts";
 import { isSameMember, othersOnCall } from "./answers/peopleOnCall.ts";
 import { roleScopeOf, type Situation } from "./answers/situation.ts";
-import { forPeople, isGranted, planOptionalGrant, policyOf } from "./grants.ts";
+import { forPeople, isGranted, planOptionalGrant } from "./grants.ts";
+import { policyOf } from "./iamFacts.ts";
 
 const CHECK = "On call";
 

@@ -5,7 +5,8 @@ import { rolesOf } from "../../preflight/roles.ts";
 import { accountOf } from "../goal/jobs.ts";
 import { roleScopeOf, type Situation } from "./answers/situation.ts";
 import { CREATED_BY_INIT } from "./answers/vmAccount.ts";
-import { forAccount, planGrant, policyOf } from "./grants.ts";
+import { forAccount, planGrant } from "./grants.ts";
+import { policyOf } from "./iamFacts.ts";
 import { type Joined, joined, type Part } from "./part.ts";
 import { createAccount } from "./serviceAccounts.ts";
 

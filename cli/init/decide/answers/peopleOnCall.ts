@@ -9,7 +9,7 @@ import {
 } from "../../../preflight/roleTable.ts";
 import { hasLine } from "../../goal/localProject.ts";
 import { isRecordedByAnother, neighboursIn } from "../../goal/neighbours.ts";
-import { policyOf } from "../grants.ts";
+import { policyOf } from "../iamFacts.ts";
 import type { Situation } from "./situation.ts";
 
 // Their roles are the only record of who is on call. A role on the project may be for any of its stacks, so someone counts

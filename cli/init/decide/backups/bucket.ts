@@ -11,7 +11,7 @@ import type { BackupBucketFacts, BucketDescription, Facts } from "../../facts/fa
 import { type BackupGoal, BUCKET_FLAGS } from "../../goal/backups.ts";
 import { type Action, withJsonFile } from "../action.ts";
 import { checkDeletedBucket, SOFT_DELETE_SECONDS } from "../buckets.ts";
-import { policyOf } from "../grants.ts";
+import { policyOf } from "../iamFacts.ts";
 import { lookUpFailed, type Part, refused } from "../part.ts";
 import {
   isExpectedLocation,

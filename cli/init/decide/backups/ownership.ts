@@ -9,7 +9,7 @@ import { BUCKET_FLAGS } from "../../goal/backups.ts";
 import type { Goal } from "../../goal/goal.ts";
 import type { Situation } from "../answers/situation.ts";
 import { vmAddressOf } from "../answers/vmAccount.ts";
-import { policyOf } from "../grants.ts";
+import { policyOf } from "../iamFacts.ts";
 import { type Part, refused } from "../part.ts";
 import { BACKUP_BUCKET } from "./bucket.ts";
 

@@ -7,7 +7,8 @@ import type { GitHubGoal } from "../../goal/github.ts";
 import { accountOf, environmentOf, JOBS, type Job } from "../../goal/jobs.ts";
 import type { Action } from "../action.ts";
 import type { Situation } from "../answers/situation.ts";
-import { grantAction, policyOf } from "../grants.ts";
+import { grantAction } from "../grants.ts";
+import { policyOf } from "../iamFacts.ts";
 import { accountExists, createAccount } from "../serviceAccounts.ts";
 
 export const GRANTS = "Grants";

@@ -8,7 +8,8 @@ import type { Key } from "../../facts/facts.ts";
 import { partsOfKey } from "../../goal/backend.ts";
 import type { Action } from "../action.ts";
 import { roleScopeOf, type Situation } from "../answers/situation.ts";
-import { accessTo, grantToCaller, permissionsOn } from "../grants.ts";
+import { accessTo, grantToCaller } from "../grants.ts";
+import { permissionsOn } from "../iamFacts.ts";
 import { lookUpFailed, type Part } from "../part.ts";
 
 const CHECK = "KMS key";
