@@ -15,23 +15,21 @@ function find(request: Request, name: string): Environment {
   return environment;
 }
 
+/** An environment also shows the rules that the plan ignores, so they are no proof of protection. */
 function describe(github: GitHubState, environment: Environment): Json {
-  const { showsIgnoredRules, hasBypassField } = github.doubts;
-  const showsReviewers = github.planHasReviewers || showsIgnoredRules;
-  const branchPolicy = github.planHasBranchRules || showsIgnoredRules ? environment.branchPolicy : null;
+  const { hasBypassField } = github.doubts;
+  const { branchPolicy } = environment;
   const reviewers = environment.reviewers.map((name) => {
     const { type, id } = github.people[name] ?? {};
     return { type, reviewer: type === "Team" ? { id, slug: name.split("/")[1] } : { id, login: name } };
   });
   const rules = [
-    showsReviewers &&
-      reviewers.length > 0 && {
-        type: "required_reviewers",
-        prevent_self_review: environment.preventsSelfReview,
-        reviewers,
-      },
-    showsReviewers &&
-      environment.waitMinutes > 0 && { type: "wait_timer", wait_timer: environment.waitMinutes },
+    reviewers.length > 0 && {
+      type: "required_reviewers",
+      prevent_self_review: environment.preventsSelfReview,
+      reviewers,
+    },
+    environment.waitMinutes > 0 && { type: "wait_timer", wait_timer: environment.waitMinutes },
     branchPolicy && { type: "branch_policy" },
   ];
   return {

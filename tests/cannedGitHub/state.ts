@@ -12,8 +12,6 @@ const DOUBTS = {
   keepsOmittedFields: false,
   /** Whether read access is enough for a reviewer. */
   acceptsReadingReviewers: false,
-  /** Whether an environment still shows the rules that the plan ignores. */
-  showsIgnoredRules: true,
   /** Whether `can_admins_bypass` exists, although the API reference lacks it. */
   hasBypassField: true,
   /** Whether the Free plan answers 404 for a private repository's environments, as it once did. */

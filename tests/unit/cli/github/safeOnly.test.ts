@@ -86,7 +86,7 @@ describe("on the Team plan", () => {
 test("a downgrade gets no grant until etcd-preview's is revoked, although GitHub still shows the reviewers", async () => {
   makePrivate({ plan: "enterprise" });
   await setUpByHand(world, ["prod"]);
-  makePrivate({ plan: "team" }).doubts.showsIgnoredRules = true;
+  makePrivate({ plan: "team" });
   const { problems } = await world.audit("prod");
   expect(problems).toEqual(containing("as etcd-preview without", `${UP} lets the workflows deploy any`));
 
