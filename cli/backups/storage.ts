@@ -1,4 +1,5 @@
 import { z } from "zod";
+import type { RunOptions } from "../../client/runProgram.ts";
 import { shellQuote } from "../../core/controller/shell.ts";
 import { backupTime, type OriginMarker, parseBackup, parseOriginMarker } from "../../core/etcd/backup.ts";
 import { formatVersion } from "../../core/etcd/version.ts";
@@ -10,6 +11,7 @@ import { UNDELETE_DOCS } from "./undelete.ts";
 const READER_ROLE = "roles/storage.objectViewer";
 /** While a region is down, gcloud may retry a listing for many minutes. */
 export const LOOKUP_LIMIT_MS = 60_000;
+const REVOKE_LIMIT_MS = 120_000;
 
 /** What `gcloud storage ls --json` prints for each generation of a deleted bucket. `metadata` is the API's `Bucket`. */
 const DeletedBuckets = z.array(z.object({ metadata: z.object({ hardDeleteTime: z.coerce.date() }) }));
@@ -67,6 +69,8 @@ export const gcloudStorage: Storage = {
     await storage(
       ["buckets", "remove-iam-policy-binding", ...readBinding(bucket, account)],
       /Policy binding .* not found/,
+      // With a signal of its own, gcloud does not get the terminal's Ctrl-C, which would leave the access in place.
+      { signal: AbortSignal.timeout(REVOKE_LIMIT_MS) },
     );
   },
 };
@@ -75,7 +79,7 @@ export const gcloudStorage: Storage = {
 export async function recoverableUntil(bucket: string, project: string): Promise<Date | undefined> {
   // `gcloud storage buckets list` has `--soft-deleted` only in its alpha version.
   const words = ["ls", "--buckets", "--soft-deleted", "--json", `gs://${bucket}`, `--project=${project}`];
-  const listing = await storage(words, /matched no objects/, LOOKUP_LIMIT_MS);
+  const listing = await storage(words, /matched no objects/, { limitMs: LOOKUP_LIMIT_MS });
   const deleted = DeletedBuckets.safeParse(jsonOf(listing || "[]"));
   if (!deleted.success) throw new Error("gcloud did not print a list of deleted buckets");
   const times = deleted.data.map(({ metadata }) => metadata.hardDeleteTime.getTime());
@@ -87,7 +91,7 @@ export function bucketOf(address: string): string {
 }
 
 function listObjects(bucket: string, limitMs?: number): Promise<string> {
-  return storage(["ls", "--long", `gs://${bucket}/**`], /matched no objects/, limitMs);
+  return storage(["ls", "--long", `gs://${bucket}/**`], /matched no objects/, { limitMs });
 }
 
 function objectsIn(listing: string): { address: string; sizeBytes: number }[] {
@@ -130,9 +134,13 @@ function readBinding(bucket: string, account: string): string[] {
 }
 
 /** @param harmless an error that only means that there was nothing to list or remove. */
-async function storage(words: readonly string[], harmless?: RegExp, limitMs?: number): Promise<string> {
+async function storage(
+  words: readonly string[],
+  harmless?: RegExp,
+  options: RunOptions = {},
+): Promise<string> {
   // There is no time limit by default, because copying a large backup can take long.
-  return gcloudWith(limitMs ? { limitMs } : {}, "storage", ...words, "--quiet").catch(
+  return gcloudWith(options, "storage", ...words, "--quiet").catch(
     ({ message, stderr, isMissing }: GcloudError) => {
       if (harmless?.test(stderr)) return "";
       if (isMissing) throw new Error(`${message}; install it: https://cloud.google.com/sdk/docs/install`);
