@@ -3,6 +3,7 @@ import { shellQuote } from "../../core/controller/shell.ts";
 import { printable } from "../../core/printable.ts";
 import { type Route, type Target, toolCommand } from "../../core/toolCommand.ts";
 import { defineCommand, withRouteOptions } from "../command.ts";
+import type { RestoreContext } from "../restore/context.ts";
 import { isReadableSource, type ReadRequest, readBackup } from "../restore/readBackup.ts";
 import { withContext } from "../restore/withContext.ts";
 import {
@@ -65,9 +66,8 @@ function runOnBackup(request: ReadRequest, target: Target & Route): Promise<numb
     );
   const { stdout, stderr } = process;
   const stdin = mayReadStdin(request.words) ? process.stdin : undefined;
-  return withContext({ outside: !target.inside, ...target, grant: true }, (context) =>
-    readBackup(request, { stdin, stdout, stderr }, context),
-  );
+  const read = (context: RestoreContext) => readBackup(request, { stdin, stdout, stderr }, context);
+  return withContext({ ...target, grant: true }, read, { outside: true });
 }
 
 /** etcdctl only says "Snapshot saved", which reads as if the file were on this machine. */

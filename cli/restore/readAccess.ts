@@ -81,10 +81,24 @@ export class ReadAccess {
 
   /** Revokes what the restore has granted, in this run or an earlier one, and points out any access that remains. */
   async release(): Promise<void> {
+    if (!this.isTemporary()) return;
+    await this.revoke(new Set([...this.granted, ...(this.isInherited ? this.context.facts.accounts : [])]));
+    await this.pointOutReaders();
+  }
+
+  /** Points out access that neither this run nor a restore has granted. A run that was killed may have left it. */
+  async pointOutEarlierGrant(): Promise<void> {
+    if (this.isTemporary() && this.granted.size === 0 && !this.context.restore.backup)
+      await this.pointOutReaders();
+  }
+
+  /** If the bucket also has etcd's release, a replaced VM would be unable to download that without the access. */
+  private isTemporary(): boolean {
     const { facts, options } = this.context;
-    // A replaced VM would be unable to download etcd.
-    if (!options.grant || `${facts.releaseUrl}/`.startsWith(`gs://${this.bucket}/`)) return;
-    await this.revoke(new Set([...this.granted, ...(this.isInherited ? facts.accounts : [])]));
+    return options.grant && !`${facts.releaseUrl}/`.startsWith(`gs://${this.bucket}/`);
+  }
+
+  private async pointOutReaders(): Promise<void> {
     for (const account of (await this.currentReaders()) ?? [])
       progress(
         `note: the controllers can still read gs://${this.bucket}. To revoke that: ${revokeCommand(this.bucket, account)}`,

@@ -13,7 +13,7 @@ export function controllerForCopy({ members }: RestoreContext): Reached | undefi
 }
 
 /** Has a controller make its copy. If it needs read access to the bucket, it has that only until `work` has ended. */
-export function makeCopy<T>(
+export async function makeCopy<T>(
   address: string,
   { controller }: Reached,
   work: () => Promise<T>,
@@ -26,5 +26,9 @@ export function makeCopy<T>(
     );
   context.beginChanges();
   const step = `Restoring the backup into a temporary directory on ${controller.name}`;
-  return access.grantIfDenied(() => longStep(step, work, context)).finally(() => access.revokeGranted());
+  const result = await access
+    .grantIfDenied(() => longStep(step, work, context))
+    .finally(() => access.revokeGranted());
+  await access.pointOutEarlierGrant();
+  return result;
 }

@@ -1,4 +1,5 @@
 import { capturedOutput, HEALTHY } from "../commands/fakeControllers.ts";
+import { Operator } from "./operator.ts";
 import { NEW, OLD, World } from "./world.ts";
 
 capturedOutput();
@@ -18,6 +19,16 @@ test("access that a restore or the user has granted is left alone", async () => 
   const world = Object.assign(running(), { canRead: true });
   await world.operator.read("latest", "controller-2");
   expect([world.calls, world.canRead]).toEqual([[`read ${NEW} on 2`], true]);
+});
+
+test("the next read points out the grant of a tool that was killed", async () => {
+  const world = running();
+  await world.operator.read(OLD);
+  expect(printed()).not.toContain("remove-iam-policy-binding");
+  world.operator.after = (call) => (world.operator.isKilled ||= call === "grant");
+  await expect(world.operator.read(OLD)).rejects.toThrow("killed");
+  await new Operator(world).read(OLD);
+  expect(printed()).toMatch(/can still read gs:\/\/bucket.* remove-iam-policy-binding/);
 });
 
 test("a grant that another reader revokes in the meantime is made again", async () => {
