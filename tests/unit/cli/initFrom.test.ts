@@ -41,6 +41,8 @@ test("a copy beside prod shares no bucket, key, account or name with it, and a r
     "pulumi config set --stack staging --secret team:token",
   ]);
 
+  expect(output).toContain("before you run `pulumi up`, unless you are recovering from an outage.");
+
   google.changes.length = 0;
   expect(await laptop.must(COPY)).toContain("is not copied again");
   expect(google.changes).toEqual([]);

@@ -119,7 +119,7 @@ function setUp(situation: Situation, monitoring: Fact<MonitoringFacts>): Part {
     ],
     settings: turnedOn.length > 0 ? {} : { alerts: "true" },
     notes: [
-      isFirst && (unverified.length > 0 ? UNVERIFIED_NOTE : testEmailNote(local.stack, project)),
+      isFirst && (unverified.length > 0 ? UNVERIFIED_NOTE : testEmailNote(situation)),
       isLate &&
         "The alert policies can be created once the controllers report, so the last step is to run init again.",
       isSilent &&
@@ -148,9 +148,10 @@ function leftOutNotes(situation: Situation, { channels, usesFallback }: PolicyCh
 }
 
 /** The first report ends the alert, so a `pulumi up` that starts at once can prevent the email. */
-function testEmailNote(stack: string, project: string): string {
+function testEmailNote({ local: { stack }, project, copy }: Situation): string {
+  const unless = copy ? ", unless you are recovering from an outage" : "";
   return [
-    `In about 10 minutes, an email will say that ${stack} is down or silent, and again every day until the cluster exists. It proves that the alerts arrive, so wait for it before you run \`pulumi up\`.`,
+    `In about 10 minutes, an email will say that ${stack} is down or silent, and again every day until the cluster exists. It proves that the alerts arrive, so wait for it before you run \`pulumi up\`${unless}.`,
     `If none comes, look for its incident at https://console.cloud.google.com/monitoring/alerting?project=${project}`,
     "If there is no incident, the policy is at fault. If there is one, check that the mailbox accepts alerting-noreply@google.com.",
     "To cause another email once the cluster exists, stop one of its VMs for 20 minutes, before it has clients.",
