@@ -1,10 +1,11 @@
 import { shellQuote } from "../../../core/controller/shell.ts";
 import { toolCommand } from "../../../core/toolCommand.ts";
-import { type CheckResult, notChecked, ok } from "../../preflight/checkResult.ts";
+import { type CheckResult, notChecked, ok, warning } from "../../preflight/checkResult.ts";
 import { grantCommand } from "../../preflight/iam.ts";
 import { type Role, rolesOf } from "../../preflight/roles.ts";
 import type { Place } from "../../preflight/roleTable.ts";
 import { canSee } from "../goal/localProject.ts";
+import { isCreatedNow } from "./answers/missingResources.ts";
 import { othersOnCall } from "./answers/peopleOnCall.ts";
 import { roleScopeOf, type Situation } from "./answers/situation.ts";
 import { forPeople, planOptionalGrant } from "./grants.ts";
@@ -26,6 +27,7 @@ export function planOnCall(situation: Situation): Part {
     place === "loginAccount"
       ? setsUpOsLogin
       : place === "vmAccount" && !hasResources && !!vmAccount.isFromInit;
+  const isGrantedNow = (role: Role) => isInNewPolicy(role) || isOnNewAccount(role);
   const grant = (members: readonly string[], some: readonly Role[]) =>
     members.flatMap((member) =>
       some.map((role) => planOptionalGrant(CHECK, situation, forPeople(member, role))),
@@ -40,14 +42,29 @@ export function planOnCall(situation: Situation): Part {
     const again = toolCommand(`init --project ${situation.project}${onCallFlags(others)}`, {
       stack: local.stack,
     });
-    return { actions, results, afterUp: isLate ? [again] : [] };
+    const doubts = checkDoubt(situation, isGrantedNow);
+    return { actions, results: [...results, ...doubts], afterUp: isLate ? [again] : [] };
   }
   const forNamed = onCall.flatMap((member) => [
     ok(CHECK, `with its roles, ${member} has full control of the cluster and its backups, without a review`),
     ...unknownRoles(situation, member),
   ]);
-  const forOthers = checkOthersOnCall(situation, (role) => isInNewPolicy(role) || isOnNewAccount(role));
+  const forOthers = checkOthersOnCall(situation, isGrantedNow);
   return { actions, results: [...results, ...forNamed, ...forOthers] };
+}
+
+/** Warns if the stack gets a new bucket or account, on which someone who is on call may be left without a role. */
+function checkDoubt(situation: Situation, isGrantedNow: (role: Role) => boolean): CheckResult[] {
+  const { settings, backupChoice } = situation;
+  const { doubt } = othersOnCall(situation);
+  const isNew = ({ place, on }: Role) =>
+    isCreatedNow(situation, on) ||
+    (place === "backupBucket" && backupChoice.bucket?.bucket !== settings.backupBucket);
+  const roles = rolesOf("onCall", roleScopeOf(situation)).filter((role) => isGrantedNow(role) && isNew(role));
+  if (!doubt || roles.length === 0) return [];
+  const labels = [...new Set(roles.map(({ on }) => on.label))].join(" and ");
+  const fix = `if anyone is on call, name them with --on-call, or they may get no role on ${labels}`;
+  return [warning(CHECK, `init cannot tell who is on call, because ${doubt}`, fix)];
 }
 
 /** The flags that name these people, each after a space. */

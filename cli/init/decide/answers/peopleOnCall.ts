@@ -87,7 +87,10 @@ function isAccountShared({ local, project, vmAccount }: Situation): boolean {
 function alreadyOnCall(situation: Situation): EarlierPeople {
   const { facts, vmAccount, hasResources } = situation;
   const records = recordsOf(situation);
-  const { project, account, backups, state } = records;
+  const { project, account, state } = records;
+  // A deleted bucket has taken its policy with it, which says nothing about who is on call.
+  const isGone = records.backups && policyOf(facts, records.backups).state === "absent";
+  const backups = isGone ? undefined : records.backups;
   const has = (member: string, role: string, on: IamResource | undefined) =>
     !!on && hasBinding(policyOf(facts, on).value ?? {}, { role, member }, { countConditional: false });
   const [unread] = Object.values(records).flatMap((on) => {
@@ -115,9 +118,9 @@ function alreadyOnCall(situation: Situation): EarlierPeople {
   );
 
   const rest = candidates.filter((member) => !members.includes(member) && !isNamedOnCall(situation, member));
-  const partly = rest.find(
-    (member) => has(member, SNOOZE_ROLE, project) && (mayAct(member) || hasBucket(member)),
-  );
+  // A role on a shared account may be for the other stack.
+  const hasOwnRole = (member: string) => hasBucket(member) || (mayAct(member) && !isAccountShared(situation));
+  const partly = rest.find((member) => has(member, SNOOZE_ROLE, project) && hasOwnRole(member));
   if (partly) return { members, doubt: `${partly} has only some of the roles of the people on call` };
   return { members, doubt: rest.length > 0 ? unread : undefined };
 }

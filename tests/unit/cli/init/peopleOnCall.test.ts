@@ -1,7 +1,7 @@
-import { unreadable } from "../../../../cli/preflight/fact.ts";
+import { absent, unreadable } from "../../../../cli/preflight/fact.ts";
 import { onBucket, onProject } from "../../../../cli/preflight/iam.ts";
 import { containing } from "./outcome.ts";
-import { PROJECT, Scene, YOU } from "./scene.ts";
+import { BACKUP_FLAGS, PROJECT, Scene, YOU } from "./scene.ts";
 
 const [OLD, NEW] = ["group:old@example.com", "group:new@example.com"];
 
@@ -34,6 +34,35 @@ describe("policies that are left without a channel", () => {
     damage();
     expect(scene.plan().warnings).toEqual(containing("init cannot tell who is on call"));
   });
+});
+
+describe("if a policy that shows who is on call is unreadable", () => {
+  beforeEach(() => {
+    scene.policies = { ...scene.policies, [backups().label]: unreadable("403") };
+  });
+
+  test.each([BACKUP_FLAGS, { osLogin: true }])("%j warns that they may be left out", (flags) => {
+    expect(scene.plan(flags).warnings).toEqual(containing("init cannot tell who is on call"));
+  });
+
+  test("a run that creates nothing for them does not warn", () => {
+    expect(scene.plan().warnings).toEqual([]);
+  });
+});
+
+test("a backup bucket that was deleted is created again with the people on call", () => {
+  const [backupBucket, { label }] = [String(scene.settings.backupBucket), backups()];
+  delete scene.buckets[backupBucket];
+  scene.policies = { ...scene.policies, [label]: absent() };
+  scene.run({ ...BACKUP_FLAGS, backupBucket });
+  expect(scene.grantsOn(backups())).toContain(`roles/storage.admin ${OLD}`);
+});
+
+test("if the program is about to create the controllers' account again, Next: ends by naming the people on call", () => {
+  scene = new Scene().set({ alerts: false }).deploy();
+  scene.run({ onCall: [OLD] });
+  Object.assign(scene, { accounts: [], clusters: [], resources: 0 });
+  expect(scene.plan().nextCommands.at(-1)).toMatch(new RegExp(` init .*--on-call ${OLD}$`));
 });
 
 test("someone who was taken off the policies is mentioned, and not put back", () => {
