@@ -117,7 +117,10 @@ export function bucketBackend(
     withStackName(defaultKey, local.stack),
   ];
   const isNew = local.secretsProvider === undefined && !inSharedBucket?.value;
-  const avoidsBucket = isNew && isRecordedByAnother(local, project, { bucket: defaultBucket });
+  // Even if no stack uses the default bucket any more, it may still exist in the region from which a copy is to escape.
+  const isCopyInProject = flags.from !== undefined && neighboursIn(local, project).length > 0;
+  const avoidsBucket =
+    isNew && (isCopyInProject || isRecordedByAnother(local, project, { bucket: defaultBucket }));
   const avoidsKey = isNew && isRecordedByAnother(local, project, { key: defaultKey });
   const url = recordedUrl(local, project);
   const recorded = url?.startsWith("gs://") ? url : undefined;

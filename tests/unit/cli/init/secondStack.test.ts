@@ -72,6 +72,13 @@ test.each([{ bucket: `${BUCKET}-staging` }, { from: "dev" }])(
   },
 );
 
+test("a copy avoids the default bucket even if no stack uses it any more, because its region may be down", () => {
+  scene = new Scene().deploy({ bucket: "team-state" }).switchTo("staging", UNPROTECTED);
+  scene.addBucket(BUCKET);
+  scene.run({ from: "dev" });
+  expect([backend(), scene.plan().actions]).toEqual([OWN, []]);
+});
+
 test("a stranger's bucket with the derived name is refused, also once the env file records it", () => {
   const { envFile } = new Scene().deploy().switchTo("staging", UNPROTECTED).deploy();
   scene.addBucket(`${BUCKET}-staging`, "strangers-project");
