@@ -40,6 +40,7 @@ export function permissionTests(situation: Situation): PermissionTest[] {
     ...(!situation.hasResources && situation.vmAccount.isFromInit
       ? rolesOf("onCall", scope, "vmAccount")
       : []),
+    ...(backupChoice.renewsGrant ? rolesOf("controllers", scope, "backupBucket") : []),
     ...(github ? rolesOf("verify", scope, "backupBucket") : []),
   ]
     // The policy of a bucket that this run sets up is written whole, without asking.

@@ -4,7 +4,7 @@ import type { RoleScope } from "../../../preflight/roles.ts";
 import type { Facts } from "../../facts/facts.ts";
 import type { Goal } from "../../goal/goal.ts";
 import { accessOf } from "../apis.ts";
-import { type BackupChoice, chooseBackups, mayUseDefaultBucket } from "../backups/choice.ts";
+import { type BackupChoice, bucketToVet, chooseBackups, mayUseDefaultBucket } from "../backups/choice.ts";
 import { type AlertsMode, alertsModeOf, mayHaveAlerts } from "./alertsMode.ts";
 import { type StackStatus, stackStatusOf } from "./stackStatus.ts";
 import { namesakeOf, type VmAccount, vmAccountOf } from "./vmAccount.ts";
@@ -23,7 +23,11 @@ export function situationOf(goal: Goal, facts: Facts): Situation {
   const status = stackStatusOf(goal, facts.stack);
   const backupChoice = chooseBackups(goal, status, facts);
   const alerts = alertsModeOf(goal, status, facts);
-  const hasGrants = !!backupChoice.bucket || !!goal.onCall || (status.isNewStack && alerts === "on");
+  const hasGrants =
+    !!backupChoice.bucket ||
+    !!backupChoice.renewsGrant ||
+    !!goal.onCall ||
+    (status.isNewStack && alerts === "on");
   const vmAccount = vmAccountOf(goal, status, facts, hasGrants);
   return { ...goal, ...status, facts, access: accessOf(goal, facts.access), backupChoice, alerts, vmAccount };
 }
@@ -35,6 +39,7 @@ export function projectsWithAccounts(goal: Goal, status: StackStatus): string[] 
   const mayGrant =
     !!(backups || onCall || github || settings.osLoginServiceAccount) ||
     mayUseDefaultBucket(goal, status) ||
+    !!bucketToVet(goal, status) ||
     mayHaveAlerts(goal, status) ||
     (!status.hasResources && !!namesakeOf(goal));
   return [...(mayGrant ? [project] : []), ...(home ? [home] : [])];

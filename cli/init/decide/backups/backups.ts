@@ -4,14 +4,16 @@ import { UNDELETE_DOCS } from "../../../backups/undelete.ts";
 import type { Binding } from "../../../iamPolicy.ts";
 import { type CheckResult, notChecked, problem, warning } from "../../../preflight/checkResult.ts";
 import { grantCommand, onBucket } from "../../../preflight/iam.ts";
+import { rolesOf } from "../../../preflight/roles.ts";
 import { stackName } from "../../goal/backend.ts";
 import type { BackupGoal } from "../../goal/backups.ts";
 import { accountOf } from "../../goal/jobs.ts";
 import { canSee } from "../../goal/localProject.ts";
 import { peopleOnCall } from "../answers/peopleOnCall.ts";
-import type { Situation } from "../answers/situation.ts";
+import { roleScopeOf, type Situation } from "../answers/situation.ts";
 import { ownAccountOf } from "../answers/vmAccount.ts";
-import { type Part, refused } from "../part.ts";
+import { forAccount, planOptionalGrant } from "../grants.ts";
+import { joined, type Part, refused } from "../part.ts";
 import { accountExists } from "../serviceAccounts.ts";
 import { BACKUP_BUCKET, type BackupBucket, planBackupBucket } from "./bucket.ts";
 import { costAndLimits, withOtherWays } from "./choice.ts";
@@ -21,7 +23,8 @@ import { bucketGrants, hasGrant, hasOnlyDefaultGrants, hasWriterFrom, policyActi
 
 /** The backups' part of the plan, for the bucket that {@link chooseBackups} has chosen. */
 export function planBackups(situation: Situation): Part {
-  const { bucket, isUnasked, instead } = situation.backupChoice;
+  const { bucket, isUnasked, instead, renewsGrant } = situation.backupChoice;
+  if (renewsGrant && situation.vmAccount.isFromInit) return renewGrant(situation);
   if (!bucket) return instead ?? {};
   const found = planBackupBucket(bucket, situation.facts);
   const part = setUp(situation, bucket, found);
@@ -31,6 +34,15 @@ export function planBackups(situation: Situation): Part {
     ...(part.settings ? [costAndLimits(situation, bucket, found)] : []),
   ];
   return withOtherWays(situation, { ...part, results });
+}
+
+/** A new account does not get the roles of a deleted one with the same address. */
+function renewGrant(situation: Situation): Part {
+  return joined(
+    rolesOf("controllers", roleScopeOf(situation), "backupBucket").map((role) =>
+      planOptionalGrant(BACKUP_BUCKET, situation, forAccount(controllersIn(situation), role)),
+    ),
+  );
 }
 
 function setUp(situation: Situation, goal: BackupGoal, bucket: BackupBucket): Part {

@@ -31,6 +31,8 @@ export interface BackupChoice {
   readonly instead?: Part;
   /** Whether the stack has no resources, and stays with a bucket that is known to be its own. */
   readonly keepsOwnBucket?: boolean;
+  /** Whether that bucket's grant to the controllers has to be made again, because their account was deleted. */
+  readonly renewsGrant?: boolean;
 }
 
 /** @throws Error if a flag for the default bucket is given without a bucket to which it could apply. */
@@ -56,7 +58,7 @@ export function chooseBackups(
       `${flag}: this stack does not use the default bucket, so name one by giving ${BUCKET_FLAGS} together: docs/operate/backup.md#the-default-bucket`,
     );
   if (status.isNewStack && !canSee(goal.local)) return { instead: { results: [UNKNOWN_IN_PROGRAM] } };
-  return { instead: named, keepsOwnBucket: !!named.isOwn };
+  return { instead: named, keepsOwnBucket: !!named.isOwn, renewsGrant: !!named.hasLostGrant };
 }
 
 /** The bucket that the file of a new stack names, unless the flags replace it. */

@@ -8,7 +8,7 @@ import type { Facts } from "../../facts/facts.ts";
 import { BUCKET_FLAGS } from "../../goal/backups.ts";
 import type { Goal } from "../../goal/goal.ts";
 import type { Situation } from "../answers/situation.ts";
-import { vmAddressOf } from "../answers/vmAccount.ts";
+import { ownAccountOf, vmAddressOf } from "../answers/vmAccount.ts";
 import { policyOf } from "../iamFacts.ts";
 import { type Part, refused } from "../part.ts";
 import { BACKUP_BUCKET } from "./bucket.ts";
@@ -29,6 +29,8 @@ interface NamedBucket extends Part {
   readonly isOwn?: boolean;
   /** Whether the bucket is missing, or its policy does not let the controllers add backups. */
   readonly lacksGrant?: boolean;
+  /** Whether the policy had that grant until `pulumi destroy` deleted the controllers' account. */
+  readonly hasLostGrant?: boolean;
 }
 
 /** Checks the bucket that the file of a stack without resources names. */
@@ -63,6 +65,12 @@ export function checkNamedBucket(goal: Goal, name: string, facts: Pick<Facts, "p
   const fix = `unless it has ${WRITER_ROLE} on the bucket's project, name the bucket with ${BUCKET_FLAGS}`;
   return {
     isOwn: true,
+    hasLostGrant:
+      lacksGrant &&
+      account === ownAccountOf(goal) &&
+      bindingsIn(policy, { countConditional: false }).some(
+        (binding) => binding.role === WRITER_ROLE && binding.member.startsWith(`deleted:${member}?`),
+      ),
     lacksGrant,
     results: lacksGrant ? [warning(BACKUP_BUCKET, detail, fix)] : [],
   };

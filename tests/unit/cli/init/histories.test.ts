@@ -2,10 +2,28 @@ import * as fc from "fast-check";
 import { onBucket, onServiceAccount } from "../../../../cli/preflight/iam.ts";
 import { rolesOf, scopeOfCluster } from "../../../../cli/preflight/roles.ts";
 import { requireValidSettings } from "../../../../cli/preflight/stackFile.ts";
-import { HISTORIES, LOGINS, Team, type Wishes } from "./history.ts";
+import { HISTORIES, type History, LOGINS, Team, type Wishes } from "./history.ts";
 import { PROJECT, type Scene, writes } from "./scene.ts";
 
 const RUNS = Number(process.env.INIT_HISTORIES ?? 30);
+
+/** Few random histories deploy a stack whose program creates the VMs' account, add to it, and then destroy that account. */
+const WITH_PROGRAMS_ACCOUNT = [{ onCall: ["group:oncall@example.com"] }, { ownBucket: true as const }].map(
+  (request): [History] => {
+    const events = [
+      { kind: "init", request: {} },
+      { kind: "init", request },
+      { kind: "start over", removesStack: true },
+    ] as const;
+    const steps = events.map((event) => ({
+      event,
+      login: "you@example.com",
+      failure: undefined,
+      deploys: true,
+    }));
+    return [{ file: { backupBucket: "", alerts: false }, request: {}, steps }];
+  },
+);
 
 const addressOf = (member: string) => member.replace(/.*:/, "");
 /** Undefined until it exists. */
@@ -41,7 +59,9 @@ function expectOnCallServed(team: Team, { onCall, takenOff, hasAlerts }: Wishes)
 function expectOwnBackups(scene: Scene, { hasBackups }: Wishes): void {
   const bucket = String(scene.settings.backupBucket);
   if (!hasBackups) return void expect(bucket).toBe("");
-  const writers = scene.grantsOn(onBucket(bucket)).filter((grant) => grant.includes("objectCreator"));
+  const writers = scene
+    .grantsOn(onBucket(bucket))
+    .filter((grant) => grant.includes("objectCreator serviceAccount:"));
   expect(writers).toEqual([writes(String(vmAccountOf(scene)))]);
 }
 
@@ -91,5 +111,5 @@ test("after any history, each stack is as the team asked for it, and another run
       expect(owned).toEqual([...new Set(owned)]);
     }
   });
-  await fc.assert(property, { seed: 1, numRuns: RUNS });
+  await fc.assert(property, { seed: 1, numRuns: RUNS, examples: WITH_PROGRAMS_ACCOUNT });
 }, 600_000);

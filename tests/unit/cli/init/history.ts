@@ -43,6 +43,7 @@ export const HISTORIES = fc.record({
 
 type Sample<T> = T extends fc.Arbitrary<infer Value> ? Value : never;
 type Step = Sample<typeof STEP>;
+export type History = Sample<typeof HISTORIES>;
 type Request = Sample<typeof REQUEST>;
 
 /** What the team has asked for in one stack. */
@@ -210,6 +211,10 @@ export class Team {
     scene.accounts = scene.accounts.filter((account) => account.email !== email);
     const label = email && onServiceAccount(email, PROJECT).label;
     scene.policies = Object.fromEntries(Object.entries(scene.policies).filter(([name]) => name !== label));
+    const member = `"serviceAccount:${email}"`;
+    scene.policies = JSON.parse(
+      JSON.stringify(scene.policies).replaceAll(member, `"deleted:serviceAccount:${email}?uid=1"`),
+    );
     Object.assign(scene, { clusters: [], resources: removesStack ? undefined : 0 });
     scene.set({ alerts: this.current().hasAlerts });
   }
