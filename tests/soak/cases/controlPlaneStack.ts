@@ -113,12 +113,13 @@ ${KUBECTL} get namespace shop || true`);
       expect(deletion).toMatch(/^shop +Terminating.*"shop" not found/ms);
       const newer = await backUp();
 
-      const namespacesIn = (url: string) =>
-        inProd(
-          `npx --no etcd-on-gce etcdctl --stack prod --backup ${url} get /registry/namespaces/shop --keys-only`,
-        );
-      expect(await namespacesIn(older)).toMatch(/^\/registry\/namespaces\/shop$/m);
-      expect(await namespacesIn(newer)).not.toMatch(/^\/registry\/namespaces\/shop$/m);
+      const KEY = "/registry/namespaces/shop";
+      const linesFrom = async (BACKUP: string) => {
+        const blocks = manualBlock("select-backup") + manualBlock("read-backup");
+        return (await paste(filledIn(blocks, { BACKUP, KEY }))).split("\n");
+      };
+      expect(await linesFrom(older)).toContain(KEY);
+      expect(await linesFrom(newer)).not.toContain(KEY);
     });
 
     test("is removed by the page's block, which can be repeated, and keeps the encryption key", async () => {
