@@ -12,6 +12,10 @@ import { ETCD_VERSION, SETTINGS } from "./settings.ts";
 
 const HOSTS = controllers(3);
 const BASELINE_MS = 20_000;
+/** The first writes after the fill are slow, and would improve the ratio if they were part of the baseline. */
+const SETTLE_MS = 5_000;
+/** etcd grows its database file this far ahead of the data. */
+const PREALLOCATED_BYTES = 16 * 2 ** 20;
 const SNAPSHOT = "/var/tmp/snapshot.db";
 /** A transaction that adds 128 keys of 7 kB. etcd keeps an index of all keys in memory, so few large values would flatter it. */
 const ADD_KEYS = `{ echo; head -c 672000 /dev/urandom | base64 -w 7000 | awk -v t="$(date +%s%N)" '{ print "put /bench/" t "-" NR, $0 }'; echo; echo; } |
@@ -39,7 +43,7 @@ export async function benchRead(sizesMb: readonly number[] = [100, 1000]): Promi
 
 /** Works in parts, because one command on a host has a time limit. */
 async function fillTo(host: string, bytes: number): Promise<void> {
-  const isFull = `(($(stat -c %s /var/lib/etcd/member/snap/db) >= ${bytes}))`;
+  const isFull = `(($(stat -c %s /var/lib/etcd/member/snap/db) >= ${bytes + PREALLOCATED_BYTES}))`;
   const part = `set -e -o pipefail; until ${isFull}; do ((SECONDS < 60)) || exit 0; ${ADD_KEYS}; done; echo full`;
   while ((await lab.onHost(host, "bash", "-c", part)) !== "full");
 }
@@ -57,7 +61,7 @@ async function uploadSnapshot(host: string): Promise<string> {
 async function costOfRead(address: string, host: string): Promise<string> {
   const processes = await lab.pathOn(host, "/proc");
   const clients = await Workload.start(lab, { rate: 200 });
-  await sleep(BASELINE_MS);
+  await sleep(SETTLE_MS + BASELINE_MS);
   const began = Date.now();
   const peakMib = { RssAnon: 0, RssFile: 0 };
   const sampler = setInterval(() => {
@@ -72,7 +76,10 @@ async function costOfRead(address: string, host: string): Promise<string> {
   const ended = Date.now();
   await clients.stop();
   if (stdout !== "marker\nin the backup") throw new Error(`the backup was not read:\n${output}`);
-  const [before, during] = [p99(clients.writeTimesMs(0, began)), p99(clients.writeTimesMs(copyBegan, ended))];
+  const [before, during] = [
+    p99(clients.writeTimesMs(began - BASELINE_MS, began)),
+    p99(clients.writeTimesMs(copyBegan, ended)),
+  ];
   return [
     `the command: ${seconds(ended - began)}, of which the copy: ${seconds(ended - copyBegan)}`,
     `peak memory: ${peakMib.RssAnon.toFixed(0)} MiB, and ${peakMib.RssFile.toFixed(0)} MiB of mapped files`,
