@@ -2,7 +2,7 @@ import { accessSync, constants } from "node:fs";
 import { delimiter, join, relative, resolve } from "node:path";
 
 /** The programs that a test can ask for, with their Debian packages. lab/toolchain/steps/packages.sh installs them. */
-const PACKAGES = {
+export const PACKAGES = {
   curl: "curl",
   jq: "jq",
   promtool: "prometheus",

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Gets a usable Go. A build does that by itself, but `npm run test:all` asks first, so that it can go on without one.
+# Gets a usable Go. A build does that by itself, but the setup for the tests asks first, to go on without one.
 set -euo pipefail
 # shellcheck source=../common.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../common.sh"

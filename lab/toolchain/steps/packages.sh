@@ -39,9 +39,10 @@ FOR_TESTS=(
   flake8 flake8
   python3-pytest pytest
   python3-coverage python3-coverage
+  # This also brings promtool, which evaluates the alerts' queries in the unit tests.
+  prometheus prometheus
 )
 FOR_TESTS_WITH_HOSTS=(
-  prometheus prometheus
   jsonnet jsonnet
 )
 case ${2:-} in

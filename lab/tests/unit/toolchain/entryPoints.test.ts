@@ -128,7 +128,7 @@ test("only as root, npm test installs system packages, and goes on if that fails
   fake("bin/apt-get");
   fake("lab/bin/setup", "exit 1");
   const { status, calls } = run("test");
-  expect([status, calls.includes("setup --only-packages")]).toEqual([0, process.getuid?.() === 0]);
+  expect([status, calls.includes("setup --for-npm-test")]).toEqual([0, process.getuid?.() === 0]);
 });
 
 test("what the tests left out is listed once at the end", () => {

@@ -1,8 +1,17 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { appendFileSync, cpSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { needs } from "../../../../tests/needs.ts";
+import { needs, PACKAGES } from "../../../../tests/needs.ts";
 import { ROOT } from "../../../checkout.ts";
 
 const { test } = needs("Linux");
@@ -55,14 +64,24 @@ test("the setup for test:all goes on if Go cannot be downloaded", () => {
   });
 });
 
-test("the setup for npm test runs no step that needs Go", () => {
-  const checkout = join(home, "only-packages");
+test("the setup for npm test installs what its tests need, and nothing for a lab", () => {
+  const checkout = join(home, "for-npm-test");
   for (const path of ["lab/bin/setup", "lab/toolchain"])
     cpSync(join(ROOT, path), join(checkout, path), { recursive: true });
+  appendFileSync(join(checkout, "lab/toolchain/go.sh"), "find_go() { :; }\n");
   const steps = join(checkout, "lab/toolchain/steps");
-  for (const step of readdirSync(steps)) writeFileSync(join(steps, step), `#!/bin/sh\necho ${step}\n`);
+  for (const step of readdirSync(steps))
+    writeFileSync(join(steps, step), `#!/bin/sh\n[ "$1" = make ] && echo ${step} >>"$HOME/made"\n`);
   const env = { HOME: checkout, PATH: process.env.PATH };
-  expect(execFileSync(join(checkout, "lab/bin/setup"), ["--only-packages"], { encoding: "utf8", env })).toBe(
-    "packages.sh\nnode.sh\n",
-  );
+  execFileSync(join(checkout, "lab/bin/setup"), ["--for-npm-test"], { env });
+  expect(readFileSync(join(checkout, "made"), "utf8")).toBe("packages.sh\nnode.sh\ngo.sh\nactionlint.sh\n");
+});
+
+test("the packages for npm test include every one that a test can ask for", () => {
+  const toolchain = join(home, "packages/lab/toolchain");
+  cpSync(join(ROOT, "lab/toolchain"), toolchain, { recursive: true });
+  // The step then lists its packages instead of installing them.
+  appendFileSync(join(toolchain, "common.sh"), `run_step_script() { echo "\${NEEDED[@]}"; }\n`);
+  const listed = execFileSync(join(toolchain, "steps/packages.sh"), ["make", "--without-hosts"]);
+  expect(String(listed).split(/\s/)).toEqual(expect.arrayContaining(Object.values(PACKAGES)));
 });
