@@ -69,7 +69,7 @@ config:
     description: Extra network tags for the VMs, to select them in your own firewall rules and routes.
   vmMetadata:
     default: {}
-    description: Extra metadata for the VMs, such as `enable-osconfig=TRUE`. The values are not secret. Keys that the program sets itself are refused.
+    description: Extra metadata for the VMs, such as `owner=platform-team`. The values are not secret. Keys that the program sets itself are refused.
   deletionProtection:
     default: true
     description: Protect the VMs, data disks and active CA's key in Pulumi, the VMs also in Compute Engine, and the whole cluster from `pulumi destroy`.

@@ -60,7 +60,7 @@ export const VM_ATTRIBUTES = {
   vmMetadata: texts({
     default: {},
     description:
-      "Extra metadata for the VMs, such as `enable-osconfig=TRUE`. The values are not secret. Keys that the program sets itself are refused.",
+      "Extra metadata for the VMs, such as `owner=platform-team`. The values are not secret. Keys that the program sets itself are refused.",
     effect: "inPlace",
     takesAway: lostMetadata,
     output: "checked",

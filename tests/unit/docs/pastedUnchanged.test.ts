@@ -37,13 +37,10 @@ const RIGHT_FOR_EVERYONE: Readonly<Record<string, readonly string[]>> = {
   "first-cluster.md": ["destroy --stack dev"],
   // These describe a new stack, which has nothing to lose.
   "disasters.md": ["STACK=prod2", "NEW_REGION=us-central1", "etcd-on-gce:subnetCidr 10.241.0.0/24"],
-  // The block replaces the keys of all members.
-  "certificates.md": ["controller-0", "controller-1", "controller-2"],
   // The purpose of each of these blocks is to set this value.
   "replace-member.md": ["etcd-on-gce:deletionProtection false"],
   "start-over": ["etcd-on-gce:deletionProtection true", "etcd-on-gce:alerts true"],
   "networks-and-ssh.md": ["etcd-on-gce:sshReach bastion"],
-  "settings.md": ["etcd-on-gce:quotaBackendBytes 4GiB"],
   "control-plane.md": ["etcd-on-gce:exportSshAccess true"],
 };
 
@@ -133,8 +130,6 @@ test("the pages for emergencies, and the repairs that the incident guide links t
   const listed = /^## Emergencies$.*?^## /ms.exec(read("docs/README.md"))?.[0] ?? "";
   expect(listed).toContain("incidents.md");
   const pages = new Set((listed + read("docs/operate/incidents.md")).match(/[\w-]+\.md(?=[#)])/g));
-  // The guide links to this page only for its list of flags.
-  pages.delete("settings.md");
   const others = [...pages].filter((page) =>
     stacksIn(read(`docs/operate/${page}`)).some((stack) => stack !== "prod"),
   );
