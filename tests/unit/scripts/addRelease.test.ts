@@ -21,7 +21,7 @@ const read = (file: string) => readFileSync(join(copy, file), "utf8");
 const node = (...args: string[]) => execa(process.execPath, args, { cwd: copy });
 
 beforeAll(async () => {
-  for (const path of ["client", "core", "scripts", "package.json", ...FILES])
+  for (const path of ["cli", "client", "core", "scripts", "package.json", ...FILES])
     cpSync(join(ROOT, path), join(copy, path), { recursive: true });
   symlinkSync(join(ROOT, "node_modules"), join(copy, "node_modules"));
   await once(server.listen(0, "127.0.0.1"), "listening");
