@@ -2,7 +2,9 @@ import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from
 import { join } from "node:path";
 import { execa } from "execa";
 import { parse, stringify } from "yaml";
+import { IAP_SOURCE_RANGE } from "../../core/etcd/topology.ts";
 import { readToolchain } from "../../lab/commands/shared/toolchain.ts";
+import { GATEWAY } from "../../lab/hosts/names.ts";
 import { memberOf } from "../cannedGoogle/cloud.ts";
 import { shortcuts } from "../cannedGoogle/shortcuts.ts";
 import { INIT, World, YOU } from "../cannedGoogle/world.ts";
@@ -70,7 +72,7 @@ test("the runbook brings the data of a stack with default settings to a protecte
   const bucket = `${PROJECT}-prod-etcd-backups`;
   expect(google.get(`buckets/${bucket}`).json.location).toBe("US");
 
-  // The stack gets only the lab's endpoints, its mirror, and the checksum of its build of etcd.
+  // The stack gets the lab's endpoints, its mirror, and the checksum of its build of etcd.
   await execa("cp", ["-R", "components", "client", "core", "remote", "package.json", laptop.fork], {
     cwd: ROOT,
   });
@@ -79,6 +81,8 @@ test("the runbook brings the data of a stack with default settings to a protecte
   const prod = fileOf("prod");
   const sums = Object.entries(sumOf(RECOMMENDED)).map(([name, value]) => [`etcd-on-gce:${name}`, value]);
   prod.config = { ...config, ...prod.config, ...Object.fromEntries(sums) };
+  // The lab's tunnels come from its gateway, which is outside the new stack's subnet.
+  prod.config["etcd-on-gce:sshSourceRanges"] = [IAP_SOURCE_RANGE, `${GATEWAY}/32`];
   writeFileSync(join(laptop.fork, "Pulumi.prod.yaml"), stringify(prod));
 
   await lab.must("build", "storage");
