@@ -6,9 +6,9 @@ import type { CheckResult } from "../../preflight/checkResult.ts";
 import { stackName } from "../goal/backend.ts";
 import { canSee, isLeftOpen, isSetInFile } from "../goal/localProject.ts";
 import type { Situation } from "./answers/situation.ts";
-import { mergeStep } from "./github/pullRequest.ts";
 import { leftoverNotes, removeRestoreFrom } from "./leftovers.ts";
 import type { Draft } from "./plan.ts";
+import { pullRequestSteps } from "./pullRequestSteps.ts";
 
 /** What `init` prints when it has finished. The commands after `Next:` can be pasted together. */
 export function nextSteps(situation: Situation, draft: Draft, results: readonly CheckResult[]): string {
@@ -72,24 +72,18 @@ function goesThroughMain(
 function settingsPullRequest(situation: Situation, draft: Draft): Draft["pullRequest"] {
   if (!goesThroughMain(situation, draft)) return undefined;
   const { local, alerts } = situation;
-  const branch = `settings-${local.stack}`;
-  const title = shellQuote(`Set ${Object.keys(draft.newSettings).join(" and ")} for ${local.stack}`);
-  // The change is in the program's code if that does not read the stack's file.
-  const files = canSee(local) ? `-- ${shellQuote(`:(glob)**/Pulumi.${local.stack}.y*ml`)}` : "--all";
-  const commands = [
-    `git switch --force-create ${branch}`,
-    `git commit --allow-empty --message ${title} ${files}`,
-    // The branch of an earlier pull request may still exist.
-    `git push --force-with-lease --set-upstream origin ${branch}`,
-    `gh pr create --base main --head ${branch} --title ${title} --body ''`,
-  ];
+  const { commands, last } = pullRequestSteps({
+    branch: `settings-${local.stack}`,
+    title: `Set ${Object.keys(draft.newSettings).join(" and ")} for ${local.stack}`,
+    // The change is in the program's code if that does not read the stack's file.
+    commitFlags: canSee(local) ? ["--", shellQuote(`:(glob)**/Pulumi.${local.stack}.y*ml`)] : ["--all"],
+  });
   const lacksPolicies = alerts === "on" && "alerts" in draft.newSettings;
   const afterDeployment = [
     `Once the workflow up has deployed the merge${lacksPolicies ? " (its `verify` fails until the alert policies exist)" : ""}:`,
     `  ${draft.afterUp.join(" &&\n  ")}`,
   ];
-  const last = [mergeStep(branch), ...(draft.afterUp.length > 0 ? afterDeployment : [])].join("\n");
-  return { commands, last };
+  return { commands, last: [last, ...(draft.afterUp.length > 0 ? afterDeployment : [])].join("\n") };
 }
 
 function notesOf(situation: Situation, draft: Draft, hasWarnings: boolean): string[] {

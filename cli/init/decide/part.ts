@@ -1,6 +1,7 @@
 import { type CheckResult, callFailed } from "../../preflight/checkResult.ts";
 import type { Need } from "../../preflight/permissions.ts";
 import type { Action } from "./action.ts";
+import type { PullRequestSteps } from "./pullRequestSteps.ts";
 
 /** What one part of the setup, such as the state bucket, adds to the plan. */
 export interface Part {
@@ -20,8 +21,8 @@ export interface Part {
   readonly beforeUp?: readonly string[];
   /** Commands to print at the end, after `pulumi up`. */
   readonly afterUp?: readonly string[];
-  /** The commands that open a pull request with the stack's files, and the step that merges it. */
-  readonly pullRequest?: { readonly commands: readonly string[]; readonly last: string } | undefined;
+  /** The pull request with the stack's files. */
+  readonly pullRequest?: PullRequestSteps | undefined;
   /** The bucket in which a stack without resources has the backups of its earlier cluster. */
   readonly earlierBackups?: string | undefined;
 }

@@ -9,6 +9,7 @@ import type { GitHubGoal } from "../../goal/github.ts";
 import type { LocalProject } from "../../goal/localProject.ts";
 import type { Action } from "../action.ts";
 import type { Part } from "../part.ts";
+import { pullRequestSteps } from "../pullRequestSteps.ts";
 import { requireCheckCommand } from "./mainBranch.ts";
 
 const CODEOWNERS = ".github/CODEOWNERS";
@@ -38,28 +39,19 @@ export function planPullRequest(
   ].filter((note) => note !== false);
   if (actions.length === 0 && !namesOwners && areFilesInMain) return { notes, afterUp: requireChecks };
 
-  // Git refuses a branch whose name has two dots in a row, or ends in one.
-  const branch = `workflows-${stack.replaceAll(".", "_")}`;
-  const title = shellQuote(`Set up the workflows for ${stack}`);
   const owners = shellQuote(`* ${reviewers.map((name) => `@${name}`).join(" ")}`);
-  const repo = `--repo ${repository.name}`;
-  const commands = [
-    `git switch --force-create ${branch}`,
-    ...(namesOwners ? [`echo ${owners} >${inProject(CODEOWNERS)}`] : []),
-    // The user's own ignore file may have `*.env`.
-    `git add --force ${files.map(inProject).join(" ")}`,
-    `git commit --allow-empty --message ${title}`,
-    // The branch of an earlier pull request may still exist.
-    `git push --force-with-lease --set-upstream origin ${branch}`,
-    ...requireChecks,
-    `gh pr create ${repo} --base main --head ${branch} --title ${title} --body ''`,
-  ];
-  return { actions, notes, pullRequest: { commands, last: mergeStep(branch, repo) } };
-}
-
-export function mergeStep(branch: string, ...flags: string[]): string {
-  const merge = `gh pr merge ${[branch, ...flags].join(" ")} && git switch main && git pull --ff-only`;
-  return `After the checks have passed, and the pull request has been approved if that is required:\n  ${merge}`;
+  const pullRequest = pullRequestSteps({
+    branch: `workflows-${stack}`,
+    title: `Set up the workflows for ${stack}`,
+    beforeCommit: [
+      ...(namesOwners ? [`echo ${owners} >${inProject(CODEOWNERS)}`] : []),
+      // The user's own ignore file may have `*.env`.
+      `git add --force ${files.map(inProject).join(" ")}`,
+    ],
+    afterPush: requireChecks,
+    ghFlags: [`--repo ${repository.name}`],
+  });
+  return { actions, notes, pullRequest };
 }
 
 function listActions({ stack, checkout: { root, upWorkflow }, list, isListed }: GitHubGoal): Action[] {
