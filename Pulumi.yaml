@@ -6,6 +6,7 @@ runtime:
   name: nodejs
   options:
     typescript: false
+    nodeargs: --require ./components/engine/compileCache.js
 config:
   controllerCount:
     default: 3

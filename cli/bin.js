@@ -2,7 +2,6 @@
 // The package's `bin`. A checkout runs the sources, so that it needs no build and never runs a stale one. An installed
 // package has only the compiled files.
 import { existsSync, readFileSync } from "node:fs";
-import module from "node:module";
 import { fileURLToPath } from "node:url";
 
 const inPackage = (path) => fileURLToPath(new URL(`../${path}`, import.meta.url));
@@ -16,10 +15,9 @@ function fail(message) {
   process.exit(2);
 }
 
-function load() {
+async function load() {
   if (!IS_CHECKOUT) return import("../dist/cli/main.js");
-  // Stripping the types is the slowest part of a start. The default cache is in /tmp, where other users could plant code.
-  module.enableCompileCache(inPackage("node_modules/.cache/node"));
+  await import("../components/engine/compileCache.js");
   return import("./main.ts");
 }
 

@@ -4,4 +4,4 @@
 set -euo pipefail
 root=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../.." && pwd)
 # `--import` takes a URL, so it would fail in a checkout whose path has a `#` or a `%`.
-exec node --require "$root/lab/toolchain/compileCache.js" "$root/$1" "${@:2}"
+exec node --require "$root/components/engine/compileCache.js" "$root/$1" "${@:2}"

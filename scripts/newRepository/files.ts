@@ -167,5 +167,7 @@ function teamsPartOf(path: string): string {
 /** The project declares no `config`, which would freeze today's defaults, and refuse every run once a setting is removed. */
 function projectFile(): string {
   const { config: _, ...project } = parse(read("Pulumi.yaml"));
-  return stringify(project, { lineWidth: 0 });
+  // Our `nodeargs` name a file that only a checkout has.
+  const runtime = { name: "nodejs", options: { typescript: false } };
+  return stringify({ ...project, runtime }, { lineWidth: 0 });
 }

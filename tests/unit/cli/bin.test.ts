@@ -9,7 +9,13 @@ import { ROOT } from "../repository.ts";
 let copy: string;
 beforeEach(() => {
   copy = mkdtempSync(join(tmpdir(), "etcd-bin-"));
-  for (const file of [".npmrc", "package.json", "cli/bin.js", "cli/main.ts"])
+  for (const file of [
+    ".npmrc",
+    "package.json",
+    "cli/bin.js",
+    "cli/main.ts",
+    "components/engine/compileCache.js",
+  ])
     cpSync(join(ROOT, file), join(copy, file));
 });
 afterEach(() => rmSync(copy, { recursive: true }));
