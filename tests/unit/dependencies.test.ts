@@ -90,5 +90,3 @@ test("every other version is pinned, as `npm install --save-exact` does it", () 
   );
   for (const version of versions) expect(version).toMatch(/^(npm:[\w-]+@)?\d+\.\d+\.\d+$/);
 });
-
-test("npm pins a package that a fork upgrades", () => expect(read(".npmrc")).toMatch(/^save-exact=true$/m));

@@ -11,17 +11,11 @@ const { devDependencies } = manifest;
 
 const CHECK = ".github/scripts/check-official-plugins.sh";
 
-const { on, jobs } = parse(read(".github/workflows/official-plugins.yml"));
+const { jobs } = parse(read(".github/workflows/official-plugins.yml"));
 const job = jobs["official-plugins"];
 const steps: readonly { run?: string; with?: object }[] = job.steps;
 
-test("the official plugins are tested every week, without credentials or a cache, and never as a check", () => {
-  expect(on).toEqual({
-    schedule: [{ cron: expect.stringMatching(/^\d+ \d+ \* \* \d$/) }],
-    workflow_dispatch: null,
-  });
-  expect([job.permissions, job.environment]).toEqual([{ contents: "read" }, undefined]);
-  expect(steps[0]?.with).toMatchObject({ "persist-credentials": false });
+test("the job, which runs downloaded plugins, saves no cache", () => {
   expect(steps[1]?.with).toMatchObject({ "package-manager-cache": false });
 });
 

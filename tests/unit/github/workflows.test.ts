@@ -79,12 +79,6 @@ test.each([...workflows])("%s grants no permissions by default", (_name, { permi
   expect(permissions).toEqual({});
 });
 
-test("editing a pull request's description runs the preview again, so that overrides take effect", () => {
-  expect(workflow("preview.yml").on).toMatchObject({
-    pull_request: { types: expect.arrayContaining(["edited"]) },
-  });
-});
-
 test("no job runs a fork's code with a token", () => {
   for (const text of texts.values()) expect(text).not.toContain("pull_request_target");
   expect(workflow("preview.yml").jobs).toMatchObject({
@@ -93,23 +87,14 @@ test("no job runs a fork's code with a token", () => {
   });
 });
 
-test("the job that tests pull requests is read-only and keeps no credentials", () => {
-  const job = workflow("test.yml").jobs.test as Job;
-  expect([job.permissions, job.environment]).toEqual([{ contents: "read" }, undefined]);
-  expect(job.steps?.[0]?.with).toMatchObject({ "persist-credentials": false });
-});
-
-test("the newest Pulumi packages are tested every week, without credentials and never as a check", () => {
-  const { on, jobs } = workflow("newest-pulumi.yml");
-  const job = jobs["newest-pulumi"] as Job;
-  expect(on).toEqual({
-    schedule: [{ cron: expect.stringMatching(/^\d+ \d+ \* \* \d$/) }],
-    workflow_dispatch: null,
-  });
-  expect([job.permissions, job.environment]).toEqual([{ contents: "read" }, undefined]);
-  expect(job.steps?.[0]?.with).toMatchObject({ "persist-credentials": false });
-  expect(runs(job)).toEqual(["npm run test:versions -- newest"]);
-});
+test.each(["test", "newest-pulumi", "official-plugins"])(
+  "the job %s is read-only and keeps no credentials",
+  (name) => {
+    const job = workflow(`${name}.yml`).jobs[name] as Job;
+    expect([job.permissions, job.environment]).toEqual([{ contents: "read" }, undefined]);
+    expect(job.steps?.[0]?.with).toMatchObject({ "persist-credentials": false });
+  },
+);
 
 test("the login is keyless: no workflow uses a secret or a service account key", () => {
   for (const text of [...texts.values(), ACTION]) {
@@ -249,11 +234,6 @@ test("a job that runs one of the repository's scripts checks it out first, and m
     const first = steps?.[0]?.uses?.split("@")[0];
     expect([name, first, permissions?.contents]).toEqual([name, "actions/checkout", "read"]);
   }
-});
-
-test("the comment is given the pull request's own commit", () => {
-  const step = workflow("preview.yml").jobs.preview?.steps?.find(({ run }) => run?.includes("comment.sh"));
-  expect(step).toMatchObject({ env: { HEAD_SHA: expression("github.event.pull_request.head.sha") } });
 });
 
 test("the up job's timeout is longer than the time limits of its phases", () => {

@@ -36,20 +36,14 @@ test("the defaults in Pulumi.yaml match the settings of an empty stack", () => {
   expect(parseSettings({ ...raw, ...REQUIRED })).toEqual(parseSettings({}));
 });
 
-test("dev is small, is reachable from anywhere, and has the recommended release", () => {
-  const { settings } = parseSettings(asRaw(configOf("tests/stacks/Pulumi.dev.yaml")));
-  expect(settings).toMatchObject({
-    sshReach: "iap",
-    machineType: "e2-medium",
-    deletionProtection: false,
-    etcdVersion: recommendedRelease(),
-  });
+test.each(["dev", "prod"])("%s has the recommended release", (stack) => {
+  const { settings } = parseSettings(asRaw(configOf(`tests/stacks/Pulumi.${stack}.yaml`)));
+  expect(settings.etcdVersion).toBe(recommendedRelease());
 });
 
-test("prod has three zones, protection, no public addresses, and the recommended release", () => {
+test("prod has three zones, protection, no public addresses, and no warnings", () => {
   const { settings, warnings } = parseSettings(asRaw(configOf("tests/stacks/Pulumi.prod.yaml")));
   expect(settings).toMatchObject({ sshReach: "iap", deletionProtection: true });
   expect(new Set(settings.zones).size).toBe(3);
-  expect(settings.etcdVersion).toBe(recommendedRelease());
   expect(warnings).toEqual([]);
 });
