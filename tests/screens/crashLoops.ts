@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Lab } from "../e2e/harness/lab.ts";
+import { answersTo, type Recording } from "./recording.ts";
 
 const REAL_ETCD = "/usr/local/lib/real-etcd";
 
@@ -29,4 +30,17 @@ export async function untilLooping(lab: Lab, host: string): Promise<void> {
     if (Date.now() > end) throw new Error(`etcd on ${host} does not keep crashing`);
     await sleep(1000);
   }
+}
+
+/** Whether a controller has answered during one of the short moments in which systemd was starting etcd again. */
+export function isCaughtStarting(recording: Recording): boolean {
+  const subStates = answersTo(recording, "check")
+    .flatMap(({ answer }) => answer.differences.unit ?? [])
+    .filter(([, what]) => what === "unit SubState");
+  return (
+    subStates.some(([, , , found]) => found !== "auto-restart") ||
+    answersTo(recording, "status-with-probes").some(
+      ({ answer }) => answer.isRestarting && answer.state !== "stopped",
+    )
+  );
 }

@@ -2,14 +2,15 @@
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { isDeepStrictEqual } from "node:util";
 import type { StoredBackup } from "../../cli/backups/storage.ts";
 import type { Google } from "../../cli/health/gatherEvidence.ts";
 import { controllersIn, type StackController } from "../../cli/members/stackController.ts";
 import type { ReadHistory, Run } from "../../cli/verify/refreshes.ts";
 import { readAnswer } from "../../client/controller.ts";
 import { ControllerError, type FailureKind } from "../../client/errors.ts";
+import type { AnswerTo, Request } from "../../client/requests.ts";
 import type { StateResource } from "../../core/stackExport.ts";
+import { differenceOf, patched } from "./difference.ts";
 
 /** An answer of null stands for a resource that does not exist. */
 export type Reply = { answer: unknown } | { error: string; kind?: FailureKind | undefined };
@@ -34,27 +35,33 @@ export interface Sources {
   readonly history: ReadHistory;
 }
 
-/** The other states' files hold only those parts of `google` and `stack` that differ from this one's. */
+/** The other states' files hold only how they differ from this one. */
 export const BASE = "healthy";
 
 export const ANSWERS_DIR = join(import.meta.dirname, "answers");
 
 export function readRecording(name: string): Recording {
-  const own: Recording = JSON.parse(readFileSync(join(ANSWERS_DIR, `${name}.json`), "utf8"));
-  if (name === BASE) return own;
-  const base = readRecording(BASE);
-  return { ...own, google: { ...base.google, ...own.google }, stack: { ...base.stack, ...own.stack } };
+  const stored = JSON.parse(readFileSync(join(ANSWERS_DIR, `${name}.json`), "utf8"));
+  return name === BASE ? stored : (patched(readRecording(BASE), stored) as Recording);
 }
 
 export function writeRecording(name: string, recording: Recording): void {
-  const base = name === BASE ? undefined : readRecording(BASE);
-  const changed = <T>(entries: Record<string, T>, earlier: Record<string, T> = {}) =>
-    Object.fromEntries(
-      Object.entries(entries).filter(([key, value]) => !isDeepStrictEqual(value, earlier[key])),
+  const stored = name === BASE ? recording : differenceOf(readRecording(BASE), recording);
+  writeFileSync(join(ANSWERS_DIR, `${name}.json`), JSON.stringify(stored));
+}
+
+/** Returns every answer to a request, with the index of the controller that gave it. */
+export function answersTo<R extends Request>(
+  recording: Recording,
+  request: R,
+): { index: number; answer: AnswerTo<R> }[] {
+  return Object.entries(recording.controllers)
+    .filter(([question]) => question.endsWith(` ${request}`))
+    .flatMap(([question, replies]) =>
+      replies
+        .filter((reply) => "answer" in reply)
+        .map(({ answer }) => ({ index: Number(/\d+/.exec(question)), answer: answer as AnswerTo<R> })),
     );
-  const google = changed(recording.google, base?.google);
-  const stack = changed(recording.stack, base?.stack);
-  writeFileSync(join(ANSWERS_DIR, `${name}.json`), JSON.stringify({ ...recording, google, stack }));
 }
 
 /**

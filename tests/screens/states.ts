@@ -10,14 +10,16 @@ import { leaveAsLearner, untilWell } from "../e2e/harness/faults.ts";
 import type { Lab } from "../e2e/harness/lab.ts";
 import { filledIn, manualBlock } from "../manual/blocks.ts";
 import { editDatabase } from "../soak/harness/damage.ts";
-import { KILLED, killAtEveryStart, untilLooping } from "./crashLoops.ts";
+import { moveLeader } from "./cleanStart.ts";
+import { isCaughtStarting, KILLED, killAtEveryStart, untilLooping } from "./crashLoops.ts";
 import { expireCertificates } from "./expireCertificates.ts";
+import type { Recording } from "./recording.ts";
 
 export interface Visit {
   readonly lab: Lab;
   readonly backups: Backups;
   /** Runs `verify`, and records the answers. `programs` is a directory whose programs replace the lab's. */
-  record(programs?: string): Promise<void>;
+  record(programs?: string): Promise<Recording>;
   /** Types the first command that the recorded `verify` has printed. */
   followVerify(): Promise<void>;
   status(): Promise<StatusReport>;
@@ -42,6 +44,16 @@ async function stopEtcd(lab: Lab, ...hosts: string[]): Promise<void> {
 async function untilExited(lab: Lab): Promise<void> {
   while ((await lab.onHost(HOST, "systemctl", "show", "etcd", "-p", "SubState")) !== "SubState=auto-restart")
     await sleep(200);
+}
+
+/** Records a crash loop in which etcd exits at once. It is usually waiting for its next start, so that is what is kept. */
+async function recordBetweenStarts(
+  { lab, record }: Pick<Visit, "lab" | "record">,
+  hosts = [HOST],
+): Promise<void> {
+  for (const host of hosts) await untilLooping(lab, host);
+  for (let tries = 1; isCaughtStarting(await record()); tries++)
+    if (tries === 10) throw new Error("etcd was starting during each of ten recordings");
 }
 
 /** record.ts repeats failed backups after each state, which would hide advice that has left one. */
@@ -69,7 +81,8 @@ function outOfMemory(lines: string, machineType: string) {
   return async ({ lab, record, status, followStatus, type }: Visit) => {
     for (const host of HOSTS) await killAtEveryStart(lab, host, lines);
     for (const host of HOSTS) await untilLooping(lab, host);
-    await record();
+    if (lines === KILLED.whileServing) await moveLeader(lab);
+    await (lines === KILLED.atOnce ? recordBetweenStarts({ lab, record }, HOSTS) : record());
     await followStatus();
     const addMemory = filledIn(manualBlock("add-memory"), { MACHINE_TYPE: machineType });
     await type(addMemory).catch(async (error: Error) => {
@@ -82,9 +95,9 @@ function outOfMemory(lines: string, machineType: string) {
   };
 }
 
-type States = Readonly<Record<string, (visit: Visit) => Promise<void>>>;
+type States = Readonly<Record<string, (visit: Visit) => Promise<unknown>>>;
 
-/** Each begins and ends with a healthy cluster, except for the last. Crashes are reported for a day, so they come late. */
+/** Each begins and ends with a healthy cluster, except for the last. */
 export const STATES: States = {
   healthy: ({ record }) => record(),
 
@@ -128,6 +141,7 @@ export const STATES: States = {
     await backups.start("controller-0").catch(() => undefined);
     for (const host of HOSTS.slice(1)) await lab.onHost(host, "systemctl", "start", "--no-block", "etcd");
     for (const host of HOSTS) await untilWell(lab, host);
+    await moveLeader(lab);
     await record();
     await followVerify();
   },
@@ -147,7 +161,6 @@ export const STATES: States = {
     await requireNoFailedBackup(status);
   },
 
-  // This comes before the first crash, which `status` reports for a day.
   async "metadata-key-added"({ lab, record, followVerify }) {
     const { metadata } = (await lab.api("GET", VM)) as { metadata: { items: object[] } };
     const items = [...metadata.items, { key: "enable-osconfig", value: "TRUE" }];
@@ -197,7 +210,6 @@ export const STATES: States = {
     await followVerify();
   },
 
-  // Right after the states below, two more crashes would make a crash loop.
   async "member-crashed-twice"({ lab, record, followVerify, type }) {
     for (let crashes = 0; crashes < 2; crashes++) {
       await lab.onHost(HOST, "systemctl", "kill", "--signal=KILL", "etcd");
@@ -220,8 +232,7 @@ export const STATES: States = {
     await stopEtcd(lab, HOST);
     await lab.onHost(HOST, "sh", "-c", "echo ETCD_HEARTBEAT_INTERVAL=fast >>/etc/etcd/etcd.env");
     await lab.onHost(HOST, "systemctl", "start", "--no-block", "etcd");
-    await untilExited(lab);
-    await record();
+    await recordBetweenStarts({ lab, record });
     await followVerify();
   },
 
@@ -229,15 +240,13 @@ export const STATES: States = {
     await stopEtcd(lab, HOST);
     await lab.onHost(HOST, "etcdutl", "defrag", "--data-dir", "/var/lib/etcd");
     await lab.onHost(HOST, "systemctl", "start", "--no-block", "etcd");
-    await untilExited(lab);
-    await record();
+    await recordBetweenStarts({ lab, record });
     await followVerify();
   },
 
   async "member-crashing-on-its-data"({ lab, record, followVerify }) {
     await editDatabase(lab, HOST, (file) => file.fill(0xff, 0, 8192));
-    await untilExited(lab);
-    await record();
+    await recordBetweenStarts({ lab, record });
     await followVerify();
   },
 
@@ -245,8 +254,7 @@ export const STATES: States = {
     await stopEtcd(lab, HOST);
     await lab.onHost(HOST, "mount", "-o", "remount,ro", "/mnt/disks/etcd");
     await lab.onHost(HOST, "systemctl", "start", "--no-block", "etcd");
-    await untilLooping(lab, HOST);
-    await record();
+    await recordBetweenStarts({ lab, record });
     await followStatus();
   },
 
@@ -291,6 +299,7 @@ export const STATES: States = {
 /** These begin and end with a healthy cluster of five members. */
 export const STATES_OF_FIVE: States = {
   async "two-of-five-without-data"({ lab, record, followVerify }) {
+    await moveLeader(lab, "controller-0");
     for (const host of ["controller-1", "controller-3"]) await lab.must("wipe", host);
     await untilWell(lab, "controller-0");
     // systemd tries to start etcd once more, and the start guard refuses.

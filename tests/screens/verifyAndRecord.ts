@@ -1,7 +1,8 @@
 // Runs `verify --format json` on a lab's stack, and records what it is told. record.ts starts this in the lab's network.
 //
-// Usage: verifyAndRecord.ts STATE [DIRECTORY], where the directory has programs that replace the lab's.
+// Usage: verifyAndRecord.ts FILE [DIRECTORY], where the directory has programs that replace the lab's.
 
+import { writeFileSync } from "node:fs";
 import { runVerify } from "../../cli/commands/verify.ts";
 import { googleFor } from "../../cli/health/gatherEvidence.ts";
 import { controllersIn, type StackController } from "../../cli/members/stackController.ts";
@@ -9,7 +10,7 @@ import { openStack } from "../../cli/stack/index.ts";
 import { stackHistory } from "../../cli/verify/refreshes.ts";
 import type { ControllerError } from "../../client/errors.ts";
 import { engineEnvironment } from "../../lab/commands/shared/engine.ts";
-import { type Recording, type Reply, writeRecording } from "./recording.ts";
+import type { Recording, Reply } from "./recording.ts";
 import { excerptOf, withoutKeys } from "./stackExcerpt.ts";
 
 const OPTIONS = { stack: "lab", format: "json", expiryDays: 0 } as const;
@@ -22,7 +23,7 @@ async function noted<T>(answer: Promise<T>, note: (reply: Reply) => unknown): Pr
   return answer;
 }
 
-async function main(name: string, programs?: string): Promise<void> {
+async function main(file: string, programs?: string): Promise<void> {
   process.env = engineEnvironment();
   if (programs) process.env.PATH = `${programs}:${process.env.PATH}`;
   const state = openStack(OPTIONS);
@@ -64,7 +65,7 @@ async function main(name: string, programs?: string): Promise<void> {
       .slice(0, runs.findIndex(({ kind, result }) => kind === "update" && result === "succeeded") + 1)
       .map(({ environment, ...run }) => run),
   };
-  writeRecording(name, JSON.parse(JSON.stringify(recording, withoutKeys)));
+  writeFileSync(file, JSON.stringify(recording, withoutKeys));
 }
 
 void main(process.argv[2] ?? "", process.argv[3]);
