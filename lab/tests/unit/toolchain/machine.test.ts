@@ -1,8 +1,20 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { writeFiles } from "../../../../scripts/newRepository/write.ts";
 import { needs } from "../../../../tests/needs.ts";
+import type { Toolchain } from "../../../commands/shared/toolchain.ts";
 import { machineOfSize } from "./machineOfSize.ts";
 
 // Tests machine.sh on this machine, minus whatever each test takes away.
@@ -141,14 +153,29 @@ testWithCapabilities.each([
   expect([stdout.includes("Debian 12's signing keys: "), stderr]).toEqual([isTooOld, ""]);
 });
 
-// Without setup's manifest, the lab would report that it is not set up instead.
-needs("Linux", "root", {
-  what: "the lab's tools (run lab/bin/setup)",
-  isMet: () => existsSync(join(ROOT, "node_modules/.cache/etcd-lab/toolchain.json")),
-}).test("lab boot and lab start report what is missing, and leave nothing behind", () => {
+/** Copies the lab into a checkout with setup's manifest, without which it would only report that it is not set up. */
+function labAfterSetup(): string {
+  const checkout = join(directory, "checkout");
+  cpSync(join(ROOT, "lab"), join(checkout, "lab"), { recursive: true });
+  for (const name of readdirSync(ROOT).filter((one) => !["lab", "node_modules"].includes(one)))
+    symlinkSync(join(ROOT, name), join(checkout, name));
+  // Node.js also looks for packages above the checkout.
+  symlinkSync(join(ROOT, "node_modules"), join(directory, "node_modules"));
+  const [cacheDir, engineDir] = [join(directory, "cache"), join(directory, "bin")];
+  fake("pulumi", "exit 1");
+  const manifest: Toolchain = { cacheDir, engineDir, pulumiHome: "", mirrorDir: "", workload: "" };
+  writeFiles(join(checkout, "node_modules"), {
+    ".package-lock.json": "{}",
+    ".cache/etcd-lab/toolchain.json": JSON.stringify(manifest),
+  });
+  return join(checkout, "lab/bin/lab");
+}
+
+testAsRoot("lab boot and lab start report what is missing, and leave nothing behind", () => {
+  const program = labAfterSetup();
   for (const command of ["boot", "start"]) {
     const lab = join(directory, "lab");
-    const argv = [...without("sys_admin", "net_admin"), join(ROOT, "lab/bin/lab"), command];
+    const argv = [...without("sys_admin", "net_admin"), program, command];
     const { status, stderr } = run(argv, { ETCD_LAB_DIR: lab });
     expect([status, stderr.split("\n")[0]]).toEqual([
       1,
