@@ -20,8 +20,16 @@ const MARKERS: readonly string[] = [CST.DOCUMENT, CST.SCALAR];
 const CLOSED_QUOTE = /^("([^"\\]|\\.)*"|'([^']|'')*')$/s;
 const NULL = /^(~|null|Null|NULL)?$/;
 
+/** YAML is slow to parse, and one command reads the same files many times. */
+const parsed = new Map<string, unknown>();
+
 /** Parses YAML as Pulumi does, except that every scalar is a string. An empty document is undefined. */
 export function parsePulumiYaml(source: string): unknown {
+  if (!parsed.has(source)) parsed.set(source, toValue(source));
+  return structuredClone(parsed.get(source));
+}
+
+function toValue(source: string): unknown {
   const document = parsePulumiDocument(source);
   const config = document?.get("config");
   // Pulumi reads a setting whose value is null as an empty string.
@@ -29,7 +37,7 @@ export function parsePulumiYaml(source: string): unknown {
   return isNull(document?.contents) ? undefined : document?.toJS();
 }
 
-/** The same, with the comments and the style of each value, for a file that is to be written again. */
+/** Also keeps the comments and the style of each value, for a file that is to be written again. */
 export function parsePulumiDocument(source: string): Document | undefined {
   let text = source.replace(/\r\n?/g, "\n");
   // The limit only ends the loop for a broken file that no space can repair.
@@ -50,6 +58,7 @@ function isNull(node: unknown): node is Scalar {
 
 /** Removes the backslash of each `\'` that YAML 1.2 rejects. Outside double quotes, it is part of the value. */
 function withPlainApostrophes(text: string): string {
+  if (!text.includes("\\'")) return text;
   const errors = parseAllDocuments(text, { schema: "failsafe" })[0]?.errors ?? [];
   const rejected = new Set(errors.filter(({ code }) => code === "BAD_DQ_ESCAPE").map(({ pos }) => pos[0]));
   return text.replace(/\\'/g, (escaped, offset: number) => (rejected.has(offset) ? "'" : escaped));
