@@ -2,6 +2,7 @@
 // docs/develop/testing.md#how-jest-is-set-up says how they affect a test.
 
 const { AsyncLocalStorage } = require("node:async_hooks");
+const { join } = require("node:path");
 const { runInContext } = require("node:vm");
 const { TestEnvironment } = require("jest-environment-node");
 
@@ -25,6 +26,13 @@ AsyncLocalStorage.prototype.run = function (...args) {
 };
 
 module.exports = class extends TestEnvironment {
+  constructor(config, context) {
+    // Many tests start our TypeScript programs, which would otherwise strip the types of every module at each start.
+    // This comes first, because Jest gives the test a copy of the environment.
+    process.env.NODE_COMPILE_CACHE ??= join(config.projectConfig.cacheDirectory, "node");
+    super(config, context);
+  }
+
   async setup() {
     await super.setup();
     runInContext(`const { ${CONSTANT_GLOBALS.join(", ")} } = this;`, this.getVmContext());
