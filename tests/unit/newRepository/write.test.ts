@@ -8,6 +8,7 @@ import {
   readFileSync,
   rmSync,
   statSync,
+  writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -21,6 +22,27 @@ import { writeFiles, writeRepository } from "../../../scripts/newRepository/writ
 import { ROOT, read } from "../repository.ts";
 
 // These tests run the real npm and git. The package has our package.json, but no code, so that nothing is built.
+
+// npm takes a second to write a lock file, and most tests give it the same files, so it runs once for each set of them.
+jest.mock("node:child_process", () => {
+  const real = jest.requireActual<typeof import("node:child_process")>("node:child_process");
+  const locks = new Map<string, Buffer>();
+  function spawnSync(program: string, args: string[], options: { cwd: string }) {
+    if (program !== "npm") return real.spawnSync(program, args, options);
+    const lock = join(options.cwd, "package-lock.json");
+    // The lock file has the tarball's hash.
+    const key = `${args}${readFileSync(join(options.cwd, "package.json"))}${readFileSync(lock)}`;
+    const known = locks.get(key);
+    if (known) {
+      writeFileSync(lock, known);
+      return { status: 0 };
+    }
+    const ran = real.spawnSync(program, args, options);
+    if (ran.status === 0) locks.set(key, readFileSync(lock));
+    return ran;
+  }
+  return { ...real, spawnSync };
+});
 
 const RECORD = ".etcd-on-gce.json";
 const [LIST, UP] = [".github/stacks.json", ".github/workflows/up.yml"];
