@@ -19,7 +19,7 @@ const PROJECT = "export PROJECT=prod-project\n";
 
 /** Runs a workflow for prod, and stops it after the login. */
 const start = (workflow: string) =>
-  runner.run(workflow, { stack: "prod", vars: VARIABLES, failsAt: "--stack" }).jobs;
+  runner.run(workflow, { stack: "prod", vars: VARIABLES, failsAt: "--stack", startsNode: true }).jobs;
 
 test.each([
   ["preview.yml", "preview", "preview-prod", "ubuntu-24.04"],

@@ -1,4 +1,5 @@
-import { spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
 import {
   cpSync,
   existsSync,
@@ -55,6 +56,8 @@ export interface Trigger {
   readonly isCancelled?: boolean;
   /** A part of the command that is to fail. */
   readonly failsAt?: string;
+  /** Whether the tool and our scripts get a process each, instead of running in programServer.ts. */
+  readonly startsNode?: boolean;
 }
 
 export interface Ran {
@@ -78,14 +81,39 @@ const NEEDS_STACK = /--key-only| verify --|pulumi up/;
 /** YAML is slow to parse, and most tests have the same workflows. */
 const parsed = new Map<string, ReturnType<typeof parse>>();
 
+/** Keeps programServer.ts running during the tests, and returns a function that gives the directory of its programs. */
+function serveProgramsDuringTests(): () => string {
+  let directory = "";
+  let stop = async () => {};
+  beforeAll(async () => {
+    directory = mkdtempSync(join(tmpdir(), "workflow-programs-"));
+    const program = join(import.meta.dirname, "programServer.ts");
+    const server = spawn(process.execPath, [program, directory], { stdio: ["pipe", "pipe", "inherit"] });
+    const exited = once(server, "exit");
+    stop = async () => {
+      server.stdin.end();
+      await exited;
+    };
+    await Promise.race([once(server.stdout, "data"), exited]);
+    if (server.exitCode !== null) throw new Error(`${program} did not start`);
+  });
+  afterAll(async () => {
+    await stop();
+    rmSync(directory, { recursive: true });
+  });
+  return () => directory;
+}
+
 /** Runs a workflow's jobs for one stack as run 100 of the commit `ours`, with the real guard and scripts. */
 export class Runner {
   private readonly installedIn: string | undefined;
+  private readonly servedPrograms: (() => string) | undefined;
   private directory = "";
 
   /** Call this where `beforeEach` may be called. Each of these stacks is listed, and gets a project and an env file. */
   constructor(stacks: readonly string[], installedIn?: string) {
     this.installedIn = installedIn;
+    this.servedPrograms = installedIn ? undefined : serveProgramsDuringTests();
     const repository = installedIn ?? ROOT;
     beforeEach(() => {
       this.directory = mkdtempSync(join(tmpdir(), "workflow-"));
@@ -163,7 +191,10 @@ export class Runner {
     mkdirSync(join(temp, "stand-ins"));
     for (const name of ["pulumi", "stand-ins/npx"])
       symlinkSync(join(import.meta.dirname, "fakePulumi.sh"), join(temp, name));
-    if (!this.installedIn) writeFileSync(join(temp, "npx"), QUICK_NPX, { mode: 0o755 });
+    if (!this.installedIn) {
+      writeFileSync(join(temp, "npx"), QUICK_NPX, { mode: 0o755 });
+      symlinkSync(join(import.meta.dirname, "cachedJq.sh"), join(temp, "jq"));
+    }
     // with-warnings.sh starts Node.js to read Pulumi's events. summary.test.ts tests that.
     writeFileSync(join(temp, "stand-ins/node"), "#!/bin/sh\ncat >/dev/null\n", { mode: 0o755 });
 
@@ -260,13 +291,17 @@ export class Runner {
     const { stack, ref = "refs/heads/main", failsAt = "" } = trigger;
     const temp = this.path("temp");
     const standIns = NEEDS_STACK.test(script) ? `${temp}/stand-ins:` : "";
+    const served = this.servedPrograms && !trigger.startsNode ? `${this.servedPrograms()}:` : "";
     return spawnSync("bash", ["--noprofile", "--norc", "-eo", "pipefail", "-c", script], {
       cwd: this.path("checkout"),
       encoding: "utf8",
       env: {
-        PATH: `${standIns}${temp}:${process.env.PATH}`,
+        PATH: `${standIns}${served}${temp}:${process.env.PATH}`,
         HOME: temp,
+        NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE,
         npm_config_update_notifier: "false",
+        JQ_RESULTS: this.servedPrograms?.(),
+        JQ_PATH: process.env.PATH,
         FAKE_GITHUB: join(temp, "github.json"),
         FAKE_STACK: stack,
         FAKE_FAILS_AT: failsAt,
