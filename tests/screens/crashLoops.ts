@@ -10,7 +10,8 @@ const REAL_ETCD = "/usr/local/lib/real-etcd";
 export const KILLED = {
   atOnce: "kill -KILL $$",
   whileLoading: "sleep 30; kill -KILL $$",
-  whileServing: `(sleep 30; kill -KILL $$) & exec ${REAL_ETCD} "$@"`,
+  // On a busy machine, `verify` needs most of a minute to get as far as the hashes.
+  whileServing: `(sleep 60; kill -KILL $$) & exec ${REAL_ETCD} "$@"`,
 } as const;
 
 /** Has etcd killed after every start, until the VM restarts, as it does for a new machine type. */

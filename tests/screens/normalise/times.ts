@@ -17,7 +17,9 @@ const AGE_S = { resource: 1800, run: 900, backup: 330, pastCrash: 90, failedBack
 const CRASH_INTERVAL_S = 30;
 
 /** The time and the controller's index in a backup's name. */
-const BACKUP_NAME = /(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z(?=-controller-(\d+))/g;
+const BACKUP_NAME = /(\d{8}T\d{6}Z)(?=-controller-(\d+))/g;
+/** When the cluster was created, in the name of the object that records a backup's origin. */
+const ORIGIN_TIME = /(?<=\.started-empty-)\d{8}T\d{6}Z/g;
 
 /** Returns the fixed time for a recorded one. `recentAgeS` is the age that it gets if it is recent. */
 type Fix = (timeS: number, recentAgeS?: number) => number;
@@ -92,10 +94,11 @@ function fixCrashes(status: MemberStatus, fix: Fix): void {
 }
 
 function withFixedBackupNames(text: string, recentAgeS: number, fix: Fix): string {
-  return text.replace(BACKUP_NAME, (_name, year, month, day, hour, minute, second, index) => {
-    const timeS = Date.UTC(year, month - 1, day, hour, minute, second) / 1000;
-    return toIso(fix(timeS, recentAgeS - index)).replace(/[-:]|\.000/g, "");
-  });
+  const toName = (timeS: number) => toIso(timeS).replace(/[-:]|\.000/g, "");
+  const fromName = (time: string) => toSeconds(time.replace(/(....)(..)(..)T(..)(..)/, "$1-$2-$3T$4:$5:"));
+  return text
+    .replace(BACKUP_NAME, (_name, time, index) => toName(fix(fromName(time), recentAgeS - index)))
+    .replace(ORIGIN_TIME, toName(NOW_S - AGE_S.resource));
 }
 
 /** Keeps each controller's newest backup. The older ones are left from earlier states, or from the hourly timer. */

@@ -304,7 +304,7 @@ describe("a database that", () => {
     const answers = new EditedAnswers();
     const bytes = Math.round(share * QUOTA);
     const usage = { sizeBytes: bytes, inUseBytes: bytes, revision: 9000, compactedRevision: 8997 };
-    for (const name of NAMES) Object.assign(answers.status(name), usage, more);
+    for (const name of NAMES) Object.assign(answers.status(name), { quotaBytes: QUOTA }, usage, more);
     return answers.runBoth(printed);
   }
   const NOSPACE = { alarms: ["NOSPACE"] };
