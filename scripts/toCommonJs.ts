@@ -12,7 +12,9 @@ const SOURCE_PATH = /"(\.\.?\/[\w./]+)\.ts"/g;
 function asCommonJs(code: string): string {
   // Without the annotation, an ES module could not import the package's exports by name.
   const module = { type: "commonjs", exportInteropAnnotation: true } as const;
-  return transformSync(code, { module, jsc: { target: "esnext" } }).code;
+  // Every team commits the tarball, so this drops the comments, and nothing else. The type declarations keep theirs.
+  const minify = { compress: false, mangle: false, format: { comments: false } } as const;
+  return transformSync(code, { module, jsc: { target: "esnext", minify } }).code;
 }
 
 for (const file of globSync("**/*.{js,d.ts}", { cwd: DIST })) {
