@@ -82,7 +82,9 @@ function compilerOptions(): ts.CompilerOptions {
 /** The report in `printReport(format, report, …)`, or in `JSON.stringify(report, undefined, 2)`. */
 function printedAsJson({ expression, arguments: args }: ts.CallExpression): ts.Expression | undefined {
   if (expression.getText() === "printReport") return args[1];
-  return expression.getText() === "JSON.stringify" && args.length === 3 ? args[0] : undefined;
+  return expression.getText() === "JSON.stringify" && args[1]?.getText() === "undefined"
+    ? args[0]
+    : undefined;
 }
 
 function returnedBy({ body }: ts.FunctionLikeDeclaration): ts.Expression[] {
