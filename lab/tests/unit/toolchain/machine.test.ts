@@ -12,7 +12,6 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { writeFiles } from "../../../../scripts/newRepository/write.ts";
 import { needs } from "../../../../tests/needs.ts";
 import type { Toolchain } from "../../../commands/shared/toolchain.ts";
 import { machineOfSize } from "./machineOfSize.ts";
@@ -164,10 +163,10 @@ function labAfterSetup(): string {
   const [cacheDir, engineDir] = [join(directory, "cache"), join(directory, "bin")];
   fake("pulumi", "exit 1");
   const manifest: Toolchain = { cacheDir, engineDir, pulumiHome: "", mirrorDir: "", workload: "" };
-  writeFiles(join(checkout, "node_modules"), {
-    ".package-lock.json": "{}",
-    ".cache/etcd-lab/toolchain.json": JSON.stringify(manifest),
-  });
+  const modules = join(checkout, "node_modules");
+  mkdirSync(join(modules, ".cache/etcd-lab"), { recursive: true });
+  writeFileSync(join(modules, ".package-lock.json"), "{}");
+  writeFileSync(join(modules, ".cache/etcd-lab/toolchain.json"), JSON.stringify(manifest));
   return join(checkout, "lab/bin/lab");
 }
 
