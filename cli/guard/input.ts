@@ -5,6 +5,7 @@ import { decodeText } from "../stack/textFile.ts";
 export class GuardInputError extends Error {}
 
 const MAX_MIB = 128;
+const POLL_MS = 2;
 
 /** Reads a file, or stdin if the name is `-`. It stops at the ceiling, because the size of a pipe is not known. */
 export function readInput(name: string): string {
@@ -13,13 +14,25 @@ export function readInput(name: string): string {
   const descriptor = name === "-" ? 0 : openSync(name, "r");
   try {
     for (let size = 0; size < bytes.length;) {
-      const read = readSync(descriptor, bytes, size, bytes.length - size, null);
+      const read = readWaiting(descriptor, bytes.subarray(size));
       if (read === 0) return decodeText(bytes.subarray(0, size));
       size += read;
     }
     throw new GuardInputError(`the input is larger than ${MAX_MIB} MiB, which is the guard's limit`);
   } finally {
     if (name !== "-") closeSync(descriptor);
+  }
+}
+
+/** Node.js makes stdin non-blocking as soon as a package imports `node:process`, so an empty pipe fails instead of waiting. */
+function readWaiting(descriptor: number, into: Buffer): number {
+  for (;;) {
+    try {
+      return readSync(descriptor, into);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "EAGAIN") throw error;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, POLL_MS);
+    }
   }
 }
 

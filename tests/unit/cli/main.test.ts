@@ -182,6 +182,11 @@ describe("cli/bin.js", () => {
       reject: false,
     });
 
+  test("lets the guard wait for a preview that is still running", async () => {
+    const script = '{ sleep 3; cat tests/previews/nothing.json; } | "$0" cli/bin.js guard';
+    expect((await execa("sh", ["-c", script, process.execPath], { cwd: ROOT })).stdout).toContain("Safe");
+  });
+
   test("says when Pulumi is not installed", async () => {
     const stderr = expect.stringMatching(/^error: pulumi is not on the PATH; install it: \S+$/);
     expect(await start("logs")).toMatchObject({ exitCode: 2, stderr });
