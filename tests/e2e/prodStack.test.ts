@@ -31,7 +31,7 @@ async function verify(): Promise<void> {
 function tunnels(): number[] {
   const isOne = (pid: number) => {
     try {
-      return readFileSync(`/proc/${pid}/cmdline`, "utf8").includes("lab-gcloud");
+      return readFileSync(`/proc/${pid}/cmdline`, "utf8").includes("lab/gcloud/");
     } catch {
       return false;
     }
