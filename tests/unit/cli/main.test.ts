@@ -184,7 +184,11 @@ describe("cli/bin.js", () => {
 
   test("lets the guard wait for a preview that is still running", async () => {
     const script = '{ sleep 3; cat tests/previews/nothing.json; } | "$0" cli/bin.js guard';
-    expect((await execa("sh", ["-c", script, process.execPath], { cwd: ROOT })).stdout).toContain("Safe");
+    const { stdout } = await execa("sh", ["-c", script, process.execPath], {
+      cwd: ROOT,
+      env: { PATH: realPath },
+    });
+    expect(stdout).toContain("Safe");
   });
 
   test("says when Pulumi is not installed", async () => {
