@@ -172,16 +172,19 @@ def refusal_for(response: HTTPResponse, address: str, role: str) -> Refusal:
     status, message = response.status, error_message(response)
     if status == 400 and "MD5" in message:
         return TransientError("BACKUP_DAMAGED", f"{address} was damaged in transit and was not stored: {message}")
-    what, fix = f"Cloud Storage rejected the request for {address}: {status} {message}", ""
+    # If the bucket is missing or denies an upload, the name of the new object would only distract.
+    bucket = parts_of(address)[0]
+    subject = f"gs://{bucket}" if role == "objectCreator" and status in (403, 404) else address
+    what, fix = f"Cloud Storage rejected the request for {subject}: {status} {message}", ""
     if status in (408, 429) or status >= 500:
         return TransientError("STORAGE_REFUSED", what)
     if status == 412:
         return AlreadyExists("STORAGE_REFUSED", what)
     if status == 403:
         member = f"serviceAccount:{service_account()}"
-        fix = f"To grant access: gcloud storage buckets add-iam-policy-binding gs://{parts_of(address)[0]} --role=roles/storage.{role} --member={member}"
+        fix = f"To grant access: gcloud storage buckets add-iam-policy-binding gs://{bucket} --role=roles/storage.{role} --member={member}"
     if status == 403 and role == "objectViewer":
-        what = f"{DENIED_FIELD.format(parts_of(address)[0])} {what}"
+        what = f"{DENIED_FIELD.format(bucket)} {what}"
     if status == 404:
         return NotFound("STORAGE_REFUSED", what)
     return Refusal("STORAGE_REFUSED", what, fix)

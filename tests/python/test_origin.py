@@ -81,4 +81,4 @@ def test_a_backup_fails_if_its_marker_cannot_be_uploaded(founder):
     founder.storage.fail(403, times=1)
     back_up(founder).refused("STORAGE_REFUSED", "objectCreator")
     assert founder.storage.objects == {}
-    assert re.match("STORAGE_REFUSED: .*: 403 ", reported(founder, "failure"))
+    assert re.match(f"STORAGE_REFUSED: .* gs://{BUCKET}: 403 ", reported(founder, "failure"))
