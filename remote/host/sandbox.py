@@ -46,15 +46,15 @@ class Sandbox:
 
     @contextmanager
     def running(
-        self, command: Sequence[str], variables: Mapping[str, str], stdin: int, output: Optional[int] = None
+        self, command: Sequence[str], variables: Mapping[str, str], stdin: int, stdout: Optional[int], stderr: int
     ) -> Iterator["subprocess.Popen[bytes]"]:
         """Starts a program, and kills it afterwards. It inherits no variables, because those could set etcd's flags."""
         limit = self.memory_limit_bytes
         with subprocess.Popen(
             command,
             stdin=stdin,
-            stdout=output,
-            stderr=output,
+            stdout=stdout,
+            stderr=stderr,
             cwd=self.directory,
             # GOMEMLIMIT makes Go collect its garbage before it reaches the limit.
             env={"PATH": os.defpath, "GOMEMLIMIT": str(limit // 2), **variables},

@@ -1,10 +1,13 @@
 """Runs etcdctl on a temporary copy of a backup. client/backupReader.ts is the other end."""
 
+import re
 import select
 import shutil
+import signal
 import socket
 import subprocess
 import sys
+import tempfile
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -27,6 +30,8 @@ POLL_S = 0.05
 CA, CERTIFICATE, KEY = "ca.pem", "kubernetes.pem", "kubernetes-key.pem"
 LOG = "etcd.log"
 OTHER_CONTROLLER = "choose another controller with --on"
+# What Go's runtime prints before its stack traces when it reaches the sandbox's limit.
+OUT_OF_MEMORY = re.compile(rb"^(fatal error|runtime\S*): .*(out of memory|cannot allocate|pthread_create)", re.M)
 
 # In the sandbox's network, LOCAL is the copy. With authentication on, etcd takes the user from the client's certificate.
 ETCD_FLAGS = (
@@ -88,21 +93,29 @@ def run_etcdctl(request: ReadBackup, data: Path) -> int:
     server = [f"{release}/etcd", f"--data-dir={data}", *ETCD_FLAGS]
     # etcd reports that it is ready as it would to systemd. On Arm, 3.4 starts only with the second variable.
     variables = {"NOTIFY_SOCKET": "@ready", "ETCD_UNSUPPORTED_ARCH": "arm64"}
-    with log, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as ready:
+    client = [f"{release}/etcdctl", *ETCDCTL_FLAGS, *request.words]
+    # etcdctl's stderr is held back until it exits, so that a message can replace Go's stack traces if memory runs out.
+    errors = tempfile.TemporaryFile(dir=data.parent)
+    with log, errors, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as ready:
         ready.bind("\0ready")
-        with sandbox.running(server, variables, subprocess.DEVNULL, log.fileno()) as etcd:
+        with sandbox.running(server, variables, subprocess.DEVNULL, log.fileno(), log.fileno()) as etcd:
             while not select.select([ready], [], [], POLL_S)[0]:
                 require_serving(etcd, sandbox, deadline)
             print(request.readyLine, end="", flush=True)
-            with sandbox.running([f"{release}/etcdctl", *ETCDCTL_FLAGS, *request.words], {}, INPUT_FD) as etcdctl:
+            with sandbox.running(client, {}, INPUT_FD, None, errors.fileno()) as etcdctl:
                 while etcdctl.poll() is None:
                     require_serving(etcd, sandbox, deadline)
                     clock.sleep(POLL_S)
+            errors.seek(0)
+            error_output = errors.read()
             if etcdctl.returncode != 0:
+                require_enough_memory("etcdctl", etcdctl.returncode, error_output, sandbox)
                 # etcdctl notices a crash while etcd is still writing its stack traces.
                 with suppress(subprocess.TimeoutExpired):
                     etcd.wait(10 * POLL_S)
                 require_serving(etcd, sandbox, deadline)
+    sys.stderr.buffer.write(error_output)
+    sys.stderr.flush()
     return etcdctl.returncode if etcdctl.returncode >= 0 else 128 - etcdctl.returncode
 
 
@@ -112,10 +125,16 @@ def require_serving(etcd: "subprocess.Popen[bytes]", sandbox: Sandbox, deadline:
         raise Refusal("BACKUP_NOT_READ", f"the copy was removed, because it is kept for only {TIME_LIMIT_S} s")
     if etcd.poll() is None:
         return
-    output = (sandbox.directory / LOG).read_text(errors="replace")
-    if etcd.returncode < 0 or any(text in output for text in ("out of memory", "cannot allocate", "pthread_create")):
-        what = f"the copy of etcd ran out of memory or was killed. It may use {sandbox.memory_limit_bytes // MIB} MiB, so that the member keeps enough"
-        raise Refusal("BACKUP_NOT_READ", what, f"Ask for fewer keys, or {OTHER_CONTROLLER}")
+    log = (sandbox.directory / LOG).read_bytes()
+    require_enough_memory("the copy of etcd", etcd.returncode, log, sandbox)
+    output = log.decode(errors="replace")
     lines = output.splitlines()
     reason = next((line for line in lines if line.startswith(("panic", '{"level":"fatal', '{"level":"panic'))), "")
     raise Refusal("BACKUP_NOT_READ", f"the copy of etcd exited with code {etcd.returncode}: {reason or output[-500:]}")
+
+
+def require_enough_memory(program: str, exit_code: int, errors: bytes, sandbox: Sandbox) -> None:
+    """Both programs hold a whole answer in memory, so either of them can reach its limit first."""
+    if exit_code == -signal.SIGKILL or OUT_OF_MEMORY.search(errors):
+        what = f"{program} ran out of memory or was killed. It may use {sandbox.memory_limit_bytes // MIB} MiB, so that the member keeps enough"
+        raise Refusal("BACKUP_NOT_READ", what, f"Ask for fewer keys, or {OTHER_CONTROLLER}")

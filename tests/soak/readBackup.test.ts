@@ -163,7 +163,7 @@ test("a lost connection is reported", async () => {
   expect(await running.ended).toMatchObject({ status: 255, output: expect.stringContaining("was lost") });
 });
 
-test("a read that needs too much memory ends the copy, and not the member", async () => {
+test("a read that needs too much memory ends the copy or etcdctl, and not the member", async () => {
   await cluster.writeMegabytes(100);
   const large = await backups.save(HOST);
   // The lab's hosts see all of this machine's memory.
@@ -174,6 +174,10 @@ test("a read that needs too much memory ends the copy, and not the member", asyn
     expect((await read(0, large, "--on", HOST, "get", "key")).stdout).toBe("key\nlive");
     const { output } = await read(1, large, "--on", HOST, "get", "key-", "--prefix", "--sort-by=VALUE");
     expect(output).toContain("ran out of memory");
+    // In that read, either program can be the first to reach its limit. This value only ever reaches etcdctl.
+    await expect(readBytes("x".repeat(300e6), "--on", HOST, "put", "key")).rejects.toThrow(
+      /etcdctl ran out of memory(?!.*goroutine)/s,
+    );
   } finally {
     await onHost("umount /proc/meminfo");
   }
