@@ -38,3 +38,8 @@ export function stepsAddedTo(version: string, upgrading: string, earlierCopy: st
     .filter((line) => line.startsWith("- ") && !known.includes(withoutLinks(line)));
   return added.length > 0 ? [`## ${version}\n\n${added.join("\n")}`] : [];
 }
+
+/** A repository from `npm run new` is not a fork, so those steps would only hide the ones that concern its team. */
+export function withoutStepsForForks(upgrading: string): string {
+  return upgrading.replace(/^- \*\*A fork:\*\*.*\n/gm, "");
+}

@@ -10,7 +10,7 @@ import { shellQuote } from "../../core/controller/shell.ts";
 import { PROGRAM_RELEASE } from "../../core/programRelease.ts";
 import { ourFiles, PROGRAM_FILES, usersFiles } from "./files.ts";
 import { inspectFolder, RECORD_FILE, type RunRecord } from "./folder.ts";
-import { stepsAddedTo, stepsSince } from "./manual.ts";
+import { stepsAddedTo, stepsSince, withoutStepsForForks } from "./manual.ts";
 import { ownCommit, ownUrl } from "./origin.ts";
 import { packageFiles, type Tarball } from "./packages.ts";
 import { hasOwnJob, stackListOf, stacksWithOtherPreview, UP_WORKFLOW_OF_0_14 } from "./stacks.ts";
@@ -137,7 +137,8 @@ function upgradeReport(
     return `  ${path} (${found === undefined ? "restored" : path in now.ourFiles ? "overwritten" : "removed"})`;
   });
   const theirs = existsSync(join(dir, UPGRADING)) ? readText(join(dir, UPGRADING)) : upgrading;
-  const steps = [...stepsAddedTo(last.version, upgrading, theirs), ...stepsSince(last.version, upgrading)];
+  const relevant = withoutStepsForForks(upgrading);
+  const steps = [...stepsAddedTo(last.version, relevant, theirs), ...stepsSince(last.version, relevant)];
   return [
     `Upgraded ${dir} from etcd-on-gce ${last.version} to ${now.version}.`,
     ...(edits.length > 0
@@ -152,7 +153,9 @@ function upgradeReport(
               `Your workflows disagreed about ${stack}, and now preview it only if they deploy it. Check its entry. Then run init --github for it, and require its preview only if it is deployed.`,
           ),
         ]),
+    // Until then, the steps would run the previous release's tool and program.
+    "First run `npm ci` there.",
     ...(steps.length > 0 ? ["Follow these upgrade steps:", ...steps] : ["There are no upgrade steps."]),
-    "Then run `npm ci` there, commit all changes, and open a pull request: docs/operate/upgrade.md#upgrade-this-program",
+    "Then commit all changes, and open a pull request: docs/operate/upgrade.md#upgrade-this-program",
   ].join("\n\n");
 }

@@ -229,6 +229,8 @@ describe("an upgrade", () => {
       `  ${added} (overwritten)`,
     ]);
     expect(report.match(/^## .*/gm)).toEqual(["## 0.15.0", "## 0.16.0"]);
+    expect(text("UPGRADING.md")).toContain("- **A fork:**");
+    expect(report).not.toContain("- **A fork:**");
     for (const [path, content] of Object.entries(before)) expect(text(path)).toBe(content);
     expect([existsSync(join(dir, dropped)), statSync(join(dir, script)).mode & 0o100]).toEqual([
       false,
@@ -246,7 +248,9 @@ describe("an upgrade", () => {
     const [step = "none"] = /^- .*\n/m.exec(read("UPGRADING.md")) ?? [];
     commit({ "UPGRADING.md": text("UPGRADING.md").replace(/^- .*\n/m, "") });
     const report = run();
-    expect(report).toContain(`Follow these upgrade steps:\n\n## ${PROGRAM_RELEASE}\n\n${step.slice(0, 30)}`);
+    expect(report).toContain(
+      `First run \`npm ci\` there.\n\nFollow these upgrade steps:\n\n## ${PROGRAM_RELEASE}\n\n${step.slice(0, 30)}`,
+    );
     expect(report.match(/^- /gm)).toHaveLength(1);
   });
 
