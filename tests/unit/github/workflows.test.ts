@@ -35,7 +35,7 @@ interface Job {
 }
 
 interface Workflow {
-  readonly on: unknown;
+  readonly on: object;
   readonly permissions: unknown;
   readonly defaults?: unknown;
   readonly jobs: Readonly<Record<string, Job>>;
@@ -78,6 +78,17 @@ test.each(jobs)("%s declares its permissions, and may write only what it needs",
 test.each([...workflows])("%s grants no permissions by default", (_name, { permissions }) => {
   expect(permissions).toEqual({});
 });
+
+test("editing a pull request's description runs the preview again, so that overrides take effect", () => {
+  expect(workflow("preview.yml").on).toMatchObject({
+    pull_request: { types: expect.arrayContaining(["edited"]) },
+  });
+});
+
+test.each(["newest-pulumi", "official-plugins"])(
+  "%s, which runs unreviewed packages, is never a check of a push or a pull request",
+  (name) => expect(Object.keys(workflow(`${name}.yml`).on)).toEqual(["schedule", "workflow_dispatch"]),
+);
 
 test("no job runs a fork's code with a token", () => {
   for (const text of texts.values()) expect(text).not.toContain("pull_request_target");
@@ -234,6 +245,11 @@ test("a job that runs one of the repository's scripts checks it out first, and m
     const first = steps?.[0]?.uses?.split("@")[0];
     expect([name, first, permissions?.contents]).toEqual([name, "actions/checkout", "read"]);
   }
+});
+
+test("the comment names the pull request's own commit, which reviewers compare, and not the merge commit", () => {
+  const step = workflow("preview.yml").jobs.preview?.steps?.find(({ run }) => run?.includes("comment.sh"));
+  expect(step).toMatchObject({ env: { HEAD_SHA: expression("github.event.pull_request.head.sha") } });
 });
 
 test("the up job's timeout is longer than the time limits of its phases", () => {
