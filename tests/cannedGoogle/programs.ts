@@ -25,11 +25,11 @@ export type Program = (invocation: Invocation) => string | Promise<Ended>;
 const relay = (port: number) => `#!/bin/bash
 # Without its environment, the tool would find this machine's own gcloud. Some builds of bash lack compgen.
 names=$(compgen -e) || exit
-exec 3<>/dev/tcp/127.0.0.1/${port}
+exec 3<>/dev/tcp/127.0.0.1/${port} || exit 125
 words=("\${0##*/}" "$PWD" $# "$@")
 for name in $names; do words+=("$name=\${!name}"); done
 printf '%s\\0' "\${words[@]}" END >&3
-IFS= read -r -d '' reply <&3
+IFS= read -r -d '' reply <&3 || exit 125
 eval "$reply"
 `;
 
@@ -44,7 +44,7 @@ export async function installPrograms(dir: string, programs: Record<string, Prog
       const args = rest.splice(0, Number(count));
       const env = Object.fromEntries(rest.map((pair) => pair.split(/=(.*)/s)));
       const { stdout, stderr, exitCode } = await run(programs[name] as Program, { args, cwd, env });
-      socket.end(`printf %s ${shellQuote(stdout)}; printf %s ${shellQuote(stderr)} >&2; exit ${exitCode}`);
+      socket.end(`printf %s ${shellQuote(stdout)}; printf %s ${shellQuote(stderr)} >&2; exit ${exitCode}\0`);
     });
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
