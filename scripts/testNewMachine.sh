@@ -46,8 +46,7 @@ run_npm_test() {
 
 check_output() {
   grep -q 'Waiting .* for apt: ' "$work/output" || die "setup did not report that it waited for apt's lock"
-  # Before the first `npm start`, the lab's tools are missing.
-  if grep -P "^not (enforced:|run: (?!.*: they need the lab's tools))" "$work/output"; then
+  if grep -E '^not (enforced|run):' "$work/output"; then
     die "npm test skipped some checks, or a linter had findings"
   fi
 }
