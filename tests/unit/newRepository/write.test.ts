@@ -377,7 +377,7 @@ test.each<[string, () => void, RegExp]>([
   [
     "a folder without Git",
     () => rmSync(join(dir, ".git"), { recursive: true }),
-    /no Git history.* Commit its files/,
+    /no Git history.* Commit its files/s,
   ],
   ["a folder that it did not write", () => commit({}, RECORD), /did not write it.* new or empty folder/],
   [
