@@ -176,7 +176,7 @@ test("a read that needs too much memory ends the copy or etcdctl, and not the me
     expect(output).toContain("ran out of memory");
     // In that read, either program can be the first to reach its limit. This value only ever reaches etcdctl.
     await expect(readBytes("x".repeat(300e6), "--on", HOST, "put", "key")).rejects.toThrow(
-      /etcdctl ran out of memory(?!.*goroutine)/s,
+      /^(?!.*goroutine).*etcdctl ran out of memory/s,
     );
   } finally {
     await onHost("umount /proc/meminfo");
