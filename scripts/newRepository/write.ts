@@ -153,8 +153,8 @@ function upgradeReport(
               `Your workflows disagreed about ${stack}, and now preview it only if they deploy it. Check its entry. Then run init --github for it, and require its preview only if it is deployed.`,
           ),
         ]),
-    // Until then, the steps would run the previous release's tool and program.
-    "First run `npm ci` there.",
+    // Without `npm ci`, the steps would run the previous release's tool and program.
+    "First run `npm ci` in your repository.",
     ...(steps.length > 0 ? ["Follow these upgrade steps:", ...steps] : ["There are no upgrade steps."]),
     "Then commit all changes, and open a pull request: docs/operate/upgrade.md#upgrade-this-program",
   ].join("\n\n");

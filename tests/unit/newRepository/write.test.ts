@@ -249,7 +249,7 @@ describe("an upgrade", () => {
     commit({ "UPGRADING.md": text("UPGRADING.md").replace(/^- .*\n/m, "") });
     const report = run();
     expect(report).toContain(
-      `First run \`npm ci\` there.\n\nFollow these upgrade steps:\n\n## ${PROGRAM_RELEASE}\n\n${step.slice(0, 30)}`,
+      `First run \`npm ci\` in your repository.\n\nFollow these upgrade steps:\n\n## ${PROGRAM_RELEASE}\n\n${step.slice(0, 30)}`,
     );
     expect(report.match(/^- /gm)).toHaveLength(1);
   });
