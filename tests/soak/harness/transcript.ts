@@ -68,8 +68,7 @@ export class Transcript {
       : exitNote(ran);
     this.add(commandLine([...UP, ...flags]) + ending);
     this.lastUp = ran.output;
-    if (!wasKilled && ran.output.includes("failed with an unhandled exception"))
-      throw new Error("The program crashed.");
+    if (!wasKilled && hasCrashed(ran.output)) throw new Error("The program crashed.");
     return { ...ran, wasKilled };
   }
 
@@ -89,4 +88,15 @@ function exitNote({ status, output }: Ran): string {
   if (status === 0) return "";
   const reason = /ERROR [A-Z_]+.*/.exec(output) ?? /error: .*/.exec(output);
   return ` # exit code ${status}${reason ? `, ${reason[0].slice(0, 160)}` : ""}`;
+}
+
+/**
+ * When a resource fails, the engine closes its connection. Pulumi's SDK then reports each call that was still under way as
+ * an unhandled exception, whatever the program does. Any other unhandled exception is a crash.
+ */
+function hasCrashed(output: string): boolean {
+  const hasResourceFailed = /\*\*\w+ failed\*\*/.test(output);
+  const exceptions = output.split("failed with an unhandled exception").slice(1);
+  const isClosedConnection = (exception: string) => /^:\n.*Error: 14 UNAVAILABLE: /.test(exception);
+  return exceptions.some((exception) => !(hasResourceFailed && isClosedConnection(exception)));
 }
