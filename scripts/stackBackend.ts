@@ -14,7 +14,7 @@ function backendOf(stack: string): string {
   const envFile = `Pulumi.${stack}.env`;
   if (!project) throw new Error(`Pulumi.${stack}.yaml is missing, cannot be read, or has no gcp:project`);
   if (!existsSync(files.envFile(stack))) throw new Error(`${envFile} is missing`);
-  // Anyone could own the bucket that the file's template names.
+  // A file that was copied from another stack names that stack's bucket.
   const backend = recordedBackend(readText(files.envFile(stack)), project);
   if (backend === undefined)
     throw new Error(`${envFile} must export PULUMI_BACKEND_URL, and PROJECT=${project} as in gcp:project`);

@@ -53,7 +53,7 @@ function expand(word: string, values: ReadonlyMap<string, string>): string | und
   return isKnown ? text : undefined;
 }
 
-/** The backend in an env file, unless that file is for another project. Anyone could own the bucket that the template names. */
+/** The backend in an env file, unless that file is for another project, as one that was copied from another stack is. */
 export function recordedBackend(text: string, project: string): string | undefined {
   const { PROJECT, PULUMI_BACKEND_URL } = exportsOf(text);
   return PROJECT === project ? PULUMI_BACKEND_URL : undefined;

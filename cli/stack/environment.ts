@@ -19,7 +19,7 @@ export interface StackEnvFile {
   readonly backend: string;
 }
 
-/** Undefined without an env file, or with only the template that a repository has even if it uses Pulumi Cloud. */
+/** Undefined without an env file, or if that file is for another project than the stack's settings. */
 export function envFileOf({ stack = process.env.PULUMI_STACK, cwd }: Target): StackEnvFile | undefined {
   // The name is STACK, ORGANISATION/STACK or ORGANISATION/PROJECT/STACK.
   const [name, projectName, organisation] = (stack ?? "").split("/").reverse();

@@ -95,10 +95,9 @@ const NEW_TEAM: Team = { stacks: [], url: "" };
 
 /** The files that belong to the team once they have been written. An upgrade never changes them. */
 export function usersFiles({ stacks, url }: Team = NEW_TEAM): Files {
-  const stackFiles = ["dev", "prod"].flatMap((stack) => [`Pulumi.${stack}.yaml`, `Pulumi.${stack}.env`]);
   return {
     // In a fork, the stack files at the root name real projects. The tests keep copies of the shipped ones.
-    ...copies(stackFiles, (name) => read(`tests/stacks/${name}`)),
+    ...copies(["Pulumi.dev.yaml", "Pulumi.prod.yaml"], (name) => read(`tests/stacks/${name}`)),
     [LIST_FILE]: renderStackList(stacks),
     ".gitignore": teamsPartOf(".gitignore"),
     "Pulumi.yaml": projectFile(),

@@ -8,6 +8,7 @@ import { LIST_FILE, renderStackList, type StackList } from "../../cli/workflows/
 import { UP_WORKFLOW } from "../../cli/workflows/upWorkflow.ts";
 import { shellQuote } from "../../core/controller/shell.ts";
 import { PROGRAM_RELEASE } from "../../core/programRelease.ts";
+import { envTemplatesIn } from "./envTemplates.ts";
 import { ourFiles, PROGRAM_FILES, usersFiles } from "./files.ts";
 import { inspectFolder, RECORD_FILE, type RunRecord } from "./folder.ts";
 import { stepsAddedTo, stepsSince, withoutStepsForForks } from "./manual.ts";
@@ -60,7 +61,7 @@ export function writeRepository(dir: string, pack: () => Buffer): string {
     ? upgradeReport(dir, last, record, String(texts[UPGRADING]), team.stacks)
     : firstReport(dir);
 
-  for (const path of Object.keys(last?.ourFiles ?? {}))
+  for (const path of last ? [...Object.keys(last.ourFiles), ...envTemplatesIn(dir)] : [])
     if (!(path in users)) rmSync(join(dir, path), { force: true });
   writeFiles(dir, files);
   if (!last && !existsSync(join(dir, ".git")))
@@ -79,7 +80,7 @@ export function writeFiles(dir: string, files: Readonly<Record<string, Content>>
   }
 }
 
-/** The user's own ignore file may have `vendor/`, `*.tgz` or `*.env`, and `git add --all` would then leave those out. */
+/** The user's own ignore file may have `vendor/` or `*.tgz`, and `git add --all` would then leave those out. */
 function trackIgnored(dir: string, paths: readonly string[]): void {
   const git = (...args: string[]) => execFileSync("git", args, { cwd: dir, encoding: "utf8" });
   const ignored = git("ls-files", "--others", "--ignored", "--exclude-standard", "--", ...paths).match(/.+/g);
@@ -144,6 +145,9 @@ function upgradeReport(
     ...(edits.length > 0
       ? [`These files had been changed. Git still has your versions:\n${edits.join("\n")}`]
       : []),
+    ...envTemplatesIn(dir).map(
+      (path) => `Removed ${path}, which named a project that is not yours. \`init\` writes the real file.`,
+    ),
     ...(existsSync(join(dir, LIST_FILE))
       ? []
       : [

@@ -27,7 +27,7 @@ import { QuickPulumi } from "./quickPulumi.ts";
 const ROOT = resolve(import.meta.dirname, "../..");
 const FORK = [
   ...["index.ts", "Pulumi.yaml"].map((name) => join(ROOT, name)),
-  ...["dev.yaml", "dev.env", "prod.yaml", "prod.env"].map((name) => join(SHIPPED_STACKS, `Pulumi.${name}`)),
+  ...["dev", "prod"].map((stack) => join(SHIPPED_STACKS, `Pulumi.${stack}.yaml`)),
 ];
 
 /** `real` uses the gcloud on the PATH, and starts the command-line tool as a process of its own. */

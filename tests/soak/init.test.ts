@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { execa } from "execa";
 import { parse } from "yaml";
@@ -26,8 +26,6 @@ function installPulumi(script: string): void {
 test("a stack with a passphrase keeps its backend and its key, and init does not need the passphrase", async () => {
   const { laptop } = world;
   installPulumi('exec pulumi "$@"');
-  // `pulumi new` writes no env file.
-  rmSync(join(laptop.fork, "Pulumi.dev.env"));
   world.logIn(["roles/owner"]);
   await laptop.must(
     `pulumi login file://${inHome("state")}\nPULUMI_CONFIG_PASSPHRASE=test pulumi stack init dev`,
@@ -43,7 +41,6 @@ test("a stack with a passphrase keeps its backend and its key, and init does not
 test("Pulumi keeps an empty backupBucket in the file, and a protected stack without it gets its backups", async () => {
   const { laptop } = world;
   installPulumi('export PULUMI_CONFIG_PASSPHRASE=test\nexec pulumi "$@"');
-  rmSync(join(laptop.fork, "Pulumi.dev.env"));
   world.logIn(["roles/owner"]);
   laptop.editStackFile({ deletionProtection: true, backupBucket: "" });
   await laptop.must(`pulumi login file://${inHome("state")}\npulumi stack init dev\n${INIT}\n${INIT}`);

@@ -197,7 +197,7 @@ describe("after prod was created in dev's bucket, with an empty passphrase", () 
 describe("after the state was moved off a leaked key, with the old stack file", () => {
   const documented = (part: string) =>
     [manualBlock("replace-state-key"), manualBlock("check-state-key")]
-      .flatMap((block) => block.split("\n"))
+      .flatMap((block) => block.split(/(?: &&)?\n/))
       .find((line) => line.includes(part)) ?? "false";
   let merged = "";
   beforeAll(async () => {

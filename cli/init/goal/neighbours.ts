@@ -15,7 +15,7 @@ export interface Neighbour {
   readonly files: StackFiles | undefined;
 }
 
-/** An untouched template names a project only in its env file, and does not count. */
+/** A stack that has never been created may have a copy of another one's env file, and does not count. */
 export function neighboursIn({ otherStacks }: LocalProject, project: string): Neighbour[] {
   const isInProject = ({ provider, secretsProvider, envFile }: StackFiles) =>
     provider.project === undefined

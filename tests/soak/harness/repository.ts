@@ -22,7 +22,7 @@ const SOURCES = [
   ...["cli", "client", "components", "core", "examples", "remote", "scripts", ".github"],
   ...["index.ts", "package.json", "tsconfig.json", "Pulumi.yaml"],
 ];
-const STACK_FILES = ["Pulumi.dev.yaml", "Pulumi.dev.env", "Pulumi.prod.yaml", "Pulumi.prod.env"];
+const STACK_FILES = ["Pulumi.dev.yaml", "Pulumi.prod.yaml"];
 /** The server behind the proxy that checks logins. See lab/stateBackend/buckets.ts. */
 const BUCKETS_API = "http://127.0.0.1:8703/storage/v1/b";
 

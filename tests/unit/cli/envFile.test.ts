@@ -1,18 +1,11 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { envFileFor } from "../../../cli/init/decide/stack/envFile.ts";
 import type { ListedStack } from "../../../cli/init/goal/backend.ts";
-import { goalOf } from "../../../cli/init/goal/goal.ts";
-import { readLocalProject } from "../../../cli/init/observe/files.ts";
 import { exportsOf } from "../../../cli/stack/envFile.ts";
 import { needs } from "../../needs.ts";
-import { SHIPPED_STACKS } from "../../stacks/index.ts";
-import { ROOT } from "../repository.ts";
+import { envFileAfterInit } from "../../stacks/envFile.ts";
 
 const PROJECT = "my-dev-project";
-const local = { ...readLocalProject(ROOT, "new"), envFile: "" };
-const shipped = (stack: string) => readFileSync(join(SHIPPED_STACKS, `Pulumi.${stack}.env`), "utf8");
 const EARLIER_FILE = `export PROJECT=${PROJECT}\nexport PULUMI_BACKEND_URL="gs://$PROJECT-pulumi"\nexport MINE=kept\n`;
 const WITH_PASSPHRASE: ListedStack = {
   name: "new",
@@ -21,10 +14,7 @@ const WITH_PASSPHRASE: ListedStack = {
   isInPulumiCloud: false,
 };
 
-/** The text of the env file after `init`. The stack has a KMS key unless `ownStack` is given. */
-function afterInit(envFile: string, ownStack?: ListedStack): string {
-  return envFileFor(goalOf({ ...local, envFile }, { project: PROJECT }, { ownStack }));
-}
+const afterInit = (envFile: string, ownStack?: ListedStack) => envFileAfterInit(PROJECT, envFile, ownStack);
 
 /** Looks for a passphrase in the order of Pulumi's `readPassphrase`. */
 const READ_PASSPHRASE = `
@@ -36,12 +26,8 @@ fi`;
 const SHELLS = Object.entries({ bash: test, zsh: needs("zsh").test });
 
 for (const [shell, test] of SHELLS) {
-  test.each([
-    ["dev's supplied file", () => shipped("dev")],
-    ["prod's supplied file", () => shipped("prod")],
-    ["a file that init creates", () => afterInit("")],
-  ])(`in ${shell}, a byte order mark makes %s run no command`, (_, envFile) => {
-    const [firstLine] = envFile().split("\n");
+  test(`in ${shell}, a byte order mark makes the file run no command`, () => {
+    const [firstLine] = afterInit("").split("\n");
     // The shell reports each command that it tries to run, and finds none.
     const script = `PATH=/nowhere\n\uFEFF${firstLine}\necho next line`;
     const { stdout, stderr } = spawnSync(shell, ["-c", script], {
@@ -60,8 +46,6 @@ for (const [shell, test] of SHELLS) {
     }).trim();
 
   test.each([
-    ["dev's supplied file", () => shipped("dev")],
-    ["prod's supplied file", () => shipped("prod")],
     ["a file that init creates", () => afterInit("")],
     ["an earlier release's file after init", () => afterInit(EARLIER_FILE)],
     ["the file of a stack that has moved to a KMS key", () => afterInit(afterInit("", WITH_PASSPHRASE))],
@@ -82,8 +66,8 @@ for (const [shell, test] of SHELLS) {
   ])(
     `in ${shell}, a stack gets its passphrase %s after another stack's file was sourced`,
     (_, env, expected) => {
-      for (const before of ["", shipped("dev")])
-        expect(passphraseAfter([shipped("prod"), afterInit(before, WITH_PASSPHRASE)], env)).toBe(expected);
+      for (const before of ["", afterInit("")])
+        expect(passphraseAfter([afterInit(""), afterInit(before, WITH_PASSPHRASE)], env)).toBe(expected);
     },
   );
 }
@@ -100,7 +84,7 @@ describe("the reader", () => {
     'export PULUMI_BACKEND_URL="gs://$PROJECT"\nexport PROJECT=other',
     'BUCKET=$PROJECT-state\nexport PULUMI_BACKEND_URL="gs://$BUCKET"\n# export PULUMI_BACKEND_URL=gs://old',
     "export PULUMI_BACKEND_URL=''",
-    `${shipped("prod")}export PULUMI_BACKEND_URL=gs://appended`,
+    `${afterInit("")}export PULUMI_BACKEND_URL=gs://appended`,
     `${afterInit("", WITH_PASSPHRASE)}export PULUMI_BACKEND_URL=file:///appended`,
     "export PULUMI_BACKEND_URL=gs://kept\nif true; then\n  export OTHER=1\nfi",
   ])("agrees with bash about %j", (lines) => {
@@ -124,7 +108,7 @@ describe("the reader", () => {
 });
 
 test("init keeps the user's lines, and does not add its own twice", () => {
-  expect(afterInit(shipped("dev"))).toBe(shipped("dev"));
+  expect(afterInit(afterInit(""))).toBe(afterInit(""));
   for (const ownStack of [undefined, WITH_PASSPHRASE]) {
     const once = afterInit(EARLIER_FILE, ownStack);
     expect(once).toContain("export MINE=kept\n");

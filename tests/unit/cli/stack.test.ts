@@ -5,7 +5,7 @@ import { stringify } from "yaml";
 import { COMMANDS, main } from "../../../cli/main.ts";
 import { keyMismatch } from "../../../cli/stack/secretsKey.ts";
 import { captureOutput } from "../../captureOutput.ts";
-import { SHIPPED_STACKS } from "../../stacks/index.ts";
+import { envFileAfterInit } from "../../stacks/envFile.ts";
 import { stackExport } from "./verify/cluster.ts";
 
 // Which stack the commands open, and under which key. tests/soak/stateInBucket.test.ts does this with the real Pulumi.
@@ -114,15 +114,18 @@ describe("a stack that cannot be opened", () => {
     ["status", NO_LOGIN, "pulumi login"],
     ["status --stack dev", NO_STACK, "--stack"],
     ["status", "no stack selected", "--stack"],
-  ])("`%s` does not point to a missing env file or to the template after %j", async (words, message, fix) => {
-    delete process.env.PULUMI_BACKEND_URL;
-    rmSync(join(dir, "Pulumi.dev.env"));
-    write("Pulumi.prod.yaml", stringify({ config: { "gcp:project": "another-project" } }));
-    pulumiFails(message);
-    const { stderr } = await run(words);
-    expect(stderr.split("\n")[0]).toContain(fix);
-    expect(stderr).not.toMatch(/\.env|env file/);
-  });
+  ])(
+    "`%s` does not point to an env file that is missing or for another project after %j",
+    async (words, message, fix) => {
+      delete process.env.PULUMI_BACKEND_URL;
+      rmSync(join(dir, "Pulumi.dev.env"));
+      write("Pulumi.prod.yaml", stringify({ config: { "gcp:project": "another-project" } }));
+      pulumiFails(message);
+      const { stderr } = await run(words);
+      expect(stderr.split("\n")[0]).toContain(fix);
+      expect(stderr).not.toMatch(/\.env|env file/);
+    },
+  );
 
   describe.each([
     ["PROJECT", "export PROJECT=$(cat project)\nexport PULUMI_BACKEND_URL=gs://acme-prod-pulumi\n"],
@@ -171,7 +174,6 @@ describe("with --stack", () => {
     PULUMI_DIY_BACKEND_GZIP: "true",
     PULUMI_CONFIG_PASSPHRASE_FILE: BLOCKED,
   };
-  const SHIPPED = readFileSync(join(SHIPPED_STACKS, "Pulumi.prod.env"), "utf8");
   const OWN_ENVIRONMENT = `gs://acme-prod-pulumi true ${BLOCKED} unset unset`;
   /** `init` and `selftest` choose their backends themselves. */
   const ARGUMENTS: Record<string, string> = {
@@ -195,7 +197,7 @@ describe("with --stack", () => {
     return [...new Set(readFileSync(join(dir, "calls"), "utf8").trim().split("\n"))];
   }
 
-  beforeEach(() => write("Pulumi.prod.env", SHIPPED.replace("my-prod-project", "acme-prod")));
+  beforeEach(() => write("Pulumi.prod.env", envFileAfterInit("acme-prod")));
 
   test.each(commands)("%s uses the stack's backend and safeguards in any shell", async (name) => {
     const careless = { PULUMI_CONFIG_PASSPHRASE: "", SSH_AUTH_SOCK: join(dir, "dead") };
@@ -204,7 +206,7 @@ describe("with --stack", () => {
   });
 
   test.each([
-    ["is the template", SHIPPED],
+    ["is a copy of another project's", envFileAfterInit("acme-dev")],
     ["computes the backend", "export PROJECT=acme-prod\nexport PULUMI_BACKEND_URL=$(cat url)\n"],
   ])("the shell's backend stays if the env file %s", async (_, text) => {
     write("Pulumi.prod.env", text);
@@ -220,7 +222,7 @@ describe("with --stack", () => {
   });
 
   test("a file that Windows has saved gives the same backend, and a warning that a shell cannot source it", async () => {
-    const text = SHIPPED.replace("my-prod-project", "acme-prod").replaceAll("\n", "\r\n");
+    const text = envFileAfterInit("acme-prod").replaceAll("\n", "\r\n");
     write("Pulumi.prod.env", `\ufeff${text}`);
     expect(await seenByPulumi("status", {})).toEqual([OWN_ENVIRONMENT]);
     process.env = { PATH: dir };

@@ -1,8 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { needs } from "../../needs.ts";
-import { SHIPPED_STACKS } from "../../stacks/index.ts";
+import { envFileAfterInit } from "../../stacks/envFile.ts";
 import { FILES, GIT, ROOT, read } from "../repository.ts";
-import { ignoredFailures } from "./ignoredFailures.ts";
+import { goesOnWithoutEnvFile, ignoredFailures } from "./ignoredFailures.ts";
 
 /** A `sh` block of a page: what a person pastes into bash or zsh, on Linux or macOS. */
 interface Block {
@@ -110,18 +110,20 @@ test("every command on a stack names it", () => {
 const OF_A_STACK = ["PROJECT", "REGION", "PULUMI_BACKEND_URL"];
 
 for (const [shell, test] of SHELLS)
-  test.each(["dev", "prod"])(
-    `${shell} learns where %s is, and forgets an SSH agent that does not answer`,
-    (stack) => {
-      const shown = [...OF_A_STACK, "SSH_AUTH_SOCK"].map((name) => `"\${${name}-none}"`).join(" ");
-      const { stdout, stderr } = spawnSync(shell, ["-ec", `source Pulumi.${stack}.env; echo ${shown}`], {
-        cwd: SHIPPED_STACKS,
-        encoding: "utf8",
-        env: { PATH: process.env.PATH, HOME: "/nowhere", SSH_AUTH_SOCK: "/nowhere" },
-      });
-      expect([stdout, stderr]).toEqual([expect.stringMatching(/^[\w-]+ [\w-]+ gs:\/\/[\w-]+ none\n$/), ""]);
-    },
-  );
+  test(`${shell} learns where a stack is, and forgets an SSH agent that does not answer`, () => {
+    const shown = [...OF_A_STACK, "SSH_AUTH_SOCK"].map((name) => `"\${${name}-none}"`).join(" ");
+    const { stdout, stderr } = spawnSync(shell, ["-ec", `${envFileAfterInit("acme")}echo ${shown}`], {
+      encoding: "utf8",
+      env: { PATH: process.env.PATH, HOME: "/nowhere", SSH_AUTH_SOCK: "/nowhere" },
+    });
+    expect([stdout, stderr]).toEqual(["acme us-west1 gs://acme-pulumi none\n", ""]);
+  });
+
+test("every block stops if its env file is missing, as it is before `init` has run", () => {
+  expect(blocks.filter(({ lines }) => goesOnWithoutEnvFile(lines.join("\n")))).toEqual([]);
+  for (const next of ["\npulumi about", "; pulumi about", " &&\n  pulumi about\npulumi about"])
+    expect(goesOnWithoutEnvFile(`source Pulumi.prod.env${next}`)).toBe(true);
+});
 
 test("every page works in a new shell: it sets the state's bucket, and each variable, before it uses them", () => {
   const unset = pages.flatMap((page) => {

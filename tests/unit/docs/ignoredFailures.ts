@@ -8,9 +8,11 @@ const CHANGES = [
   /\s>>?[^&]/,
 ];
 
+const UNJOINED = /\n|;(?! (do|done|fi|then|\}))/;
+
 /** What lets a failure pass unnoticed, and how to avoid it. The patterns match the result of {@link skeletonOf}. */
 const MISTAKES: readonly (readonly [RegExp, string])[] = [
-  [/\n|;(?! (do|done|fi|then|\}))/, "join its commands with &&"],
+  [UNJOINED, "join its commands with &&"],
   [/(?<!pipefail &&[^)]*)\s\|\s/, "a pipe hides a failure on its left, so use pipefail in a subshell"],
   [
     /(?<!\w=)\$\((?!\(|date |echo )/,
@@ -27,6 +29,11 @@ const MISTAKES: readonly (readonly [RegExp, string])[] = [
 export function ignoredFailures(block: string): string[] {
   if (!CHANGES.some((change) => change.test(withoutText(block)))) return [];
   return MISTAKES.filter(([mistake]) => mistake.test(skeletonOf(block))).map(([, advice]) => advice);
+}
+
+/** Even a block that only reads has to stop, because it would go on in whichever backend the shell has. */
+export function goesOnWithoutEnvFile(block: string): boolean {
+  return UNJOINED.test(/\bsource \S+\.env\b.*/s.exec(skeletonOf(block))?.[0] ?? "");
 }
 
 /** Removes here-documents and single-quoted text, which the shell does not run. */

@@ -9,6 +9,7 @@ import { monitoringOf } from "../../cannedGoogle/apis/monitoring.ts";
 import { CONTROLLERS } from "../../cannedGoogle/backupBucket.ts";
 import { INIT, PROJECT, World } from "../../cannedGoogle/world.ts";
 import { filledIn, manualBlock } from "../../manual/blocks.ts";
+import { envFileAfterInit } from "../../stacks/envFile.ts";
 
 // The runbook for a lost region. tests/soak/lostRegion.test.ts follows it in the lab.
 
@@ -32,6 +33,7 @@ const settingsOf = (stack: string) =>
   requireValidSettings(inNamespace(parse(world.laptop.read(`Pulumi.${stack}.yaml`)).config, "etcd-on-gce"));
 
 test("the fence denies both of etcd's ports on the old controllers, ahead of every other rule", async () => {
+  writeFileSync(join(world.laptop.fork, "Pulumi.prod.env"), envFileAfterInit(PROJECT));
   const { stdout } = await world.laptop.type(`gcloud() { printf '%s\\n' "$@"; }\n${fence}`);
   const old = settingsOf("prod");
   const ports = controllersOf(old).flatMap(({ clientUrl, peerUrl }) =>

@@ -47,7 +47,11 @@ test("a stack without a label runs on GitHub's runners", () => {
 });
 
 test.each([
-  ["Pulumi.prod.env", read("tests/stacks/Pulumi.prod.env"), "PROJECT=prod-project as in gcp:project"],
+  [
+    "Pulumi.prod.env",
+    "export PROJECT=dev-project\nexport PULUMI_BACKEND_URL=gs://dev\n",
+    "PROJECT=prod-project as in gcp:project",
+  ],
   ["Pulumi.prod.env", PROJECT, "must export PULUMI_BACKEND_URL"],
   ["Pulumi.prod.env", `${PROJECT}export PULUMI_BACKEND_URL=''\n`, "must be a gs:// URL"],
   ["Pulumi.prod.env", `${PROJECT}export PULUMI_BACKEND_URL=postgres://u:hunter2@db\n`, "must be a gs:// URL"],

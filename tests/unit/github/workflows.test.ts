@@ -6,7 +6,7 @@ import { OLDEST_PULUMI } from "../../../cli/preflight/access.ts";
 import { PHASES } from "../../../core/controller/phases.ts";
 import { isOlderThan, parseVersion, type Version } from "../../../core/etcd/version.ts";
 import { needs } from "../../needs.ts";
-import { SHIPPED_STACKS } from "../../stacks/index.ts";
+import { envFileAfterInit } from "../../stacks/envFile.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const WORKFLOWS = join(ROOT, ".github/workflows");
@@ -144,10 +144,8 @@ test("each stack logs in through its own identity pool", () => {
   expect(providers).toEqual(Array(3).fill(ofStack("GCP_WORKLOAD_IDENTITY_PROVIDER")));
 });
 
-test.each(["dev", "prod"])("every job stores the state as Pulumi.%s.env does on a laptop", (stack) => {
-  const exported = readFileSync(join(SHIPPED_STACKS, `Pulumi.${stack}.env`), "utf8").matchAll(
-    /^export (PULUMI_DIY_\w+)=(.*)$/gm,
-  );
+test("every job stores the state as the env file does on a laptop", () => {
+  const exported = envFileAfterInit("acme").matchAll(/^export (PULUMI_DIY_\w+)=(.*)$/gm);
   const settings = Object.fromEntries([...exported].map(([, name, value]) => [name, value]));
   expect(settings).not.toEqual({});
   const loggedIn = jobs.filter(([, { steps }]) =>

@@ -132,8 +132,9 @@ describe("a new repository", () => {
     expect(json("package.json").type).toBe("module");
   });
 
-  test("lists no stack", () => {
+  test("lists no stack, and has no env file", () => {
     expect(json(LIST)).toEqual([]);
+    expect(git("ls-files", "*.env")).toBe("");
   });
 
   test("is committed whole, whatever the user's own ignore file has", () => {
@@ -175,12 +176,30 @@ describe("an upgrade", () => {
     };
     const own = { name: "ours", scripts: { hello: "echo" }, engines: { node: ">=24" } };
     const edited = { "package.json": `\uFEFF${JSON.stringify({ ...manifest, ...own })}\r\n` };
-    commit({ ...kept, ...edited }, "Pulumi.dev.yaml", "Pulumi.dev.env");
+    commit({ ...kept, ...edited }, "Pulumi.dev.yaml");
 
     expect(run()).not.toContain("had been changed");
     for (const [path, content] of Object.entries(kept)) expect(text(path)).toBe(content);
     expect(json("package.json")).toEqual({ ...manifest, ...own });
     expect(readdirSync(dir).filter((name) => name.startsWith("Pulumi.dev"))).toEqual([]);
+  });
+
+  test("removes each env file that names a template's project, unless its stack is in that project", () => {
+    const envFile = (project: string) =>
+      `export PROJECT=${project}\nexport PULUMI_BACKEND_URL="gs://$PROJECT-pulumi"\n`;
+    commit({
+      "Pulumi.dev.env": envFile("my-dev-project"),
+      "Pulumi.dev.yaml": "config:\n  gcp:project: my-dev-project\n",
+      "Pulumi.prod.env": envFile("my-prod-project"),
+      "Pulumi.copy.env": Buffer.from(
+        `\uFEFF${envFile('"my-prod-project"').replaceAll("\n", "\r\n")}`,
+        "utf16le",
+      ),
+      "Pulumi.copy.yaml": "config:\n  gcp:project: acme\n",
+      "Pulumi.real.env": `# export PROJECT=my-prod-project\n${envFile("my-prod-project-2")}`,
+    });
+    expect(run().match(/(?<=^Removed )\S+\.env/gm)).toEqual(["Pulumi.copy.env", "Pulumi.prod.env"]);
+    expect(git("status", "--porcelain")).toBe(" D Pulumi.copy.env\n D Pulumi.prod.env\n");
   });
 
   test("adds no index.ts, tsconfig.json or type to a repository with index.js", () => {

@@ -6,6 +6,7 @@ import { Workplace } from "../../../cannedGitHub/workplace.ts";
 import { PULUMI_CLOUD } from "../../../cannedGoogle/quickPulumi.ts";
 import { shortcuts } from "../../../cannedGoogle/shortcuts.ts";
 import { INIT } from "../../../cannedGoogle/world.ts";
+import { envFileAfterInit } from "../../../stacks/envFile.ts";
 
 const world = new Workplace("quick");
 beforeEach(() => world.logInAsOwner());
@@ -38,7 +39,7 @@ describe("init refuses", () => {
     async (hasDir) => {
       world.listStacks({ dev: true });
       world.editFile("Pulumi.prod.yaml", (text) => `${text}  gcp:project: my-dev-project\n`);
-      world.editFile("Pulumi.prod.env", (text) => text.replace("my-prod-project", "my-dev-project"));
+      writeFileSync(join(world.laptop.fork, "Pulumi.prod.env"), envFileAfterInit("my-dev-project"));
       if (hasDir) {
         world.editFile("Pulumi.yaml", (text) => `stackConfigDir: stacks\n${text}`);
         await world.laptop.must("mkdir stacks && mv Pulumi.dev.yaml Pulumi.prod.yaml stacks/");

@@ -1,5 +1,5 @@
 import { unreadable } from "../../../../cli/preflight/fact.ts";
-import { read } from "../../repository.ts";
+import { envFileAfterInit } from "../../../stacks/envFile.ts";
 import { containing } from "./outcome.ts";
 import { accountNamed, PROJECT, Scene } from "./scene.ts";
 
@@ -45,9 +45,9 @@ test("the first stack counts even if Git ignores its env file", () => {
   expect(backend()).toEqual(OWN);
 });
 
-test("an untouched template does not count, even if it names the project", () => {
+test("a stack that was never created does not count, even if its env file names the project", () => {
   scene = new Scene();
-  scene.otherStacks.prod = { envFile: read("Pulumi.prod.env").replace("my-prod-project", PROJECT) };
+  scene.otherStacks.prod = { envFile: envFileAfterInit(PROJECT) };
   scene.run();
   expect(backend()).toEqual(SHARED);
 });

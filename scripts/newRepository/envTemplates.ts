@@ -1,0 +1,20 @@
+// Up to 0.16.0, a new repository had a template of each stack's env file. Anyone could own the bucket that a template
+// names, and whoever writes a stack's state can run code on the machines that use it.
+
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { configuredProject, findProject } from "../../cli/stack/projectFiles.ts";
+import { readText } from "../../cli/stack/textFile.ts";
+
+const PLACEHOLDER = /^\s*(?:export\s+)?PROJECT=["']?(my-(?:dev|prod)-project)(?![\w-])/m;
+
+/** The env files in a folder that still name a template's project, including copies that were made for other stacks. */
+export function envTemplatesIn(dir: string): string[] {
+  const project = findProject(dir);
+  return readdirSync(dir).filter((name) => {
+    const stack = /^Pulumi\.(.+)\.env$/.exec(name)?.[1];
+    if (!stack) return false;
+    const placeholder = PLACEHOLDER.exec(readText(join(dir, name)))?.[1];
+    return placeholder !== undefined && placeholder !== (project && configuredProject(project, stack));
+  });
+}
