@@ -6,11 +6,11 @@ import { LabMonitoring } from "./harness/monitoring.ts";
 import { bootAsProduction } from "./harness/production.ts";
 import { HOSTS, Takeover } from "./harness/takeover.ts";
 
-// The latest release stands for the newest format, 35132126. The soak suites take over the other formats.
+// The latest release stands for the newest format, 5644450f. The soak suites take over the other formats.
 
 const DESTROY = ["pulumi", "destroy", "--yes", "--skip-preview", "--non-interactive"];
 
-const takeover = new Takeover("0.15.0");
+const takeover = new Takeover("0.16.0");
 const { lab, backups } = takeover;
 
 beforeAll(async () => {
@@ -20,12 +20,6 @@ beforeAll(async () => {
 afterAll(() => lab.down());
 
 takeover.testOldRestore();
-
-test("0.15.0 has recorded no creation time for the disks of its members", async () => {
-  const members = Object.values((await lab.outputs()).convergedMembers as object);
-  expect(members.map((member) => "diskCreatedAt" in member)).toEqual([false, false, false]);
-});
-
 takeover.testStatus();
 takeover.testUp({ hasTenYearCertificates: true });
 takeover.testRestoreAgain();
