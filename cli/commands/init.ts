@@ -12,7 +12,7 @@ A new stack with deletion protection also gets hourly backups, to a bucket in it
 
 Such a stack also gets alert policies in Cloud Monitoring, which email the people on call, or you if there are none. To do without alerts, set alerts to false in the stack's file.
 
-With --from, it first writes the new stack's file from another's, without the secrets and whatever belongs to that cluster. It needs only that stack's files, and never overwrites a file that names a project.
+With --from, it first writes the new stack's file from another's, without the secrets, the CA and whatever else belongs to that cluster. It needs only that stack's files, and never overwrites a file that names a project.
 
 It checks your tools, billing, permissions, quotas and organisation policies, and lists everything that it finds with its fix. A problem stops it, and a warning does not. Then it shows what is missing, and asks before it creates that. If the checks need an API that is disabled, it first asks to enable it. It creates no VMs, and you can run it again.
 

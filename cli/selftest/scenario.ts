@@ -3,6 +3,7 @@ import { isInBucket, OFFICIAL_DOWNLOAD_BASE_URL } from "../../core/etcd/releases
 import { MINORS, NEW_CLUSTER_MINOR, recommendedRelease, refuseUpgrade } from "../../core/etcd/upgrades.ts";
 import { parseVersion } from "../../core/etcd/version.ts";
 import { ownAccountId } from "../../core/plan/vmShape.ts";
+import { CA_SETTINGS } from "../../core/settings/copies.ts";
 import { noSuchSetting, type Settings, settingNamed } from "../../core/settings/index.ts";
 import {
   inNamespace,
@@ -27,11 +28,7 @@ const IGNORED = [
   // These would give it access to the real backups.
   "backupBucket",
   "restoreFrom",
-  // With the real cluster's CA, its certificates would have full access to the real etcd.
-  "caCertificates",
-  "caPrivateKeys",
-  "caActive",
-  "caTrusted",
+  ...Object.keys(CA_SETTINGS),
 ];
 
 /** The selftest starts one minor version below new clusters, so that its upgrade ends on the one that they run. */

@@ -3,12 +3,19 @@ import type { SettingValues } from "./index.ts";
 /**
  * What a setting's value belongs to, which decides whether `init --from` copies it to a new stack:
  *
- * - `cluster`: never, because the new cluster would share a name, an account or data with the old one.
+ * - `cluster`: never, because the new cluster would share a name, an account, a key or data with the old one.
  * - `region`: only within the region.
- * - `project`: not to another project, if the value is an account in the old one.
  * - `team`: always.
  */
-export type Owner = "cluster" | "region" | "project" | "team";
+export type Owner = "cluster" | "region" | "team";
+
+/** A second cluster with the same CA would issue certificates that have full access to the first one's etcd. */
+export const CA_SETTINGS = {
+  caTrusted: "cluster",
+  caActive: "cluster",
+  caCertificates: "cluster",
+  caPrivateKeys: "cluster",
+} as const;
 
 /** The type requires every setting, so that a new one is not copied just because nobody thought about it. */
 export const BELONGS_TO: Readonly<Record<keyof SettingValues, Owner>> = {
@@ -18,7 +25,9 @@ export const BELONGS_TO: Readonly<Record<keyof SettingValues, Owner>> = {
   acceptDataLoss: "cluster",
   backupBucket: "cluster",
   restoreFrom: "cluster",
-  osLoginServiceAccount: "project",
+  // The copy's people would get to impersonate this account, which logs in to the old controllers as root.
+  osLoginServiceAccount: "cluster",
+  ...CA_SETTINGS,
   controllerCount: "team",
   region: "team",
   networkName: "team",
@@ -48,10 +57,6 @@ export const BELONGS_TO: Readonly<Record<keyof SettingValues, Owner>> = {
   certValidityHours: "team",
   certEarlyRenewalHours: "team",
   caValidityHours: "team",
-  caTrusted: "team",
-  caActive: "team",
-  caCertificates: "team",
-  caPrivateKeys: "team",
   memberDnsNames: "team",
   peerMembersOnly: "team",
   exportCaKey: "team",

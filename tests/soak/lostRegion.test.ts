@@ -5,6 +5,7 @@ import { parse, stringify } from "yaml";
 import { IAP_SOURCE_RANGE } from "../../core/etcd/topology.ts";
 import { readToolchain } from "../../lab/commands/shared/toolchain.ts";
 import { GATEWAY } from "../../lab/hosts/names.ts";
+import { nextCommands } from "../cannedGoogle/backups.ts";
 import { memberOf } from "../cannedGoogle/cloud.ts";
 import { shortcuts } from "../cannedGoogle/shortcuts.ts";
 import { INIT, World, YOU } from "../cannedGoogle/world.ts";
@@ -105,7 +106,12 @@ test("the runbook brings the data of a stack with default settings to a protecte
   const prepare = filledIn(manualBlock("prepare-new-stack"), { ON_CALL: "group:oncall@example.com" })
     .replace(/^NEW_REGION=.*/m, "NEW_REGION=europe-west1")
     .replace(" init ", " init --yes ");
-  await laptop.must(`source Pulumi.prod.env\n${prepare}`);
+  const next = nextCommands(await laptop.must(`source Pulumi.prod.env\n${prepare}`));
+  expect(next.slice(1)).toEqual(["source ./Pulumi.prod2.env"]);
+  expect(fileOf("prod2").config).toMatchObject({
+    "etcd-on-gce:subnetCidr": "10.241.0.0/24",
+    "etcd-on-gce:apiServerSourceRanges": "10.241.0.32/28",
+  });
   await createInLab("prod2");
 
   const shell = "STACK=prod2\nsource Pulumi.prod2.env\n";

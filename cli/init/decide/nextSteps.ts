@@ -15,35 +15,49 @@ export function nextSteps(situation: Situation, draft: Draft, results: readonly 
   const { stack, dir } = situation.local;
   const hasWarnings = results.some(({ status }) => status === "warning");
   const pullRequest = draft.pullRequest ?? settingsPullRequest(situation, draft);
+  const { commands: own, choice = [] } = situation.hasResources
+    ? { commands: forRunningStack(situation, draft) }
+    : forNewStack(situation, draft);
   const commands = [
     ...(situation.facts.shell.isInProject ? [] : [`cd ${shellQuote(dir)}`]),
-    ...(situation.hasResources ? forRunningStack(situation, draft) : forNewStack(situation, draft)),
+    ...own,
     ...(pullRequest?.commands ?? []),
   ];
-  const lines = [`\nThe stack ${stack} is ready.`, ...notesOf(situation, draft, hasWarnings), "Next:"];
-  const last = pullRequest ? `${pullRequest.last}\n` : "";
-  return `${lines.join("\n")}\n  ${commands.join(" &&\n  ")}\n${last}`;
+  return [
+    `\nThe stack ${stack} is ready.`,
+    ...notesOf(situation, draft, hasWarnings),
+    `Next:\n  ${commands.join(" &&\n  ")}`,
+    ...choice,
+    pullRequest ? `${pullRequest.last}\n` : "",
+  ].join("\n");
 }
 
+/** A copy may have to replace a cluster that is down, so its commands stop before they would create an empty one. */
 function forNewStack(
   situation: Situation,
   { newSettings, earlierBackups, beforeUp, afterUp }: Draft,
-): string[] {
-  const { local, settings } = situation;
+): { commands: string[]; choice?: string[] } {
+  const { local, settings, copy } = situation;
   const target = { stack: stackName(situation) };
   const hasBackups = !!newSettings.backupBucket || isSetInFile(local, "backupBucket");
   // Unlike `pulumi up`, `restore` lets the controllers read the backup.
   const source = earlierBackups ? "latest" : settings.restoreFrom;
-  return [
-    ...sourceLines(situation),
-    ...beforeUp,
-    // Without a value, Pulumi asks for one.
-    asksForRanges(situation) && configSet(situation, "apiServerSourceRanges"),
+  // Without a value, Pulumi asks for one.
+  const ranges = asksForRanges(situation) ? [configSet(situation, "apiServerSourceRanges")] : [];
+  const prepare = [...sourceLines(situation), ...beforeUp, ...ranges];
+  const create = [
     source ? toolCommand(`restore ${shellQuote(source)}`, target) : pulumiCommand("up", target),
     ...afterUp,
     settings.deletionProtection && canSee(local) && toolCommand("verify", target),
     hasBackups && !source && canSee(local) && toolCommand("restore latest --dry-run", target),
   ].filter((command) => command !== false);
+  if (!copy || source) return { commands: [...prepare, ...create] };
+  const choice = [
+    "Then create the cluster in one of these ways:",
+    `- From a backup of ${copy.from}, as in an outage: \`${toolCommand("restore gs://…", target)}\`. See docs/operate/disasters.md#the-region-is-down`,
+    `- Empty: \`${create.join(" && ")}\``,
+  ];
+  return { commands: prepare, choice };
 }
 
 /** `init` changes no setting of a running stack, so it prints the commands that do. */
@@ -146,15 +160,18 @@ function programArguments({ settings, hasResources }: Situation, { zones, newSet
     .join(", ");
 }
 
-/** An empty line counts as an answer, as when the API servers run on the controllers. */
+/** An empty line counts as an answer, as when the API servers run on the controllers. A copy's subnet may still change. */
 function asksForRanges(situation: Situation): boolean {
-  return isLeftOpen(situation, "apiServerSourceRanges");
+  return !situation.copy && isLeftOpen(situation, "apiServerSourceRanges");
 }
 
 /** The tool applies an env file by itself only if the stack's file names the project, which `init` sets only for a new stack. */
-function sourceLines({ local, hasResources, facts }: Situation): string[] {
+function sourceLines({ local, hasResources, facts, copy }: Situation): string[] {
   const namesProject = !hasResources || local.provider.project !== undefined;
-  return namesProject && facts.shell.hasStackEnvironment ? [] : [`source ./Pulumi.${local.stack}.env`];
+  // A copy's `Next:` may have no other command.
+  return namesProject && facts.shell.hasStackEnvironment && !copy
+    ? []
+    : [`source ./Pulumi.${local.stack}.env`];
 }
 
 function configSet(situation: Situation, name: string): string {

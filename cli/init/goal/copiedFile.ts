@@ -1,9 +1,8 @@
 // Turns the old stack's file into the new one's.
 
 import { isObject, record } from "../../../core/json.ts";
-import { projectOfAccount } from "../../../core/serviceAccounts.ts";
 import { BELONGS_TO, type Owner } from "../../../core/settings/copies.ts";
-import { defaultSettings, SECRET_SETTING, SETTINGS } from "../../../core/settings/index.ts";
+import { defaultSettings, SETTINGS } from "../../../core/settings/index.ts";
 import { parsePulumiYaml } from "../../preflight/pulumiYaml.ts";
 import { isEncrypted } from "../../preflight/stackFile.ts";
 import { canSee, type LocalProject, type StackFiles } from "./localProject.ts";
@@ -12,6 +11,13 @@ import { StackDocument } from "./stackDocument.ts";
 
 /** The fields in which Pulumi records a stack's key. */
 const KEY_FIELDS = ["secretsprovider", "encryptedkey", "encryptionsalt"];
+/** The copy's state would give the old stack's credentials for Google to everyone who can read it. */
+const OWNERS: Readonly<Record<string, Owner>> = {
+  ...BELONGS_TO,
+  "gcp:zone": "region",
+  "gcp:credentials": "cluster",
+  "gcp:accessToken": "cluster",
+};
 const MAX_PREFIX_LENGTH = 14;
 
 /** A key of `config`, and the keys of the maps below it. */
@@ -37,7 +43,7 @@ export interface StackTexts {
 
 export interface CopiedFile {
   readonly text: string;
-  /** The keys that were left out because they belong to the old cluster, its region or its project. */
+  /** The keys that were left out because they belong to the old cluster or its region. */
   readonly dropped: readonly string[];
   /** Undefined unless another stack is in the project. */
   readonly namePrefix: string | undefined;
@@ -52,6 +58,9 @@ export function copiedFile(request: CopyRequest): CopiedFile {
   const dropped = Object.keys(config).filter((key) => staysBehind(request, key, config[key]));
   for (const path of [...dropped.map((key) => [key]), ...secretsToSet(request)])
     file.delete(["config", ...path]);
+  // The environments that a stack imports from Pulumi ESC can hold any of its settings and secrets.
+  if ("environment" in record(parsePulumiYaml(texts.old))) dropped.push("environment");
+  file.delete(["environment"]);
   // A stack that the user has just created keeps its own key.
   const own = record(parsePulumiYaml(texts.own));
   for (const field of KEY_FIELDS) {
@@ -95,14 +104,9 @@ export function settingIn({ name }: LocalProject, key: string): string {
 }
 
 /** An empty value names nothing of the old cluster, and may be the team's decision to go without backups. */
-function staysBehind({ local, old, project, region }: CopyRequest, key: string, value: unknown): boolean {
-  const owners: Readonly<Record<string, Owner>> = { ...BELONGS_TO, "gcp:zone": "region" };
-  const owner = owners[settingIn(local, key)];
-  if (value === "") return false;
-  if (owner === "region") return region !== regionOf(old);
-  if (owner === "project")
-    return project !== old.provider.project && projectOfAccount(String(value)) === old.provider.project;
-  return owner === "cluster";
+function staysBehind({ local, old, region }: CopyRequest, key: string, value: unknown): boolean {
+  const owner = OWNERS[settingIn(local, key)];
+  return value !== "" && (owner === "cluster" || (owner === "region" && region !== regionOf(old)));
 }
 
 /** The old stack's secrets that the new one needs too. Only the old stack's key can decrypt them. */
@@ -111,8 +115,7 @@ export function secretsToSet(request: CopyRequest): ConfigPath[] {
     if (isObject(value) && !("secure" in value))
       return Object.entries(value).flatMap(([name, inner]) => below([...path, name], inner));
     // A secret that the old file has in plain text stays behind too, because a dry run prints the copy.
-    const isPlainSecret = settingIn(request.local, path[0]) === SECRET_SETTING || hasCredentials(value);
-    return isEncrypted(value) || isPlainSecret ? [path] : [];
+    return isEncrypted(value) || hasCredentials(value) ? [path] : [];
   };
   return Object.entries(configIn(request.texts.old))
     .filter(([key, value]) => !staysBehind(request, key, value) && !/^gcp:(project|region)$/.test(key))

@@ -2,7 +2,8 @@ import { appendFileSync, existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { nextCommands } from "../../cannedGoogle/backups.ts";
-import { INIT, PROJECT, World } from "../../cannedGoogle/world.ts";
+import { memberOf } from "../../cannedGoogle/cloud.ts";
+import { INIT, PROJECT, World, YOU } from "../../cannedGoogle/world.ts";
 
 // `init --from` as a whole. init/copy.test.ts has the decisions about each setting.
 
@@ -36,12 +37,14 @@ test("a copy beside prod shares no bucket, key, account or name with it, and a r
   expect(parse(laptop.read(NEW)).secretsprovider).toMatch(/cryptoKeys\/etcd-staging$/);
   expect(laptop.read("Pulumi.staging.env")).toContain(`gs://${PROJECT}-pulumi-staging`);
   expect([laptop.read(OLD), output]).toEqual([old, expect.stringContaining("also exports TEAM_PROXY.")]);
-  expect(nextCommands(output).slice(1, 3)).toEqual([
+  expect(nextCommands(output).slice(1)).toEqual([
     "source ./Pulumi.staging.env",
     "pulumi config set --stack staging --secret team:token",
   ]);
-
-  expect(output).toContain("before you run `pulumi up`, unless you are recovering from an outage.");
+  expect(output).toMatch(
+    /^- From a backup of prod.* restore .*\n- Empty: `pulumi up --stack staging && .* verify /m,
+  );
+  expect(output).toContain("before you create the cluster, unless you are recovering from an outage.");
 
   google.changes.length = 0;
   expect(await laptop.must(COPY)).toContain("is not copied again");
@@ -80,6 +83,45 @@ test("after it has stopped for a subnet in the old region, the same command keep
   expect(configOf(NEW)).toMatchObject({
     "etcd-on-gce:subnetwork": subnet("europe-west1"),
     "etcd-on-gce:zones": "europe-west1-b,europe-west1-c,europe-west1-d",
+  });
+});
+
+describe("a copy in another project", () => {
+  const OTHER = "my-staging-project";
+  const command = `${COPY} --project ${OTHER} --on-call group:staging@example.com`;
+  const subnetIn = (project: string) => `projects/${project}/regions/us-west1/subnetworks/etcd`;
+  const rolesIn = (project: string) =>
+    world.google
+      .get(world.google.project(project).name)
+      .bindings.filter(({ members }) => members.includes("group:staging@example.com"))
+      .map(({ role }) => role);
+  function setInProd(name: string, value: string): void {
+    if (name === "subnetwork") world.google.add(value, world.google.project(String(value.split("/")[1])));
+    appendFileSync(pathOf(OLD), `  gcp:project: ${PROJECT}\n  etcd-on-gce:${name}: ${value}\n`);
+  }
+  beforeEach(() => {
+    for (const project of [OTHER, "my-host-project"].map((id) => world.addProject(id))) {
+      world.google.grant(project.name, memberOf(YOU), "roles/owner");
+      world.enableApis(project);
+    }
+  });
+
+  test.each([
+    ["subnetwork", subnetIn(PROJECT)],
+    ["diskKmsKey", `projects/${PROJECT}/locations/us-west1/keyRings/disks/cryptoKeys/etcd`],
+  ])("stops for a %s in the old project, unless it is shared on purpose", async (name, value) => {
+    setInProd(name, value);
+    const { exitCode, all } = await world.laptop.type(command);
+    expect([exitCode, rolesIn(PROJECT), rolesIn(OTHER)]).toEqual([1, [], []]);
+    expect(all).toMatch(new RegExp(`PROBLEM .*${name} is in ${PROJECT}.*\\n.*on purpose, add --force`));
+    await world.laptop.must(`${command} --force`);
+    expect(configOf(NEW)[`etcd-on-gce:${name}`]).toBe(value);
+  });
+
+  test("keeps a Shared VPC in a third project", async () => {
+    setInProd("subnetwork", subnetIn("my-host-project"));
+    await world.laptop.must(command);
+    expect([rolesIn(PROJECT), rolesIn("my-host-project")]).toEqual([[], ["roles/compute.securityAdmin"]]);
   });
 });
 

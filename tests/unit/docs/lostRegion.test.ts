@@ -3,10 +3,12 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { restore } from "../../../cli/commands/restore.ts";
 import { inNamespace, requireValidSettings } from "../../../cli/preflight/stackFile.ts";
+import { containsRange } from "../../../core/cidr.ts";
 import { parseBackup } from "../../../core/etcd/backup.ts";
 import { CONTROLLER_TAG, controllersOf } from "../../../core/etcd/topology.ts";
 import { monitoringOf } from "../../cannedGoogle/apis/monitoring.ts";
 import { CONTROLLERS } from "../../cannedGoogle/backupBucket.ts";
+import { nextCommands } from "../../cannedGoogle/backups.ts";
 import { INIT, PROJECT, World } from "../../cannedGoogle/world.ts";
 import { filledIn, manualBlock } from "../../manual/blocks.ts";
 import { envFileAfterInit } from "../../stacks/envFile.ts";
@@ -54,7 +56,10 @@ test("the fence denies both of etcd's ports on the old controllers, ahead of eve
 async function loseRegion() {
   const { google, laptop } = world;
   world.logIn(["roles/owner"]);
-  await laptop.must(`${INIT} --stack prod\nsource Pulumi.prod.env\npulumi up --stack prod`);
+  await laptop.must(`${INIT} --stack prod
+    source Pulumi.prod.env
+    pulumi config set --stack prod etcd-on-gce:apiServerSourceRanges 10.240.0.32/28
+    pulumi up --stack prod`);
   const old = settingsOf("prod");
   const inOldRegion = () =>
     [...google.resources.values()].filter(
@@ -95,6 +100,8 @@ test("with default settings, an Owner gets to the backup and a protected new sta
     serviceAccountEmail: `prod2-${CONTROLLERS}`,
     alerts: true,
   });
+  expect(nextCommands(output).slice(1)).toEqual(["source ./Pulumi.prod2.env"]);
+  expect(now.apiServerSourceRanges.map((range) => containsRange(now.subnetCidr, range))).toEqual([true]);
   expect([policiesOf("prod").length, policiesOf("prod2").length]).toEqual([3, 3]);
   expect(world.google.get(`buckets/${now.backupBucket}`).bindings).toContainEqual({
     role: "roles/storage.admin",

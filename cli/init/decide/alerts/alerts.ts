@@ -28,7 +28,7 @@ const COST =
 
 const GIVE_ON_CALL = "give --on-call group:EMAIL or user:EMAIL";
 const UNVERIFIED_NOTE =
-  "Verify the channel before you run `pulumi up`. Only then can it get the email that the cluster is down or silent, which proves that the alerts arrive.";
+  "Verify the channel before you create the cluster. Only then can it get the email that the cluster is down or silent, which proves that the alerts arrive.";
 
 const NOTHING: MonitoringFacts = { policies: [], channels: [], reporting: [] };
 
@@ -151,9 +151,9 @@ function leftOutNotes(situation: Situation, { channels, usesFallback }: PolicyCh
 function testEmailNote({ local: { stack }, project, copy }: Situation): string {
   const unless = copy ? ", unless you are recovering from an outage" : "";
   return [
-    `In about 10 minutes, an email will say that ${stack} is down or silent, and again every day until the cluster exists. It proves that the alerts arrive, so wait for it before you run \`pulumi up\`${unless}.`,
+    `In about 10 minutes, an email will say that ${stack} is down or silent, and again every day until the cluster exists. It proves that the alerts arrive, so wait for it before you create the cluster${unless}.`,
     `If none comes, look for its incident at https://console.cloud.google.com/monitoring/alerting?project=${project}`,
-    "If there is no incident, the policy is at fault. If there is one, check that the mailbox accepts alerting-noreply@google.com.",
+    "If there is no incident, the policy is at fault, so report that as a bug, and alert on etcd's metrics meanwhile. If there is one, check that the mailbox accepts alerting-noreply@google.com.",
     "To cause another email once the cluster exists, stop one of its VMs for 20 minutes, before it has clients.",
   ].join("\n");
 }

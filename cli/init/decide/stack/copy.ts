@@ -1,8 +1,8 @@
 import { shellQuote } from "../../../../core/controller/shell.ts";
 import { isInBucket } from "../../../../core/etcd/releases.ts";
-import { SECRET_SETTING, SETTINGS } from "../../../../core/settings/index.ts";
-import { toolCommand } from "../../../../core/toolCommand.ts";
-import { warning } from "../../../preflight/checkResult.ts";
+import { CA_SETTINGS } from "../../../../core/settings/copies.ts";
+import { SETTINGS } from "../../../../core/settings/index.ts";
+import { problem, warning } from "../../../preflight/checkResult.ts";
 import { exportsOf } from "../../../stack/envFile.ts";
 import { stackName } from "../../goal/backend.ts";
 import { type ConfigPath, settingIn } from "../../goal/copiedFile.ts";
@@ -31,6 +31,8 @@ export function describeCopy(local: LocalProject, { from, file, missingSecrets }
     : `Your program has to give it a namePrefix, such as ${namePrefix}`;
   return [
     names.length > 0 && `It leaves out what belongs to the cluster of ${from}: ${names.join(", ")}.`,
+    names.some((name) => name in CA_SETTINGS) &&
+      `It generates a CA of its own, so that its certificates give no access to ${from}.`,
     names.includes("osLoginServiceAccount") && "To use OS Login here too, add --os-login.",
     namePrefix && `${prefix}, because another stack is in the same project.`,
     missingSecrets.length > 0 &&
@@ -40,7 +42,7 @@ export function describeCopy(local: LocalProject, { from, file, missingSecrets }
 
 /** What a copy still lacks before its first `pulumi up`. */
 export function planCopy(situation: Situation): Part {
-  const { copy, local, settings, hasResources } = situation;
+  const { copy, local, project, settings, hasResources } = situation;
   if (!copy || hasResources) return {};
   const { from, old, missingSecrets } = copy;
   const own = exportsOf(envFileFor(situation));
@@ -51,9 +53,19 @@ export function planCopy(situation: Situation): Part {
     !!settings.subnetwork &&
     settings.subnetwork === SETTINGS.subnetwork.read(old.settings.subnetwork) &&
     settings.subnetCidr === (old.settings.subnetCidr ?? SETTINGS.subnetCidr.default);
-  const restore = toolCommand("restore gs://…", { stack: stackName(situation) });
+  const inOldProject = (["subnetwork", "diskKmsKey"] as const).filter(
+    (name) =>
+      project !== old.provider.project && settings[name].startsWith(`projects/${old.provider.project}/`),
+  );
   return {
     results: [
+      ...inOldProject.map((name) =>
+        problem(
+          CHECK,
+          `${name} is in ${old.provider.project}, the project of ${from}, so this stack's people and accounts would need roles there`,
+          `change it in ${copy.path}. To share it on purpose, add --force`,
+        ),
+      ),
       sharesAddresses &&
         warning(
           CHECK,
@@ -71,20 +83,15 @@ export function planCopy(situation: Situation): Part {
       variables.length > 0 &&
         `Pulumi.${from}.env also exports ${variables.join(", ")}. Add what this stack needs to Pulumi.${local.stack}.env.`,
       missingSecrets.length > 0 &&
-        `The commands below set the secrets of ${from} again. Each asks for its value, or reads the file that it names.`,
-      `To start from a backup of ${from} instead of an empty cluster, replace \`pulumi up\` with \`${restore}\`.`,
+        `The commands below set the secrets of ${from} again. Each asks for its value.`,
     ].filter((note) => note !== false),
     beforeUp: missingSecrets.map((path) => setSecret(situation, path)),
   };
 }
 
 function setSecret(situation: Situation, path: ConfigPath): string {
-  const [key, name] = path;
-  // Pulumi's prompt reads a single line, and a key in PEM format has several.
-  const input =
-    settingIn(situation.local, key) === SECRET_SETTING ? ` <~/${shellQuote(`${name ?? "ca"}-key.pem`)}` : "";
-  const flags = `--stack ${shellQuote(stackName(situation))} --secret${name === undefined ? "" : " --path"}`;
-  return `pulumi config set ${flags} ${shellQuote(pathText(path))}${input}`;
+  const flags = `--stack ${shellQuote(stackName(situation))} --secret${path.length > 1 ? " --path" : ""}`;
+  return `pulumi config set ${flags} ${shellQuote(pathText(path))}`;
 }
 
 /** The path as `pulumi config --path` reads it. */

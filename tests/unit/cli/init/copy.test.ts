@@ -90,12 +90,26 @@ config:
   expect(lines).toMatch(/zones, namePrefix, backupBucket, serviceAccountEmail.*add --os-login/s);
 });
 
-test("a copy beside the old stack keeps its zones and its account for OS Login, and gets a prefix", () => {
+test("a copy beside the old stack keeps its zones, and gets a prefix", () => {
   expect(copy().config).toMatchObject({
     "app:zones": ["us-west1-a", "us-west1-b"],
-    "app:osLoginServiceAccount": "etcd-ssh@prod-1.iam.gserviceaccount.com",
     "app:namePrefix": "staging",
   });
+});
+
+test.each(["prod-1", "staging-1"])("a copy in %s gets nothing that opens the old cluster", (project) => {
+  const old = `environment: [team/prod-secrets]
+${PROD.replace("etcd-ssh@prod-1", "etcd-ssh@logins-1")}  app:caTrusted: [2, 3]
+  app:caActive: 2
+  app:caCertificates: {ca-2: PEM}
+  app:caPrivateKeys: {ca-2: {secure: v1:AAAA}}
+  gcp:credentials: {secure: v1:AAAA}
+  gcp:accessToken: ya29.token
+`;
+  const { text, lines, missingSecrets } = copy({ old, project });
+  expect(text).not.toMatch(/app:ca|etcd-ssh|gcp:credentials|ya29|prod-secrets/);
+  expect(missingSecrets).toEqual([]);
+  expect(lines).toMatch(/gcp:accessToken, environment.*generates a CA of its own.*add --os-login/s);
 });
 
 test("a decision to go without backups is kept", () => {
@@ -139,21 +153,17 @@ test("labels that are one string get the new environment too", () => {
 });
 
 test("secrets are left out and listed, until the new stack has them", () => {
-  const old = `${PROD.replace("gs://prod-backups/x.db", "{secure: v1:AAAA}")}  app:caPrivateKeys:
-    ca-1: {secure: v1:AAAA}
-  team:db:
+  const old = `${PROD.replace("gs://prod-backups/x.db", "{secure: v1:AAAA}")}  team:db:
     host: db.internal
     pass.word: {secure: v1:AAAA}
   team:tokens: [a, {secure: v1:AAAA}]
   app:etcdDownloadBaseUrl: https://me:hunter2@mirror.example.com
 `;
   const { text, config, lines } = copy({ old });
-  expect(text).not.toMatch(/AAAA|hunter2|caPrivateKeys/);
+  expect(text).not.toMatch(/AAAA|hunter2/);
   expect(config["team:db"]).toEqual({ host: "db.internal" });
-  expect(lines).toContain(
-    'again: app:caPrivateKeys.ca-1, team:db["pass.word"], team:tokens, app:etcdDownloadBaseUrl.',
-  );
-  const own = `${text}  team:tokens: {secure: v1:BBBB}\n  app:caPrivateKeys: {ca-1: {secure: v1:BBBB}}\n`;
+  expect(lines).toContain('again: team:db["pass.word"], team:tokens, app:etcdDownloadBaseUrl.');
+  const own = `${text}  team:tokens: {secure: v1:BBBB}\n`;
   expect(copy({ old, own }).missingSecrets).toEqual([["team:db", "pass.word"], ["app:etcdDownloadBaseUrl"]]);
 });
 
