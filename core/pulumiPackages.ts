@@ -4,16 +4,14 @@ import { isOlderThan, parseVersion } from "./etcd/version.ts";
 export const SUPPORTED_PULUMI_PACKAGES = {
   // Older versions, and the stray release 4.5.0, ignore a connection's host key.
   "@pulumi/command": ["1.2.1"],
-  "@pulumi/gcp": ["9.0.0", "10.0.0"],
+  // 9.15 added a default that replaces disks and VMs, unless the provider fills it in as it reads an older state.
+  "@pulumi/gcp": ["9.32.0", "10.0.0"],
   // Older SDKs silently drop resource options that keep the members from being replaced at the same time.
   "@pulumi/pulumi": ["3.248.0"],
   "@pulumi/tls": ["5.0.1"],
 } as const;
 
 export type PulumiPackage = keyof typeof SUPPORTED_PULUMI_PACKAGES;
-
-/** From this version on, the provider fills in the default that 9.15 added when it reads an older state. */
-const RECOMMENDED_GCP = "9.32.0";
 
 export interface InstalledPackage {
   readonly name: PulumiPackage;
@@ -32,7 +30,7 @@ export function unsupportedPackages(installed: readonly InstalledPackage[]): str
   const lines = unsupported.map(
     ({ name, version }) => `  - ${name}: got ${version}, but needs ${supportedRange(name)}`,
   );
-  const wanted = unsupported.map(({ name }) => `'${name}@${supportedRange(name)}'`);
+  const wanted = unsupported.map((each) => `'${each.name}@${rangeToInstall(each)}'`);
   return [
     "EtcdCluster does not support the installed Pulumi packages; nothing was changed:",
     ...new Set(lines),
@@ -40,16 +38,11 @@ export function unsupportedPackages(installed: readonly InstalledPackage[]): str
   ].join("\n");
 }
 
-/** Warns about versions that are supported, but have known defects. */
-export function packageWarnings(installed: readonly InstalledPackage[]): string[] {
-  return installed.flatMap(({ name, version }) => {
-    const release = releaseOf(version);
-    if (name !== "@pulumi/gcp" || !release || !isOlderThan(release, RECOMMENDED_GCP)) return [];
-    return [
-      `${name} ${version} can replace disks and VMs although their settings have not changed. ` +
-        `Upgrade straight to ${RECOMMENDED_GCP} or later, as a change of its own: \`npm install '${name}@^${RECOMMENDED_GCP}'\``,
-    ];
-  });
+/** Stays within the installed major version if that is supported, because a provider's next one may replace resources. */
+function rangeToInstall({ name, version }: InstalledPackage): string {
+  const major = releaseOf(version)?.major;
+  const oldest = SUPPORTED_PULUMI_PACKAGES[name].find((each) => parseVersion(each)?.major === major);
+  return oldest ? `^${oldest}` : supportedRange(name);
 }
 
 /** Whether the component accepts this version of a package. */

@@ -4,7 +4,6 @@ import { dirname } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import {
   type PulumiPackage,
-  packageWarnings,
   SUPPORTED_PULUMI_PACKAGES,
   unsupportedPackages,
 } from "../../core/pulumiPackages.ts";
@@ -31,7 +30,6 @@ export function requirePulumiPackages(): void {
   });
   const problem = unsupportedPackages(installed);
   if (problem) throw runError(problem);
-  for (const warning of packageWarnings(installed)) void pulumi.log.warn(warning);
 }
 
 /** Ends the run if the Pulumi CLI is too old. A program of the user's own may have no `requiredPulumiVersion`. */

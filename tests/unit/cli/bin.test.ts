@@ -2,7 +2,7 @@ import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
-import { ROOT } from "../repository.ts";
+import { ROOT, read } from "../repository.ts";
 
 // What cli/bin.js says where the tool cannot start.
 
@@ -14,6 +14,7 @@ beforeEach(() => {
     "package.json",
     "cli/bin.js",
     "cli/main.ts",
+    "cli/requireNode.js",
     "components/engine/compileCache.js",
   ])
     cpSync(join(ROOT, file), join(copy, file));
@@ -28,6 +29,15 @@ test("an old Node.js is refused before anything is loaded", async () => {
   expect(await node("-e", script)).toMatchObject({
     exitCode: 2,
     stderr: expect.stringContaining("needs Node.js 26 or later, but this is 18.20.8"),
+  });
+});
+
+test("`npm run new` refuses an old Node.js before it loads any TypeScript", async () => {
+  const old = 'data:text/javascript,Object.defineProperty(process.versions, "node", { value: "22.20.0" })';
+  const [, ...args] = JSON.parse(read("package.json")).scripts.new.split(" ");
+  expect(await node("--import", old, ...args, "../etcd")).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining("needs Node.js 26 or later, but this is 22.20.0"),
   });
 });
 

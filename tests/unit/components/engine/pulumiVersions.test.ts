@@ -1,4 +1,3 @@
-import * as pulumi from "@pulumi/pulumi";
 import { requirePulumiPackages } from "../../../../components/engine/pulumiVersions.ts";
 
 let mockGcpVersion: string;
@@ -11,12 +10,9 @@ jest.mock("node:fs", () => {
   return { ...fs, readFileSync };
 });
 
-test.each([
-  ["9.14.0", [[expect.stringContaining("@pulumi/gcp 9.14.0 can replace disks and VMs")]]],
-  ["10.1.0", []],
-])("a program with @pulumi/gcp %s runs, and is warned only about a known defect", (version, warnings) => {
-  mockGcpVersion = version;
-  const warn = jest.spyOn(pulumi.log, "warn").mockClear().mockResolvedValue();
-  requirePulumiPackages();
-  expect(warn.mock.calls).toEqual(warnings);
+test("a program is refused if its @pulumi/gcp can replace disks and VMs", () => {
+  mockGcpVersion = "9.31.0";
+  expect(requirePulumiPackages).toThrow("@pulumi/gcp: got 9.31.0, but needs ^9.32.0");
+  mockGcpVersion = "9.32.0";
+  expect(requirePulumiPackages).not.toThrow();
 });
