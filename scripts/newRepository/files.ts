@@ -25,7 +25,12 @@ const ONLY_HERE = "\n# `npm run new` leaves out the rest.\n";
 const PROGRAM = `import { EtcdCluster, stackSettings } from "etcd-on-gce";
 
 // The stack's settings come from Pulumi.STACK.yaml: docs/operate/settings.md.
-export default new EtcdCluster("etcd", stackSettings()).outputs();
+const cluster = new EtcdCluster("etcd", stackSettings());
+
+export default {
+  ...cluster.outputs(),
+  // Add your own stack outputs here. Pulumi refuses a named export beside this one.
+};
 `;
 
 const TSCONFIG = `// Node.js runs index.ts as it is, so this file is only for editors.
