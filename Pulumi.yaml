@@ -152,9 +152,6 @@ config:
   metricsSourceRanges:
     default: []
     description: Address ranges that may scrape etcd's metrics on port 2381.
-  sshReach:
-    default: internal
-    description: "How Pulumi connects to the controllers: internal (from inside the VPC), iap (from anywhere, through gcloud), external (public addresses) or bastion."
   sshSourceRanges:
     default: [35.235.240.0/20]
     description: Address ranges that may reach port 22, in addition to subnetCidr. The default is Google's range for IAP.

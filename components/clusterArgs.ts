@@ -67,6 +67,8 @@ interface SplitArgs {
   readonly inputs: SettingInputs;
   /** The outputs that the plan does not wait for. */
   readonly late: readonly string[];
+  /** Whether `sshReach` was left out, and has its default in `settings`. */
+  readonly isReachUnset: boolean;
   /** Resolves once all other outputs have, and have been validated. */
   readonly resolved: Promise<ResolvedSettings>;
   /** A `dependsOn` for the resources that those outputs come from, so that `destroy` deletes the cluster first. */
@@ -111,7 +113,7 @@ export function splitArgs(args: Partial<EtcdClusterArgs>): SplitArgs {
   };
   // The SDK records the dependencies of an output in `dependsOn`, and flattens the list that it resolves to.
   const sources = awaited.map(([, given]) => asOutput(given).apply(() => [] as unknown as pulumi.Resource));
-  return { settings, warnings, inputs, late, resolved, sources };
+  return { settings, warnings, inputs, late, isReachUnset: args.sshReach === undefined, resolved, sources };
 }
 
 const asOutput = (value: unknown) => pulumi.output(value) as pulumi.Output<unknown>;

@@ -2,7 +2,7 @@
  * The release of this program, which is the newest one in UPGRADING.md. It is not read from package.json, where a fork
  * may have a version of its own.
  */
-export const PROGRAM_RELEASE = "0.16.0";
+export const PROGRAM_RELEASE = "0.17.0";
 
 /** The start of the warning below. The tool finds the warning among the messages of a preview by it. */
 export const OLDER_CHECKOUT = "This checkout is older than the stack:";

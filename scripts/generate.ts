@@ -30,13 +30,12 @@ export const GENERATED: readonly GeneratedPart[] = [
 /**
  * Renders the `config` section of Pulumi.yaml. It declares no types, because Pulumi would check them before the
  * program runs, reporting one error at a time and no fix. Its keys have no namespace, so that renaming the project
- * needs no change here.
+ * needs no change here. `sshReach` is left out, because the program has to know whether a stack has set it.
  */
 function renderConfig(): string {
-  const blocks = TABLE.map(([name, { default: value, description }]) => [
-    name,
-    { default: value, description },
-  ]);
+  const blocks = TABLE.filter(([name]) => name !== "sshReach").map(
+    ([name, { default: value, description }]) => [name, { default: value, description }],
+  );
   const yaml = new Document(Object.fromEntries(blocks));
   visit(yaml, {
     Collection: (_key, node, path) => {

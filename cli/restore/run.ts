@@ -187,9 +187,10 @@ function requireReplaceable(context: RestoreContext): void {
 /** `--outside` does not apply to `pulumi up`, which would time out only after etcd has been stopped. */
 function requireRouteForPulumi({ options, facts, stack }: RestoreContext): void {
   if (!options.outside || !facts.pulumiConnectsInside) return;
+  // An unset setting does not switch this cluster to IAP: its program either passes "internal" itself, or is refused.
   if (!["", "internal"].includes(stack.config("sshReach"))) return;
   throw new Error(
-    '--outside: a restore runs `pulumi up`, which cannot reach the controllers from outside the VPC while sshReach is "internal". ' +
+    '--outside: a restore runs `pulumi up`, which cannot reach the controllers from outside the VPC while this cluster uses sshReach "internal". ' +
       'Nothing was changed. Restore from inside the VPC, or set sshReach to "iap" first: docs/operate/networks-and-ssh.md#ssh-access',
   );
 }

@@ -10,20 +10,22 @@ import { requireGcloud } from "../resources/iapTunnel.ts";
 import { requireOsLoginAccount } from "../resources/osLogin.ts";
 import { observe } from "./observe.ts";
 
-/** What a preview cannot see yet, because the same run would create it. */
-interface Pending {
+/** What the settings' values do not show about the component's arguments and options. */
+interface Declaration {
   /** The settings that are unknown outputs. */
   readonly unknown?: readonly string[];
   /** The settings that are outputs which the plan does not wait for. */
   readonly late?: readonly string[];
   /** Whether all resources in the component's `dependsOn` exist. */
   readonly dependenciesExist?: boolean;
+  /** Whether `sshReach` was left out. */
+  readonly isReachUnset?: boolean;
 }
 
 /** Observes the cluster and plans the run. If the plan is refused, this stops the run, even in a preview. */
 export async function acceptedPlan(
   settings: Settings,
-  { unknown = [], late = [], dependenciesExist = true }: Pending,
+  { unknown = [], late = [], dependenciesExist = true, isReachUnset = false }: Declaration,
   component: pulumi.Resource,
   name: string,
 ): Promise<Plan> {
@@ -36,7 +38,7 @@ export async function acceptedPlan(
   );
   // This comes before any refusal, which the older release may be the cause of.
   warnOfOlderCheckout(seen.last?.outputs?.programRelease);
-  const plan = planOf({ ...seen, unknown, late }, settings);
+  const plan = planOf({ ...seen, unknown, late, isReachUnset }, settings);
   if (plan.refusals.length > 0) await endRun([REFUSED_TITLE, ...plan.refusals].join("\n"));
   if (settings.osLoginServiceAccount) await requireOsLoginAccount(settings.osLoginServiceAccount, component);
   const createsVm = Object.values(seen.controllers).some(({ vm }) => !vm);

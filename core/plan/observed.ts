@@ -73,6 +73,8 @@ export interface Observed {
   readonly unknown?: readonly string[];
   /** Settings that are outputs which the plan does not wait for. It sees their defaults instead. */
   readonly late?: readonly string[];
+  /** Neither the stack nor the program sets `sshReach`, so the settings have its default. */
+  readonly isReachUnset?: boolean;
   /** The project in which the provider looks things up. Only read once an `up` has succeeded. */
   readonly project?: string | undefined;
   /** The region that the provider's own configuration names. */

@@ -5,7 +5,7 @@ import { settingChanges } from "./changes.ts";
 import { type ControllerPlan, controllerPlans } from "./controllerPlan.ts";
 import { type DataDisks, replacedDisks } from "./dataDisks.ts";
 import { emptiedLabelWarnings } from "./emptiedLabels.ts";
-import { unreachableNetworkWarning } from "./firstRun.ts";
+import { missingSafeguardsWarning, unreachableNetworkWarning } from "./firstRun.ts";
 import { widenedSubnetProblem } from "./foundations.ts";
 import { generationOf, hasDisks, isFounded } from "./generation.ts";
 import type { LastRun } from "./lastRun.ts";
@@ -96,6 +96,7 @@ export function planOf(observed: Observed, settings: Settings): Plan {
       ...oldSettingWarnings(observed, settings),
       regionWarning(observed, settings),
       unreachableNetworkWarning(observed, settings),
+      missingSafeguardsWarning(observed, settings),
     ].filter(Boolean),
     changes: last
       ? [

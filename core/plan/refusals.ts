@@ -3,6 +3,7 @@ import { controllersOf } from "../etcd/topology.ts";
 import { parseVersion } from "../etcd/version.ts";
 import { type Settings, settingNamed } from "../settings/index.ts";
 import { type DataDisks, dataLossProblem, isReplaced, replacedDisks } from "./dataDisks.ts";
+import { defaultReachProblem } from "./defaultReach.ts";
 import {
   immutableSettingsProblem,
   leftoverProblem,
@@ -47,7 +48,8 @@ export function refusalsOf(
   const localSsd = localSsdProblem(observed, settings);
   const account = ownAccountProblem(observed, settings);
   const suspended = suspendedVmProblems(observed);
-  return [restore, localSsd, account, ...suspended, ...clusterProblems, ...ownCa].filter(Boolean);
+  const reach = defaultReachProblem(observed);
+  return [restore, localSsd, account, reach, ...suspended, ...clusterProblems, ...ownCa].filter(Boolean);
 }
 
 function replacedDisksProblem(

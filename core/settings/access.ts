@@ -51,9 +51,9 @@ export const ACCESS = {
     each: checkRange,
   }),
   sshReach: choice(["internal", "iap", "external", "bastion"], "use internal, iap, external or bastion", {
-    default: "internal",
+    default: "iap",
     description:
-      "How Pulumi connects to the controllers: internal (from inside the VPC), iap (from anywhere, through gcloud), external (public addresses) or bastion.",
+      "How Pulumi connects to the controllers: iap (from anywhere, through gcloud), internal (from inside the VPC), external (public addresses) or bastion.",
     effect: "reach",
     takesAway: lostReach,
   }),
@@ -114,12 +114,14 @@ function asRange(text: string): string {
 
 function checkSshSources(ranges: readonly string[], report: ReportProblem, { sshReach }: Settings): void {
   if (ranges.length === 0) report(ranges, "write the ranges from which Pulumi or the bastion connects");
-  if (sshReach === "external" && ranges.join() === IAP_SOURCE_RANGE) {
+  else if (sshReach === "external" && ranges.join() === IAP_SOURCE_RANGE) {
     const why = 'sshReach "external" connects to public addresses, but this is the IAP range';
     report(ranges, `${why}; write the address of the machine that runs Pulumi`);
-  }
-  if (sshReach === "iap" && !ranges.some((range) => containsRange(range, IAP_SOURCE_RANGE)))
-    report(ranges, `sshReach "iap" connects from ${IAP_SOURCE_RANGE}; add it`);
+  } else if (sshReach === "iap" && !ranges.some((range) => containsRange(range, IAP_SOURCE_RANGE)))
+    report(
+      ranges,
+      `sshReach "iap", which is the default, connects from ${IAP_SOURCE_RANGE}; add it, or set sshReach to the route that you use`,
+    );
 }
 
 function lostReach(was: string, now: string): Loss | undefined {

@@ -5,8 +5,6 @@ const config = new pulumi.Config();
 
 /** A cluster in your own program. Settings that are left out get their defaults. */
 const cluster = new EtcdCluster("etcd", {
-  // Connect through gcloud's IAP tunnel. The default, "internal", works only from inside the cluster's network.
-  sshReach: "iap",
   labels: { team: config.require("team") },
   etcdVersion: config.get("etcdVersion") ?? "3.6.18",
   etcdDownloadBaseUrl: config.get("mirror"),

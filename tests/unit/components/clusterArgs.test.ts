@@ -54,7 +54,7 @@ const MADE = {
   vmMetadata: "enable-osconfig=TRUE",
   apiServerSourceRanges: "10.1.0.0/24,10.2.0.7/32",
   metricsSourceRanges: "10.3.0.0/24",
-  sshSourceRanges: "10.4.0.0/24",
+  sshSourceRanges: "35.235.240.0/20,10.4.0.0/24",
 };
 const { output } = pulumi;
 const SELF_LINK = "https://www.googleapis.com/compute/v1/";
@@ -70,7 +70,7 @@ const withOutputs = () =>
     vmMetadata: { "enable-osconfig": output("TRUE") },
     apiServerSourceRanges: ["10.1.0.0/24", output("10.2.0.7")],
     metricsSourceRanges: [output("10.3.0.0/24")],
-    sshSourceRanges: [Promise.resolve("10.4.0.0/24")],
+    sshSourceRanges: ["35.235.240.0/20", Promise.resolve("10.4.0.0/24")],
   });
 
 test("outputs declare the same cluster as plain values, and are recorded for the next run", async () => {

@@ -88,7 +88,7 @@ describe("the default cluster", () => {
     for (const i of [0, 1, 2]) {
       for (const phase of ["install", "bootstrap", "converge"]) {
         expect(graph.one(`member-${i}-${phase}`).inputs.connection).toMatchObject({
-          value: { host: `10.240.0.1${i}`, hostKey: `ssh-ed25519 PUBLIC(controller-${i}-host-key)` },
+          value: { hostKey: `ssh-ed25519 PUBLIC(controller-${i}-host-key)` },
         });
       }
     }

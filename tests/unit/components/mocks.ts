@@ -166,10 +166,7 @@ export async function graphOf(
   const restoreStackTraces = turnOffStackTraces();
   const { exported, error } = await runToEnd(program).finally(restoreStackTraces);
   if (error !== undefined && !scenario.mayFail) throw new Error(`the program ended the run: ${error}`);
-  // `npm run test:versions` also runs these tests with a version of the provider that gets a warning of its own.
-  const warnings = warn.mock.calls
-    .map(([message]) => message)
-    .filter((text) => !text.startsWith("@pulumi/gcp "));
+  const warnings = warn.mock.calls.map(([message]) => message);
   warn.mockRestore();
   const one = (name: string) => {
     // A component and its main child share a name, and tests mean the child.

@@ -2,12 +2,6 @@ import { shippedSettings } from "../../stacks/index.ts";
 import { build } from "../components/build.ts";
 import { read } from "../repository.ts";
 
-// The real check would run this machine's gcloud.
-jest.mock("../../../components/resources/iapTunnel", () => ({
-  ...jest.requireActual("../../../components/resources/iapTunnel"),
-  requireGcloud: () => undefined,
-}));
-
 const page = read("docs/operate/first-cluster.md");
 
 test("the resource counts in the page match Pulumi.dev.yaml", async () => {

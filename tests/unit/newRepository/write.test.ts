@@ -247,7 +247,7 @@ describe("an upgrade", () => {
       "  UPGRADING.md (restored)",
       `  ${added} (overwritten)`,
     ]);
-    expect(report.match(/^## .*/gm)).toEqual(["## 0.15.0", "## 0.16.0"]);
+    expect(report.match(/^## .*/gm)).toEqual(["## 0.15.0", "## 0.16.0", "## 0.17.0"]);
     expect(text("UPGRADING.md")).toContain("- **A fork:**");
     expect(report).not.toContain("- **A fork:**");
     for (const [path, content] of Object.entries(before)) expect(text(path)).toBe(content);

@@ -42,7 +42,7 @@ const SETTINGS = {
   podCidr: "10.200.0.0/16",
   serviceCidr: "10.32.0.0/24",
   apiServerSourceRanges: [],
-  sshReach: "internal",
+  sshReach: "iap",
   sshSourceRanges: ["35.235.240.0/20"],
   sshDialErrorLimit: 60,
   bastion: {},

@@ -61,10 +61,10 @@ function withRepairedController(applied: ReadonlySet<string>): Cloud {
 export const VARIANTS: Readonly<Record<string, Variant>> = {
   "one controller": SINGLE,
 
-  "one controller without deletion protection, with IAP, OS Login and tuning": single(
+  "one controller without deletion protection, with an internal route, OS Login and tuning": single(
     {
       deletionProtection: "false",
-      sshReach: "iap",
+      sshReach: "internal",
       exportSshAccess: "true",
       osLoginServiceAccount: OS_LOGIN_ACCOUNT,
       etcdVersion: "3.6.17",

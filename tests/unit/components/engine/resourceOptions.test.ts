@@ -13,6 +13,7 @@ afterEach(() => jest.restoreAllMocks());
 
 const SMALL = {
   controllerCount: 1,
+  deletionProtection: false,
   etcdVersion: "3.5.33",
   sshReach: "external",
   sshSourceRanges: ["203.0.113.9"],

@@ -138,10 +138,10 @@ describe("index.ts", () => {
     ]);
   });
 
-  test("warns of the release's known defects, and that SSH works only from inside the new network", () => {
+  test("warns of the release's known defects, and of a protected cluster without backups", () => {
     expect(graph.warnings).toEqual([
       expect.stringContaining("etcdVersion 3.4.10 has known defects: "),
-      expect.stringContaining('Set sshReach: "iap"'),
+      expect.stringContaining("protected against deletion, but has no backups"),
     ]);
   });
 });

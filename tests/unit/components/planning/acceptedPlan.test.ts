@@ -5,8 +5,6 @@ import { type Raw, settingsOf } from "../../core/plan/cases.ts";
 import { cloudOf, outputsOf } from "../build.ts";
 import { CLOUD, type Cloud, graphOf } from "../mocks.ts";
 
-jest.mock("../../../../components/resources/iapTunnel", () => ({ requireGcloud: jest.fn() }));
-
 const IAP = { sshReach: "iap" };
 
 interface Run {
@@ -44,7 +42,7 @@ test.each<[string, Run]>([
 test.each<[string, Run]>([
   ["a run that creates no VM", {}],
   ["a preview", { cloud: oneVmGone, isPreview: true }],
-  ["a run without IAP", { settings: {}, lastOutputs: {}, cloud: CLOUD }],
+  ["a run without IAP", { settings: { sshReach: "internal" }, lastOutputs: {}, cloud: CLOUD }],
 ])("gcloud is not checked in %s", async (_, run) => {
   expect((await plan(run)).error).toBeUndefined();
   expect(requireGcloud).not.toHaveBeenCalled();

@@ -13,6 +13,8 @@ import { LOOPBACK, tunnelPort } from "../../../../core/controller/iapTunnel.ts";
 import { freePort } from "../../../../lab/tests/conformance/harness/sshServer.ts";
 import { etcdOutputs } from "../etcdOutputs.ts";
 
+jest.unmock("../../../../components/resources/iapTunnel");
+
 const mockEnds: string[] = [];
 jest.mock("../../../../components/engine/endRun", () => ({
   ...jest.requireActual("../../../../components/engine/endRun"),

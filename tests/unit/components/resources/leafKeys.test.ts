@@ -68,7 +68,7 @@ test.each([
   async (signer, caActive, isReplaced) => {
     const [older, newer] = [issue(undefined), issue(undefined)];
     const leaf = issue(signer === 9 ? older : newer, { name: "kubernetes", extensions: LEAF_EXTENSIONS });
-    const settings = { ...ROTATING, caTrusted: "9,10", caActive };
+    const settings = { ...ROTATING, caTrusted: "9,10", caActive, sshReach: "internal" };
     const end = "2099-01-01T00:00:00Z";
     const lastOutputs = {
       ...outputsOf(settings),

@@ -22,13 +22,11 @@ import { validateOutputs } from "../../../../core/contract/outputs.ts";
 import { recommendedRelease } from "../../../../core/etcd/upgrades.ts";
 import { turnOffStackTraces } from "../stackTraces.ts";
 
-// These tests forbid warnings, and `npm run test:versions -- oldest` runs them with a provider that causes one.
-jest.mock("../../../../core/pulumiPackages", () => ({
-  ...jest.requireActual("../../../../core/pulumiPackages"),
-  packageWarnings: () => [],
-}));
-
-const SMALL = { etcdVersion: `${recommendedRelease()}`, controllerCount: 1, sshReach: "iap" } as const;
+const SMALL = {
+  etcdVersion: `${recommendedRelease()}`,
+  controllerCount: 1,
+  deletionProtection: false,
+} as const;
 const SUBNET = "projects/host-project/regions/us-west1/subnetworks/shared";
 const cluster = (args: Partial<EtcdClusterArgs> = {}, opts: pulumi.ComponentResourceOptions = {}) =>
   new EtcdCluster("etcd", { ...SMALL, ...args }, opts).outputs();

@@ -4,17 +4,42 @@ import { NOTHING, type Raw, runningCluster, settingsOf } from "./cases.ts";
 const firstRunWarnings = (raw: Raw) => planOf(NOTHING, settingsOf(raw)).warnings;
 
 test("a first run into a new network warns that only machines inside it can connect, and names the setting", () => {
-  expect(firstRunWarnings({})).toEqual([expect.stringMatching(/^sshReach is "internal".*sshReach: "iap"/)]);
+  expect(firstRunWarnings({ sshReach: "internal" })).toEqual([
+    expect.stringMatching(/^sshReach is "internal".*sshReach: "iap"/),
+  ]);
 });
 
 test.each<Raw>([
-  { sshReach: "iap" },
+  {},
   { sshReach: "external", sshSourceRanges: "203.0.113.7" },
-  { subnetwork: "projects/p/regions/us-west1/subnetworks/s" },
+  { sshReach: "internal", subnetwork: "projects/p/regions/us-west1/subnetworks/s" },
 ])("a first run with %j does not warn", (raw) => {
   expect(firstRunWarnings(raw)).toEqual([]);
 });
 
 test("once a run has reached the controllers, there is no warning", () => {
-  expect(planOf(runningCluster(), settingsOf()).warnings).toEqual([]);
+  const raw = { sshReach: "internal" };
+  expect(planOf(runningCluster(raw), settingsOf(raw)).warnings).toEqual([]);
+});
+
+describe("a protected cluster", () => {
+  const PROTECTED = { deletionProtection: "true", serviceAccountEmail: "vms@p.iam.gserviceaccount.com" };
+  const BACKUPS = { backupBucket: "my-backups" };
+  const ALERTS = { alerts: "true" };
+
+  test.each<[Raw, RegExp]>([
+    [{}, /has no backups \(\S+\) and no alerts \(\S+\)\. .*`init`/],
+    [BACKUPS, /has no alerts \(\S+\)\. .*`init`/],
+    [ALERTS, /has no backups \(\S+\)\. .*`init`/],
+  ])("with %j is told what it lacks, by its first run only", (safeguards, warning) => {
+    const raw = { ...PROTECTED, ...safeguards };
+    expect(firstRunWarnings(raw)).toEqual([expect.stringMatching(warning)]);
+    expect(planOf(runningCluster(raw), settingsOf(raw)).warnings).toEqual([]);
+  });
+
+  test("gets no warning if it has both, even if its bucket is the output of another resource", () => {
+    expect(firstRunWarnings({ ...PROTECTED, ...BACKUPS, ...ALERTS })).toEqual([]);
+    const settings = settingsOf({ ...PROTECTED, ...ALERTS });
+    expect(planOf({ ...NOTHING, late: ["backupBucket"] }, settings).warnings).toEqual([]);
+  });
 });

@@ -1,3 +1,4 @@
+import { IAP_SOURCE_RANGE } from "../../../../core/etcd/topology.ts";
 import { lastRunOf } from "../../../../core/plan/lastRun.ts";
 import { planOf } from "../../../../core/plan/plan.ts";
 import type { Settings } from "../../../../core/settings/index.ts";
@@ -44,7 +45,13 @@ test.each([
   [API_RANGES, "10.1.0.0/24,10.2.0.0/24", "10.1.0.0/24", API_LOSS, "in 10.2.0.0/24"],
   [API_RANGES, "10.1.0.0/24", "10.1.0.0/25,10.1.0.0/26,10.1.0.192/26", API_LOSS, "10.1.0.0/24"],
   ["metricsSourceRanges", "10.1.0.0/24", "[]", "takes away access to the metrics", "10.1.0.0/24"],
-  ["sshSourceRanges", "10.1.0.0/24", "10.1.0.0/25", "takes away SSH access", "10.1.0.0/24"],
+  [
+    "sshSourceRanges",
+    `${IAP_SOURCE_RANGE},10.1.0.0/24`,
+    `${IAP_SOURCE_RANGE},10.1.0.0/25`,
+    "takes away SSH access",
+    "10.1.0.0/24",
+  ],
   ["podCidr", "10.200.0.0/16", "10.200.0.0/17", "takes away pods' access", "10.200.0.0/16"],
   ["sshReach", "iap", "internal", "changes how SSH reaches the controllers", "iap"],
   ["networkTags", "egress,nat", "nat,proxy", "removes a network tag", "select egress"],
@@ -97,7 +104,7 @@ test.each([
   [API_RANGES, "10.1.0.0/24", "10.1.0.128/25,10.1.0.0/25"],
   [API_RANGES, "10.1.0.0/24,10.1.0.7", "10.1.0.0/24"],
   [API_RANGES, "10.1.0.0/24", "10.1.0.0/24,10.1.0.7"],
-  ["sshSourceRanges", "10.1.0.0/24,10.240.0.7", "10.1.0.0/24"],
+  ["sshSourceRanges", `${IAP_SOURCE_RANGE},10.240.0.7`, IAP_SOURCE_RANGE],
   ["podCidr", "10.200.0.0/16", "10.200.0.0/15"],
   ["podCidr", "10.240.0.128/25", "10.200.0.0/16"],
   ["subnetCidr", "10.240.0.0/24", "10.240.0.0/23"],

@@ -117,13 +117,14 @@ export const CHANGES: Readonly<Record<keyof SettingValues, Case>> = {
     says: "turning metrics on or off",
   },
   sshReach: {
-    from: { sshSourceRanges: '["203.0.113.7/32"]' },
+    from: { sshReach: "internal", sshSourceRanges: '["203.0.113.7/32"]' },
     to: { sshReach: "external", sshSourceRanges: '["203.0.113.7/32"]' },
     says: "no restart; switching to or from `external` adds or removes public addresses",
     loses: "changes how SSH reaches the controllers",
   },
   sshSourceRanges: {
-    to: { sshSourceRanges: '["10.1.0.0/24"]' },
+    from: { sshSourceRanges: "35.235.240.0/20,10.1.0.0/24" },
+    to: { sshSourceRanges: "35.235.240.0/20" },
     says: "the firewall rules change immediately",
     loses: "takes away SSH access",
   },

@@ -5,6 +5,9 @@ const WORLD = "use only the range that needs access, /8 or narrower";
 const NO_RANGE = "write the ranges from which Pulumi or the bastion connects";
 const EXTERNAL =
   'sshReach "external" connects to public addresses, but this is the IAP range; write the address of the machine that runs Pulumi';
+const NO_IAP =
+  'sshReach "iap", which is the default, connects from 35.235.240.0/20; add it, or set sshReach to the route that you use';
+const INTERNAL = { sshReach: "internal" };
 
 type Case = [raw: Record<string, string>, lines: string[]];
 
@@ -17,10 +20,13 @@ const BAD: Case[] = [
   ]),
   ...["apiServerSourceRanges", "metricsSourceRanges", "sshSourceRanges"].flatMap((name): Case[] => [
     ...["", "203.0.113.5/24", "::/0"].map(
-      (v): Case => [{ [name]: JSON.stringify([v]) }, [`${name}: got "${v}"; ${RANGE}`]],
+      (v): Case => [{ ...INTERNAL, [name]: JSON.stringify([v]) }, [`${name}: got "${v}"; ${RANGE}`]],
     ),
     ...["0.0.0.0/0", "0.0.0.0/1", "202.0.0.0/7"].map(
-      (v): Case => [{ [name]: JSON.stringify(["203.0.113.0/24", v]) }, [`${name}: got "${v}"; ${WORLD}`]],
+      (v): Case => [
+        { ...INTERNAL, [name]: JSON.stringify(["203.0.113.0/24", v]) },
+        [`${name}: got "${v}"; ${WORLD}`],
+      ],
     ),
   ]),
   [{ sshSourceRanges: "[]" }, [`sshSourceRanges: got []; ${NO_RANGE}`]],
@@ -29,10 +35,7 @@ const BAD: Case[] = [
   ),
   [{ sshReach: "external" }, [`sshSourceRanges: got ["35.235.240.0/20"]; ${EXTERNAL}`]],
   ...["203.0.113.0/24", "35.235.240.0/21"].map(
-    (v): Case => [
-      { sshReach: "iap", sshSourceRanges: JSON.stringify([v]) },
-      [`sshSourceRanges: got ["${v}"]; sshReach "iap" connects from 35.235.240.0/20; add it`],
-    ],
+    (v): Case => [{ sshSourceRanges: JSON.stringify([v]) }, [`sshSourceRanges: got ["${v}"]; ${NO_IAP}`]],
   ),
   ...["0", "-1", "201"].map(
     (v): Case => [{ sshDialErrorLimit: v }, [`sshDialErrorLimit: got ${v}; use 1 to 200`]],
@@ -55,7 +58,7 @@ test.each([
   { podCidr: "172.16.0.0/12" },
   { apiServerSourceRanges: '["11.0.0.0/8"]' },
   { apiServerSourceRanges: '["11.0.0.0/9","10.0.0.0/8","100.64.0.0/10","203.0.113.5/32"]' },
-  { sshSourceRanges: '["203.0.113.5/32"]' },
+  { ...INTERNAL, sshSourceRanges: '["203.0.113.5/32"]' },
   { sshReach: "external", sshSourceRanges: '["203.0.113.0/24"]' },
   { sshReach: "iap" },
   { sshReach: "iap", sshSourceRanges: '["203.0.113.0/24","35.192.0.0/10"]' },

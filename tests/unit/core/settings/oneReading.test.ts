@@ -32,7 +32,7 @@ const TYPED: readonly [setting: string, typed: string, clean: string][] = [
   ["extraSans", "", "[]"],
   ["apiServerSourceRanges", "10.250.0.0/24", '["10.250.0.0/24"]'],
   ["apiServerSourceRanges", "10.250.0.0 /24, 10.251.0.0/24", '["10.250.0.0/24","10.251.0.0/24"]'],
-  ["sshSourceRanges", "203.0.113.7", '["203.0.113.7/32"]'],
+  ["sshSourceRanges", "35.235.240.0/20,203.0.113.7", '["35.235.240.0/20","203.0.113.7/32"]'],
   ["caTrusted", "1", "[1]"],
   ["caTrusted", "1,2", "[1,2]"],
   ["caTrusted", '["1","2"]', "[1,2]"],
@@ -61,7 +61,7 @@ test("a program's arguments are normalized like a stack's configuration", () => 
 test.each([
   ["etcdVersion", "vv3.5.33"],
   ["subnetCidr", "10.240.0.5/24"],
-  ["sshSourceRanges", "203.0.113.0"],
+  ["sshSourceRanges", "35.235.240.0/20,203.0.113.0"],
   ["networkName", "Prod-Net"],
   ["networkName", "prod net"],
   ["etcdSha256", `${SHA}  a\n${SHA}  b`],

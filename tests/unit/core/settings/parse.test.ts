@@ -54,7 +54,7 @@ test("an empty stack gets the cluster of Kubernetes The Hard Way", () => {
     serviceCidr: "10.32.0.0/24",
     apiServerSourceRanges: [],
     metricsSourceRanges: [],
-    sshReach: "internal",
+    sshReach: "iap",
     sshSourceRanges: ["35.235.240.0/20"],
     sshDialErrorLimit: 60,
     osLoginServiceAccount: "",

@@ -28,7 +28,8 @@ function asRaw(config: Config): Record<string, string> {
 
 test("the defaults in Pulumi.yaml match the settings of an empty stack", () => {
   const declared = Object.entries(configOf("Pulumi.yaml") as Record<string, { default: unknown }>);
-  expect(declared.map(([name]) => name)).toEqual(SETTING_NAMES);
+  // With a default there, the program could not tell that a running cluster's stack has never set sshReach.
+  expect(declared.map(([name]) => name)).toEqual(SETTING_NAMES.filter((name) => name !== "sshReach"));
   const defaults = declared.map(([name, setting]) => [PREFIX + name, setting.default]);
   const raw = asRaw(Object.fromEntries(defaults));
   // Without a default, Pulumi would refuse the stack with an error of its own, which names no fix.
