@@ -9,7 +9,7 @@ import { allowSshOnlyThroughIap } from "./harness/outsideVpc.ts";
 import { sumOf } from "./harness/releasedProgram.ts";
 
 // The package and its command-line tool, installed outside the checkout. The program has two clusters: `etcd` is the
-// manual's smallest program, deployed as if from a laptop, and `green` uses an existing subnet.
+// manual's smallest program, which sets only etcdVersion, deployed as if from a laptop, and `green` uses an existing subnet.
 
 const lab = new Lab();
 const backups = new Backups(lab);
@@ -43,6 +43,7 @@ function writeProgram(accountId: string): void {
     namePrefix: "green",
     subnetwork: SUBNET,
     subnetCidr: "10.240.0.32/27",
+    sshReach: "internal",
     // The `ssh` and `etcdctl` commands connect through IAP.
     sshSourceRanges: ["10.240.0.1/32", "35.235.240.0/20"],
     backupBucket: backups.bucket,
@@ -96,7 +97,7 @@ test("the first preview shows the VMs, though their account is unknown, and does
 
 test("one up outputs both member lists, and the next has nothing to do", async () => {
   const { output } = await lab.must(...UP, "-C", program);
-  expect(output).toContain("started, controller-2, https://10.240.0.12:2380");
+  for (const member of manualBlock("member-list").trim().split("\n")) expect(output).toContain(member);
   expect(output).toContain("started, green-controller-0, https://10.240.0.42:2380");
   expect(await lab.api("GET", "zones/us-west1-a/instances/green-controller-0")).toMatchObject({
     serviceAccounts: [{ email: "first-account@etcd-lab.iam.gserviceaccount.com" }],

@@ -1,5 +1,6 @@
 import { stripVTControlCharacters } from "node:util";
 import { type GeneratedPart, htmlMarks, updateFiles } from "../../scripts/generatedParts.ts";
+import { manualBlock } from "./blocks.ts";
 import { newDevStatus, statusWithStoppedVm } from "./health.ts";
 import { initQuestion } from "./init.ts";
 import { previewInLab } from "./preview.ts";
@@ -7,6 +8,12 @@ import { restoreQuestion } from "./restore.ts";
 
 /** The output that the manual shows. The product's own code prints it, against the fakes of the unit tests. */
 export const EXAMPLES: readonly GeneratedPart[] = [
+  // tests/e2e/ownProgram.test.ts deploys this program, and compares its member list with the README's.
+  {
+    file: "README.md",
+    marks: htmlMarks("program"),
+    render: fenced(() => manualBlock("smallest-program"), "ts"),
+  },
   { file: "README.md", marks: htmlMarks("preview"), render: fenced(previewInLab) },
   { file: "docs/operate/first-cluster.md", marks: htmlMarks("init"), render: fenced(initQuestion) },
   { file: "docs/operate/first-cluster.md", marks: htmlMarks("status"), render: fenced(newDevStatus) },
@@ -15,8 +22,9 @@ export const EXAMPLES: readonly GeneratedPart[] = [
 ];
 
 /** The colours are removed, because the renderers add them if `npm run generate` runs in a terminal. */
-function fenced(print: () => string | Promise<string>): GeneratedPart["render"] {
-  return async () => ["```text", stripVTControlCharacters(await print()).trimEnd(), "```"].join("\n");
+function fenced(print: () => string | Promise<string>, language = "text"): GeneratedPart["render"] {
+  return async () =>
+    [`\`\`\`${language}`, stripVTControlCharacters(await print()).trimEnd(), "```"].join("\n");
 }
 
 if (import.meta.main) void updateFiles(EXAMPLES);

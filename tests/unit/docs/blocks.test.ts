@@ -127,7 +127,8 @@ test("every block stops if its env file is missing, as it is before `init` has r
 
 test("every page works in a new shell: it sets the state's bucket, and each variable, before it uses them", () => {
   const unset = pages.flatMap((page) => {
-    const known = new Set(["HOME", "PATH"]);
+    // The README's development cluster is in whichever backend its reader has.
+    const known = new Set(["HOME", "PATH", ...(page === "README.md" ? ["PULUMI_BACKEND_URL"] : [])]);
     const lines = blocks.filter(({ where }) => where.startsWith(`${page}:`)).flatMap((block) => block.lines);
     return lines.flatMap((line) => {
       if (/^ *source "?(\.\/)?Pulumi\.\$?\w+\.env"?( &&|$)/.test(line))

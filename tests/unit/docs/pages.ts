@@ -10,3 +10,8 @@ export function anchorsOf(page: string): string[] {
       .replace(/\s/g, "-"),
   );
 }
+
+/** The text under a heading, up to the next one. */
+export function sectionOf(page: string, anchor: string): string {
+  return read(page).split(/^#+ .+$/m)[anchorsOf(page).indexOf(anchor) + 1] ?? "";
+}

@@ -119,7 +119,10 @@ const stacksIn = (text: string) => [...new Set(text.match(/(?<=--stack |source P
 
 test("the blocks of a page stay on one stack", () => {
   const mixed = [...new Set(SHELL_BLOCKS.map(({ page }) => page))].filter((page) => {
-    const blocks = SHELL_BLOCKS.filter((block) => block.page === page).map(({ text }) => text);
+    // The README offers a development cluster and a production one, each in a single block.
+    const blocks = SHELL_BLOCKS.filter((block) => block.page === page && block.name !== "plain-pulumi").map(
+      ({ text }) => text,
+    );
     // The workflows deploy both stacks, so their setup has a command for each.
     return stacksIn(blocks.join("").replace(/^.* init .* --github .*$/gm, "")).length > 1;
   });

@@ -1,14 +1,18 @@
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
+import { apisFor } from "../../../cli/preflight/project.ts";
+import { requireValidSettings } from "../../../cli/preflight/stackFile.ts";
 import { CONTRACT_OUTPUTS } from "../../../core/contract/outputs.ts";
 import { SETTING_NAMES } from "../../../core/settings/index.ts";
 import { GENERATED } from "../../../scripts/generate.ts";
 import { updatedText } from "../../../scripts/generatedParts.ts";
+import { manualBlock } from "../../manual/blocks.ts";
 import { EXAMPLES } from "../../manual/examples.ts";
 import { needs } from "../../needs.ts";
+import { shippedSettings } from "../../stacks/index.ts";
 import { FILES, ROOT, read } from "../repository.ts";
-import { anchorsOf } from "./pages.ts";
+import { anchorsOf, sectionOf } from "./pages.ts";
 
 // The API reports are generated code listings. What looks like a link in them is a string literal.
 const PAGES = FILES.filter((file) => file.endsWith(".md") && !file.endsWith(".api.md"));
@@ -39,6 +43,22 @@ test.each([...GENERATED, ...EXAMPLES])("$file is what `npm run generate` makes",
 test("every output of the contract is documented", () => {
   const documented = rowsBetween(read("docs/operate/control-plane.md"), "outputs");
   expect(documented).toEqual(expect.arrayContaining([...CONTRACT_OUTPUTS]));
+});
+
+test("each of the README's figures stands in the section that it links to", () => {
+  const numbersIn = (text: string): string[] => text.match(/\d+(\.\d+)?/g) ?? [];
+  const figures = sectionOf("README.md", "figures");
+  const rows = [...figures.matchAll(/^\| \[.*?\]\((.*?)#(.*?)\)(.*)$/gm)];
+  expect(figures.match(/^\| /gm)).toHaveLength(rows.length + 1);
+  for (const [, page = "", anchor = "", figure = ""] of rows)
+    expect(numbersIn(sectionOf(page, anchor))).toEqual(expect.arrayContaining(numbersIn(figure)));
+});
+
+test("the README's development cluster enables the APIs that `init` would, except the one for buckets", () => {
+  const needed = apisFor(requireValidSettings(shippedSettings("dev")));
+  expect(manualBlock("plain-pulumi").match(/\S+\.googleapis\.com/g)).toEqual(
+    needed.filter((api) => !api.startsWith("storage.")),
+  );
 });
 
 describe.each(PAGES)("%s", (page) => {
