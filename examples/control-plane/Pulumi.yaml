@@ -10,10 +10,15 @@ config:
     type: string
     default: ""
     description: The etcd stack, as ORGANIZATION/etcd-on-gce/STACK. By default, the one with the same name as this stack.
+  # The next two are required. Their empty defaults let the program name the value that an existing stack must keep.
+  control-plane:etcdPrefix:
+    type: string
+    default: ""
+    description: Required. Where in etcd the API servers keep their objects, such as /example. Other control planes usually use /registry, and two that share a prefix damage each other. Changing it moves no data.
   control-plane:kubernetesVersion:
     type: string
-    default: 1.33.4
-    description: Kubernetes release, MAJOR.MINOR.PATCH.
+    default: ""
+    description: Required. Kubernetes release, MAJOR.MINOR.PATCH.
   control-plane:architecture:
     type: string
     default: amd64
@@ -29,6 +34,10 @@ config:
     type: boolean
     default: true
     description: Whether Kubernetes secrets are encrypted in etcd. If running API servers do not have the key yet, set this to false for one `up` first.
+  control-plane:encryptionKey:
+    type: string
+    default: ""
+    description: The key for Kubernetes secrets that were restored from another stack, which exports it under this name. Set it with --secret. By default, the stack generates its own.
   control-plane:serviceCidr:
     type: string
     default: 10.32.0.0/24

@@ -23,7 +23,7 @@ export class Credentials extends pulumi.ComponentResource {
   readonly admin: KeyPair;
   /** Secret, in PEM format. The API servers derive from it the public key that verifies tokens. */
   readonly serviceAccountKeyPem: pulumi.Output<string>;
-  /** Secret, in PEM format. The key that encrypts Kubernetes secrets in etcd is derived from it. */
+  /** Secret, in PEM format. Unless `encryptionKey` is set, the key that encrypts Kubernetes secrets is derived from it. */
   readonly encryptionKeyPem: pulumi.Output<string>;
 
   constructor(name: string, opts?: pulumi.ComponentResourceOptions) {

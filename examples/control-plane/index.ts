@@ -2,23 +2,29 @@ import * as pulumi from "@pulumi/pulumi";
 import { readEtcdStack } from "../../components/index.ts";
 import { readSettings } from "./controlPlaneSettings.ts";
 import { Credentials } from "./credentials.ts";
+import { chooseEncryptionKey } from "./encryption.ts";
 import { KubeApiserver } from "./kubeApiserver.ts";
 import { renderKubeconfig } from "./kubeconfig.ts";
+import { readLastRun } from "./lastRun.ts";
 
 /** Runs a kube-apiserver on each controller. They are updated one at a time, so that the API stays available. */
 export default async () => {
-  const settings = readSettings();
+  const last = await readLastRun();
+  const settings = readSettings(last);
   const etcd = await readEtcdStack(settings.etcdStack);
   const credentials = new Credentials("credentials");
+  const encryptionKey = pulumi.secret(
+    credentials.encryptionKeyPem.apply((pem) => chooseEncryptionKey(settings.encryptionKey, pem, last)),
+  );
   let previous: KubeApiserver | undefined;
   for (const [index, address] of etcd.addresses.entries()) {
     previous = new KubeApiserver(`kube-apiserver-${index}`, {
       settings,
       address,
-      count: etcd.addresses.length,
       connection: etcd.connection(index),
       etcd,
       credentials,
+      encryptionKey,
       after: previous ? [previous] : [],
     });
   }
@@ -26,6 +32,10 @@ export default async () => {
   const servers = etcd.addresses.map((address) => `https://${address}:6443`);
   return {
     apiServers: servers,
+    kubernetesVersion: settings.version,
+    etcdPrefix: settings.etcdPrefix,
+    // A key with which the API servers did not start must not be recorded, or the next run would insist on it.
+    encryptionKey: pulumi.secret(ready.apply(() => encryptionKey)),
     adminKubeconfig: pulumi.secret(
       pulumi
         .all([etcd.publicOutputs, credentials.admin.certPem, credentials.admin.keyPem, ready])

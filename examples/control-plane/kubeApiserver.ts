@@ -22,11 +22,11 @@ export interface KubeApiserverArgs {
   readonly settings: ControlPlaneSettings;
   /** Internal address of its controller. */
   readonly address: string;
-  /** How many API servers there are. */
-  readonly count: number;
   readonly connection: pulumi.Output<types.input.remote.ConnectionArgs>;
   readonly etcd: EtcdStack;
   readonly credentials: Credentials;
+  /** Secret, in base64. */
+  readonly encryptionKey: pulumi.Output<string>;
   /** The API servers that must be ready before this one may restart. */
   readonly after: pulumi.Resource[];
 }
@@ -73,10 +73,10 @@ export class KubeApiserver extends pulumi.ComponentResource {
 
   private createServe(install: Command): Command {
     const { args } = this;
-    const { clientCaPem, serviceAccountKeyPem, encryptionKeyPem } = args.credentials;
+    const { clientCaPem, serviceAccountKeyPem } = args.credentials;
     const stdin = pulumi.secret(
       pulumi
-        .all([install.stdout, args.etcd.outputs, clientCaPem, serviceAccountKeyPem, encryptionKeyPem])
+        .all([install.stdout, args.etcd.outputs, clientCaPem, serviceAccountKeyPem, args.encryptionKey])
         .apply(([run, etcd, clientCa, serviceAccountKey, encryptionKey]) =>
           renderCertificateFiles(run, {
             "etcd-ca.pem": etcd.caCertPem,
@@ -111,9 +111,10 @@ export class KubeApiserver extends pulumi.ComponentResource {
   }
 
   private unit(): pulumi.Output<string> {
-    const { address, count, etcd, settings } = this.args;
+    const { address, etcd, settings } = this.args;
+    const { etcdPrefix, serviceCidr } = settings;
     return etcd.publicOutputs.apply(({ endpoints }) =>
-      renderUnit({ address, count, etcdServers: endpoints, serviceCidr: settings.serviceCidr }),
+      renderUnit({ address, etcdServers: endpoints, etcdPrefix, serviceCidr }),
     );
   }
 

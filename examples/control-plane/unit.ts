@@ -5,25 +5,24 @@ const PKI = "/var/lib/kubernetes/pki/current";
 export interface UnitArgs {
   /** Internal address of its controller. */
   readonly address: string;
-  /** How many API servers there are. */
-  readonly count: number;
   /** Client URLs of the members. */
   readonly etcdServers: readonly string[];
+  readonly etcdPrefix: string;
   readonly serviceCidr: string;
 }
 
 /** Renders the systemd unit, with the flags from Kubernetes The Hard Way. It contains no secrets. */
-export function renderUnit({ address, count, etcdServers, serviceCidr }: UnitArgs): string {
+export function renderUnit({ address, etcdServers, etcdPrefix, serviceCidr }: UnitArgs): string {
   const flags = {
     "advertise-address": address,
     "allow-privileged": "true",
-    "apiserver-count": String(count),
     "authorization-mode": "Node,RBAC",
     "bind-address": "0.0.0.0",
     "client-ca-file": `${PKI}/client-ca.pem`,
     "enable-admission-plugins": "NodeRestriction",
     "encryption-provider-config": `${PKI}/encryption.yaml`,
     "etcd-servers": etcdServers.join(","),
+    "etcd-prefix": etcdPrefix,
     "etcd-cafile": `${PKI}/etcd-ca.pem`,
     "etcd-certfile": `${PKI}/etcd-client.pem`,
     "etcd-keyfile": `${PKI}/etcd-client-key.pem`,

@@ -31,11 +31,12 @@ async function buildEtcd(version: string): Promise<number> {
 }
 
 async function buildKubeApiserver(): Promise<number> {
-  const status = await makeUnlessReady("kubeApiserver.sh");
+  const status = await makeUnlessReady("kubernetes.sh", "kube-apiserver");
   if (status !== 0) return status;
-  const binary = execFileSync(step("kubeApiserver.sh"), ["path"], { encoding: "utf8" }).trim();
+  const binary = execFileSync(step("kubernetes.sh"), ["path", "kube-apiserver"], { encoding: "utf8" }).trim();
   const sha256 = readFileSync(`${binary}.sha256`, "utf8").trim();
-  console.log(`kube-apiserver is in the mirror: sha256 ${sha256}`);
+  const release = /\/v([\d.]+)\/bin\/linux\//.exec(binary)?.[1];
+  console.log(`kube-apiserver ${release} is in the mirror: sha256 ${sha256}`);
   return 0;
 }
 

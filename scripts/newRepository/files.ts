@@ -63,7 +63,7 @@ new PolicyPack("etcd-on-gce", { policies });
 
 const CONTROL_PLANE = "examples/control-plane";
 
-const CONTROL_PLANE_PROGRAM = `// An upgrade rewrites this file. The settings are in Pulumi.STACK.yaml: docs/operate/control-plane.md.
+const CONTROL_PLANE_PROGRAM = `// An upgrade rewrites this file. The settings are in Pulumi.STACK.yaml: see README.md.
 module.exports = require("etcd-on-gce/dist/${CONTROL_PLANE}").default;
 `;
 
@@ -121,7 +121,12 @@ export function ourFiles({ stacks, url }: Team = NEW_TEAM): Files {
     "policy/index.js": POLICY_PACK,
     "policy/package.json": read("policy/package.json").replace('  "type": "module",\n', ""),
   };
-  const pages = ["UPGRADING.md", "docs/README.md", ...filesIn("docs/operate", ".md")];
+  const pages = [
+    "UPGRADING.md",
+    "docs/README.md",
+    ...filesIn("docs/operate", ".md"),
+    `${CONTROL_PLANE}/README.md`,
+  ];
   const copied = [...pages, ...Object.keys(tools), LIST_FILE];
   const withUrl = (text: string) => (url ? text.replaceAll(PLACEHOLDER_URL, url) : text);
   return { ...tools, ...copies(pages, (page) => withoutDeadLinks(page, withUrl(read(page)), copied, url)) };

@@ -58,8 +58,8 @@ test("real API servers start on the controllers, using only the etcd stack's out
     expect(await lab.onHost(host, "systemctl", "is-active", "kube-apiserver")).toBe("active");
   }
   // Check that they store their data in this etcd cluster.
-  const { stdout } = await lab.must("etcdctl", "get", "/registry/namespaces/", "--prefix", "--keys-only");
-  expect(stdout).toContain("/registry/namespaces/kube-system");
+  const { stdout } = await lab.must("etcdctl", "get", "/example/namespaces/", "--prefix", "--keys-only");
+  expect(stdout).toContain("/example/namespaces/kube-system");
 });
 
 test("etcd accepts the files that `credentials` writes, at each endpoint that it prints", async () => {
@@ -102,7 +102,7 @@ describe("the Kubernetes API", () => {
   test("stores secrets encrypted in etcd", async () => {
     const secret = { metadata: { name: "planted" }, stringData: { password: "planted-password" } };
     await client.create("/api/v1/namespaces/default/secrets", secret);
-    const { stdout } = await lab.must("etcdctl", "get", "/registry/secrets/default/planted");
+    const { stdout } = await lab.must("etcdctl", "get", "/example/secrets/default/planted");
     expect(stdout).toContain("k8s:enc:secretbox:v1:key1:");
     expect(stdout).not.toContain("planted-password");
   });
@@ -147,10 +147,10 @@ async function restoreBackup(address: string): Promise<void> {
   const onEachNode = (block: string) =>
     Promise.all(HOSTS.map((host) => lab.onHost(host, "bash", "-c", block)));
   const select = manualBlock("select-backup");
-  const values = { BACKUP: address, KEY: "/registry/namespaces/default" };
+  const values = { BACKUP: address, KEY: "/example/services/specs/default/kubernetes" };
   const pids = await cluster.pids(HOSTS);
   const report = await mustType(lab.dir, [select, manualBlock("read-backup")], values);
-  expect(report).toMatch(/^\/registry\/namespaces\/default$/m);
+  expect(report.split("\n")).toContain(values.KEY);
 
   lab.allowsOverlappingStops("a restore stops every member");
   const output = await mustTypeAndConfirm(

@@ -1,15 +1,21 @@
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { CLIENTS_MAY_REACH } from "../e2e/harness/cluster.ts";
+import { BUILD_LIMIT_MS } from "../e2e/harness/controlPlane.ts";
 import { Lab } from "../e2e/harness/lab.ts";
 import { RECOMMENDED } from "../e2e/harness/recommended.ts";
-import { API_VERSION, KubeadmNode, NODE_ADDRESS } from "./harness/kubeadm.ts";
+import {
+  API_VERSION,
+  buildKubeadm,
+  CONFIG,
+  ETCD_DIRECTORY,
+  KubeadmNode,
+  NODE_ADDRESS,
+} from "./harness/kubeadm.ts";
 
 // Runs the real kubeadm with the files and the block from `credentials`, as docs/operate/control-plane.md describes.
 
-const ETCD_DIRECTORY = "/etc/kubernetes/etcd";
 const ETCD_FILES = ["ca.pem", "client.pem", "client-key.pem"].map((name) => `${ETCD_DIRECTORY}/${name}`);
-const CONFIG = "--config=/kubeadm.yaml";
 /** The checks of the node itself, which has no kubelet, container runtime, tools or /proc. */
 const NODE_CHECKS = [
   ...["NumCPU", "Mem", "SystemVerification", "KubeletVersion", "CRI"],
@@ -20,6 +26,7 @@ const NODE_CHECKS = [
 const lab = new Lab();
 const node = new KubeadmNode(lab, "first-node");
 
+beforeAll(buildKubeadm, BUILD_LIMIT_MS);
 beforeAll(() => lab.boot());
 afterAll(() => node.stopApiServer().finally(() => lab.down()));
 
@@ -31,14 +38,7 @@ async function configureNode(): Promise<void> {
     "--output",
     join(node.root, ETCD_DIRECTORY),
   );
-  const cluster = stringify({
-    apiVersion: API_VERSION,
-    kind: "ClusterConfiguration",
-    // Without a version, kubeadm asks the internet for the newest one.
-    kubernetesVersion: (await node.mustKubeadm("version", "--output=short")).trim(),
-    controlPlaneEndpoint: `${NODE_ADDRESS}:6443`,
-  });
-  node.write("/kubeadm.yaml", `${node.initConfiguration()}---\n${cluster}${block}\n`);
+  await node.configure(block);
 }
 
 /** A dry run makes every check, but pulls no images. */
@@ -73,8 +73,7 @@ describe("with the recommended release", () => {
   });
 
   test("the API server's manifest has every endpoint, and mounts the three files", async () => {
-    for (const phase of ["certs", "kubeconfig", "control-plane"])
-      await node.mustKubeadm("init", "phase", phase, "all", CONFIG);
+    await node.writeManifests();
     const { command, volumeMounts } = node.apiServerContainer();
     const { endpoints } = await lab.outputs();
     expect(command).toContain(`--etcd-servers=${endpoints}`);
@@ -86,7 +85,7 @@ describe("with the recommended release", () => {
     const path = "/api/v1/namespaces/kube-system/configmaps";
     const object = { metadata: { name: "planted" }, data: { colour: "green" } };
     await node.request(path, "--header", "Content-Type: application/json", "--data", JSON.stringify(object));
-    expect(JSON.parse(await node.request(`${path}/planted`))).toMatchObject(object);
+    expect(await node.get(`${path}/planted`)).toMatchObject(object);
     const { stdout } = await lab.must("etcdctl", "get", "/registry/configmaps/kube-system/planted");
     expect(stdout).toContain("green");
   });

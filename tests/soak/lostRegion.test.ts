@@ -9,10 +9,12 @@ import { nextCommands } from "../cannedGoogle/backups.ts";
 import { memberOf } from "../cannedGoogle/cloud.ts";
 import { shortcuts } from "../cannedGoogle/shortcuts.ts";
 import { INIT, World, YOU } from "../cannedGoogle/world.ts";
+import { BUILD_LIMIT_MS, buildKubeApiserver } from "../e2e/harness/controlPlane.ts";
 import { Lab } from "../e2e/harness/lab.ts";
 import { RECOMMENDED } from "../e2e/harness/recommended.ts";
 import { sumOf } from "../e2e/harness/releasedProgram.ts";
 import { filledIn, manualBlock } from "../manual/blocks.ts";
+import { ExampleSteps } from "./harness/exampleSteps.ts";
 import { expectExit, onLaptop, ROOT } from "./harness/laptop.ts";
 
 // Follows the runbook for a lost region, on the supplied prod stack. `init` needs more of Google Cloud than the lab has, so
@@ -21,8 +23,10 @@ import { expectExit, onLaptop, ROOT } from "./harness/laptop.ts";
 jest.setTimeout(1_800_000);
 
 const PROJECT = "etcd-lab";
+const SOURCES = ["components", "client", "core", "examples", "remote", "package.json"];
 const world = new World("quick");
 const lab = new Lab();
+beforeAll(buildKubeApiserver, BUILD_LIMIT_MS);
 afterAll(() => lab.down());
 
 const fileOf = (stack: string) => parse(world.laptop.read(`Pulumi.${stack}.yaml`));
@@ -47,7 +51,7 @@ PULUMI_BACKEND_URL=file://$state exec pulumi "\${@/#--secrets-provider=gcpkms:*/
 async function inLab(commands: string): Promise<string> {
   const { home, fork } = world.laptop;
   const tool = `npx() { node ${ROOT}/cli/bin.js "\${@:3}" $([[ $3 != restore ]] || echo --yes); }`;
-  const ran = await onLaptop(lab, fork, `PATH=${home}/real:$PATH\n${tool}\n${commands}`);
+  const ran = await onLaptop(lab, fork, `PATH=${home}/real:$PATH\n${tool}\n${commands}`, { HOME: home });
   expectExit(ran, 0);
   return ran.all ?? "";
 }
@@ -64,6 +68,9 @@ async function createInLab(stack: string): Promise<void> {
   writeFileSync(join(lab.dir, `${bucket}.roles`), `${email} objectCreator`);
 }
 
+/** The copy of the example control plane's encryption key that the team keeps outside the region. */
+let keptKey: string;
+
 test("the runbook brings the data of a stack with default settings to a protected cluster in another region", async () => {
   const { laptop, google } = world;
   installPulumi();
@@ -74,9 +81,7 @@ test("the runbook brings the data of a stack with default settings to a protecte
   expect(google.get(`buckets/${bucket}`).json.location).toBe("US");
 
   // The stack gets the lab's endpoints, its mirror, and the checksum of its build of etcd.
-  await execa("cp", ["-R", "components", "client", "core", "remote", "package.json", laptop.fork], {
-    cwd: ROOT,
-  });
+  await execa("cp", ["-R", ...SOURCES, laptop.fork], { cwd: ROOT });
   symlinkSync(join(ROOT, "node_modules"), join(laptop.fork, "node_modules"));
   const { config } = parse(readFileSync(join(ROOT, "Pulumi.lab.yaml"), "utf8"));
   const prod = fileOf("prod");
@@ -84,6 +89,7 @@ test("the runbook brings the data of a stack with default settings to a protecte
   prod.config = { ...config, ...prod.config, ...Object.fromEntries(sums) };
   // The lab's tunnels come from its gateway, which is outside the new stack's subnet.
   prod.config["etcd-on-gce:sshSourceRanges"] = [IAP_SOURCE_RANGE, `${GATEWAY}/32`];
+  prod.config["etcd-on-gce:exportSshAccess"] = true;
   writeFileSync(join(laptop.fork, "Pulumi.prod.yaml"), stringify(prod));
 
   await lab.must("build", "storage");
@@ -91,7 +97,13 @@ test("the runbook brings the data of a stack with default settings to a protecte
   await lab.setTunnels({ startMs: 0 });
   await createInLab("prod");
   await inLab(`source Pulumi.prod.env && pulumi up --stack prod --yes --skip-preview &&
-    npx --no etcd-on-gce etcdctl --stack prod put before outage && npx --no etcd-on-gce backup --stack prod`);
+    npx --no etcd-on-gce etcdctl --stack prod put before outage`);
+  const example = new ExampleSteps("prod", inLab);
+  await example.create();
+  await example.start();
+  await example.createSecret();
+  keptKey = await example.paste(manualBlock("print-encryption-key"));
+  await inLab("npx --no etcd-on-gce backup --stack prod");
 
   lab.allowsOverlappingStops("the whole region goes down");
   for (const [index, letter] of ["a", "b", "c"].entries())
@@ -130,4 +142,22 @@ test("the runbook brings the data of a stack with default settings to a protecte
   expect(readdirSync(join(lab.dir, "buckets", `${PROJECT}-prod2-etcd-backups`)).join()).toContain(
     "-prod2-controller-",
   );
+});
+
+describe("the example control plane in the new region", () => {
+  const example = new ExampleSteps("prod2", inLab, "prod2-controller-0");
+
+  test("does not start without the old encryption key", async () => {
+    await example.paste(manualBlock("export-ssh-access"));
+    await example.create();
+    await expect(example.start()).rejects.toThrow(/NOT_READY.*encryptionKey/);
+    const journal = await lab.onHost("prod2-controller-0", "journalctl", "--unit=kube-apiserver");
+    expect(journal).toContain("unable to transform key");
+  });
+
+  test("can still be given that key, and then returns the Secret", async () => {
+    await example.paste(`${manualBlock("set-encryption-key").trim()} <<<'${keptKey}'`);
+    await example.start();
+    await example.expectSecret();
+  });
 });

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { Backups } from "../e2e/harness/backups.ts";
 import { Lab } from "../e2e/harness/lab.ts";
 import { manualBlock } from "../manual/blocks.ts";
+import { testConsumerStack } from "./cases/consumerStack.ts";
 import { testControlPlaneStack } from "./cases/controlPlaneStack.ts";
 import { Repository } from "./harness/repository.ts";
 
@@ -73,4 +74,5 @@ test("a fork declares the same cluster, so a team that leaves one sees no change
   expect(await inProd(`cd '${fork.dir}'\n${NO_CHANGES}`)).toContain("unchanged");
 });
 
+testConsumerStack(own, fork);
 testControlPlaneStack(lab, backups, own, fork);

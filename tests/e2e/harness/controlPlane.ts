@@ -9,13 +9,21 @@ const ROOT = resolve(import.meta.dirname, "../../..");
 
 const Outputs = z.object({ apiServers: z.array(z.string()), adminKubeconfig: z.string() });
 
+/** The lab's stand-in for dl.k8s.io. */
+export const MIRROR = "http://10.240.0.1:8701/kubernetes";
+
 /** kube-apiserver is built from its Go modules, once for each machine. */
 export const BUILD_LIMIT_MS = 3_600_000;
 
-/** Adds kube-apiserver to the lab's mirror if necessary, and returns its checksum. The caller sets the time limit. */
-export async function buildKubeApiserver(): Promise<string> {
+/** Adds kube-apiserver to the lab's mirror if necessary, and returns the settings that select it. The caller sets the time limit. */
+export async function buildKubeApiserver(): Promise<{
+  kubernetesVersion: string;
+  kubeApiserverSha256: string;
+}> {
   const { stdout } = await execa(join(ROOT, "lab/bin/lab"), ["build", "kube-apiserver"], { cwd: ROOT });
-  return /sha256 (\w{64})/.exec(stdout)?.[1] ?? "";
+  const [, kubernetesVersion = "", kubeApiserverSha256 = ""] =
+    /(\S+) is in the mirror: sha256 (\w{64})/.exec(stdout) ?? [];
+  return { kubernetesVersion, kubeApiserverSha256 };
 }
 
 /** What {@link ApiClient} observed. */
@@ -38,9 +46,9 @@ export class ControlPlane {
     this.project = project;
   }
 
-  /** Builds kube-apiserver if necessary, and sets its checksum. */
+  /** Builds kube-apiserver if necessary, and sets the required settings. */
   async build(): Promise<void> {
-    await this.set({ kubeApiserverSha256: await buildKubeApiserver() });
+    await this.set({ etcdPrefix: "/example", ...(await buildKubeApiserver()) });
   }
 
   async set(settings: Record<string, string>): Promise<void> {

@@ -6,8 +6,10 @@ import type { Lab } from "../../e2e/harness/lab.ts";
 import type { TextProcess } from "../../e2e/harness/textProcess.ts";
 import { ROOT } from "./laptop.ts";
 
-const STEP = join(ROOT, "lab/toolchain/steps/kubeadm.sh");
+const STEP = join(ROOT, "lab/toolchain/steps/kubernetes.sh");
 export const API_VERSION = "kubeadm.k8s.io/v1beta4";
+export const CONFIG = "--config=/kubeadm.yaml";
+export const ETCD_DIRECTORY = "/etc/kubernetes/etcd";
 /** The address that programs in the lab's network have in the cluster's subnet. */
 export const NODE_ADDRESS = "10.240.0.1";
 /** Keeps this machine's KUBECONFIG and proxy from the node's programs. A proxy is unreachable from the lab. */
@@ -19,10 +21,15 @@ interface ApiServerContainer {
   readonly volumeMounts: readonly { readonly mountPath: string }[];
 }
 
-/** Gets kubeadm and kube-apiserver if necessary, and returns their directory. */
-async function binaries(): Promise<string> {
-  await execa(STEP, ["make"]);
-  return (await execa(STEP, ["path"])).stdout;
+/** Builds the program if necessary, and returns its path. */
+async function binary(program: string): Promise<string> {
+  await execa(STEP, ["make", program]);
+  return (await execa(STEP, ["path", program])).stdout;
+}
+
+/** Builds the programs of a {@link KubeadmNode} if necessary. The caller sets the time limit. */
+export async function buildKubeadm(): Promise<void> {
+  for (const program of ["kube-apiserver", "kubeadm"]) await binary(program);
 }
 
 /**
@@ -53,7 +60,7 @@ export class KubeadmNode {
 
   /** Runs kubeadm, and returns its result even if it fails. */
   async kubeadm(...args: string[]): Promise<Awaited<TextProcess>> {
-    const argv = [join(await binaries(), "kubeadm"), `--rootfs=${this.root}`, ...args];
+    const argv = [await binary("kubeadm"), `--rootfs=${this.root}`, ...args];
     return this.lab.inNetwork(argv, { ...OWN_ENVIRONMENT, all: true, reject: false });
   }
 
@@ -64,14 +71,28 @@ export class KubeadmNode {
     return all;
   }
 
-  /** Returns the InitConfiguration that fits this node, as YAML. */
-  initConfiguration(): string {
-    return stringify({
+  /** Writes the file for {@link CONFIG}. @param etcdBlock is everything that `credentials` prints. */
+  async configure(etcdBlock: string): Promise<void> {
+    const init = stringify({
       apiVersion: API_VERSION,
       kind: "InitConfiguration",
       localAPIEndpoint: { advertiseAddress: NODE_ADDRESS },
       nodeRegistration: this.registration,
     });
+    const cluster = stringify({
+      apiVersion: API_VERSION,
+      kind: "ClusterConfiguration",
+      // Without a version, kubeadm asks the internet for the newest one.
+      kubernetesVersion: (await this.mustKubeadm("version", "--output=short")).trim(),
+      controlPlaneEndpoint: `${NODE_ADDRESS}:6443`,
+    });
+    this.write("/kubeadm.yaml", `${init}---\n${cluster}${etcdBlock}\n`);
+  }
+
+  /** Runs the phases of `kubeadm init` that an API server needs. */
+  async writeManifests(): Promise<void> {
+    for (const phase of ["certs", "kubeconfig", "control-plane"])
+      await this.mustKubeadm("init", "phase", phase, "all", CONFIG);
   }
 
   apiServerContainer(): ApiServerContainer {
@@ -82,7 +103,7 @@ export class KubeadmNode {
   async startApiServer(): Promise<void> {
     const [program = "", ...flags] = this.apiServerContainer().command;
     const flagsInRoot = flags.map((flag) => flag.replace("=/", `=${this.root}/`));
-    this.apiServer = this.lab.inNetwork([join(await binaries(), program), ...flagsInRoot], OWN_ENVIRONMENT);
+    this.apiServer = this.lab.inNetwork([await binary(program), ...flagsInRoot], OWN_ENVIRONMENT);
     const ready = this.request("/readyz", "--retry", "120", "--retry-delay", "1", "--retry-all-errors");
     await Promise.race([ready, this.apiServer]);
   }
@@ -90,6 +111,10 @@ export class KubeadmNode {
   async stopApiServer(): Promise<void> {
     this.apiServer?.kill("SIGKILL");
     await this.apiServer?.catch(() => undefined);
+  }
+
+  async get(path: string): Promise<unknown> {
+    return JSON.parse(await this.request(path));
   }
 
   /** Sends a request to the API server with kubeadm's super-admin.conf. @param flags are passed to curl. */

@@ -81,52 +81,64 @@ for (const { shell, test, route, block } of PASTES) {
   });
 }
 
-test.each([
+describe.each([
   ["LF", "\n"],
   ["CRLF", "\r\n"],
-])("the new stack gets prod's KMS key from a stack file with %s line endings", async (_, newline) => {
-  const key = "gcpkms://projects/acme-prod/locations/us-west1/keyRings/pulumi/cryptoKeys/etcd-2";
-  const clone = join(dir, "clone");
-  mkdirSync(join(clone, "examples/control-plane"), { recursive: true });
-  writeProgram("curl", "echo checksum");
-  writeFileSync(join(clone, "Pulumi.prod.env"), "");
-  writeFileSync(join(clone, "Pulumi.prod.yaml"), `secretsprovider: ${key}${newline}config: {}${newline}`);
-  writeProgram("pulumi", 'echo "$*"');
-  const { stdout } = await execa("bash", ["-c", manualBlock("create-control-plane-stack")], {
-    cwd: clone,
-    env: { PATH: `${dir}/bin:${process.env.PATH}` },
-    stdin: "ignore",
+])("with %s line endings in the etcd stack's file", (_, newline) => {
+  const key = "gcpkms://projects/acme/locations/us-west1/keyRings/pulumi/cryptoKeys/etcd-2";
+
+  /** Returns the block's Pulumi commands, in a repository that has only this stack. */
+  async function pulumiCommands(stack: string, block: string): Promise<string[]> {
+    writeProgram("curl", "echo checksum");
+    writeProgram("pulumi", 'echo "$*"');
+    writeFileSync(join(dir, `Pulumi.${stack}.env`), "");
+    writeFileSync(join(dir, `Pulumi.${stack}.yaml`), `secretsprovider: ${key}${newline}config: {}${newline}`);
+    const env = { PATH: `${dir}/bin:${process.env.PATH}` };
+    return (await execa("bash", ["-c", block], { cwd: dir, env, stdin: "ignore" })).stdout.split("\n");
+  }
+
+  test("the second stack gets prod's KMS key", async () => {
+    expect(await pulumiCommands("prod", manualBlock("create-consumer-stack"))).toContain(
+      `stack init prod --cwd kubernetes --secrets-provider=${key}`,
+    );
   });
-  expect(stdout.split("\n")).toContain(`stack init prod --secrets-provider=${key}`);
+
+  test("the example gets dev's KMS key, and a prefix of its own", async () => {
+    const blocks = manualBlock("select-example-stack") + manualBlock("create-control-plane-stack");
+    expect(await pulumiCommands("dev", blocks)).toEqual([
+      `stack init dev --cwd examples/control-plane --secrets-provider=${key}`,
+      expect.stringMatching(/^config set-all --stack dev .* etcdPrefix=\/example /),
+    ]);
+  });
 });
 
 for (const [shell, test] of SHELLS) {
-  /** Runs the block that removes the control plane, and returns the controllers on which it ran its command. */
+  /** Runs the block that removes the control plane, and returns the controllers and the prefixes that it deleted from. */
   async function remove(destroy: string, ssh = "true") {
     const members = ["blue-controller-0", "blue-controller-1"].map(
       (name) => `1a, started, ${name}, a, b, false`,
     );
     writeProgram("pulumi", `case $1 in stack) echo '${members.join("\n")}' ;; *) ${destroy} ;; esac`);
-    writeProgram("npx", `echo "$6"\n${ssh}`);
-    const block = filledIn(manualBlock("remove-control-plane"), { STACK: "prod" });
+    writeProgram("npx", `shift 5\ncase $1 in del) echo "$*" ;; *) echo "$1" && ${ssh} ;; esac`);
+    const block = `STACK=prod\n${manualBlock("remove-control-plane")}`;
     const env = { PATH: `${dir}/bin:${process.env.PATH}`, HOME: dir };
     const { failed, stdout } = await execa(shell, ["-c", block], { cwd: dir, env, reject: false });
-    return { failed, controllers: stdout.match(/.+/g) ?? [] };
+    return { failed, cleared: stdout.match(/.+/g) ?? [] };
   }
 
-  test(`in ${shell}, the removal reaches every member, whatever its name`, async () => {
+  test(`in ${shell}, the removal reaches every member, whatever its name, and then deletes only /example/`, async () => {
     expect(await remove("true")).toEqual({
       failed: false,
-      controllers: ["blue-controller-0", "blue-controller-1"],
+      cleared: ["blue-controller-0", "blue-controller-1", "del --prefix /example/"],
     });
   });
 
   test(`in ${shell}, the removal stops no API server if the destroy is declined`, async () => {
-    expect(await remove("exit 1")).toEqual({ failed: true, controllers: [] });
+    expect(await remove("exit 1")).toEqual({ failed: true, cleared: [] });
   });
 
-  test(`in ${shell}, the removal fails if a controller cannot be reached`, async () => {
-    expect(await remove("true", "exit 255")).toEqual({ failed: true, controllers: ["blue-controller-0"] });
+  test(`in ${shell}, the removal fails and keeps the data if a controller cannot be reached`, async () => {
+    expect(await remove("true", "exit 255")).toEqual({ failed: true, cleared: ["blue-controller-0"] });
   });
 }
 

@@ -41,7 +41,9 @@ const RIGHT_FOR_EVERYONE: Readonly<Record<string, readonly string[]>> = {
   "replace-member.md": ["etcd-on-gce:deletionProtection false"],
   "start-over": ["etcd-on-gce:deletionProtection true", "etcd-on-gce:alerts true"],
   "networks-and-ssh.md": ["etcd-on-gce:sshReach bastion"],
-  "control-plane.md": ["etcd-on-gce:exportSshAccess true"],
+  "export-ssh-access": ["etcd-on-gce:exportSshAccess true"],
+  // The example is for dev, where nothing is lost if its blocks are pasted unread.
+  "examples/control-plane/README.md": ["STACK=dev"],
 };
 
 /** The names in the stacks that we ship, and the release that they run. */

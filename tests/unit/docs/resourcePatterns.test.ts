@@ -53,7 +53,7 @@ const EXPECTATIONS: readonly Expectation[] = [
     intended: phase("install", ALL),
   })),
   // This one is for a control-plane stack, and must do no harm if someone runs it in the etcd stack.
-  { page: "control-plane.md", pattern: "'**::kube-apiserver-1-install'", intended: () => [] },
+  { page: "examples/control-plane/README.md", pattern: "'**::kube-apiserver-1-install'", intended: () => [] },
   ...["member-down.md", "error-codes.md"].map((page) => ({
     page,
     pattern: '"**::${NAME_PREFIX}member-$N-converge"',

@@ -1,10 +1,12 @@
+import { createHash } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
+import { settled } from "../../../components/engine/settled.ts";
 import type { ClusterOutputs, OtherOutputs } from "../../../core/contract/outputs.ts";
 import { SETTINGS } from "../../../core/settings/index.ts";
-import { renderEncryption } from "../../../examples/control-plane/encryption.ts";
+import { chooseEncryptionKey, renderEncryption } from "../../../examples/control-plane/encryption.ts";
 import { renderKubeconfig } from "../../../examples/control-plane/kubeconfig.ts";
 import { renderUnit } from "../../../examples/control-plane/unit.ts";
-import { type Graph, graphOf } from "../components/mocks.ts";
+import { type Graph, graphOf, type Scenario } from "../components/mocks.ts";
 
 jest.mock("../../../components/resources/iapTunnel", () => ({
   throughIap: (slot: number, { zone }: { zone: string }) => ({ host: `through ${zone}`, port: slot }),
@@ -46,23 +48,42 @@ const ETCD_OUTPUTS = {
 } satisfies ClusterOutputs & Pick<OtherOutputs, "sshAccess">;
 
 /** The graph of the example's own entry point. */
-function build(settings: Record<string, string> = {}, outputs: Record<string, unknown> = ETCD_OUTPUTS) {
+function build(
+  settings: Record<string, string> = {},
+  outputs: Record<string, unknown> = ETCD_OUTPUTS,
+  scenario: Scenario = {},
+  secretKeys = ["etcd-on-gce:encryptionKey"],
+) {
   const all = {
-    kubernetesVersion: "1.33.4",
+    etcdPrefix: "/example",
+    kubernetesVersion: "1.35.2",
     architecture: "amd64",
     downloadBaseUrl: "https://dl.k8s.io",
     kubeApiserverSha256: SHA256,
     serviceCidr: "10.32.0.0/24",
     ...settings,
   };
-  return graphOf(async () => {
-    pulumi.runtime.setAllConfig(
-      Object.fromEntries(Object.entries(all).map(([name, value]) => [`etcd-on-gce:${name}`, value])),
-    );
-    const main = require("../../../examples/control-plane/index.ts").default as () => Promise<unknown>;
-    return main();
-  }, outputs);
+  return graphOf(
+    async () => {
+      pulumi.runtime.setAllConfig(
+        Object.fromEntries(Object.entries(all).map(([name, value]) => [`etcd-on-gce:${name}`, value])),
+        secretKeys,
+      );
+      const main = require("../../../examples/control-plane/index.ts").default as () => Promise<unknown>;
+      return main();
+    },
+    outputs,
+    undefined,
+    scenario,
+  );
 }
+
+/** Like {@link build}, for a stack that has these outputs of its own. */
+const buildAfter = (own: object, settings: Record<string, string> = {}) =>
+  build(settings, ETCD_OUTPUTS, { step: ({ name }) => (name === "self" ? { outputs: own } : undefined) });
+
+/** Up to 0.16.0, a stack has only these outputs. */
+const OUTPUTS_OF_0_16 = { apiServers: ["https://10.240.0.10:6443"], adminKubeconfig: "kind: Config" };
 
 test("uses IAP for controllers that the etcd stack reaches through IAP", async () => {
   const sshAccess = ETCD_OUTPUTS.sshAccess.map((access) => ({
@@ -113,7 +134,7 @@ describe("the control plane", () => {
   test("sends keys only on stdin, and keeps public values readable", () => {
     const { create, update, stdin, logging } = graph.one("kube-apiserver-0-serve").inputs;
     expect(create).toMatch(
-      /^sudo timeout -k 10 300 \S+\/serve\.sh \\\n {2}--version 1\.33\.4 \\\n {2}--unit \w+ \\\n {2}--certificates \w+$/,
+      /^sudo timeout -k 10 300 \S+\/serve\.sh \\\n {2}--version 1\.35\.2 \\\n {2}--unit \w+ \\\n {2}--certificates \w+$/,
     );
     expect(update).toBe(create);
     expect(JSON.stringify(stdin)).toContain("TOP-SECRET");
@@ -139,17 +160,97 @@ describe("the control plane", () => {
 });
 
 test.each([
-  ["kubernetesVersion", "v1.33", '- kubernetesVersion: got "v1.33"; write MAJOR.MINOR.PATCH, such as 1.33.4'],
+  ["kubernetesVersion", "v1.33", '- kubernetesVersion: got "v1.33"; write MAJOR.MINOR.PATCH'],
+  ...["", "example", "/", "/example/", "/example/..", "/a --b"].map((value) => [
+    "etcdPrefix",
+    value,
+    `- etcdPrefix: got "${value}"; write a path that no other control plane uses, such as /example`,
+  ]),
+  [
+    "encryptionKey",
+    "c2hvcnQ=",
+    "- encryptionKey: it is not 32 bytes in base64; use the earlier stack's output of that name",
+  ],
   ["architecture", "s390x", '- architecture: got "s390x"; use amd64 or arm64'],
   [
     "kubeApiserverSha256",
     "",
     '- kubeApiserverSha256: got ""; write the binary\'s sha256 as 64 lower-case hex digits',
   ],
-])("a bad %s ends the run before anything is registered", async (name, value, problem) => {
+])("%s: %j ends the run before anything is changed", async (name, value, problem) => {
   await expect(build({ [name]: value })).rejects.toThrow(
     new pulumi.RunError(`problems in the settings; nothing was changed:\n${problem}`),
   );
+});
+
+describe("a stack that has run before stops with the command that keeps what it has used", () => {
+  const refusal = (own: object, settings: Record<string, string>) =>
+    buildAfter(own, settings).catch(({ message }) => message.replace(/ \\\n +/g, " "));
+
+  test.each([
+    [OUTPUTS_OF_0_16, { etcdPrefix: "" }, "--plaintext etcdPrefix=/registry"],
+    [
+      OUTPUTS_OF_0_16,
+      { etcdPrefix: "", kubernetesVersion: "" },
+      "--plaintext etcdPrefix=/registry --plaintext kubernetesVersion=1.33.4",
+    ],
+    [
+      { ...OUTPUTS_OF_0_16, etcdPrefix: "/example", kubernetesVersion: "1.36.1" },
+      { etcdPrefix: "", kubernetesVersion: "" },
+      "--plaintext etcdPrefix=/example --plaintext kubernetesVersion=1.36.1",
+    ],
+  ])("with the outputs %j and the settings %j", async (own, settings, flags) => {
+    expect(await refusal(own, settings)).toContain(`\npulumi config set-all ${flags} --stack test --cwd `);
+  });
+});
+
+describe("the encryption key", () => {
+  /** This is how 0.16.0 derived it. */
+  const GENERATED = createHash("sha256").update("KEY(credentials-encryption-key)").digest("base64");
+  const GIVEN = Buffer.alloc(32, 7).toString("base64");
+  const lastWith = (encryptionKey: string) => ({ ...OUTPUTS_OF_0_16, encryptionKey });
+  const exportedBy = (graph: Graph) =>
+    (graph.exported as { encryptionKey: pulumi.Output<string> }).encryptionKey;
+
+  test.each([
+    ["a new stack generates one", {}, "", GENERATED],
+    ["a stack of 0.16.0 keeps its own", OUTPUTS_OF_0_16, "", GENERATED],
+    ["a stack of 0.16.0 takes its own as the setting", OUTPUTS_OF_0_16, GENERATED, GENERATED],
+    ["a new stack takes the setting, even with a line break", {}, `${GIVEN}\r\n`, GIVEN],
+    ["a stack whose runs have all failed takes the setting", { etcdPrefix: "/example" }, GIVEN, GIVEN],
+    ["the next run takes it again", lastWith(GIVEN), GIVEN, GIVEN],
+  ])("%s, and exports it as a secret", async (_, own, encryptionKey, expected) => {
+    const graph = await buildAfter(own, { encryptionKey });
+    expect(graph.one("kube-apiserver-2-serve").inputs.stdin).toMatchObject({
+      value: expect.stringContaining(`secret: ${expected} }`),
+    });
+    expect(await settled(exportedBy(graph))).toEqual({ isKnown: true, value: expected });
+    expect(await pulumi.isSecret(exportedBy(graph))).toBe(true);
+  });
+
+  test("is refused, and not shown, if it is in the stack's file as plain text", async () => {
+    await expect(build({ encryptionKey: GIVEN }, ETCD_OUTPUTS, {}, [])).rejects.toThrow(
+      /:\n- encryptionKey: it is not encrypted in the stack's file; set it again with --secret$/,
+    );
+  });
+
+  test("is not exported by a run whose last API server fails", async () => {
+    const graph = await build({}, ETCD_OUTPUTS, {
+      step: ({ name }) => (name === "kube-apiserver-2-serve" ? "failed" : undefined),
+    });
+    expect(await settled(exportedBy(graph))).toEqual({ isKnown: false });
+  });
+
+  const OTHER = Buffer.alloc(32, 8).toString("base64");
+  test.each([
+    ["a stack of 0.16.0 gets another", undefined, GIVEN, "Remove the setting encryptionKey."],
+    ["the generated key is replaced", GENERATED, GIVEN, "Remove the setting encryptionKey."],
+    ["the setting is removed", GIVEN, undefined, "Set encryptionKey to this stack's output"],
+    ["the setting is changed", GIVEN, OTHER, "Set encryptionKey to this stack's output"],
+  ])("a run is refused if %s", (_, encryptionKey, setting, fix) => {
+    const last = { etcdPrefix: "/example", kubernetesVersion: "1.35.2", encryptionKey };
+    expect(() => chooseEncryptionKey(setting, "KEY(credentials-encryption-key)", last)).toThrow(fix);
+  });
 });
 
 test("an etcd stack with another contract version is refused before anything is registered", async () => {
@@ -161,7 +262,7 @@ test("an etcd stack with another contract version is refused before anything is 
 test("the unit has the flags of Kubernetes The Hard Way", () => {
   const unit = renderUnit({
     address: "10.240.0.10",
-    count: 1,
+    etcdPrefix: "/example",
     etcdServers: ["https://10.240.0.10:2379"],
     serviceCidr: "10.32.0.0/24",
   });
@@ -170,13 +271,13 @@ test("the unit has the flags of Kubernetes The Hard Way", () => {
       "ExecStart=/usr/local/bin/kube-apiserver",
       "--advertise-address=10.240.0.10",
       "--allow-privileged=true",
-      "--apiserver-count=1",
       "--authorization-mode=Node,RBAC",
       "--bind-address=0.0.0.0",
       "--client-ca-file=/var/lib/kubernetes/pki/current/client-ca.pem",
       "--enable-admission-plugins=NodeRestriction",
       "--encryption-provider-config=/var/lib/kubernetes/pki/current/encryption.yaml",
       "--etcd-servers=https://10.240.0.10:2379",
+      "--etcd-prefix=/example",
       "--etcd-cafile=/var/lib/kubernetes/pki/current/etcd-ca.pem",
       "--etcd-certfile=/var/lib/kubernetes/pki/current/etcd-client.pem",
       "--etcd-keyfile=/var/lib/kubernetes/pki/current/etcd-client-key.pem",
@@ -190,13 +291,10 @@ test("the unit has the flags of Kubernetes The Hard Way", () => {
   );
 });
 
-test("secrets are encrypted with a 32-byte key, or the key is used only for reading", () => {
+test("secrets are encrypted with the key, or the key is used only for reading", () => {
   const text = renderEncryption("KEY", true);
-  expect(text).toMatch(/- secretbox: .*\n {6}- identity: \{\}\n$/);
+  expect(text).toMatch(/- secretbox: .* secret: KEY .*\n {6}- identity: \{\}\n$/);
   expect(renderEncryption("KEY", false)).toMatch(/- identity: \{\}\n {6}- secretbox: .*\n$/);
-  const secret = /secret: (\S+)/.exec(text)?.[1] ?? "";
-  expect(Buffer.from(secret, "base64")).toHaveLength(32);
-  expect(renderEncryption("OTHER", true)).not.toContain(secret);
 });
 
 test("the kubeconfig embeds the CA, the certificate and the key", () => {

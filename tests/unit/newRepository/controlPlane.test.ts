@@ -20,7 +20,12 @@ const DEFAULTS = Object.entries<{ default?: unknown }>(PROJECT.config).map(([key
   key,
   value,
 ]);
-const CONFIG = { ...Object.fromEntries(DEFAULTS), "control-plane:kubeApiserverSha256": "a".repeat(64) };
+const CONFIG = {
+  ...Object.fromEntries(DEFAULTS),
+  "control-plane:etcdPrefix": "/example",
+  "control-plane:kubernetesVersion": "1.35.2",
+  "control-plane:kubeApiserverSha256": "a".repeat(64),
+};
 
 /** Runs the project's program on the outputs of a mocked cluster, and prints its resources. */
 const RUN = `
@@ -50,7 +55,9 @@ test("it has the example's name and settings, and an upgrade rewrites its files"
     ...PROJECT,
     main: "index.js",
   });
-  expect(Object.keys(ourFiles())).toContain(`${EXAMPLE}/index.js`);
+  expect(Object.keys(ourFiles())).toEqual(
+    expect.arrayContaining([`${EXAMPLE}/index.js`, `${EXAMPLE}/README.md`]),
+  );
 });
 
 test.each([
@@ -68,7 +75,7 @@ test.each([
 
 test("its stacks do not change what init reads of the etcd project", () => {
   const before = readLocalProject(dir, "prod");
-  const settings = "config:\n  control-plane:kubernetesVersion: 1.33.4\n";
+  const settings = "config:\n  control-plane:kubernetesVersion: 1.35.2\n";
   writeFiles(join(dir, EXAMPLE), { "Pulumi.prod.yaml": settings, "Pulumi.staging.yaml": settings });
   expect(readLocalProject(dir, "prod")).toEqual(before);
 });
