@@ -13,7 +13,6 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
-import type { StackList } from "../../../cli/workflows/stackList.ts";
 import { renderUpWorkflow } from "../../../cli/workflows/upWorkflow.ts";
 import { PROGRAM_RELEASE } from "../../../core/programRelease.ts";
 import ours from "../../../package.json" with { type: "json" };
@@ -282,70 +281,9 @@ describe("an upgrade", () => {
     expect(usersFiles({ stacks: [], url })["README.md"]).toContain(`[etcd-on-gce](${url})`);
   });
 
-  test("names up.yml if it loses a job of the team's, and recreates a deleted list", () => {
+  test("names up.yml if it loses a job of the team's", () => {
     commit({ [UP]: `${text(UP)}  page:\n    runs-on: ubuntu-24.04\n` });
     expect(run()).toContain(`${UP} (overwritten)`);
-    commit({}, LIST);
-    run();
-    expect(json(LIST)).toEqual([]);
-  });
-
-  describe("from 0.14.0", () => {
-    const released = (name: string) => read(`tests/unit/newRepository/0.14.0/${name}`);
-    /** Makes the repository's workflows, its record and these stacks look as they did in 0.14.0. */
-    function upgrade(stacks: readonly string[], files: Record<string, string> = {}): string {
-      const { ourFiles, usersFiles } = json(RECORD);
-      const record = {
-        version: "0.14.0",
-        url: undefined,
-        ourFiles: { ...ourFiles, [UP]: undefined },
-        usersFiles: [...usersFiles.filter((path: string) => path !== LIST), UP],
-      };
-      const settings = stacks.map((stack) => [`Pulumi.${stack}.yaml`, "config:\n  gcp:project: p\n"]);
-      const nightly = "jobs:\n  verify:\n    strategy:\n      matrix:\n        stack: [dev, prod]\n";
-      const workflows = {
-        [UP]: released("up.yml"),
-        ".github/workflows/nightly.yml": nightly,
-        ".github/workflows/preview.yml": nightly,
-      };
-      commit({ ...recordWith(record), ...Object.fromEntries(settings), ...workflows, ...files }, LIST);
-      const report = run();
-      expect([text(UP), json(RECORD).usersFiles.includes(UP)]).toEqual([renderUpWorkflow(json(LIST)), false]);
-      return report;
-    }
-    const listed = () => json(LIST).map(({ stack, deploy }: StackList[number]) => `${stack} ${deploy}`);
-
-    test("takes the list from the workflows, and does not call an unedited up.yml changed", () => {
-      const report = upgrade(["dev", "prod"]);
-      expect(listed()).toEqual(["dev true", "prod true"]);
-      expect(report).toMatch(/now in .github\/stacks.json:\n.*"dev".*"prod"/s);
-      expect(report).not.toMatch(/up\.yml \(|disagreed/);
-    });
-
-    test("names a stack that was deployed without a preview", () => {
-      const preview = "jobs:\n  preview:\n    strategy:\n      matrix:\n        stack: [dev]\n";
-      expect(
-        upgrade(["dev", "prod"], { ".github/workflows/preview.yml": preview }).match(/disagreed about \w+/g),
-      ).toEqual(["disagreed about prod"]);
-    });
-
-    test("lists no stack that was never set up", () => {
-      upgrade([]);
-      expect(listed()).toEqual([]);
-    });
-
-    test("keeps the order of the jobs' needs, and names the edited up.yml", () => {
-      const staging =
-        "  staging:\n    needs: dev\n    with:\n      stack: staging\n  page:\n    needs: prod\n";
-      const edited = released("up.yml").replace("    needs: dev\n", "    needs: staging\n") + staging;
-      expect(upgrade(["dev", "staging", "prod"], { [UP]: edited })).toContain(`${UP} (overwritten)`);
-      expect(listed()).toEqual(["dev true", "staging true", "prod true"]);
-    });
-
-    test("a stack that was deployed only by hand stays so", () => {
-      upgrade(["dev", "prod"], { [UP]: released("up.yml").replace(/^ {2}prod:.*/ms, "") });
-      expect(listed()).toEqual(["dev true", "prod false"]);
-    });
   });
 
   test.each([
@@ -397,6 +335,11 @@ test.each<[string, () => void, RegExp]>([
     "a folder without Git",
     () => rmSync(join(dir, ".git"), { recursive: true }),
     /no Git history.* Commit its files/s,
+  ],
+  [
+    "a repository without a list of stacks",
+    () => commit({}, LIST),
+    /no .github\/stacks.json.*"deploy": true.* write \[\]/,
   ],
   ["a folder that it did not write", () => commit({}, RECORD), /did not write it.* new or empty folder/],
   [
