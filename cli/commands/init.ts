@@ -31,7 +31,7 @@ Exit code: 0 ready, 1 a check found a problem, 2 it failed or was cancelled.`,
       .option("--region <region>", "the region (default: the one in the stack's file, or us-west1)")
       .option(
         "--on-call <member>",
-        "group:EMAIL or user:EMAIL of the people on call, who get full control of the cluster and its backups; can be repeated",
+        "group:EMAIL or user:EMAIL of the people on call, who get full control of the cluster and its backups; can be repeated, or none",
         (member, earlier: string[] = []) => [...earlier, member],
       )
       .option(

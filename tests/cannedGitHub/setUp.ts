@@ -43,13 +43,15 @@ export function testGitHubSetUp(tools: Gcloud): void {
   let byHand: Json | undefined;
 
   test(
-    "a setup from the manual of 0.5.0 needs only the audit's updates, until the audit finds faults in it",
+    "a setup from the manual of 0.5.0 needs only the audit's updates and one run, until the audit finds faults in it",
     async () => {
       const { github, google } = world;
       world.logInToBoth(DOCUMENTED_ROLES);
       await setUpAsOf050(world, ["dev", "prod"]);
       const dev = await world.audit("dev", "--unreviewed");
       await world.repair([...dev.problems, ...dev.warnings, ...(await world.audit("prod")).problems]);
+      await world.mustInit("dev", "--unreviewed");
+      await world.mustInit("prod");
       for (const stack of ["DEV", "PROD"]) delete github.variables[`PULUMI_BACKEND_URL_${stack}`];
       byHand = stateOf(world);
       const clean = { exitCode: 0, commands: [], problems: [], warnings: [] };

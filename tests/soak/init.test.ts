@@ -38,6 +38,35 @@ test("a stack with a passphrase keeps its backend and its key, and init does not
   expect(await laptop.must(project)).toContain(PROJECT);
 });
 
+test("a running stack that Pulumi alone has created is taken over as it is, and never created a second time", async () => {
+  const { laptop, google } = world;
+  installPulumi('exec pulumi "$@"');
+  world.logIn(["roles/owner"]);
+  world.enableApis();
+  const resources = [
+    { urn: "urn:pulumi:dev::etcd-on-gce::pulumi:pulumi:Stack::etcd-on-gce-dev", type: "pulumi:pulumi:Stack" },
+  ];
+  const logIn = `pulumi login file://${inHome("state")}`;
+  await laptop.must(`${logIn}
+    export PULUMI_CONFIG_PASSPHRASE=test
+    pulumi stack init dev
+    pulumi config set gcp:project ${PROJECT}
+    pulumi stack export >${inHome("state.json")}`);
+  const state = JSON.parse(readFileSync(inHome("state.json"), "utf8"));
+  writeFileSync(
+    inHome("state.json"),
+    JSON.stringify({ ...state, deployment: { ...state.deployment, resources } }),
+  );
+  await laptop.must(`PULUMI_CONFIG_PASSPHRASE=test pulumi stack import --file ${inHome("state.json")}`);
+  const file = laptop.read("Pulumi.dev.yaml");
+
+  mkdirSync(inHome("elsewhere"));
+  const { exitCode, all } = await laptop.type(`pulumi login file://${inHome("elsewhere")}\n${INIT}`);
+  expect([exitCode, all]).toEqual([2, expect.stringContaining("Run `pulumi login` for its backend")]);
+  expect(await laptop.must(`${logIn}\n${INIT}`)).toContain("the stack already has resources");
+  expect([laptop.read("Pulumi.dev.yaml"), google.changes]).toEqual([file, []]);
+});
+
 test("Pulumi keeps an empty backupBucket in the file, and a protected stack without it gets its backups", async () => {
   const { laptop } = world;
   installPulumi('export PULUMI_CONFIG_PASSPHRASE=test\nexec pulumi "$@"');

@@ -100,11 +100,8 @@ describe("starting over by replace-member.md, after the rehearsal", () => {
     await destroy();
     // One member is enough from here on, and is created sooner.
     await lab.set({ controllerCount: "1" });
-    const scene = new Scene()
-      .switchTo("prod")
-      .deploy()
-      .set({ restoreFrom: setting("restoreFrom") });
-    offers = Object.assign(scene, { resources: 0 }).plan().next ?? "";
+    const scene = (await new Scene().switchTo("prod").deploy()).set({ restoreFrom: setting("restoreFrom") });
+    offers = (await Object.assign(scene, { resources: 0 }).plan()).next ?? "";
   });
 
   test("with restoreFrom left over, each way that init offers works", async () => {

@@ -13,17 +13,13 @@ import type { Part } from "./part.ts";
 /** A role that a member should have on a resource. */
 export interface Grant extends Binding {
   readonly on: IamResource;
-  readonly title: string;
+  /** What the role is for. It completes "Let them". */
+  readonly why: string;
 }
 
-/** A row of the table for a service account. @param name what the title calls the account. */
-export function forAccount(email: string, { on, role, why }: Role, name = email): Grant {
-  return { on, role, member: `serviceAccount:${email}`, title: `Let ${name} ${why}` };
-}
-
-/** A row of the table for people, who should see exactly which role they get. */
-export function forPeople(member: string, { on, role }: Role): Grant {
-  return { on, role, member, title: `Let ${member} use ${role} on ${on.label}` };
+/** A row of the table of roles, for one member. */
+export function grantOf(member: string, { on, role, why }: Role): Grant {
+  return { on, role, member, why };
 }
 
 /**
@@ -48,7 +44,8 @@ export function accessTo(
 }
 
 /** The bare step, for a grant whose permission has been checked already. */
-export function grantStep({ on, member, role, title }: Grant): Action {
+function grantStep({ on, member, role, why }: Grant): Action {
+  const title = `Let ${member.replace("serviceAccount:", "")} ${why}, with ${role} on ${on.label}`;
   return { title, command: grantCommand(on, member, role) };
 }
 
@@ -100,7 +97,6 @@ export function grantToCaller(
   roles: readonly Role[],
   what: string,
 ): Action[] {
-  return member
-    ? roles.map(({ on, role }) => grantStep({ on, role, member, title: `Grant ${member} ${what}` }))
-    : [];
+  if (!member) return [];
+  return roles.map((role) => ({ ...grantStep(grantOf(member, role)), title: `Grant ${member} ${what}` }));
 }

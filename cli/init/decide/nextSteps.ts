@@ -90,7 +90,7 @@ function settingsPullRequest(situation: Situation, draft: Draft): Draft["pullReq
     branch: `settings-${local.stack}`,
     title: `Set ${Object.keys(draft.newSettings).join(" and ")} for ${local.stack}`,
     // The change is in the program's code if that does not read the stack's file.
-    commitFlags: canSee(local) ? ["--", shellQuote(`:(glob)**/Pulumi.${local.stack}.y*ml`)] : ["--all"],
+    commitFlags: canSee(local) ? ["--", shellQuote(`:(glob)**/Pulumi.${local.stack}.*`)] : ["--all"],
   });
   const lacksPolicies = alerts === "on" && "alerts" in draft.newSettings;
   const afterDeployment = [

@@ -1,70 +1,88 @@
+import { isDeepStrictEqual } from "node:util";
 import { shellQuote } from "../../../core/controller/shell.ts";
-import { toolCommand } from "../../../core/toolCommand.ts";
-import { type CheckResult, notChecked, ok, warning } from "../../preflight/checkResult.ts";
-import { grantCommand } from "../../preflight/iam.ts";
+import { type CheckResult, notChecked, ok, problem, warning } from "../../preflight/checkResult.ts";
+import { grantCommand, onProject } from "../../preflight/iam.ts";
 import { type Role, rolesOf } from "../../preflight/roles.ts";
 import type { Place } from "../../preflight/roleTable.ts";
 import { canSee } from "../goal/localProject.ts";
 import { isCreatedNow } from "./answers/missingResources.ts";
-import { othersOnCall } from "./answers/peopleOnCall.ts";
+import { onlyRecorded, othersOnCall } from "./answers/peopleOnCall.ts";
 import { roleScopeOf, type Situation } from "./answers/situation.ts";
-import { forPeople, planOptionalGrant } from "./grants.ts";
+import { grantOf, planOptionalGrant } from "./grants.ts";
+import { policyOf } from "./iamFacts.ts";
 import { checkOthersOnCall } from "./othersOnCall.ts";
-import { joined, type Part } from "./part.ts";
+import { joined, lookUpFailed, type Part, refused } from "./part.ts";
 
 const CHECK = "On call";
 
-/** Grants the roles that the people on call lack. It prints the commands for those that this login cannot grant. */
+/**
+ * Grants the people on call their roles, and prints the commands for those that this login cannot grant. Those whom only
+ * the record names get roles only on what is new, because the team may have narrowed the others.
+ */
 export function planOnCall(situation: Situation): Part {
-  const { onCall, setsUpOsLogin, backupChoice, hasResources, vmAccount, local } = situation;
-  const { members: others } = othersOnCall(situation);
+  const { onCall = [], setsUpOsLogin, backupChoice, hasResources, vmAccount, settings } = situation;
   // The alerts' part grants its own roles, and a bucket that this run sets up gets them with its new policy.
   const isInNewPolicy = ({ place }: Role) => place === "backupBucket" && !!backupChoice.bucket;
-  const roles = rolesOf("onCall", roleScopeOf(situation)).filter(
-    (role) => !role.isForAlerts && !isInNewPolicy(role),
-  );
+  const all = rolesOf("onCall", roleScopeOf(situation));
+  const roles = all.filter((role) => !role.isForAlerts && !isInNewPolicy(role));
   const isOnNewAccount = ({ place }: Role) =>
     place === "loginAccount"
       ? setsUpOsLogin
       : place === "vmAccount" && !hasResources && !!vmAccount.isFromInit;
   const isGrantedNow = (role: Role) => isInNewPolicy(role) || isOnNewAccount(role);
-  const grant = (members: readonly string[], some: readonly Role[]) =>
-    members.flatMap((member) =>
-      some.map((role) => planOptionalGrant(CHECK, situation, forPeople(member, role))),
-    );
-  const { actions, results } = joined([
-    ...grant(onCall ?? [], roles),
-    ...grant(others, roles.filter(isOnNewAccount)),
-  ]);
-  if (!onCall) {
-    // The program is about to create the controllers' account again, and they need a role on it.
-    const isLate = others.length > 0 && !hasResources && !vmAccount.isNamed;
-    const again = toolCommand(`init --project ${situation.project}${onCallFlags(others)}`, {
-      stack: local.stack,
-    });
-    const doubts = checkDoubt(situation, isGrantedNow);
-    return { actions, results: [...results, ...doubts], afterUp: isLate ? [again] : [] };
-  }
-  const forNamed = onCall.flatMap((member) => [
-    ok(CHECK, `with its roles, ${member} has full control of the cluster and its backups, without a review`),
-    ...unknownRoles(situation, member),
-  ]);
-  const forOthers = checkOthersOnCall(situation, isGrantedNow);
-  return { actions, results: [...results, ...forNamed, ...forOthers] };
-}
-
-/** Warns if the stack gets a new bucket or account, on which someone who is on call may be left without a role. */
-function checkDoubt(situation: Situation, isGrantedNow: (role: Role) => boolean): CheckResult[] {
-  const { settings, backupChoice } = situation;
-  const { doubt } = othersOnCall(situation);
   const isNew = ({ place, on }: Role) =>
     isCreatedNow(situation, on) ||
     (place === "backupBucket" && backupChoice.bucket?.bucket !== settings.backupBucket);
-  const roles = rolesOf("onCall", roleScopeOf(situation)).filter((role) => isGrantedNow(role) && isNew(role));
-  if (!doubt || roles.length === 0) return [];
-  const labels = [...new Set(roles.map(({ on }) => on.label))].join(" and ");
-  const fix = `if anyone is on call, name them with --on-call, or they may get no role on ${labels}`;
-  return [warning(CHECK, `init cannot tell who is on call, because ${doubt}`, fix)];
+  const grant = (members: readonly string[], some: readonly Role[]) =>
+    members.flatMap((member) =>
+      some.map((role) => planOptionalGrant(CHECK, situation, grantOf(member, role))),
+    );
+  const others = othersOnCall(situation);
+  const results = [
+    ...onCall.flatMap((member) => [
+      ok(
+        CHECK,
+        `with its roles, ${member} has full control of the cluster and its backups, without a review`,
+      ),
+      ...unknownRoles(situation, member),
+    ]),
+    // The program is about to create an account that `init` cannot find.
+    ...(hasResources || vmAccount.address ? [] : others).flatMap((member) => unknownRoles(situation, member)),
+    ...(situation.onCall ? checkOthersOnCall(situation, isGrantedNow) : []),
+  ];
+  const needsPeopleFor = all.filter((role) => isGrantedNow(role) && isNew(role)).map(({ on }) => on.label);
+  return joined([
+    ...grant(onCall, roles),
+    ...grant(others, roles.filter(isOnNewAccount)),
+    { results, needsPeopleFor },
+  ]);
+}
+
+/** Stops rather than leave the people on call out of something new, and says who in the record no longer counts. */
+export function checkOnCallRecord(situation: Situation, needsPeopleFor: readonly string[]): Part {
+  const { local, project, facts, onCallRecord, recordedOnCall, hasResources } = situation;
+  const [file, what] = [`Pulumi.${local.stack}.env`, [...new Set(needsPeopleFor)].join(" and ")];
+  if (!onCallRecord) {
+    const fix = "name everyone with --on-call group:EMAIL or user:EMAIL, or give --on-call none";
+    return what
+      ? refused(problem(CHECK, `${file} does not record who is on call, which init needs for ${what}`, fix))
+      : {};
+  }
+  const isChanged = hasResources && !isDeepStrictEqual(onCallRecord, recordedOnCall);
+  const unnamed = recordedOnCall ? "" : " If anyone else is on call already, name them with --on-call too.";
+  const notes = isChanged ? [`Commit ${file}, which now records who is on call.${unnamed}`] : [];
+  const recorded = onlyRecorded(situation);
+  const policy = recorded.length > 0 ? policyOf(facts, onProject(project)) : undefined;
+  if (policy?.state === "unreadable")
+    return what ? refused(lookUpFailed(CHECK, policy.reason, onProject(project).toGrant.role)) : { notes };
+  const results = [...new Set(recorded).difference(new Set(othersOnCall(situation)))].map((member) =>
+    warning(
+      CHECK,
+      `${file} names ${member}, who has no role on the project, and so gets nothing from init`,
+      `remove them from that file. If they are still on call, add${onCallFlags([member])}`,
+    ),
+  );
+  return { results, notes };
 }
 
 /** The flags that name these people, each after a space. */

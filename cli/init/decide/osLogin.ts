@@ -1,12 +1,12 @@
 import { type CheckResult, callFailed, problem, warning } from "../../preflight/checkResult.ts";
-import { grantCommand, onProject, onServiceAccount } from "../../preflight/iam.ts";
+import { ACCOUNT_ADMIN_ROLE, grantCommand, onProject, onServiceAccount } from "../../preflight/iam.ts";
 import { rolesOf } from "../../preflight/roles.ts";
 import { accountOf } from "../goal/jobs.ts";
 import { isCreatedNow } from "./answers/missingResources.ts";
 import { roleScopeOf, type Situation } from "./answers/situation.ts";
-import { accessTo, forAccount, type Grant, grantAction, isGranted, planGrant } from "./grants.ts";
+import { accessTo, type Grant, grantAction, grantOf, isGranted, planGrant } from "./grants.ts";
 import { policyOf } from "./iamFacts.ts";
-import { joined, type Part } from "./part.ts";
+import { joined, lookUpFailed, type Part } from "./part.ts";
 import { accountExists, createAccount } from "./serviceAccounts.ts";
 
 const CHECK = "OS Login";
@@ -18,16 +18,18 @@ export function planOsLogin(situation: Situation): Part {
   if (!email) return {};
   const scope = roleScopeOf(situation);
   const missing = rolesOf("loginAccount", scope, "project")
-    .map((role) => forAccount(email, role))
+    .map((role) => grantOf(`serviceAccount:${email}`, role))
     .filter((grant) => !isGranted(situation, grant));
   if (!situation.setsUpOsLogin) return { results: checkLoginAccount(situation, email, missing) };
 
-  const isNew = isCreatedNow(situation, onServiceAccount(email, project));
+  const account = onServiceAccount(email, project);
+  const [isNew, policy] = [isCreatedNow(situation, account), policyOf(situation.facts, account)];
+  if (isNew && policy.state === "unreadable")
+    return { results: [lookUpFailed(CHECK, policy.reason, ACCOUNT_ADMIN_ROLE)] };
   const { member } = access;
   const forCaller = rolesOf("deployer", scope, "loginAccount").flatMap((need) => {
     if (!member || (!isNew && accessTo(situation, need).mayUse)) return [];
-    const { on, role, why } = need;
-    return { ...grantAction(situation, { on, role, member, title: `Let ${member} ${why}` }), grants: role };
+    return { ...grantAction(situation, grantOf(member, need)), grants: need.role };
   });
   // With `--github`, that part makes the grant, because it may have to create `etcd-up` first.
   const hasWorkflows = !github && accountExists(situation, accountOf("up", project));
@@ -48,7 +50,7 @@ export function planOsLogin(situation: Situation): Part {
 export function letWorkflowsLogIn(situation: Situation): Part {
   const email = accountOf("up", situation.project);
   const roles = rolesOf("up", roleScopeOf(situation), "loginAccount");
-  return joined(roles.map((role) => planGrant(CHECK, situation, forAccount(email, role, "etcd-up"))));
+  return joined(roles.map((role) => planGrant(CHECK, situation, grantOf(`serviceAccount:${email}`, role))));
 }
 
 function checkLoginAccount(situation: Situation, email: string, missing: readonly Grant[]): CheckResult[] {

@@ -3,16 +3,17 @@
 import { shellQuote } from "../../../core/controller/shell.ts";
 import { hasStackName } from "../../alerts/policies.ts";
 import { bindingsIn } from "../../iamPolicy.ts";
-import { type CheckResult, notChecked, ok, warning } from "../../preflight/checkResult.ts";
+import { type CheckResult, ok, warning } from "../../preflight/checkResult.ts";
 import { revokeCommand } from "../../preflight/iam.ts";
 import { type Role, rolesOf } from "../../preflight/roles.ts";
 import { STORAGE_ADMIN_ROLE } from "../../preflight/roleTable.ts";
 import { stackName } from "../goal/backend.ts";
 import { isRecordedByAnother, neighboursIn } from "../goal/neighbours.ts";
+import { includesMember } from "../goal/onCall.ts";
 import { addressOf, channelsFor } from "./alerts/recipients.ts";
-import { isSameMember, othersOnCall } from "./answers/peopleOnCall.ts";
+import { othersOnCall } from "./answers/peopleOnCall.ts";
 import { roleScopeOf, type Situation } from "./answers/situation.ts";
-import { forPeople, isGranted, planOptionalGrant } from "./grants.ts";
+import { grantOf, isGranted, planOptionalGrant } from "./grants.ts";
 import { policyOf } from "./iamFacts.ts";
 
 const CHECK = "On call";
@@ -28,17 +29,18 @@ export function checkOthersOnCall(
   situation: Situation,
   isGrantedNow: (role: Role) => boolean,
 ): CheckResult[] {
-  const { members, doubt } = othersOnCall(situation);
+  const members = othersOnCall(situation);
   const roles = rolesOf("onCall", roleScopeOf(situation));
-  const results = members.map((member) => {
-    if (isSameMember(member, situation.access.member)) return ok(CHECK, `you, ${member}, are on call too`);
-    const held = roles.filter((role) => isGrantedNow(role) || isGranted(situation, forPeople(member, role)));
+  return members.map((member) => {
+    if (includesMember([member], situation.access.member))
+      return ok(CHECK, `you, ${member}, are on call too`);
+    const held = roles.filter((role) => isGrantedNow(role) || isGranted(situation, grantOf(member, role)));
     const kept = held.filter((role) => !leavesAdministrator(situation, role, members));
     const removals = [
       ...held
         .filter((role) => !kept.includes(role))
         .map((role) => ({
-          command: revokeCommand(role.on, forPeople(member, role)),
+          command: revokeCommand(role.on, grantOf(member, role)),
           isShared: mayBeShared(situation, role),
         })),
       ...channelRemovals(situation, member),
@@ -49,13 +51,13 @@ export function checkOthersOnCall(
     };
     const fix = [
       `if they are to stay, add --on-call ${member}, or ignore this.`,
-      ...commands("To remove them, run these once init has finished:", false),
+      `To remove them once init has finished, first take them out of Pulumi.${situation.local.stack}.env.`,
+      ...commands("Then run these:", false),
       ...commands("Run these too, unless another stack in the project needs what they remove:", true),
       ...kept.map(({ on }) => `Their role on ${on.label} has to stay until it has another administrator.`),
     ];
     return warning(CHECK, `${member} is on call too, and keeps its roles and its emails`, fix.join("\n"));
   });
-  return [...results, ...(doubt ? [notChecked(CHECK, `whether anyone else is on call: ${doubt}`)] : [])];
 }
 
 /** The project's Owners have no access to a backup bucket, so nobody could repair its policy without an administrator. */
@@ -65,9 +67,9 @@ function leavesAdministrator(situation: Situation, role: Role, leaving: readonly
   if (role.role !== STORAGE_ADMIN_ROLE || backupChoice.bucket) return true;
   const stays = (member: string) =>
     !member.startsWith("deleted:") &&
-    (!leaving.includes(member) || isSameMember(member, situation.access.member));
+    (!leaving.includes(member) || includesMember([member], situation.access.member));
   return (
-    onCall.some((member) => planOptionalGrant(CHECK, situation, forPeople(member, role)).actions) ||
+    onCall.some((member) => planOptionalGrant(CHECK, situation, grantOf(member, role)).actions) ||
     bindingsIn(policyOf(facts, role.on).value ?? {}, { countConditional: false }).some(
       (binding) => binding.role === STORAGE_ADMIN_ROLE && stays(binding.member),
     )

@@ -13,6 +13,8 @@ export interface Part {
   readonly cannotBeForced?: boolean;
   /** Permissions to check besides those of the actions. */
   readonly needs?: readonly Need[];
+  /** The new buckets, accounts and alert policies that must not leave out the people on call. */
+  readonly needsPeopleFor?: readonly string[];
   /** Settings that make the stack use this part. For a stack that has resources, `init` only prints their commands. */
   readonly settings?: Readonly<Record<string, string>>;
   /** Sentences to print at the end, above the next commands. */
@@ -51,6 +53,7 @@ export function joined(parts: readonly Part[]): Joined {
     results: parts.flatMap((part) => part.results ?? []),
     cannotBeForced: parts.some((part) => part.cannotBeForced),
     needs: parts.flatMap((part) => part.needs ?? []),
+    needsPeopleFor: parts.flatMap((part) => part.needsPeopleFor ?? []),
     settings: Object.assign({}, ...parts.map((part) => part.settings)),
     notes: parts.flatMap((part) => part.notes ?? []),
     beforeUp: parts.flatMap((part) => part.beforeUp ?? []),

@@ -21,7 +21,7 @@ import { planBackupListing } from "./backups/listing.ts";
 import { findEarlierBackups } from "./backups/ownership.ts";
 import { planGitHub } from "./github/github.ts";
 import { nextSteps } from "./nextSteps.ts";
-import { planOnCall } from "./onCall.ts";
+import { checkOnCallRecord, planOnCall } from "./onCall.ts";
 import { planOsLogin } from "./osLogin.ts";
 import { type Joined, joined } from "./part.ts";
 import { planCopy } from "./stack/copy.ts";
@@ -80,7 +80,8 @@ export function draftOf(situation: Situation): Draft {
     planAlerts(situation),
     planCopy(situation),
   ];
-  const parts = joined([...beforeStack, ...afterStack]);
+  const setup = joined([...beforeStack, ...afterStack]);
+  const parts = joined([setup, checkOnCallRecord(situation, setup.needsPeopleFor)]);
   const newSettings = { ...(hasResources ? {} : situation.newSettings), ...parts.settings };
   const capacity = capacityOf(situation);
   const zones = capacity.zones ?? situation.zones;

@@ -5,7 +5,7 @@ import { rolesOf } from "../../preflight/roles.ts";
 import { accountOf } from "../goal/jobs.ts";
 import { roleScopeOf, type Situation } from "./answers/situation.ts";
 import { CREATED_BY_INIT } from "./answers/vmAccount.ts";
-import { forAccount, planGrant } from "./grants.ts";
+import { grantOf, planGrant } from "./grants.ts";
 import { policyOf } from "./iamFacts.ts";
 import { type Joined, joined, type Part } from "./part.ts";
 import { createAccount } from "./serviceAccounts.ts";
@@ -45,7 +45,7 @@ export function planVmAccount(situation: Situation): Part {
 function letLoginAccountIn(situation: Situation): Joined {
   const email = situation.settings.osLoginServiceAccount;
   const roles = email ? rolesOf("loginAccount", roleScopeOf(situation), "vmAccount") : [];
-  return joined(roles.map((role) => planGrant(CHECK, situation, forAccount(email, role))));
+  return joined(roles.map((role) => planGrant(CHECK, situation, grantOf(`serviceAccount:${email}`, role))));
 }
 
 /**

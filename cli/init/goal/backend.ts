@@ -7,6 +7,7 @@ import { defaultBucketOf, isRecordedByAnother, neighboursIn, withStackName } fro
 
 const KMS = "gcpkms://";
 const KEY_NAME = /^projects\/[\w.:-]+\/locations\/[\w-]+\/keyRings\/[\w-]+\/cryptoKeys\/[\w-]+$/;
+const REMOVE_KEY = "delete secretsprovider, encryptedkey, encryptionsalt and all secure values from the file";
 export const USE_ANOTHER_STACK = "Nothing was changed. Give --stack with a new name";
 
 /** State in a bucket, with its secrets encrypted by a KMS key. `init` creates whatever is missing. */
@@ -49,6 +50,8 @@ export interface BackendFlags {
 export interface StackSearch {
   /** The stack, if the user has created it in a backend of their own. */
   readonly ownStack?: ListedStack | undefined;
+  /** Why a backend that may have it could not be read. */
+  readonly failure?: string | undefined;
   /** The stack in the bucket of {@link sharedBucketToSearch}. */
   readonly inSharedBucket?: Fact<{ readonly resources: number }> | undefined;
 }
@@ -83,9 +86,23 @@ export function backendsToSearch(local: LocalProject, flags: BackendFlags, inShe
   const recorded = recordedBackend(local.envFile, flags.project);
   const isInBucket = recorded?.startsWith("gs://") && !hasOtherKey(local);
   if (flags.bucket || flags.kmsKey || (isInBucket && local.secretsProvider)) return [];
-  const urls = new Set([...(recorded === undefined ? [] : [recorded]), inShell]);
+  // The shell may have another stack's env file, which hides the backend of `pulumi login`.
+  const loggedIn = signOfOwnBackend(local, flags) ? [""] : [];
+  const urls = new Set([...(recorded === undefined ? [] : [recorded]), inShell, ...loggedIn]);
   // A bucket has such a stack only with a passphrase. The shell's may be another stack's, in a region that is down.
   return [...urls].filter((url) => hasOtherKey(local) || !url.startsWith("gs://"));
+}
+
+/** What suggests that the stack exists in a backend of the user's own. A newcomer's files have no such sign. */
+function signOfOwnBackend(local: LocalProject, { project, from }: BackendFlags): string | undefined {
+  const { stack, envFile, secretsProvider, provider } = local;
+  const recorded = recordedBackend(envFile, project);
+  if (hasOtherKey(local)) return `Pulumi.${stack}.yaml is encrypted with ${secretsProvider}`;
+  if (recorded !== undefined && !recorded.startsWith("gs://"))
+    return `Pulumi.${stack}.env says that the state is in ${recorded || "the backend of `pulumi login`"}`;
+  // `init` writes the env file before it sets the project, except in a copy. A KMS key leads to the stack's bucket.
+  const isByHand = recorded === undefined && from === undefined && secretsProvider === undefined;
+  return isByHand && provider.project !== undefined ? `Pulumi.${stack}.yaml names its project` : undefined;
 }
 
 /** Every backend but Pulumi Cloud records a key in the stack's file. Without one, the stack is another checkout's. */
@@ -107,7 +124,7 @@ export function bucketBackend(
   local: LocalProject,
   flags: BackendFlags,
   region: string,
-  inSharedBucket: StackSearch["inSharedBucket"],
+  { inSharedBucket, failure }: StackSearch,
 ): BucketBackend {
   const { project } = flags;
   const defaultBucket = defaultBucketOf(project);
@@ -128,6 +145,14 @@ export function bucketBackend(
   if (!/^[a-z0-9][-_.a-z0-9]{1,61}[a-z0-9]$/.test(bucket))
     throw new Error(
       `--bucket: got ${JSON.stringify(bucket)}; give a bucket's name, such as ${defaultBucket}`,
+    );
+  // A second stack of this name would take over the files, and hide the running cluster.
+  const sign = flags.bucket === undefined && !inSharedBucket?.value && signOfOwnBackend(local, flags);
+  if (sign)
+    throw new Error(
+      `${sign}, so the stack ${local.stack} may exist already, but init could not find it${failure ? `: ${failure}` : "."}\n` +
+        `Nothing was changed. Run \`pulumi login\` for its backend, and then init again${flags.kmsKey ? " without --kms-key" : ""}. ` +
+        `If there is no such stack, ${hasOtherKey(local) ? `${REMOVE_KEY}, and ` : ""}give --bucket ${bucket} to create it there`,
     );
   const givenKey = givenKeyOf(local, flags);
   // Pointing the env file at another bucket would hide the stack's state, and the cluster with it.
@@ -191,6 +216,6 @@ function givenKeyOf(
   if (KEY_NAME.test(key) && (flag ? flag === key : isThisStacks)) return key;
   // `pulumi stack init` would replace the key in the file, and the existing stack could no longer read its secrets.
   throw new Error(
-    `Pulumi.${stack}.yaml belongs to a stack that is encrypted with ${secretsProvider}. ${USE_ANOTHER_STACK}. To use that stack, \`pulumi login\` to its backend, and leave out --bucket and --kms-key. If it no longer exists, delete secretsprovider, encryptedkey, encryptionsalt and all secure values from the file`,
+    `Pulumi.${stack}.yaml belongs to a stack that is encrypted with ${secretsProvider}. ${USE_ANOTHER_STACK}. To use that stack, \`pulumi login\` to its backend, and leave out --bucket and --kms-key. If it no longer exists, ${REMOVE_KEY}`,
   );
 }

@@ -16,10 +16,10 @@ import { type BackupFlags, type BackupGoal, backupGoalOf, pinsDefaultBucket } fr
 import type { Copy } from "./copy.ts";
 import { type GitHubFlags, type GitHubGoal, gitHubGoalOf } from "./github.ts";
 import { type Checkout, hasLine, isSecret, isSetInFile, type LocalProject } from "./localProject.ts";
+import { namedOnCall, recordedOnCall } from "./onCall.ts";
 
 /** The image of a new stack. The setting's default is older, because changing it would replace existing VMs. */
 export const NEW_IMAGE = "projects/debian-cloud/global/images/family/debian-13";
-const ON_CALL = /^(group|user):[^\s@,]+@[\w.-]+$/;
 
 /** What `init` is to set up, from its flags and the project's files. */
 export interface Goal {
@@ -45,8 +45,10 @@ export interface Goal {
   readonly backupAdmin: string | undefined;
   /** Whether the default bucket has to be in the cluster's region. */
   readonly pinsDefaultBucket: boolean;
-  /** The people on call, as IAM names them: `group:EMAIL` or `user:EMAIL`. */
+  /** Those whom `--on-call` names, as `group:EMAIL` or `user:EMAIL`. Empty for `--on-call none`. */
   readonly onCall: readonly string[] | undefined;
+  /** Those whom the stack's env file names, if it has a record. */
+  readonly recordedOnCall: readonly string[] | undefined;
   /** Whether the workflows deploy the stack, so that its settings change by a pull request. */
   readonly isInWorkflows: boolean;
   readonly github: GitHubGoal | undefined;
@@ -71,7 +73,6 @@ export function goalOf(
   checkout?: Checkout,
 ): Goal {
   const { project } = flags;
-  const onCall = onCallIn(flags);
   if (local.provider.project !== undefined && local.provider.project !== project)
     throw new Error(
       `--project: got ${project}, but Pulumi.${local.stack}.yaml is for ${local.provider.project}. ${USE_ANOTHER_STACK}`,
@@ -99,7 +100,7 @@ export function goalOf(
   const settings = requireValidSettings({ ...rawSettings, etcdSha256: "0".repeat(64) });
   const isReleaseOpen = leavesReleaseOpen(local, settings.architecture);
   if (!isReleaseOpen) requireValidSettings(rawSettings);
-  const backend = search.ownStack ?? bucketBackend(local, flags, settings.region, search.inSharedBucket);
+  const backend = search.ownStack ?? bucketBackend(local, flags, settings.region, search);
   return {
     local,
     project,
@@ -115,19 +116,10 @@ export function goalOf(
     backups: backupGoalOf(flags, settings.region, "bucket" in backend ? backend.bucket : undefined),
     backupAdmin: flags.backupAdmin,
     pinsDefaultBucket: pinsDefaultBucket(flags, settings.region),
-    onCall,
+    onCall: namedOnCall(flags.onCall ?? []),
+    recordedOnCall: recordedOnCall(local, project),
     isInWorkflows: deployedIn(checkout?.list.value ?? []).includes(local.stack),
   };
-}
-
-function onCallIn({ onCall = [] }: Flags): Goal["onCall"] {
-  const invalid = onCall.find((member) => !ON_CALL.test(member));
-  if (invalid !== undefined)
-    throw new Error(
-      `--on-call: got ${JSON.stringify(invalid)}; write group:EMAIL or user:EMAIL, and repeat the flag for each`,
-    );
-  const members = new Map(onCall.map((member) => [member.toLowerCase(), member]));
-  return members.size > 0 ? [...members.values()] : undefined;
 }
 
 function newImageFor(machineType: unknown): string {

@@ -52,5 +52,9 @@ export function withStackName(name: string, stack: string): string {
     .toLowerCase()
     .replaceAll(".", "-")
     .slice(0, MAX_SUFFIX_LENGTH - HASH_LENGTH - 1);
-  return `${name}-${start}-${hash("sha256", stack).slice(0, HASH_LENGTH)}`;
+  return `${name}-${start}-${shortHash(stack)}`;
+}
+
+export function shortHash(stack: string): string {
+  return hash("sha256", stack).slice(0, HASH_LENGTH);
 }

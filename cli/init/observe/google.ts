@@ -1,12 +1,14 @@
 // The look-ups in Cloud KMS, IAM and Cloud Monitoring.
 
-import type { Monitoring } from "../../alerts/monitoringApi.ts";
+import { Monitoring } from "../../alerts/monitoringApi.ts";
 import { gcloudJson } from "../../gcloud.ts";
 import type { Policy } from "../../iamPolicy.ts";
 import { type Fact, factOf, known } from "../../preflight/fact.ts";
 import { disabledApiIn, isNotFound } from "../../preflight/googleErrors.ts";
 import type { IamResource } from "../../preflight/iam.ts";
 import { readPolicy } from "../../preflight/lookUps.ts";
+import type { Login } from "../../preflight/tools.ts";
+import type { Situation } from "../decide/answers/situation.ts";
 import type {
   Facts,
   Key,
@@ -49,11 +51,12 @@ export async function observePool(project: string): Promise<NonNullable<Facts["p
   return factOf(list.then((providers) => ({ pool, providers })));
 }
 
-/** @param areAlertsOn if not, only the policies matter, because they may have to be deleted. */
+/** If the alerts are off, only the policies matter, because they may have to be deleted. */
 export function observeMonitoring(
-  monitoring: Monitoring,
-  areAlertsOn: boolean,
+  { project, access, alerts }: Situation,
+  login: Login,
 ): Promise<Fact<MonitoringFacts>> {
+  const [monitoring, areAlertsOn] = [new Monitoring(project, login), alerts === "on"];
   const lists = Promise.all([
     monitoring.policies(),
     areAlertsOn ? monitoring.channels() : [],
@@ -61,6 +64,7 @@ export function observeMonitoring(
   ]);
   return factOf(
     lists.then(([policies, channels, reporting]) => ({ policies, channels, reporting })),
-    (message) => !!disabledApiIn(message),
+    // An API that is disabled in the login's own project says nothing about this one.
+    (message) => [project, access.project?.projectNumber].includes(disabledApiIn(message)?.project ?? ""),
   );
 }

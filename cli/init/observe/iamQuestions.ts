@@ -4,19 +4,18 @@ import { type IamResource, onProject, onServiceAccount } from "../../preflight/i
 import type { Need, PermissionTest } from "../../preflight/permissions.ts";
 import { resourcesIn, rolesOf } from "../../preflight/roles.ts";
 import { isMissing } from "../decide/answers/missingResources.ts";
-import { recordsOfPeopleOnCall } from "../decide/answers/peopleOnCall.ts";
 import { deployerScopeOf, roleScopeOf, type Situation } from "../decide/answers/situation.ts";
 import { UPDATE_BUCKET } from "../decide/state/bucket.ts";
 import { accountOf, JOBS } from "../goal/jobs.ts";
 
 export function policiesNeeded(situation: Situation): IamResource[] {
-  const { project, settings, github, onCall, backupChoice, alerts, vmAccount } = situation;
+  const { project, settings, github, onCall, onCallRecord, backupChoice, alerts, vmAccount } = situation;
   const scope = roleScopeOf(situation);
   const on = resourcesIn(scope);
   const jobAccounts = github ? JOBS.map((job) => onServiceAccount(accountOf(job, project), project)) : [];
   return [
-    ...(onCall ? rolesOf("onCall", scope).map((role) => role.on) : []),
-    ...recordsOfPeopleOnCall(situation),
+    ...(onCall && onCallRecord?.length ? rolesOf("onCall", scope).map((role) => role.on) : []),
+    ...(onCallRecord?.length ? [on.project, vmAccount.isFromInit && on.vmAccount] : []),
     ...(settings.osLoginServiceAccount
       ? [on.project, on.loginAccount, vmAccount.isFromInit && on.vmAccount]
       : []),

@@ -3,7 +3,6 @@
 import { checksumIn, downloadChecksums } from "../../../client/http/releaseChecksums.ts";
 import { OFFICIAL_DOWNLOAD_BASE_URL } from "../../../core/etcd/releases.ts";
 import type { Settings } from "../../../core/settings/index.ts";
-import { Monitoring } from "../../alerts/monitoringApi.ts";
 import type { AccessFacts } from "../../preflight/access.ts";
 import { factOf, factsOf } from "../../preflight/fact.ts";
 import { onBucket } from "../../preflight/iam.ts";
@@ -67,9 +66,7 @@ async function observeGoogle(goal: Goal, session: Session): Promise<Facts> {
   const { alerts } = situation;
   const [resources, monitoring] = await Promise.all([
     observeResources(situation, session),
-    alerts === "on" || alerts === "off"
-      ? observeMonitoring(new Monitoring(goal.project, login), alerts === "on")
-      : undefined,
+    alerts === "on" || alerts === "off" ? observeMonitoring(situation, login) : undefined,
   ]);
   return { ...facts, ...resources, monitoring };
 }

@@ -23,26 +23,28 @@ import type { LocalProject } from "../goal/localProject.ts";
 
 /** Looks for a stack that exists already, but whose files may not say where. */
 export async function searchForStack(local: LocalProject, flags: BackendFlags): Promise<StackSearch> {
-  const ownStack = await findOwnStack(local, flags);
+  const own = await findOwnStack(local, flags);
   const bucket = sharedBucketToSearch(local, flags);
-  if (ownStack || !bucket) return { ownStack };
+  if (own.ownStack || !bucket) return own;
   const url = `gs://${bucket}`;
   const inSharedBucket = await factOf(findStack(local, url));
-  if (inSharedBucket.state !== "unreadable") return { inSharedBucket };
+  if (inSharedBucket.state !== "unreadable") return { ...own, inSharedBucket };
   // A stack's files outlive its bucket, and Pulumi's error does not reliably say that a bucket is gone.
   const described = gcloudJson("storage", "buckets", "describe", url, `--project=${flags.project}`);
   const found = await factOf(described, isNotFound);
-  return { inSharedBucket: found.state === "absent" ? found : inSharedBucket };
+  return { ...own, inSharedBucket: found.state === "absent" ? found : inSharedBucket };
 }
 
 /** Looks for a stack that the user has created in Pulumi Cloud or with a passphrase. */
-async function findOwnStack(local: LocalProject, flags: BackendFlags): Promise<ListedStack | undefined> {
+async function findOwnStack(local: LocalProject, flags: BackendFlags): Promise<StackSearch> {
+  let failure: string | undefined;
   for (const url of backendsToSearch(local, flags, process.env.PULUMI_BACKEND_URL ?? "")) {
-    // This fails for someone who has never run `pulumi login`.
-    const stack = await findStack(local, url).catch(() => undefined);
-    if (stack && isOwnStack(local, stack)) return stack;
+    // This also fails for someone who has never run `pulumi login`, so the stack's files decide whether that matters.
+    const found = await factOf(findStack(local, url));
+    if (found.value && isOwnStack(local, found.value)) return { ownStack: found.value };
+    if (found.state === "unreadable") failure ??= found.reason;
   }
-  return undefined;
+  return { failure };
 }
 
 /** Returns undefined if the backend does not have the stack. @throws Error if the backend cannot be read. */

@@ -1,5 +1,5 @@
 import { BackupWorld, CONTROLLERS } from "../../cannedGoogle/backupBucket.ts";
-import { accountName, type Json, memberOf } from "../../cannedGoogle/cloud.ts";
+import { accountName, type Json, memberOf, Refusal } from "../../cannedGoogle/cloud.ts";
 import { QuickPulumi } from "../../cannedGoogle/quickPulumi.ts";
 import { ADMIN, INIT, PROJECT, YOU } from "../../cannedGoogle/world.ts";
 
@@ -48,6 +48,20 @@ describe("in an organisation", () => {
     await world.laptop.must(INIT);
     expect(world.google.get(BUCKET).json.location).toBe(location);
     expect(await planned()).toEqual([]);
+  });
+
+  test("that Google enforces without showing it, the advice is the cluster's region, which works", async () => {
+    const { google, laptop } = world;
+    const call = google.call.bind(google);
+    jest.spyOn(google, "call").mockImplementation((account, request, body) => {
+      if (body?.location?.toLowerCase() === "us") throw new Refusal(412, "'us' violates a custom constraint");
+      return call(account, request, body);
+    });
+    const { exitCode, all } = await laptop.type(INIT);
+    const [flag] = /--backup-region us-west1/.exec(all.slice(all.indexOf("violates"))) ?? [];
+    expect([exitCode, all.includes("violates"), flag]).toEqual([2, true, "--backup-region us-west1"]);
+    await laptop.must(`${INIT} ${flag}`);
+    expect(google.get(BUCKET).json.location).toBe("US-WEST1");
   });
 
   test("that allows only a region, Google refuses the multi-region around it", async () => {

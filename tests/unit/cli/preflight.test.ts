@@ -175,7 +175,7 @@ describe("as an Owner", () => {
     const changes = [...google.changes];
     for (const damaged of ["", laptop.read("Pulumi.dev.env").replace("export PROJECT", "PROJECT")]) {
       writeFileSync(join(laptop.fork, "Pulumi.dev.env"), damaged);
-      expect(await init()).toMatchObject({ exitCode: 2, stderr: expect.stringContaining("Give --bucket") });
+      expect(await init()).toMatchObject({ exitCode: 2, stderr: expect.stringContaining("give --bucket") });
       expect([google.changes, laptop.read("Pulumi.dev.env")]).toEqual([changes, damaged]);
     }
     await ready("--bucket acme-state");
@@ -197,7 +197,7 @@ describe("as an Owner", () => {
     await ready();
     rmSync(join(world.laptop.fork, "Pulumi.dev.env"));
     world.logIn(FOR_UP, "colleague@example.com");
-    expect((await init()).stderr).toMatch(/could not be read: .*storage.objects.list.*Give --bucket/s);
+    expect((await init()).stderr).toMatch(/could not be read: .*storage.objects.list.*give --bucket/s);
   });
 
   test("settings without the project's prefix are not overwritten", async () => {
@@ -323,7 +323,7 @@ describe("as an Owner", () => {
     const { exitCode, stderr } = await init();
     expect([exitCode, stderr]).toEqual([
       2,
-      expect.stringMatching(/encrypted with a passphrase.*pulumi login/),
+      expect.stringMatching(/encrypted with a passphrase.*pulumi login/s),
     ]);
     expect(world.google.changes).toEqual([]);
   });

@@ -2,7 +2,7 @@ import { rolesOf } from "../../../preflight/roles.ts";
 import type { Holder } from "../../../preflight/roleTable.ts";
 import { accountOf } from "../../goal/jobs.ts";
 import { roleScopeOf, type Situation } from "../answers/situation.ts";
-import { forAccount, forPeople, type Grant, grantAction, isGranted, planOptionalGrant } from "../grants.ts";
+import { type Grant, grantAction, grantOf, isGranted, planOptionalGrant } from "../grants.ts";
 import { type Joined, joined, type Part } from "../part.ts";
 import { accountExists } from "../serviceAccounts.ts";
 
@@ -30,14 +30,14 @@ export function planAlertGrants(
     ...(nextExists ? [next] : []),
   ]);
   const toReport = [...reporters].flatMap((email) =>
-    rolesFor("controllers").map((role) => forAccount(email, role)),
+    rolesFor("controllers").map((role) => grantOf(`serviceAccount:${email}`, role)),
   );
   const nightly = accountOf("verify", project);
   const nightlyExists = accountExists(situation, nightly);
-  const toVerify = rolesFor("verify").map((role) => forAccount(nightly, role, "etcd-verify"));
+  const toVerify = rolesFor("verify").map((role) => grantOf(`serviceAccount:${nightly}`, role));
   const toRead = [
     ...(nightlyExists ? toVerify : []),
-    ...people.flatMap((member) => rolesFor("onCall").map((role) => forPeople(member, role))),
+    ...people.flatMap((member) => rolesFor("onCall").map((role) => grantOf(member, role))),
   ];
   const insist = (grant: Grant): Part =>
     isGranted(situation, grant) ? {} : { actions: [grantAction(situation, grant, true)] };

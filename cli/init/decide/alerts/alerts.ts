@@ -45,7 +45,7 @@ export function planAlerts(situation: Situation): Part {
     const reports = facts.clusters?.value?.some(({ watched }) => watched) ?? !!part.actions?.length;
     const settings: Record<string, string> =
       situation.hasResources && reports ? { alerts: String(local.settings.alerts) } : {};
-    return { ...part, settings, notes: onCall ? [note] : [] };
+    return { ...part, settings, notes: onCall?.length ? [note] : [] };
   }
   const alternative = canSee(local)
     ? `To go without alerts, write \`${local.name}:alerts: false\` in Pulumi.${local.stack}.yaml.`
@@ -77,10 +77,9 @@ function setUp(situation: Situation, monitoring: Fact<MonitoringFacts>): Part {
     recipients,
   );
   const isLate = !planned && turnedOn.length === 0;
-  const { doubt } = othersOnCall(situation);
   if (recipients.fallback.length === 0 && (policies.usesFallback || (isLate && isNewStack))) {
     const detail = "you are not logged in as a person, so there is no mailbox for the alerts";
-    return refused(problem(CHECK, doubt ? `${detail}, and ${doubt}` : detail, GIVE_ON_CALL));
+    return refused(problem(CHECK, detail, GIVE_ON_CALL));
   }
   const isFirst = !!planned && policies.actions.length > 0;
   const choosesPeople = policies.usesFallback || isLate;
@@ -102,19 +101,10 @@ function setUp(situation: Situation, monitoring: Fact<MonitoringFacts>): Part {
       ...grants.actions,
     ],
     lastActions: policies.actions,
+    needsPeopleFor: choosesPeople ? ["the alert policies"] : [],
     results: [
       ...grants.results,
       ...(addresses || isLate ? [ok(CHECK, `by email${addresses && ` to ${addresses}`}.\n${COST}`)] : []),
-      // With --on-call, the part for the people on call reports the doubt.
-      ...(choosesPeople && doubt && !onCall
-        ? [
-            warning(
-              CHECK,
-              `init cannot tell who is on call, because ${doubt}`,
-              `if the emails should go to anyone else, ${GIVE_ON_CALL}`,
-            ),
-          ]
-        : []),
       ...unverified,
     ],
     settings: turnedOn.length > 0 ? {} : { alerts: "true" },
@@ -138,9 +128,7 @@ function leftOutNotes(situation: Situation, { channels, usesFallback }: PolicyCh
   const isOnlyEmail = channels.length > 0 && channels.every(({ labels }) => labels.email_address);
   if (usesFallback || !isOnlyEmail) return [];
   return othersOnCall(situation)
-    .members.filter((member) =>
-      addressOf(member).every((address) => channelsFor(address, channels).length === 0),
-    )
+    .filter((member) => addressOf(member).every((address) => channelsFor(address, channels).length === 0))
     .map(
       (member) =>
         `${member} is on call, but gets no alerts. To change that, run init with${onCallFlags([member])}.`,

@@ -32,7 +32,7 @@ export function mayHaveAlerts(goal: Goal, status: StackStatus): boolean {
 
 function wantsAlerts(goal: Goal, { isNewStack }: StackStatus): boolean {
   if (hasLine(goal.local, "alerts")) return goal.settings.alerts;
-  return !!goal.onCall || (isNewStack && isLeftOpen(goal, "alerts"));
+  return !!goal.onCall?.length || (isNewStack && isLeftOpen(goal, "alerts"));
 }
 
 function isTurnedOff({ local, settings }: Goal): boolean {

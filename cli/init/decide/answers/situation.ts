@@ -6,6 +6,7 @@ import type { Goal } from "../../goal/goal.ts";
 import { accessOf } from "../apis.ts";
 import { type BackupChoice, bucketToVet, chooseBackups, mayUseDefaultBucket } from "../backups/choice.ts";
 import { type AlertsMode, alertsModeOf, mayHaveAlerts } from "./alertsMode.ts";
+import { onCallRecordOf } from "./peopleOnCall.ts";
 import { type StackStatus, stackStatusOf } from "./stackStatus.ts";
 import { namesakeOf, type VmAccount, vmAccountOf } from "./vmAccount.ts";
 
@@ -16,6 +17,7 @@ export interface Situation extends Goal, StackStatus {
   readonly backupChoice: BackupChoice;
   readonly alerts: AlertsMode;
   readonly vmAccount: VmAccount;
+  readonly onCallRecord: readonly string[] | undefined;
 }
 
 /** @throws Error if the flags do not fit the stack. */
@@ -23,21 +25,23 @@ export function situationOf(goal: Goal, facts: Facts): Situation {
   const status = stackStatusOf(goal, facts.stack);
   const backupChoice = chooseBackups(goal, status, facts);
   const alerts = alertsModeOf(goal, status, facts);
+  const onCallRecord = onCallRecordOf(goal, status);
   const hasGrants =
     !!backupChoice.bucket ||
     !!backupChoice.renewsGrant ||
-    !!goal.onCall ||
+    !!onCallRecord?.length ||
     (status.isNewStack && alerts === "on");
   const vmAccount = vmAccountOf(goal, status, facts, hasGrants);
-  return { ...goal, ...status, facts, access: accessOf(goal, facts.access), backupChoice, alerts, vmAccount };
+  const access = accessOf(goal, facts.access);
+  return { ...goal, ...status, facts, access, backupChoice, alerts, vmAccount, onCallRecord };
 }
 
 /** The projects whose service accounts matter. There are none if `init` grants nothing to an account, and no other stack may own it. */
 export function projectsWithAccounts(goal: Goal, status: StackStatus): string[] {
-  const { project, settings, backups, onCall, github } = goal;
+  const { project, settings, backups, github } = goal;
   const home = projectOfAccount(settings.serviceAccountEmail);
   const mayGrant =
-    !!(backups || onCall || github || settings.osLoginServiceAccount) ||
+    !!(backups || onCallRecordOf(goal, status)?.length || github || settings.osLoginServiceAccount) ||
     mayUseDefaultBucket(goal, status) ||
     !!bucketToVet(goal, status) ||
     mayHaveAlerts(goal, status) ||

@@ -24,7 +24,7 @@ export function stackStatusOf(
     throw new Error(
       `Pulumi.${local.stack}.yaml has a KMS key, so the stack has been created before. But Pulumi.${local.stack}.env does not say where its state is, and gs://${backend.bucket} ` +
         (stack.state === "unreadable" ? `could not be read: ${stack.reason}\n` : "does not have it. ") +
-        `Nothing was changed. Give --bucket with the bucket that has the state, even if that is ${backend.bucket}. For a new stack, name the bucket to create it in`,
+        `Nothing was changed. If the stack is in Pulumi Cloud, run \`pulumi login\`. Otherwise give --bucket with the bucket that has the state, even if that is ${backend.bucket}. For a new stack, name the bucket to create it in`,
     );
   const hasResources = !!stack.value?.resources;
   if (hasResources && formerRegion)

@@ -4,15 +4,14 @@ import { UNDELETE_DOCS } from "../../../backups/undelete.ts";
 import type { Binding } from "../../../iamPolicy.ts";
 import { type CheckResult, notChecked, problem, warning } from "../../../preflight/checkResult.ts";
 import { grantCommand, onBucket } from "../../../preflight/iam.ts";
-import { rolesOf } from "../../../preflight/roles.ts";
 import { stackName } from "../../goal/backend.ts";
 import type { BackupGoal } from "../../goal/backups.ts";
 import { accountOf } from "../../goal/jobs.ts";
 import { canSee } from "../../goal/localProject.ts";
 import { peopleOnCall } from "../answers/peopleOnCall.ts";
-import { roleScopeOf, type Situation } from "../answers/situation.ts";
+import type { Situation } from "../answers/situation.ts";
 import { ownAccountOf } from "../answers/vmAccount.ts";
-import { forAccount, planOptionalGrant } from "../grants.ts";
+import { planOptionalGrant } from "../grants.ts";
 import { joined, type Part, refused } from "../part.ts";
 import { accountExists } from "../serviceAccounts.ts";
 import { BACKUP_BUCKET, type BackupBucket, planBackupBucket } from "./bucket.ts";
@@ -26,7 +25,7 @@ export function planBackups(situation: Situation): Part {
   const { bucket, isUnasked, instead, renewsGrant } = situation.backupChoice;
   if (renewsGrant && situation.vmAccount.isFromInit) return renewGrant(situation);
   if (!bucket) return instead ?? {};
-  const found = planBackupBucket(bucket, situation.facts);
+  const found = planBackupBucket(bucket, situation);
   const part = setUp(situation, bucket, found);
   if (!isUnasked) return part;
   const results = [
@@ -38,11 +37,8 @@ export function planBackups(situation: Situation): Part {
 
 /** A new account does not get the roles of a deleted one with the same address. */
 function renewGrant(situation: Situation): Part {
-  return joined(
-    rolesOf("controllers", roleScopeOf(situation), "backupBucket").map((role) =>
-      planOptionalGrant(BACKUP_BUCKET, situation, forAccount(controllersIn(situation), role)),
-    ),
-  );
+  const grants = bucketGrants(situation, "controllers", `serviceAccount:${controllersIn(situation)}`);
+  return joined(grants.map((grant) => planOptionalGrant(BACKUP_BUCKET, situation, grant)));
 }
 
 function setUp(situation: Situation, goal: BackupGoal, bucket: BackupBucket): Part {

@@ -10,6 +10,7 @@ import { bucketUses } from "../../../preflight/uses.ts";
 import type { BackupBucketFacts, BucketDescription, Facts } from "../../facts/facts.ts";
 import { type BackupGoal, BUCKET_FLAGS } from "../../goal/backups.ts";
 import { type Action, withJsonFile } from "../action.ts";
+import type { Situation } from "../answers/situation.ts";
 import { checkDeletedBucket, SOFT_DELETE_SECONDS } from "../buckets.ts";
 import { policyOf } from "../iamFacts.ts";
 import { lookUpFailed, type Part, refused } from "../part.ts";
@@ -44,13 +45,14 @@ export interface BackupBucket extends Part, Partial<Placement> {
 }
 
 /** Finds out whose the bucket is, and which settings it lacks. */
-export function planBackupBucket(goal: BackupGoal, facts: Facts): BackupBucket {
+export function planBackupBucket(goal: BackupGoal, situation: Situation): BackupBucket {
+  const { facts } = situation;
   const { bucket, project } = goal;
   const found = observed(facts.backupBucket, "The backup bucket");
   if (found.bucket.state === "unreadable") return failed(goal, found.bucket.reason);
   if (found.bucket.state === "absent")
     return found.project.state === "known"
-      ? newBucket(goal, found, facts)
+      ? newBucket(goal, found, situation)
       : failed(goal, `the project ${project} cannot be read: ${found.project.reason}`);
   const { owner, description } = found.bucket.value;
   if (owner === "this project") return existingBucket(goal, description, found, facts);
@@ -66,8 +68,8 @@ function failed({ project }: BackupGoal, reason: string): Part {
   return refused(lookUpFailed(BACKUP_BUCKET, reason, `${STORAGE_ADMIN_ROLE} on the project ${project}`));
 }
 
-function newBucket(goal: BackupGoal, found: BackupBucketFacts, { orgPolicies }: Facts): BackupBucket {
-  const { bucket, project } = goal;
+function newBucket(goal: BackupGoal, found: BackupBucketFacts, { facts, settings }: Situation): BackupBucket {
+  const [{ bucket, project, region }, { orgPolicies }] = [goal, facts];
   const placement = placeNewBucket(goal, found.project.value, orgPolicies);
   const { location } = placement;
   const isRegion = location.includes("-");
@@ -77,6 +79,9 @@ function newBucket(goal: BackupGoal, found: BackupBucketFacts, { orgPolicies }: 
     title: `Create the bucket gs://${bucket} for backups, in ${kind}${location} in the project ${project}. It protects each backup for ${RETENTION_DAYS} days${replication}`,
     command: `gcloud storage buckets create gs://${bucket} --location=${location} ${Object.keys(SETTINGS).join(" ")} --project=${project}`,
     needs: installerNeed("storage.buckets.create", project),
+    // Google may refuse the multi-region for a rule that `init` cannot read.
+    fixes:
+      location === region ? [] : [[/./, `To keep the bucket in ${region}, add --backup-region ${region}.`]],
   };
   // The first checks cover billing and organisation policies only in the cluster's project.
   const checked = [
@@ -92,6 +97,7 @@ function newBucket(goal: BackupGoal, found: BackupBucketFacts, { orgPolicies }: 
         BACKUP_BUCKET,
         bucket,
         observed(found.recoverableUntil, "The list of deleted buckets"),
+        settings.backupBucket === bucket,
       ),
     ],
   };

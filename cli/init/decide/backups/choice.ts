@@ -5,6 +5,7 @@ import type { Facts } from "../../facts/facts.ts";
 import { type BackupGoal, BUCKET_FLAGS } from "../../goal/backups.ts";
 import type { Goal } from "../../goal/goal.ts";
 import { canSee, isLeftOpen, isSecret, isSetInFile } from "../../goal/localProject.ts";
+import { shortHash } from "../../goal/neighbours.ts";
 import type { StackStatus } from "../answers/stackStatus.ts";
 import { ownAccountOf } from "../answers/vmAccount.ts";
 import { lookUpFailed, type Part, refused, withAlternative } from "../part.ts";
@@ -104,7 +105,11 @@ function defaultBucketOf({
 }: Goal): BackupGoal {
   // A name with a dot would have to be a domain that the user has verified.
   const stem = `${project}-${local.stack}`.toLowerCase().replace(/[^\w-]/g, "-");
-  const bucket = stem.slice(0, MAX_BUCKET_NAME_LENGTH - SUFFIX.length) + SUFFIX;
+  const endingIn = (end: string) => stem.slice(0, MAX_BUCKET_NAME_LENGTH - end.length) + end;
+  const plain = endingIn(SUFFIX);
+  // A hash keeps two long names apart. Earlier releases only cut the name, and a stack keeps such a bucket.
+  const needsHash = plain !== stem + SUFFIX && settings.backupBucket !== plain;
+  const bucket = needsHash ? endingIn(`${SUFFIX}-${shortHash(local.stack)}`) : plain;
   return {
     bucket,
     project,

@@ -6,19 +6,11 @@ import { type Holder, STORAGE_ADMIN_ROLE } from "../../../preflight/roleTable.ts
 import type { BackupGoal } from "../../goal/backups.ts";
 import { type Action, withJsonFile } from "../action.ts";
 import { roleScopeOf, type Situation } from "../answers/situation.ts";
-
-/** A role on the bucket, and what it lets the member do. */
-export interface BucketGrant extends Binding {
-  readonly why: string;
-}
+import { type Grant, grantOf } from "../grants.ts";
 
 /** The roles that the table gives a member on the backup bucket. */
-export function bucketGrants(situation: Situation, holder: Holder, member: string): BucketGrant[] {
-  return rolesOf(holder, roleScopeOf(situation), "backupBucket").map(({ role, why }) => ({
-    role,
-    member,
-    why,
-  }));
+export function bucketGrants(situation: Situation, holder: Holder, member: string): Grant[] {
+  return rolesOf(holder, roleScopeOf(situation), "backupBucket").map((role) => grantOf(member, role));
 }
 
 /** A conditional binding does not count: it may have expired, and backups and restores must work at any time. */
@@ -59,8 +51,8 @@ export function hasWriterFrom(policy: Policy, project: string): boolean {
 export function policyActions(
   goal: BackupGoal,
   policy: Policy | undefined,
-  admin: readonly BucketGrant[],
-  others: readonly BucketGrant[],
+  admin: readonly Grant[],
+  others: readonly Grant[],
 ): Action[] {
   const { bindings = [], etag } = policy ?? {};
   // A conditional binding can leave the bucket open too, and shows that someone has chosen its administrator.

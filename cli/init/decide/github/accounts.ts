@@ -1,9 +1,8 @@
 import { type Binding, bindingsIn } from "../../../iamPolicy.ts";
-import { type CheckResult, problem, warning } from "../../../preflight/checkResult.ts";
+import { type CheckResult, problem } from "../../../preflight/checkResult.ts";
 import { type IamResource, onProject, onServiceAccount, revokeCommand } from "../../../preflight/iam.ts";
 import { TOKEN_CREATOR_ROLE } from "../../../preflight/roleTable.ts";
 import type { Facts } from "../../facts/facts.ts";
-import type { GitHubGoal } from "../../goal/github.ts";
 import { accountOf, environmentOf, JOBS, type Job } from "../../goal/jobs.ts";
 import type { Action } from "../action.ts";
 import type { Situation } from "../answers/situation.ts";
@@ -24,8 +23,6 @@ export interface Account {
   readonly grant: Action | undefined;
   /** The command that removes the grant. */
   readonly revoke: string;
-  /** The command that removes a grant to every job on `main`. Undefined if there is none. */
-  readonly revokeWider: string | undefined;
   /** A problem for everyone else who can become the account through a pool. */
   readonly strangers: readonly CheckResult[];
 }
@@ -55,42 +52,17 @@ function planAccount(situation: Situation, pool: string, job: Job): Account {
     ],
   };
   const title = `Let jobs in the environment ${environment} log in as etcd-${job}`;
-  const grant = grantAction(situation, { on: account, ...own, title }, true);
-  const allOfMain = `${inPool}/attribute.ref/refs/heads/main`;
-  const wider = bindings.find(
-    ({ role, member }) => job === "verify" && role === LOG_IN_ROLE && member === allOfMain,
-  );
+  const grant = { ...grantAction(situation, { on: account, ...own, why: "log in" }, true), title };
   return {
     job,
     create: exists ? undefined : create,
     grant: bindings.some(isOwn) ? undefined : grant,
     revoke: revokeCommand(account, own),
-    revokeWider: wider && revokeCommand(account, wider),
     strangers: bindings
-      .filter((one) => !isOwn(one) && !(wider && one.role === wider.role && one.member === wider.member))
+      .filter((one) => !isOwn(one))
       .filter(({ role, member }) => role === LOG_IN_ROLE || POOL_MEMBER.test(member))
       .map((one) => stranger(account, one)),
   };
-}
-
-/**
- * Reports a grant of `etcd-verify` to all of `main`. The pool accepts the job's environment only on `main`, so the
- * grant that replaces it lets in no further job.
- *
- * @param isProtected whether `main` is protected well enough for that grant.
- */
-export function checkWiderGrant(
-  { stack, jobs, isReviewed }: GitHubGoal,
-  { job, grant, revokeWider }: Account,
-  isProtected: boolean,
-): CheckResult[] {
-  if (!revokeWider) return [];
-  const detail = `every job on main can log in as etcd-${job} and read the keys of ${stack}, including a job that runs another stack's code`;
-  const fix =
-    grant && isProtected && jobs.includes(job)
-      ? `once nightly.yml on main names the environment verify-STACK, narrow the grant:\n${grant.command} &&\n${revokeWider}`
-      : `revoke that grant, and run init again:\n${revokeWider}`;
-  return [(isReviewed ? problem : warning)(GRANTS, detail, fix)];
 }
 
 /** The audit must see every grant that could let a job in, and `init` must not widen one that has been restricted. */

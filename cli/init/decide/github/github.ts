@@ -11,14 +11,7 @@ import type { Situation } from "../answers/situation.ts";
 import { enableApis } from "../apis.ts";
 import { letWorkflowsLogIn } from "../osLogin.ts";
 import { lookUpFailed, type Part, refused } from "../part.ts";
-import {
-  type Account,
-  bindingsOn,
-  checkWiderGrant,
-  GRANTS,
-  planAccounts,
-  strangersInProject,
-} from "./accounts.ts";
+import { type Account, bindingsOn, GRANTS, planAccounts, strangersInProject } from "./accounts.ts";
 import { protectFirst, type Step } from "./gate.ts";
 import { planPool, poolName } from "./pool.ts";
 import { planProtection } from "./protection.ts";
@@ -116,7 +109,6 @@ function planSetup(
 
   const strangers = [
     ...accounts.flatMap((account) => account.strangers),
-    ...accounts.flatMap((one) => checkWiderGrant(goal, one, protection.gaps[one.job].length === 0)),
     ...strangersInProject(project, bindingsOn(facts, onProject(project))),
   ];
   const isTrusted = problemsIn([...protection.results, ...strangers, ...pool.results]).length === 0;

@@ -3,7 +3,7 @@ import { type Role, rolesOf } from "../../../preflight/roles.ts";
 import { accountOf, type Job } from "../../goal/jobs.ts";
 import type { Action } from "../action.ts";
 import { roleScopeOf, type Situation } from "../answers/situation.ts";
-import { grantAction, isGranted } from "../grants.ts";
+import { grantAction, grantOf, isGranted } from "../grants.ts";
 
 /** The roles of a job that `--github` grants itself. Those for backups, alerts and OS Login belong to those parts. */
 export function rolesOfJob(situation: Situation, job: Job): Role[] {
@@ -15,9 +15,8 @@ export function rolesOfJob(situation: Situation, job: Job): Role[] {
 export function planRoles(situation: Situation, job: Job): Action[] {
   const { project } = situation;
   const member = `serviceAccount:${accountOf(job, project)}`;
-  return rolesOfJob(situation, job).flatMap(({ on, place, role }) => {
-    const title = `Grant etcd-${job} ${role} on ${place === "key" ? "the state's key" : on.label}`;
-    const grant = { on, member, role, title };
+  return rolesOfJob(situation, job).flatMap((role) => {
+    const [grant, { place }] = [grantOf(member, role), role];
     // A role on the project also applies to its service accounts.
     const isInherited = place === "vmAccount" && isGranted(situation, { ...grant, on: onProject(project) });
     if (isGranted(situation, grant) || isInherited) return [];

@@ -1,9 +1,12 @@
+import { isDeepStrictEqual } from "node:util";
 import { shellQuote } from "../../../../core/controller/shell.ts";
 import type { RawSettings } from "../../../preflight/stackFile.ts";
 import { backendVariables, secretsProviderOf, stackName } from "../../goal/backend.ts";
 import type { Goal } from "../../goal/goal.ts";
 import { canSee } from "../../goal/localProject.ts";
+import { withRecord } from "../../goal/onCall.ts";
 import type { Action } from "../action.ts";
+import { onCallRecordOf } from "../answers/peopleOnCall.ts";
 import type { Situation } from "../answers/situation.ts";
 import type { StackStatus } from "../answers/stackStatus.ts";
 import { envFileFor } from "./envFile.ts";
@@ -19,13 +22,19 @@ const NO_ROLE_YET = /useTo(En|De)crypt|storage\.objects\./;
  */
 export function stackActions(
   goal: Goal,
-  { isCreated, hasResources, mayExist }: StackStatus,
+  status: StackStatus,
   { backupBucket: _, ...newSettings }: RawSettings,
   zones: readonly string[] | undefined,
 ): Action[] {
   const { local, project, backend, settings } = goal;
+  const { isCreated, hasResources, mayExist } = status;
   const { stack } = local;
-  const text = envFileFor(goal);
+  const [located, onCallRecord] = [envFileFor(goal), onCallRecordOf(goal, status)];
+  const text =
+    onCallRecord && !isDeepStrictEqual(onCallRecord, goal.recordedOnCall)
+      ? withRecord(located, stack, project, onCallRecord)
+      : located;
+  const people = onCallRecord?.length ? `, and records who is on call: ${onCallRecord.join(", ")}` : "";
   const own = {
     ...newSettings,
     region: settings.region,
@@ -37,7 +46,7 @@ export function stackActions(
   };
   const actions: (Action | false)[] = [
     text !== local.envFile && {
-      title: `Write Pulumi.${stack}.env, which tells Pulumi where the state is`,
+      title: `Write Pulumi.${stack}.env, which tells Pulumi where the state is${people}`,
       command: `printf '%s' ${shellQuote(text)} >Pulumi.${stack}.env`,
     },
     "bucket" in backend &&

@@ -53,7 +53,7 @@ export function planStateBucket(situation: Situation): Part {
     // The project cannot be asked instead: Owners and Editors get these permissions from each new bucket's own policy.
     const unchecked = notChecked("Permissions", `on gs://${bucket}, which does not exist yet`);
     const deleted = facts.stateRecoverableUntil
-      ? checkDeletedBucket(CHECK, bucket, facts.stateRecoverableUntil)
+      ? checkDeletedBucket(CHECK, bucket, facts.stateRecoverableUntil, true)
       : [];
     return { actions: newBucket(situation, bucket), results: [unchecked, ...deleted] };
   }

@@ -30,10 +30,10 @@ export function planKey(situation: Situation): Part {
     return { results: [problem(CHECK, `${key} does not exist`, fix)] };
   }
   const actions = isKeyGiven ? [] : newKey(situation, key, use);
-  if (found.state === "absent") return { actions };
   // The role for using a key does not include reading its description.
-  if (isDenied(found.reason)) return isKeyGiven ? existingKey(situation, key, use) : { actions };
-  return { actions, results: [lookUpFailed(CHECK, found.reason, KMS_ADMIN_ROLE)] };
+  if (isKeyGiven && isDenied(found.reason)) return existingKey(situation, key, use);
+  const unread = [found, facts.keyRings].find((fact) => fact?.state === "unreadable");
+  return { actions, results: unread ? [lookUpFailed(CHECK, unread.reason, KMS_ADMIN_ROLE)] : [] };
 }
 
 function newKey(situation: Situation, key: string, use: Role): Action[] {

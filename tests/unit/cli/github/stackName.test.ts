@@ -7,8 +7,7 @@ const world = new Workplace("quick");
 
 test("init sets up a reviewed stack named prod-eu, and then has nothing left to do", async () => {
   const inFork = (name: string) => join(world.laptop.fork, name);
-  for (const extension of ["yaml", "env"])
-    renameSync(inFork(`Pulumi.prod.${extension}`), inFork(`Pulumi.prod-eu.${extension}`));
+  renameSync(inFork("Pulumi.prod.yaml"), inFork("Pulumi.prod-eu.yaml"));
   world.listStacks({});
   world.logInAsOwner();
   const init = `npx --no etcd-on-gce init --stack prod-eu --project ${projectOf("prod")} --github ${REPOSITORY} --reviewer ${TEAM} --yes`;

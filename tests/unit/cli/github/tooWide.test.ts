@@ -17,7 +17,7 @@ const condition = (): string =>
   world.google.get(`${world.poolOf()}/providers/github`).json.attributeCondition;
 
 describe("a setup of 0.13.0", () => {
-  test("is left as it is until someone runs the audit's commands, which only narrow it", async () => {
+  test("is left as it is until someone runs the audit's commands and init", async () => {
     await setUpAsOf050(world, ["prod"]);
     const [before, variables] = [condition(), { ...world.github.variables }];
     expect([(await world.init("prod", "--force")).exitCode, world.changes]).toEqual([1, []]);
@@ -25,12 +25,10 @@ describe("a setup of 0.13.0", () => {
 
     const { problems } = await world.audit("prod");
     expect(problems).toEqual(
-      containing("every job on main can log in as etcd-verify", "if it were made private"),
-    );
-    expect(problems[0]).toMatch(
-      /add-iam-policy-binding .*verify-prod.* &&\n.*remove-iam-policy-binding .*heads\/main/,
+      containing("refs/heads/main has roles/iam.workloadIdentityUser", "if it were made private"),
     );
     await world.repair(problems);
+    await world.mustInit("prod");
     expect(condition()).toBe(`${before} && assertion.repository_visibility == 'public'`);
     expect([world.grants().length, world.exposedGrants()]).toEqual([3, []]);
     expect(await world.audit("prod")).toMatchObject(CLEAN);

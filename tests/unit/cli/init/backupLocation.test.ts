@@ -1,5 +1,4 @@
 import { renderCheckResults } from "../../../../cli/preflight/checkResult.ts";
-import { known, unreadable } from "../../../../cli/preflight/fact.ts";
 import type { OrgPolicy } from "../../../../cli/preflight/policies.ts";
 import { containing } from "./outcome.ts";
 import { BACKUP_FLAGS, PROJECT, Scene } from "./scene.ts";
@@ -26,51 +25,55 @@ test.each([
   ["europe-west99", "europe-west99"],
   ["northamerica-northeast1", "northamerica-northeast1"],
   ["asia-east1", "asia-east1"],
-])("the default bucket of a cluster in %s is in %s, and a rerun has nothing to do", (region, expected) => {
-  const { warnings, actions = [] } = scene.run({ region });
-  expect([location(), warnings]).toEqual([expected, []]);
-  const title = actions.find(({ command }) => command?.includes(`create gs://${NAME}`))?.title;
-  expect(title).toMatch(
-    region === expected
-      ? `in the region ${region} `
-      : new RegExp(`in the multi-region ${expected} .*bills the replication of every upload`),
-  );
-  expect(scene.plan({ region })).toMatchObject({ actions: [], warnings: [] });
-});
+])(
+  "the default bucket of a cluster in %s is in %s, and a rerun has nothing to do",
+  async (region, expected) => {
+    scene.regions = [region];
+    const { warnings, actions = [] } = await scene.run({ region });
+    expect([location(), warnings]).toEqual([expected, []]);
+    const title = actions.find(({ command }) => command?.includes(`create gs://${NAME}`))?.title;
+    expect(title).toMatch(
+      region === expected
+        ? `in the region ${region} `
+        : new RegExp(`in the multi-region ${expected} .*bills the replication of every upload`),
+    );
+    expect(await scene.plan({ region })).toMatchObject({ actions: [], warnings: [] });
+  },
+);
 
 test.each([
   [{ allValues: "ALLOW" }, "us"],
   [{ allowedValues: ["in:us-locations"] }, "us-west1"],
   [{ allowedValues: ["us", "us-west1"] }, "us-west1"],
   [{ deniedValues: ["us-east4"] }, "us-west1"],
-] as const)("with the location policy %j, it is in %s", (policy, expected) => {
+] as const)("with the location policy %j, it is in %s", async (policy, expected) => {
   restrictTo(policy);
-  const { text } = scene.run();
+  const { text } = await scene.run();
   expect([location(), text.includes("because the project has a policy")]).toEqual([
     expected,
     expected !== "us",
   ]);
 });
 
-test("it stays in the region if the policy cannot be read", () => {
-  scene.facts.orgPolicies = { [PROJECT]: { "gcp.resourceLocations": unreadable("403") } };
-  expect(scene.run().text).toContain("because init could not read");
+test("it stays in the region if the policy cannot be read", async () => {
+  scene.failures = [[/gcp.resourceLocations/, "403"]];
+  expect((await scene.run()).text).toContain("because init could not read");
   expect(location()).toBe("us-west1");
 });
 
-test("a project in no organisation has no policy to read", () => {
+test("a project in no organisation has no policy to read", async () => {
   restrictTo({ allowedValues: ["in:us-locations"] });
-  scene.backupBucketFacts = { project: known({ projectNumber: "1", lifecycleState: "ACTIVE" }) };
-  scene.run();
+  scene.standaloneProjects = [PROJECT];
+  await scene.run();
   expect(location()).toBe("us");
 });
 
 test.each(["US-WEST1", "US"])(
   "an existing bucket in %s is recognised, whatever the policy is now",
-  (where) => {
+  async (where) => {
     if (where === "US") restrictTo({ allowedValues: ["us-west1"] });
     scene.addBucket(NAME, PROJECT, { location: where });
-    const { warnings, commands, results } = scene.run();
+    const { warnings, commands, results } = await scene.run();
     expect([warnings, commands.filter((command) => command.includes(`create gs://${NAME}`))]).toEqual([
       [],
       [],
@@ -78,7 +81,7 @@ test.each(["US-WEST1", "US"])(
     expect(renderCheckResults(results)).toContain(
       where === "US" ? "survives the loss" : "cannot be read while",
     );
-    expect(scene.up().run({ backupAdmin: "user:zoe@example.com" }).warnings).toEqual([]);
+    expect((await scene.up().run({ backupAdmin: "user:zoe@example.com" })).warnings).toEqual([]);
   },
 );
 
@@ -86,30 +89,30 @@ describe("--backup-region with the cluster's region", () => {
   const flags = { backupRegion: "US-WEST1" };
   const warning = containing("cannot be read while us-west1 is down");
 
-  test("keeps the default bucket there, with a warning, and can be repeated or left out later", () => {
-    expect([scene.run(flags).warnings, location()]).toEqual([warning, "us-west1"]);
-    expect(scene.plan()).toMatchObject({ actions: [], warnings: [] });
-    expect(scene.up().plan(flags)).toMatchObject({ actions: [], warnings: warning });
+  test("keeps the default bucket there, with a warning, and can be repeated or left out later", async () => {
+    expect([(await scene.run(flags)).warnings, location()]).toEqual([warning, "us-west1"]);
+    expect(await scene.plan()).toMatchObject({ actions: [], warnings: [] });
+    expect(await scene.up().plan(flags)).toMatchObject({ actions: [], warnings: warning });
   });
 
-  test("also works for a bucket of the user's choice", () => {
-    const { warnings } = scene.run({ ...BACKUP_FLAGS, ...flags });
+  test("also works for a bucket of the user's choice", async () => {
+    const { warnings } = await scene.run({ ...BACKUP_FLAGS, ...flags });
     expect([warnings, location(BACKUP_FLAGS.backupBucket)]).toEqual([warning, "us-west1"]);
   });
 
-  test("says so if it comes too late", () => {
-    scene.run();
-    expect(scene.plan(flags).warnings).toEqual(containing("is in us, not in us-west1"));
+  test("says so if it comes too late", async () => {
+    await scene.run();
+    expect((await scene.plan(flags)).warnings).toEqual(containing("is in us, not in us-west1"));
   });
 
-  test("is refused for a stack that has no default bucket", () => {
-    expect(() => scene.set({ deletionProtection: false }).plan(flags)).toThrow(
+  test("is refused for a stack that has no default bucket", async () => {
+    await expect(() => scene.set({ deletionProtection: false }).plan(flags)).rejects.toThrow(
       "--backup-region: this stack does not use the default bucket",
     );
   });
 });
 
-test("a location that the backup project's policy forbids is found before anything is created", () => {
+test("a location that the backup project's policy forbids is found before anything is created", async () => {
   restrictTo({ allowedValues: ["us-west1"] });
-  expect(scene.plan(BACKUP_FLAGS).problems).toEqual(containing("forbids a bucket in us-east1"));
+  expect((await scene.plan(BACKUP_FLAGS)).problems).toEqual(containing("forbids a bucket in us-east1"));
 });

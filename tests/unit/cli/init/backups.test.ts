@@ -1,4 +1,3 @@
-import { unreadable } from "../../../../cli/preflight/fact.ts";
 import { onBucket } from "../../../../cli/preflight/iam.ts";
 import { containing } from "./outcome.ts";
 import { accountNamed, BACKUP_FLAGS, CONTROLLERS, PROJECT, Scene, writes, YOU_ADMINISTER } from "./scene.ts";
@@ -12,8 +11,8 @@ const NAME = BACKUP_FLAGS.backupBucket;
 const NIGHTLY = accountNamed("etcd-verify");
 const grants = () => scene.grantsOn(onBucket(NAME));
 
-test("a new stack gets the setting only after the bucket has been created and closed", () => {
-  expect(scene.plan(BACKUP_FLAGS).commands.join("\n")).toMatch(
+test("a new stack gets the setting only after the bucket has been created and closed", async () => {
+  expect((await scene.plan(BACKUP_FLAGS)).commands.join("\n")).toMatch(
     /^(?:(?!backupBucket=).)*set-iam-policy gs:..my-etcd-backups.*backupBucket=/s,
   );
 });
@@ -21,51 +20,51 @@ test("a new stack gets the setting only after the bucket has been created and cl
 test.each([
   [{ namePrefix: "blue" }, `blue-${CONTROLLERS}`],
   [{ serviceAccountEmail: accountNamed("vms") }, accountNamed("vms")],
-])("with %j, the controllers are %s", (settings, email) => {
+])("with %j, the controllers are %s", async (settings, email) => {
   scene.set(settings).accounts.push({ email }, { email: CONTROLLERS });
-  scene.run(BACKUP_FLAGS);
+  await scene.run(BACKUP_FLAGS);
   expect(grants()).toEqual([YOU_ADMINISTER, writes(email)]);
 });
 
-test("names soft delete before it creates a deployed stack's missing bucket again", () => {
-  expect(scene.deploy().plan(BACKUP_FLAGS).warnings).toEqual([]);
-  expect(scene.set({ backupBucket: NAME }).plan(BACKUP_FLAGS).warnings).toEqual(
+test("names soft delete before it creates a deployed stack's missing bucket again", async () => {
+  expect((await (await scene.deploy()).plan(BACKUP_FLAGS)).warnings).toEqual([]);
+  expect((await scene.set({ backupBucket: NAME }).plan(BACKUP_FLAGS)).warnings).toEqual(
     containing("gcloud storage restore"),
   );
 });
 
-test("warns about a bucket in the cluster's own project", () => {
-  expect(scene.run({ ...BACKUP_FLAGS, backupProject: PROJECT }).warnings).toEqual(
+test("warns about a bucket in the cluster's own project", async () => {
+  expect((await scene.run({ ...BACKUP_FLAGS, backupProject: PROJECT })).warnings).toEqual(
     containing("the cluster's own project"),
   );
 });
 
-test("the permission to create the bucket is also tested in a Shared VPC's host project", () => {
+test("the permission to create the bucket is also tested in a Shared VPC's host project", async () => {
   scene.set({ subnetwork: `projects/${BACKUP_FLAGS.backupProject}/regions/us-west1/subnetworks/etcd` });
-  expect(scene.plan(BACKUP_FLAGS).problems).toEqual([]);
+  expect((await scene.plan(BACKUP_FLAGS)).problems).toEqual([]);
 });
 
 describe("a program that does not read the stack's file", () => {
-  test("is told which argument to add", () => {
+  test("is told which argument to add", async () => {
     scene.readsStackFile = false;
-    const { text } = scene.run(BACKUP_FLAGS);
+    const { text } = await scene.run(BACKUP_FLAGS);
     expect(text).toMatch(/^Give EtcdCluster .* backupBucket: "my-etcd-backups"$/m);
     expect(text).toContain(`whether your program runs the controllers as ${CONTROLLERS}`);
     expect(scene.settings.backupBucket).toBeUndefined();
   });
 
-  test("can run it again after its own account has made backups", () => {
-    scene.set({ namePrefix: "blue" }).deploy(BACKUP_FLAGS).readsStackFile = false;
+  test("can run it again after its own account has made backups", async () => {
+    (await scene.set({ namePrefix: "blue" }).deploy(BACKUP_FLAGS)).readsStackFile = false;
     scene.accounts.push({ email: NIGHTLY });
-    expect(scene.run(BACKUP_FLAGS).text).not.toContain("does not exist yet");
+    expect((await scene.run(BACKUP_FLAGS)).text).not.toContain("does not exist yet");
     expect(grants()).toContain(`roles/storage.legacyBucketReader serviceAccount:${NIGHTLY}`);
   });
 
-  test("is not given a bucket to which its project uploads other files", () => {
-    scene.deploy().run(BACKUP_FLAGS);
+  test("is not given a bucket to which its project uploads other files", async () => {
+    await (await scene.deploy()).run(BACKUP_FLAGS);
     scene.readsStackFile = false;
     scene.buckets[NAME]?.objects.push("invoice.pdf");
-    expect(scene.plan(BACKUP_FLAGS).problems).toEqual(containing("already holds objects"));
+    expect((await scene.plan(BACKUP_FLAGS)).problems).toEqual(containing("already holds objects"));
   });
 });
 
@@ -73,21 +72,21 @@ describe.each([
   ["the default bucket", {}, PROJECT],
   ["a bucket from the flags", BACKUP_FLAGS, BACKUP_FLAGS.backupProject],
 ])("%s belongs to one cluster:", (_, flags, backupProject) => {
-  beforeEach(() => {
-    scene.set({ deletionProtection: true }).deploy(flags).resources = 0;
+  beforeEach(async () => {
+    (await scene.set({ deletionProtection: true }).deploy(flags)).resources = 0;
   });
 
-  test("a copy of the stack's file may not keep it, even with the same account, or name it with the flags", () => {
+  test("a copy of the stack's file may not keep it, even with the same account, or name it with the flags", async () => {
     Object.assign(scene, { stack: "staging", otherStacks: { dev: { settings: scene.settings } } });
     const named = { ...BACKUP_FLAGS, backupBucket: String(scene.settings.backupBucket), backupProject };
-    for (const outcome of [scene.plan(), scene.plan(named)])
+    for (const outcome of [await scene.plan(), await scene.plan(named)])
       expect(outcome).toMatchObject({
         isRefused: true,
         problems: containing("belongs to another cluster: it is the backupBucket of the stack dev"),
       });
   });
 
-  test("a copy in another repository may not keep it either, and gets its own once the line is gone", () => {
+  test("a copy in another repository may not keep it either, and gets its own once the line is gone", async () => {
     const bucket = onBucket(String(scene.settings.backupBucket));
     const theirs = CONTROLLERS.replace(PROJECT, "their-project");
     scene.setPolicy(bucket, {
@@ -96,18 +95,19 @@ describe.each([
     Object.assign(scene, { stack: "staging", resources: undefined, accounts: [] }).set({
       serviceAccountEmail: undefined,
     });
-    const { isRefused, text } = scene.plan();
+    const { isRefused, text } = await scene.plan();
     expect([isRefused, text]).toEqual([
       true,
       expect.stringContaining(`belongs to another cluster: ${theirs} may add backups`),
     ]);
     expect(text).toContain("Fix: remove backupBucket from Pulumi.staging.yaml");
-    scene.set({ backupBucket: undefined }).run();
+    // The copied env file records who is on call only for dev.
+    await scene.set({ backupBucket: undefined }).run({ onCall: ["none"] });
     expect(scene.settings.backupBucket).toBe(`${PROJECT}-staging-etcd-backups`);
   });
 
-  test("after destroy, the stack keeps it, and is offered the restore instead of `pulumi up`", () => {
-    const { warnings, actions, nextCommands, next } = scene.run();
+  test("after destroy, the stack keeps it, and is offered the restore instead of `pulumi up`", async () => {
+    const { warnings, actions, nextCommands, next } = await scene.run();
     expect([warnings, actions, nextCommands.filter((command) => /restore|pulumi up/.test(command))]).toEqual([
       [],
       [],
@@ -116,41 +116,42 @@ describe.each([
     expect(next).toContain("To start with an empty cluster, run `pulumi up --stack dev` instead");
   });
 
-  test("after destroy, a colleague who may not read its policy can still run init", () => {
-    scene.policies = {
-      ...scene.policies,
-      [onBucket(String(scene.settings.backupBucket)).label]: unreadable("HTTPError 403"),
-    };
-    expect(scene.run().text).toMatch(/not checked +Backup bucket: whether another cluster backs up to/);
+  test("after destroy, a colleague who may not read its policy can still run init", async () => {
+    scene.failures = [[/get-iam-policy gs:.*backups/, "HTTPError 403"]];
+    expect((await scene.run()).text).toMatch(
+      /not checked +Backup bucket: whether another cluster backs up to/,
+    );
   });
 
-  test("after destroy, backups that cannot be listed are not taken for none", () => {
-    scene.facts.storedBackups = unreadable("the request timed out");
-    expect(scene.plan(flags).notChecked).toContainEqual(
+  test("after destroy, backups that cannot be listed are not taken for none", async () => {
+    scene.failures = [[/^backups/, "the request timed out"]];
+    expect((await scene.plan(flags)).notChecked).toContainEqual(
       expect.stringMatching(/has backups of an earlier cluster.*timed out\n.*restore latest/),
     );
   });
 
-  test("after destroy, a deleted account of the earlier cluster does not count", () => {
+  test("after destroy, a deleted account of the earlier cluster does not count", async () => {
     const bucket = onBucket(String(scene.settings.backupBucket));
-    const policy = JSON.stringify(scene.policies[bucket.label]?.value);
+    const policy = JSON.stringify(scene.policies[bucket.label]);
     scene.setPolicy(bucket, JSON.parse(policy.replace("serviceAccount:", "deleted:serviceAccount:")));
     scene.set({ namePrefix: "blue", serviceAccountEmail: undefined }).accounts = [];
     // `restore latest` would not take the backups of controllers with other names.
-    expect(scene.run(flags).nextCommands).toContain("pulumi up --stack dev");
+    expect((await scene.run(flags)).nextCommands).toContain("pulumi up --stack dev");
     expect(scene.grantsOn(bucket)).toContain(writes(`blue-${CONTROLLERS}`));
   });
 });
 
-test("init warns if the controllers may not add backups to a bucket that was made by hand", () => {
+test("init warns if the controllers may not add backups to a bucket that was made by hand", async () => {
   scene.set({ deletionProtection: true, backupBucket: "by-hand" }).addBucket("by-hand");
-  expect(scene.run().warnings).toEqual([expect.stringMatching(/gs:..by-hand does not let .* add backups/)]);
+  expect((await scene.run()).warnings).toEqual([
+    expect.stringMatching(/gs:..by-hand does not let .* add backups/),
+  ]);
 });
 
 test.each([{ backupBucket: NAME }, { backupAdmin: "group:oncall@example.com" }])(
   "%j needs the other flags",
-  (flags) => {
-    expect(() => scene.plan(flags)).toThrow("together");
+  async (flags) => {
+    await expect(() => scene.plan(flags)).rejects.toThrow("together");
   },
 );
 
@@ -163,6 +164,6 @@ test.each([
   [{ backupRegion: "us-east1-b" }, "give a region"],
   [{ backupAdmin: "you@example.com" }, "write group:EMAIL"],
   [{ backupAdmin: "allUsers" }, "write group:EMAIL"],
-])("%j is refused", (flags, reason) => {
-  expect(() => scene.plan({ ...BACKUP_FLAGS, ...flags })).toThrow(reason);
+])("%j is refused", async (flags, reason) => {
+  await expect(() => scene.plan({ ...BACKUP_FLAGS, ...flags })).rejects.toThrow(reason);
 });

@@ -1,26 +1,38 @@
-import { onBucket, onKey, onProject, onServiceAccount, onSubnet } from "../../../../cli/preflight/iam.ts";
+import { onBucket } from "../../../../cli/preflight/iam.ts";
 import { inNamespace } from "../../../../cli/preflight/stackFile.ts";
 import type { Scene } from "./scene.ts";
+import { flagIn, resourceIn } from "./sceneAnswers.ts";
 
 /** Changes a scene as one of `init`'s commands would change the world. A scene does not model the other commands. */
 export function applyCommand(scene: Scene, command: string): void {
   const words = wordsOf(command);
   const has = (text: string) => ` ${words.join(" ")} `.includes(` ${text} `);
   const after = (word: string) => words[words.indexOf(word) + 1] ?? "";
-  const flag = (name: string) => words.find((word) => word.startsWith(`--${name}=`))?.replace(/^.*?=/, "");
+  const flag = (name: string) => flagIn(words, name);
   const [project = "", printed] = [flag("project"), after("%s")];
   const bucket = words.find((word) => word.startsWith("gs://"))?.replace("gs://", "") ?? "";
 
+  const create = (name: string, existing: readonly string[]) => {
+    if (existing.includes(name)) throw new Error(`${name} exists already: ${command}`);
+    return name;
+  };
+  const ring = `projects/${project}/locations/${flag("location")}/keyRings/${flag("keyring") ?? after("create")}`;
+
   if (has("services enable")) scene.apis.push(...words.filter((word) => word.endsWith(".googleapis.com")));
-  if (has("keys create")) {
-    const ring = `projects/${project}/locations/${flag("location")}/keyRings/${flag("keyring")}`;
-    scene.keys.push(`${ring}/cryptoKeys/${after("create")}`);
-  }
+  if (has("keyrings create")) scene.keyRings.push(create(ring, scene.keyRings));
+  if (has("keys create")) scene.keys.push(create(`${ring}/cryptoKeys/${after("create")}`, scene.keys));
   if (has("service-accounts create")) {
     const email = `${after("create")}@${project}.iam.gserviceaccount.com`;
+    create(
+      email,
+      scene.accounts.map((account) => account.email),
+    );
     scene.accounts.push({ email, description: flag("description") });
   }
-  if (has("buckets create")) scene.addBucket(bucket, project, { location: flag("location") ?? "US" });
+  if (has("buckets create"))
+    scene.addBucket(create(bucket, Object.keys(scene.buckets)), project, {
+      location: flag("location") ?? "US",
+    });
   if (has("buckets create") || has("buckets update")) {
     const description = scene.buckets[bucket]?.description;
     if (!description) throw new Error(`gs://${bucket} does not exist`);
@@ -38,18 +50,8 @@ export function applyCommand(scene: Scene, command: string): void {
     );
   }
   if (has("buckets set-iam-policy")) scene.setPolicy(onBucket(bucket), JSON.parse(printed));
-  if (has("add-iam-policy-binding")) {
-    const name = after("add-iam-policy-binding");
-    const on = {
-      projects: onProject(name),
-      storage: onBucket(bucket),
-      kms: onKey(name),
-      iam: onServiceAccount(name, project),
-      compute: onSubnet(`projects/${project}/regions/${flag("region")}/subnetworks/${name}`),
-    }[after("gcloud")];
-    if (!on) throw new Error(`cannot tell what this grants a role on: ${command}`);
-    scene.grant(on, flag("member") ?? "", flag("role") ?? "");
-  }
+  if (has("add-iam-policy-binding"))
+    scene.grant(resourceIn(words.slice(1)), flag("member") ?? "", flag("role") ?? "");
 
   if (has(`>Pulumi.${scene.stack}.env`)) scene.envFile = printed;
   if (has("pulumi stack init")) {

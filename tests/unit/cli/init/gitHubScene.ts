@@ -49,8 +49,6 @@ export class GitHubScene extends Scene {
   actions: GitHubSetup["actions"] = { enabled: true, allowed_actions: "all" };
   /** The state of each workflow that GitHub lists, by its file. */
   workflows = Object.fromEntries(Object.values(WORKFLOW_OF).map((file) => [file, "active"]));
-  /** Undefined while there is no pool. */
-  oidcProvider: Provider | undefined;
   isDeployed = true;
   hasGitHubFlag = true;
   /** The stacks that the workflows deploy besides this one. */
@@ -75,8 +73,8 @@ export class GitHubScene extends Scene {
   }
 
   /** Makes the grants, sets the variables and creates the pool, as a run does. */
-  setUp(flags: Partial<Flags> = {}): this {
-    for (const { title, command = "" } of this.run(flags).actions ?? []) {
+  async setUp(flags: Partial<Flags> = {}): Promise<this> {
+    for (const { title, command = "" } of (await this.run(flags)).actions ?? []) {
       const [, name, value = ""] = /^Set the variable (\w+) to (\S+)/.exec(title) ?? [];
       if (name) this.variables[name] = value;
       if (command.includes("create-oidc")) this.oidcProvider = providerCreatedBy(command);
@@ -84,11 +82,11 @@ export class GitHubScene extends Scene {
     return this;
   }
 
-  audit(flags: Partial<Flags> = {}): Outcome {
+  async audit(flags: Partial<Flags> = {}): Promise<Outcome> {
     return this.plan({ ...flags, dryRun: true });
   }
 
-  override plan(flags: Partial<Flags> = {}): Outcome {
+  override async plan(flags: Partial<Flags> = {}): Promise<Outcome> {
     if (!this.hasGitHubFlag) return super.plan(flags);
     const list = [
       { stack: "dev", deploy: this.isDeployed },
@@ -120,15 +118,12 @@ export class GitHubScene extends Scene {
       areFilesInMain: true,
     };
     const { repository } = this;
-    this.facts.github = known({
+    this.github = known({
       repository,
       caller: PEOPLE.you as Reviewer,
       reviewers: Object.fromEntries(reviewers),
       setup,
     });
-    this.facts.pool = this.oidcProvider
-      ? known({ pool: { name: POOL, state: "ACTIVE" }, providers: [this.oidcProvider] })
-      : absent();
     return super.plan({ github: NAME, ...flags });
   }
 

@@ -1,42 +1,16 @@
 import { onBucket, onProject, onServiceAccount } from "../../../../cli/preflight/iam.ts";
-import { GitHubScene, POOL, TEAM } from "./gitHubScene.ts";
+import { GitHubScene, TEAM } from "./gitHubScene.ts";
 import { containing } from "./outcome.ts";
 import { accountNamed, BACKUP_FLAGS, CONTROLLERS, PROJECT, writes, YOU_ADMINISTER } from "./scene.ts";
 
 // Who can log in as the workflows' accounts, what those may do, and the order of the commands that repair either.
 
 let scene: GitHubScene;
-beforeEach(() => {
-  scene = new GitHubScene().protect([TEAM]).setUp();
+beforeEach(async () => {
+  scene = await new GitHubScene().protect([TEAM]).setUp();
 });
 
 const changeProvider = (fields: object) => Object.assign(scene.oidcProvider ?? {}, fields);
-
-describe("a setup of 0.13.0", () => {
-  const verify = onServiceAccount(accountNamed("etcd-verify"), PROJECT);
-  beforeEach(() => {
-    const member = `principalSet://iam.googleapis.com/${POOL}/attribute.ref/refs/heads/main`;
-    scene.setPolicy(verify, { bindings: [{ role: "roles/iam.workloadIdentityUser", members: [member] }] });
-    changeProvider({
-      attributeCondition: scene.oidcProvider?.attributeCondition?.replace(/ && [^&]*'public'$/, ""),
-    });
-  });
-
-  test("is offered no narrower grant while main is not protected", () => {
-    const { problems } = scene.makePrivate("free").audit();
-    expect(problems.join("\n").match(/^gcloud .*/gm)).toEqual(
-      ["refs/heads/main", "environment/preview-dev", "environment/dev"].map((member) =>
-        expect.stringMatching(`remove-iam-policy-binding .*${member}`),
-      ),
-    );
-  });
-
-  test("only gets a warning about the grant of an unreviewed stack, which init leaves", () => {
-    const { warnings, commands } = scene.makePrivate("team").run({ unreviewed: true });
-    expect(warnings).toContainEqual(expect.stringContaining("every job on main"));
-    expect(commands.join()).not.toMatch(/remove-iam|set-iam/);
-  });
-});
 
 test.each([
   ["enterprise", false, []],
@@ -46,9 +20,9 @@ test.each([
   ["free", false, ["preview", "verify", "up"]],
 ] as const)(
   "made private on the %s plan, with --safe-only %s, the pool's update follows the revocations for %j",
-  (plan, safeOnly, jobs) => {
-    expect(scene.makePrivate(plan).plan({ safeOnly }).isRefused).toBe(true);
-    expect(scene.audit({ safeOnly }).problems.filter((text) => /^gcloud /m.test(text))).toEqual(
+  async (plan, safeOnly, jobs) => {
+    expect((await scene.makePrivate(plan).plan({ safeOnly })).isRefused).toBe(true);
+    expect((await scene.audit({ safeOnly })).problems.filter((text) => /^gcloud /m.test(text))).toEqual(
       containing(...jobs.map((job) => `as etcd-${job} without`), "only while it is public"),
     );
   },
@@ -64,9 +38,9 @@ test.each([
     { oidc: { issuerUri: "https://token.actions.githubusercontent.com", jwksJson: "{}" } },
     /uploaded signing keys/,
   ],
-])("a provider with %j stops even a forced run", (fields, finding) => {
+])("a provider with %j stops even a forced run", async (fields, finding) => {
   changeProvider(fields);
-  expect(scene.plan()).toMatchObject({ isRefused: true, problems: [expect.stringMatching(finding)] });
+  expect(await scene.plan()).toMatchObject({ isRefused: true, problems: [expect.stringMatching(finding)] });
 });
 
 test.each<[string, RegExp, () => unknown]>([
@@ -81,17 +55,19 @@ test.each<[string, RegExp, () => unknown]>([
   ["API", /enable sts/, () => scene.apis.splice(scene.apis.indexOf("sts.googleapis.com"), 1)],
 ])(
   "a missing %s, which would bring an older grant to life, waits for the protection",
-  (_, command, remove) => {
+  async (_, command, remove) => {
     remove();
-    expect(scene.audit().commands).toEqual([expect.stringMatching(command)]);
+    expect((await scene.audit()).commands).toEqual([expect.stringMatching(command)]);
     Object.assign(scene.protection, { preview: new GitHubScene().protect([]).protection.preview });
-    expect(scene.plan()).toMatchObject({
+    expect(await scene.plan()).toMatchObject({
       isRefused: true,
       problems: expect.arrayContaining(containing("as etcd-preview without the protection")),
     });
-    expect(scene.audit({ reviewer: [TEAM] }).commands).toEqual(containing("environments/preview-dev"));
+    expect((await scene.audit({ reviewer: [TEAM] })).commands).toEqual(
+      containing("environments/preview-dev"),
+    );
     // The step reads the protection of these jobs back before it runs.
-    expect(scene.plan({ reviewer: [TEAM] }).actions?.at(-1)).toMatchObject({
+    expect((await scene.plan({ reviewer: [TEAM] })).actions?.at(-1)).toMatchObject({
       command: expect.stringMatching(command),
       admits: { jobs: expect.arrayContaining(["preview"]) },
     });
@@ -103,14 +79,14 @@ test.each([
   ["a bucket from the flags", BACKUP_FLAGS],
 ])(
   "--github after %s lets etcd-verify list the backups, and etcd-up act only as the controllers",
-  (_, flags) => {
+  async (_, flags) => {
     scene = new GitHubScene().protect([TEAM]).set({ deletionProtection: true, alerts: false });
     scene.hasGitHubFlag = false;
-    scene.run(flags);
+    await scene.run(flags);
     scene.hasGitHubFlag = true;
-    expect(scene.plan().text).not.toContain("init again");
+    expect((await scene.plan()).text).not.toContain("init again");
     const [verify, up] = ["verify", "up"].map((job) => `serviceAccount:${accountNamed(`etcd-${job}`)}`);
-    expect(scene.setUp().grantsOn(onBucket(String(scene.settings.backupBucket)))).toEqual([
+    expect((await scene.setUp()).grantsOn(onBucket(String(scene.settings.backupBucket)))).toEqual([
       YOU_ADMINISTER,
       `roles/storage.legacyBucketReader ${verify}`,
       writes(CONTROLLERS),
@@ -119,20 +95,19 @@ test.each([
     expect(scene.grantsOn(onServiceAccount(CONTROLLERS, PROJECT))).toContain(
       `roles/iam.serviceAccountUser ${up}`,
     );
-    expect(scene.audit()).toMatchObject({ problems: [], commands: [] });
+    expect(await scene.audit()).toMatchObject({ problems: [], commands: [] });
   },
 );
 
-test("with serviceAccountEmail, etcd-up may act only as that account", () => {
+test("with serviceAccountEmail, etcd-up may act only as that account", async () => {
   const email = accountNamed("vms");
   scene = new GitHubScene().protect([]).set({ serviceAccountEmail: email });
   scene.accounts.push({ email });
   expect(
-    scene
-      .setUp({ unreviewed: true })
+    (await scene.setUp({ unreviewed: true }))
       .grantsOn(onServiceAccount(email, PROJECT))
       .filter((grant) => grant.includes("etcd-up")),
   ).toEqual([`roles/iam.serviceAccountUser serviceAccount:${accountNamed("etcd-up")}`]);
   expect(scene.grantsOn(onProject(PROJECT)).join("\n")).not.toMatch(/roles.iam.*etcd-up/);
-  expect(scene.audit({ unreviewed: true }).commands).toEqual([]);
+  expect((await scene.audit({ unreviewed: true })).commands).toEqual([]);
 });

@@ -12,40 +12,45 @@ const UNREVIEWED = { unreviewed: true };
 test.each([
   ["prod-eu", "PROD_EU"],
   ["QA.2", "QA_2"],
-])("the stack %s gets variables that end in %s, and environments with its own name", (stack, suffix) => {
-  scene.stack = stack;
-  const { text, commands } = scene.plan(UNREVIEWED);
-  for (const environment of [`preview-${stack}`, `verify-${stack}`, stack])
-    expect(commands.join("\n")).toContain(`${POOL}/attribute.environment/${environment}`);
-  expect(text).toContain(`Add ${stack} to .github/stacks.json`);
-  expect(scene.setUp(UNREVIEWED).variables).toEqual({
-    [`GCP_WORKLOAD_IDENTITY_PROVIDER_${suffix}`]: `${POOL}/providers/github`,
-    [`GCP_PREVIEW_SERVICE_ACCOUNT_${suffix}`]: accountNamed("etcd-preview"),
-    [`GCP_VERIFY_SERVICE_ACCOUNT_${suffix}`]: accountNamed("etcd-verify"),
-    [`GCP_UP_SERVICE_ACCOUNT_${suffix}`]: accountNamed("etcd-up"),
-  });
-  const again = scene.plan(UNREVIEWED);
-  expect([again.problems, again.text.includes("Set the variable")]).toEqual([[], false]);
-});
+])(
+  "the stack %s gets variables that end in %s, and environments with its own name",
+  async (stack, suffix) => {
+    scene.stack = stack;
+    const { text, commands } = await scene.plan(UNREVIEWED);
+    for (const environment of [`preview-${stack}`, `verify-${stack}`, stack])
+      expect(commands.join("\n")).toContain(`${POOL}/attribute.environment/${environment}`);
+    expect(text).toContain(`Add ${stack} to .github/stacks.json`);
+    expect((await scene.setUp(UNREVIEWED)).variables).toEqual({
+      [`GCP_WORKLOAD_IDENTITY_PROVIDER_${suffix}`]: `${POOL}/providers/github`,
+      [`GCP_PREVIEW_SERVICE_ACCOUNT_${suffix}`]: accountNamed("etcd-preview"),
+      [`GCP_VERIFY_SERVICE_ACCOUNT_${suffix}`]: accountNamed("etcd-verify"),
+      [`GCP_UP_SERVICE_ACCOUNT_${suffix}`]: accountNamed("etcd-up"),
+    });
+    const again = await scene.plan(UNREVIEWED);
+    expect([again.problems, again.text.includes("Set the variable")]).toEqual([[], false]);
+  },
+);
 
-test("another listed stack's variables are found under the name that GitHub allows", () => {
+test("another listed stack's variables are found under the name that GitHub allows", async () => {
   scene.alsoDeployed = ["prod-eu"];
-  expect(scene.plan(UNREVIEWED).warnings).toEqual(containing("prod-eu, which has no variables"));
+  expect((await scene.plan(UNREVIEWED)).warnings).toEqual(containing("prod-eu, which has no variables"));
   scene.variables.GCP_WORKLOAD_IDENTITY_PROVIDER_PROD_EU = "pool";
-  expect(scene.plan(UNREVIEWED).warnings).not.toEqual(containing("which has no variables"));
+  expect((await scene.plan(UNREVIEWED)).warnings).not.toEqual(containing("which has no variables"));
 });
 
-test.each(["prod-eu", "prod.eu", "Prod_EU"])("%s is refused beside a listed prod_eu", (stack) => {
+test.each(["prod-eu", "prod.eu", "Prod_EU"])("%s is refused beside a listed prod_eu", async (stack) => {
   Object.assign(scene, { stack, alsoDeployed: ["prod_eu"] });
-  expect(() => scene.plan(UNREVIEWED)).toThrow(`${stack} and prod_eu would share the variables`);
+  await expect(() => scene.plan(UNREVIEWED)).rejects.toThrow(
+    `${stack} and prod_eu would share the variables`,
+  );
 });
 
-test("a stack that is not listed yet keeps its variables, and one that has none is no obstacle", () => {
+test("a stack that is not listed yet keeps its variables, and one that has none is no obstacle", async () => {
   scene.stack = "prod_eu";
   scene.otherStacks = { "prod-eu": { provider: { project: "other-project" } } };
-  expect(scene.plan(UNREVIEWED).problems).toEqual([]);
+  expect((await scene.plan(UNREVIEWED)).problems).toEqual([]);
   scene.variables.GCP_VERIFY_SERVICE_ACCOUNT_PROD_EU = "etcd-verify@other-project.iam.gserviceaccount.com";
-  expect(scene.plan(UNREVIEWED)).toMatchObject({
+  expect(await scene.plan(UNREVIEWED)).toMatchObject({
     isRefused: true,
     problems: containing("prod-eu and prod_eu would share the variables"),
   });
@@ -54,8 +59,8 @@ test("a stack that is not listed yet keeps its variables, and one that has none 
 // The pool lets every branch claim an environment whose name begins with `preview-`.
 test.each(["preview-eu", "Preview-dev", "verify-dev"])(
   "%s is refused, as the name of a job's environment",
-  (stack) => {
+  async (stack) => {
     scene.stack = stack;
-    expect(() => scene.plan(UNREVIEWED)).toThrow(/preview- or verify-.*another name/);
+    await expect(() => scene.plan(UNREVIEWED)).rejects.toThrow(/preview- or verify-.*another name/);
   },
 );

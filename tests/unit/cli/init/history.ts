@@ -1,17 +1,49 @@
 import * as fc from "fast-check";
 import { hasStackName } from "../../../../cli/alerts/policies.ts";
 import type { Flags } from "../../../../cli/init/goal/goal.ts";
-import { onServiceAccount } from "../../../../cli/preflight/iam.ts";
+import { onProject, onServiceAccount } from "../../../../cli/preflight/iam.ts";
+import { makeRoot } from "../../../companyPki.ts";
 import { applyAction } from "./effects.ts";
 import type { Outcome } from "./outcome.ts";
-import { BACKUP_FLAGS, CONTROLLERS, PROJECT, Scene } from "./scene.ts";
+import { BACKUP_FLAGS, CONTROLLERS, PROJECT, Scene, SECRET } from "./scene.ts";
+import { PULUMI_CLOUD } from "./sceneAnswers.ts";
 
 // What a team does with `init` over time. It follows the manual, every `Next:`, and the fix of a refusal.
 
 export const LOGINS = ["you@example.com", "zoe@example.com"];
 const PEOPLE = ["group:oncall@example.com", "group:platform@example.com", "user:ann@example.com"];
 
-const FILE = fc.record({ backupBucket: fc.constant(""), alerts: fc.constant(false) }, { requiredKeys: [] });
+export const CUSTOM_ROLE = `projects/${PROJECT}/roles/etcdDeployer`;
+const CAS: Record<string, string> = { dev: makeRoot().cert, staging: makeRoot().cert };
+const LOOK_UPS = [
+  ...[
+    "pulumi stack ls",
+    "buckets describe",
+    "keys describe",
+    "keyrings list",
+    "service-accounts",
+    "monitoring",
+  ],
+  ...[
+    "projects get-iam-policy",
+    "buckets get-iam-policy",
+    "permissions",
+    "^state",
+    "^backups",
+    "org-policies",
+  ],
+];
+
+/** How a stack starts: the lines of its file, and whether the team creates it in Pulumi Cloud. */
+const FILE = fc.record(
+  {
+    backupBucket: fc.constant(""),
+    alerts: fc.constant(false),
+    hasOwnCa: fc.constant(true),
+    isInCloud: fc.constant(true),
+  },
+  { requiredKeys: [] },
+);
 const REQUEST = fc.record(
   {
     onCall: fc.shuffledSubarray(PEOPLE, { minLength: 1 }),
@@ -25,13 +57,19 @@ const EVENT = fc.oneof(
   fc.record({ kind: fc.constant("set alerts"), alerts: fc.boolean() }),
   fc.record({ kind: fc.constant("delete channels"), first: fc.nat(3), count: fc.constantFrom(1, 9) }),
   fc.record({ kind: fc.constant("start over"), removesStack: fc.boolean() }),
-  fc.record({ kind: fc.constant("switch stack"), file: FILE, request: REQUEST }),
+  fc.record({ kind: fc.constant("switch stack"), file: FILE, request: REQUEST, copies: fc.boolean() }),
+  fc.record({
+    kind: fc.constantFrom("narrow a role", "revoke every role"),
+    member: fc.constantFrom(...PEOPLE),
+  }),
 );
 const STEP = fc.record({
   event: EVENT,
   login: fc.constantFrom(...LOGINS),
   /** Chooses the action that fails in the step's first run. */
   failure: fc.option(fc.nat(40), { freq: 2, nil: undefined }),
+  /** The look-ups that fail in a run before that one. */
+  failedLookUp: fc.option(fc.constantFrom(...LOOK_UPS), { freq: 2, nil: undefined }),
   /** Whether a stack without resources is deployed afterwards. */
   deploys: fc.boolean(),
 });
@@ -42,7 +80,7 @@ export const HISTORIES = fc.record({
 });
 
 type Sample<T> = T extends fc.Arbitrary<infer Value> ? Value : never;
-type Step = Sample<typeof STEP>;
+export type Step = Sample<typeof STEP>;
 export type History = Sample<typeof HISTORIES>;
 type Request = Sample<typeof REQUEST>;
 
@@ -51,6 +89,7 @@ export interface Wishes {
   readonly onCall: Set<string>;
   /** Those whose channel the team has deleted, while the policies kept another one. */
   readonly takenOff: Set<string>;
+  readonly isInCloud: boolean;
   hasAlerts: boolean;
   hasBackups: boolean;
   lastFlags: Partial<Flags>;
@@ -60,38 +99,49 @@ export interface Wishes {
 export class Team {
   readonly scene = new Scene();
   readonly wishes = new Map<string, Wishes>();
+  /** Those who have a custom role in place of `roles/compute.admin`. */
+  readonly narrowed = new Set<string>();
+  /** Those who have lost every role, although an env file may still name them. */
+  readonly gone = new Set<string>();
 
   constructor(file: Sample<typeof FILE>) {
-    this.scene.set({ deletionProtection: true, ...file });
+    this.scene.pulumiLogin = PULUMI_CLOUD;
     this.addStack(file);
   }
 
-  take({ event, login, failure, deploys }: Step): void {
+  async take({ event, login, failure, failedLookUp, deploys }: Step): Promise<void> {
     const { scene } = this;
     scene.login = login;
+    let from: string | undefined;
     switch (event.kind) {
       case "set alerts":
         scene.set({ alerts: event.alerts });
         this.current().hasAlerts = event.alerts;
         break;
       case "delete channels":
-        this.deleteChannels(event.first, event.count);
+        await this.deleteChannels(event.first, event.count);
         break;
       case "start over":
-        this.startOver(event.removesStack);
+        await this.startOver(event.removesStack);
+        break;
+      case "narrow a role":
+        this.narrow(event.member);
+        break;
+      case "revoke every role":
+        await this.revokeAll(event.member);
         break;
       case "switch stack":
-        scene.switchTo(scene.stack === "dev" ? "staging" : "dev", {
-          deletionProtection: true,
-          ...event.file,
-        });
-        if (!this.wishes.has(scene.stack)) this.addStack(event.file);
+        scene.switchTo(scene.stack === "dev" ? "staging" : "dev");
+        from = event.copies && !this.wishes.has(scene.stack) ? "dev" : undefined;
+        if (!this.wishes.has(scene.stack)) this.addStack(event.file, from);
         // The manual asks for a prefix. `init` can only insist on one once the first stack's account exists.
-        if (scene.stack === "staging" && !scene.accounts.some(({ email }) => email === CONTROLLERS))
+        if (!from && scene.stack === "staging" && !scene.accounts.some(({ email }) => email === CONTROLLERS))
           scene.set({ namePrefix: scene.stack });
         break;
     }
-    this.init(this.flagsFor("request" in event ? event.request : {}), deploys, failure);
+    const flags = { ...this.flagsFor("request" in event ? event.request : {}), ...(from && { from }) };
+    if (failedLookUp) await this.initWithout(failedLookUp, flags);
+    await this.init(flags, deploys, failure);
   }
 
   /** The addresses that each of the current stack's policies emails. */
@@ -107,19 +157,29 @@ export class Team {
   }
 
   /** Calls back with each stack as the scene's current one. */
-  forEachStack(visit: (wishes: Wishes) => void): void {
+  async forEachStack(visit: (wishes: Wishes) => Promise<void>): Promise<void> {
     const { scene } = this;
     const start = scene.stack;
     for (const [stack, wishes] of this.wishes) {
       scene.switchTo(stack);
-      visit(wishes);
+      await visit(wishes);
     }
     scene.switchTo(start);
   }
 
-  private addStack(file: Sample<typeof FILE>): void {
-    const [hasAlerts, hasBackups] = [!("alerts" in file), !("backupBucket" in file)];
-    this.wishes.set(this.scene.stack, {
+  private addStack({ hasOwnCa, isInCloud, ...file }: Sample<typeof FILE>, from?: string): void {
+    const { scene } = this;
+    if (!from)
+      scene.set({
+        deletionProtection: true,
+        ...file,
+        ...(hasOwnCa && { caCertificates: { "ca-1": CAS[scene.stack] }, caPrivateKeys: SECRET }),
+      });
+    if (isInCloud) Object.assign(scene, { resources: 0, backendUrl: PULUMI_CLOUD });
+    const { alerts, backupBucket } = from ? (scene.otherStacks[from]?.settings ?? {}) : scene.settings;
+    const [hasAlerts, hasBackups] = [String(alerts) !== "false", backupBucket !== ""];
+    this.wishes.set(scene.stack, {
+      isInCloud: !!isInCloud,
       onCall: new Set(),
       takenOff: new Set(),
       hasAlerts,
@@ -135,7 +195,9 @@ export class Team {
 
   private flagsFor({ ownBucket, ...flags }: Request): Partial<Flags> {
     const wishes = this.current();
-    for (const member of flags.onCall ?? []) {
+    const onCall = flags.onCall?.filter((member) => !this.gone.has(member)) ?? [];
+    for (const member of onCall) {
+      this.narrowed.delete(member);
       wishes.onCall.add(member);
       wishes.takenOff.delete(member);
     }
@@ -143,36 +205,74 @@ export class Team {
     wishes.hasBackups ||= !!ownBucket;
     wishes.lastFlags = {
       ...flags,
+      onCall,
       ...(ownBucket && { ...BACKUP_FLAGS, backupBucket: `${this.scene.stack}-backups` }),
     };
     return wishes.lastFlags;
   }
 
-  private init(flags: Partial<Flags>, deploys: boolean, failure?: number): void {
+  /** A run may stop for a look-up that fails. If it goes on, the same must hold as after any other run. */
+  private async initWithout(lookUp: string, flags: Partial<Flags>): Promise<void> {
     const { scene } = this;
-    if (scene.plan(flags).problems.join().includes("namePrefix")) scene.set({ namePrefix: scene.stack });
-    if (this.recipients().flat().length === 0) this.current().takenOff.clear();
-    if (failure !== undefined) {
-      const { actions = [] } = scene.plan(flags);
-      for (const action of actions.slice(0, failure % actions.length)) applyAction(scene, action);
-    }
-    const outcome = scene.run(flags);
-    if (deploys || scene.resources) this.follow(outcome);
+    // Nothing in the files shows yet that the team has created a stack in Pulumi Cloud.
+    if (this.current().isInCloud && !scene.envFile) return;
+    scene.failures = [[new RegExp(lookUp), "503 Service Unavailable"]];
+    const outcome = await scene.plan(flags).catch((error: Error) => {
+      if (!/503.*Nothing was changed/s.test(error.message)) throw error;
+    });
+    scene.failures = [];
+    if (outcome?.problems.length === 0)
+      for (const action of outcome.actions ?? []) applyAction(scene, action);
   }
 
-  private follow({ nextCommands }: Outcome): void {
+  private async init(flags: Partial<Flags>, deploys: boolean, failure?: number): Promise<void> {
     const { scene } = this;
-    for (const command of nextCommands) {
+    if ((await scene.plan(flags)).problems.join().includes("namePrefix"))
+      scene.set({ namePrefix: scene.stack });
+    if (this.recipients().flat().length === 0) this.current().takenOff.clear();
+    if (failure !== undefined) {
+      const { actions = [] } = await scene.plan(flags);
+      for (const action of actions.slice(0, failure % actions.length)) applyAction(scene, action);
+    }
+    const outcome = await scene.run(flags);
+    if (deploys || scene.resources) await this.follow(outcome);
+  }
+
+  private async follow({ nextCommands, next = "" }: Outcome): Promise<void> {
+    const { scene } = this;
+    const startEmpty = /^- Empty: `(.*)`/m.exec(next)?.[1]?.split(" && ") ?? [];
+    for (const command of [...nextCommands, ...startEmpty]) {
       const [, name, value] = /^pulumi config set .*:(\w+) (\S+)$/.exec(command) ?? [];
       if (name) scene.set({ [name]: value });
       if (/^pulumi up| restore .*latest$/.test(command)) this.deploy();
       if (command.includes(" init ")) {
         const onCall = [...command.matchAll(/--on-call (\S+)/g)].map(([, member]) => String(member));
-        this.follow(scene.run({ onCall }));
+        await this.follow(await scene.run({ onCall }));
       }
       if (command.includes(" verify "))
         expect(this.recipients()).toHaveLength(scene.clusters[0]?.watched ? 3 : 0);
     }
+  }
+
+  /** Follows "What `pulumi up` calls" in security.md. */
+  private narrow(member: string): void {
+    const [{ scene }, project] = [this, onProject(PROJECT)];
+    if (!scene.grantsOn(project).includes(`roles/compute.admin ${member}`)) return;
+    scene.revoke(project, member, "roles/compute.admin");
+    scene.grant(project, member, CUSTOM_ROLE);
+    this.narrowed.add(member);
+  }
+
+  /** An administrator removes someone's roles and channel, and forgets the env files. */
+  private async revokeAll(member: string): Promise<void> {
+    const { scene } = this;
+    for (const label of Object.keys(scene.policies)) scene.revoke({ label }, member);
+    this.gone.add(member);
+    for (const { onCall } of this.wishes.values()) onCall.delete(member);
+    const channel = scene.monitoring.channels.findIndex(({ displayName }) =>
+      member.endsWith(`:${displayName}`),
+    );
+    if (channel >= 0) await this.deleteChannels(channel, 1);
   }
 
   private deploy(): void {
@@ -186,25 +286,25 @@ export class Team {
   }
 
   /** Google also takes a deleted channel off every policy. `verify` then advises `init` for each stack. */
-  private deleteChannels(first: number, count: number): void {
+  private async deleteChannels(first: number, count: number): Promise<void> {
     const { monitoring } = this.scene;
     const deleted = monitoring.channels.splice(count > 1 ? 0 : first, count);
     for (const policy of monitoring.policies)
       policy.notificationChannels = policy.notificationChannels.filter(
         (name) => !deleted.some((one) => one.name === name),
       );
-    this.forEachStack(({ onCall, takenOff }) => {
+    await this.forEachStack(async ({ onCall, takenOff }) => {
       for (const member of onCall)
         if (deleted.some(({ displayName }) => member.endsWith(`:${displayName}`))) takenOff.add(member);
-      this.init({}, false);
+      await this.init({}, false);
     });
   }
 
   /** Follows "Destroy the stack" in replace-member.md. */
-  private startOver(removesStack: boolean): void {
+  private async startOver(removesStack: boolean): Promise<void> {
     const { scene } = this;
     scene.set({ alerts: false });
-    this.init({}, false);
+    await this.init({}, false);
     this.stopReports();
     // Pulumi deletes the account that the program has created, and Google deletes its policy with it.
     const [email] = scene.settings.serviceAccountEmail ? [] : (scene.clusters[0]?.accounts ?? []);
@@ -215,7 +315,11 @@ export class Team {
     scene.policies = JSON.parse(
       JSON.stringify(scene.policies).replaceAll(member, `"deleted:serviceAccount:${email}?uid=1"`),
     );
-    Object.assign(scene, { clusters: [], resources: removesStack ? undefined : 0 });
+    // A team creates a stack in Pulumi Cloud again itself.
+    Object.assign(scene, {
+      clusters: [],
+      resources: removesStack && !this.current().isInCloud ? undefined : 0,
+    });
     scene.set({ alerts: this.current().hasAlerts });
   }
 }

@@ -1,4 +1,3 @@
-import { unreadable } from "../../../../cli/preflight/fact.ts";
 import { onBucket, onProject, onServiceAccount } from "../../../../cli/preflight/iam.ts";
 import { rolesOf, scopeOfCluster } from "../../../../cli/preflight/roles.ts";
 import { type Holder, type Place, ROLES, type RoleRow } from "../../../../cli/preflight/roleTable.ts";
@@ -40,16 +39,16 @@ test.each<Place>([
   "loginAccount",
   "sharedSubnet",
   "hostProject",
-])("a new row in the table, on the %s, is granted to a new stack and to a running one", (on) => {
+])("a new row in the table, on the %s, is granted to a new stack and to a running one", async (on) => {
   const flags = { ...ON_CALL, osLogin: true };
   const stacks = [new Scene(), scene].map((one) =>
     one.set({ deletionProtection: true, subnetwork: "projects/my-host/regions/us-west1/subnetworks/etcd" }),
   );
-  scene.deploy(flags);
+  await scene.deploy(flags);
   const row = { role: "roles/new", on, why: "do more" };
   jest.replaceProperty(ROLES as Record<Holder, readonly RoleRow[]>, "onCall", [...ROLES.onCall, row]);
   for (scene of stacks) {
-    scene.run(flags);
+    await scene.run(flags);
     expectEveryRole();
     expect(JSON.stringify(scene.policies)).toContain("roles/new");
   }
@@ -58,24 +57,24 @@ afterEach(() => void jest.restoreAllMocks());
 
 test.each<Place>(["stateBucket", "key", "vmAccount"])(
   "a new row for alerts is granted on the %s that the same run creates",
-  (on) => {
+  async (on) => {
     const row: RoleRow = { role: "roles/new", on, why: "do more", when: "alerts" };
     jest.replaceProperty(ROLES as Record<Holder, readonly RoleRow[]>, "onCall", [...ROLES.onCall, row]);
-    scene.run(ON_CALL);
+    await scene.run(ON_CALL);
     expectEveryRole();
   },
 );
 
-test("--os-login does not create its account again if the project's accounts cannot be listed", () => {
-  scene.deploy({ osLogin: true });
-  scene.facts.accounts = { [PROJECT]: unreadable("PERMISSION_DENIED") };
-  const { commands } = scene.plan({ ...ON_CALL, osLogin: true });
+test("--os-login does not create its account again if the project's accounts cannot be listed", async () => {
+  await scene.deploy({ osLogin: true });
+  scene.failures = [[/service-accounts list/, "PERMISSION_DENIED"]];
+  const { commands } = await scene.plan({ ...ON_CALL, osLogin: true });
   expect(commands.join("\n")).not.toContain("service-accounts create");
   expect(commands.join("\n")).toMatch(/add-iam-policy-binding etcd-ssh@.*group:oncall/);
 });
 
-test("with --backup-admin, both can restore", () => {
-  scene.run({ ...ON_CALL, backupAdmin: "user:ann@example.com" });
+test("with --backup-admin, both can restore", async () => {
+  await scene.run({ ...ON_CALL, backupAdmin: "user:ann@example.com" });
   expectEveryRole();
   expect(onBackups()).toContain("roles/storage.admin user:ann@example.com");
 });
@@ -84,8 +83,8 @@ test.each([
   [[ON_CALL, BACKUP_FLAGS, { osLogin: true }]],
   [[{ osLogin: true }, ON_CALL, BACKUP_FLAGS]],
   [[BACKUP_FLAGS, { osLogin: true }, ON_CALL]],
-])("the flags can come in any order: %j", (runs) => {
-  for (const flags of runs) scene.run(flags);
+])("the flags can come in any order: %j", async (runs) => {
+  for (const flags of runs) await scene.run(flags);
   expect(scene.settings).toMatchObject({
     backupBucket: "my-etcd-backups",
     osLoginServiceAccount: accountNamed("etcd-ssh"),
@@ -93,33 +92,33 @@ test.each([
   expectEveryRole();
 });
 
-test("the group gets a default bucket that comes later", () => {
-  scene.set({ backupBucket: "" }).run(ON_CALL);
-  scene.set({ backupBucket: undefined }).run();
+test("the group gets a default bucket that comes later", async () => {
+  await scene.set({ backupBucket: "" }).run(ON_CALL);
+  await scene.set({ backupBucket: undefined }).run();
   expect(onBackups()).toContain(`roles/storage.admin ${GROUP}`);
 });
 
 test.each([{}, { backupAdmin: "user:ann@example.com" }])(
   "someone who only deploys does not get the next bucket: %j",
-  (flags) => {
-    scene.run(flags);
+  async (flags) => {
+    await scene.run(flags);
     scene.grant(onProject(PROJECT), ZOE, "roles/compute.admin");
     scene.grant(VMS, ZOE, "roles/iam.serviceAccountUser");
-    scene.run(BACKUP_FLAGS);
+    await scene.run(BACKUP_FLAGS);
     expect(onBackups()).toEqual([YOU_ADMINISTER, writes(CONTROLLERS)]);
   },
 );
 
-test("a new stack without backups gets its account from init, so that the group can act as it", () => {
-  scene.set({ backupBucket: "" }).run(ON_CALL);
+test("a new stack without backups gets its account from init, so that the group can act as it", async () => {
+  await scene.set({ backupBucket: "" }).run(ON_CALL);
   expect(scene.settings).toMatchObject({ backupBucket: "", serviceAccountEmail: CONTROLLERS });
   expectEveryRole();
 });
 
-test("for a program that does not read the stack's file, it does not guess the account or the bucket", () => {
+test("for a program that does not read the stack's file, it does not guess the account or the bucket", async () => {
   scene.set({ deletionProtection: undefined }).readsStackFile = false;
   scene.accounts.push({ email: CONTROLLERS });
-  expect(scene.run(ON_CALL).text).toMatch(
+  expect((await scene.run(ON_CALL)).text).toMatch(
     /add-iam-policy-binding EMAIL .*serviceAccountUser.*add-iam-policy-binding gs:..BUCKET/s,
   );
   expect(scene.grantsOn(VMS)).toEqual([]);
@@ -127,5 +126,6 @@ test("for a program that does not read the stack's file, it does not guess the a
 
 test.each(["oncall@example.com", "allUsers", "domain:example.com", "group:a@b.com,group:c@d.com"])(
   "--on-call %s is refused",
-  (onCall) => expect(() => scene.plan({ onCall: [onCall] })).toThrow("write group:EMAIL or user:EMAIL"),
+  async (onCall) =>
+    await expect(() => scene.plan({ onCall: [onCall] })).rejects.toThrow("write group:EMAIL or user:EMAIL"),
 );

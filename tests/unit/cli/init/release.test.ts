@@ -1,4 +1,3 @@
-import { known } from "../../../../cli/preflight/fact.ts";
 import { knownSha256 } from "../../../../core/etcd/releases.ts";
 import { recommendedRelease } from "../../../../core/etcd/upgrades.ts";
 import { checksumLine } from "../../../cannedGoogle/etcdReleases.ts";
@@ -20,9 +19,9 @@ test.each([
   ["dev", shippedSettings("dev")],
   ["prod", shippedSettings("prod")],
   ["without a file", {}],
-])("the stack %s gets a release without known defects, with no download", (_, settings) => {
+])("the stack %s gets a release without known defects, with no download", async (_, settings) => {
   scene.settings = { ...settings };
-  expect(scene.run().text).not.toContain("defect");
+  expect((await scene.run()).text).not.toContain("defect");
   expect(release()).toEqual([RECOMMENDED, undefined]);
 });
 
@@ -33,14 +32,14 @@ test.each([
   { etcdVersion: "3.6.17" },
   // Older releases do not have this flag.
   { etcdVersion: undefined, etcdFlags: { "tls-min-version": "TLS1.3" } },
-])("with %j, the stack gets the recommended release", (settings) => {
-  scene.set(settings).run();
+])("with %j, the stack gets the recommended release", async (settings) => {
+  await scene.set(settings).run();
   expect(release()).toEqual([RECOMMENDED, undefined]);
 });
 
-test("the checksum of another release is replaced", () => {
-  scene.facts.checksum = known(checksumLine(UNKNOWN));
-  scene.set({ etcdVersion: UNKNOWN, etcdSha256: checksumLine(RECOMMENDED) }).run();
+test("the checksum of another release is replaced", async () => {
+  scene.checksums = checksumLine(UNKNOWN);
+  await scene.set({ etcdVersion: UNKNOWN, etcdSha256: checksumLine(RECOMMENDED) }).run();
   expect(release()).toEqual([UNKNOWN, checksumLine(UNKNOWN)]);
 });
 
@@ -56,29 +55,31 @@ test.each([
   { etcdVersion: SECRET },
   { etcdSha256: SECRET },
   { etcdDownloadBaseUrl: SECRET },
-])("with %j, it downloads nothing, and changes neither setting", (settings) => {
+])("with %j, it downloads nothing, and changes neither setting", async (settings) => {
   scene.set(settings);
   const before = release();
-  scene.run();
+  await scene.run();
   expect(release()).toEqual(before);
 });
 
-test("a stack with resources keeps its release, which must have a checksum already", () => {
-  expect(scene.deploy().plan().actions).toEqual([]);
-  expect(() => scene.set({ etcdVersion: UNKNOWN }).plan()).toThrow("its checksum is not known");
-  const { text } = scene.set({ etcdVersion: undefined }).run();
+test("a stack with resources keeps its release, which must have a checksum already", async () => {
+  expect((await (await scene.deploy()).plan()).actions).toEqual([]);
+  await expect(() => scene.set({ etcdVersion: UNKNOWN }).plan()).rejects.toThrow("its checksum is not known");
+  const { text } = await scene.set({ etcdVersion: undefined }).run();
   expect(text).toMatch(/has no etcdVersion.*has never had this setting runs 3\.4\.10/s);
   expect([text.includes("Note: etcd"), release()]).toEqual([false, [undefined, undefined]]);
 });
 
-test("a stack with a mirror and no etcdVersion is told to set one", () => {
+test("a stack with a mirror and no etcdVersion is told to set one", async () => {
   scene.set({ etcdVersion: undefined, etcdDownloadBaseUrl: "https://mirror.example.com/etcd" });
-  expect(scene.run().text).toMatch(/has no etcdVersion, and init chooses none.*set etcdVersion/s);
+  expect((await scene.run()).text).toMatch(/has no etcdVersion, and init chooses none.*set etcdVersion/s);
   expect(release()).toEqual([undefined, undefined]);
 });
 
-test("a program that does not read the stack's file is told the release, but only until it is deployed", () => {
+test("a program that does not read the stack's file is told the release, but only until it is deployed", async () => {
   scene.readsStackFile = false;
-  expect(scene.run().next).toContain(`these arguments in your program: etcdVersion: "${RECOMMENDED}", image`);
-  expect(scene.up().run().next).not.toContain("Give EtcdCluster");
+  expect((await scene.run()).next).toContain(
+    `these arguments in your program: etcdVersion: "${RECOMMENDED}", image`,
+  );
+  expect((await scene.up().run()).next).not.toContain("Give EtcdCluster");
 });

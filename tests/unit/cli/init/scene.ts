@@ -1,37 +1,32 @@
+import { stringify } from "yaml";
 import type { AlertPolicy, Channel } from "../../../../cli/alerts/monitoringApi.ts";
 import { bindingsIn, type Policy } from "../../../../cli/iamPolicy.ts";
-import { projectsWithAccounts, situationOf } from "../../../../cli/init/decide/answers/situation.ts";
-import { stackStatusOf } from "../../../../cli/init/decide/answers/stackStatus.ts";
-import { backupBucketUses } from "../../../../cli/init/decide/backups/bucket.ts";
-import { bucketToVet } from "../../../../cli/init/decide/backups/choice.ts";
-import { bucketWithEarlierBackups } from "../../../../cli/init/decide/backups/ownership.ts";
-import { decide, draftOf } from "../../../../cli/init/decide/plan.ts";
+import { decide } from "../../../../cli/init/decide/plan.ts";
 import type {
-  BackupBucketFacts,
-  Bucket,
   BucketDescription,
   DeployedCluster,
   Facts,
+  MonitoringFacts,
+  Provider,
   ServiceAccount,
 } from "../../../../cli/init/facts/facts.ts";
-import { sharedBucketToSearch } from "../../../../cli/init/goal/backend.ts";
-import type { BackupGoal } from "../../../../cli/init/goal/backups.ts";
+import { configIn } from "../../../../cli/init/goal/copiedFile.ts";
+import { type Copy, type CopyFlags, copyOf } from "../../../../cli/init/goal/copy.ts";
 import { type Flags, type Goal, goalOf } from "../../../../cli/init/goal/goal.ts";
 import type { Checkout, LocalProject, StackFiles } from "../../../../cli/init/goal/localProject.ts";
-import { furtherTests, permissionTests, policiesNeeded } from "../../../../cli/init/observe/iamQuestions.ts";
 import { OLDEST_PULUMI } from "../../../../cli/preflight/access.ts";
-import { absent, type ByName, type Fact, known } from "../../../../cli/preflight/fact.ts";
-import { type IamResource, onBucket, onKey } from "../../../../cli/preflight/iam.ts";
-import type { PermissionTest } from "../../../../cli/preflight/permissions.ts";
-import type { OrgPolicy, Use } from "../../../../cli/preflight/policies.ts";
-import { MONITORING_API } from "../../../../cli/preflight/project.ts";
-import { requireValidSettings, STARTER_SETTINGS } from "../../../../cli/preflight/stackFile.ts";
+import { known } from "../../../../cli/preflight/fact.ts";
+import { type IamResource, onBucket } from "../../../../cli/preflight/iam.ts";
+import type { OrgPolicy } from "../../../../cli/preflight/policies.ts";
+import { MONITORING_API, type Project } from "../../../../cli/preflight/project.ts";
+import { inNamespace, requireValidSettings, STARTER_SETTINGS } from "../../../../cli/preflight/stackFile.ts";
 import { type ClusterLabels, clusterLabels } from "../../../../core/alerts/reports.ts";
 import { backupName } from "../../../../core/etcd/backup.ts";
 import { prefixed } from "../../../../core/etcd/topology.ts";
 import { ownAccountId } from "../../../../core/plan/vmShape.ts";
 import { shippedSettings } from "../../../stacks/index.ts";
 import { applyAction } from "./effects.ts";
+import { observerOf } from "./observer.ts";
 import { type Outcome, outcomeOf } from "./outcome.ts";
 
 export const PROJECT = "my-dev-project";
@@ -49,7 +44,6 @@ export const writes = (email: string): string => `roles/storage.objectCreator se
 export const SECRET = { secure: "v1:AAAA" };
 
 const DEV = shippedSettings("dev");
-const ACTIVE = { projectNumber: "1", lifecycleState: "ACTIVE", parent: { type: "organization" } };
 
 interface SceneBucket {
   project: string;
@@ -59,7 +53,7 @@ interface SceneBucket {
 
 /**
  * A world as plain data, for tests of `init`'s decisions. It starts with an Owner, an empty project and the supplied dev
- * stack. A decision gets only the accounts, policies and permissions that `observe` would have asked for.
+ * stack. `init`'s own observer reads it.
  */
 export class Scene {
   stack = "dev";
@@ -74,22 +68,35 @@ export class Scene {
 
   /** The number of resources in the stack. Undefined until it has been created. */
   resources: number | undefined;
-  /** The backend in which the stack was created. If undefined, it is found wherever `init` looks. */
+  /** The backend in which the stack was created. */
   backendUrl: string | undefined;
+  /** The backend of `pulumi login`. */
+  pulumiLogin: string | undefined;
   clusters: DeployedCluster[] = [];
   login = "you@example.com";
   apis = ["cloudkms", "compute", "iam", "iap", "storage"].map((name) => `${name}.googleapis.com`);
+  regions = ["us-west1", "europe-west1"];
   accounts: ServiceAccount[] = [];
   buckets: Record<string, SceneBucket> = {};
+  keyRings: string[] = [];
   keys: string[] = [];
   /** By each resource's label. */
-  policies: ByName<Policy> = {};
+  policies: Record<string, Policy> = {};
   orgPolicies: Record<string, OrgPolicy> = {};
   lackedPermissions: string[] = [];
   monitoring = { policies: [] as AlertPolicy[], channels: [] as Channel[], reporting: [] as ClusterLabels[] };
-  /** These replace the facts that the fields above imply. */
-  facts: { -readonly [Name in keyof Facts]?: Facts[Name] } = {};
-  backupBucketFacts: Partial<BackupBucketFacts> = {};
+  /** The projects that are in no organisation. */
+  standaloneProjects: string[] = [];
+  /** The time until which each deleted bucket can be recovered. */
+  deletedBuckets: Record<string, Date> = {};
+  /** The text of every release's `SHA256SUMS`. */
+  checksums = "";
+  github: Facts["github"];
+  /** Undefined while there is no identity pool. */
+  oidcProvider: Provider | undefined;
+  /** The look-ups that fail, by a pattern for their command or their name in observer.ts. */
+  failures: (readonly [request: RegExp, message: string])[] = [];
+  readonly unanswered: string[] = [];
 
   private readonly otherStates: Record<string, Pick<Scene, "resources" | "backendUrl" | "clusters">> = {};
 
@@ -126,32 +133,66 @@ export class Scene {
   }
 
   grant(on: IamResource, member: string, role: string): void {
-    const { bindings = [] } = this.policies[on.label]?.value ?? {};
+    const { bindings = [] } = this.policies[on.label] ?? {};
     this.setPolicy(on, { bindings: [...bindings, { role, members: [member] }] });
   }
 
-  setPolicy({ label }: IamResource, policy: Policy): void {
-    this.policies = { ...this.policies, [label]: known(policy) };
+  revoke(on: Pick<IamResource, "label">, member: string, role?: string): void {
+    const all = bindingsIn(this.policies[on.label] ?? {}, { countConditional: true });
+    const kept = all.filter((one) => one.member !== member || one.role !== (role ?? one.role));
+    this.setPolicy(on, { bindings: kept.map((one) => ({ role: one.role, members: [one.member] })) });
+  }
+
+  setPolicy({ label }: Pick<IamResource, "label">, policy: Policy): void {
+    this.policies[label] = policy;
   }
 
   /** Each role on the resource, with one of its members. */
   grantsOn({ label }: IamResource): string[] {
-    const bindings = bindingsIn(this.policies[label]?.value ?? {}, { countConditional: true });
+    const bindings = bindingsIn(this.policies[label] ?? {}, { countConditional: true });
     return bindings.map(({ role, member }) => `${role} ${member}`).sort();
   }
 
+  describeProject(id: string): Project {
+    const parent = this.standaloneProjects.includes(id) ? {} : { parent: { type: "organization" } };
+    const projectNumber = id === PROJECT ? "1" : [...Buffer.from(id)].join("");
+    return { projectNumber, lifecycleState: "ACTIVE", ...parent };
+  }
+
+  readMonitoring(): MonitoringFacts {
+    if (this.apis.includes(MONITORING_API)) return this.monitoring;
+    throw new Error(
+      `Enable it by visiting https://console.developers.google.com/apis/api/${MONITORING_API}/overview?project=1`,
+    );
+  }
+
+  /** What `init` would know before it decides. With `from`, this writes the stack's file, as `init` does first. */
+  async observe(flags: Partial<Flags> = {}): Promise<[Goal, Facts]> {
+    const all = { project: PROJECT, stack: this.stack, ...flags };
+    const copy = flags.from === undefined ? undefined : this.copy({ ...all, from: flags.from });
+    const [local, observer] = [this.local(), observerOf(this)];
+    const goal = { ...goalOf(local, all, await observer.searchForStack(local, all), this.checkout), copy };
+    const google = {
+      credentials: {},
+      project: known(this.describeProject(PROJECT)),
+      isBillingEnabled: known(true),
+      apis: { [PROJECT]: known(this.apis) },
+    };
+    const login = { account: this.login, accessToken: "", endpoints: {} };
+    const access = { pulumiVersion: OLDEST_PULUMI, missingSshPrograms: [], login: known(login), google };
+    const facts = await observer.observe(goal, { access, login });
+    expect(this.unanswered).toEqual([]);
+    return [goal, facts];
+  }
+
   /** @throws Error if `init` would refuse the flags. */
-  plan(flags: Partial<Flags> = {}): Outcome {
-    const [local, all] = [this.local(), { project: PROJECT, ...flags }];
-    const searched = sharedBucketToSearch(local, all);
-    const inSharedBucket = searched ? (this.facts.stack ?? this.stackIn(searched)) : undefined;
-    const goal = goalOf(local, all, { inSharedBucket }, this.checkout);
-    return outcomeOf(decide(goal, this.observe(goal)));
+  async plan(flags: Partial<Flags> = {}): Promise<Outcome> {
+    return outcomeOf(decide(...(await this.observe(flags))));
   }
 
   /** Applies a plan's actions. @throws Error if the plan has a problem. */
-  run(flags: Partial<Flags> = {}): Outcome {
-    const outcome = this.plan(flags);
+  async run(flags: Partial<Flags> = {}): Promise<Outcome> {
+    const outcome = await this.plan(flags);
     if (!outcome.actions || outcome.problems.length > 0) throw new Error(outcome.problems.join("\n"));
     for (const action of outcome.actions) applyAction(this, action);
     return outcome;
@@ -178,8 +219,8 @@ export class Scene {
   }
 
   /** A first `init` and `pulumi up`. */
-  deploy(flags: Partial<Flags> = {}): this {
-    this.run(flags);
+  async deploy(flags: Partial<Flags> = {}): Promise<this> {
+    await this.run(flags);
     return this.up();
   }
 
@@ -203,7 +244,7 @@ export class Scene {
       known({ ...empty, ...other }),
     ]);
     return {
-      dir: "/fork",
+      dir: process.cwd(),
       entryPoint: "index.ts",
       name: "etcd-on-gce",
       stack,
@@ -212,133 +253,27 @@ export class Scene {
     };
   }
 
-  private observe(goal: Goal): Facts {
-    const first = { ...this.firstFacts(goal), ...this.facts };
-    const status = stackStatusOf(goal, first.stack);
-    const named = bucketToVet(goal, status);
-    const accounts = projectsWithAccounts(goal, status).map((id) => [id, first.accounts[id] ?? known([])]);
-    const second = {
-      ...first,
-      accounts: Object.fromEntries(accounts),
-      policies: this.policiesOf(named ? [onBucket(named)] : []),
+  private copy(flags: CopyFlags): Copy {
+    const textOf = ({ settings = {}, provider = {}, secretsProvider }: Partial<StackFiles> = {}) => {
+      const lines = Object.entries({ "etcd-on-gce": settings, gcp: provider }).flatMap(
+        ([namespace, values]) =>
+          Object.entries(values).map(([name, value]) => [`${namespace}:${name}`, value]),
+      );
+      return stringify({ secretsprovider: secretsProvider, config: Object.fromEntries(lines) });
     };
-
-    const { bucket } = situationOf(goal, second).backupChoice;
-    const situation = situationOf(goal, { ...second, backupBucket: bucket && this.backupBucket(bucket) });
-    const listed = bucketWithEarlierBackups(situation);
-    const third = {
-      ...situation.facts,
-      policies: { ...second.policies, ...this.policiesOf(policiesNeeded(situation)) },
-      permissions: this.permissionsOf(permissionTests(situation)),
-      storedBackups: listed
-        ? (this.facts.storedBackups ??
-          known(this.buckets[listed]?.objects.map((name) => `gs://${listed}/${name}`) ?? []))
-        : undefined,
-      orgPolicies: bucket ? { [bucket.project]: this.orgPoliciesFor(backupBucketUses(bucket)) } : {},
+    const texts = {
+      old: textOf(this.otherStacks[flags.from]),
+      own: textOf(this),
+      path: `Pulumi.${this.stack}.yaml`,
     };
-    const { needs, uses } = draftOf(situationOf(goal, third));
-    return {
-      ...third,
-      permissions: { ...third.permissions, ...this.permissionsOf(furtherTests(situation, needs)) },
-      orgPolicies: {
-        ...third.orgPolicies,
-        [PROJECT]: this.orgPoliciesFor([...uses, ...(bucket ? backupBucketUses(bucket) : [])]),
-      },
-    };
-  }
-
-  private firstFacts({ backend, settings }: Goal): Facts {
-    const { bucket = "", key = "" } = "bucket" in backend ? backend : {};
-    const zones = ["a", "b", "c"].map((letter) => `${settings.region}-${letter}`);
-    const machineTypes = zones.map((zone) => ({ name: settings.machineType, zone, guestCpus: 2 }));
-    const google = {
-      credentials: {},
-      project: known(ACTIVE),
-      isBillingEnabled: known(true),
-      apis: { [PROJECT]: known(this.apis) },
-    };
-    return {
-      access: {
-        pulumiVersion: OLDEST_PULUMI,
-        missingSshPrograms: [],
-        login: known({ account: this.login }),
-        google,
-      },
-      shell: { isInProject: true, hasStackEnvironment: false },
-      stack: this.stackIn(bucket),
-      stateBucket: this.bucket(bucket, PROJECT),
-      key: this.keys.includes(key) ? known({ primary: { state: "ENABLED" } }) : absent(),
-      capacity: {
-        regions: known({
-          names: [settings.region],
-          own: { name: settings.region, zones, quotas: [], machineTypes },
-        }),
-        projectQuotas: known([]),
-      },
-      clusters: known(this.clusters),
-      monitoring: this.apis.includes(MONITORING_API) ? known(this.monitoring) : absent(),
-      accounts: { [PROJECT]: known(this.accounts) },
-      ...{ policies: {}, permissions: {}, orgPolicies: {} },
-    };
-  }
-
-  private stackIn(bucket: string): Facts["stack"] {
-    const { resources, backendUrl = `gs://${bucket}` } = this;
-    return resources === undefined || backendUrl !== `gs://${bucket}` ? absent() : known({ resources });
-  }
-
-  private bucket(name: string, project: string): Fact<Bucket> {
-    const found = this.buckets[name];
-    if (!found) return absent();
-    return known({
-      owner: found.project === project ? "this project" : "another project",
-      description: found.description,
-    });
-  }
-
-  private backupBucket({ bucket, project }: BackupGoal): BackupBucketFacts {
-    const [first] = this.buckets[bucket]?.objects ?? [];
-    return {
-      project: known(ACTIVE),
-      bucket: this.bucket(bucket, project),
-      firstObject: first ? known(first) : absent(),
-      isBillingEnabled: known(true),
-      recoverableUntil: absent(),
-      ...this.backupBucketFacts,
-    };
-  }
-
-  private policiesOf(resources: readonly IamResource[]): ByName<Policy> {
-    const exists = ({ api, label }: IamResource) =>
-      ({
-        iam: this.accounts.some(({ email }) => email === label),
-        storage: false,
-        cloudkms: this.keys.some((key) => onKey(key).label === label),
-      })[api as string] ?? true;
-    return Object.fromEntries(
-      resources.map((on) => [on.label, this.policies[on.label] ?? (exists(on) ? known({}) : absent())]),
-    );
-  }
-
-  /** An Owner has every permission, except those to use a key or to impersonate an account, which take a grant. */
-  private permissionsOf(tests: readonly PermissionTest[]): ByName<string[]> {
-    const has = (on: IamResource, permission: string) =>
-      !this.lackedPermissions.includes(permission) &&
-      (!/useTo|getAccessToken/.test(permission) ||
-        this.grantsOn(on).some((grant) => grant.endsWith(`:${this.login}`)));
-    const byLabel = [...Map.groupBy(tests, ({ on }) => on.label)].map(([label, group]) => [
-      label,
-      known(group.flatMap(({ on, permissions }) => permissions.filter((permission) => has(on, permission)))),
-    ]);
-    return Object.fromEntries(byLabel);
-  }
-
-  private orgPoliciesFor(uses: readonly Use[]): ByName<OrgPolicy> {
-    return Object.fromEntries(
-      uses.map(({ constraint }) => [
-        constraint,
-        this.facts.orgPolicies?.[PROJECT]?.[constraint] ?? known(this.orgPolicies[constraint] ?? {}),
-      ]),
-    );
+    const copy = copyOf(this.local(), flags, texts);
+    if (copy.file) {
+      const config = configIn(copy.file.text);
+      [this.settings, this.provider] = [
+        { ...inNamespace(config, "etcd-on-gce") },
+        { ...inNamespace(config, "gcp") },
+      ];
+    }
+    return copy;
   }
 }

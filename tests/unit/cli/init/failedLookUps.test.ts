@@ -1,0 +1,47 @@
+import type { Flags } from "../../../../cli/init/goal/goal.ts";
+import { BACKUP_FLAGS, PROJECT, Scene } from "./scene.ts";
+
+// A look-up that fails must not pass for "there is none". ../initOwnBackend.test.ts has the search for the stack.
+
+const DENIED = "PERMISSION_DENIED: The caller lacks a permission";
+const DISABLED =
+  "see https://console.developers.google.com/apis/api/monitoring.googleapis.com/overview?project=999";
+
+let scene: Scene;
+beforeEach(() => {
+  scene = new Scene().set({ deletionProtection: true });
+});
+
+async function problemsWithout(lookUp: RegExp, flags: Partial<Flags> = {}, error = DENIED) {
+  expect((await scene.plan(flags)).problems).toEqual([]);
+  scene.failures = [[lookUp, error]];
+  return (await scene.plan(flags)).problems.join("\n");
+}
+
+test.each([
+  [/keys describe/, "KMS key"],
+  [/keyrings list/, "KMS key"],
+  [/buckets (describe|list)/, "State bucket"],
+])("a new stack stops if %s is denied", async (lookUp, check) => {
+  expect(await problemsWithout(lookUp)).toContain(`${check}: `);
+});
+
+test("--os-login stops if nothing shows whether its account exists", async () => {
+  await scene.deploy();
+  expect(await problemsWithout(/service-accounts/, { osLogin: true })).toContain(`OS Login: ${DENIED}`);
+});
+
+test("an API that is disabled in another project does not show that this one has no alert policies", async () => {
+  expect(await problemsWithout(/monitoring/, {}, DISABLED)).toContain("disabled in the project 999");
+});
+
+test.each([
+  [`${PROJECT}-pulumi`, {}],
+  [BACKUP_FLAGS.backupBucket, BACKUP_FLAGS],
+])("the stack's bucket %s is not created again if it might still be recovered", async (bucket, flags) => {
+  await scene.deploy(BACKUP_FLAGS);
+  delete scene.buckets[bucket];
+  expect(await problemsWithout(/deleted buckets/, flags)).toContain(
+    `whether gs://${bucket} was deleted recently`,
+  );
+});
