@@ -15,16 +15,15 @@ export function unreachableNetworkWarning({ last }: Observed, { sshReach, subnet
 }
 
 /** Protection marks a cluster whose data matters. Going without a safeguard is allowed, so only the first run says this. */
-export function missingSafeguardsWarning(
-  { last, unknown = [], late = [] }: Observed,
-  settings: Settings,
-): string {
+export function missingSafeguardsWarning({ last }: Observed, settings: Settings): string {
   if (last || !settings.deletionProtection) return "";
-  const hasBackups = settings.backupBucket !== "" || [...unknown, ...late].includes("backupBucket");
   const missing = [
-    ...(hasBackups ? [] : ["no backups (docs/operate/backup.md#set-it-up)"]),
-    ...(settings.alerts ? [] : ["no alerts (docs/operate/monitoring.md#turn-alerts-on)"]),
+    ...(settings.backupBucket ? [] : [{ name: "no backups", page: "docs/operate/backup.md#set-it-up" }]),
+    ...(settings.alerts ? [] : [{ name: "no alerts", page: "docs/operate/monitoring.md#turn-alerts-on" }]),
   ];
   if (missing.length === 0) return "";
-  return `This cluster is protected against deletion, but has ${missing.join(" and ")}. The command \`init\` sets them up. Later runs do not repeat this warning.`;
+  return (
+    `This cluster is protected against deletion, but has ${missing.map(({ name }) => name).join(" and ")}. ` +
+    `Later runs do not repeat this warning. To add them, run \`init\` as described in ${missing.map(({ page }) => page).join(" and ")}`
+  );
 }

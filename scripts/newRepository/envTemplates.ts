@@ -6,7 +6,9 @@ import { join } from "node:path";
 import { configuredProject, findProject } from "../../cli/stack/projectFiles.ts";
 import { readText } from "../../cli/stack/textFile.ts";
 
-const PLACEHOLDER = /^\s*(?:export\s+)?PROJECT=["']?(my-(?:dev|prod)-project)(?![\w-])/m;
+const PLACEHOLDERS = ["my-dev-project", "my-prod-project"];
+/** `exportsOf` would miss a template to which someone has added a line that it cannot follow. */
+const PROJECT_LINE = /(?<=^\s*(?:export\s+)?PROJECT=["']?)[^\s"']+/gm;
 
 /** The env files in a folder that still name a template's project, including copies that were made for other stacks. */
 export function envTemplatesIn(dir: string): string[] {
@@ -14,7 +16,7 @@ export function envTemplatesIn(dir: string): string[] {
   return readdirSync(dir).filter((name) => {
     const stack = /^Pulumi\.(.+)\.env$/.exec(name)?.[1];
     if (!stack) return false;
-    const placeholder = PLACEHOLDER.exec(readText(join(dir, name)))?.[1];
-    return placeholder !== undefined && placeholder !== (project && configuredProject(project, stack));
+    const named = readText(join(dir, name)).match(PROJECT_LINE)?.at(-1) ?? "";
+    return PLACEHOLDERS.includes(named) && named !== (project && configuredProject(project, stack));
   });
 }

@@ -24,10 +24,7 @@ const pulumi = (...args: string[]) => lab.must("pulumi", ...args, "-C", project,
 
 const OWN_NETWORK = `import { EtcdCluster } from "etcd-on-gce";
 
-const cluster = new EtcdCluster("etcd", {
-  etcdVersion: "3.5.37",
-  sshReach: "iap",
-});
+const cluster = new EtcdCluster("etcd", { etcdVersion: "3.5.37" });
 
 export const etcd = cluster.outputs();
 `;
@@ -41,11 +38,9 @@ function writeProgram(settings: object = {}): void {
     deletionProtection: false,
     ...settings,
   };
-  const [before, after] = (usesSubnetwork ? documented : OWN_NETWORK)
-    .replace(/etcdVersion: "[\d.]+"/, 'etcdVersion: "3.5.37"')
-    .split('sshReach: "iap",');
+  const [before, after] = (usesSubnetwork ? documented : OWN_NETWORK).split(/etcdVersion: "[\d.]+"/);
   expect(after).toBeDefined();
-  write("index.ts", `${before}sshReach: "iap", ...${JSON.stringify(added)},${after}`);
+  write("index.ts", `${before}etcdVersion: "3.5.37", ...${JSON.stringify(added)}${after}`);
 }
 
 beforeAll(async () => {

@@ -27,6 +27,12 @@ test("a stack needs no etcdVersion, because the program can add one to its setti
   expect(refusalOf("etcd-on-gce", { "etcd-on-gce:etcdVersion": "3.4" })).toContain('etcdVersion: got "3.4"');
 });
 
+test("sshSourceRanges need not suit the default sshReach, because the program can set another", () => {
+  const ranges = { "etcd-on-gce:sshSourceRanges": "10.8.0.0/24" };
+  expect(refusalOf("etcd-on-gce", ranges)).toBe("");
+  expect(refusalOf("etcd-on-gce", { ...ranges, "etcd-on-gce:sshReach": "iap" })).toContain("add it");
+});
+
 const move = (from: string, to: string, flag = "") =>
   `pulumi config get --stack dev ${from} | pulumi config set --stack dev ${flag}${to} && pulumi config rm --stack dev ${from}`;
 

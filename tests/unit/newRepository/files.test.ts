@@ -55,9 +55,12 @@ test("the project keeps its name, needs no compiler, and declares no defaults", 
   });
 });
 
-test("the program exports the same cluster as index.ts", () => {
-  const [expression = "none"] = /new EtcdCluster.*/.exec(read("index.ts")) ?? [];
-  expect(GENERATED["index.ts"]).toContain(`export default ${expression}`);
+test("the program declares the same cluster as index.ts, and exports it in an object that a team can add to", () => {
+  const [cluster = "none"] = /new EtcdCluster.*(?=\.outputs)/.exec(read("index.ts")) ?? [];
+  expect(GENERATED["index.ts"]).toContain(`const cluster = ${cluster};`);
+  expect(GENERATED["index.ts"]).toMatch(
+    /^export default \{\n +\.\.\.cluster\.outputs\(\),\n +\/\/ Add your own/m,
+  );
 });
 
 test("only a link to a file that is not copied leads to the project, or becomes plain text", () => {

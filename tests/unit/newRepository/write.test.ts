@@ -195,6 +195,7 @@ describe("an upgrade", () => {
         "utf16le",
       ),
       "Pulumi.copy.yaml": "config:\n  gcp:project: acme\n",
+      "Pulumi.appended.env": envFile("my-prod-project") + envFile("acme"),
       "Pulumi.real.env": `# export PROJECT=my-prod-project\n${envFile("my-prod-project-2")}`,
     });
     expect(run().match(/(?<=^Removed )\S+\.env/gm)).toEqual(["Pulumi.copy.env", "Pulumi.prod.env"]);

@@ -1,4 +1,5 @@
 import { planOf } from "../../../../core/plan/plan.ts";
+import { NOT_KNOWN } from "../../../../core/settings/outputRules.ts";
 import { NOTHING, type Raw, runningCluster, settingsOf } from "./cases.ts";
 
 const firstRunWarnings = (raw: Raw) => planOf(NOTHING, settingsOf(raw)).warnings;
@@ -28,18 +29,18 @@ describe("a protected cluster", () => {
   const ALERTS = { alerts: "true" };
 
   test.each<[Raw, RegExp]>([
-    [{}, /has no backups \(\S+\) and no alerts \(\S+\)\. .*`init`/],
-    [BACKUPS, /has no alerts \(\S+\)\. .*`init`/],
-    [ALERTS, /has no backups \(\S+\)\. .*`init`/],
+    [{}, /has no backups and no alerts\. .*`init` .*backup\.md.*monitoring\.md/],
+    [BACKUPS, /has no alerts\. .*`init` as described in \S+monitoring\.md\S+$/],
+    [ALERTS, /has no backups\. .*`init` as described in \S+backup\.md\S+$/],
   ])("with %j is told what it lacks, by its first run only", (safeguards, warning) => {
     const raw = { ...PROTECTED, ...safeguards };
     expect(firstRunWarnings(raw)).toEqual([expect.stringMatching(warning)]);
     expect(planOf(runningCluster(raw), settingsOf(raw)).warnings).toEqual([]);
   });
 
-  test("gets no warning if it has both, even if its bucket is the output of another resource", () => {
+  test("gets no warning if it has both, even if a preview does not know the bucket yet", () => {
     expect(firstRunWarnings({ ...PROTECTED, ...BACKUPS, ...ALERTS })).toEqual([]);
-    const settings = settingsOf({ ...PROTECTED, ...ALERTS });
-    expect(planOf({ ...NOTHING, late: ["backupBucket"] }, settings).warnings).toEqual([]);
+    const settings = { ...settingsOf({ ...PROTECTED, ...ALERTS }), backupBucket: NOT_KNOWN };
+    expect(planOf({ ...NOTHING, unknown: ["backupBucket"] }, settings).warnings).toEqual([]);
   });
 });
