@@ -38,14 +38,14 @@ export interface RoleRow {
   readonly permissions?: readonly string[] | ((scope: RoleScope) => readonly string[]);
 }
 
-export const COMPUTE_ADMIN_ROLE = "roles/compute.admin";
+const COMPUTE_ADMIN_ROLE = "roles/compute.admin";
 export const STORAGE_ADMIN_ROLE = "roles/storage.admin";
-export const STATE_WRITER_ROLE = "roles/storage.objectAdmin";
-export const SNOOZE_ROLE = "roles/monitoring.snoozeEditor";
+const STATE_WRITER_ROLE = "roles/storage.objectAdmin";
+const SNOOZE_ROLE = "roles/monitoring.snoozeEditor";
 export const KMS_ADMIN_ROLE = "roles/cloudkms.admin";
 export const MONITORING_EDITOR_ROLE = "roles/monitoring.editor";
 export const POOL_ADMIN_ROLE = "roles/iam.workloadIdentityPoolAdmin";
-export const ACT_AS_ROLE = "roles/iam.serviceAccountUser";
+const ACT_AS_ROLE = "roles/iam.serviceAccountUser";
 export const LOGIN_ROLE = "roles/compute.osAdminLogin";
 export const TOKEN_CREATOR_ROLE = "roles/iam.serviceAccountTokenCreator";
 export const IMPERSONATE = "iam.serviceAccounts.getAccessToken";

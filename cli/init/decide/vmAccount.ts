@@ -1,5 +1,5 @@
 import { hasBinding } from "../../iamPolicy.ts";
-import { type CheckResult, callFailed, problem, warning } from "../../preflight/checkResult.ts";
+import { type CheckResult, problem, warning } from "../../preflight/checkResult.ts";
 import { ACCOUNT_ADMIN_ROLE, onProject, revokeCommand } from "../../preflight/iam.ts";
 import { rolesOf } from "../../preflight/roles.ts";
 import { accountOf } from "../goal/jobs.ts";
@@ -7,7 +7,7 @@ import { roleScopeOf, type Situation } from "./answers/situation.ts";
 import { CREATED_BY_INIT } from "./answers/vmAccount.ts";
 import { grantOf, planGrant } from "./grants.ts";
 import { policyOf } from "./iamFacts.ts";
-import { type Joined, joined, type Part } from "./part.ts";
+import { type Joined, joined, lookUpFailed, type Part } from "./part.ts";
 import { createAccount } from "./serviceAccounts.ts";
 
 const CHECK = "The controllers' account";
@@ -16,11 +16,8 @@ const CHECK = "The controllers' account";
 export function planVmAccount(situation: Situation): Part {
   const { local, vmAccount } = situation;
   const { address = "", isNew, isFromInit, isToBeNamed, obstacle } = vmAccount;
-  if (obstacle?.kind === "unlisted") {
-    // This result also makes `init` wait for an API that it has only just enabled.
-    const fix = `get ${ACCOUNT_ADMIN_ROLE}, so that init can create the account before the first \`pulumi up\``;
-    return { results: [callFailed(CHECK, obstacle.reason, fix)] };
-  }
+  if (obstacle?.kind === "unlisted")
+    return { results: [lookUpFailed(CHECK, obstacle.reason, ACCOUNT_ADMIN_ROLE)] };
   if (obstacle?.kind === "copied") {
     const detail = `serviceAccountEmail is ${address}, which init created for a cluster with another project or namePrefix. This stack's VMs could write to that cluster's backups`;
     const fix = `remove serviceAccountEmail from Pulumi.${local.stack}.yaml, so that the stack gets an account of its own. Then run init again, with --backup-bucket unless the stack uses the default bucket or none, to let that account add backups`;

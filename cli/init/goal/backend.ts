@@ -152,7 +152,7 @@ export function bucketBackend(
     throw new Error(
       `${sign}, so the stack ${local.stack} may exist already, but init could not find it${failure ? `: ${failure}` : "."}\n` +
         `Nothing was changed. Run \`pulumi login\` for its backend, and then init again${flags.kmsKey ? " without --kms-key" : ""}. ` +
-        `If there is no such stack, ${hasOtherKey(local) ? `${REMOVE_KEY}, and ` : ""}give --bucket ${bucket} to create it there`,
+        `If there is no such stack, ${hasOtherKey(local) ? `${REMOVE_KEY}, and then ` : ""}run \`pulumi stack init ${local.stack}\` first, or give --bucket ${bucket} to create it there`,
     );
   const givenKey = givenKeyOf(local, flags);
   // Pointing the env file at another bucket would hide the stack's state, and the cluster with it.

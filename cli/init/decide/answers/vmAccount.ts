@@ -70,10 +70,9 @@ export function vmAccountOf(
   const address = vmAddressOf(goal);
   const asInFile = { address, isNamed: !!goal.settings.serviceAccountEmail };
   const namesake = hasResources ? undefined : namesakeOf(goal);
-  if (
-    namesake &&
-    observed(accounts[goal.project], "The list of accounts").value?.some(({ email }) => email === address)
-  )
+  // The other stack's account may exist unless the list shows that it does not.
+  const inProject = namesake && observed(accounts[goal.project], "The list of accounts").value;
+  if (namesake && (!inProject || inProject.some(({ email }) => email === address)))
     return { ...asInFile, obstacle: { kind: "taken", stack: namesake } };
   const isNeededEarly = hasGrants && !hasResources && !!address;
   const isToBeNamed = isNeededEarly && !asInFile.isNamed;

@@ -69,7 +69,8 @@ function failed({ project }: BackupGoal, reason: string): Part {
 }
 
 function newBucket(goal: BackupGoal, found: BackupBucketFacts, { facts, settings }: Situation): BackupBucket {
-  const [{ bucket, project, region }, { orgPolicies }] = [goal, facts];
+  const { bucket, project, region } = goal;
+  const { orgPolicies } = facts;
   const placement = placeNewBucket(goal, found.project.value, orgPolicies);
   const { location } = placement;
   const isRegion = location.includes("-");

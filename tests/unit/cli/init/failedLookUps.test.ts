@@ -45,3 +45,14 @@ test.each([
     `whether gs://${bucket} was deleted recently`,
   );
 });
+
+test("a new stack stops if nothing shows whether the controllers' account has to be created", async () => {
+  scene.set({ backupBucket: "" });
+  expect(await problemsWithout(/service-accounts list/)).toContain(`The controllers' account: ${DENIED}`);
+});
+
+test("a second stack with the same namePrefix does not count on the first one's account being gone", async () => {
+  await scene.deploy();
+  scene.switchTo("staging", { deletionProtection: false }).failures = [[/service-accounts list/, DENIED]];
+  expect((await scene.plan()).problems.join()).toContain("the stack dev has the same project and namePrefix");
+});

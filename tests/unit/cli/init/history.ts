@@ -22,6 +22,7 @@ const LOOK_UPS = [
     "keys describe",
     "keyrings list",
     "service-accounts",
+    "service-accounts list",
     "monitoring",
   ],
   ...[
