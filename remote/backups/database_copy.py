@@ -7,7 +7,6 @@ Pages that are in use are reused only after a later commit, so a copy is consist
 
 import os
 import shutil
-import tempfile
 from contextlib import contextmanager
 from pathlib import Path
 from typing import BinaryIO, Iterator
@@ -18,6 +17,7 @@ from errors import Refusal
 from host import clock
 from host.files import free_mib
 from host.paths import DATABASE, SCRATCH
+from host.scratch import scratch_directory
 
 # Covers both meta pages with any page size up to 64 KiB.
 META_BYTES = 2 << 16
@@ -46,7 +46,7 @@ def has_room_for_local_copy() -> bool:
 @contextmanager
 def local_copy() -> Iterator[Path]:
     """Yields a consistent copy on the boot disk. An etcd that keeps crashing commits at every start, so this retries."""
-    with tempfile.TemporaryDirectory(prefix="etcd-database-", dir=SCRATCH) as scratch:
+    with scratch_directory("database") as scratch:
         file = Path(scratch) / "copy.db"
         for attempts_left in reversed(range(ATTEMPTS)):
             try:

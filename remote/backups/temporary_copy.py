@@ -5,7 +5,6 @@ import os
 import select
 import shutil
 import sys
-import tempfile
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Iterator
@@ -17,10 +16,11 @@ from cluster.quota import MIB
 from cluster.snapshot_file import SnapshotStatus
 from errors import Refusal
 from host.paths import RELEASES, SCRATCH
+from host.scratch import PREFIX, scratch_directory
 from host.storage import download, has_storage_scope
 from inputs import Restore, SizedRestore
 
-PREFIX = "etcd-temporary-copy-"
+KIND = "copy"
 
 
 def obstacle_to_reading(request: Restore) -> str:
@@ -39,7 +39,7 @@ def temporary_copy(request: SizedRestore, what: str, is_throttled: bool) -> Iter
     """
     remove_abandoned_copies()
     require_scratch_space(what, 2 * request.sizeBytes // MIB)
-    with tempfile.TemporaryDirectory(prefix=PREFIX, dir=SCRATCH) as scratch, locked(Path(scratch), fcntl.LOCK_SH):
+    with scratch_directory(KIND) as scratch, locked(Path(scratch), fcntl.LOCK_SH):
         if is_throttled:
             continue_throttled(Path(scratch), is_cancelled=is_disconnected)
         file, data = Path(scratch) / "backup.db", Path(scratch) / "data"
@@ -56,8 +56,8 @@ def temporary_copy(request: SizedRestore, what: str, is_throttled: bool) -> Iter
 
 
 def remove_abandoned_copies() -> None:
-    """A copy outlives its job if the VM loses power. An empty directory is kept, because its job may be about to lock it."""
-    for directory in SCRATCH.glob(f"{PREFIX}*"):
+    """A copy can outlive a job that is killed. An empty directory is kept, because its job may be about to lock it."""
+    for directory in SCRATCH.glob(f"{PREFIX}{KIND}-*"):
         with suppress(OSError):
             if any(directory.iterdir()):
                 with locked(directory, fcntl.LOCK_EX | fcntl.LOCK_NB):

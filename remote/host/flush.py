@@ -5,10 +5,20 @@ from pathlib import Path
 
 from errors import Unanswered
 from host.files import sync
-from host.paths import BIN, BOOT_MOUNT, DECLARED, DISK_MOUNT, ETC, LIB, RELEASES, SSHD_SETTINGS, UNITS
+from host.paths import BIN, BOOT_MOUNT, DECLARED, DISK_MOUNT, ETC, LIB, RELEASES, SSHD_SETTINGS, TMPFILES_RULES, UNITS
 
 # Where the program, or systemctl on its behalf, creates, renames and removes files.
-CHANGED_TREES = (BIN, DECLARED.parent, DISK_MOUNT, ETC, LIB, RELEASES, SSHD_SETTINGS.parent, UNITS)
+CHANGED_TREES = (
+    BIN,
+    DECLARED.parent,
+    DISK_MOUNT,
+    ETC,
+    LIB,
+    RELEASES,
+    SSHD_SETTINGS.parent,
+    TMPFILES_RULES.parent,
+    UNITS,
+)
 
 
 def flush_directories() -> None:

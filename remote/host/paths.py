@@ -36,6 +36,7 @@ UNIT = UNITS / "etcd.service"
 DROP_IN = UNITS / "etcd.service.d/comeBack.conf"
 # Backups are staged on the boot disk, because etcd exits when the data disk is full.
 SCRATCH = Path("/var/tmp")
+TMPFILES_RULES = Path("/etc/tmpfiles.d/etcd-node.conf")
 
 BOOT_MOUNT = Path("/")
 DISKS = Path("/dev/disk/by-id")

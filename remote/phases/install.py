@@ -22,6 +22,7 @@ from host.metadata import required_metadata
 from host.paths import DECLARED, DECLARED_FILES, RELEASES
 from host.process import output_of, run, run_or_refuse
 from host.program import files_in, install_program
+from host.scratch import remove_scratch_at_boot
 from inputs import Install
 
 NEEDED_MIB = 300
@@ -38,6 +39,7 @@ def install(node: Install) -> None:
     put_mount_units(node)
     load_units(node, has_changed=put_metadata_unit())
     harden_sshd(node.name)
+    remove_scratch_at_boot()
     create_etcd_user()
     mount_data_disk(node)
     mark_if_rolled_back(node.copied)

@@ -1,7 +1,6 @@
 """How the command-line tool makes a backup on a controller, or copies a member's data from it."""
 
 import sys
-import tempfile
 from pathlib import Path
 
 import answers
@@ -15,8 +14,9 @@ from errors import Refusal
 from host import clock
 from host.clock import wait_until
 from host.disk import require_data_disk
-from host.paths import BUCKET_RECORD, DATABASE, SCRATCH
+from host.paths import BUCKET_RECORD, DATABASE
 from host.process import run
+from host.scratch import scratch_directory
 from host.systemd import is_down
 from inputs import Declared
 
@@ -51,7 +51,7 @@ def send_data(declared: Declared) -> None:
             except TornCopyError:
                 # Freeing some space is a better way out than stopping a member that serves clients.
                 raise no_room from None
-        with tempfile.TemporaryDirectory(prefix="etcd-snapshot-", dir=SCRATCH) as scratch:
+        with scratch_directory("snapshot") as scratch:
             file = Path(scratch) / "snapshot.db"
             if fetch_snapshot(LOCAL, file):
                 return send_file(file)

@@ -1,5 +1,6 @@
 """Runs etcdctl on a temporary copy of a backup. client/backupReader.ts is the other end."""
 
+import os
 import re
 import select
 import shutil
@@ -11,6 +12,7 @@ import tempfile
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
+from typing import IO
 
 from backups.temporary_copy import obstacle_to_reading, temporary_copy
 from cluster.etcd import LOCAL, VERSION
@@ -94,8 +96,7 @@ def run_etcdctl(request: ReadBackup, data: Path) -> int:
     # etcd reports that it is ready as it would to systemd. On Arm, 3.4 starts only with the second variable.
     variables = {"NOTIFY_SOCKET": "@ready", "ETCD_UNSUPPORTED_ARCH": "arm64"}
     client = [f"{release}/etcdctl", *ETCDCTL_FLAGS, *request.words]
-    # etcdctl's stderr is held back until it exits, so that a message can replace Go's stack traces if memory runs out.
-    errors = tempfile.TemporaryFile(dir=data.parent)
+    errors, shown = tempfile.TemporaryFile(dir=data.parent), 0
     with log, errors, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as ready:
         ready.bind("\0ready")
         with sandbox.running(server, variables, subprocess.DEVNULL, log.fileno(), log.fileno()) as etcd:
@@ -104,9 +105,10 @@ def run_etcdctl(request: ReadBackup, data: Path) -> int:
             print(request.readyLine, end="", flush=True)
             with sandbox.running(client, {}, INPUT_FD, None, errors.fileno()) as etcdctl:
                 while etcdctl.poll() is None:
+                    shown = show_errors(errors, shown)
                     require_serving(etcd, sandbox, deadline)
                     clock.sleep(POLL_S)
-            errors.seek(0)
+            errors.seek(shown)
             error_output = errors.read()
             if etcdctl.returncode != 0:
                 require_enough_memory("etcdctl", etcdctl.returncode, error_output, sandbox)
@@ -117,6 +119,20 @@ def run_etcdctl(request: ReadBackup, data: Path) -> int:
     sys.stderr.buffer.write(error_output)
     sys.stderr.flush()
     return etcdctl.returncode if etcdctl.returncode >= 0 else 128 - etcdctl.returncode
+
+
+def show_errors(errors: IO[bytes], shown: int) -> int:
+    """
+    Copies the complete lines that etcdctl has written to its stderr since the offset `shown`, and returns the new offset.
+    It stops where etcdctl runs out of memory, so that a message can replace Go's stack traces.
+    """
+    # etcdctl shares the file's position, so this must not move it.
+    text = os.pread(errors.fileno(), MIB, shown)
+    crash = OUT_OF_MEMORY.search(text)
+    end = crash.start() if crash else text.rfind(b"\n") + 1
+    sys.stderr.buffer.write(text[:end])
+    sys.stderr.flush()
+    return shown + end
 
 
 def require_serving(etcd: "subprocess.Popen[bytes]", sandbox: Sandbox, deadline: float) -> None:

@@ -2,7 +2,9 @@
 
 import hashlib
 import io
+import os
 import re
+import shutil
 import tarfile
 
 import pytest
@@ -60,6 +62,20 @@ class TestFreshController:
         assert node.read(SSHD_SETTINGS).startswith(
             "PasswordAuthentication no\nKbdInteractiveAuthentication no\nPermitRootLogin no\n"
         )
+
+    def test_a_boot_removes_the_temporary_copies_and_nothing_else(self, node):
+        if not shutil.which("systemd-tmpfiles"):
+            pytest.skip("it needs systemd-tmpfiles")
+        install(node).ok()
+        ours = [f"etcd-temporary-{kind}-a1b2c3d4" for kind in ("copy", "database", "snapshot")]
+        for name in (*ours, "etcd-snapshot-20270109"):
+            node.write(f"/var/tmp/{name}/file", "")
+        remove = ["systemd-tmpfiles", "--remove", str(node.path("/etc/tmpfiles.d/etcd-node.conf"))]
+        # The upgrade of a package runs it without --boot, perhaps while a copy is in use.
+        assert os.spawnvp(os.P_WAIT, remove[0], remove) == 0
+        assert len(node.list("/var/tmp")) == 4
+        assert os.spawnvp(os.P_WAIT, remove[0], [*remove, "--boot"]) == 0
+        assert node.list("/var/tmp") == ["etcd-snapshot-20270109"]
 
     def test_sshd_is_reloaded_under_its_other_unit_name(self, node):
         node.broken_units.add("ssh.service")

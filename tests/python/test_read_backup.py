@@ -1,12 +1,15 @@
 """The parts of `etcdctl --backup` that need no real etcd. tests/soak/readBackup.test.ts covers the sandbox."""
 
 import fcntl
+import tempfile
 
 import pytest
-from backups.temporary_copy import PREFIX, locked, remove_abandoned_copies
+from backups.temporary_copy import locked, remove_abandoned_copies
 from errors import Refusal
 from host.paths import RELEASES, SCRATCH
-from requests.read_backup import release_for
+from requests.read_backup import release_for, show_errors
+
+PREFIX = "etcd-temporary-copy-"
 
 
 @pytest.fixture
@@ -36,3 +39,13 @@ def test_only_abandoned_copies_are_removed(node):
         remove_abandoned_copies()
     assert sorted(path.name.removeprefix(PREFIX) for path in SCRATCH.iterdir()) == ["in-use", "link", "new", "other"]
     assert (SCRATCH / "other/data").exists()
+
+
+def test_etcdctls_errors_are_shown_line_by_line_but_not_its_crash_for_lack_of_memory(capfd):
+    shown, outputs = 0, []
+    with tempfile.TemporaryFile(buffering=0) as errors:
+        for text in (b"watch was canceled\nfatal err", b"or: out of memory\n", b"\ngoroutine 1 [running]:\n"):
+            errors.write(text)
+            shown = show_errors(errors, shown)
+            outputs.append(capfd.readouterr().err)
+    assert outputs == ["watch was canceled\n", "", ""]

@@ -5,6 +5,7 @@ import { execa } from "execa";
 import { processesWith, procList, signal } from "../../lab/commands/shared/processes.ts";
 import { Backups } from "../e2e/harness/backups.ts";
 import { Cluster, controllers, etcdctlFor } from "../e2e/harness/cluster.ts";
+import { untilWell } from "../e2e/harness/faults.ts";
 import { Lab } from "../e2e/harness/lab.ts";
 import { RECOMMENDED } from "../e2e/harness/recommended.ts";
 import { mustType } from "../e2e/harness/typePage.ts";
@@ -142,6 +143,14 @@ test("the copy is isolated and limited, and Ctrl-C removes it", async () => {
   expect(await running.ended).toMatchObject({ status: 130, output: expect.stringContaining("Interrupted") });
 });
 
+test("etcdctl's stderr is shown while it runs, so Ctrl-C does not lose it", async () => {
+  const complains = ["watch", "key", "--rev=1", "--", "sh", "-c", "echo $((6 * 7)) problems >&2"];
+  const running = lab.start(...readArgs(address, complains));
+  expect(await running.shows((output) => /42 problems/.exec(output)?.[0])).toBeDefined();
+  signalReaders("SIGINT");
+  expect((await running.ended).status).toBe(130);
+});
+
 test("Ctrl-C while the bucket is open to the controllers revokes the grant", async () => {
   const running = lab.start(...readArgs(address, ["watch", "key"]));
   await running.shows((output) => /Letting.*Restoring/s.exec(output)?.[0]);
@@ -201,6 +210,18 @@ test("too little room is reported", async () => {
     onHost("umount /var/tmp"),
   );
   expect(output).toMatch(/BOOT_DISK_FULL: a copy of the backup needs/);
+});
+
+test("a copy does not survive a reset of its VM", async () => {
+  const running = await startLastingRead();
+  expect(await onHost(`ls ${COPIES}`)).toContain("kubernetes-key.pem");
+  // Otherwise the reading process could remove the copy when its connection closes.
+  await onHost("kill -STOP $(pgrep -f '[r]ead-backup')");
+  await lab.must("reset", HOST);
+  lab.killCommands("--backup");
+  await running.ended;
+  await untilWell(lab, HOST);
+  expect(await onHost(`compgen -G '${COPIES}' || true`)).toBe("");
 });
 
 test("a backup with authentication on is read while the cluster is down", async () => {
