@@ -35,7 +35,7 @@ If someone has deployed a fix by hand, merge it, because deploying main would re
 
     gh workflow run up.yml --repo $GITHUB_REPOSITORY
 
-If that run refuses the changes too, deploy them by hand, as docs/operate/github-actions.md describes."
+If that run refuses the changes too, its summary says how to approve them or deploy them by hand."
 else
   details="The workflow up could not deploy and verify commit $GITHUB_SHA on $stack."
   for other in $later; do details+=" $other is waiting for $stack, and gets no changes or renewals until this is fixed."; done

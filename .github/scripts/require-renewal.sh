@@ -5,7 +5,8 @@
 # A renewal makes the inputs of the phases unknown, and those of whatever else uses a certificate, which would hide other
 # changes to them. So this previews the stack again without the renewals, and requires that nothing changes.
 #
-# usage: require-renewal.sh REPORT
+# usage: require-renewal.sh PREVIEW REPORT
+#   PREVIEW                a file with the output of `pulumi preview --json`
 #   REPORT                 a file with the output of `guard --format json`. It is empty if the guard could not read the
 #                          preview.
 #   STACK                  the job's stack
@@ -15,9 +16,11 @@
 #   is_idle        true if there is nothing to renew
 set -euo pipefail
 
-report=$1
+preview=$1 report=$2
 other_preview=$RUNNER_TEMP/preview-without-renewals.json
 other_report=$RUNNER_TEMP/report-without-renewals.json
+# As in core/plan/messages.ts.
+start_cleared=': the desiredStatus that started its VM in the last run is removed, which restarts nothing'
 
 refuse() {
   printf '\n%s\n' "Nothing was changed. $1" >>"$GITHUB_STEP_SUMMARY"
@@ -36,16 +39,25 @@ state_hash() {
 
 # Reads the engine's events, and prints the names of the outputs that change as a JSON list, or null if the program did
 # not finish. An output that the preview does not know yet, which has Pulumi's placeholder, cannot be compared.
+# `wasStarted` only records what the last run did: see started_vms.
 changed_outputs() {
   jq -cnR '[inputs | fromjson? | .resOutputsEvent.metadata? | select(.type == "pulumi:pulumi:Stack")
-    | (.old.outputs // {}) as $old | (.new.outputs // {}) as $new
+    | [.old, .new | .outputs // {} | del(.. | .appliedVms?[]?.wasStarted?)] as [$old, $new]
     | $old + $new | keys
     | map(select($old[.] != $new[.] and ($new[.] | tojson | contains("04da6b54-80e4-46f7-96ec-b56ff0331ba9") | not)))]
     | last'
 }
 
+# A run that starts a stopped VM leaves a desiredStatus in the state, which the next run removes. Prints the URNs of the
+# VMs for which that is the only change, as a JSON list.
+started_vms() {
+  jq -c '[.steps[]? | select(.op == "update" and .diffReasons == ["desiredStatus"] and .newState.inputs.desiredStatus == null)
+    | .urn | select(contains("etcd-on-gce:index:ControllerVm$"))]' "$1"
+}
+
 require_complete "$report"
-mapfile -t exclusions < <(jq -r '"--exclude=" + .renewedCertificates[]' "$report")
+started=$(started_vms "$preview")
+mapfile -t exclusions < <(jq -r --argjson started "$started" '"--exclude=" + (.renewedCertificates + $started)[]' "$report")
 previewed_state=$(state_hash)
 
 # Only the engine's events have the new outputs. They could quote a secret, so they go through a pipe and never into a
@@ -56,8 +68,8 @@ npx --no etcd-on-gce guard --format json --stack "$STACK" "$other_preview" >"$ot
 require_complete "$other_report"
 
 # Pulumi lists an unchanged resource only if its option `protect` changes. The limits keep the list within an issue.
-changes=$(jq -cs --argjson outputs "${outputs:-null}" '. as [$whole, $other, $preview] | [
-    ($whole.program.refusals + $other.program.changes | .[] | ltrimstr("  - ")),
+changes=$(jq -cs --arg cleared "$start_cleared" --argjson outputs "${outputs:-null}" '. as [$whole, $other, $preview] | [
+    ($whole.program.refusals + $other.program.changes | .[] | ltrimstr("  - ") | select(endswith($cleared) | not)),
     $whole.refused[].reason,
     $whole.outsideCluster[].detail,
     ($other.resources[] | "\(.op) \(.name)"),
@@ -76,7 +88,7 @@ jq -es 'all(.verdict == "safe" and .cautions == [])' "$report" "$other_report" >
   refuse "A scheduled run only renews certificates, and only if the guard says Safe. Read the guard's report."
 [[ $outputs == '[]' ]] || refuse "The preview did not report the stack's outputs, so they could not be compared."
 
-if ((${#exclusions[@]} == 0)); then
+if jq -e '.renewedCertificates == []' "$report" >/dev/null; then
   # Skipping `up` keeps it from reverting a change that is made after the preview.
   echo "is_idle=true" >>"$GITHUB_OUTPUT"
   printf '\n%s\n' "No certificate is due for renewal, so there is nothing to deploy." | tee -a "$GITHUB_STEP_SUMMARY"

@@ -4,14 +4,15 @@
 # is also 0 for a run that removes members or discards data.
 #
 # usage: require-safe.sh REPORT
-#   REPORT    a file with the output of `guard --format json`. It is empty if the guard could not read the preview.
-#   APPROVAL  the workflow's input `approve`, as STACK@COMMIT. Anyone with write access can set it, so only compare it.
-#   STACK     the job's stack
-#   GITHUB_*  as GitHub Actions sets them. check-tip.sh has shown that GITHUB_SHA is the tip of main.
+#   REPORT           a file with the output of `guard --format json`. It is empty if the guard could not read the preview.
+#   APPROVAL         the workflow's input `approve`. Anyone with write access can set it, so only compare it.
+#   NEEDED_APPROVAL  from require-merged.sh, if it asks for one too. Otherwise the approval is STACK@COMMIT.
+#   STACK            the job's stack
+#   GITHUB_*         as GitHub Actions sets them. check-tip.sh has shown that GITHUB_SHA is the tip of main.
 set -euo pipefail
 
 report=$1
-wanted=$STACK@$GITHUB_SHA
+wanted=${NEEDED_APPROVAL:-$STACK@$GITHUB_SHA}
 approval=${APPROVAL:-}
 approvable='["loss-by-setting", "loss-outside-cluster", "etcd-port-opened", "network-access-closed"]'
 
@@ -35,7 +36,7 @@ if has_no_cautions_but "$approvable"; then
     exit 0
   fi
   reason="This change asks for a second look, so a person has to approve it."
-  [[ -z $approval ]] || reason+=" This run's approval is not for $STACK and the tip of main."
+  [[ -z $approval ]] || reason+=" This run's approval is not for $STACK, or is out of date."
   command="gh workflow run up.yml --repo $GITHUB_REPOSITORY --raw-field approve=$wanted"
   refuse "$reason Read the guard's report, and either revert the change or run \`$command\`." github-actions.md#approve-a-change-on-pro-or-team
 fi

@@ -10,7 +10,7 @@ on:
   workflow_dispatch:
     inputs:
       approve:
-        description: To approve a change on Pro or Team, the STACK@COMMIT that its failed job printed. Otherwise leave it empty.
+        description: To approve a change, the value that its failed job printed. Otherwise leave it empty.
         type: string
 permissions: {}
 defaults:

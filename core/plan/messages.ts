@@ -12,6 +12,10 @@ export const DISK_REPLACED = "replaced, and its data deleted, as acceptDataLoss 
 /** What follows a controller's name in the line about its stopped VM. The preview guard finds the line by it. */
 export const WILL_BE_STARTED = ": its VM is stopped, and will be started";
 
+/** What follows a controller's name in the run after one that has started its VM. The weekly workflow ignores this line. */
+export const START_CLEARED =
+  ": the desiredStatus that started its VM in the last run is removed, which restarts nothing";
+
 /** Part of each warning about a stopped VM that may need `--refresh`. The preview guard finds the warnings by it. */
 export const MAY_STAY_DOWN = "so its member may stay down";
 

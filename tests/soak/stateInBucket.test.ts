@@ -3,6 +3,7 @@ import { Backups } from "../e2e/harness/backups.ts";
 import { controllers, etcdctlFor } from "../e2e/harness/cluster.ts";
 import { Lab } from "../e2e/harness/lab.ts";
 import { manualBlock } from "../manual/blocks.ts";
+import { testChangesByHand } from "./cases/changesByHand.ts";
 import { testWeeklyRun } from "./cases/weeklyRun.ts";
 import { keyOf, type Login, PROJECTS, Repository } from "./harness/repository.ts";
 
@@ -62,7 +63,8 @@ test("the workflows' read-only login can preview and verify, but not deploy", as
   expect(verified).toContain(ANNOUNCEMENT);
 });
 
-describe("the weekly run", () => testWeeklyRun(fork));
+describe("the weekly run", () => testWeeklyRun(lab, fork));
+describe("changes by hand", () => testChangesByHand(fork));
 
 test("a refresh that only updates the stack's reference to itself is not drift", async () => {
   expect(await inProd(0, "pulumi refresh --yes --skip-preview --stack prod")).toContain("1 updated");

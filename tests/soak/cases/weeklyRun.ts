@@ -1,5 +1,6 @@
 import { parse, stringify } from "yaml";
-import type { StateResource } from "../../e2e/harness/lab.ts";
+import { zoneOf } from "../../e2e/harness/cluster.ts";
+import type { Lab, StateResource } from "../../e2e/harness/lab.ts";
 import type { Repository } from "../harness/repository.ts";
 
 const FILE = "Pulumi.prod.yaml";
@@ -17,7 +18,7 @@ export default { ...etcd, note: "${note}" };
 `;
 
 /** Runs the steps of a scheduled `up` on a fork's prod stack, which must be deployed. */
-export function testWeeklyRun(fork: Repository): void {
+export function testWeeklyRun(lab: Lab, fork: Repository): void {
   const inProd = (commands: string) => fork.type(0, `source Pulumi.prod.env\n${commands}`);
   const weekly = (exitCode: number) => fork.type(exitCode, fork.workflow("up-stack.yml", "prod", "schedule"));
   const state = () => inProd("pulumi stack export --stack prod");
@@ -47,6 +48,8 @@ export function testWeeklyRun(fork: Repository): void {
   }
 
   test("does not revert a fix that was deployed by hand, and renews the certificates once it is merged", async () => {
+    // The fix also starts this VM, which leaves a change for the next run that is no difference from main.
+    await lab.api("POST", `zones/${zoneOf("controller-2")}/instances/controller-2/stop`);
     const merged = fork.read(FILE);
     const file = parse(merged);
     file.config["etcd-on-gce:apiServerSourceRanges"] = ["10.240.0.64/29"];
@@ -58,14 +61,16 @@ export function testWeeklyRun(fork: Repository): void {
 
     fork.write(FILE, merged);
     fork.write("index.ts", program("merged"));
-    expect(await weekly(1)).toMatch(
+    const refusal = await weekly(1);
+    expect(refusal).not.toMatch(/^- (update controller-2|change the output appliedVms)$/m);
+    expect(refusal).toMatch(
       /^- apiServerSourceRanges .*^- update copy$.*^- change the output note$.*gh workflow run up\.yml/ms,
     );
     expect(await state()).toBe(before);
 
     fork.write(FILE, stringify(file));
     fork.write("index.ts", program("fixed"));
-    expect(await weekly(0)).toContain("is as declared.");
+    expect(await weekly(0)).toMatch(/desiredStatus that started its VM.*is as declared\./s);
     expect(await inProd("pulumi stack output --stack prod certificateExpiry")).not.toContain(soon);
     expect(await weekly(0)).toContain("No certificate is due for renewal");
   });

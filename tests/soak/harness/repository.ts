@@ -145,15 +145,16 @@ export class Repository {
     const { jobs } = parse(this.read(`.github/workflows/${file}`)) as Workflow;
     const steps = Object.values(jobs)
       .flatMap((job) => job.steps)
-      .filter((step) => !step.if?.includes("SAFE_ONLY == 'true'"))
+      .filter((step) => !step.run?.includes("require-safe.sh"))
       .filter((step) => event === "schedule" || !step.if?.includes("event_name == 'schedule'"))
       .map(({ run = "" }) => run);
     return [
       `source Pulumi.${stack}.env`,
       `export STACK=${stack} RUNNER_TEMP=$HOME GITHUB_STEP_SUMMARY=$HOME/summary GITHUB_EVENT_NAME=${event}`,
       "export GITHUB_OUTPUT=$HOME/outputs GITHUB_REPOSITORY=us/etcd",
+      "export GITHUB_ACTIONS=true GITHUB_SERVER_URL=https://github.com GITHUB_SHA=ours GITHUB_ACTOR=alice",
       "gh() { if [[ $1 == api ]]; then echo '{}'; else echo 0; fi; }",
-      ...steps.filter((step) => /(^| )(pulumi|npx) /m.test(step)),
+      ...steps.filter((step) => /(^| )(pulumi|npx) |require-merged/m.test(step)),
     ].join("\n");
   }
 

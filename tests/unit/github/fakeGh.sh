@@ -44,6 +44,11 @@ run_now=".runs[] | select(.databaseId == ${words[2]:-0}) | {jobs: []} + . + .aft
 case ${words[*]} in
   "api repos/us/etcd/git/ref/heads/main") answer '{object: {sha: (.tip // error("HTTP 502"))}}' ;;
   "api repos/us/etcd/actions/workflows/up.yml") answer '{state: .upState}' ;;
+  "api repos/us/etcd/environments/"*)
+    status=$(jq '.environmentStatus // 200' "$FAKE_GITHUB")
+    ((status == 200)) || fail "failed (HTTP $status)"
+    answer '{protection_rules: [{type: "branch_policy"}, (select(.hasReviewers) | {type: "required_reviewers"})]}'
+    ;;
   "api repos/us/etcd/commits/ours/pulls") answer '[{body: .description}]' ;;
   "api repos/us/etcd/pulls/7") answer '{body: .description}' ;;
   "api repos/us/etcd/issues/7/comments") answer '[]' ;;

@@ -38,6 +38,10 @@ export interface GitHub {
   readonly tip?: string | undefined;
   /** The state of the workflow `up`. By default it is `active`. */
   readonly upState?: string;
+  /** Whether the stack's environment has required reviewers. */
+  readonly hasReviewers?: boolean;
+  /** The HTTP status of a request for that environment. By default it is 200. */
+  readonly environmentStatus?: number;
   /** The description of the pull request. */
   readonly description?: string;
   readonly runs?: readonly Run[];
@@ -106,6 +110,7 @@ export function runSteps(steps: readonly Step[], github: GitHub, values: Strings
         GITHUB_SERVER_URL: "https://github.com",
         GITHUB_REPOSITORY: "us/etcd",
         GITHUB_JOB: "job",
+        GITHUB_OUTPUT: join(directory, "output"),
         GITHUB_REF: "refs/heads/main",
         GITHUB_REF_NAME: "main",
         GITHUB_RUN_ID: "100",

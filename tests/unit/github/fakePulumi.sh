@@ -11,7 +11,17 @@ fail() {
 [[ $call == *" --stack $FAKE_STACK "* ]] || fail "no such stack"
 [[ -z $FAKE_FAILS_AT || $call != *"$FAKE_FAILS_AT"* ]] || fail "failed"
 
+hidden='if .secret then {secret} else . end'
+[[ $call != *" --show-secrets "* ]] || hidden=.
+
 case $call in
+  "pulumi stack history "*"--json "*)
+    size=10 page=1
+    if [[ $call =~ --page-size=([0-9]+) ]]; then size=${BASH_REMATCH[1]}; fi
+    if [[ $call =~ --page=([0-9]+) ]]; then page=${BASH_REMATCH[1]}; fi
+    jq ".[$((size * (page - 1))):$((size * page))] | map(.config[] |= ($hidden))" "$RUNNER_TEMP/history"
+    ;;
+  "pulumi config --json "*) jq ".[] |= ($hidden)" "$RUNNER_TEMP/config" ;;
   "pulumi preview "*"--json "*)
     echo "$call" >>"$RUNNER_TEMP/previews"
     printf '%s' "${FAKE_STATE_CHANGE:-}" >>"$RUNNER_TEMP/state"
@@ -23,6 +33,6 @@ case $call in
     ;;
   "pulumi stack export "*) cat "$RUNNER_TEMP/state" ;;
   "pulumi up "*"--yes "*) echo "$call" >"$RUNNER_TEMP/deployed" ;;
-  "npx --no etcd-on-gce guard --key-only "* | "npx --no etcd-on-gce verify "*) ;;
+  "npx --no etcd-on-gce guard --key-only "* | "npx --no etcd-on-gce verify "*) echo "$call" >>"$RUNNER_TEMP/checks" ;;
   *) fail "unknown call" ;;
 esac

@@ -43,6 +43,10 @@ export interface Trigger {
   readonly previewWithExclusions?: string;
   /** The engine's events of a preview, one on each line. */
   readonly events?: string;
+  /** What `pulumi stack history --json --show-secrets` prints on all its pages. */
+  readonly history?: readonly object[];
+  /** What `pulumi config --json --show-secrets` prints. */
+  readonly config?: object;
   /** Whether someone else changes the stack's state during each preview. */
   readonly isStateChanging?: boolean;
   readonly isScheduled?: boolean;
@@ -188,6 +192,8 @@ export class Runner {
     writeFileSync(join(temp, "recorded-with-exclusions"), trigger.previewWithExclusions ?? "");
     writeFileSync(join(temp, "events"), trigger.events ?? "");
     writeFileSync(join(temp, "state"), "{}");
+    writeFileSync(join(temp, "history"), JSON.stringify(trigger.history ?? []));
+    writeFileSync(join(temp, "config"), JSON.stringify(trigger.config ?? {}));
     mkdirSync(join(temp, "stand-ins"));
     for (const name of ["pulumi", "stand-ins/npx"])
       symlinkSync(join(import.meta.dirname, "fakePulumi.sh"), join(temp, name));

@@ -1,5 +1,6 @@
 import { TYPES } from "../../../cli/guard/changes.ts";
 import { type PreviewStep, UNKNOWN_VALUE } from "../../../cli/guard/preview.ts";
+import { START_CLEARED, WILL_BE_STARTED } from "../../../core/plan/messages.ts";
 import { needs } from "../../needs.ts";
 import {
   changes,
@@ -96,6 +97,44 @@ test.each([
 test("without changes it passes, and runs verify but not `pulumi up`", () => {
   expect(weekly({ preview: NOTHING })).toMatchObject({ result: "success", isDeployed: false });
   expect(weekly({ preview: NOTHING, failsAt: " verify --" })).toMatchObject(REFUSED);
+});
+
+test("its verify leaves a certificate that expires soon to the nightly one", () => {
+  weekly({ preview: NOTHING });
+  expect(runner.read("checks")).toContain("verify --stack dev --expiry-days 0");
+});
+
+describe("after an `up` from main has started a stopped VM", () => {
+  const CLEARED = changes(`controller-1${START_CLEARED}`);
+  const vm = (...diffReasons: string[]) => ({
+    ...step("update", "vm", "controller-1", { old: { desiredStatus: "RUNNING" }, new: {} }),
+    diffReasons,
+  });
+  const applied = (more: object) => ({
+    etcd: { appliedVms: { "controller-1": { instanceId: "1", ...more } } },
+  });
+  const started = {
+    previewWithExclusions: json([], CLEARED),
+    events: outputsEvent(applied({ wasStarted: true }), applied({})),
+  };
+
+  test.each([
+    ["without a renewal, and deploys nothing", [], false],
+    ["with a renewal", [RENEWED], true],
+  ])("it passes %s", (_, renewals, isDeployed) => {
+    const preview = json([vm("desiredStatus"), ...renewals], CLEARED);
+    expect(weekly({ ...started, preview })).toMatchObject({ result: "success", isDeployed });
+    expect(runner.read("previews")).toMatch(/--exclude=\S+::controller-1 /);
+  });
+
+  test.each([
+    ["the VM has another change", json([vm("desiredStatus", "labels")], CLEARED), "update controller-1"],
+    ["the VM has stopped again", json([], changes(`controller-1${WILL_BE_STARTED}`)), "will be started"],
+  ])("it still fails if %s", (_, preview, line) => {
+    expect(weekly({ ...started, preview, previewWithExclusions: preview })).toMatchObject(REFUSED);
+    expect(runner.posted()).toContain(line);
+    expect(runner.read("previews")).not.toContain("--exclude");
+  });
 });
 
 test("a team's copy of a renewed certificate is deployed with it", () => {
