@@ -124,6 +124,8 @@ const MemberStatus = z.object({
     .nullish(),
   /** Why its VM needs a reboot. Empty if it needs none. */
   rebootReasons: z.array(z.string()).max(10),
+  /** How long ago its reports first found that it needs a reboot. Null if they have not, as when alerts are off. */
+  rebootDueSeconds: z.number().nullish(),
   /** A reboot has been ordered, and the VM has not gone down yet. */
   isRebooting: z.boolean(),
   /**

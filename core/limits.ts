@@ -40,8 +40,14 @@ export const SLOW_FSYNC_MS = 10;
 /** With fewer samples, a handful of slow writes during etcd's start would decide the 99th percentile. */
 export const MIN_FSYNC_SAMPLES = 1000;
 
+/** A reboot that has been due for this long causes an alert. */
+export const REBOOT_OVERDUE_DAYS = 30;
+
 /** The same as the default of `certEarlyRenewalHours`, so that `pulumi up` renews a certificate once it is reported. */
 export const EXPIRY_NOTICE_DAYS = 30;
+
+/** By default, `verify` fails for a certificate that expires this soon. The weekly run has had a chance to renew it by then. */
+export const EXPIRY_DRIFT_DAYS = 21;
 
 /**
  * How long before a replaced certificate expires its reminder begins. Nobody can dismiss the reminder, so without this

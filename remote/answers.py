@@ -216,6 +216,7 @@ class MemberStatus(TypedDict):
     backups: Optional[Backups]
     reports: Optional[Reports]
     rebootReasons: list[str]
+    rebootDueSeconds: Optional[int]
     isRebooting: bool
     data: DataState
     isRolledBack: Optional[bool]

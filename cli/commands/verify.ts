@@ -1,4 +1,5 @@
 import { at } from "../../core/json.ts";
+import { EXPIRY_DRIFT_DAYS } from "../../core/limits.ts";
 import { readStackExport, type StateResource } from "../../core/stackExport.ts";
 import type { Target } from "../../core/toolCommand.ts";
 import { parseUrn } from "../../core/urn.ts";
@@ -30,7 +31,11 @@ Exit code: 0 no drift, 1 for drift or if a controller or check gave no answer, 2
     withRouteOptions(line)
       .addOption(formatOption())
       .addOption(configFileOption())
-      .option("--expiry-days <n>", "report certificates that expire within this many days as drift", days, 0),
+      .option(
+        "--expiry-days <n>",
+        `report certificates that expire within this many days as drift (default: ${EXPIRY_DRIFT_DAYS}, but not before \`pulumi up\` would renew them)`,
+        days,
+      ),
   run(options) {
     const exported = exportStack(options);
     announceStack(exported, options);
@@ -48,7 +53,7 @@ Exit code: 0 no drift, 1 for drift or if a controller or check gave no answer, 2
 
 interface VerifyOptions extends Target {
   readonly format: "text" | "json";
-  readonly expiryDays: number;
+  readonly expiryDays?: number;
 }
 
 /** Prints the report and returns the exit code. @throws Error when nothing can be compared. */

@@ -1,16 +1,8 @@
 // When the certificates and their CAs expire.
 
 import type { MemberStatus } from "../../client/requests.ts";
-import { caName } from "../../core/etcd/ownCa.ts";
-import {
-  BEFORE_STEP_3,
-  endsWithCa,
-  isOldCaStillTrusted,
-  isRenewalPending,
-  ROTATE_INSTEAD,
-  whoUses,
-} from "../../core/etcd/renewalDeadline.ts";
-import { DAY_MS, EXPIRY_NOTICE_DAYS, REPLACED_NOTICE_DAYS } from "../../core/limits.ts";
+import { type Reminder, ROTATE_INSTEAD, reminderFor, whoUses } from "../../core/etcd/renewalDeadline.ts";
+import { DAY_MS, EXPIRY_DRIFT_DAYS, EXPIRY_NOTICE_DAYS } from "../../core/limits.ts";
 import { pulumiCommand } from "../../core/toolCommand.ts";
 import { formatRelative, formatTime } from "../format.ts";
 import { reached, serving } from "../members/survey.ts";
@@ -66,12 +58,21 @@ export function expiredOn({ certificateExpiry, caExpiry }: MemberStatus, now: Da
 const DOCS = "docs/operate/certificates.md";
 const IF_EXPIRED = `${DOCS}#if-a-certificate-or-the-ca-has-expired`;
 
-/** @param requiredDays a certificate that expires within this many days is a warning, and not just a reminder. */
-export function certificateFindings(evidence: Evidence, requiredDays: number): Finding[] {
-  const { members, now, target } = evidence;
+/**
+ * A certificate that expires within this many days is a warning, and not just a reminder. The default spares one that
+ * `pulumi up` would not renew yet, because it may be meant to be short-lived.
+ */
+export type ExpiryDays = number | "default";
+
+export function certificateFindings(evidence: Evidence, expiryDays: ExpiryDays): Finding[] {
+  const { members, now, renewalHours, target } = evidence;
+  const requiredDays = ({ isCa }: Expiry) => {
+    if (expiryDays !== "default") return expiryDays;
+    return isCa ? EXPIRY_DRIFT_DAYS : Math.min(EXPIRY_DRIFT_DAYS, renewalHours / 24);
+  };
   const daysLeft = ({ time }: Expiry) => (time.getTime() - now.getTime()) / DAY_MS;
   const due = expiries(evidence).filter(
-    (expiry) => daysLeft(expiry) <= Math.max(EXPIRY_NOTICE_DAYS, requiredDays),
+    (expiry) => daysLeft(expiry) <= Math.max(EXPIRY_NOTICE_DAYS, requiredDays(expiry)),
   );
   const onMembers = reached(members).flatMap(({ status }) => expiredOn(status, now));
   // Certificates that were issued together expire together. Once that has hit a member, they are one fault.
@@ -84,7 +85,7 @@ export function certificateFindings(evidence: Evidence, requiredDays: number): F
       const hasExpired = daysLeft(expiry) <= 0;
       const isOutage = hasExpired && onMembers.length > 0 && serving(members).length === 0;
       const finding = {
-        severity: isOutage ? "critical" : daysLeft(expiry) > requiredDays ? "reminder" : "warning",
+        severity: isOutage ? "critical" : daysLeft(expiry) > requiredDays(expiry) ? "reminder" : "warning",
         subject: expiry.name,
         problem: `The ${describeExpiry(expiry)} ${hasExpired ? "expired" : "expires"} ${describeTime(expiry.time, now)}.`,
       } as const;
@@ -140,15 +141,12 @@ function describeTime(time: Date, now: Date): string {
  * Reports each replaced certificate in the old one's last year, and during a CA rotation, because the tool cannot see which
  * one the API servers use.
  */
-export function renewalFindings({ replacedExpiry, recordedExpiry, cas, now }: Evidence): Finding[] {
-  const isRotating = isOldCaStillTrusted(cas);
-  return Object.entries(replacedExpiry).flatMap(([name, deadline]): Finding[] => {
-    const time = new Date(deadline);
-    const isNear = time.getTime() - now.getTime() <= REPLACED_NOTICE_DAYS * DAY_MS;
-    if (!isRenewalPending(deadline, now) || !(isNear || isRotating)) return [];
-    const give = (what: string) =>
-      `${whoUses(name)} Give them ${what}, if you have not already. That cannot be checked from here: ${DOCS}#renew-certificates`;
-    const reminder = (end: string, advice: string): Finding[] => [
+export function renewalFindings({ replacements, now }: Evidence): Finding[] {
+  return Object.entries(replacements.deadlines).flatMap(([name, deadlines]): Finding[] => {
+    const reminder = reminderFor(deadlines, replacements.activeCa, now);
+    if (!reminder || !(reminder.isNear || reminder.kind === "rotation")) return [];
+    const [end, advice] = describeReminder(name, reminder, now);
+    return [
       {
         id: "client-certificate-replaced",
         severity: "reminder",
@@ -158,18 +156,28 @@ export function renewalFindings({ replacedExpiry, recordedExpiry, cas, now }: Ev
         advice,
       },
     ];
-    if (time <= now)
-      return reminder(
+  });
+}
+
+function describeReminder(name: string, reminder: Reminder, now: Date): [end: string, advice: string] {
+  const time = new Date(reminder.deadline);
+  const expires = `expires ${describeTime(time, now)}`;
+  const give = (what: string) =>
+    `${whoUses(name)} Give them ${what}, if you have not already. That cannot be checked from here: ${DOCS}#renew-certificates`;
+  switch (reminder.kind) {
+    case "overdue":
+      return [
         `stopped working at ${formatTime(time)} or earlier`,
         give("the new one, its key and caCertPem now"),
-      );
-    const expires = `expires ${describeTime(time, now)}`;
-    if (isRotating)
-      return reminder(
-        isNear ? expires : "works only while its CA is trusted",
-        give(`the new one and its key ${BEFORE_STEP_3}`),
-      );
-    const needsRotation = endsWithCa(deadline, recordedExpiry[caName(cas.caActive)]);
-    return reminder(expires, needsRotation ? ROTATE_INSTEAD : give("the new one and its key before then"));
-  });
+      ];
+    case "rotation":
+      return [
+        reminder.isNear ? expires : "works only while its CA is trusted",
+        give(`the new one and its key ${reminder.beforeRemoval}`),
+      ];
+    case "ca-ends":
+      return [expires, ROTATE_INSTEAD];
+    case "renewal":
+      return [expires, give("the new one and its key before then")];
+  }
 }

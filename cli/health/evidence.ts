@@ -1,5 +1,5 @@
 import type { DataHash } from "../../client/requests.ts";
-import type { CaGenerations } from "../../core/etcd/renewalDeadline.ts";
+import type { Replacements } from "../../core/etcd/renewalDeadline.ts";
 import type { Settings } from "../../core/settings/index.ts";
 import type { Route, Target } from "../../core/toolCommand.ts";
 import type { StoredBackup } from "../backups/storage.ts";
@@ -44,9 +44,9 @@ export interface Evidence {
   readonly hasAlerts?: boolean;
   /** When each certificate and CA expires, in RFC 3339, according to the stack's outputs. */
   readonly recordedExpiry: Readonly<Record<string, string>>;
-  /** When the API servers' previous certificates expire, for those that an `up` has replaced. */
-  readonly replacedExpiry: Readonly<Record<string, string>>;
-  readonly cas: CaGenerations;
+  readonly replacements: Replacements;
+  /** The deployed `certEarlyRenewalHours`. */
+  readonly renewalHours: number;
   /** The phases that the last `pulumi up` did not complete. */
   readonly pendingPhases: readonly string[];
   /** The resources that a run is changing, or was changing when it was killed. A VM has its controller's name. */

@@ -1,4 +1,6 @@
+import { replacementsIn } from "../../core/etcd/renewalDeadline.ts";
 import { at, record } from "../../core/json.ts";
+import { SETTINGS } from "../../core/settings/index.ts";
 import type { StateResource } from "../../core/stackExport.ts";
 import { BucketNotFound, gcloudStorage, type Storage } from "../backups/storage.ts";
 import { type ClusterState, clusterIn } from "../clusterState.ts";
@@ -77,8 +79,10 @@ export async function gatherEvidence(
     },
     hasAlerts: cluster.reportsAs !== undefined,
     recordedExpiry: record(cluster.outputs.certificateExpiry) as Record<string, string>,
-    replacedExpiry: record(cluster.outputs.replacedCertificateExpiry) as Record<string, string>,
-    cas: { caActive: 1, caTrusted: [1], ...record(cluster.outputs.settings) },
+    replacements: replacementsIn(cluster.outputs),
+    renewalHours: Number(
+      at(cluster.outputs, "settings", "certEarlyRenewalHours") ?? SETTINGS.certEarlyRenewalHours.default,
+    ),
     pendingPhases: pendingPhases(cluster),
     beingChanged: state.filter(({ isBeingChanged }) => isBeingChanged).map(({ name }) => name),
     restore: restoreProgress({ members, facts, machines, configured }),

@@ -1,10 +1,11 @@
 // The one model of a cluster's health. It is pure: gatherEvidence.ts collects the facts, and the commands present the result.
 
+import { DAY_MS, REBOOT_OVERDUE_DAYS } from "../../core/limits.ts";
 import { toolCommand } from "../../core/toolCommand.ts";
 import { type Reached, reached, type Surveyed, serving } from "../members/survey.ts";
 import { backupFindings } from "./backups.ts";
 import { CATALOGUE } from "./catalogue.ts";
-import { certificateFindings, expiredOn, renewalFindings } from "./certificates.ts";
+import { certificateFindings, type ExpiryDays, expiredOn, renewalFindings } from "./certificates.ts";
 import { clockFindings } from "./clock.ts";
 import { consistencyFindings } from "./consistency.ts";
 import { crashFindings, isInCrashLoop } from "./crashes.ts";
@@ -46,8 +47,7 @@ export function assess(evidence: Evidence): Health {
   };
 }
 
-/** @param expiryDays a certificate that expires within this many days is a warning, and not just a reminder. */
-export function findingsIn(evidence: Evidence, expiryDays = 0): Finding[] {
+export function findingsIn(evidence: Evidence, expiryDays: ExpiryDays = 0): Finding[] {
   const answered = reached(evidence.members);
   return [
     ...restoreFindings(evidence),
@@ -99,16 +99,20 @@ function authenticationFindings({ members }: Evidence): Finding[] {
   ];
 }
 
+/** Even an overdue reboot is only a reminder, so that it never fails the `verify` of a deployment. */
 function rebootFindings({ controller: { name }, status }: Reached, { target }: Evidence): Finding[] {
   if (status.rebootReasons.length === 0) return [];
+  const days = Math.floor(((status.rebootDueSeconds ?? 0) * 1000) / DAY_MS);
+  const isOverdue = days >= REBOOT_OVERDUE_DAYS;
+  const needs = isOverdue ? `has needed a reboot for ${days} days` : "needs a reboot";
+  const email = isOverdue ? "This is why an email says `etcd needs attention`. " : "";
   return [
     {
       id: "reboot-due",
       severity: "reminder",
       member: name,
-      problem: `${name} needs a reboot: ${status.rebootReasons.join("; ")}.`,
-      advice:
-        "The controllers are rebooted one at a time: docs/operate/command-line.md#reboot-for-kernel-patches",
+      problem: `${name} ${needs}: ${status.rebootReasons.join("; ")}.`,
+      advice: `${email}The controllers are rebooted one at a time: docs/operate/command-line.md#reboot-for-kernel-patches`,
       command: toolCommand("reboot", target),
     },
   ];

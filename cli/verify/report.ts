@@ -1,6 +1,7 @@
 import type { CheckReport } from "../../client/requests.ts";
 import { releaseAdvice } from "../../core/etcd/defects.ts";
 import { CATALOGUE } from "../health/catalogue.ts";
+import type { ExpiryDays } from "../health/certificates.ts";
 import { checkOf, type Evidence } from "../health/evidence.ts";
 import { type Finding, fixOf } from "../health/finding.ts";
 import { findingsIn } from "../health/health.ts";
@@ -63,7 +64,11 @@ export type Cell = "ok" | "DRIFT" | "due" | "-";
  *
  * @param expiryDays certificates that expire within this many days count as drift.
  */
-export function compare(cluster: DeclaredCluster, live: LiveState, expiryDays = 0): VerifyReport {
+export function compare(
+  cluster: DeclaredCluster,
+  live: LiveState,
+  expiryDays: ExpiryDays = "default",
+): VerifyReport {
   const { evidence, cloud } = live;
   const { nodes, failures } = reportsIn(cluster, live);
   const shared = findingsIn({ ...evidence, isCloudCompared: true }, expiryDays);

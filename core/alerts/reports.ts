@@ -7,9 +7,11 @@ import {
   CRASH_LOOP_FAILURES,
   CRASH_LOOP_MAX_INTERVAL_S,
   DATA_DISK_MIN_FREE_PERCENT,
+  DAY_MS,
   EXPIRY_NOTICE_DAYS,
   memberBackupAgeLimitMs,
   NEARLY_FULL_PERCENT,
+  REBOOT_OVERDUE_DAYS,
   REPEATED_CRASHES,
 } from "../limits.ts";
 import type { Settings } from "../settings/index.ts";
@@ -52,6 +54,7 @@ export function reportsOption(
     // Any earlier, `pulumi up` would not renew the certificate yet.
     certificateHours: Math.min(24 * EXPIRY_NOTICE_DAYS, settings.certEarlyRenewalHours),
     backupAgeSeconds: memberBackupAgeLimitMs(settings.backupIntervalMinutes, settings.controllerCount) / 1000,
+    rebootSeconds: (REBOOT_OVERDUE_DAYS * DAY_MS) / 1000,
   };
   const pairs = Object.entries(values).map((pair) => pair.join("="));
   return settings.alerts ? pairs.join(",") : "";

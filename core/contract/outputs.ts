@@ -84,6 +84,8 @@ export interface OtherOutputs {
   readonly programRelease?: string | undefined;
   /** When the API servers' previous certificates expire, by name. Empty until an `up` has replaced one. */
   readonly replacedCertificateExpiry?: Readonly<Record<string, string>> | undefined;
+  /** For the stack's own next `up` and for the tool: the same times for each CA that has signed a previous certificate. */
+  readonly replacedExpiryByCa?: Readonly<Record<string, Readonly<Record<string, string>>>> | undefined;
   /** Reserved public addresses in order of the controllers; none unless `sshReach` is external. */
   readonly externalAddresses: readonly string[];
   /** Prometheus targets (`ADDRESS:2381`) in order of the controllers. Only with `metricsSourceRanges`. */

@@ -15,13 +15,14 @@ from alerts.delivery import ARRIVALS, FAILURE, INTERVAL_S, RUN_LIMIT_S, SERVICE,
 from alerts.delivery import record_arrival, record_failure, record_start
 from alerts.verdicts import verdicts
 from answers import ReportCause
-from errors import Refusal
+from errors import Refusal, or_null
 from host import clock
 from host.files import clear, put_file
 from host.log import log
 from host.metadata import required_metadata
 from host.paths import LIB
 from host.process import run_or_refuse
+from host.reboot_need import DUE_SINCE, record_reboot_need
 from host.storage import error_message, token
 from inputs import Converge, Report
 
@@ -59,7 +60,7 @@ def schedule_reports(declared: Converge) -> None:
         run_or_refuse("systemctl", "enable", "--quiet", "--now", TIMER.name)
     elif TIMER.exists():
         run_or_refuse("systemctl", "disable", "--quiet", "--now", TIMER.name)
-        for file in (ARRIVALS, FAILURE, SERVICE, TIMER):
+        for file in (ARRIVALS, DUE_SINCE, FAILURE, SERVICE, TIMER):
             clear(file)
 
 
@@ -89,6 +90,7 @@ LogLevelMax=notice
 def report(member: Report) -> None:
     """A report that fails is not repeated, because Google refuses a point that it already has."""
     record_start()
+    or_null(record_reboot_need)
     try:
         post(member, verdicts(member))
     except NotCounted as error:

@@ -18,6 +18,7 @@ from host.disk_probe import probe_data_disk
 from host.files import disk_use
 from host.openssl import expiry_of, issuer_expiry
 from host.paths import BOOT_MOUNT, BUCKET_RECORD, DATA_DIR, ETC
+from host.reboot_need import seconds_reboot_due
 from host.systemd import is_down, is_timer_on
 from inputs import Report
 
@@ -62,6 +63,9 @@ def upkeep_checks(limits: Mapping[str, str], is_up: bool, is_stalled: bool) -> d
         oldest_s = limit("backupAgeSeconds")
         checks["backup-failed"] = lambda: not last_failure()
         checks["backup-overdue"] = lambda: is_timer_on(TIMER_NAME) and seconds_since_backup() < oldest_s
+    # During an upgrade from format 5644450f, the unit lacks this limit until `converge` has rewritten it.
+    if "rebootSeconds" in limits:
+        checks["reboot-due"] = lambda: (seconds_reboot_due() or 0) < limit("rebootSeconds")
     return checks
 
 

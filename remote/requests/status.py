@@ -34,9 +34,9 @@ from host.disk_probe import probe_data_disk
 from host.files import disk_use
 from host.openssl import expiry_of, issuer_expiry
 from host.paths import BOOT_MOUNT, BUCKET_RECORD, DATA_DIR, ETC
+from host.reboot_need import BEGUN, reasons_to_reboot, seconds_reboot_due
 from host.systemd import is_awaiting_restart, is_defragmenting, is_down, is_timer_on
 from inputs import Declared
-from requests.reboot import BEGUN, reasons_to_reboot
 from requests.rollout import member_state
 from urls import client_url
 
@@ -110,6 +110,7 @@ def report_status(declared: Declared) -> answers.MemberStatus:
         "backups": or_null(backups),
         "reports": or_null(reports_status),
         "rebootReasons": reasons_to_reboot(),
+        "rebootDueSeconds": or_null(seconds_reboot_due),
         "isRebooting": BEGUN.exists(),
         "data": "unknown" if stall else or_null(data_state) or "unknown",
         "isRolledBack": None if stall else or_null(is_rolled_back),

@@ -73,6 +73,11 @@ def use_disk(node, disk, space, inodes=1):
     setattr(node, f"{disk}_disk_use", f"{space}% {inodes}%")
 
 
+def need_reboot(node, seconds):
+    node.write("/run/reboot-required", "")
+    node.write("/run/etcd-node/reboot-due-since", str(node.clock.monotonic() - seconds))
+
+
 def unmount(node):
     node.is_mounted = False
     use_disk(node, "boot", 99)
@@ -112,6 +117,8 @@ CASES = {
     "certificate within the notice": lambda node: end_in(node, LIMITS["certificateHours"], "certificate"),
     "CA before the notice": lambda node: end_in(node, LIMITS["caHours"] + 1, "CA"),
     "CA within the notice": lambda node: end_in(node, LIMITS["caHours"], "CA"),
+    "reboot nearly overdue": lambda node: need_reboot(node, LIMITS["rebootSeconds"] - 60),
+    "reboot overdue": lambda node: need_reboot(node, LIMITS["rebootSeconds"]),
     "backup nearly overdue": lambda node: age_backup(node, LIMITS["backupAgeSeconds"] - 10),
     "backup overdue": lambda node: age_backup(node, LIMITS["backupAgeSeconds"]),
     "backup timer off": lambda node: node.unit_properties.update({"etcd-backup.timer": {"ActiveState": "inactive"}}),

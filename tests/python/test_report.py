@@ -135,6 +135,47 @@ def test_a_certificate_and_a_ca_fail_once_they_end_within_the_notice(node):
     assert failing(node, REPORTS.replace("Hours=0", "Hours=48")) == ["certificate-expiring", "ca-expiring"]
 
 
+class TestReboot:
+    DAY_S = 86400
+    REPORTS = f"{REPORTS.replace('=3600', '=31536000')},rebootSeconds={30 * DAY_S}"
+
+    def fails_after(self, node, days):
+        node.clock.elapsed += days * self.DAY_S
+        return checks(node, self.REPORTS)["reboot-due"] == "0"
+
+    def install_kernel(self, node, release):
+        node.remove("/vmlinuz")
+        node.path("/vmlinuz").symlink_to(f"boot/vmlinuz-{release}")
+        node.remove("/run/reboot-required")
+        node.write("/run/reboot-required", "")
+
+    def test_it_is_overdue_30_days_after_it_was_first_seen_despite_newer_kernels(self, node):
+        assert not self.fails_after(node, 40)
+        self.install_kernel(node, "0.0.1")
+        assert not self.fails_after(node, 40)
+        self.install_kernel(node, "0.0.2")
+        assert not self.fails_after(node, 29)
+        assert self.fails_after(node, 1)
+        assert node.status()["rebootDueSeconds"] // self.DAY_S == 30
+
+    def test_the_count_starts_again_once_no_reboot_was_needed(self, node):
+        node.write("/run/reboot-required", "")
+        assert not self.fails_after(node, 0)
+        node.remove("/run/reboot-required")
+        assert not self.fails_after(node, 40)
+        node.write("/run/reboot-required", "")
+        assert not self.fails_after(node, 1)
+
+    def test_status_does_not_start_the_count(self, node):
+        node.write("/run/reboot-required", "")
+        assert node.status()["rebootDueSeconds"] is None
+        assert not self.fails_after(node, 40)
+
+    def test_the_unit_of_format_5644450f_has_no_limit_and_raises_no_alarm(self, node):
+        node.write("/run/reboot-required", "")
+        assert failing(node) == []
+
+
 def test_backups_fail_when_the_last_has_failed_or_none_is_coming(node):
     node.storage.fail(403)
     node.run("backup", {"name": node.name, "bucket": "my-backups"})

@@ -106,7 +106,7 @@ export class EditedAnswers {
     const status = statusReport(evidence);
     const { state, controllers, google, history } = this.sources(unrecorded);
     const before = printed().length;
-    await runVerify({ ...TARGET, format: "json", expiryDays: 0 }, state, controllers, google, history);
+    await runVerify({ ...TARGET, format: "json" }, state, controllers, google, history);
     const verify: VerifyReport = JSON.parse(printed().slice(before));
     expect(unrecorded).toEqual([]);
     return {

@@ -13,7 +13,7 @@ import { engineEnvironment } from "../../lab/commands/shared/engine.ts";
 import type { Recording, Reply } from "./recording.ts";
 import { excerptOf, withoutKeys } from "./stackExcerpt.ts";
 
-const OPTIONS = { stack: "lab", format: "json", expiryDays: 0 } as const;
+const OPTIONS = { stack: "lab", format: "json" } as const;
 
 async function noted<T>(answer: Promise<T>, note: (reply: Reply) => unknown): Promise<T> {
   await answer.then(

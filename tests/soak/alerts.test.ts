@@ -69,6 +69,13 @@ async function status(): Promise<StatusReport> {
   return JSON.parse((await lab.run("tool", "status", "--format", "json")).stdout);
 }
 
+/** Makes a controller need a reboot, waits until its reports have noticed that, and moves that time 30 days back. */
+async function neglectReboot(host: string): Promise<void> {
+  const script = `touch /run/reboot-required && until [ -s $0 ]; do sleep 1; done &&
+    python3 -c "print($(cat $0) - 30 * 86400)" >$0.old && mv $0.old $0`;
+  await lab.onHost(host, "sh", "-c", script, "/run/etcd-node/reboot-due-since");
+}
+
 /** The values that a member has reported for the check `serving`. */
 async function servingSince(sinceMs: number, host: string): Promise<Set<unknown>> {
   const series = (await monitoring.series(sinceMs)).find(
@@ -101,7 +108,7 @@ test("with the role, each member reports once a minute, and every check passes",
     expect(Math.abs(later - earlier - 60)).toBeLessThan(15);
   }
   const checks = (await monitoring.series(startMs)).filter(({ metric }) => metric.labels.check);
-  expect(checks.map(({ points }) => points[0]?.value.int64Value)).toEqual(Array(27).fill("1"));
+  expect(checks.map(({ points }) => points[0]?.value.int64Value)).toEqual(Array(30).fill("1"));
 });
 
 test("verify fails until the policies exist", async () => {
@@ -132,7 +139,18 @@ test("while Cloud Monitoring is down, a repair, a restore and verify succeed", a
   for (const host of HOSTS) await lab.onHost(host, "sh", "-c", FASTER);
 }, 900_000);
 
-test("a rolling restart alerts nobody", async () => {
+test("status explains an overdue reboot, which fails neither it nor verify, and which `reboot` ends", async () => {
+  await neglectReboot("controller-1");
+  expect((await lab.must("tool", "status")).output).toMatch(
+    /needed a reboot for 30 days.*etcd\s+needs\s+attention/s,
+  );
+  expect((await lab.must("verify")).output).toMatch(/^reboot +ok +due +ok$/m);
+  await lab.must("tool", "reboot");
+  await lab.onHost("controller-1", "test", "!", "-e", "/run/etcd-node/reboot-due-since");
+});
+
+test("neither a rolling restart nor a new kernel alerts anyone", async () => {
+  await lab.onHost("controller-0", "touch", "/run/reboot-required");
   const before = await cluster.pids(HOSTS);
   expect(await alertsAfter(5, () => lab.mustUp({ etcdFlags: "log-level=warn" }))).toEqual({});
   expect((await cluster.pids(HOSTS)).filter((pid) => before.includes(pid))).toEqual([]);
@@ -196,15 +214,16 @@ test("a crash loop of all members alerts within 15 minutes, although they serve 
   }
 });
 
-test("a full database alerts within 10 minutes, and then names its check", async () => {
+test("a full database alerts within 10 minutes, and then it and an overdue reboot name their checks", async () => {
   let fillMinutes = 0;
   const alerts = await alertsAfter(20, async () => {
     const startMs = Date.now();
+    await neglectReboot("controller-0");
     await cluster.fillDatabase("key-$i");
     fillMinutes = ((Date.now() - startMs) * SPEED) / 60_000;
   });
   expect(Number(alerts.down) - fillMinutes).toBeLessThanOrEqual(10);
-  expect(Object.keys(alerts).sort()).toEqual(["database-nearly-full", "down", "member"]);
+  expect(Object.keys(alerts).sort()).toEqual(["database-nearly-full", "down", "member", "reboot-due"]);
 });
 
 test("turning alerts off removes the timer, without a restart", async () => {

@@ -31,7 +31,7 @@ async function runBoth(name: string) {
   const status = statusReport(evidence);
 
   const { state, controllers, google, history } = replay(recording, unrecorded);
-  const options = { ...TARGET, format: "text", expiryDays: 0 } as const;
+  const options = { ...TARGET, format: "text" } as const;
   const verifyExitCode = await runVerify(options, state, controllers, google, history);
 
   expect(unrecorded).toEqual([]);

@@ -20,6 +20,7 @@ test("the example runs the recommended release without a warning, and exports wh
     "dataDisks",
     "programRelease",
     "replacedCertificateExpiry",
+    "replacedExpiryByCa",
     "externalAddresses",
   ]);
   expect(warn.mock.calls).toEqual([]);

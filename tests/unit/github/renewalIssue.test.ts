@@ -1,3 +1,6 @@
+import { mkdtempDisposableSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { needs } from "../../needs.ts";
 import { BOT, type Issue, runSteps } from "./fakeGitHub.ts";
 
@@ -14,9 +17,17 @@ const replaced = (time: string, newExpiry = "2100-01-01T00:00:00Z", caTrusted = 
 });
 
 function issuesOpenedFor(outputs: object, issues: Issue[]) {
-  const pulumi = `pulumi() { echo '${JSON.stringify(outputs)}'; }`;
-  const run = `${pulumi}\nsource .github/scripts/renewal-issue.sh prod`;
-  const { status, changes } = runSteps([{ run, env: { GH_TOKEN: "token", GH_REPO: "us/etcd" } }], { issues });
+  using programs = mkdtempDisposableSync(join(tmpdir(), "renewal-issue-"));
+  // Pulumi hides outputs that are exported under a name, because they include a secret.
+  const hidden = "etcd" in outputs ? { etcd: "[secret]" } : outputs;
+  const pulumi = `case "$*" in
+    "stack output "*--show-secrets*"--stack prod") echo '${JSON.stringify(outputs)}' ;;
+    *) echo '${JSON.stringify(hidden)}' ;;
+  esac`;
+  writeFileSync(join(programs.path, "pulumi"), `#!/bin/sh\n${pulumi}\n`, { mode: 0o755 });
+  const run = 'PATH="$PROGRAMS:$PATH" bash .github/scripts/renewal-issue.sh prod';
+  const env = { GH_TOKEN: "token", GH_REPO: "us/etcd", PROGRAMS: programs.path };
+  const { status, changes } = runSteps([{ run, env }], { issues });
   expect(status).toBe(0);
   return changes;
 }
@@ -49,16 +60,27 @@ test("a second replacement opens its own issue, although the first one's deadlin
   expect(issuesOpenedFor(second, [{ ...OWN, state: "closed" }])).toHaveLength(1);
 });
 
-test("during a CA rotation, the deadline is step 3", () => {
-  const [issue] = issuesOpenedFor(replaced("2099-01-20T00:00:00Z", undefined, [1, 2]), []);
-  expect([issue?.includes("before step 3"), issue?.includes("2099")]).toEqual([true, false]);
+const STEP_2 = replaced("2099-01-20T00:00:00Z", undefined, [1, 2]);
+const ROLLED_BACK = {
+  ...replaced("2099-01-20T00:00:00Z", undefined, [2, 3]),
+  replacedExpiryByCa: { "etcd-client": { "ca-3": "2099-01-20T00:00:00Z" } },
+};
+
+test.each([
+  ["step 2 of a rotation", STEP_2, 1],
+  ["its rollback", ROLLED_BACK, 3],
+])("after %s, the API servers need the keys too, before the other CA is removed", (_, outputs, ca) => {
+  const [issue] = issuesOpenedFor(outputs, []);
+  expect(issue).toMatch(new RegExp(`before CA ${ca} is removed.*API servers need the key too`));
+  expect(issue).not.toContain("2099");
 });
 
 test.each([
-  ["step 2 of a rotation", replaced("2099-01-20T00:00:00Z", undefined, [1, 2])],
-  ["its rollback", replaced("2099-01-20T00:00:00Z", undefined, [2, 3])],
-])("after %s, the issue says that the API servers need the keys too", (_, outputs) => {
-  expect(issuesOpenedFor(outputs, [])).toEqual([expect.stringContaining("API servers need the key too")]);
+  ["0.16.0 has worded its title differently", STEP_2],
+  ["the rotation has been rolled back completely", replaced("2101-01-01T00:00:00Z")],
+])("a replacement gets no second issue if %s", (_, outputs) => {
+  const title = TITLE.replace(/before .*/, "before step 3 of the CA rotation");
+  expect(issuesOpenedFor(outputs, [{ ...OWN, title, state: "closed" }])).toEqual([]);
 });
 
 test("if the new certificates end with their CA, the issue asks for a rotation", () => {

@@ -6,6 +6,7 @@ import { restoreProgress } from "../../../../cli/restore/stage.ts";
 import { stateRecordsIn } from "../../../../cli/restore/stateRecords.ts";
 import { ControllerError } from "../../../../client/errors.ts";
 import { backupName, backupTime } from "../../../../core/etcd/backup.ts";
+import { replacementsIn } from "../../../../core/etcd/renewalDeadline.ts";
 import { type FakeMember, fakeControllers, HEALTHY } from "../commands/fakeControllers.ts";
 
 export const NOW = new Date("2030-01-01T12:00:00Z");
@@ -22,12 +23,11 @@ export function backupAt(hoursAgo: number, source = "controller-0", folder = "gs
 /** How a cluster differs from three healthy members without backups. */
 export interface Situation
   extends Partial<
-    Pick<
-      Evidence,
-      "now" | "target" | "recordedExpiry" | "replacedExpiry" | "cas" | "pendingPhases" | "unchecked"
-    >
+    Pick<Evidence, "now" | "target" | "recordedExpiry" | "renewalHours" | "pendingPhases" | "unchecked">
   > {
   readonly members?: readonly FakeMember[];
+  /** The stack's outputs about the API servers' replaced certificates. */
+  readonly outputs?: Readonly<Record<string, unknown>>;
   /** What Google says, by the member's index. */
   readonly machines?: Readonly<Record<number, Partial<Machine>>>;
   /** The addresses in the bucket. */
@@ -82,8 +82,8 @@ export function evidenceOf(situation: Situation = {}): Evidence {
       contents: typeof bucket === "string" ? bucket : bucket.map(stored),
     },
     recordedExpiry: situation.recordedExpiry ?? {},
-    replacedExpiry: situation.replacedExpiry ?? {},
-    cas: situation.cas ?? { caActive: 1, caTrusted: [1] },
+    replacements: replacementsIn({ certificateExpiry: situation.recordedExpiry, ...situation.outputs }),
+    renewalHours: situation.renewalHours ?? 720,
     clockAheadMs: 0,
     joins,
     pendingPhases: situation.pendingPhases ?? [],

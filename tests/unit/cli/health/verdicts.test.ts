@@ -30,6 +30,7 @@ const REPLACED: Record<string, Record<string, string>> = {
 /** `status` mentions these, but they are not worth an email. */
 const NO_EMAIL: Record<string, string> = {
   "one crash": "member-crashed",
+  "reboot nearly overdue": "reboot-due",
   "acknowledged crash loop": "member-crashed",
   "failed starts, and then a good one": "member-crashed",
 };
@@ -101,6 +102,19 @@ needs("Linux", "pytest").describe("the alerts' checks and the findings of status
       });
     });
     expect(disagreements).toEqual([]);
+  });
+
+  test("status explains the email about an overdue reboot, which is still only a reminder", () => {
+    const findingIn = (state: string) => {
+      const { status } = cases.find(({ title }) => title === state) as Judged;
+      return findingsIn(evidenceOf({ members: [status, {}, {}] })).find(({ id }) => id === "reboot-due");
+    };
+    expect(findingIn("reboot overdue")).toMatchObject({
+      severity: "reminder",
+      problem: expect.stringContaining("has needed a reboot for 30 days"),
+      advice: expect.stringContaining("`etcd needs attention`"),
+    });
+    expect(findingIn("reboot nearly overdue")?.advice).not.toContain("email");
   });
 
   test("a backup that was killed counts as failed, also while its retry runs", () => {

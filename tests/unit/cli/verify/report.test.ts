@@ -143,10 +143,24 @@ describe("backups", () => {
 });
 
 describe("certificates", () => {
-  test("a CA with ten days left is due, and is drift with --expiry-days 21", () => {
-    const recordedExpiry = { "ca-1": new Date(NOW.getTime() + 240 * HOUR_MS).toISOString() };
-    expect(verified({ recordedExpiry }).text).toMatch(row("expiry", "due due due"));
-    expect(verified({ recordedExpiry, expiryDays: 21 }).text).toMatch(row("expiry", "DRIFT DRIFT DRIFT"));
+  const replaced = (replacedCertificateExpiry: object) => ({ outputs: { replacedCertificateExpiry } });
+
+  test.each([
+    ["ca-1", 1, {}, "DRIFT"],
+    ["ca-1", 21 * 24, {}, "DRIFT"],
+    ["ca-1", 21 * 24 + 1, {}, "due"],
+    ["ca-1", 240, { renewalHours: 48 }, "DRIFT"],
+    ["ca-1", 1, { expiryDays: 0 }, "due"],
+    ["etcd-client", 21 * 24, {}, "DRIFT"],
+    ["etcd-client", 21 * 24 + 1, {}, "due"],
+    ["etcd-client", 49, { renewalHours: 48 }, "due"],
+    ["etcd-client", 48, { renewalHours: 48 }, "DRIFT"],
+    ["etcd-client", 49, { renewalHours: 48, expiryDays: 3 }, "DRIFT"],
+  ])("%s with %i hours left and %j is %s", (name, hours, options, cell) => {
+    const recordedExpiry = { [name]: new Date(NOW.getTime() + hours * HOUR_MS).toISOString() };
+    const { text, hasDrift } = verified({ recordedExpiry, ...options });
+    expect(text).toMatch(row("expiry", `${cell} ${cell} ${cell}`));
+    expect(hasDrift).toBe(cell === "DRIFT");
   });
 
   test("missing dates do not pass", () => {
@@ -157,36 +171,59 @@ describe("certificates", () => {
   });
 
   test("a replaced client certificate is due until the old one expires, and is not drift", () => {
-    const replacedExpiry = { "etcd-client": "2030-01-20T00:00:00Z" };
-    const before = verified({ replacedExpiry });
+    const renewed = replaced({ "etcd-client": "2030-01-20T00:00:00Z" });
+    const before = verified(renewed);
     expect(before.hasDrift).toBe(false);
     expect(before.text).toMatch(/^API servers +due.*expires in 18 days, at 2030-01-20 00:00:00 UTC/ms);
-    expect(verified({ replacedExpiry, now: new Date("2030-01-20T01:00:00Z") }).text).toMatch(
+    expect(verified({ ...renewed, now: new Date("2030-01-20T01:00:00Z") }).text).toMatch(
       /stopped working at .*\n.* caCertPem now/,
     );
-    expect(verified({ replacedExpiry, now: new Date("2030-02-01") }).findings).toEqual([]);
+    expect(verified({ ...renewed, now: new Date("2030-02-01") }).findings).toEqual([]);
   });
 
-  test("during a CA rotation it is due before step 3, however long the old one lasts", () => {
-    const recordedExpiry = { "ca-1": "2039-06-01T00:00:00Z", "ca-2": "2040-01-01T00:00:00Z" };
-    const rotating = { recordedExpiry, replacedExpiry: { "etcd-client": "2039-06-01T00:00:00Z" } };
-    const { text } = verified({ ...rotating, cas: { caActive: 2, caTrusted: [1, 2] } });
-    expect(text).toMatch(/^API servers +due.*the new one and its key before step 3/ms);
-    expect(text).not.toContain("2039");
-    expect(verified({ ...rotating, cas: { caActive: 1, caTrusted: [1, 2] } }).text).not.toContain("due");
+  describe("while two CAs are trusted", () => {
+    const END = "2039-06-01T00:00:00Z";
+    const textWith = (caActive: number, byCa?: object) =>
+      verified({
+        recordedExpiry: { "ca-1": END, "ca-2": "2040-01-01T00:00:00Z" },
+        outputs: {
+          settings: { caActive, caTrusted: [1, 2] },
+          replacedCertificateExpiry: { "etcd-client": END },
+          replacedExpiryByCa: byCa && { "etcd-client": byCa },
+        },
+      }).text;
+
+    test.each([
+      ["step 2", 2, { "ca-1": END }, 1],
+      ["step 2 in format 5644450f", 2, undefined, 1],
+      ["the rollback of step 2", 1, { "ca-1": END, "ca-2": END }, 2],
+    ])(
+      "after %s, it is due before the other CA is removed, however long the old one lasts",
+      (_, active, byCa, other) => {
+        const text = textWith(active, byCa);
+        expect(text).toMatch(new RegExp(`^API servers +due.*its key before CA ${other} is removed`, "ms"));
+        expect(text).not.toContain("2039");
+      },
+    );
+
+    test.each([
+      ["step 1", 1, { "ca-1": END }],
+      ["step 1 in format 5644450f", 1, undefined],
+      ["step 1 towards a CA with a lower number", 2, { "ca-2": END }],
+    ])("%s gives no reminder, despite an earlier renewal", (_, active, byCa) => {
+      expect(textWith(active, byCa)).not.toContain("due");
+    });
   });
 
   test("if the new one ends with the same CA, the advice is a rotation", () => {
     const end = "2030-03-01T00:00:00Z";
-    const { text } = verified({ recordedExpiry: { "ca-1": end }, replacedExpiry: { "etcd-client": end } });
+    const { text } = verified({ recordedExpiry: { "ca-1": end }, ...replaced({ "etcd-client": end }) });
     expect(text).toMatch(/fix: +The new certificate stops working at the same time, .*Rotate the CA/);
   });
 
   test("a replaced client certificate is due only in the old one's last year", () => {
-    expect(verified({ replacedExpiry: { kubernetes: "2039-06-01T00:00:00Z" } }).text).not.toContain("due");
-    expect(verified({ replacedExpiry: { kubernetes: "2031-01-01T11:00:00Z" } }).text).toMatch(
-      /^API servers +due/m,
-    );
+    expect(verified(replaced({ kubernetes: "2039-06-01T00:00:00Z" })).text).not.toContain("due");
+    expect(verified(replaced({ kubernetes: "2031-01-01T11:00:00Z" })).text).toMatch(/^API servers +due/m);
   });
 });
 

@@ -59,6 +59,7 @@ describe("index.ts", () => {
       "dataDisks",
       "programRelease",
       "replacedCertificateExpiry",
+      "replacedExpiryByCa",
       "externalAddresses",
     ]);
   });
@@ -75,6 +76,7 @@ describe("index.ts", () => {
       convergedMembers,
       appliedVms,
       replacedCertificateExpiry: _replaced,
+      replacedExpiryByCa: _byCa,
       clusterUrn,
       generation,
       dataDisks,

@@ -1,7 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
-import { noteNewEndpoints, noteRenewals } from "../../../../components/outputs/renewalNotice.ts";
+import {
+  earliestDeadlines,
+  noteNewEndpoints,
+  noteRenewals,
+} from "../../../../components/outputs/renewalNotice.ts";
 import type { Pki } from "../../../../components/resources/pki.ts";
-import { isRenewalPending } from "../../../../core/etcd/renewalDeadline.ts";
 import type { Plan } from "../../../../core/plan/plan.ts";
 import { issue, LEAF_EXTENSIONS } from "../../../companyPki.ts";
 
@@ -28,7 +31,7 @@ async function replaceClientCertificate(
     replacedCertificateExpiry,
   };
   const deadlines = await noteRenewals(pki, Promise.resolve({ lastOutputs } as Plan), cas);
-  return { deadline: deadlines["etcd-client"] ?? "", warning: warn.mock.calls.join("\n") };
+  return { deadline: earliestDeadlines(deadlines)["etcd-client"] ?? "", warning: warn.mock.calls.join("\n") };
 }
 
 test("the API servers have until the old certificate expires, as long as its CA is trusted", async () => {
@@ -43,10 +46,13 @@ test("the API servers have only until the old CA expires, if that is earlier", a
   expect(deadline).toBe("2097-01-01T00:00:00Z");
 });
 
-test("in step 2 of a rotation, the API servers have until step 3, and need the key too", async () => {
+test("in step 2 of a rotation, the API servers have until the old CA is removed, and need the key too", async () => {
   const cas = { caActive: 2, caTrusted: [1, 2] };
   const { warning } = await replaceClientCertificate(OLD_CA.cert + NEW_CA.cert, undefined, {}, cas);
-  expect([warning.includes("and its key before step 3"), warning.includes(LEAF_END)]).toEqual([true, false]);
+  expect([warning.includes("and its key before CA 1 is removed"), warning.includes(LEAF_END)]).toEqual([
+    true,
+    false,
+  ]);
 });
 
 test("in step 2, they have less if the old CA ends within a year", async () => {
@@ -62,12 +68,12 @@ test("a rotation that is abandoned after step 1 keeps an earlier reminder", asyn
     lastOutputs: { settings: { caActive: 1, caTrusted: [1, 2] }, replacedCertificateExpiry },
   } as Plan;
   const pki = { kubernetes: leaf, etcdClient: leaf } as Pki;
-  expect(await noteRenewals(pki, Promise.resolve(plan), { caActive: 1, caTrusted: [1] })).toEqual(
-    replacedCertificateExpiry,
-  );
+  expect(await noteRenewals(pki, Promise.resolve(plan), { caActive: 1, caTrusted: [1] })).toEqual({
+    "etcd-client": { "ca-1": LEAF_END },
+  });
 });
 
-test("step 3 ends the reminders of step 2", async () => {
+test("step 3 ends the reminders of step 2, also in format 5644450f", async () => {
   const leaf = { validityEndTime: pulumi.output(LEAF_END) };
   const lastOutputs = {
     settings: { caActive: 2, caTrusted: [1, 2] },
@@ -76,7 +82,55 @@ test("step 3 ends the reminders of step 2", async () => {
   const pki = { kubernetes: leaf, etcdClient: leaf } as Pki;
   const deadlinesWith = (caTrusted: number[]) =>
     noteRenewals(pki, Promise.resolve({ lastOutputs } as Plan), { caActive: 2, caTrusted });
-  expect([await deadlinesWith([1, 2]), await deadlinesWith([2])]).toEqual([{ "etcd-client": LEAF_END }, {}]);
+  expect([await deadlinesWith([1, 2]), await deadlinesWith([2])]).toEqual([
+    { "etcd-client": { "ca-1": LEAF_END } },
+    {},
+  ]);
+});
+
+describe("run after run", () => {
+  type Run = [caActive: number, caTrusted: number[], renews?: "renews"];
+  const STEP_1: Run = [1, [1, 2]];
+  const STEP_2: Run = [2, [1, 2]];
+
+  /** Returns the last run's warning, and the CAs that it records. Each new certificate lasts a year longer. */
+  async function after(...runs: Run[]) {
+    const warn = jest.spyOn(pulumi.log, "warn").mockResolvedValue();
+    let year = 2080;
+    const end = () => `${year}-01-01T00:00:00Z`;
+    const outputsOf = (caActive: number, caTrusted: number[], replacedExpiryByCa = {}) => ({
+      settings: { caActive, caTrusted },
+      certificateExpiry: { "etcd-client": end() },
+      replacedExpiryByCa: replacedExpiryByCa as Record<string, object>,
+    });
+    let lastOutputs = outputsOf(1, [1]);
+    for (const [caActive, caTrusted, renews] of runs) {
+      if (renews || caActive !== lastOutputs.settings.caActive) year++;
+      const leaf = { validityEndTime: pulumi.output(end()) };
+      const pki = { kubernetes: leaf, etcdClient: leaf } as Pki;
+      warn.mockClear();
+      const deadlines = await noteRenewals(pki, Promise.resolve({ lastOutputs } as Plan), {
+        caActive,
+        caTrusted,
+      });
+      lastOutputs = outputsOf(caActive, caTrusted, deadlines);
+    }
+    const cas = Object.keys(lastOutputs.replacedExpiryByCa["etcd-client"] ?? {});
+    return { cas, warning: warn.mock.calls.join("\n") };
+  }
+
+  test.each<[string, Run[], string[], RegExp]>([
+    ["step 1", [STEP_1], [], /^$/],
+    ["a renewal after step 1", [STEP_1, [1, [1, 2], "renews"]], ["ca-1"], /before the old one expires/],
+    ["a renewal after step 2", [STEP_1, STEP_2, [2, [1, 2], "renews"]], ["ca-1", "ca-2"], /before CA 1 is/],
+    ["step 3", [STEP_1, STEP_2, [2, [2]]], [], /^$/],
+    ["rolling back step 2", [STEP_1, STEP_2, STEP_1], ["ca-1", "ca-2"], /its key before CA 2 is removed/],
+    ["step 2 again", [STEP_1, STEP_2, STEP_1, STEP_2], ["ca-1", "ca-2"], /its key before CA 1 is removed/],
+    // An API server that never got the files of step 2 still has the first certificate.
+    ["rolling back step 1 too", [STEP_1, STEP_2, STEP_1, [1, [1]]], ["ca-1"], /^$/],
+  ])("%s", async (_, runs, cas, warning) => {
+    expect(await after(...runs)).toEqual({ cas, warning: expect.stringMatching(warning) });
+  });
 });
 
 test("a new certificate that ends with the same CA calls for a rotation", async () => {
@@ -106,7 +160,7 @@ test.each([
 test("a deadline that has passed is not named as one to meet, and the reminders begin with this run", async () => {
   const { deadline, warning } = await replaceClientCertificate(OLD_CA.cert, "2020-01-01T00:00:00Z");
   expect(warning).toContain("right away, because the old one expired at 2020-01-01T00:00:00Z");
-  expect(isRenewalPending(deadline, new Date())).toBe(true);
+  expect(Date.parse(deadline)).toBeGreaterThan(Date.now() - 3_600_000);
 });
 
 test("the warning says which API servers it concerns", async () => {
