@@ -13,7 +13,7 @@ import { leftoverChecksumWarning } from "./leftoverChecksum.ts";
 import { localSsdWarning } from "./localSsd.ts";
 import { lookupProblem, missingImageWarning } from "./lookups.ts";
 import { lossLines } from "./losses.ts";
-import { DISK_REPLACED, WILL_BE_STARTED } from "./messages.ts";
+import { DISK_REPLACED, START_CLEARED, WILL_BE_STARTED } from "./messages.ts";
 import type { Observed } from "./observed.ts";
 import { ownCaWarnings } from "./ownCa.ts";
 import { refusalsOf } from "./refusals.ts";
@@ -146,7 +146,7 @@ function controllerChanges(controllers: readonly ControllerPlan[]): string[] {
 function clearedStartLine({ name, vm }: ControllerPlan, last: LastRun): string {
   const applied = last.vms[name];
   if (!applied?.wasStarted || vm?.instanceId !== applied.instanceId || vm.isStopped) return "";
-  return `${name}: the desiredStatus that started its VM in the last run is removed, which restarts nothing`;
+  return `${name}${START_CLEARED}`;
 }
 
 function driftLine(name: string, drift: readonly string[]): string {
