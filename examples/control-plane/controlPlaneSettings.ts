@@ -60,8 +60,13 @@ function requireKept(last: LastRun): void {
     stack: pulumi.getStack(),
     cwd: process.cwd(),
   });
+  // The outputs outlive the removal of the API servers, after which a real control plane may have taken their place.
+  const caution =
+    missing.includes("etcdPrefix") && last.etcdPrefix === "/registry"
+      ? " If a real control plane uses this etcd, or is going to, write /example for /registry below, or the two damage each other. Otherwise, to"
+      : " To";
   throw new pulumi.RunError(
-    `${missing.join(" and ")} must be set; nothing was changed. To keep what this stack has used so far, source its env file and run:\n${command}`,
+    `${missing.join(" and ")} must be set; nothing was changed.${caution} keep what this stack has used so far, source its env file and run:\n${command}`,
   );
 }
 

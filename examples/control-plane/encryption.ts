@@ -16,15 +16,15 @@ export function chooseEncryptionKey(
 ): string {
   const generated = createHash("sha256").update(generatedPem).digest("base64");
   const key = setting ?? generated;
-  const lastKey = last?.encryptionKey ?? generated;
-  if (!last || key === lastKey) return key;
+  const lastKey = last?.isUnrecorded ? generated : last?.encryptionKey;
+  if (lastKey === undefined || key === lastKey) return key;
   const fix =
     lastKey === generated
-      ? "Remove the setting encryptionKey."
-      : "Set encryptionKey to this stack's output of that name.";
+      ? "remove the setting encryptionKey"
+      : "set encryptionKey to this stack's output of that name";
   throw new pulumi.RunError(
     "the encryption key differs from that of the last successful run, so the secrets in etcd would become unreadable; " +
-      `no API server was changed. ${fix} To give up the old key instead, see examples/control-plane/README.md#delete-the-key`,
+      `no API server was changed. To keep that run's key, ${fix}. If it was the wrong key for restored data, delete it: examples/control-plane/README.md#delete-the-key`,
   );
 }
 

@@ -29,13 +29,15 @@ export default async () => {
     });
   }
   const ready = previous?.ready ?? pulumi.output("");
+  const hasWorked = last?.isUnrecorded || last?.encryptionKey !== undefined;
   const servers = etcd.addresses.map((address) => `https://${address}:6443`);
   return {
     apiServers: servers,
     kubernetesVersion: settings.version,
     etcdPrefix: settings.etcdPrefix,
-    // A key with which the API servers did not start must not be recorded, or the next run would insist on it.
-    encryptionKey: pulumi.secret(ready.apply(() => encryptionKey)),
+    // The next run insists on this key, so a new one is recorded only once the API servers have started with it. A key
+    // that has worked must not wait for them, or a run that skips one, as with `--target`, would erase the record.
+    encryptionKey: hasWorked ? encryptionKey : pulumi.secret(ready.apply(() => encryptionKey)),
     adminKubeconfig: pulumi.secret(
       pulumi
         .all([etcd.publicOutputs, credentials.admin.certPem, credentials.admin.keyPem, ready])

@@ -1,14 +1,16 @@
 import * as pulumi from "@pulumi/pulumi";
 
-/** What this stack's last successful run used. */
+/** What this stack has used so far. */
 export interface LastRun {
   readonly kubernetesVersion: string;
   readonly etcdPrefix: string;
-  /** Secret. It is missing up to 0.16.0, whose stacks always used their generated key. */
+  /** Secret. The key of the last successful run, if one has exported it. */
   readonly encryptionKey: string | undefined;
+  /** Up to 0.16.0, a stack exported none of these values, and always used its generated key. */
+  readonly isUnrecorded: boolean;
 }
 
-/** Reads this stack's own outputs. Returns undefined if no run has succeeded yet. */
+/** Reads this stack's own outputs. Returns undefined if it has none yet. */
 export async function readLastRun(): Promise<LastRun | undefined> {
   const name = `${pulumi.getOrganization()}/${pulumi.getProject()}/${pulumi.getStack()}`;
   const stack = new pulumi.StackReference("self", { name });
@@ -16,12 +18,13 @@ export async function readLastRun(): Promise<LastRun | undefined> {
     const { value, secretValue } = await stack.getOutputDetails(output);
     return value ?? secretValue;
   };
-  // A failed run can record other outputs, but this one waits until every API server is ready.
-  if (!(await read("adminKubeconfig"))) return undefined;
+  if (!(await read("apiServers"))) return undefined;
+  const etcdPrefix = await read("etcdPrefix");
   return {
-    // Up to 0.16.0, these two were not exported. They were the defaults.
+    // The fallbacks were the defaults up to 0.16.0.
     kubernetesVersion: (await read("kubernetesVersion")) ?? "1.33.4",
-    etcdPrefix: (await read("etcdPrefix")) ?? "/registry",
+    etcdPrefix: etcdPrefix ?? "/registry",
     encryptionKey: await read("encryptionKey"),
+    isUnrecorded: etcdPrefix === undefined,
   };
 }

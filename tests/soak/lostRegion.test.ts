@@ -149,8 +149,8 @@ describe("the example control plane in the new region", () => {
 
   test("does not start without the old encryption key", async () => {
     await example.paste(manualBlock("export-ssh-access"));
-    await example.create();
-    await expect(example.start()).rejects.toThrow(/NOT_READY.*encryptionKey/);
+    await example.paste(filledIn(manualBlock("copy-control-plane-stack"), { OLD_STACK: "prod" }));
+    await expect(example.start()).rejects.toThrow(/NOT_READY.*#the-encryption-key/);
     const journal = await lab.onHost("prod2-controller-0", "journalctl", "--unit=kube-apiserver");
     expect(journal).toContain("unable to transform key");
   });

@@ -141,18 +141,17 @@ describe("a control plane of 0.16.0", () => {
     expect(await client.stop()).toMatchObject({ refusedByAll: [], missing: [] });
   });
 
-  test("refuses another encryption key, even after a destroy that has kept the old one", async () => {
+  test("refuses another encryption key, even after a destroy that has kept the old one, and a partial run", async () => {
     const before = await keyInUse();
+    await lab.must(...pulumi("destroy", "--yes", "--exclude-protected"));
+    await lab.must(...pulumi(...UP.slice(1), "--target", "**::credentials-service-account-key"));
     await lab.must(
       ...pulumi("config", "set", "--secret", "encryptionKey", randomBytes(32).toString("base64")),
     );
-    for (const isDestroyed of [false, true]) {
-      if (isDestroyed) await lab.must(...pulumi("destroy", "--yes", "--exclude-protected"));
-      const { status, output } = await controlPlane.up();
-      expect(status).not.toBe(0);
-      expect(output).toMatch(/the encryption key differs .* Remove the setting encryptionKey/);
-      expect(output).not.toContain("unhandled exception");
-      expect(await keyInUse()).toBe(before);
-    }
+    const { status, output } = await controlPlane.up();
+    expect(status).not.toBe(0);
+    expect(output).toMatch(/the encryption key differs .* remove the setting encryptionKey/);
+    expect(output).not.toContain("unhandled exception");
+    expect(await keyInUse()).toBe(before);
   });
 });

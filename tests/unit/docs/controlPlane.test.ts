@@ -3,8 +3,9 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, wr
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { execa, execaSync } from "execa";
+import { parse, stringify } from "yaml";
 import { accessTo } from "../../../client/ssh/access.ts";
 import { withSsh } from "../../../client/ssh/client.ts";
 import { issue, makeRoot } from "../../companyPki.ts";
@@ -109,6 +110,24 @@ describe.each([
       `stack init dev --cwd examples/control-plane --secrets-provider=${key}`,
       expect.stringMatching(/^config set-all --stack dev .* etcdPrefix=\/example /),
     ]);
+  });
+
+  test("the example on restored data gets the old stack's settings, but nothing that is tied to that stack", async () => {
+    const fileOf = (stack: string) => join(dir, `examples/control-plane/Pulumi.${stack}.yaml`);
+    const kept = { "control-plane:etcdPrefix": "/registry", "control-plane:kubernetesVersion": "1.33.4" };
+    const tied = { "control-plane:etcdStack": "a/b/prod", "control-plane:encryptionKey": { secure: "v1:a" } };
+    const old = stringify({
+      secretsprovider: "gcpkms://lost",
+      encryptedkey: "a",
+      config: { ...tied, ...kept },
+    });
+    mkdirSync(dirname(fileOf("prod")), { recursive: true });
+    writeFileSync(fileOf("prod"), old.replaceAll("\n", newline));
+    const block = filledIn(manualBlock("copy-control-plane-stack"), { OLD_STACK: "prod" });
+    expect(await pulumiCommands("prod2", `STACK=prod2\n${block}`)).toEqual([
+      `stack init prod2 --cwd examples/control-plane --secrets-provider=${key}`,
+    ]);
+    expect(parse(readFileSync(fileOf("prod2"), "utf8"))).toEqual({ config: kept });
   });
 });
 

@@ -6,7 +6,7 @@ import { SETTINGS } from "../../../core/settings/index.ts";
 import { chooseEncryptionKey, renderEncryption } from "../../../examples/control-plane/encryption.ts";
 import { renderKubeconfig } from "../../../examples/control-plane/kubeconfig.ts";
 import { renderUnit } from "../../../examples/control-plane/unit.ts";
-import { type Graph, graphOf, type Scenario } from "../components/mocks.ts";
+import { type Graph, graphOf, type Scenario, type Step } from "../components/mocks.ts";
 
 jest.mock("../../../components/resources/iapTunnel", () => ({
   throughIap: (slot: number, { zone }: { zone: string }) => ({ host: `through ${zone}`, port: slot }),
@@ -202,13 +202,19 @@ describe("a stack that has run before stops with the command that keeps what it 
   ])("with the outputs %j and the settings %j", async (own, settings, flags) => {
     expect(await refusal(own, settings)).toContain(`\npulumi config set-all ${flags} --stack test --cwd `);
   });
+
+  test("but first says not to share /registry with a real control plane", async () => {
+    expect(await refusal(OUTPUTS_OF_0_16, { etcdPrefix: "" })).toMatch(
+      /If a real control plane uses this etcd.* write \/example for \/registry.*\npulumi /,
+    );
+  });
 });
 
 describe("the encryption key", () => {
   /** This is how 0.16.0 derived it. */
   const GENERATED = createHash("sha256").update("KEY(credentials-encryption-key)").digest("base64");
   const GIVEN = Buffer.alloc(32, 7).toString("base64");
-  const lastWith = (encryptionKey: string) => ({ ...OUTPUTS_OF_0_16, encryptionKey });
+  const lastWith = (encryptionKey: string) => ({ ...OUTPUTS_OF_0_16, etcdPrefix: "/example", encryptionKey });
   const exportedBy = (graph: Graph) =>
     (graph.exported as { encryptionKey: pulumi.Output<string> }).encryptionKey;
 
@@ -217,7 +223,12 @@ describe("the encryption key", () => {
     ["a stack of 0.16.0 keeps its own", OUTPUTS_OF_0_16, "", GENERATED],
     ["a stack of 0.16.0 takes its own as the setting", OUTPUTS_OF_0_16, GENERATED, GENERATED],
     ["a new stack takes the setting, even with a line break", {}, `${GIVEN}\r\n`, GIVEN],
-    ["a stack whose runs have all failed takes the setting", { etcdPrefix: "/example" }, GIVEN, GIVEN],
+    [
+      "a stack whose runs have all failed takes the setting",
+      { apiServers: [], etcdPrefix: "/example" },
+      GIVEN,
+      GIVEN,
+    ],
     ["the next run takes it again", lastWith(GIVEN), GIVEN, GIVEN],
   ])("%s, and exports it as a secret", async (_, own, encryptionKey, expected) => {
     const graph = await buildAfter(own, { encryptionKey });
@@ -241,14 +252,28 @@ describe("the encryption key", () => {
     expect(await settled(exportedBy(graph))).toEqual({ isKnown: false });
   });
 
+  test.each([
+    ["this release", lastWith(GENERATED)],
+    ["0.16.0", OUTPUTS_OF_0_16],
+  ])("that has worked in %s is exported even by a run that skips the last API server", async (_, outputs) => {
+    const steps: Record<string, Step> = { self: { outputs }, "kube-apiserver-2-serve": "left-out" };
+    const graph = await build({}, ETCD_OUTPUTS, { step: ({ name }) => steps[name] });
+    expect(await settled(exportedBy(graph))).toEqual({ isKnown: true, value: GENERATED });
+  });
+
   const OTHER = Buffer.alloc(32, 8).toString("base64");
   test.each([
-    ["a stack of 0.16.0 gets another", undefined, GIVEN, "Remove the setting encryptionKey."],
-    ["the generated key is replaced", GENERATED, GIVEN, "Remove the setting encryptionKey."],
-    ["the setting is removed", GIVEN, undefined, "Set encryptionKey to this stack's output"],
-    ["the setting is changed", GIVEN, OTHER, "Set encryptionKey to this stack's output"],
+    ["a stack of 0.16.0 gets another", undefined, GIVEN, "remove the setting encryptionKey"],
+    ["the generated key is replaced", GENERATED, GIVEN, "remove the setting encryptionKey"],
+    ["the setting is removed", GIVEN, undefined, "set encryptionKey to this stack's output"],
+    ["the setting is changed", GIVEN, OTHER, "set encryptionKey to this stack's output"],
   ])("a run is refused if %s", (_, encryptionKey, setting, fix) => {
-    const last = { etcdPrefix: "/example", kubernetesVersion: "1.35.2", encryptionKey };
+    const last = {
+      etcdPrefix: "/example",
+      kubernetesVersion: "1.35.2",
+      encryptionKey,
+      isUnrecorded: !encryptionKey,
+    };
     expect(() => chooseEncryptionKey(setting, "KEY(credentials-encryption-key)", last)).toThrow(fix);
   });
 });
