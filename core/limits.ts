@@ -46,7 +46,7 @@ export const REBOOT_OVERDUE_DAYS = 30;
 /** The same as the default of `certEarlyRenewalHours`, so that `pulumi up` renews a certificate once it is reported. */
 export const EXPIRY_NOTICE_DAYS = 30;
 
-/** By default, `verify` fails for a certificate that expires this soon. The weekly run has had a chance to renew it by then. */
+/** By default, `verify` fails for a certificate that expires this soon. A weekly run renews it earlier, unless `certEarlyRenewalHours` was lowered. */
 export const EXPIRY_DRIFT_DAYS = 21;
 
 /**

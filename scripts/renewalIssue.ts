@@ -9,8 +9,8 @@ import { at, isObject, jsonOf } from "../core/json.ts";
 interface Issue {
   readonly title: string;
   readonly body: string;
-  /** How the title of any issue about this replacement begins. */
-  readonly replacement: string;
+  /** An existing issue whose title begins like this is about the same thing. */
+  readonly prefix: string;
 }
 
 /** A program may export a cluster's outputs under a name, and may have several clusters. */
@@ -30,16 +30,17 @@ function issueFor(stack: string, reminder: Reminder, newExpiry: string): Issue {
         ? `The old certificates stop working at ${deadline} even if their CA stays. `
         : "";
       const body = `${expires}Removing that CA locks out every API server that still uses the old certificates. ${deliver}`;
-      return { replacement, title: `${replacement} ${reminder.beforeRemoval}`, body };
+      return { prefix: replacement, title: `${replacement} ${reminder.beforeRemoval}`, body };
     }
     case "ca-ends": {
       const body = `The certificates have been renewed, but the new ones also stop working when their CA expires at ${deadline}, and so does the cluster. Rotate the CA as docs/operate/certificates.md describes, then close this issue.`;
-      return { replacement, title: `${stack}: rotate the CA before ${deadline}`, body };
+      const title = `${stack}: rotate the CA before ${deadline}`;
+      return { prefix: title, title, body };
     }
     case "overdue":
     case "renewal": {
       const body = `API servers that still use the old certificates at ${deadline} will be locked out of etcd. ${deliver}`;
-      return { replacement, title: `${replacement} before ${deadline}`, body };
+      return { prefix: replacement, title: `${replacement} before ${deadline}`, body };
     }
   }
 }
@@ -51,6 +52,8 @@ const due = clustersIn(outputs).flatMap((cluster) => {
   const { deadlines, activeCa } = replacementsIn(cluster);
   return Object.entries(deadlines).flatMap(([name, byCa]) => {
     const reminder = reminderFor(byCa, activeCa, new Date());
+    // With the default lifetimes, every certificate ends with its CA, which is no reason to rotate that years ahead.
+    if (reminder?.kind === "ca-ends" && !reminder.isNear) return [];
     return reminder ? { reminder, newExpiry: String(at(cluster, "certificateExpiry", name)) } : [];
   });
 });

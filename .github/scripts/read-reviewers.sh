@@ -10,7 +10,7 @@ set -euo pipefail
 if answer=$(gh api "repos/$GITHUB_REPOSITORY/environments/$STACK" \
   --jq 'any(.protection_rules[]?; .type == "required_reviewers")' 2>&1); then
   echo "has_reviewers=$answer" >>"$GITHUB_OUTPUT"
-elif [[ $answer == *"HTTP 404"* ]]; then
+elif [[ $answer == *"HTTP 404"* || $answer == *"Upgrade to GitHub"* ]]; then
   # On the Free plan, a private repository may have no environments.
   echo "has_reviewers=false" >>"$GITHUB_OUTPUT"
 else

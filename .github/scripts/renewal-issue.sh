@@ -15,5 +15,5 @@ echo "::warning::$title"
 # Anyone can open an issue with this title, so only consider the bot's own. `--app` would find none of them.
 known=$(gh issue list --state all --limit 1000 --json author,title \
   --jq '.[] | select(.author.login == "app/github-actions") | .title')
-is_known=$(jq -nR --argjson issue "$issue" 'any(inputs; . == $issue.title or startswith($issue.replacement))' <<<"$known")
+is_known=$(jq -nR --argjson issue "$issue" 'any(inputs; startswith($issue.prefix))' <<<"$known")
 [[ $is_known == true ]] || gh issue create --title "$title" --body "$(jq -r .body <<<"$issue")"

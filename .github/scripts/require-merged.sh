@@ -32,6 +32,7 @@ text="Nothing was changed. This run would undo settings that were deployed by ha
 [[ -z $approval ]] || text+=" Its approval is not for $STACK, or is out of date."
 text+=" To keep them, merge them into Pulumi.$STACK.yaml."
 text+=" To undo them, run \`gh workflow run up.yml --repo $GITHUB_REPOSITORY --raw-field approve=$wanted\`."
+text+=" That run takes no overrides, so if the change needs one, deploy it by hand instead."
 text+=" See $GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_SHA/docs/operate/github-actions.md#changes-made-by-hand"
 printf '\n%s\n' "$text" >>"$GITHUB_STEP_SUMMARY"
 echo "::error::$text"

@@ -32,9 +32,11 @@ export function readDeployments(target: Target): Deployments | undefined {
   for (let page = 1; ; page++) {
     const runs = read(z.array(Run), target, ["stack", "history", "--page-size=20", `--page=${page}`]);
     if (runs.length === 0) return undefined;
-    for (const run of runs.filter(hasDeployed)) {
-      newest ??= run;
-      if (run.environment?.["ci.system"] === "GitHub Actions") return { newest, newestByGitHub: run };
+    for (const run of runs.filter(({ kind }) => kind === "update")) {
+      if (hasDeployed(run)) newest ??= run;
+      // Even an update by GitHub that has counted no change may have stopped a VM, and been rolled back by hand.
+      if (newest && run.environment?.["ci.system"] === "GitHub Actions")
+        return { newest, newestByGitHub: run };
     }
   }
 }
@@ -45,12 +47,12 @@ export function readOwnConfig(target: Target): Config {
 }
 
 /**
- * A refresh records its checkout's settings without applying them, and so does an update that was refused. In an
- * incident, an update often closes a range and then fails on a member that is down, so that one counts.
+ * An update that was refused records its settings without applying them. In an incident, an update often closes a range
+ * and then fails on a member that is down, so that one counts.
  */
-function hasDeployed({ kind, result, resourceChanges }: Run): boolean {
+function hasDeployed({ result, resourceChanges }: Run): boolean {
   const hasChanged = ["create", "update", "replace", "delete"].some((op) => resourceChanges?.[op]);
-  return kind === "update" && (result === "succeeded" || hasChanged);
+  return result === "succeeded" || hasChanged;
 }
 
 function read<T>(schema: z.ZodType<T>, target: Target, words: readonly string[]): T {

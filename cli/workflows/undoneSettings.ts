@@ -51,9 +51,11 @@ export function compareSettings(
   return { undone, unchecked, deployedAt: Date.parse(newest.startTime) / 1000 };
 }
 
-/** A pull request may spell a value differently, such as `[a, b]` for `a,b`, or may leave a default out. */
+/** A pull request may spell a value differently, such as `[b, a]` for `a,b`, or may leave a default out. */
 function meaningOf(name: string, text: string | undefined): unknown {
   const setting = settingNamed(name);
   if (!setting) return text;
-  return text === undefined ? setting.default : setting.read(text);
+  const value = text === undefined ? setting.default : setting.read(text);
+  // The order of the zones decides where each controller runs.
+  return Array.isArray(value) && name !== "zones" ? value.toSorted() : value;
 }

@@ -45,8 +45,8 @@ case ${words[*]} in
   "api repos/us/etcd/git/ref/heads/main") answer '{object: {sha: (.tip // error("HTTP 502"))}}' ;;
   "api repos/us/etcd/actions/workflows/up.yml") answer '{state: .upState}' ;;
   "api repos/us/etcd/environments/"*)
-    status=$(jq '.environmentStatus // 200' "$FAKE_GITHUB")
-    ((status == 200)) || fail "failed (HTTP $status)"
+    error=$(jq -r '.environmentError // empty' "$FAKE_GITHUB")
+    [[ -z $error ]] || fail "$error"
     answer '{protection_rules: [{type: "branch_policy"}, (select(.hasReviewers) | {type: "required_reviewers"})]}'
     ;;
   "api repos/us/etcd/commits/ours/pulls") answer '[{body: .description}]' ;;

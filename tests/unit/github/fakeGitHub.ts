@@ -40,8 +40,8 @@ export interface GitHub {
   readonly upState?: string;
   /** Whether the stack's environment has required reviewers. */
   readonly hasReviewers?: boolean;
-  /** The HTTP status of a request for that environment. By default it is 200. */
-  readonly environmentStatus?: number;
+  /** The error with which a request for that environment fails. */
+  readonly environmentError?: string;
   /** The description of the pull request. */
   readonly description?: string;
   readonly runs?: readonly Run[];

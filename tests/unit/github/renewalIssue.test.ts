@@ -75,16 +75,19 @@ test.each([
   expect(issue).not.toContain("2099");
 });
 
-test.each([
-  ["0.16.0 has worded its title differently", STEP_2],
-  ["the rotation has been rolled back completely", replaced("2101-01-01T00:00:00Z")],
-])("a replacement gets no second issue if %s", (_, outputs) => {
+test("a replacement gets no second issue if 0.16.0 has worded its title differently", () => {
   const title = TITLE.replace(/before .*/, "before step 3 of the CA rotation");
-  expect(issuesOpenedFor(outputs, [{ ...OWN, title, state: "closed" }])).toEqual([]);
+  expect(issuesOpenedFor(STEP_2, [{ ...OWN, title, state: "closed" }])).toEqual([]);
 });
 
-test("if the new certificates end with their CA, the issue asks for a rotation", () => {
-  expect(issuesOpenedFor(replaced("2101-01-01T00:00:00Z"), [])).toEqual([
-    expect.stringContaining("--title prod: rotate the CA before 2101-01-01T00:00:00Z"),
+test("if the new certificates end with their CA, the issue asks for a rotation, but only in the last year", () => {
+  const endingAt = (time: string) => {
+    const outputs = replaced(time);
+    return { ...outputs, certificateExpiry: { ...outputs.certificateExpiry, "ca-2": time } };
+  };
+  const soon = new Date(Date.now() + 300 * 86_400_000).toISOString();
+  expect(issuesOpenedFor(endingAt(soon), [OWN])).toEqual([
+    expect.stringContaining(`--title prod: rotate the CA before ${soon}`),
   ]);
+  expect(issuesOpenedFor(endingAt("2099-01-20T00:00:00Z"), [])).toEqual([]);
 });

@@ -1,6 +1,7 @@
 import { TYPES } from "../../../cli/guard/changes.ts";
 import { needs } from "../../needs.ts";
 import { changes, ownStep, preview, stack, step } from "../cli/guard/steps.ts";
+import { read } from "../repository.ts";
 import { Runner, type Trigger } from "./runner.ts";
 
 // Runs the job that deploys a stack after someone has deployed by hand. The history has the shape of updateInfoJSON in
@@ -82,8 +83,13 @@ describe.each<[string, Partial<Trigger>]>([
 
 test.each([
   ["an unreviewed stack is left out", {}, DEPLOYED],
-  ["so is one on a plan without environments", { environmentStatus: 404 }, DEPLOYED],
-  ["a stack is checked if GitHub does not say whether it has reviewers", { environmentStatus: 502 }, REFUSED],
+  ["so is one on a plan without environments", { environmentError: "Not Found (HTTP 404)" }, DEPLOYED],
+  ["also if GitHub answers 403 there", { environmentError: "Upgrade to GitHub Pro (HTTP 403)" }, DEPLOYED],
+  [
+    "a stack is checked if GitHub does not say whether it has reviewers",
+    { environmentError: "HTTP 502" },
+    REFUSED,
+  ],
 ])("%s", (_, github, result) => {
   expect(deploy(REPAIRED, OPEN, { vars: UP, github, neverStarted: {} })).toMatchObject(result);
 });
@@ -106,6 +112,20 @@ test.each<[string, Partial<Trigger>]>([
 ])("a run %s names the settings too", (_, trigger) => {
   expect(deploy(REPAIRED, OPEN, trigger)).toMatchObject(REFUSED);
   expect(listed()).toBe("- apiServerSourceRanges");
+});
+
+test("a change that also needs an override, which an approved run lacks, is sent to a deployment by hand", () => {
+  const description = "etcd-guard-allow: prod open-to-world:etcd-network-ssh:22@0.0.0.0/0";
+  const opensSsh = read("tests/previews/open-to-world.json").replaceAll(
+    "urn:pulumi:lab:",
+    "urn:pulumi:prod:",
+  );
+  expect(deploy(REPAIRED, OPEN, { vars: UP, preview: opensSsh, github: { description } })).toMatchObject({
+    ...REFUSED,
+    log: expect.stringMatching(
+      /Allowed by.*takes no overrides, so if the change needs one, deploy it by hand/s,
+    ),
+  });
 });
 
 test("an approval does not cover a repair that was deployed after it was asked for", () => {
@@ -132,10 +152,16 @@ test.each<[string, object[], Settings, string]>([
     "apiServerSourceRanges",
   ],
   [
-    "the rollback of a deployment that failed",
-    [byHand(CLOSED), byGitHub(OPEN, FAILED), byGitHub(CLOSED)],
+    "the rollback of a deployment that failed on its first change",
+    [byHand(CLOSED), byGitHub(OPEN, UNCHANGED), byGitHub(CLOSED)],
     OPEN,
     "apiServerSourceRanges",
+  ],
+  [
+    "another order of the zones",
+    [byHand({ zones: "b,a" }), byGitHub({ zones: "a,b" })],
+    { zones: "a,b" },
+    "zones",
   ],
   ["a setting that was removed", [byHand({}), byGitHub(OPEN)], OPEN, "apiServerSourceRanges"],
   [
@@ -165,6 +191,11 @@ test.each<[string, object[], Settings]>([
       byGitHub({ ...OPEN, alerts: "true" }),
     ],
     { apiServerSourceRanges: '["10.1.0.0/16"]', quotaBackendBytes: "4294967296" },
+  ],
+  [
+    "the repair is merged in another order",
+    [byHand(OPEN), byGitHub(CLOSED)],
+    { apiServerSourceRanges: "10.2.0.0/16,10.1.0.0/16" },
   ],
   ["only the merge changes the setting", [byHand(OPEN), byGitHub(OPEN)], CLOSED],
   ["GitHub has deployed since", [byGitHub(OPEN), ...REPAIRED], { apiServerSourceRanges: "10.3.0.0/16" }],

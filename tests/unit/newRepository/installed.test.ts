@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { readFileSync, rmSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { writeFiles } from "../../../scripts/newRepository/write.ts";
@@ -46,6 +46,8 @@ test.each([
   const { jobs } = runner.run("up-stack.yml", { stack, vars: varsFor("SAFE_UP"), preview });
   expect(jobs.up).toMatchObject({ result, isDeployed: result === "success" });
   expect(runner.read("summary")).toContain("etcd preview guard");
+  // If the package lacked the program that reads the history, the job would go on with another reason.
+  expect(runner.read("summary")).toContain("no update by GitHub yet");
 });
 
 test("the program's warnings reach the job's summary", () => {
@@ -58,4 +60,18 @@ test("the program's warnings reach the job's summary", () => {
   const env = { ...process.env, GITHUB_STEP_SUMMARY: summary };
   expect(spawnSync(".github/scripts/with-warnings.sh", ["./pulumi.sh"], { cwd: DIR, env }).status).toBe(0);
   expect(readFileSync(summary, "utf8")).toContain("the disk is small");
+});
+
+test("a replaced certificate gets its issue", () => {
+  const outputs = JSON.stringify({ replacedCertificateExpiry: { kubernetes: "2099-01-01T00:00:00Z" } });
+  const programs = { pulumi: `echo '${outputs}'`, gh: 'echo "$*"' };
+  for (const [name, script] of Object.entries(programs))
+    writeFileSync(join(DIR, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  const env = { ...process.env, PATH: `${DIR}:${process.env.PATH}` };
+  const { stdout } = spawnSync(".github/scripts/renewal-issue.sh", [stack], {
+    cwd: DIR,
+    env,
+    encoding: "utf8",
+  });
+  expect(stdout).toContain("issue create --title lab: give the API servers their new certificates");
 });
