@@ -19,7 +19,8 @@ export function stackListOf(dir: string): StackList {
 
 /** Whether up.yml has a job that regenerating it would delete. */
 export function hasOwnJob(dir: string, list: StackList): boolean {
-  const [path, generated] = [join(dir, UP_WORKFLOW), parse(renderUpWorkflow(list)).jobs];
+  const path = join(dir, UP_WORKFLOW);
+  const generated = parse(renderUpWorkflow(list)).jobs;
   const isOwn = ([id, job]: [string, unknown]) => !(id in generated) && !at(job, "with", "stack");
   return existsSync(path) && Object.entries(record(readYaml(path, parse).jobs)).some(isOwn);
 }

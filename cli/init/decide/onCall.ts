@@ -5,8 +5,9 @@ import { grantCommand, onProject } from "../../preflight/iam.ts";
 import { type Role, rolesOf } from "../../preflight/roles.ts";
 import type { Place } from "../../preflight/roleTable.ts";
 import { canSee } from "../goal/localProject.ts";
+import { includesMember } from "../goal/onCall.ts";
 import { isCreatedNow } from "./answers/missingResources.ts";
-import { onlyRecorded, othersOnCall } from "./answers/peopleOnCall.ts";
+import { onlyRecorded, othersOnCall, peopleOnCall } from "./answers/peopleOnCall.ts";
 import { roleScopeOf, type Situation } from "./answers/situation.ts";
 import { grantOf, planOptionalGrant } from "./grants.ts";
 import { policyOf } from "./iamFacts.ts";
@@ -14,10 +15,11 @@ import { checkOthersOnCall } from "./othersOnCall.ts";
 import { joined, lookUpFailed, type Part, refused } from "./part.ts";
 
 const CHECK = "On call";
+const FULL_CONTROL = "full control of the cluster and its backups, without a review";
 
 /**
  * Grants the people on call their roles, and prints the commands for those that this login cannot grant. Those whom only
- * the record names get roles only on what is new, because the team may have narrowed the others.
+ * the record names get roles only on what this run sets up, because the team may have narrowed the others.
  */
 export function planOnCall(situation: Situation): Part {
   const { onCall = [], setsUpOsLogin, backupChoice, hasResources, vmAccount, settings } = situation;
@@ -40,10 +42,7 @@ export function planOnCall(situation: Situation): Part {
   const others = othersOnCall(situation);
   const results = [
     ...onCall.flatMap((member) => [
-      ok(
-        CHECK,
-        `with its roles, ${member} has full control of the cluster and its backups, without a review`,
-      ),
+      ok(CHECK, `with its roles, ${member} has ${FULL_CONTROL}`),
       ...unknownRoles(situation, member),
     ]),
     // The program is about to create an account that `init` cannot find.
@@ -61,7 +60,8 @@ export function planOnCall(situation: Situation): Part {
 /** Stops rather than leave the people on call out of something new, and says who in the record no longer counts. */
 export function checkOnCallRecord(situation: Situation, needsPeopleFor: readonly string[]): Part {
   const { local, project, facts, onCallRecord, recordedOnCall, hasResources } = situation;
-  const [file, what] = [`Pulumi.${local.stack}.env`, [...new Set(needsPeopleFor)].join(" and ")];
+  const file = `Pulumi.${local.stack}.env`;
+  const what = [...new Set(needsPeopleFor)].join(" and ");
   if (!onCallRecord) {
     const fix = "name everyone with --on-call group:EMAIL or user:EMAIL, or give --on-call none";
     return what
@@ -75,13 +75,16 @@ export function checkOnCallRecord(situation: Situation, needsPeopleFor: readonly
   const policy = recorded.length > 0 ? policyOf(facts, onProject(project)) : undefined;
   if (policy?.state === "unreadable")
     return what ? refused(lookUpFailed(CHECK, policy.reason, onProject(project).toGrant.role)) : { notes };
-  const results = [...new Set(recorded).difference(new Set(othersOnCall(situation)))].map((member) =>
-    warning(
-      CHECK,
-      `${file} names ${member}, who has no role on the project, and so gets nothing from init`,
-      `remove them from that file. If they are still on call, add${onCallFlags([member])}`,
-    ),
-  );
+  const people = peopleOnCall(situation);
+  const results = (recordedOnCall ?? [])
+    .filter((member) => !includesMember(people, member))
+    .map((member) =>
+      warning(
+        CHECK,
+        `${file} names ${member}, who gets nothing from init, because ${recorded.includes(member) ? "they have no role on the project" : "the stack is new"}`,
+        `remove them from that file. If they are still on call, add${onCallFlags([member])}`,
+      ),
+    );
   return { results, notes };
 }
 

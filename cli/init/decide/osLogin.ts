@@ -13,7 +13,7 @@ const CHECK = "OS Login";
 
 /** Checks `osLoginServiceAccount` and its role. With `--os-login`, it returns actions for what is missing instead. */
 export function planOsLogin(situation: Situation): Part {
-  const { project, local, settings, github, access } = situation;
+  const { project, local, settings, github, access, isInWorkflows } = situation;
   const email = settings.osLoginServiceAccount;
   if (!email) return {};
   const scope = roleScopeOf(situation);
@@ -23,7 +23,8 @@ export function planOsLogin(situation: Situation): Part {
   if (!situation.setsUpOsLogin) return { results: checkLoginAccount(situation, email, missing) };
 
   const account = onServiceAccount(email, project);
-  const [isNew, policy] = [isCreatedNow(situation, account), policyOf(situation.facts, account)];
+  const isNew = isCreatedNow(situation, account);
+  const policy = policyOf(situation.facts, account);
   if (isNew && policy.state === "unreadable")
     return { results: [lookUpFailed(CHECK, policy.reason, ACCOUNT_ADMIN_ROLE)] };
   const { member } = access;
@@ -32,7 +33,7 @@ export function planOsLogin(situation: Situation): Part {
     return { ...grantAction(situation, grantOf(member, need)), grants: need.role };
   });
   // With `--github`, that part makes the grant, because it may have to create `etcd-up` first.
-  const hasWorkflows = !github && accountExists(situation, accountOf("up", project));
+  const hasWorkflows = !github && (accountExists(situation, accountOf("up", project)) ?? isInWorkflows);
   const { actions = [], results = [] } = hasWorkflows ? letWorkflowsLogIn(situation) : {};
   return {
     results,

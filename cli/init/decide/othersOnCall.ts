@@ -54,6 +54,7 @@ export function checkOthersOnCall(
       `To remove them once init has finished, first take them out of Pulumi.${situation.local.stack}.env.`,
       ...commands("Then run these:", false),
       ...commands("Run these too, unless another stack in the project needs what they remove:", true),
+      "Also revoke any role that you gave them yourself, such as a custom role.",
       ...kept.map(({ on }) => `Their role on ${on.label} has to stay until it has another administrator.`),
     ];
     return warning(CHECK, `${member} is on call too, and keeps its roles and its emails`, fix.join("\n"));

@@ -24,7 +24,7 @@ import { nextSteps } from "./nextSteps.ts";
 import { checkOnCallRecord, planOnCall } from "./onCall.ts";
 import { planOsLogin } from "./osLogin.ts";
 import { type Joined, joined } from "./part.ts";
-import { planCopy } from "./stack/copy.ts";
+import { checkOtherProjects, planCopy } from "./stack/copy.ts";
 import { checkProgram } from "./stack/program.ts";
 import { planRelease } from "./stack/release.ts";
 import { stackActions, turnOnBackups } from "./stack/stackActions.ts";
@@ -58,6 +58,7 @@ export function decide(goal: Goal, facts: Facts): Plan {
     ...checkPermissions(access.member, draft.needs, facts.permissions),
     ...checkOrganisation(access.project, draft.uses, facts.orgPolicies[goal.project] ?? {}),
     ...draft.results,
+    ...checkOtherProjects(situation),
     ...checkProgram(situation),
     ...uncheckedSettings(goal),
   ];

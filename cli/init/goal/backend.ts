@@ -84,11 +84,13 @@ function recordedUrl(local: LocalProject, project: string): string | undefined {
  */
 export function backendsToSearch(local: LocalProject, flags: BackendFlags, inShell: string): string[] {
   const recorded = recordedBackend(local.envFile, flags.project);
-  const isInBucket = recorded?.startsWith("gs://") && !hasOtherKey(local);
-  if (flags.bucket || flags.kmsKey || (isInBucket && local.secretsProvider)) return [];
+  const hasSign = signOfOwnBackend(local, flags) !== undefined;
+  const isInBucket = recorded?.startsWith("gs://") && local.secretsProvider;
+  if (!hasSign && (flags.bucket || flags.kmsKey || isInBucket)) return [];
+  // Any other backend may have an unrelated stack of the same name.
+  if (hasSign && recorded !== undefined) return [recorded];
   // The shell may have another stack's env file, which hides the backend of `pulumi login`.
-  const loggedIn = signOfOwnBackend(local, flags) ? [""] : [];
-  const urls = new Set([...(recorded === undefined ? [] : [recorded]), inShell, ...loggedIn]);
+  const urls = new Set(hasSign ? [inShell, ""] : [inShell]);
   // A bucket has such a stack only with a passphrase. The shell's may be another stack's, in a region that is down.
   return [...urls].filter((url) => hasOtherKey(local) || !url.startsWith("gs://"));
 }
@@ -102,7 +104,20 @@ function signOfOwnBackend(local: LocalProject, { project, from }: BackendFlags):
     return `Pulumi.${stack}.env says that the state is in ${recorded || "the backend of `pulumi login`"}`;
   // `init` writes the env file before it sets the project, except in a copy. A KMS key leads to the stack's bucket.
   const isByHand = recorded === undefined && from === undefined && secretsProvider === undefined;
-  return isByHand && provider.project !== undefined ? `Pulumi.${stack}.yaml names its project` : undefined;
+  return isByHand && provider.project !== undefined
+    ? `Pulumi.${stack}.yaml sets gcp:project, which init would set itself for a new stack`
+    : undefined;
+}
+
+/** A second stack of this name would take over the files, and hide the running cluster. */
+function requireNoSign(local: LocalProject, flags: BackendFlags, { failure }: StackSearch): void {
+  const sign = signOfOwnBackend(local, flags);
+  if (!sign) return;
+  const toCreate = hasOtherKey(local) ? REMOVE_KEY : "give --bucket with a name for its state's bucket";
+  throw new Error(
+    `${sign}, so the stack ${local.stack} may exist already, but init could not find it${failure ? `: ${failure}` : "."}\n` +
+      `Nothing was changed. Run \`pulumi login\` for its backend, or name that in Pulumi.${local.stack}.env, and run init again. If there is no such stack, ${toCreate}`,
+  );
 }
 
 /** Every backend but Pulumi Cloud records a key in the stack's file. Without one, the stack is another checkout's. */
@@ -124,8 +139,9 @@ export function bucketBackend(
   local: LocalProject,
   flags: BackendFlags,
   region: string,
-  { inSharedBucket, failure }: StackSearch,
+  search: StackSearch,
 ): BucketBackend {
+  const { inSharedBucket } = search;
   const { project } = flags;
   const defaultBucket = defaultBucketOf(project);
   const defaultKey = `projects/${project}/locations/${region}/keyRings/pulumi/cryptoKeys/etcd`;
@@ -146,14 +162,7 @@ export function bucketBackend(
     throw new Error(
       `--bucket: got ${JSON.stringify(bucket)}; give a bucket's name, such as ${defaultBucket}`,
     );
-  // A second stack of this name would take over the files, and hide the running cluster.
-  const sign = flags.bucket === undefined && !inSharedBucket?.value && signOfOwnBackend(local, flags);
-  if (sign)
-    throw new Error(
-      `${sign}, so the stack ${local.stack} may exist already, but init could not find it${failure ? `: ${failure}` : "."}\n` +
-        `Nothing was changed. Run \`pulumi login\` for its backend, and then init again${flags.kmsKey ? " without --kms-key" : ""}. ` +
-        `If there is no such stack, ${hasOtherKey(local) ? `${REMOVE_KEY}, and then ` : ""}run \`pulumi stack init ${local.stack}\` first, or give --bucket ${bucket} to create it there`,
-    );
+  if (flags.bucket === undefined && !inSharedBucket?.value) requireNoSign(local, flags, search);
   const givenKey = givenKeyOf(local, flags);
   // Pointing the env file at another bucket would hide the stack's state, and the cluster with it.
   if (local.secretsProvider !== undefined && url && url !== `gs://${bucket}`)

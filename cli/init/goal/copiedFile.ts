@@ -11,13 +11,9 @@ import { StackDocument } from "./stackDocument.ts";
 
 /** The fields in which Pulumi records a stack's key. */
 const KEY_FIELDS = ["secretsprovider", "encryptedkey", "encryptionsalt"];
-/** The copy's state would give the old stack's credentials for Google to everyone who can read it. */
-const OWNERS: Readonly<Record<string, Owner>> = {
-  ...BELONGS_TO,
-  "gcp:zone": "region",
-  "gcp:credentials": "cluster",
-  "gcp:accessToken": "cluster",
-};
+/** With the old stack's login to Google, the copy's people would act as the account that deploys that stack. */
+const GOOGLE_LOGIN = /^gcp:(credentials|externalCredentials|accessToken|impersonateServiceAccount.*)$/;
+const OWNERS: Readonly<Record<string, Owner>> = { ...BELONGS_TO, "gcp:zone": "region" };
 const MAX_PREFIX_LENGTH = 14;
 
 /** A key of `config`, and the keys of the maps below it. */
@@ -105,7 +101,7 @@ export function settingIn({ name }: LocalProject, key: string): string {
 
 /** An empty value names nothing of the old cluster, and may be the team's decision to go without backups. */
 function staysBehind({ local, old, region }: CopyRequest, key: string, value: unknown): boolean {
-  const owner = OWNERS[settingIn(local, key)];
+  const owner = GOOGLE_LOGIN.test(key) ? "cluster" : OWNERS[settingIn(local, key)];
   return value !== "" && (owner === "cluster" || (owner === "region" && region !== regionOf(old)));
 }
 

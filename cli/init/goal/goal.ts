@@ -100,6 +100,10 @@ export function goalOf(
   const settings = requireValidSettings({ ...rawSettings, etcdSha256: "0".repeat(64) });
   const isReleaseOpen = leavesReleaseOpen(local, settings.architecture);
   if (!isReleaseOpen) requireValidSettings(rawSettings);
+  if (search.ownStack && (flags.bucket || flags.kmsKey))
+    throw new Error(
+      `the stack ${local.stack} exists in a backend of your own, and init does not move it. Nothing was changed. Leave out --bucket and --kms-key, or give --stack a new name`,
+    );
   const backend = search.ownStack ?? bucketBackend(local, flags, settings.region, search);
   return {
     local,

@@ -1,11 +1,12 @@
 // Who is on call, according to `--on-call` and to the record in the stack's env file.
 
+import type { Goal } from "./goal.ts";
 import type { LocalProject } from "./localProject.ts";
 
 const MEMBER = /^(group|user):[^\s@,]+@[\w.-]+$/;
 const NOBODY = "none";
 /** The record is a comment, because no shell needs it. It names its stack, so that a copied file puts nobody on call. */
-const RECORD = /^# On call for (\S+) in (\S+) \(init reads this line\):(.*)\n?/gm;
+const RECORD = /^[ \t]*#[ \t]*On call for (\S+) in ([^\s:]+)[^:\n]*:(.*)\n?/gim;
 
 /** @throws Error if the flags are invalid. */
 export function namedOnCall(flags: readonly string[]): string[] | undefined {
@@ -20,10 +21,11 @@ export function recordedOnCall({ stack, envFile }: LocalProject, project: string
   return own.length > 0 ? membersIn(words, source, "separate them with spaces") : undefined;
 }
 
-/** The text of an env file, with this record in place of any other. */
-export function withRecord(text: string, stack: string, project: string, members: readonly string[]): string {
+/** The text of an env file, with this record in place of any other. A line that says the same stays as it was typed. */
+export function withRecord(text: string, goal: Goal, members: readonly string[] | undefined): string {
+  if (!members || members.join() === goal.recordedOnCall?.join()) return text;
   const list = members.join(" ") || NOBODY;
-  return `${text.replace(RECORD, "")}# On call for ${stack} in ${project} (init reads this line): ${list}\n`;
+  return `${text.replace(RECORD, "")}# On call for ${goal.local.stack} in ${goal.project} (init reads this line): ${list}\n`;
 }
 
 /** Google may spell an address differently from the user. */

@@ -56,11 +56,11 @@ export function observeMonitoring(
   { project, access, alerts }: Situation,
   login: Login,
 ): Promise<Fact<MonitoringFacts>> {
-  const [monitoring, areAlertsOn] = [new Monitoring(project, login), alerts === "on"];
+  const monitoring = new Monitoring(project, login);
   const lists = Promise.all([
     monitoring.policies(),
-    areAlertsOn ? monitoring.channels() : [],
-    areAlertsOn ? monitoring.reportingClusters(RECENT_MINUTES) : [],
+    alerts === "on" ? monitoring.channels() : [],
+    alerts === "on" ? monitoring.reportingClusters(RECENT_MINUTES) : [],
   ]);
   return factOf(
     lists.then(([policies, channels, reporting]) => ({ policies, channels, reporting })),

@@ -114,6 +114,8 @@ describe("a copy in another project", () => {
     const { exitCode, all } = await world.laptop.type(command);
     expect([exitCode, rolesIn(PROJECT), rolesIn(OTHER)]).toEqual([1, [], []]);
     expect(all).toMatch(new RegExp(`PROBLEM .*${name} is in ${PROJECT}.*\\n.*on purpose, add --force`));
+    const withoutFrom = command.replace("--from prod", "--bucket staging-state");
+    expect((await world.laptop.type(withoutFrom)).all).toContain(`${name} is in ${PROJECT}`);
     await world.laptop.must(`${command} --force`);
     expect(configOf(NEW)[`etcd-on-gce:${name}`]).toBe(value);
   });

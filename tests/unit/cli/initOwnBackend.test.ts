@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { nextCommands } from "../../cannedGoogle/backups.ts";
 import { PULUMI_CLOUD } from "../../cannedGoogle/quickPulumi.ts";
@@ -49,6 +49,26 @@ describe.each([
     },
   );
 
+  test("is not created again for --bucket", async () => {
+    const { exitCode, all } = await world.laptop.type(`${INIT} --bucket team-state`);
+    expect([exitCode, all]).toEqual([2, expect.stringContaining("Leave out --bucket")]);
+    expectUntouched();
+  });
+
+  test("can get backups without being asked who is on call", async () => {
+    const flags = `--backup-bucket my-backups --backup-project ${PROJECT} --backup-region us-east1`;
+    expect(nextCommands(await world.laptop.must(`${INIT} ${flags}`)).join()).toContain(
+      "backupBucket my-backups",
+    );
+  });
+
+  test("does not take the place of a stack whose env file names another backend", async () => {
+    const { laptop } = world;
+    const text = `export PROJECT=${PROJECT}\nexport PULUMI_BACKEND_URL=file:///team\n`;
+    writeFileSync(join(laptop.fork, "Pulumi.dev.env"), text);
+    expect([(await laptop.type(INIT)).exitCode, laptop.read("Pulumi.dev.env")]).toEqual([2, text]);
+  });
+
   describe.each([false, true])("that init has taken over: %s", (isTakenOver) => {
     test.each([
       ["logged out", undefined, "PULUMI_ACCESS_TOKEN must be set"],
@@ -59,16 +79,16 @@ describe.each([
       laptop.pulumi.login = login;
       const { exitCode, all } = await laptop.type(`${INIT} --force`);
       expect([exitCode, all, hasEnvFile()]).toEqual([2, expect.stringContaining(cause), isTakenOver]);
-      expect(all).toMatch(new RegExp(`pulumi login.*--bucket ${PROJECT}-pulumi `));
+      expect(all).toMatch(/pulumi login.*no such stack, (give --bucket|delete secretsprovider)/);
       expectUntouched();
     });
   });
 });
 
-test("a new stack whose file names its project is created with the --bucket that init suggests", async () => {
+test("a new stack whose file names its project is created with --bucket", async () => {
   const { laptop } = world;
   laptop.editStackFile({}, { config: { ...laptop.stackFile.config, "gcp:project": PROJECT } });
-  const [flag] = /--bucket \S+/.exec((await laptop.type(INIT)).all) ?? [];
-  expect(await laptop.must(`${INIT} ${flag}`)).toContain("The stack dev is ready.");
+  expect((await laptop.type(INIT)).all).toMatch(/sets gcp:project.*give --bucket/s);
+  expect(await laptop.must(`${INIT} --bucket team-state`)).toContain("The stack dev is ready.");
   expect(await laptop.must(INIT)).not.toContain("It will");
 });

@@ -33,7 +33,7 @@ export function planAlertGrants(
     rolesFor("controllers").map((role) => grantOf(`serviceAccount:${email}`, role)),
   );
   const nightly = accountOf("verify", project);
-  const nightlyExists = accountExists(situation, nightly);
+  const nightlyExists = accountExists(situation, nightly) ?? situation.isInWorkflows;
   const toVerify = rolesFor("verify").map((role) => grantOf(`serviceAccount:${nightly}`, role));
   const toRead = [
     ...(nightlyExists ? toVerify : []),

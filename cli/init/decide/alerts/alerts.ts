@@ -79,7 +79,7 @@ function setUp(situation: Situation, monitoring: Fact<MonitoringFacts>): Part {
   const isLate = !planned && turnedOn.length === 0;
   if (recipients.fallback.length === 0 && (policies.usesFallback || (isLate && isNewStack))) {
     const detail = "you are not logged in as a person, so there is no mailbox for the alerts";
-    return refused(problem(CHECK, detail, GIVE_ON_CALL));
+    return { ...refused(problem(CHECK, detail, GIVE_ON_CALL)), needsPeopleFor: ["the alert policies"] };
   }
   const isFirst = !!planned && policies.actions.length > 0;
   const choosesPeople = policies.usesFallback || isLate;

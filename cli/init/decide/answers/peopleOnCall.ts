@@ -11,12 +11,11 @@ import type { StackStatus } from "./stackStatus.ts";
  * The record after this run: those who were on call, and those whom `--on-call` adds. Undefined if an earlier release may
  * have put people on call without recording them.
  */
-export function onCallRecordOf(goal: Goal, { isCreated, hasResources }: StackStatus): string[] | undefined {
+export function onCallRecordOf(goal: Goal, { isCreated }: StackStatus): string[] | undefined {
   const { local, project, backend, onCall } = goal;
   // A stack that has never been created inherits nobody, whatever its env file says.
   if (!isCreated && !local.secretsProvider) return [...(onCall ?? [])];
-  const isFirstRun =
-    !hasResources && !("bucket" in backend) && recordedBackend(local.envFile, project) === undefined;
+  const isFirstRun = !("bucket" in backend) && recordedBackend(local.envFile, project) === undefined;
   const earlier = goal.recordedOnCall ?? (onCall || isFirstRun ? [] : undefined);
   return earlier && [...earlier, ...(onCall ?? []).filter((member) => !includesMember(earlier, member))];
 }

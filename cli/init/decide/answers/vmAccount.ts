@@ -70,9 +70,10 @@ export function vmAccountOf(
   const address = vmAddressOf(goal);
   const asInFile = { address, isNamed: !!goal.settings.serviceAccountEmail };
   const namesake = hasResources ? undefined : namesakeOf(goal);
-  // The other stack's account may exist unless the list shows that it does not.
-  const inProject = namesake && observed(accounts[goal.project], "The list of accounts").value;
-  if (namesake && (!inProject || inProject.some(({ email }) => email === address)))
+  const inProject = namesake ? observed(accounts[goal.project], "The list of accounts") : undefined;
+  if (inProject?.state === "unreadable")
+    return { ...asInFile, obstacle: { kind: "unlisted", reason: inProject.reason } };
+  if (namesake && inProject?.value?.some(({ email }) => email === address))
     return { ...asInFile, obstacle: { kind: "taken", stack: namesake } };
   const isNeededEarly = hasGrants && !hasResources && !!address;
   const isToBeNamed = isNeededEarly && !asInFile.isNamed;

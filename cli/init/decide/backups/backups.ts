@@ -59,12 +59,14 @@ function setUp(situation: Situation, goal: BackupGoal, bucket: BackupBucket): Pa
   }
   const nightly = accountOf("verify", project);
   const { policy, actions = [], results = [] } = bucket;
+  // On a bucket that is in use, the team may have narrowed the roles of those in the record.
+  const people = isWrittenTo(situation, bucket) ? (situation.onCall ?? []) : peopleOnCall(situation);
   const setPolicy = policyActions(goal, policy, bucketGrants(situation, "backupAdmin", admin), [
     ...(mayGrantWrite ? bucketGrants(situation, "controllers", `serviceAccount:${controllers}`) : []),
     ...(accountExists(situation, nightly)
       ? bucketGrants(situation, "verify", `serviceAccount:${nightly}`)
       : []),
-    ...peopleOnCall(situation).flatMap((member) => bucketGrants(situation, "onCall", member)),
+    ...people.flatMap((member) => bucketGrants(situation, "onCall", member)),
   ]);
   return {
     // Updating a bucket changes the etag of its policy, so a policy that has been read is written first.

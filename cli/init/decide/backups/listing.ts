@@ -17,6 +17,6 @@ export function planBackupListing(situation: Situation): Part {
   if (!backupChoice.bucket)
     return joined(grants.map((grant) => planOptionalGrant(BACKUP_BUCKET, situation, grant)));
   // If the account exists, the policy that this run writes for the bucket includes this grant.
-  const late = grants.filter(() => !accountExists(situation, account));
-  return { actions: late.map((grant) => ({ ...grantAction(situation, grant), needs: undefined })) };
+  if (grants.length === 0 || accountExists(situation, account)) return {};
+  return { actions: grants.map((grant) => ({ ...grantAction(situation, grant), needs: undefined })) };
 }

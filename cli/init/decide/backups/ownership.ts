@@ -136,9 +136,9 @@ export function findEarlierBackups(situation: Situation): Part {
   if (!bucket) return {};
   const stored = observed(situation.facts.storedBackups, "The list of backups");
   if (stored.state !== "known") {
-    const detail = `whether gs://${bucket} has backups of an earlier cluster of this stack: ${stored.reason}`;
-    const fix = "if it does, and you want their data, run `restore latest` instead of the first `pulumi up`";
-    return { results: [notChecked(BACKUP_BUCKET, detail, fix)] };
+    const detail = `init cannot tell whether gs://${bucket} has backups of an earlier cluster of this stack: ${stored.reason}`;
+    const fix = "get access, or add --force, and run `restore latest` instead of `pulumi up` if it does";
+    return { results: [problem(BACKUP_BUCKET, detail, fix)] };
   }
   const controllers = prefixed(situation.settings.namePrefix, "controller-");
   const hasOwn = stored.value.some((address) => backupSource(address)?.startsWith(controllers));

@@ -16,7 +16,8 @@ export function planRoles(situation: Situation, job: Job): Action[] {
   const { project } = situation;
   const member = `serviceAccount:${accountOf(job, project)}`;
   return rolesOfJob(situation, job).flatMap((role) => {
-    const [grant, { place }] = [grantOf(member, role), role];
+    const grant = grantOf(member, role);
+    const { place } = role;
     // A role on the project also applies to its service accounts.
     const isInherited = place === "vmAccount" && isGranted(situation, { ...grant, on: onProject(project) });
     if (isGranted(situation, grant) || isInherited) return [];

@@ -2,7 +2,7 @@ import { shellQuote } from "../../../../core/controller/shell.ts";
 import { isInBucket } from "../../../../core/etcd/releases.ts";
 import { CA_SETTINGS } from "../../../../core/settings/copies.ts";
 import { SETTINGS } from "../../../../core/settings/index.ts";
-import { problem, warning } from "../../../preflight/checkResult.ts";
+import { type CheckResult, problem, warning } from "../../../preflight/checkResult.ts";
 import { exportsOf } from "../../../stack/envFile.ts";
 import { stackName } from "../../goal/backend.ts";
 import { type ConfigPath, settingIn } from "../../goal/copiedFile.ts";
@@ -40,9 +40,26 @@ export function describeCopy(local: LocalProject, { from, file, missingSecrets }
   ].filter((line): line is string => !!line);
 }
 
+/** Checks every new stack, because a copy may have been made by hand, or by an earlier run. */
+export function checkOtherProjects({ local, project, settings, hasResources }: Situation): CheckResult[] {
+  return (["subnetwork", "diskKmsKey"] as const).flatMap((name) => {
+    const home = settings[name].split("/")[1];
+    const other = Object.entries(local.otherStacks).find(
+      ([, files]) => files.value?.provider.project === home,
+    );
+    if (hasResources || !home || home === project || !other) return [];
+    const detail = `${name} is in ${home}, the project of ${other[0]}, so this stack's people and accounts would need roles there`;
+    return problem(
+      CHECK,
+      detail,
+      `change it in Pulumi.${local.stack}.yaml. To share it on purpose, add --force`,
+    );
+  });
+}
+
 /** What a copy still lacks before its first `pulumi up`. */
 export function planCopy(situation: Situation): Part {
-  const { copy, local, project, settings, hasResources } = situation;
+  const { copy, local, settings, hasResources } = situation;
   if (!copy || hasResources) return {};
   const { from, old, missingSecrets } = copy;
   const own = exportsOf(envFileFor(situation));
@@ -53,19 +70,8 @@ export function planCopy(situation: Situation): Part {
     !!settings.subnetwork &&
     settings.subnetwork === SETTINGS.subnetwork.read(old.settings.subnetwork) &&
     settings.subnetCidr === (old.settings.subnetCidr ?? SETTINGS.subnetCidr.default);
-  const inOldProject = (["subnetwork", "diskKmsKey"] as const).filter(
-    (name) =>
-      project !== old.provider.project && settings[name].startsWith(`projects/${old.provider.project}/`),
-  );
   return {
     results: [
-      ...inOldProject.map((name) =>
-        problem(
-          CHECK,
-          `${name} is in ${old.provider.project}, the project of ${from}, so this stack's people and accounts would need roles there`,
-          `change it in ${copy.path}. To share it on purpose, add --force`,
-        ),
-      ),
       sharesAddresses &&
         warning(
           CHECK,

@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from "node:util";
 import { shellQuote } from "../../../../core/controller/shell.ts";
 import type { RawSettings } from "../../../preflight/stackFile.ts";
 import { backendVariables, secretsProviderOf, stackName } from "../../goal/backend.ts";
@@ -29,11 +28,8 @@ export function stackActions(
   const { local, project, backend, settings } = goal;
   const { isCreated, hasResources, mayExist } = status;
   const { stack } = local;
-  const [located, onCallRecord] = [envFileFor(goal), onCallRecordOf(goal, status)];
-  const text =
-    onCallRecord && !isDeepStrictEqual(onCallRecord, goal.recordedOnCall)
-      ? withRecord(located, stack, project, onCallRecord)
-      : located;
+  const onCallRecord = onCallRecordOf(goal, status);
+  const text = withRecord(envFileFor(goal), goal, onCallRecord);
   const people = onCallRecord?.length ? `, and records who is on call: ${onCallRecord.join(", ")}` : "";
   const own = {
     ...newSettings,

@@ -125,7 +125,7 @@ describe.each([
 
   test("after destroy, backups that cannot be listed are not taken for none", async () => {
     scene.failures = [[/^backups/, "the request timed out"]];
-    expect((await scene.plan(flags)).notChecked).toContainEqual(
+    expect((await scene.plan(flags)).problems).toContainEqual(
       expect.stringMatching(/has backups of an earlier cluster.*timed out\n.*restore latest/),
     );
   });

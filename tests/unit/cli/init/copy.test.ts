@@ -104,10 +104,11 @@ ${PROD.replace("etcd-ssh@prod-1", "etcd-ssh@logins-1")}  app:caTrusted: [2, 3]
   app:caCertificates: {ca-2: PEM}
   app:caPrivateKeys: {ca-2: {secure: v1:AAAA}}
   gcp:credentials: {secure: v1:AAAA}
+  gcp:impersonateServiceAccount: deploy@prod-1.iam.gserviceaccount.com
   gcp:accessToken: ya29.token
 `;
   const { text, lines, missingSecrets } = copy({ old, project });
-  expect(text).not.toMatch(/app:ca|etcd-ssh|gcp:credentials|ya29|prod-secrets/);
+  expect(text).not.toMatch(/app:ca|etcd-ssh|gcp:credentials|ya29|deploy@|prod-secrets/);
   expect(missingSecrets).toEqual([]);
   expect(lines).toMatch(/gcp:accessToken, environment.*generates a CA of its own.*add --os-login/s);
 });

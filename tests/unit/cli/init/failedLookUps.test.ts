@@ -1,5 +1,7 @@
 import type { Flags } from "../../../../cli/init/goal/goal.ts";
-import { BACKUP_FLAGS, PROJECT, Scene } from "./scene.ts";
+import { onServiceAccount } from "../../../../cli/preflight/iam.ts";
+import { GitHubScene, TEAM } from "./gitHubScene.ts";
+import { accountNamed, BACKUP_FLAGS, PROJECT, Scene } from "./scene.ts";
 
 // A look-up that fails must not pass for "there is none". ../initOwnBackend.test.ts has the search for the stack.
 
@@ -54,5 +56,14 @@ test("a new stack stops if nothing shows whether the controllers' account has to
 test("a second stack with the same namePrefix does not count on the first one's account being gone", async () => {
   await scene.deploy();
   scene.switchTo("staging", { deletionProtection: false }).failures = [[/service-accounts list/, DENIED]];
-  expect((await scene.plan()).problems.join()).toContain("the stack dev has the same project and namePrefix");
+  expect((await scene.plan()).problems.join()).toContain(`The controllers' account: ${DENIED}`);
+});
+
+test("a stack that the workflows deploy lets etcd-up log in, even if the accounts cannot be listed", async () => {
+  const deployed = await new GitHubScene().protect([TEAM]).setUp();
+  const login = accountNamed("etcd-ssh");
+  deployed.accounts.push({ email: login });
+  Object.assign(deployed, { hasGitHubFlag: false, failures: [[/service-accounts list/, DENIED]] });
+  await deployed.run({ osLogin: true });
+  expect(deployed.grantsOn(onServiceAccount(login, PROJECT)).join()).toContain("serviceAccount:etcd-up@");
 });

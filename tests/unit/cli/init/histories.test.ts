@@ -26,6 +26,22 @@ const EXAMPLES: History[] = [
     request: {},
     steps: [DEPLOY, stepOf({ kind: "init", request }), stepOf({ kind: "start over", removesStack: true })],
   })),
+  // The team copies a stack that has its own CA and OS Login.
+  {
+    file: { hasOwnCa: true },
+    request: { osLogin: true },
+    steps: [stepOf({ kind: "switch stack", file: {}, request: { onCall: [GROUP] }, copies: true })],
+  },
+  // The group gets a custom role, and the stack then gets new alert policies and a new bucket.
+  {
+    file: {},
+    request: { onCall: [GROUP] },
+    steps: [
+      stepOf({ kind: "narrow a role", member: GROUP }),
+      ...[false, true].map((alerts) => stepOf({ kind: "set alerts", alerts })),
+      stepOf({ kind: "init", request: { ownBucket: true } }),
+    ],
+  },
   // Someone who is logged out of Pulumi Cloud runs `init` again.
   {
     file: { isInCloud: true },

@@ -141,8 +141,9 @@ export class Team {
         break;
     }
     const flags = { ...this.flagsFor("request" in event ? event.request : {}), ...(from && { from }) };
-    if (failedLookUp) await this.initWithout(failedLookUp, flags);
-    await this.init(flags, deploys, failure);
+    const outcome = failedLookUp && (await this.initWithout(failedLookUp, flags));
+    if (!outcome) await this.init(flags, deploys, failure);
+    else if (deploys || scene.resources) await this.follow(outcome);
   }
 
   /** The addresses that each of the current stack's policies emails. */
@@ -212,18 +213,22 @@ export class Team {
     return wishes.lastFlags;
   }
 
-  /** A run may stop for a look-up that fails. If it goes on, the same must hold as after any other run. */
-  private async initWithout(lookUp: string, flags: Partial<Flags>): Promise<void> {
+  /** A run in which some look-ups fail. Returns its outcome if it reports nothing that would make the team run it again. */
+  private async initWithout(lookUp: string, flags: Partial<Flags>): Promise<Outcome | undefined> {
     const { scene } = this;
     // Nothing in the files shows yet that the team has created a stack in Pulumi Cloud.
-    if (this.current().isInCloud && !scene.envFile) return;
+    if (this.current().isInCloud && !scene.envFile) return undefined;
+    const healthy = await scene.plan(flags);
     scene.failures = [[new RegExp(lookUp), "503 Service Unavailable"]];
     const outcome = await scene.plan(flags).catch((error: Error) => {
       if (!/503.*Nothing was changed/s.test(error.message)) throw error;
     });
     scene.failures = [];
-    if (outcome?.problems.length === 0)
-      for (const action of outcome.actions ?? []) applyAction(scene, action);
+    if (!outcome || outcome.problems.length > 0) return undefined;
+    if (this.recipients().flat().length === 0) this.current().takenOff.clear();
+    for (const action of outcome.actions ?? []) applyAction(scene, action);
+    const findingsOf = ({ warnings, notChecked }: Outcome) => new Set([...warnings, ...notChecked]);
+    return findingsOf(outcome).isSubsetOf(findingsOf(healthy)) ? outcome : undefined;
   }
 
   private async init(flags: Partial<Flags>, deploys: boolean, failure?: number): Promise<void> {

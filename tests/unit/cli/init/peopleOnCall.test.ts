@@ -72,7 +72,7 @@ describe("the record in the env file", () => {
     change();
     const { warnings } = await scene.run(BACKUP_FLAGS);
     expect([warnings, onNewBucket().includes("group:")]).toEqual([
-      containing("who has no role on the project"),
+      containing("they have no role on the project"),
       false,
     ]);
   });
@@ -80,6 +80,7 @@ describe("the record in the env file", () => {
   test("is read as people edit it, and a mistake in it is named", async () => {
     await scene.run({ onCall: [NEW] });
     scene.envFile = scene.envFile.replace(`${OLD} ${NEW}\n`, ` ${NEW},  ${OLD.replace("old", "Old")} `);
+    scene.envFile = scene.envFile.replace("# On call", "  #on call").replace(" (init reads this line)", "");
     await scene.run(BACKUP_FLAGS);
     expect(
       onNewBucket()
@@ -91,13 +92,27 @@ describe("the record in the env file", () => {
   });
 
   test.each([
-    ["as it is", (text: string) => text],
-    ["with the stack's name replaced", (text: string) => text.replace("for dev", "for staging")],
-  ])("puts nobody on call if it is copied %s", async (_, edit) => {
-    const { envFile } = scene;
-    scene.switchTo("staging", { namePrefix: "staging" }).envFile = edit(envFile);
-    await scene.run();
+    ["stack", "for dev", "for prod"],
+    ["project", `in ${PROJECT}`, "in another-project"],
+  ])("does not count if it was copied from another %s", async (_, own, other) => {
+    scene.envFile = scene.envFile.replace(own, other);
+    const { problems, text } = await scene.plan(BACKUP_FLAGS);
+    expect([problems, text.includes(OLD)]).toEqual([containing("does not record who is on call"), false]);
+  });
+
+  test("puts nobody on call for a new stack, even if it names that stack, and says so", async () => {
+    const envFile = scene.envFile.replace("for dev", "for staging");
+    scene.switchTo("staging", { namePrefix: "staging" }).envFile = envFile;
+    expect((await scene.run()).warnings).toEqual(
+      containing(`${OLD}, who gets nothing from init, because the stack is new`),
+    );
     expect((await scene.run(BACKUP_FLAGS)).text + scene.envFile).not.toContain("old@example.com");
+  });
+
+  test("does not give back a role that the team has narrowed on the bucket in use", async () => {
+    scene.revoke(backups(), OLD);
+    await scene.run({ backupAdmin: "user:ann@example.com" });
+    expect(scene.grantsOn(backups()).join()).not.toContain(OLD);
   });
 
   describe("if the project's policy cannot be read", () => {
