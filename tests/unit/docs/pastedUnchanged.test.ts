@@ -36,7 +36,12 @@ const RIGHT_FOR_EVERYONE: Readonly<Record<string, readonly string[]>> = {
   // The tutorial has just created this stack.
   "first-cluster.md": ["destroy --stack dev"],
   // These describe a new stack, which has nothing to lose.
-  "disasters.md": ["STACK=prod2", "NEW_REGION=us-central1", "etcd-on-gce:subnetCidr 10.241.0.0/24"],
+  "disasters.md": [
+    "STACK=prod2",
+    "NEW_REGION=us-central1",
+    "etcd-on-gce:subnetCidr 10.241.0.0/24",
+    "etcd-on-gce:apiServerSourceRanges 10.241.0.32/28",
+  ],
   // The purpose of each of these blocks is to set this value.
   "replace-member.md": ["etcd-on-gce:deletionProtection false"],
   "start-over": ["etcd-on-gce:deletionProtection true", "etcd-on-gce:alerts true"],
