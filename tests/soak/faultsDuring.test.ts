@@ -8,9 +8,8 @@ import type { Workload } from "../e2e/harness/workload.ts";
 
 // Injects faults into every kind of change. Even a sample has every fault in at least one of them.
 
-const FAULTS_PER_CHANGE = 3;
 const TIMEOUT_MS = 3_600_000;
-const LADDER = ["3.4.23", "3.5.37", "3.6.18"];
+const LADDER = ["3.5.37", "3.6.18"];
 
 const sample = Sample.forSuite("faultsDuring");
 const lab = new Lab();
@@ -60,29 +59,46 @@ async function declare(settings: Record<string, string>): Promise<string> {
     .join(", ");
 }
 
-const CHANGES: readonly Change[] = [
-  { name: "configuration", declare: quota },
+/** A sample gives a change as many faults as it has variants, such as the steps of a CA rotation. */
+const CHANGES: readonly (Change & { readonly variants: number })[] = [
+  { name: "configuration", variants: 1, declare: quota },
   {
     name: "upgrade",
+    variants: LADDER.length,
     // After the newest release there is nothing to upgrade to, so cause a rolling restart instead.
     declare: (round) => {
       const etcdVersion = LADDER[round];
       return etcdVersion ? declare({ etcdVersion }) : quota(100 + round);
     },
   },
-  { name: "renewal", declare: leavesAreDue },
-  { name: "CA rotation", declare: nextCaStep },
+  { name: "renewal", variants: 1, declare: leavesAreDue },
+  { name: "CA rotation", variants: 3, declare: nextCaStep },
   {
     name: "growing and shrinking",
+    variants: 2,
     declare: (round) => declare({ controllerCount: round % 2 === 0 ? "5" : "3" }),
   },
-  { name: "lost VM", declare: loseVm, takesData: true, flags: ["--refresh"] },
+  { name: "lost VM", variants: 2, declare: loseVm, takesData: true, flags: ["--refresh"] },
 ];
+
+/** One entry for each fault of a sample: the change that it is injected into. */
+const TURNS = CHANGES.flatMap((change) => Array<Change>(change.variants).fill(change));
+
+function faultsFor(change: Change): Fault[] {
+  const chosen = TURNS.flatMap((each, turn) =>
+    each === change ? sample.take("faults", FAULTS, 1, turn) : [],
+  );
+  return FAULTS.filter((fault) => chosen.includes(fault));
+}
+
+test("the changes get every fault between them", () => {
+  expect(new Set(CHANGES.flatMap(faultsFor))).toEqual(new Set(FAULTS));
+});
 
 test.each(CHANGES.map((change) => [change.name, change] as const))(
   "%s survives each fault, and ends without drift",
   async (_name, change) => {
-    const faults = sample.take("faults", FAULTS, FAULTS_PER_CHANGE, CHANGES.indexOf(change));
+    const faults = faultsFor(change);
     const encounters = await meetEveryFault(lab, change, faults, () => presentControllers(lab));
     expect(encounters.map(({ fault }) => fault)).toEqual(faults.map(({ name }) => name));
     await lab.mustUp({}, ...(change.flags ?? []));

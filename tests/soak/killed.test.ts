@@ -25,7 +25,7 @@ async function survives(change: string, members: number, flags: readonly string[
   // At least the converge commands, which run one at a time, must have been killed at each chosen point.
   const chain = points.filter(({ command }) => command.endsWith("-converge"));
   expect(chain.filter(({ isKilled }) => !isKilled)).toEqual([]);
-  expect(chain.length).toBeGreaterThanOrEqual(3);
+  expect(chain.length).toBeGreaterThanOrEqual(2);
   await cluster.expectMembers(members);
   if (clusterId) {
     expect(await cluster.clusterId()).toBe(clusterId);

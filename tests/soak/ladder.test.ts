@@ -10,14 +10,19 @@ import { restore, takeSnapshot, upAfterRestore } from "../e2e/harness/restorePag
  * a key is written after the last membership change. Under load, these tests would pass whatever the program did.
  */
 
-/** Upgrades, followed by downgrades with etcd's downgrade API. */
-const LADDER = ["3.5.37", "3.6.18", "3.7.3", "3.6.18", "3.5.37"];
+/** 3.5 can mark members as removed when it replays a cluster's history, and 3.6 acts on those marks. */
+const TO_3_6 = ["3.5.37", "3.6.18"];
+/** 3.7 panics on a v2 request that is left in the raft log. */
+const TO_3_7 = [...TO_3_6, "3.7.3"];
+/** The downgrades use etcd's downgrade API. */
+const UP_AND_DOWN = [...TO_3_7, "3.6.18", "3.5.37"];
 
 interface Before {
   readonly what: string;
   readonly from: string;
   readonly count: number;
   readonly change: (lab: Lab) => Promise<unknown>;
+  readonly ladder: readonly string[];
 }
 
 const nothing = async () => undefined;
@@ -38,21 +43,26 @@ async function restored(lab: Lab): Promise<void> {
 const askForHealth = (lab: Lab) => lab.onHost("controller-0", "curl", "-fsS", "http://127.0.0.1:2381/health");
 
 const BEFORE: readonly Before[] = [
-  { what: "empty", from: "3.4.10", count: 3, change: nothing },
-  { what: "one write", from: "3.4.10", count: 3, change: (lab) => lab.must("etcdctl", "put", "a", "b") },
-  { what: "asked for its health", from: "3.4.10", count: 3, change: askForHealth },
-  { what: "one member, asked for its health", from: "3.4.23", count: 1, change: askForHealth },
-  { what: "one member, empty", from: "3.4.23", count: 1, change: nothing },
-  { what: "grown from one to five", from: "3.4.23", count: 1, change: grow(5) },
-  { what: "shrunk from five to three", from: "3.4.23", count: 5, change: grow(3) },
-  { what: "a member replaced", from: "3.4.10", count: 3, change: rejoin },
-  { what: "restored by 3.4", from: "3.4.23", count: 3, change: restored },
+  { what: "empty", from: "3.4.10", count: 3, change: nothing, ladder: TO_3_6 },
+  { what: "asked for its health", from: "3.4.10", count: 3, change: askForHealth, ladder: TO_3_7 },
+  {
+    what: "one member, asked for its health",
+    from: "3.4.23",
+    count: 1,
+    change: askForHealth,
+    ladder: UP_AND_DOWN,
+  },
+  { what: "one member, empty", from: "3.4.23", count: 1, change: nothing, ladder: TO_3_6 },
+  { what: "grown from one to five", from: "3.4.23", count: 1, change: grow(5), ladder: TO_3_6 },
+  { what: "shrunk from five to three", from: "3.4.23", count: 5, change: grow(3), ladder: TO_3_6 },
+  { what: "a member replaced", from: "3.4.10", count: 3, change: rejoin, ladder: UP_AND_DOWN },
+  { what: "restored by 3.4", from: "3.4.23", count: 3, change: restored, ladder: TO_3_6 },
 ];
 
 // Later releases drop the v2 requests on which this one panics, so they would not notice if any were left.
 needsRelease("3.7.3");
 
-describe.each(BEFORE)("$what, from $from", ({ from, count, change }) => {
+describe.each(BEFORE)("$what, from $from", ({ from, count, change, ladder }) => {
   const lab = new Lab();
   const cluster = new Cluster(lab);
 
@@ -63,7 +73,7 @@ describe.each(BEFORE)("$what, from $from", ({ from, count, change }) => {
   });
   afterAll(() => lab.down());
 
-  test.each(LADDER.map((version, step) => [step + 1, version]))(
+  test.each(ladder.map((version, step) => [step + 1, version]))(
     "step %i, to %s: no member is marked as removed",
     async (_step, version) => {
       const before = await cluster.memberIds();

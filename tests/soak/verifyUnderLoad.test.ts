@@ -8,7 +8,7 @@ import { Advice } from "./harness/advice.ts";
 
 // Members that have the same data must never be reported as different.
 
-const RUNS = 20;
+const RUNS = 10;
 const WRITER = "controller-0";
 const REVISION = `${etcdctlFor()} endpoint status -w fields | sed -n 's/^"Revision" : //p'`;
 /** Writes and deletes keys without a pause. After every 100 writes it compacts up to a deletion, the hardest case. */

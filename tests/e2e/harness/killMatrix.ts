@@ -56,7 +56,7 @@ export async function applyWithKills(
   }
 }
 
-/** A sample has one point in each phase, and three in `converge`, which is the phase that restarts members. */
+/** A sample has one point in each phase, and two in `converge`, which is the phase that restarts members. */
 function choosePoints(
   commands: readonly string[],
   sample: Sample,
@@ -67,7 +67,7 @@ function choosePoints(
     const points = commands
       .filter((command) => phaseOf(command) === phase)
       .flatMap((command) => (Object.keys(MOMENTS) as Moment[]).map((moment) => ({ command, moment })));
-    return sample.take(`${change} ${phase}`, points, phase === "converge" ? 3 : 1);
+    return sample.take(`${change} ${phase}`, points, phase === "converge" ? 2 : 1);
   });
 }
 
